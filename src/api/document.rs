@@ -74,8 +74,13 @@ impl<'a> ResultsDocument<'a> {
 
         let report = bundle.report();
         let case_runs = &bundle.results.case_runs;
-        let first = case_runs.first().filter(|_| report.comparison.is_some());
+        let first = if report.comparison.is_some() {
+            case_runs.first()
+        } else {
+            None
+        };
         let variants = first.map(|_| case_runs.iter().map(|run| run.label.as_str()).collect());
+
         let differences = report
             .comparison
             .map(|comparison| comparison.rows.iter().map(DifferenceEntry::from));

@@ -137,7 +137,8 @@ struct Cost {
 
 impl Cost {
     fn of<T>(work: impl FnOnce() -> T) -> (T, Cost) {
-        let (started, bytes_before) = (cpu_seconds(), allocated());
+        let started = cpu_seconds();
+        let bytes_before = allocated();
         let made = work();
         let cost = Cost {
             seconds: cpu_seconds() - started,

@@ -23,7 +23,8 @@ impl Traffic {
     pub(super) fn of(case: &Case, sample: &Sample) -> Traffic {
         let mut periods = Vec::new();
         for period in &sample.periods {
-            let (start, end) = (period.times.start, period.times.end);
+            let start = period.times.start;
+            let end = period.times.end;
             let simulated = if period.weight > 1 {
                 period.stretch_length() + sample.margin + sample.margin
             } else if start == Time::ZERO {

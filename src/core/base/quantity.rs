@@ -31,7 +31,11 @@ pub struct Rate(f64);
 impl Rate {
     /// `None` if the rate is negative or not finite.
     pub fn per_second(rate: f64) -> Option<Rate> {
-        (rate.is_finite() && rate >= 0.0).then_some(Rate(rate))
+        if rate.is_finite() && rate >= 0.0 {
+            Some(Rate(rate))
+        } else {
+            None
+        }
     }
 
     /// Events per second, whichever unit the scenario used.
@@ -104,7 +108,11 @@ pub struct Bandwidth(f64);
 impl Bandwidth {
     /// `None` if the bandwidth is negative or not finite.
     pub fn bits_per_second(bits: f64) -> Option<Bandwidth> {
-        (bits.is_finite() && bits >= 0.0).then_some(Bandwidth(bits))
+        if bits.is_finite() && bits >= 0.0 {
+            Some(Bandwidth(bits))
+        } else {
+            None
+        }
     }
 
     /// Bits per second, even if the scenario gave bytes.

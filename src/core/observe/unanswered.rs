@@ -145,8 +145,9 @@ impl UnansweredTally {
         mut windows: Vec<Window>,
         thin: Option<ThinTraffic>,
     ) -> Option<UnansweredTime> {
-        let Some(thin) = thin.filter(|_| !windows.is_empty()) else {
-            return longest_time(&windows, self.cutoff);
+        let thin = match thin {
+            Some(thin) if !windows.is_empty() => thin,
+            _ => return longest_time(&windows, self.cutoff),
         };
 
         // Only calm time is left out, and operations would have been answered in it.

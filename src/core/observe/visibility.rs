@@ -127,7 +127,8 @@ impl WeightSums {
     /// equal observations that say as much (L. Kish, Survey Sampling, 1965), and so no more than
     /// were made.
     pub fn typical(trials: impl Iterator<Item = WeightSums>) -> f64 {
-        let (mut sum, mut squares) = (0.0, 0.0);
+        let mut sum = 0.0;
+        let mut squares = 0.0;
         for trial in trials {
             sum += trial.sum as f64;
             squares += trial.squares as f64;

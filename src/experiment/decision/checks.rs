@@ -168,7 +168,10 @@ impl Check {
 
     /// Whether the goal is missed by so much that further trials would not change the status.
     pub(super) fn is_surely_missed(&self) -> bool {
-        let (Status::Misses, Ok(value)) = (self.status, &self.value) else {
+        if self.status != Status::Misses {
+            return false;
+        }
+        let Ok(value) = &self.value else {
             return false;
         };
 

@@ -80,7 +80,8 @@ impl Decision {
         objective: Option<Objective>,
         is_ordered: bool,
     ) -> Decision {
-        let objective = objective.filter(|_| profiles.len() > 1);
+        // A single case leaves nothing to choose.
+        let objective = if profiles.len() > 1 { objective } else { None };
         let goals = shown_goals(&profiles);
         let verdict = Verdict::of(&profiles, objective.as_ref(), is_ordered);
         let basis = Basis {

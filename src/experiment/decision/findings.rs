@@ -314,7 +314,10 @@ fn staleness(profile: &Profile, said: Option<Figure>) -> Option<Finding> {
         let tightest = profile.assessment.tightest();
         let is_said =
             tightest.is_some_and(|check| check.value.as_ref().err().copied() == no_writes);
-        return (!is_said).then_some(Finding::StaleUntested);
+        if is_said {
+            return None;
+        }
+        return Some(Finding::StaleUntested);
     }
 
     profile.value(Figure::Stale)?;
@@ -344,7 +347,10 @@ fn price_of_routing(profile: &Profile) -> Option<Finding> {
     }
 
     figures.retain(|&figure| profile.is_above_floor(figure));
-    (!figures.is_empty()).then_some(Finding::Routing(figures))
+    if figures.is_empty() {
+        return None;
+    }
+    Some(Finding::Routing(figures))
 }
 
 fn origin_changes(profile: &Profile) -> bool {

@@ -348,7 +348,8 @@ impl<'a> Draft<'a> {
                     continue;
                 };
                 // A read between the writes would require something else afterwards.
-                let (first, second) = (pair.first(), pair.second());
+                let first = pair.first();
+                let second = pair.second();
                 if change.steps[first..second]
                     .iter()
                     .any(|step| step.kind == OpKind::Read)
@@ -578,9 +579,10 @@ fn key_name(case: &Case, step: &FlowStep) -> String {
 
 fn mean_wait(step: &FlowStep) -> Span {
     let after = step.after.as_ref();
-    after.map_or(Span::ZERO, |after| {
-        Span::from_nanos_f64(after.clamped_mean(Span::MAX))
-    })
+    match after {
+        Some(after) => Span::from_nanos_f64(after.clamped_mean(Span::MAX)),
+        None => Span::ZERO,
+    }
 }
 
 /// The mean sum of the waits between its attempts, if all fail.

@@ -79,8 +79,12 @@ impl FlowExplanation {
     pub(super) fn of(evidence: Evidence, pick: SelectedFlow) -> FlowExplanation {
         let flow = &pick.record;
         let last_step = flow.last_step();
-        let requirement = evidence.case.flows[flow.flow].steps[last_step].requirement;
-        let Some(requirement) = requirement.filter(|_| flow.cause != Break::Failed) else {
+        let violated = if flow.cause == Break::Failed {
+            None
+        } else {
+            evidence.case.flows[flow.flow].steps[last_step].requirement
+        };
+        let Some(requirement) = violated else {
             return FlowExplanation {
                 earlier: None,
                 last: StepFacts::of(evidence, flow, last_step, Candidates::Versions(&[])),

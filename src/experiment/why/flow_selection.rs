@@ -40,19 +40,24 @@ pub(super) fn pick_flows(
     client: FlowIx,
     selector: &ReadSelector,
 ) -> Vec<SelectedFlow> {
-    let mut matching: Vec<&BrokenFlow> = broken.iter().collect();
-    matching.retain(|flow| flow.flow == client && flow.weight > 0 && is_covered(flow, selector));
+    let mut matching: Vec<&BrokenFlow> = broken
+        .iter()
+        .filter(|flow| flow.flow == client && flow.weight > 0 && is_covered(flow, selector))
+        .collect();
 
     if let Some(time) = selector.at {
         let nearest = matching.iter().min_by_key(|flow| {
             let begun = flow.first().begun;
             begun.since(time).max(time.since(begun))
         });
-        return Vec::from_iter(nearest.map(|&flow| SelectedFlow {
-            record: flow.clone(),
+        let Some(&nearest) = nearest else {
+            return Vec::new();
+        };
+        return vec![SelectedFlow {
+            record: nearest.clone(),
             is_nearest: true,
             among: matching.iter().map(|flow| flow.weight).sum(),
-        }));
+        }];
     }
 
     matching.sort_by_key(|flow| lateness(flow));

@@ -95,10 +95,14 @@ pub fn holdings(steps: &[Step], holder: ReplicaIx) -> impl Iterator<Item = Holdi
             _ => return None,
         };
 
-        (replica == holder).then_some(Holding {
-            since: step.at,
-            version,
-            loss,
-        })
+        if replica == holder {
+            Some(Holding {
+                since: step.at,
+                version,
+                loss,
+            })
+        } else {
+            None
+        }
     })
 }

@@ -500,7 +500,11 @@ impl RemedyPlan {
     /// See [`Ranking::lost_writes`].
     fn lost_writes(&self, baseline: Option<Figures>) -> Option<Estimate> {
         let share = self.value(baseline, Figure::LostWrites)?;
-        (self.cause?.is_loss() && share.value() > 0.0).then_some(share.estimate)
+        if self.cause?.is_loss() && share.value() > 0.0 {
+            Some(share.estimate)
+        } else {
+            None
+        }
     }
 
     /// See [`Ranking::own_missed`]. The verdict of a run has the same order: goals, own writes, all

@@ -254,7 +254,10 @@ fn find_flows(
     selector: &ReadSelector,
 ) -> Option<Finding> {
     let picks = pick_flows(&history.broken_flows, client?, selector);
-    (!picks.is_empty()).then_some(Finding::Broken(picks))
+    if picks.is_empty() {
+        return None;
+    }
+    Some(Finding::Broken(picks))
 }
 
 fn find_reads(history: &History, selector: &ReadSelector, failed: Option<&FailedRead>) -> Finding {

@@ -301,7 +301,8 @@ mod tests {
     }
 
     fn read(begun: u64, overdue: u64, cause: Option<Cause>) -> Record {
-        let (population, home) = (PopulationIx(0), LocationIx(0));
+        let population = PopulationIx(0);
+        let home = LocationIx(0);
         let first_missed = if overdue == 0 {
             Time::NEVER
         } else {
@@ -331,7 +332,8 @@ mod tests {
     }
 
     fn history() -> History {
-        let (edge, behind) = (Some(Cause::EdgeCache), Some(Cause::ReplicaBehind));
+        let edge = Some(Cause::EdgeCache);
+        let behind = Some(Cause::ReplicaBehind);
         let reads = [
             (100, 30, edge),
             (200, 50, edge),

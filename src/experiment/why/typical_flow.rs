@@ -88,11 +88,15 @@ impl BreakingTrial {
         };
         let explanation = FlowExplanation::of(evidence, picks.into_iter().next()?);
 
-        (until == Time::NEVER || is_complete(&explanation)).then_some(TypicalFlow {
-            case: position,
-            trial: self.trial,
-            explanation,
-        })
+        if until == Time::NEVER || is_complete(&explanation) {
+            Some(TypicalFlow {
+                case: position,
+                trial: self.trial,
+                explanation,
+            })
+        } else {
+            None
+        }
     }
 }
 

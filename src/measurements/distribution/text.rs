@@ -55,7 +55,11 @@ impl Distribution {
         let count = self
             .count
             .map(|count| pluralize(count.round() as usize, "sample"));
-        let values = (!known.is_empty()).then(|| known.join(", "));
+        let values = if known.is_empty() {
+            None
+        } else {
+            Some(known.join(", "))
+        };
         let mut parts = vec![count.into_iter().chain(values).join(": ")];
 
         if let Some(first) = unknown.first() {

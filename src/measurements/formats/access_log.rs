@@ -295,15 +295,20 @@ fn example_of_time<'f, 'l>(
     let mut times = 0;
     let mut others = 0;
     for field in fields.filter(|field| field.value != "-") {
-        let nanos = unit.parse(field.value);
-        let Some(nanos) = nanos.filter(|_| !field.is_named_otherwise()) else {
-            others += 1;
-            continue;
+        let nanos = match unit.parse(field.value) {
+            Some(nanos) if !field.is_named_otherwise() => nanos,
+            _ => {
+                others += 1;
+                continue;
+            }
         };
         times += 1;
-        if unit != TimeUnit::Microseconds || nanos >= MIN_LONGEST_NANOS {
-            example = example.or(Some(field));
+
+        let is_convincing = unit != TimeUnit::Microseconds || nanos >= MIN_LONGEST_NANOS;
+        if is_convincing && example.is_none() {
+            example = Some(field);
         }
     }
+
     if times > others { example } else { None }
 }

@@ -110,6 +110,9 @@ impl Line {
             return Err(Skip::unreadable("the request ends before it starts"));
         }
         let is_in_whole_seconds = start.fract() == 0.0 && end.fract() == 0.0;
-        Ok((!is_in_whole_seconds).then_some((end - start) * SECOND))
+        if is_in_whole_seconds {
+            return Ok(None);
+        }
+        Ok(Some((end - start) * SECOND))
     }
 }

@@ -45,10 +45,14 @@ impl Layout {
         const MIN_TIMESTAMP: u64 = 1_000_000_000;
 
         let numbers: Vec<u64> = line.split_whitespace().map(str::parse).try_collect().ok()?;
-        (numbers.len() >= MIN_FIELDS).then(|| Layout {
-            fields: numbers.len(),
-            is_aggregated: numbers[0] >= MIN_TIMESTAMP,
-        })
+        if numbers.len() >= MIN_FIELDS {
+            Some(Layout {
+                fields: numbers.len(),
+                is_aggregated: numbers[0] >= MIN_TIMESTAMP,
+            })
+        } else {
+            None
+        }
     }
 }
 

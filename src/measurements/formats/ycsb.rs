@@ -57,7 +57,11 @@ impl<'l> Line<'l> {
     fn percentile(&self) -> Option<f64> {
         let ordinal = self.measure.strip_suffix("PercentileLatency")?;
         let percent: f64 = ordinal.trim_end_matches(char::is_alphabetic).parse().ok()?;
-        (percent > 0.0 && percent < 100.0).then_some(percent / 100.0)
+        if percent > 0.0 && percent < 100.0 {
+            Some(percent / 100.0)
+        } else {
+            None
+        }
     }
 }
 

@@ -143,13 +143,14 @@ impl Period {
         let mean_rate = requests / self.seconds();
         let peak_rate = half as f64 / (shortest + self.resolution);
         let is_uneven = peak_rate > mean_rate * (1.0 + MIN_EXCESS + CHANCE / requests.sqrt());
-        is_uneven.then(|| {
-            format!(
-                "the traffic is uneven: half of the requests came at {}/s, but the mean is {}/s",
-                rounded(peak_rate),
-                rounded(mean_rate)
-            )
-        })
+        if !is_uneven {
+            return None;
+        }
+        Some(format!(
+            "the traffic is uneven: half of the requests came at {}/s, but the mean is {}/s",
+            rounded(peak_rate),
+            rounded(mean_rate)
+        ))
     }
 
     /// Many pauses, each too short for a gap, can still take most of the time.

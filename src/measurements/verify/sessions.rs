@@ -160,7 +160,11 @@ impl JudgedSteps<'_> {
         let comparisons = WITNESS_COMPARISONS + WITNESS_COMPARISONS_PER_STEP * part.len();
         let found = find_violations_within(&part, comparisons);
         let violates = found.violated[index].contains(guarantee);
-        (violates || found.is_complete).then_some(violates)
+        if violates || found.is_complete {
+            Some(violates)
+        } else {
+            None
+        }
     }
 }
 

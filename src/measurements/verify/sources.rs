@@ -87,7 +87,11 @@ impl<'h> Sources<'h> {
         let Some(second) = second else {
             return Some(last);
         };
-        (second.end < last.start && last.end < read.start).then_some(last)
+        if second.end < last.start && last.end < read.start {
+            Some(last)
+        } else {
+            None
+        }
     }
 
     /// The writes of an operation's key and value that had begun when it ended.

@@ -48,8 +48,12 @@ impl<'h> Zone<'h> {
         let first = self.first_to_end;
         let last = self.last_to_start;
         [
-            (!first.writes()).then_some(first),
-            (!last.writes() && last.line != first.line).then_some(last),
+            if first.writes() { None } else { Some(first) },
+            if last.writes() || last.line == first.line {
+                None
+            } else {
+                Some(last)
+            },
             (self.write.line != INITIAL.line).then_some(self.write),
         ]
         .into_iter()

@@ -151,7 +151,10 @@ fn assumed_topics<'a>(values: impl IntoIterator<Item = &'a SystemValue>) -> Opti
         .map(|topic| topic.label().to_owned())
         .unique()
         .collect();
-    (!labels.is_empty()).then(|| list(&labels))
+    if labels.is_empty() {
+        return None;
+    }
+    Some(list(&labels))
 }
 
 /// One line for each text, with all the names that have it.

@@ -122,8 +122,14 @@ fn table_of_flow(wording: &Wording, profile: &Profile, advice: &FlowAdvice) -> T
         let texts = [wording.value(&selection, value), interval(figure, value)];
         rows.push(row(figure.label(), texts));
 
-        let parts = advice.breaks.iter().filter(|_| figure == Figure::Broken);
-        for breaks in parts.sorted_by_key(|breaks| (breaks.step, breaks.cause)) {
+        if figure != Figure::Broken {
+            continue;
+        }
+        let by_step = advice
+            .breaks
+            .iter()
+            .sorted_by_key(|breaks| (breaks.step, breaks.cause));
+        for breaks in by_step {
             let name = format!("  at step {}: {}", breaks.step + 1, words(breaks.cause));
             let ends = breaks.share.interval;
             let ends = ends.map(|(low, high)| range(&percent(low), &percent(high)));

@@ -255,9 +255,12 @@ impl FlowWording<'_> {
             TimeSetting::ReversedWrites { flow, .. } => Some(&self.case.flows[flow].name),
             _ => None,
         });
-        writers.next().map_or_else(String::new, |name| {
-            format!("{} writes in the wrong order: ", quoted(name))
-        })
+        match writers.next() {
+            Some(name) => {
+                format!("{} writes in the wrong order: ", quoted(name))
+            }
+            None => String::new(),
+        }
     }
 
     /// What follows `with`, such as `a wait of 1.9 s (now 200 ms) before step 2`.

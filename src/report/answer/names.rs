@@ -145,10 +145,13 @@ impl Names {
     /// The words around the values of the only key that varies, such as `TTL` or `operations/s`.
     pub(super) fn varied_setting(&self) -> String {
         let mut settings = self.cases.iter().flat_map(|case| &case.settings);
-        settings.next().map_or_else(String::new, |setting| {
-            let before = setting.before.trim_end_matches(['=', ' ']);
-            format!("{before}{}", setting.after).trim().to_owned()
-        })
+        match settings.next() {
+            Some(setting) => {
+                let before = setting.before.trim_end_matches(['=', ' ']);
+                format!("{before}{}", setting.after).trim().to_owned()
+            }
+            None => String::new(),
+        }
     }
 
     /// The value of each key that varies, with its words; empty for systems and variants.

@@ -40,8 +40,10 @@ fn describe(cases: &[&Case], noun: &str) -> Option<String> {
 
     let (fewest, most) = keys.iter().minmax().into_option()?;
     let (shortest, longest) = seconds.iter().minmax().into_option()?;
-    let (fewest, most) = (count(*fewest), count(*most));
-    let (shortest, longest) = (rough_time(*shortest), rough_time(*longest));
+    let fewest = count(*fewest);
+    let most = count(*most);
+    let shortest = rough_time(*shortest);
+    let longest = rough_time(*longest);
     let some_keys = format!("{} keys", range(&fewest, &most));
     let some_time = format!("over {} of each trial", range(&shortest, &longest));
 

@@ -298,8 +298,11 @@ pub(super) fn whose_flows(profiles: &[&Profile], selection: &Selection) -> Strin
 
     let mut flows = profiles.iter().flat_map(|case| &case.flows);
     let is_other = |advice: &FlowAdvice| advice.is_subject && clients != [advice.client.as_str()];
+    if selection.flow.is_some() || !flows.any(is_other) {
+        return String::new();
+    }
+
     match clients[..] {
-        _ if selection.flow.is_some() || !flows.any(is_other) => String::new(),
         [] => String::new(),
         [client] => format!(" for {}", quoted(client)),
         _ => " for the worst client".to_owned(),

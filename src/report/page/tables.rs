@@ -169,7 +169,10 @@ fn cell(cell: &TableCell, column: &TableColumn, intervals: Intervals) -> Markup 
 }
 
 fn tooltip(cell: &TableCell) -> Option<String> {
-    (!cell.interval.is_empty()).then(|| format!("95 % interval: {}", cell.interval))
+    if cell.interval.is_empty() {
+        return None;
+    }
+    Some(format!("95 % interval: {}", cell.interval))
 }
 
 fn class_of_mark(mark: Mark) -> &'static str {

@@ -110,7 +110,8 @@ impl CommonQueue {
         } else {
             "busy"
         };
-        let (shortest, longest) = (seconds(self.shortest_wait), seconds(self.longest_wait));
+        let shortest = seconds(self.shortest_wait);
+        let longest = seconds(self.longest_wait);
         let wait = if shortest == longest {
             shortest
         } else {

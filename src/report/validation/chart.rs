@@ -77,10 +77,11 @@ fn at_mark(estimate: &Estimate, unit: MetricUnit) -> Value {
 
     Value {
         is_at_least: false,
-        number: estimate
-            .value
-            .is_finite()
-            .then(|| for_drawing(estimate.value)),
+        number: if estimate.value.is_finite() {
+            Some(for_drawing(estimate.value))
+        } else {
+            None
+        },
         text,
         interval,
     }

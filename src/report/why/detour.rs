@@ -64,9 +64,12 @@ fn ordinal(copies: u8) -> String {
 /// ` in LOCATION` to append to a cache's name; empty if the read was served at the client's
 /// location.
 pub(super) fn cache_location(context: &ReadContext) -> String {
-    served_elsewhere(context).map_or_else(String::new, |location| {
-        format!(" in {}", context.location_name(location))
-    })
+    match served_elsewhere(context) {
+        Some(location) => {
+            format!(" in {}", context.location_name(location))
+        }
+        None => String::new(),
+    }
 }
 
 /// The location that served the read, if it is not the client's.

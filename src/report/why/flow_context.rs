@@ -39,7 +39,11 @@ impl<'a> FlowContext<'a> {
         let last = &self.facts.last;
         let age = self.facts.flow().keep_needed?;
         let fetched = last.write?.committed + age;
-        (age > Span::ZERO && fetched < last.operation.begun).then_some(fetched)
+        if age > Span::ZERO && fetched < last.operation.begun {
+            Some(fetched)
+        } else {
+            None
+        }
     }
 
     /// Whether the last step is held against another key than its own.
@@ -76,10 +80,14 @@ impl<'a> FlowContext<'a> {
     /// A step for each key with its decisive write, in the order of the commits. A write that never
     /// committed comes last.
     pub(super) fn keys(&self) -> Vec<(&'a StepFacts, Option<DecisiveWrite>)> {
-        let earlier = self.facts.earlier.iter().filter(|_| self.has_two_keys());
-        let steps = earlier.chain([&self.facts.last]);
+        let mut keys = Vec::new();
+        if let Some(earlier) = &self.facts.earlier
+            && self.has_two_keys()
+        {
+            keys.push((earlier, earlier.write));
+        }
+        keys.push((&self.facts.last, self.facts.last.write));
 
-        let mut keys: Vec<_> = steps.map(|step| (step, step.write)).collect();
         keys.sort_by_key(|&(step, write)| match write {
             Some(write) => (write.committed, self.writing_step(step, &write.record)),
             None => (Time::NEVER, None),

@@ -185,13 +185,15 @@ fn overwritten_change(context: &ReadContext) -> Option<String> {
 
     let &(older, at) = commits.last()?;
     let &(newer, _) = commits.iter().max()?;
-    (newer > older).then(|| {
-        format!(
+    if newer > older {
+        Some(format!(
             "Version {newer} had arrived from the source, but an older change, version {older}, \
              replaced it at {}.",
             format_time(at)
-        )
-    })
+        ))
+    } else {
+        None
+    }
 }
 
 fn reason(context: &ReadContext, replica: ReplicaIx, setback: Setback) -> &'static str {

@@ -95,7 +95,8 @@ pub fn without_broken_flows(query: &WhyQuery, trial: &RecordedTrial) -> String {
 
     let in_trial = trial_name(case, query.trial);
     if let Some(name) = &query.client {
-        let (name, criteria) = (escape(name), query.criteria());
+        let name = escape(name);
+        let criteria = query.criteria();
         let with_step = if criteria.is_empty() {
             ""
         } else {

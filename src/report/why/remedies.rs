@@ -243,9 +243,12 @@ fn problem_and_best_remedy(case: &Case, ranking: &Ranking) -> String {
     }
 
     if let Some(contender) = ranking.contender() {
-        let proven = ranking.best().map_or_else(String::new, |best| {
-            format!(" Clearly helps, but less: {}.", label(&best.remedy))
-        });
+        let proven = match ranking.best() {
+            Some(best) => {
+                format!(" Clearly helps, but less: {}.", label(&best.remedy))
+            }
+            None => String::new(),
+        };
         return format!(
             "{problem} Probably the best remedy: {}. The trials are too few to be sure: raise \
              --trials.{proven}",

@@ -41,8 +41,11 @@ pub(super) fn way_of_the_old_value(context: &ReadContext) -> Vec<String> {
 pub(super) fn cache_answer_sentence(context: &ReadContext) -> Option<String> {
     let facts = context.facts;
     let has_entry = facts.value_path.entries().next().is_some();
-    (has_entry || facts.source != AnswerSource::Fetched)
-        .then(|| format!("The read {}.", how_it_was_answered(context)))
+    if has_entry || facts.source != AnswerSource::Fetched {
+        Some(format!("The read {}.", how_it_was_answered(context)))
+    } else {
+        None
+    }
 }
 
 fn write_sentence(context: &ReadContext) -> String {

@@ -145,7 +145,10 @@ fn why_no_flow_value(case: &Case, selection: &Selection) -> Option<String> {
         ),
         _ => (flows.iter().any(can_break), "can break for this cause"),
     };
-    (!is_present).then(|| format!("no step{of_client} {missing}"))
+    if is_present {
+        return None;
+    }
+    Some(format!("no step{of_client} {missing}"))
 }
 
 /// The reason why the results of this case have no such rows; `None` if they may have some.

@@ -362,7 +362,8 @@ fn key_names(case: &Case, step: &FlowStep) -> String {
 
 /// The error if the keys of a namespace cannot be divided evenly among their names.
 fn incomplete_item_error(case: &Case, step: &FlowStep, place: SourceRange) -> Option<Diagnostic> {
-    let (count, per_item) = (key_count(case, step), usize::from(step.key.of));
+    let count = key_count(case, step);
+    let per_item = usize::from(step.key.of);
     if count.is_multiple_of(per_item) {
         return None;
     }

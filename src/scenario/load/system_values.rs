@@ -159,7 +159,10 @@ fn evidence(document: &Document, node: &Node) -> Option<Evidence> {
                 None => is_changed = true,
             }
         }
-        return (!is_changed || weakest == Evidence::Assumed).then_some(weakest);
+        if is_changed && weakest != Evidence::Assumed {
+            return None;
+        }
+        return Some(weakest);
     }
 
     let source = document.sources().locate(&node.place)?;

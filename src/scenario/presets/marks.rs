@@ -45,7 +45,10 @@ impl<'a> Checked<'a> {
             let is_number = part.bytes().all(|byte| byte.is_ascii_digit());
             is_number.then_some(part.len())
         });
-        digits.eq([4, 2, 2].map(Some)).then(|| Checked {
+        if !digits.eq([4, 2, 2].map(Some)) {
+            return None;
+        }
+        Some(Checked {
             date,
             has_sources: has_citation(sources),
         })

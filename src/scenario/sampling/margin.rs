@@ -132,7 +132,9 @@ fn duration_of_operation(case: &Case, clients: &Population) -> Span {
     let namespace = &case.namespaces[*namespace];
 
     let mut duration = longest(access_delay.as_ref());
-    if let Some(retries) = retries.filter(|_| namespace.may_fail) {
+    if let Some(retries) = *retries
+        && namespace.may_fail
+    {
         let attempt = timeout.or(namespace.timeout).unwrap_or_default();
         duration = with_retries(duration + attempt, retries);
     }

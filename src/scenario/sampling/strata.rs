@@ -140,7 +140,8 @@ impl Allocation {
     pub(super) fn density_for(&self, operations: f64) -> f64 {
         // Bisection of the logarithm, to a precision of 0.01 %.
         const STEPS: u32 = 20;
-        let (mut low, mut high) = (1e-18, 1e12);
+        let mut low = 1e-18;
+        let mut high = 1e12;
         for _ in 0..STEPS {
             let middle = f64::sqrt(low * high);
             if self.work_at(middle) <= operations {

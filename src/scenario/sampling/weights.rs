@@ -20,10 +20,14 @@ impl TrafficSums {
 
     /// `None` without traffic.
     fn means(self) -> Option<WeightMeans> {
-        (self.simulated > 0.0).then(|| WeightMeans {
-            of_simulated: self.all / self.simulated,
-            typical: self.times_weight / self.all,
-        })
+        if self.simulated > 0.0 {
+            Some(WeightMeans {
+                of_simulated: self.all / self.simulated,
+                typical: self.times_weight / self.all,
+            })
+        } else {
+            None
+        }
     }
 }
 

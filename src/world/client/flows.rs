@@ -48,7 +48,11 @@ impl<'a> World<'a> {
         let flow = case.populations[next.population].step?.flow;
 
         let writes = !matches!(next.arrival.kind, OpKind::Read | OpKind::List);
-        (writes || !case.flows[flow].follows_writes_only).then_some(flow)
+        if writes || !case.flows[flow].follows_writes_only {
+            Some(flow)
+        } else {
+            None
+        }
     }
 
     /// Begins a flow at its arrival. `ttls` are those of its first operation, and `closed_loop` is
@@ -239,7 +243,8 @@ impl World<'_> {
         let (flow, step) = self.spec_of(id);
         let findings = self.compare_answers(id, parts);
         let running = &self.flows.running[id];
-        let (flow_index, index) = (running.flow, running.step());
+        let flow_index = running.flow;
+        let index = running.step();
         let weight = running.weight;
 
         // Waiting does not bring back a version that is gone.
@@ -390,7 +395,8 @@ impl World<'_> {
         let ended = self.flows.running.remove(id);
 
         let is_measured = ended.weight > 0;
-        self.log_end(&ended, broken.filter(|_| is_measured));
+        let measured_break = if is_measured { broken } else { None };
+        self.log_end(&ended, measured_break);
 
         if is_measured {
             let tally = &mut self.flows.tallies[ended.flow];

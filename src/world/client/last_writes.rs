@@ -178,7 +178,8 @@ impl Gap {
     fn time_before(&self, arrivals: f64) -> Option<Time> {
         let next = self.arrivals.partition_point(|&sum| sum <= arrivals);
         let whole_steps = next.checked_sub(1)?;
-        let (passed, reached) = (self.arrivals[whole_steps], self.arrivals.get(next)?);
+        let passed = self.arrivals[whole_steps];
+        let reached = self.arrivals.get(next)?;
 
         let steps = whole_steps as f64 + (arrivals - passed) / (reached - passed);
         let before = Span::from_nanos_f64(steps * self.step.as_nanos() as f64);

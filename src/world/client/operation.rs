@@ -409,9 +409,10 @@ impl World<'_> {
         let now = self.context.now();
         let population = &self.context.trial.case.populations[get.client.population];
         let think = population.think.as_ref();
-        let think_time = think.map_or(Span::ZERO, |think| {
-            think.first_of(Purpose::Think.of(get.rng_stream))
-        });
+        let think_time = match think {
+            Some(think) => think.first_of(Purpose::Think.of(get.rng_stream)),
+            None => Span::ZERO,
+        };
         let put = Operation {
             phase: Phase::Writing,
             rng_stream: Purpose::Put.of(get.rng_stream),

@@ -38,10 +38,14 @@ impl Faults<'_> {
             let FaultEffect::StoreErrors { namespaces, share } = &active.fault.effect else {
                 return None;
             };
-            namespaces.contains(&namespace).then(|| ErrorSource {
-                share: *share,
-                label: self.occurrence_labels[active.occurrence as usize],
-            })
+            if namespaces.contains(&namespace) {
+                Some(ErrorSource {
+                    share: *share,
+                    label: self.occurrence_labels[active.occurrence as usize],
+                })
+            } else {
+                None
+            }
         })
     }
 }

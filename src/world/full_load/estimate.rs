@@ -95,7 +95,10 @@ impl Estimator<'_> {
         }
 
         let is_quiet = estimate.intervals.iter().all(|it| queue.is_quiet(it));
-        (!is_quiet).then_some(estimate)
+        if is_quiet {
+            return None;
+        }
+        Some(estimate)
     }
 
     /// The intervals of a segment, in which the rate of each kind is its factor times the `shape`.

@@ -220,7 +220,10 @@ impl<'a> LoneQueue<'a> {
     fn observe(&mut self, interval: &Interval, time: Range<Time>, seconds: f64) -> Stage {
         let rate = interval.unslowed_rate();
         let ends = self.now + seconds;
-        let (mut arrived, mut refused, mut busy, mut queued) = (0, 0, 0, 0);
+        let mut arrived = 0;
+        let mut refused = 0;
+        let mut busy = 0;
+        let mut queued = 0;
         let mut most_queued = 0;
         let mut at_once = 0;
         let mut sorted = Vec::new();

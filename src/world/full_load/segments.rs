@@ -45,7 +45,8 @@ pub(super) fn segments(bins: &[Evidence]) -> Vec<Range<usize>> {
             continue;
         };
 
-        let (from, until) = (range.start + run.start, range.start + run.end);
+        let from = range.start + run.start;
+        let until = range.start + run.end;
         let parts = [range.start..from, from..until, until..range.end];
         unsearched.extend(parts.into_iter().filter(|part| !part.is_empty()));
     }
@@ -127,7 +128,9 @@ impl<'a> Sums<'a> {
 
         let mut length = 1;
         while length < count {
-            (length..=count).for_each(|end| consider(end - length..end));
+            for end in length..=count {
+                consider(end - length..end);
+            }
             length += length.div_ceil(2);
         }
 

@@ -59,5 +59,5 @@ pub(super) fn changed_resource(
     let has_changed = most_errors > ERRORS_OF_A_SEGMENT
         || sum(&of_sites) > ERRORS_OF_ALL * (of_sites.len() as f64).sqrt()
         || sum(&of_quotas) > ERRORS_OF_ALL * of_quotas.len() as f64;
-    most_changed.filter(|_| has_changed)
+    if has_changed { most_changed } else { None }
 }

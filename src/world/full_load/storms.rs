@@ -82,7 +82,9 @@ fn impatiences(case: &Case, unusual_wait: Span) -> Vec<Impatience> {
         }));
 
         // A fetch that times out fills no cache, so the reads that would have hit fetch, too.
-        if let Some(limit) = namespace.timeout.filter(|_| namespace.has_caches()) {
+        if let Some(limit) = namespace.timeout
+            && namespace.has_caches()
+        {
             let readers = case.clients(clients.namespace);
             all.push(Impatience {
                 limit,

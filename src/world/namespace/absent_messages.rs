@@ -155,8 +155,12 @@ impl NamespaceState<'_> {
         }
 
         let has_leader = self.spec.capabilities.leader.is_some();
-        let rate = self.absent.rates.get(&(!has_leader).then_some(coordinator));
-        rate.copied().unwrap_or_default()
+        let coordinator = if has_leader { None } else { Some(coordinator) };
+        self.absent
+            .rates
+            .get(&coordinator)
+            .copied()
+            .unwrap_or_default()
     }
 
     fn update_absent_rates(&mut self, trial: &Trial, now: Time) {
@@ -174,7 +178,11 @@ impl NamespaceState<'_> {
                 let absent = gets * share.of_reads + stream.mix.share_of_writes() * share.of_writes;
 
                 let nearest = self.placement.nearest[stream.location][0];
-                let coordinator = (!has_leader).then(|| self.placement.at[nearest]);
+                let coordinator = if has_leader {
+                    None
+                } else {
+                    Some(self.placement.at[nearest])
+                };
                 let rate = self.absent.rates.entry(coordinator).or_default();
                 *rate += absent * stream.process.rate_at(now);
                 is_steady &= stream.process.is_steady();

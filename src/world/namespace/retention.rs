@@ -89,12 +89,16 @@ impl Retention {
             Freeing::Always => Span::ZERO,
         };
         let duration = time_in_caches(spec) + margin;
-        (duration < rules.simulated_span).then(|| Retention {
-            freeing: rules.freeing,
-            duration,
-            commits: 0,
-            checkpoints: KeyMap::default(),
-        })
+        if duration < rules.simulated_span {
+            Some(Retention {
+                freeing: rules.freeing,
+                duration,
+                commits: 0,
+                checkpoints: KeyMap::default(),
+            })
+        } else {
+            None
+        }
     }
 
     /// Handles a commit of a key. Returns the oldest version to keep, if it is time to free.

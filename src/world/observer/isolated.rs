@@ -276,8 +276,11 @@ struct Weighted<T> {
 
 impl<T> Weighted<T> {
     fn new(alternatives: Vec<T>, weights: Vec<f64>) -> Weighted<T> {
-        let choice = (weights.len() > 1)
-            .then(|| WeightedAliasIndex::new(weights).expect("all weights are positive"));
+        let choice = if weights.len() > 1 {
+            Some(WeightedAliasIndex::new(weights).expect("all weights are positive"))
+        } else {
+            None
+        };
         Weighted {
             alternatives,
             choice,

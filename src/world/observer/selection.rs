@@ -29,10 +29,14 @@ impl Observed {
         let is_rounded_up = Probability::new(wanted.fract()).is_some_and(|it| it.occurs(bits));
         let weight = wanted as u64 + u64::from(is_rounded_up);
 
-        (weight > 0 && now >= trial.case.warmup).then(|| Observed {
-            weight,
-            until: trial.traffic_until(now),
-        })
+        if weight > 0 && now >= trial.case.warmup {
+            Some(Observed {
+                weight,
+                until: trial.traffic_until(now),
+            })
+        } else {
+            None
+        }
     }
 
     /// Whether a later stretch of a sample has begun by this time. What its traffic does says

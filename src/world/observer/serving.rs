@@ -210,8 +210,11 @@ impl World<'_> {
             now: self.context.now(),
         };
 
-        let upper = self.context.upper_to_ask(namespace, location);
-        let upper = upper.filter(|_| !by_version);
+        let upper = if by_version {
+            None
+        } else {
+            self.context.upper_to_ask(namespace, location)
+        };
         let (answer, deadline) = inspection.answer_of_store(upper.unwrap_or(location));
         let is_stored =
             answer == WorstAnswer::Fresh && !self.context.is_closed(namespace, location);

@@ -15,7 +15,10 @@ impl NamespaceState<'_> {
     #[inline]
     pub(super) fn lag_of_message(&mut self, context: &Context, outgoing: OutgoingMessage) -> Span {
         let OutgoingMessage { trip, delivery, .. } = outgoing;
-        let (Delivery::InOrder, Participant::Replica(follower)) = (delivery, trip.to) else {
+        if !matches!(delivery, Delivery::InOrder) {
+            return Span::ZERO;
+        }
+        let Participant::Replica(follower) = trip.to else {
             return Span::ZERO;
         };
 

@@ -411,10 +411,14 @@ impl World<'_> {
         let kind = running.exchange.kind;
         let ends = Endpoints::new(running.exchange.coordinator, running.from);
         let has_read = kind == ExchangeKind::Read && snapshot.failure.is_none();
-        let value = (has_read && !running.put.absent).then(|| SentValue {
-            thinning: running.thinning,
-            ..SentValue::new(subject.namespace, subject.key, snapshot.version)
-        });
+        let value = if has_read && !running.put.absent {
+            Some(SentValue {
+                thinning: running.thinning,
+                ..SentValue::new(subject.namespace, subject.key, snapshot.version)
+            })
+        } else {
+            None
+        };
 
         let state = &mut self.namespaces[subject.namespace];
         if has_read && state.spec.policy.hedges_by_quantile() {

@@ -86,7 +86,11 @@ impl World<'_> {
 
         let awaited = Awaited::VersionOfTerm(version);
         let has = |one| state.has_awaited(one, read.exchange.key, awaited, self.context.now());
-        (has(primary) && !has(replica)).then_some((replica, awaited))
+        if has(primary) && !has(replica) {
+            Some((replica, awaited))
+        } else {
+            None
+        }
     }
 
     /// Adds a position in the log to the answer that a replica is about to send to a user with a
@@ -169,7 +173,10 @@ impl NamespaceState<'_> {
     ) -> Option<ReplicaIx> {
         let replica = self.route_of(&read.exchange).serving_replica()?;
         let awaited = requirement.required.into();
-        (!self.has_awaited(replica, read.exchange.key, awaited, now)).then_some(replica)
+        if self.has_awaited(replica, read.exchange.key, awaited, now) {
+            return None;
+        }
+        Some(replica)
     }
 
     /// The replica that a read tries next, because the one that it has asked is `behind`; `None` if

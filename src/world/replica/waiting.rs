@@ -66,7 +66,10 @@ impl World<'_> {
         self.release_version_waiters(namespace);
 
         let state = &mut self.namespaces[namespace];
-        let (Some(_), Some(leader)) = (state.replicas.log(), state.leader()) else {
+        if state.replicas.log().is_none() {
+            return;
+        }
+        let Some(leader) = state.leader() else {
             return;
         };
 

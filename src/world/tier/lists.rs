@@ -214,9 +214,10 @@ impl NamespaceState<'_> {
         let upper = self.spec.upper.as_ref();
         let read = Request {
             key,
-            from: upper.map_or(request.location, |upper| {
-                upper.location_for(request.location)
-            }),
+            from: match upper {
+                Some(upper) => upper.location_for(request.location),
+                None => request.location,
+            },
             ..request.request()
         };
         is_kept_list.then(|| self.version_on_route(read, now))

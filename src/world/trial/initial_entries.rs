@@ -122,7 +122,9 @@ impl Trial<'_> {
             return None;
         }
 
-        let (mut id, mut key, mut delay) = (id, key, Span::ZERO);
+        let mut id = id;
+        let mut key = key;
+        let mut delay = Span::ZERO;
         if let Some(leading) = leading_key(self.case, id, key) {
             (id.namespace, key, delay) = (leading.namespace, leading.key, leading.lead);
         }

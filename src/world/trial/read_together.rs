@@ -58,7 +58,11 @@ fn are_cached_alike(case: &Case, cache: CacheId, a: &FlowStep, b: &FlowStep) -> 
     let ttl_of = |step: &FlowStep| {
         let rules = case.namespaces[step.namespace].tier(cache.tier)?;
         let is_plain_read = step.kind == OpKind::Read && step.at.is_empty();
-        (is_plain_read && rules.sub_caches == 1).then_some(rules.ttl.mean)
+        if is_plain_read && rules.sub_caches == 1 {
+            Some(rules.ttl.mean)
+        } else {
+            None
+        }
     };
 
     !use_same_key(a, b) && a.keys == b.keys && ttl_of(a).is_some() && ttl_of(a) == ttl_of(b)

@@ -132,9 +132,11 @@ impl Trial<'_> {
                 .fold(reads.at(location), miss_rate)
         };
 
-        let (Tier::Upper, Some(upper)) = (tier, &spec.upper) else {
-            return arriving_from(location) / f64::from(rules.sub_caches);
+        let upper = match &spec.upper {
+            Some(upper) if tier == Tier::Upper => upper,
+            _ => return arriving_from(location) / f64::from(rules.sub_caches),
         };
+
         let mut rate = 0.0;
         for (position, &serving) in upper.serving.iter().enumerate() {
             if serving == upper.serving[location] {
@@ -156,7 +158,8 @@ impl Trial<'_> {
 
         let mut rate = 0.0;
         for &index in &spec.populations {
-            let (clients, client_keys) = (&self.case.populations[index], &self.keys[index]);
+            let clients = &self.case.populations[index];
+            let client_keys = &self.keys[index];
             // Clients whose lists have other keys have lists of their own.
             if listed_keys(clients, KeyId(keys.start), key_count) != *keys {
                 continue;

@@ -134,7 +134,11 @@ impl<F: Copy + PartialEq> Cache<F> {
     pub fn end_of_entry(&self, key: KeyId, now: Time, rules: &TierSpec) -> Option<Time> {
         let expires = self.entries.get(key)?.expires;
         let idle_at = self.idle_at(key);
-        (now < idle_at && now < expires + rules.max_stale_time()).then(|| expires.min(idle_at))
+        if now < idle_at && now < expires + rules.max_stale_time() {
+            Some(expires.min(idle_at))
+        } else {
+            None
+        }
     }
 
     /// The value that stale-if-error allows at `now`, after a failed fetch.

@@ -190,9 +190,11 @@ impl<'a> Route<'a> {
         // The asker knows no better replica, but one that cannot serve may know one.
         let replica = self.serving_replica()?;
         let better = self.to(self.destination_from(here));
-        self.placement
-            .is_known_down(here, replica)
-            .then_some(better.with_target(Target::Fixed))
+        if self.placement.is_known_down(here, replica) {
+            Some(better.with_target(Target::Fixed))
+        } else {
+            None
+        }
     }
 
     /// The route of a read that was sent back to its asker, who now turns to `replica`.

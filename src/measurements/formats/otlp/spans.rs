@@ -146,10 +146,14 @@ impl WrittenSpan {
             _ if has_failed => Outcome::Failed,
             outcome => outcome.unwrap_or(Outcome::Answered),
         };
-        let parent = (!self.parent_span_id.is_empty()).then(|| SpanId {
-            trace: self.trace_id.clone(),
-            span: self.parent_span_id,
-        });
+        let parent = if self.parent_span_id.is_empty() {
+            None
+        } else {
+            Some(SpanId {
+                trace: self.trace_id.clone(),
+                span: self.parent_span_id,
+            })
+        };
         let key = self.attributes.text(&["url.path", "url.full"]);
 
         Ok(Span {

@@ -184,9 +184,8 @@ fn diluting_interval(source: &Source, cases: &[usize]) -> Option<f64> {
         let point = source.curves(case).next()?.timeline.first()?;
         let interval = point.to - point.from;
         let mut incidents = course(source, case, Vec::new()).incidents.into_iter();
-        incidents
-            .any(|(from, to)| to - from < interval)
-            .then_some(interval)
+        let has_shorter = incidents.any(|(from, to)| to - from < interval);
+        has_shorter.then_some(interval)
     })
 }
 

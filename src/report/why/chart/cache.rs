@@ -56,8 +56,10 @@ impl Cache {
         for (tier, entry) in path.entries() {
             let served_expired = if tier == Tier::Upper {
                 upper_had_expired.then_some(facts.snapshot.relayed_at)
+            } else if tier == first && first_had_expired {
+                Some(facts.served.left)
             } else {
-                (tier == first && first_had_expired).then_some(facts.served.left)
+                None
             };
 
             caches.push(Cache {

@@ -261,7 +261,11 @@ fn limiting_upper_ttl(cases: &[Case], name: &str) -> Option<Span> {
     let edge_varies = ttls_by_case.iter().any(|ttls| ttls.edge != first.edge);
     let upper_is_fixed = ttls_by_case.iter().all(|ttls| ttls.upper == first.upper);
     let edge_is_shorter = ttls_by_case.iter().any(|ttls| ttls.edge < first.upper);
-    (edge_varies && upper_is_fixed && edge_is_shorter).then_some(first.upper)
+    if edge_varies && upper_is_fixed && edge_is_shorter {
+        Some(first.upper)
+    } else {
+        None
+    }
 }
 
 /// The mean TTLs of both tiers of a namespace.

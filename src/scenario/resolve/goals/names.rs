@@ -55,14 +55,14 @@ pub(super) fn figure_of_row(measure: Measure) -> Figure {
 
 /// The error for a name that is neither a figure nor a metric.
 pub(super) fn unknown_figure_error(name: &Lexeme) -> GoalError {
-    let help = match probable_name(&name.text.to_lowercase()) {
-        _ if is_former_name_of_stale_for(name.text) => {
-            "use `stale_for`, the longest time for which an old value can be read, or a percentile \
+    let help = if is_former_name_of_stale_for(name.text) {
+        "use `stale_for`, the longest time for which an old value can be read, or a percentile \
              such as `stale_for.p99`"
-                .to_owned()
-        }
-        Some(similar) => format!("did you mean `{similar}`?"),
-        None => "`edgelag list metrics` lists all figures and metrics".to_owned(),
+            .to_owned()
+    } else if let Some(similar) = probable_name(&name.text.to_lowercase()) {
+        format!("did you mean `{similar}`?")
+    } else {
+        "`edgelag list metrics` lists all figures and metrics".to_owned()
     };
     GoalError::new(
         name.range.clone(),

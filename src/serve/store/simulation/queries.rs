@@ -40,9 +40,10 @@ impl Simulation<'_> {
     pub(super) fn map(&self, place: &Place, key: &str) -> Vec<MapEntry> {
         let namespace = place.namespace;
         let key = self.values[namespace].find(&KeyName::new(place, key));
-        let newest = key.map_or(0, |key| {
-            self.newest_committed(namespace, key, self.live.now())
-        });
+        let newest = match key {
+            Some(key) => self.newest_committed(namespace, key, self.live.now()),
+            None => 0,
+        };
 
         let mut entries = Vec::new();
         for (position, location) in self.scenario.case.locations.iter().enumerate() {

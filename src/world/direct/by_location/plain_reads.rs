@@ -268,14 +268,16 @@ impl GroupReads<'_> {
         let mut count = 0;
         for hit in hits {
             let verdict = verdicts.judge(hit.at);
-            let cause = verdict.is_stale().then(|| {
-                cause(
+            let cause = if verdict.is_stale() {
+                Some(cause(
                     readers.first_tier,
                     AnswerSource::Hit,
                     snapshot,
                     verdict.first_missed,
-                )
-            });
+                ))
+            } else {
+                None
+            };
 
             tally.count(hit.at, verdict, cause);
             context.count_answer(hit.rng_stream, hit.at, snapshot.version);
