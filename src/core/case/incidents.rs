@@ -9,7 +9,7 @@ use thiserror::Error;
 
 use super::{Case, Population};
 use crate::base::{LocationIx, Time};
-use crate::model::faults::{Fault, FaultEffect, Occurrence, Schedule};
+use crate::model::faults::{Fault, FaultEffect, FaultKind, Occurrence, Schedule};
 use crate::model::workload::ArrivalProcess;
 use crate::observe::{ActiveTimes, PhaseTimes, Stage};
 
@@ -30,8 +30,8 @@ pub struct Incident {
 /// What happens in an incident.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum IncidentKind {
-    /// A fault or an outage, with its [`Fault::kind`].
-    Fault(&'static str),
+    /// A fault, or the outage of a replica.
+    Fault(FaultKind),
     /// The traffic of all clients rises: a table `[peak.NAME]`.
     Peak,
     /// Clients arrive in bursts.

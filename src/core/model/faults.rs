@@ -16,8 +16,8 @@ pub struct Fault {
     /// A scenario can let a fault strike several locations independently. Each location then has
     /// its own `Fault`, and this field names the location.
     pub location: Option<LocationIx>,
-    /// The name of the fault type in tables: `link-down`, `site-down`, …
-    pub kind: &'static str,
+    /// How the scenario describes it. Several kinds can have the same effect.
+    pub kind: FaultKind,
     /// What happens while the fault is active.
     pub effect: FaultEffect,
     /// When the fault is active.
@@ -25,6 +25,37 @@ pub struct Fault {
     /// Detection delay: the time until other locations know of the fault and can fail over, if the
     /// policy allows it.
     pub detection_delay: Span,
+}
+
+named! {
+    /// The kinds of faults that scenarios and results distinguish.
+    #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+    pub enum FaultKind {
+        /// One replica is down, as `outages` of its namespace says.
+        Outage = "outage",
+        /// A link carries no messages.
+        LinkDown = "link-down",
+        /// A link delays messages.
+        LinkSlow = "link-slow",
+        /// A link loses some messages.
+        LinkLossy = "link-lossy",
+        /// All links between some locations and the others are down.
+        CutOff = "cut-off",
+        /// Locations are down, or their caches.
+        SiteDown = "site-down",
+        /// Locations serve and send slowly.
+        SiteSlow = "site-slow",
+        /// The clocks of locations are wrong.
+        Clock = "clock",
+        /// Purges do not reach caches.
+        PurgeLoss = "purge-loss",
+        /// All replicas of a namespace are down.
+        StoreDown = "store-down",
+        /// Replicas answer with errors.
+        StoreErrors = "store-errors",
+        /// Streams of changes are paused.
+        ChangesPaused = "changes-paused",
+    }
 }
 
 /// When a fault is active.

@@ -3,7 +3,7 @@
 use crate::trials::{CaseTrials, per_trial};
 use edgelag_core::base::{LocationIx, NamespaceIx, Span};
 use edgelag_core::case::{Case, Namespace};
-use edgelag_core::model::faults::{Fault, FaultEffect, Schedule};
+use edgelag_core::model::faults::{Fault, FaultEffect, FaultKind, Schedule};
 use edgelag_core::observe::{FaultPeriod, Observations};
 
 /// One occurrence of a fault.
@@ -27,27 +27,20 @@ const MAX_NAMED: usize = 3;
 /// Stands in labels for all locations.
 const ANY_LOCATION: &str = "any";
 
-/// The labels of faults, by kind. `*` stands for the location.
-const FAULT_LABELS: [(&str, &str); 12] = [
-    ("outage", "* down"),
-    ("site-down", "* down"),
-    ("link-down", "* down"),
-    ("link-slow", "* slow"),
-    ("site-slow", "* slow"),
-    ("link-lossy", "* lossy"),
-    ("cut-off", "* cut off"),
-    ("clock", "clock skew in *"),
-    ("purge-loss", "purges dropped"),
-    ("store-down", "all replicas down"),
-    ("store-errors", "store returns errors"),
-    ("changes-paused", "changes paused"),
-];
-
 /// What a fault does, with its locations, such as `FRA down`.
 pub fn fault_label(case: &Case, fault: &Fault, namespace: &Namespace) -> String {
-    let known = FAULT_LABELS.iter().find(|(kind, _)| *kind == fault.kind);
-    let label = known.map_or("*", |(_, label)| label);
-    label.replace('*', &location_text(case, fault, namespace))
+    let place = location_text(case, fault, namespace);
+    match fault.kind {
+        FaultKind::Outage | FaultKind::SiteDown | FaultKind::LinkDown => format!("{place} down"),
+        FaultKind::LinkSlow | FaultKind::SiteSlow => format!("{place} slow"),
+        FaultKind::LinkLossy => format!("{place} lossy"),
+        FaultKind::CutOff => format!("{place} cut off"),
+        FaultKind::Clock => format!("clock skew in {place}"),
+        FaultKind::PurgeLoss => "purges dropped".to_owned(),
+        FaultKind::StoreDown => "all replicas down".to_owned(),
+        FaultKind::StoreErrors => "store returns errors".to_owned(),
+        FaultKind::ChangesPaused => "changes paused".to_owned(),
+    }
 }
 
 /// The occurrences of the faults that affect a namespace.
@@ -72,7 +65,7 @@ pub(crate) fn fault_intervals(outcome: &CaseTrials, namespace: NamespaceIx) -> V
                 intervals.push(FaultInterval {
                     trial,
                     location: location.clone(),
-                    kind: fault.kind,
+                    kind: fault.kind.name(),
                     from: Span::from_nanos(period.from).as_secs_f64(),
                     to: Span::from_nanos(period.until).as_secs_f64(),
                 });
@@ -93,7 +86,9 @@ fn periods_of(trial: &Observations, fault: usize) -> Vec<FaultPeriod> {
 /// The location of a fault in words.
 fn location_text(case: &Case, fault: &Fault, namespace: &Namespace) -> String {
     match &fault.effect {
-        FaultEffect::Link { ends, .. } if fault.kind == "cut-off" => link_end(case, &ends.from),
+        FaultEffect::Link { ends, .. } if fault.kind == FaultKind::CutOff => {
+            link_end(case, &ends.from)
+        }
         FaultEffect::Link { ends, .. } => {
             let arrow = if ends.one_way { "→" } else { "–" };
             let from = link_end(case, &ends.from);

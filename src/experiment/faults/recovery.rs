@@ -109,7 +109,7 @@ pub(crate) fn recoveries(outcome: &CaseTrials, namespace: usize) -> Vec<Recovery
         for estimate in estimates {
             recoveries.push(Recovery {
                 fault: fault.name.clone(),
-                kind: fault.kind,
+                kind: fault.kind.name(),
                 metric: estimate.metric,
                 stat: estimate.stat,
                 estimate: estimate.sampled.estimate,

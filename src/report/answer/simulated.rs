@@ -8,7 +8,7 @@ use edgelag_core::case::{
     Case, Figure, Flow, FlowStep, Incident, IncidentKind, Namespace, Stream, Timing,
 };
 use edgelag_core::model::cache::{Tier, TierSpec};
-use edgelag_core::model::faults::FaultEffect;
+use edgelag_core::model::faults::{FaultEffect, FaultKind};
 use edgelag_core::model::price::CostItem;
 use edgelag_core::model::replication::Policy;
 use edgelag_core::model::topology;
@@ -486,7 +486,7 @@ fn in_all_cases(cases: &[&Case], describe: fn(&Case) -> Vec<String>) -> String {
 
 fn faults(case: &Case) -> Vec<String> {
     // Faults of one kind at one time are one fault in several places.
-    let mut grouped: IndexMap<(&str, String), Vec<String>> = IndexMap::new();
+    let mut grouped: IndexMap<(FaultKind, String), Vec<String>> = IndexMap::new();
     for incident in case.incidents() {
         if let IncidentKind::Fault(kind) = incident.kind {
             let places = grouped
@@ -545,28 +545,28 @@ fn added_rate(case: &Case, peak: &Incident) -> f64 {
     total
 }
 
-fn fault_words(kind: &str, places: &str) -> String {
+fn fault_words(kind: FaultKind, places: &str) -> String {
     match kind {
-        "outage" => format!("replica in {places} down"),
-        "site-down" => format!("{places} down"),
-        "site-slow" => format!("{places} slow"),
-        "cut-off" => format!("{places} cut off"),
-        "link-down" => format!("link {places} down"),
-        "link-slow" => format!("link {places} slow"),
-        "link-lossy" => format!("link {places} lossy"),
-        "clock" => format!("wrong clock in {places}"),
-        "store-down" => "store down".to_owned(),
-        "store-errors" => "store returns errors".to_owned(),
-        "purge-loss" => "purges lost".to_owned(),
-        "changes-paused" => "changes paused".to_owned(),
-        _ => format!("{kind} in {places}"),
+        FaultKind::Outage => format!("replica in {places} down"),
+        FaultKind::SiteDown => format!("{places} down"),
+        FaultKind::SiteSlow => format!("{places} slow"),
+        FaultKind::CutOff => format!("{places} cut off"),
+        FaultKind::LinkDown => format!("link {places} down"),
+        FaultKind::LinkSlow => format!("link {places} slow"),
+        FaultKind::LinkLossy => format!("link {places} lossy"),
+        FaultKind::Clock => format!("wrong clock in {places}"),
+        FaultKind::StoreDown => "store down".to_owned(),
+        FaultKind::StoreErrors => "store returns errors".to_owned(),
+        FaultKind::PurgeLoss => "purges lost".to_owned(),
+        FaultKind::ChangesPaused => "changes paused".to_owned(),
     }
 }
 
 /// The places of a fault or, for links, one text with both ends.
 fn fault_places(case: &Case, incident: &Incident) -> Vec<String> {
     let fault = case.faults.iter().find(|fault| fault.name == incident.name);
-    let Some(fault) = fault.filter(|fault| fault.kind != "cut-off" && fault.location.is_none())
+    let Some(fault) =
+        fault.filter(|fault| fault.kind != FaultKind::CutOff && fault.location.is_none())
     else {
         return places(case, incident.places.iter().copied());
     };

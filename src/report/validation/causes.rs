@@ -6,9 +6,9 @@ use std::ops::Range;
 use indexmap::IndexMap;
 use itertools::Itertools;
 
-use super::groups::{ComparedPercentiles, Group};
+use super::groups::{ComparedPercentiles, Group, share_of};
 use crate::text::format::seconds;
-use edgelag_core::case::MetricName;
+use edgelag_core::case::{MetricName, Stat};
 use edgelag_experiment::{Conformity, Validated};
 
 /// A smaller difference of latencies shows nothing, in seconds.
@@ -82,7 +82,7 @@ impl CommonQueue {
             }
 
             let percentiles = group.percentiles()?;
-            let typical = group.stat("mean").unwrap_or(percentiles.median);
+            let typical = group.stat(Stat::Mean).unwrap_or(percentiles.median);
             let wait = excess(typical);
             if !looks_like_queueing(&percentiles, wait) {
                 return None;
@@ -160,6 +160,7 @@ fn cause(group: Group, groups: &[Group]) -> String {
 fn cause_of_latency(group: Group, percentiles: &ComparedPercentiles, groups: &[Group]) -> String {
     let operation = group.operation();
     let median = percentiles.median;
+    // The lowest percentiles, as far as they are much faster than predicted.
     let much_faster: Vec<&Validated> = percentiles
         .all
         .iter()
@@ -223,7 +224,7 @@ fn is_shifted_by(percentiles: &ComparedPercentiles, shift: f64) -> bool {
     percentiles
         .all
         .iter()
-        .filter(|value| value.measured.stat.as_str() <= "p90")
+        .filter(|value| share_of(value).is_some_and(|share| share <= 0.9))
         .all(|value| (excess(value) - shift).abs() < tolerance)
 }
 

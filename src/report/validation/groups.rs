@@ -1,6 +1,7 @@
 //! Compared values, grouped by what they measure, and their names.
 
-use edgelag_core::case::MetricName;
+use edgelag_core::case::{Metric, MetricName, Stat};
+use edgelag_core::dist::PercentileKey;
 use edgelag_experiment::{Conformity, Observation, Validated};
 
 /// The values of one metric, at one location and for one operation. There is at least one, and
@@ -49,9 +50,11 @@ impl<'v> Group<'v> {
             .any(|value| value.verdict == Conformity::Fail)
     }
 
-    /// The value of a statistic, such as `mean` or `p50`.
-    pub(super) fn stat(self, name: &str) -> Option<&'v Validated> {
-        self.values.iter().find(|value| value.measured.stat == name)
+    /// `None` if this statistic was not measured.
+    pub(super) fn stat(self, stat: Stat) -> Option<&'v Validated> {
+        self.values
+            .iter()
+            .find(|value| value.measured.stat == stat.name())
     }
 
     /// `None` if it has none.
@@ -59,7 +62,7 @@ impl<'v> Group<'v> {
         let all: Vec<&Validated> = self
             .values
             .iter()
-            .filter(|value| value.measured.stat.starts_with('p'))
+            .filter(|value| share_of(value).is_some())
             .collect();
         let lowest = *all.first()?;
         let highest = *all.last()?;
@@ -67,7 +70,7 @@ impl<'v> Group<'v> {
         Some(ComparedPercentiles {
             all,
             lowest,
-            median: self.stat("p50").unwrap_or(lowest),
+            median: self.stat(Stat::P50).unwrap_or(lowest),
             highest,
         })
     }
@@ -89,14 +92,26 @@ impl<'v> Group<'v> {
     }
 }
 
+/// The share of requests below a percentile: 0.9 for `p90`. `None` for other statistics.
+pub(super) fn share_of(value: &Validated) -> Option<f64> {
+    match PercentileKey::parse(&value.measured.stat)? {
+        PercentileKey::At(share) => Some(share),
+        PercentileKey::Mean => None,
+    }
+}
+
 /// The name of a measured value in tables and messages: `AMS read p50`, `SIN hit ratio`.
 pub(super) fn measured_name(measured: &Observation) -> String {
     let stat = &measured.stat;
-    let what = match measured.metric {
-        "latency" => format!("{} {stat}", measured.operation),
-        "stale_rate" => "stale reads".to_owned(),
-        "t_visibility" => format!("write visible {stat}"),
-        metric => format!("{} {}", metric.replace('_', " "), stat.replace("rate", "")),
+    let what = match Metric::from_name(measured.metric).map(|metric| metric.id) {
+        Some(MetricName::Latency) => format!("{} {stat}", measured.operation),
+        Some(MetricName::StaleRate) => "stale reads".to_owned(),
+        Some(MetricName::TVisibility) => format!("write visible {stat}"),
+        _ => format!(
+            "{} {}",
+            measured.metric.replace('_', " "),
+            stat.replace("rate", "")
+        ),
     };
     format!("{} {what}", measured.location).trim().to_owned()
 }

@@ -12,7 +12,7 @@ use crate::spec::locations::LocationNames;
 use crate::text::Diagnostic;
 use edgelag_core::base::{LocationIx, NamespaceIx, Problem, Rate, Span, Spanned, Time};
 use edgelag_core::model::faults::{
-    ClientsOfSite, Disk, Fault, FaultEffect, LinkEnds, LinkImpairment, Schedule,
+    ClientsOfSite, Disk, Fault, FaultEffect, FaultKind, LinkEnds, LinkImpairment, Schedule,
 };
 
 /// How long other locations take to notice a fault, unless the scenario sets `noticed_after`.
@@ -37,8 +37,7 @@ pub(super) struct FaultDrafts {
 /// One `[fault.NAME]` table, with its names resolved.
 struct FaultDraft {
     name: String,
-    /// The key that selects the kind of fault, such as `site-down`.
-    kind: &'static str,
+    kind: FaultKind,
     effect: DraftEffect,
     schedule: Schedule,
     /// Whether each location fails independently.
@@ -100,7 +99,7 @@ impl FaultDrafts {
             if let Some(schedule) = schedule {
                 drafts.push(FaultDraft {
                     name: name.get_ref().clone(),
-                    kind: what.name(),
+                    kind: what.kind(),
                     effect,
                     schedule,
                     each: spec.each.value() == Some(&true),

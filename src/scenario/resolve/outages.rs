@@ -9,7 +9,7 @@ use crate::spec::file::ScenarioFile;
 use crate::spec::namespaces::OutageSpec;
 use crate::text::Diagnostic;
 use edgelag_core::base::{LocationIx, NamespaceIx, ReplicaIx, Span, Spanned, Time};
-use edgelag_core::model::faults::{Fault, FaultEffect, Schedule};
+use edgelag_core::model::faults::{Fault, FaultEffect, FaultKind, Schedule};
 
 /// An entry of `outages` whose replicas are resolved.
 struct Outage<'s> {
@@ -145,7 +145,7 @@ impl Outage<'_> {
         Fault {
             name: format!("outage of {}", names.join(", ")),
             location: None,
-            kind: "outage",
+            kind: FaultKind::Outage,
             effect: FaultEffect::Replicas {
                 namespace,
                 replicas: self.replicas.keys().copied().collect(),

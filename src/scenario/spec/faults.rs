@@ -6,7 +6,7 @@ use serde::Deserialize;
 use crate::spec::locations::LocationNames;
 use edgelag_core::base::{Probability, Rate, Span, Spanned, defaults};
 use edgelag_core::dist::Dist;
-use edgelag_core::model::faults::{ClientsOfSite, Disk};
+use edgelag_core::model::faults::{ClientsOfSite, Disk, FaultKind};
 
 /// A fault that occurs once, or repeatedly at random times.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
@@ -68,18 +68,22 @@ pub(crate) enum FaultKindSpec {
 impl FaultKindSpec {
     /// The key that selects this kind in a scenario. Results and messages use it, too.
     pub(crate) fn name(&self) -> &'static str {
+        self.kind().name()
+    }
+
+    pub(crate) fn kind(&self) -> FaultKind {
         match self {
-            FaultKindSpec::LinkDown(_) => "link-down",
-            FaultKindSpec::LinkSlow(_) => "link-slow",
-            FaultKindSpec::LinkLossy(_) => "link-lossy",
-            FaultKindSpec::CutOff(_) => "cut-off",
-            FaultKindSpec::SiteDown(_) => "site-down",
-            FaultKindSpec::SiteSlow(_) => "site-slow",
-            FaultKindSpec::Clock(_) => "clock",
-            FaultKindSpec::PurgeLoss(_) => "purge-loss",
-            FaultKindSpec::StoreDown(_) => "store-down",
-            FaultKindSpec::StoreErrors(_) => "store-errors",
-            FaultKindSpec::ChangesPaused(_) => "changes-paused",
+            FaultKindSpec::LinkDown(_) => FaultKind::LinkDown,
+            FaultKindSpec::LinkSlow(_) => FaultKind::LinkSlow,
+            FaultKindSpec::LinkLossy(_) => FaultKind::LinkLossy,
+            FaultKindSpec::CutOff(_) => FaultKind::CutOff,
+            FaultKindSpec::SiteDown(_) => FaultKind::SiteDown,
+            FaultKindSpec::SiteSlow(_) => FaultKind::SiteSlow,
+            FaultKindSpec::Clock(_) => FaultKind::Clock,
+            FaultKindSpec::PurgeLoss(_) => FaultKind::PurgeLoss,
+            FaultKindSpec::StoreDown(_) => FaultKind::StoreDown,
+            FaultKindSpec::StoreErrors(_) => FaultKind::StoreErrors,
+            FaultKindSpec::ChangesPaused(_) => FaultKind::ChangesPaused,
         }
     }
 
