@@ -111,7 +111,7 @@ impl Operation {
 }
 
 /// The snapshot of an operation or exchange before its answer.
-pub(crate) const NO_ANSWER_YET: Snapshot = Snapshot::of_replica(Version::new(0, true), Time::ZERO);
+pub(crate) const NO_ANSWER_YET: Snapshot = Snapshot::of_replica(Version::absent(0), Time::ZERO);
 
 /// Draws the sub-cache of the first tier for a read that is not an arrival, such as a probe.
 pub(crate) fn sub_cache(namespace: &Namespace, rng_stream: RngStream) -> u16 {
@@ -301,9 +301,9 @@ impl Fetch {
         self.renews.then_some(self.renewed)
     }
 
-    /// The location at which the fetch is counted, and whether it is measured.
-    pub(crate) fn measured_at(&self) -> (LocationIx, bool) {
-        (self.location, self.is_measured)
+    /// The location at which the fetch is counted; `None` if it is not measured.
+    pub(crate) fn measured_at(&self) -> Option<LocationIx> {
+        self.is_measured.then_some(self.location)
     }
 
     /// The cache that stores the result.

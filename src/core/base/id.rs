@@ -104,6 +104,16 @@ impl Version {
         Version((number << 1) | absent as u32)
     }
 
+    /// The version with this number, if it has a value.
+    pub const fn present(number: u32) -> Version {
+        Version::new(number, false)
+    }
+
+    /// The version with this number, if reading it returns "not found".
+    pub const fn absent(number: u32) -> Version {
+        Version::new(number, true)
+    }
+
     /// The position in the key's write order, from 1; 0 is the initial state.
     pub const fn number(self) -> u32 {
         self.0 >> 1

@@ -21,7 +21,7 @@ impl InitialVersions {
     #[inline]
     pub fn of(self, key: KeyId) -> Version {
         if self.existing == Probability::ONE {
-            return Version::new(0, false);
+            return Version::present(0);
         }
 
         let label = u64::from(key.0) | EXISTENCE_STREAM;

@@ -167,7 +167,8 @@ impl<Q: Quantity> Dist<Q> {
         let rank = ((level * draws as f64) as usize).min(draws - 1);
 
         let mut sample = self.fixed_draws(draws);
-        Q::from_base(*sample.select_nth_unstable_by(rank, f64::total_cmp).1)
+        let (_, &mut value, _) = sample.select_nth_unstable_by(rank, f64::total_cmp);
+        Q::from_base(value)
     }
 
     /// Estimates the share of samples that are less than `limit`, from 0 to 1.
@@ -189,11 +190,15 @@ impl<Q: Quantity> Dist<Q> {
         sample
     }
 
-    /// No value lies outside these two. If the tail has no end, the second is the greatest that the
-    /// quantity has.
-    pub fn ends(&self) -> (Q, Q) {
-        let (least, most) = self.sampler.ends();
-        (Q::from_base(least), Q::from_base(most))
+    /// No value is smaller than this one.
+    pub fn least(&self) -> Q {
+        Q::from_base(self.sampler.ends().least)
+    }
+
+    /// No value is greater than this one. If the tail has no end, it is the greatest that the quantity
+    /// has.
+    pub fn most(&self) -> Q {
+        Q::from_base(self.sampler.ends().most)
     }
 
     /// A value that at most one of this many `draws` exceeds. Unlike [`Dist::quantile`], it reaches
@@ -288,7 +293,7 @@ impl Sampler {
 
         let random = match &self.family {
             Family::Constant(_) | Family::Uniform { .. } | Family::Quantiles(_) => {
-                return self.ends().1;
+                return self.ends().most;
             }
             Family::Exponential { mean } => mean * rarity,
             Family::TruncatedNormal(normal) => normal.from_zscore(score),
@@ -307,19 +312,64 @@ impl Sampler {
         self.shift + random
     }
 
-    /// No value lies outside these; the second is infinite if the tail has no end.
-    fn ends(&self) -> (f64, f64) {
-        let widest = |a: (f64, f64), b: (f64, f64)| (a.0.min(b.0), a.1.max(b.1));
+    fn ends(&self) -> Ends {
         let ends = match &self.family {
-            Family::Constant(value) => Some((*value, *value)),
-            Family::Uniform { ends, .. } => Some(*ends),
-            Family::Mixture { parts, .. } => parts.iter().map(Sampler::ends).reduce(widest),
-            Family::Quantiles(points) => points.iter().map(|&(_, it)| (it, it)).reduce(widest),
-            Family::Half(whole) => Some((whole.ends().0 / 2.0, whole.ends().1 / 2.0)),
+            &Family::Constant(value) => Some(Ends::only(value)),
+            &Family::Uniform {
+                ends: (least, most),
+                ..
+            } => Some(Ends { least, most }),
+            Family::Mixture { parts, .. } => {
+                parts.iter().map(Sampler::ends).reduce(Ends::around_both)
+            }
+            Family::Quantiles(points) => points
+                .iter()
+                .map(|&(_, value)| Ends::only(value))
+                .reduce(Ends::around_both),
+            Family::Half(whole) => {
+                let Ends { least, most } = whole.ends();
+                Some(Ends {
+                    least: least / 2.0,
+                    most: most / 2.0,
+                })
+            }
             _ => None,
         };
-        let (least, most) = ends.unwrap_or((0.0, f64::INFINITY));
-        (self.shift + least, self.shift + most)
+
+        let Ends { least, most } = ends.unwrap_or(Ends::UNBOUNDED);
+        Ends {
+            least: self.shift + least,
+            most: self.shift + most,
+        }
+    }
+}
+
+/// Two values outside of which a distribution has none.
+#[derive(Clone, Copy)]
+struct Ends {
+    least: f64,
+    /// Infinite if the tail has no end.
+    most: f64,
+}
+
+impl Ends {
+    const UNBOUNDED: Ends = Ends {
+        least: 0.0,
+        most: f64::INFINITY,
+    };
+
+    fn only(value: f64) -> Ends {
+        Ends {
+            least: value,
+            most: value,
+        }
+    }
+
+    fn around_both(self, other: Ends) -> Ends {
+        Ends {
+            least: self.least.min(other.least),
+            most: self.most.max(other.most),
+        }
     }
 }
 

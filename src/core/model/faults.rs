@@ -27,7 +27,7 @@ pub struct Fault {
     pub detection_delay: Span,
 }
 
-named! {
+crate::named! {
     /// The kinds of faults that scenarios and results distinguish.
     #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
     pub enum FaultKind {

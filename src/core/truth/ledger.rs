@@ -432,7 +432,7 @@ mod tests {
                 }
             }
             for (number, time) in [(2, 10), (1, 20), (5, 30), (3, 40), (4, 50), (6, 60)] {
-                ledger.commit(KEY, Version::new(number, false), at(time));
+                ledger.commit(KEY, Version::present(number), at(time));
             }
             ledger
         };
@@ -441,10 +441,10 @@ mod tests {
             for (number, time) in (0..=6).flat_map(|n| (0..14).map(move |t| (n, at(5 * t)))) {
                 let mut freeing = ledger(is_stamped);
                 let mut freed = Vec::new();
-                freeing.free_before(KEY, Version::new(4, false), |it| freed.push(it.number));
+                freeing.free_before(KEY, Version::present(4), |it| freed.push(it.number));
                 assert_eq!(freed, [1, 2, 3]);
 
-                let version = Version::new(number, false);
+                let version = Version::present(number);
                 freeing.check_kept(KEY, version, time);
                 assert_eq!(freeing.has_freed_too_early(), number < 4 || time < at(30));
                 if !freeing.has_freed_too_early() {

@@ -293,7 +293,7 @@ mod tests {
     const KEY: KeyId = KeyId(0);
 
     fn version(number: u32) -> Version {
-        Version::new(number, false)
+        Version::present(number)
     }
 
     fn at(location: u16) -> LocationIx {

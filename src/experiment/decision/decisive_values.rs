@@ -163,7 +163,7 @@ impl<'a> SystemValues<'a> {
                     Topic::FenceTime,
                     Topic::FailoverTime,
                 ];
-                decisive(self.times(&topics, MEDIAN), value.value() * measured, false)
+                decisive(self.times(&topics, MEDIAN), value.value() * measured)
             }
             Figure::Busy | Figure::Load => self.assumed(&SPEED_OF_SERVERS),
             Figure::Read(_) | Figure::Write(_) if is_saturated => self.assumed(&SPEED_OF_SERVERS),
@@ -218,7 +218,11 @@ impl<'a> SystemValues<'a> {
         // An entry whose purge may be on its way when the run ends is no sign of a long TTL.
         let may_be_far_longer = staleness.is_at_least && outlasts_purges;
         let times = self.times(&topics, staleness.quantile);
-        let mut found = decisive(times, staleness.seconds, may_be_far_longer);
+        let mut found = if may_be_far_longer {
+            decisive_for_at_least(times, staleness.seconds)
+        } else {
+            decisive(times, staleness.seconds)
+        };
 
         // An entry that outlasts all purges by far has lost one.
         if staleness.cause != Some(Cause::ReplicaBehind) && outlasts_purges {
@@ -294,7 +298,7 @@ impl<'a> SystemValues<'a> {
             return self.assumed(&CACHE_LIFETIMES);
         }
         let times = self.times(&[Topic::FailoverTime], MEDIAN);
-        decisive(times, profile.number(Figure::UnansweredFor), false)
+        decisive(times, profile.number(Figure::UnansweredFor))
     }
 
     /// The times, assumed or not, that are most of a latency.
@@ -385,11 +389,20 @@ impl Assumption {
 }
 
 /// The assumed ones among the times that make up a figure of `seconds`.
-fn decisive(mut times: Vec<Timed>, seconds: f64, is_at_least: bool) -> Vec<Assumption> {
-    times.retain(|time| is_at_least || time.median <= MOST_EXCESS * seconds);
+fn decisive(mut times: Vec<Timed>, seconds: f64) -> Vec<Assumption> {
+    times.retain(|time| time.median <= MOST_EXCESS * seconds);
+    decisive_for_at_least(times, seconds)
+}
 
-    let known = times.iter().filter(|time| !time.value.is_assumed());
-    if known.map(|time| time.seconds).sum::<f64>() >= EXPLAINED_SHARE * seconds {
+/// As [`decisive`], for a figure that may be far longer than `seconds`, so that no time is too long
+/// to be a part of it.
+fn decisive_for_at_least(mut times: Vec<Timed>, seconds: f64) -> Vec<Assumption> {
+    let known_seconds: f64 = times
+        .iter()
+        .filter(|time| !time.value.is_assumed())
+        .map(|time| time.seconds)
+        .sum();
+    if known_seconds >= EXPLAINED_SHARE * seconds {
         return Vec::new();
     }
     times.retain(|time| time.seconds >= LEAST_SHARE * seconds);

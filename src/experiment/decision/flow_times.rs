@@ -219,7 +219,7 @@ fn setting_of_writer(counts: &FlowCounts, step: &FlowStep) -> Option<TimeSetting
     } else {
         let between = &writer.steps[of_earlier + 1..=of_later];
         let waits = between.iter().filter_map(|step| step.after.as_ref());
-        let gap = waits.fold(Span::ZERO, |sum, wait| sum + wait.ends().0);
+        let gap = waits.fold(Span::ZERO, |sum, wait| sum + wait.least());
         TimeSetting::ReversedWrites { flow, gap }
     })
 }

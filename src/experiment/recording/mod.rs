@@ -164,10 +164,12 @@ fn history(
     trial: u32,
     key: Option<(NamespaceIx, KeyId)>,
 ) -> Result<History, TrialError> {
-    match key {
-        Some((namespace, key)) => Ok(trace_key(case, trial, namespace, key)?.history),
-        None => Ok(record_trial(case, trial)?.1),
+    if let Some((namespace, key)) = key {
+        return Ok(trace_key(case, trial, namespace, key)?.history);
     }
+
+    let (_, history) = record_trial(case, trial)?;
+    Ok(history)
 }
 
 impl Recording {

@@ -61,7 +61,7 @@ pub(super) fn stores(namespace: &Namespace, steps: &[Step], period: Period) -> V
     let start = steps
         .first()
         .map_or(period.from, |step| step.at.min(period.from));
-    let initial_version = Version::new(0, false);
+    let initial_version = Version::present(0);
     for replica in namespace.placement.replicas() {
         stores.hold(
             StoreId::replica(namespace, replica),

@@ -50,7 +50,7 @@ impl TimeLimit {
 
         let least = |steps: &[FlowStep]| {
             let waits = steps.iter().filter_map(|step| step.after.as_ref());
-            waits.fold(Span::ZERO, |sum, wait| sum + wait.ends().0)
+            waits.fold(Span::ZERO, |sum, wait| sum + wait.least())
         };
         let of_writers = steps_between_writes(case, flow, index).map(least).min();
         limit.elapsed = least(steps_since_earlier(flow, index)) + of_writers.unwrap_or_default();
@@ -128,7 +128,7 @@ impl TimeLimit {
 
         for stream in case.streams_into(index) {
             self.add_stale(stream.batch);
-            self.add_stale(stream.lag.as_ref().map_or(Span::ZERO, |lag| lag.ends().1));
+            self.add_stale(stream.lag.as_ref().map_or(Span::ZERO, Dist::most));
             self.network += one_way;
         }
     }
@@ -152,8 +152,8 @@ impl TimeLimit {
         self.is_complete &= steps.iter().all(|step| step.retries.is_none());
 
         let waits = steps.iter().filter_map(|step| step.after.as_ref());
-        let ends = waits.map(Dist::ends);
-        ends.fold(Span::ZERO, |sum, (_, most)| sum + self.if_it_ends(most))
+        let longest = waits.map(Dist::most);
+        longest.fold(Span::ZERO, |sum, most| sum + self.if_it_ends(most))
     }
 
     fn if_it_ends(&mut self, part: Span) -> Span {

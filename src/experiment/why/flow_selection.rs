@@ -29,7 +29,7 @@ pub(super) fn most_broken(tallies: &[FlowTally]) -> Option<FlowIx> {
         }
     }
 
-    let worst = shares.into_iter().max_by(|a, b| a.1.total_cmp(&b.1));
+    let worst = shares.into_iter().max_by(|(_, a), (_, b)| a.total_cmp(b));
     worst.map(|(flow, _)| flow)
 }
 

@@ -322,7 +322,7 @@ mod tests {
             begun: at(begun),
             ended: at(begun),
             failure: None,
-            version: Version::new(1, false),
+            version: Version::present(1),
             cause,
             outcome: Outcome::Read {
                 behind: u32::from(overdue > 0),

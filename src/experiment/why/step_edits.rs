@@ -9,8 +9,32 @@ use edgelag_core::base::Span;
 use edgelag_core::model::workload::OpKind;
 use edgelag_scenario::{SingleCase, quoted};
 
-/// The units in which times are proposed, with their nanoseconds; the greatest first.
-const UNITS: [(&str, f64); 4] = [("h", 3.6e12), ("min", 6e10), ("s", 1e9), ("ms", 1e6)];
+/// A unit of time, as scenarios write it.
+#[derive(Clone, Copy)]
+struct Unit {
+    symbol: &'static str,
+    nanos: f64,
+}
+
+/// The units in which times are proposed; the greatest first.
+const UNITS: [Unit; 4] = [
+    Unit {
+        symbol: "h",
+        nanos: 3.6e12,
+    },
+    Unit {
+        symbol: "min",
+        nanos: 6e10,
+    },
+    Unit {
+        symbol: "s",
+        nanos: 1e9,
+    },
+    Unit {
+        symbol: "ms",
+        nanos: 1e6,
+    },
+];
 
 /// The keys that belong to the place of a step in its flow. The first step can have none of them.
 const KEYS_OF_PLACE: [&str; 2] = ["at", "after"];
@@ -19,7 +43,7 @@ const KEYS_OF_PLACE: [&str; 2] = ["at", "after"];
 #[derive(Clone, Copy)]
 pub(super) struct RoundTime {
     number: f64,
-    unit: (&'static str, f64),
+    unit: Unit,
 }
 
 impl RoundTime {
@@ -27,9 +51,11 @@ impl RoundTime {
     pub(super) fn at_least(time: Span) -> RoundTime {
         let nanos = time.as_nanos() as f64;
         let mut units = UNITS.into_iter();
-        let unit = units.find(|unit| nanos >= 2.0 * unit.1).unwrap_or(UNITS[3]);
+        let unit = units
+            .find(|unit| nanos >= 2.0 * unit.nanos)
+            .unwrap_or(UNITS[3]);
 
-        let exact = (nanos / unit.1).max(1.0);
+        let exact = (nanos / unit.nanos).max(1.0);
         let number = if exact < 10.0 {
             (exact * 10.0).ceil() / 10.0
         } else if exact < 100.0 {
@@ -41,13 +67,13 @@ impl RoundTime {
     }
 
     pub(super) fn span(self) -> Span {
-        Span::from_nanos_f64(self.number * self.unit.1)
+        Span::from_nanos_f64(self.number * self.unit.nanos)
     }
 }
 
 impl From<RoundTime> for Value {
     fn from(time: RoundTime) -> Value {
-        Value::String(format!("{}{}", time.number, time.unit.0))
+        Value::String(format!("{}{}", time.number, time.unit.symbol))
     }
 }
 

@@ -8,7 +8,7 @@ use unicode_width::UnicodeWidthStr;
 
 use super::statement::Statement;
 use super::text::{WIDTH, list};
-use super::wording::{Wording, advice_and_reason, goal_in_brackets, undecided_until};
+use super::wording::{Undecided, Wording, advice_and_reason, goal_in_brackets, undecided_until};
 use crate::text::format::capitalised;
 
 pub(super) fn verdict(wording: &Wording, choice: &Choice) -> Vec<Statement> {
@@ -85,7 +85,7 @@ fn undecided(wording: &Wording, candidates: &[usize], favourite: usize) -> Vec<S
     let Some(check) = wording.decision.profiles[favourite].assessment.tightest() else {
         return Vec::new();
     };
-    let (advice, reason) = advice_and_reason(check);
+    let Undecided { advice, reason } = advice_and_reason(check);
     let names = wording.names.group(candidates, "or");
     let subject = if candidates.len() > MAX_NAMED {
         capitalised(&names)

@@ -4,7 +4,9 @@ use edgelag_experiment::{Check, Profile, Status};
 use edgelag_scenario::text::escape;
 use maud::{Markup, PreEscaped, html};
 
-use super::wording::{Wording, advice_and_reason, exceeded_limit, goal_in_brackets, label};
+use super::wording::{
+    Undecided, Wording, advice_and_reason, exceeded_limit, goal_in_brackets, label,
+};
 use super::{Answer, DecidedRun, Extent};
 
 /// One test of the document.
@@ -74,7 +76,7 @@ impl Test {
         if assessment.is_forbidden() {
             message += &format!(" The system does not allow {}.", exceeded_limit(profile));
         } else if check.status == Status::Undecided {
-            let (advice, reason) = advice_and_reason(check);
+            let Undecided { advice, reason } = advice_and_reason(check);
             message += &format!(" {advice} {reason}");
         }
 

@@ -9,7 +9,7 @@ use super::simulated::faults_in_words;
 use super::statement::Statement;
 use super::text::{WIDTH, first_that_fits, list};
 use super::wording::{
-    Wording, advice_and_reason, cause_of_staleness, exceeded_limit, goal_in_brackets,
+    Undecided, Wording, advice_and_reason, cause_of_staleness, exceeded_limit, goal_in_brackets,
     spread_of_times,
 };
 use crate::text::numbers::AT_LEAST;
@@ -118,7 +118,7 @@ fn judgement(wording: &Wording, profile: &Profile, status: Status) -> Vec<String
             )]
         }
         Status::Undecided => {
-            let (advice, reason) = advice_and_reason(check);
+            let Undecided { advice, reason } = advice_and_reason(check);
             vec![advice, reason]
         }
     }

@@ -308,7 +308,7 @@ fn step_with_details(case: &Case, step: &FlowStep) -> String {
         };
     }
     if let Some(after) = &step.after {
-        text += &match after.ends() {
+        text += &match (after.least(), after.most()) {
             (least, most) if least == most => format!(" after {}", time(most)),
             (_, Span::MAX) => {
                 let median = amount(Figure::FLOW_P50, after.median().as_secs_f64());

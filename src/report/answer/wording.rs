@@ -309,8 +309,15 @@ pub(super) fn whose_flows(profiles: &[&Profile], selection: &Selection) -> Strin
     }
 }
 
-/// The line that says what to do about an undecided check, and a line with the reason.
-pub(super) fn advice_and_reason(check: &Check) -> (String, String) {
+/// The two lines about an undecided check.
+pub(super) struct Undecided {
+    /// What to do about it.
+    pub(super) advice: String,
+    /// Why the run does not decide it.
+    pub(super) reason: String,
+}
+
+pub(super) fn advice_and_reason(check: &Check) -> Undecided {
     let selection = &check.goal.selection;
     let equals = if check.goal.operator == Operator::Equal {
         "= "
@@ -324,16 +331,22 @@ pub(super) fn advice_and_reason(check: &Check) -> (String, String) {
     let too_few = format!("Too few samples to prove {goal}.");
 
     match &check.doubt {
-        Some(Doubt::TooFewSamples { trials }) => (undecided_until(*trials), too_few),
-        None => (undecided_until(None), too_few),
-        Some(Doubt::OutlastsRun { horizon }) => (
-            format!("Undecided: rerun with {}.", horizon_option(*horizon)),
-            format!("The run is too short to prove {goal}."),
-        ),
-        Some(Doubt::NoValue(missing)) => (
-            format!("Undecided: the run cannot prove {goal}."),
-            why_missing(*missing, selection.figure),
-        ),
+        Some(Doubt::TooFewSamples { trials }) => Undecided {
+            advice: undecided_until(*trials),
+            reason: too_few,
+        },
+        None => Undecided {
+            advice: undecided_until(None),
+            reason: too_few,
+        },
+        Some(Doubt::OutlastsRun { horizon }) => Undecided {
+            advice: format!("Undecided: rerun with {}.", horizon_option(*horizon)),
+            reason: format!("The run is too short to prove {goal}."),
+        },
+        Some(Doubt::NoValue(missing)) => Undecided {
+            advice: format!("Undecided: the run cannot prove {goal}."),
+            reason: why_missing(*missing, selection.figure),
+        },
     }
 }
 

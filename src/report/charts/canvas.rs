@@ -199,9 +199,11 @@ impl<B: DrawingBackend> Canvas<B> {
         ];
         const STEPS: i32 = 10;
 
+        let (from_x, from_y) = from;
+        let (to_x, to_y) = to;
         for step in 0..=STEPS {
-            let x = from.0 + (to.0 - from.0) * step / STEPS;
-            let y = from.1 + (to.1 - from.1) * step / STEPS;
+            let x = from_x + (to_x - from_x) * step / STEPS;
+            let y = from_y + (to_y - from_y) * step / STEPS;
             if self.label((x, y), &SPOTS, label)? {
                 break;
             }

@@ -189,11 +189,12 @@ impl Story {
 
         let pins = self.pins(position);
         for pin in &pins {
-            let head = (pin.head_x, bottom + PIN_ROW - RADIUS);
+            let head_y = bottom + PIN_ROW - RADIUS;
+            let head = (pin.head_x, head_y);
             let needle = [
                 (pin.x, top),
                 (pin.x, bottom + 2 * PX),
-                (pin.head_x, head.1 - RADIUS),
+                (pin.head_x, head_y - RADIUS),
             ];
             canvas.layout.add_line(&needle);
             let needle = PathElement::new(needle, stroke(pin.tone.ink(), 1.5));

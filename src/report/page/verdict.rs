@@ -28,12 +28,20 @@ pub(super) fn verdict(answer: &Answer, title: &str, question: &str) -> Markup {
         }
     }
 
-    let (above, first, below) = match sentences.first() {
+    let Heading {
+        above,
+        first,
+        below,
+    } = match sentences.first() {
         Some(text) => {
-            let (first, rest) = sentence_and_rest(text);
-            (question.as_str(), first, rest)
+            let (first, below) = sentence_and_rest(text);
+            Heading {
+                above: &question,
+                first,
+                below,
+            }
         }
-        None if question.is_empty() => ("", title, ""),
+        None if question.is_empty() => Heading::only(title),
         None => around_question(&question),
     };
 
@@ -53,18 +61,39 @@ pub(super) fn verdict(answer: &Answer, title: &str, question: &str) -> Markup {
     }
 }
 
+/// The sentence in large letters, with the smaller texts around it, which may be empty.
+struct Heading<'t> {
+    above: &'t str,
+    first: &'t str,
+    below: &'t str,
+}
+
+impl<'t> Heading<'t> {
+    fn only(first: &'t str) -> Heading<'t> {
+        Heading {
+            above: "",
+            first,
+            below: "",
+        }
+    }
+}
+
 /// The first sentence that asks something, between the text before and after it. Without one, the
 /// whole text is in the middle.
-fn around_question(text: &str) -> (&str, &str, &str) {
+fn around_question(text: &str) -> Heading<'_> {
     let mut rest = text;
     while !rest.is_empty() {
         let (sentence, after) = sentence_and_rest(rest);
         if sentence.ends_with('?') {
-            return (text[..text.len() - rest.len()].trim_end(), sentence, after);
+            return Heading {
+                above: text[..text.len() - rest.len()].trim_end(),
+                first: sentence,
+                below: after,
+            };
         }
         rest = after;
     }
-    ("", text, "")
+    Heading::only(text)
 }
 
 /// The longer it is, the smaller are its letters.

@@ -198,7 +198,7 @@ fn result_sentence(context: &ReadContext) -> String {
     } else {
         String::new()
     };
-    let initial_note = if read.version == Version::new(0, false) {
+    let initial_note = if read.version == Version::present(0) {
         " Version 0 is the initial value."
     } else {
         ""

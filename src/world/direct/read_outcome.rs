@@ -261,7 +261,7 @@ impl ReadCalculation<'_> {
             // The version has no influence on whether the message is lost.
             message: Message::ReadReply {
                 by: replica,
-                version: Version::new(0, true),
+                version: Version::absent(0),
                 read_at: sent,
             },
         };

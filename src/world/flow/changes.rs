@@ -71,7 +71,7 @@ impl Changes {
     /// The first version that a change has given the key; `None` if it has not written it yet.
     pub(crate) fn version_of(&self, link: Link, change: ChangeNumber) -> Option<Version> {
         if change == ChangeNumber::INITIAL {
-            return Some(Version::new(0, false));
+            return Some(Version::present(0));
         }
         self.first_versions.get(&(link, change)).copied()
     }

@@ -87,7 +87,7 @@ impl World<'_> {
             }
         };
         // An expired value keeps its number.
-        Some(Version::new(version.number(), false))
+        Some(Version::present(version.number()))
     }
 
     /// Compares the answer to a read with what was wanted. "Not found" is newer than the value that
@@ -169,7 +169,7 @@ impl World<'_> {
         let ledger = origin.live_ledger().expect("one version is required");
         let replaced = if self.finds_removed(read, wanted) {
             let answer = read.snapshot.version;
-            let expired = origin.expiry(read.key, Version::new(answer.number(), false));
+            let expired = origin.expiry(read.key, Version::present(answer.number()));
             if expired != Time::NEVER {
                 return read.invoked.since(expired.min(read.invoked));
             }

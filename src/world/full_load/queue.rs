@@ -207,7 +207,8 @@ impl<'a> Queue<'a> {
                     return 0.0;
                 };
                 let rank = rng.random_range(0..count);
-                times[times.partition_point(|&(count, _)| count <= rank)].1
+                let (_, time) = times[times.partition_point(|&(count, _)| count <= rank)];
+                time
             }
         }
     }

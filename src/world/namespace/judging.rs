@@ -210,7 +210,7 @@ impl NamespaceState<'_> {
         }
 
         // Lost versions before the missed one have not committed, so they made no read stale.
-        let before_missed = missed.map_or(version, |number| Version::new(number - 1, false));
+        let before_missed = missed.map_or(version, |number| Version::present(number - 1));
         match self.lost_writes.loss_of_next(key, before_missed) {
             Some(Loss::Promotion) => Cause::Promotion,
             Some(Loss::Disk | Loss::Wipe) => Cause::LostWrite,

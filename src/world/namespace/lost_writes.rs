@@ -44,8 +44,8 @@ struct LostVersion {
 impl LostWrites {
     /// Adds the versions later than `after`, up to and including `up_to`. One that is lost already
     /// keeps its first reason.
-    fn add(&mut self, ledger: &Ledger, key: KeyId, (after, up_to): (u32, u32), loss: Loss) {
-        self.needs_freed |= after < up_to && ledger.may_have_freed(key, Version::new(after, false));
+    fn add(&mut self, ledger: &Ledger, key: KeyId, after: u32, up_to: u32, loss: Loss) {
+        self.needs_freed |= after < up_to && ledger.may_have_freed(key, Version::present(after));
 
         let mut number = up_to;
         while number > after {
@@ -117,8 +117,8 @@ impl LostWrites {
         let mut count = 0;
         for (&key, versions) in &self.by_key {
             for (&number, lost) in versions {
-                let before = Version::new(number - 1, false);
-                let version = Version::new(number, false);
+                let before = Version::present(number - 1);
+                let version = Version::present(number);
                 count += ledger.count_commits(key, before, version, |at| weight(key, at));
                 count += lost.freed_commit.map_or(0, |at| weight(key, at));
                 count += self.kept.get(&(key.0, number)).unwrap_or(&0);
@@ -214,7 +214,7 @@ impl NamespaceState<'_> {
     pub(crate) fn lose_versions(&mut self, key: KeyId, after: Version, up_to: Version, loss: Loss) {
         if let Truth::Live(ledger) = &self.truth {
             self.lost_writes
-                .add(ledger, key, (after.number(), up_to.number()), loss);
+                .add(ledger, key, after.number(), up_to.number(), loss);
         }
     }
 
@@ -227,8 +227,8 @@ impl NamespaceState<'_> {
             && let Some(leader) = self.leader()
             && (self.clocks.is_some() || self.replicas.latest_version(leader, key) < new)
         {
-            let only_new = (new.number() - 1, new.number());
-            self.lost_writes.add(ledger, key, only_new, old.loss);
+            self.lost_writes
+                .add(ledger, key, new.number() - 1, new.number(), old.loss);
         }
     }
 
@@ -307,13 +307,13 @@ mod tests {
     const KEY: KeyId = KeyId(0);
 
     fn version(number: u32) -> Version {
-        Version::new(number, false)
+        Version::present(number)
     }
 
     fn lose(ranges: &[(u32, u32)]) -> LostWrites {
         let mut lost = LostWrites::default();
-        for &range in ranges {
-            lost.add(&Ledger::default(), KEY, range, Loss::Disk);
+        for &(after, up_to) in ranges {
+            lost.add(&Ledger::default(), KEY, after, up_to, Loss::Disk);
         }
         lost
     }

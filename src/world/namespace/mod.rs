@@ -316,7 +316,7 @@ impl<'a> NamespaceState<'a> {
     /// otherwise version 0.
     pub(crate) fn newest(&self, coordinator: LocationIx, key: KeyId, now: Time) -> Version {
         let Some(in_flight_writes) = &self.in_flight_writes else {
-            return Version::new(0, true);
+            return Version::absent(0);
         };
 
         let leader = self.placement.leader_for(coordinator);

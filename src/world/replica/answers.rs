@@ -57,15 +57,14 @@ impl World<'_> {
 
     /// The location whose read the replicas answer; `None` during the warm-up.
     pub(crate) fn measured_reader(&self, requester: Requester) -> Option<LocationIx> {
-        let (location, is_measured) = match requester {
+        match requester {
             Requester::Operation(op) => {
                 let operation = &self.clients.ops[op];
-                (operation.location, operation.client.measured)
+                operation.client.measured.then_some(operation.location)
             }
             Requester::Fetch(fetch) => self.tiers.fetches[fetch].measured_at(),
-            Requester::Change(_) => return None,
-        };
-        is_measured.then_some(location)
+            Requester::Change(_) => None,
+        }
     }
 
     /// Counts the response of the replicas to a read, and stores it in the state of the requester.

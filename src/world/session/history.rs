@@ -279,7 +279,7 @@ impl History {
     fn rank_by_place(&self, indices: &[usize], operations: &mut [SessionOp]) {
         let place_at = |&index: &usize| self.place(&self.records[index]);
         let mut places: Vec<Place> = indices.iter().map(place_at).collect();
-        places.push(Place::of(Version::new(0, false)));
+        places.push(Place::of(Version::present(0)));
         places.sort_unstable();
 
         for (place, operation) in indices.iter().map(place_at).zip(operations) {

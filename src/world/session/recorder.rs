@@ -22,7 +22,7 @@ const UNJUDGED: Outcome = Outcome::Read {
     first_missed: Time::NEVER,
 };
 /// The version of a record until its operation has read or written one.
-const NO_VERSION: Version = Version::new(0, true);
+const NO_VERSION: Version = Version::absent(0);
 
 /// The history so far, and the users whose operations it contains.
 pub(crate) struct Recorder {

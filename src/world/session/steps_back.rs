@@ -107,7 +107,7 @@ mod tests {
             begun: at(begun),
             ended: at(begun + 1),
             failure: None,
-            version: Version::new(1, false),
+            version: Version::present(1),
             cause: None,
             outcome: Outcome::Read {
                 behind: 0,

@@ -84,7 +84,7 @@ impl World<'_> {
         let seen = users.seen(self.clients.requests.of(read)?.user?, read.key)?;
 
         // Whoever has the value knows when it expires.
-        Some(Version::new(seen.number(), false))
+        Some(Version::present(seen.number()))
     }
 
     /// Moves the token of a user, who has received the answer to an operation, forward in the log.

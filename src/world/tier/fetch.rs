@@ -7,6 +7,7 @@ use crate::event::{CacheId, Event, FetchId, NO_WAITER, OpId};
 use crate::message::{Endpoints, Subject};
 use crate::namespace::blame::ServedEntry;
 use crate::requests::{Fetch, SentValue, later_sub_cache};
+use crate::tier::waiting::FetchAnswer;
 use crate::trace::{Payload, RequestTrace, StepKind};
 use crate::trial::streams::Purpose;
 use crate::{World, priority};
@@ -433,7 +434,7 @@ impl World<'_> {
         if is_private {
             self.answer_first(id, &fetch);
         } else {
-            self.answer_waiters(id, &fetch, false);
+            self.answer_waiters(id, &fetch, FetchAnswer::Fetched);
         }
     }
 

@@ -5,6 +5,7 @@ use crate::World;
 use crate::event::{FetchId, NO_WAITER, Requester};
 use crate::namespace::blame::ServedEntry;
 use crate::requests::{Fetch, Request};
+use crate::tier::waiting::FetchAnswer;
 use crate::trace::{RequestTrace, StepKind};
 use edgelag_core::base::Failure;
 use edgelag_core::model::cache::Snapshot;
@@ -86,6 +87,6 @@ impl World<'_> {
         } else {
             self.relay_entry(fetch.cache_id(), fetch.key, expired, source)
         };
-        self.answer_waiters(id, &fetch, true);
+        self.answer_waiters(id, &fetch, FetchAnswer::Expired);
     }
 }

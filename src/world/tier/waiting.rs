@@ -23,16 +23,24 @@ impl Tiers {
     }
 }
 
+/// What the requests that wait for a fetch receive.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum FetchAnswer {
+    /// The result of the fetch, which may be a failure.
+    Fetched,
+    /// An expired entry, because the fetch has failed.
+    Expired,
+}
+
 impl World<'_> {
-    /// Answers the requests that wait for a fetch. `is_expired`: the fetch has failed; the answer
-    /// is an expired entry.
-    pub(super) fn answer_waiters(&mut self, id: FetchId, fetch: &Fetch, is_expired: bool) {
+    /// Answers the requests that wait for a fetch.
+    pub(super) fn answer_waiters(&mut self, id: FetchId, fetch: &Fetch, answer: FetchAnswer) {
         self.notify_observers(|observers, world| observers.fetched(world, id, fetch));
 
         let queue = self.tiers.take_queue(id);
-        self.answer_linked(fetch, fetch.waiting, is_expired);
+        self.answer_linked(fetch, fetch.waiting, answer);
         for waiting in queue {
-            self.answer_linked(fetch, waiting, is_expired);
+            self.answer_linked(fetch, waiting, answer);
         }
     }
 
@@ -42,12 +50,12 @@ impl World<'_> {
     }
 
     /// Answers the requests of a linked list.
-    fn answer_linked(&mut self, fetch: &Fetch, mut waiting: u32, is_expired: bool) {
+    fn answer_linked(&mut self, fetch: &Fetch, mut waiting: u32, answer: FetchAnswer) {
         while waiting != NO_WAITER {
             if self.serves_clients(fetch) {
                 let mut operation = self.clients.take(OpId(waiting));
                 waiting = operation.next;
-                if is_expired {
+                if answer == FetchAnswer::Expired {
                     operation.source = AnswerSource::StaleIfError;
                 }
                 self.answer(operation, fetch.snapshot);
@@ -80,7 +88,7 @@ impl World<'_> {
                 .after(Span::ZERO, priority::READ_REQUEST, Event::FetchBegins(next));
         }
         if let Some(first) = first {
-            self.answer_linked(fetch, first, false);
+            self.answer_linked(fetch, first, FetchAnswer::Fetched);
         }
     }
 

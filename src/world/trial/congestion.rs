@@ -151,7 +151,7 @@ impl Course {
         let present = changed.saturating_sub(1);
 
         let mut now = arrives;
-        let mut slowdown = self.slowdowns[present].1;
+        let (_, mut slowdown) = self.slowdowns[present];
         for &(changes, next) in &self.slowdowns[present + 1..] {
             let done = changes.since(now).as_secs_f64() / slowdown;
             if done > seconds {

@@ -124,7 +124,7 @@ impl Requests {
             self.bins.insert(position, (bin, BinCounts::default()));
         }
 
-        let BinCounts { amounts, squares } = &mut self.bins[position].1;
+        let (_, BinCounts { amounts, squares }) = &mut self.bins[position];
         amounts[kind] = amounts[kind].saturating_add(amount);
         squares[kind] = squares[kind].saturating_add(u128::from(amount).pow(2));
     }

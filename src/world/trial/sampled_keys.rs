@@ -152,7 +152,11 @@ impl Candidates {
             }
         }
 
-        let others = self.shares.iter().copied().filter(|it| !is_hot(it.1));
+        let others = self
+            .shares
+            .iter()
+            .copied()
+            .filter(|&(_, share)| !is_hot(share));
         let choice = self.choices.entry(hot.len());
         let choice = choice.or_insert_with(|| Arc::new(SampledChoice::new(others)));
         (hot, Arc::clone(choice))

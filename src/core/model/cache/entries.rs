@@ -79,7 +79,7 @@ impl EntrySlot {
     const fn reserved(key: KeyId) -> EntrySlot {
         EntrySlot {
             key,
-            version: Version::new(0, true),
+            version: Version::absent(0),
             read_at: Time::MIN,
             relay: NO_ENTRY,
             expires: Time::MIN,
@@ -314,7 +314,7 @@ mod tests {
 
     fn entry_with_version(number: u32) -> TierEntry {
         TierEntry {
-            snapshot: Snapshot::of_replica(Version::new(number, false), Time::ZERO),
+            snapshot: Snapshot::of_replica(Version::present(number), Time::ZERO),
             expires: Time::ZERO,
         }
     }

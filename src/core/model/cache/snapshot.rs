@@ -49,7 +49,7 @@ impl Snapshot {
     pub const fn failed(failure: Failure, now: Time) -> Snapshot {
         Snapshot {
             failure: Some(failure),
-            ..Snapshot::of_replica(Version::new(0, true), now)
+            ..Snapshot::of_replica(Version::absent(0), now)
         }
     }
 }

@@ -504,12 +504,12 @@ mod tests {
 
     /// A value that was read from a replica at this second.
     fn value(secs: u64) -> Snapshot {
-        Snapshot::of_replica(Version::new(1, false), at(secs))
+        Snapshot::of_replica(Version::present(1), at(secs))
     }
 
     /// A "not found" that was read from a replica at this second.
     fn not_found(secs: u64) -> Snapshot {
-        Snapshot::of_replica(Version::new(1, true), at(secs))
+        Snapshot::of_replica(Version::absent(1), at(secs))
     }
 
     /// An entry is used while fill ≤ t < fill + TTL.

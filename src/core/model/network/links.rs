@@ -194,7 +194,7 @@ impl Network {
         let mut longest = 0;
         for delay in self.jitter.iter().chain(&self.route_delays) {
             let rare = delay.rare(messages).as_nanos();
-            longest = longest.max(rare.saturating_sub(delay.ends().0.as_nanos()));
+            longest = longest.max(rare.saturating_sub(delay.least().as_nanos()));
         }
         Span::from_nanos(longest)
     }

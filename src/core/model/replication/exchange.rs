@@ -86,7 +86,7 @@ impl Exchange {
             rng_stream,
             responses: 0,
             pulls: 0,
-            version: Version::new(0, true),
+            version: Version::absent(0),
             has_enough: false,
             read_at: Time::NEVER,
             begun: Time::ZERO,

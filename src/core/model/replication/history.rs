@@ -127,7 +127,7 @@ impl ReplicaHistory {
 
         let placeholder = HeldVersion {
             since: Time::ZERO,
-            version: Version::new(0, true),
+            version: Version::absent(0),
         };
         let mut versions = vec![placeholder; starts[written.count()] as usize];
         let mut next_free = starts.clone();

@@ -379,7 +379,7 @@ mod tests {
         let mut rng = stream.substream(seed).rng();
 
         let initial = MirroredState {
-            version: Version::new(0, true),
+            version: Version::absent(0),
             sets: WriteSets::default(),
         };
         let mut table = StateTable::new(REPLICA_COUNT);
@@ -469,7 +469,7 @@ mod tests {
     #[test]
     fn only_writes_that_have_read_the_initial_value_replace_it() {
         let mut table = StateTable::new(2);
-        let initial = Version::new(0, false);
+        let initial = Version::present(0);
         assert_eq!(table.state(initial).siblings(), 1);
 
         let sibling = table.write(initial, ReplicaIx(0), put(ReplacedWrites::Nothing));

@@ -26,6 +26,7 @@ use super::replica_set::ReplicaSet;
 use super::single::{Single, SingleSpec};
 use super::stores::{Stores, StoresSpec};
 use crate::base::{KeyId, LocationIx, ReplicaIx, Span};
+use crate::dist::Dist;
 use crate::stats::HedgeAfter;
 
 /// Replication policy of a namespace.
@@ -457,7 +458,7 @@ impl Policy {
     /// The longest time from a commit until all replicas have the write, without faults and network
     /// delays; [`Span::MAX`] if none is known.
     pub fn longest_lag(&self) -> Span {
-        self.longest_lag_with(&|lag| lag.ends().1)
+        self.longest_lag_with(&Dist::most)
     }
 
     /// As [`Policy::longest_lag`], but about one of this many `writes` may take longer.

@@ -388,7 +388,7 @@ impl Replicas {
     /// # Panics
     /// The replicas are a recorded history.
     pub fn free_expiry(&mut self, key: KeyId, number: u32) {
-        let version = Version::new(number, false);
+        let version = Version::present(number);
         self.live_mut().expirations.remove(key, version);
     }
 

@@ -198,8 +198,8 @@ struct UnstoredKey {
 /// The most popular key whose answer a cache cannot store; `None` if it stores all answers.
 fn hottest_unstored_key(rules: &TierSpec, namespace: &Namespace) -> Option<UnstoredKey> {
     // Only whether a version is a delete matters here, not its number.
-    let value = Version::new(0, false);
-    let not_found = Version::new(0, true);
+    let value = Version::present(0);
+    let not_found = Version::absent(0);
     let absent_share = 1.0 - namespace.catalogue.existing().as_f64();
 
     if absent_share < 1.0 && !shares_fetch(rules, value) {
