@@ -8,6 +8,7 @@ use anstream::ColorChoice;
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand, ValueEnum};
 use clap_complete::Shell;
 use edgelag_classroom::PlayArgs;
+use edgelag_command::failure::{IO_ERROR, USER_ERROR};
 use edgelag_command::output::print_json;
 use edgelag_command::signals::{end_with_parent, signal_exit_code};
 use edgelag_command::{CliError, handle_limits, print_bytes, renamed_command, write_message};
@@ -130,7 +131,7 @@ fn main() -> ExitCode {
     thread
         .ok()
         .and_then(|thread| thread.join().ok())
-        .unwrap_or(ExitCode::from(4))
+        .unwrap_or(ExitCode::from(IO_ERROR))
 }
 
 fn start() -> ExitCode {
@@ -187,10 +188,10 @@ fn with_grouped_commands(program: clap::Command) -> clap::Command {
 fn print_help_or_usage(error: &clap::Error) -> ExitCode {
     if error.use_stderr() {
         write_message(&error.render().ansi().to_string());
-        return ExitCode::from(2);
+        return ExitCode::from(USER_ERROR);
     }
     match error.print() {
-        Err(error) if error.kind() != ErrorKind::BrokenPipe => ExitCode::from(4),
+        Err(error) if error.kind() != ErrorKind::BrokenPipe => ExitCode::from(IO_ERROR),
         _ => ExitCode::SUCCESS,
     }
 }

@@ -11,10 +11,16 @@ use edgelag_scenario::text::escape;
 use crate::escape::escape_hidden;
 use crate::terminal::write_message;
 
+/// The exit code if goals are missed, or if measurements or a history fail their check.
+pub(crate) const FAILED: u8 = 1;
 /// The exit code after a mistake in the arguments or the files.
-pub(crate) const USER_ERROR: u8 = 2;
+pub const USER_ERROR: u8 = 2;
+/// The exit code if the data cannot decide between success and [`FAILED`].
+pub(crate) const UNDECIDED: u8 = 3;
 /// The exit code after a failure of the disk or the system.
-pub(crate) const IO_ERROR: u8 = 4;
+pub const IO_ERROR: u8 = 4;
+/// The exit code of results for which shards are missing.
+pub(crate) const PARTIAL: u8 = 5;
 
 /// An error that ends a command.
 #[derive(Debug)]
@@ -49,10 +55,20 @@ impl CliError {
         edgelag_api::Error::from(error).into()
     }
 
-    /// Adds a line with a note.
-    pub(crate) fn with_note(mut self, note: &str) -> CliError {
+    /// Adds a line that says what the user can do.
+    #[must_use]
+    pub fn with_help(self, help: impl fmt::Display) -> CliError {
+        self.with_line("help", &help.to_string())
+    }
+
+    /// Adds a line with a fact that explains the error.
+    pub(crate) fn with_note(self, note: impl fmt::Display) -> CliError {
+        self.with_line("note", &note.to_string())
+    }
+
+    fn with_line(mut self, label: &str, text: &str) -> CliError {
         let (CliError::User(message) | CliError::Io(message)) = &mut self;
-        message.push_str(&format!("  = note: {}\n", escape_hidden(note)));
+        message.push_str(&format!("  = {label}: {}\n", escape_hidden(text)));
         self
     }
 
@@ -89,7 +105,7 @@ impl From<edgelag_api::Error> for CliError {
 impl From<WhyError> for CliError {
     fn from(error: WhyError) -> CliError {
         match error.help() {
-            Some(help) => CliError::user(format!("{error}\n  = help: {help}")),
+            Some(help) => CliError::user(&error).with_help(help),
             None => CliError::user(error),
         }
     }
@@ -99,7 +115,7 @@ impl From<WhyError> for CliError {
 pub(crate) fn exit_code(verdict: Conformity) -> ExitCode {
     match verdict {
         Conformity::Pass => ExitCode::SUCCESS,
-        Conformity::Fail => ExitCode::from(1),
-        Conformity::Inconclusive => ExitCode::from(3),
+        Conformity::Fail => ExitCode::from(FAILED),
+        Conformity::Inconclusive => ExitCode::from(UNDECIDED),
     }
 }

@@ -178,18 +178,23 @@ pub(super) fn new(args: &NewArgs) -> Result<(), CliError> {
 /// Finds the preset that `--on` names. It must be able to run any workload.
 fn find_system(name: &str) -> Result<&'static Preset, CliError> {
     if name.contains(',') {
-        return Err(CliError::user(format!(
-            "a new scenario starts on one system\n  = help: name one, and compare them later: \
-             edgelag run my.toml --on {}",
-            name.escape_debug()
-        )));
+        return Err(
+            CliError::user("a new scenario starts on one system").with_help(format!(
+                "name one, and compare them later: edgelag run my.toml --on {}",
+                name.escape_debug()
+            )),
+        );
     }
 
     let preset = find_preset(name.strip_prefix("preset:").unwrap_or(name))?;
     if compositions().iter().any(|other| other.name == preset.name) {
         return Err(CliError::user(format!(
-            "`{0}` has several stores with clients of their own, so it cannot run another \
-             workload\n  = help: to change it, start a file with: extends = \"preset:{0}\"",
+            "`{}` has several stores with clients of their own, so it cannot run another \
+             workload",
+            preset.name
+        ))
+        .with_help(format!(
+            "to change it, start a file with: extends = \"preset:{}\"",
             preset.name
         )));
     }

@@ -38,9 +38,10 @@ pub fn renamed_command(arguments: &[OsString]) -> Option<CliError> {
         let old_words: Vec<String> = old.split(' ').map(str::to_owned).collect();
         if let Some(after) = command.strip_prefix(&old_words[..]) {
             let line = [before, &[new.to_owned()], after].concat().join(" ");
-            return Some(CliError::user(format!(
-                "`edgelag {old}` is now `edgelag {new}`\n  = help: edgelag {line}"
-            )));
+            return Some(
+                CliError::user(format!("`edgelag {old}` is now `edgelag {new}`"))
+                    .with_help(format!("edgelag {line}")),
+            );
         }
     }
     None

@@ -37,10 +37,10 @@ fn recreate_page(path: &Path, args: &OutputArgs) -> Result<(), CliError> {
     read_manifest(&open(path)?)?;
     if args.needs_trials() {
         return Err(CliError::user(format!(
-            "{} has no saved trials, so only its page can be made again\n  = help: give these \
-             options to `edgelag run`",
+            "{} has no saved trials, so only its page can be made again",
             display_path(path)
-        )));
+        ))
+        .with_help("give these options to `edgelag run`"));
     }
 
     let foreign_files = ForeignFiles::from_force(args.force);

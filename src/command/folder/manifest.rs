@@ -64,7 +64,8 @@ impl ManifestError {
 /// The error for a path that was given as a results folder.
 pub(crate) fn not_results_folder(path: &Path, reason: impl Display, help: &str) -> CliError {
     CliError::user(format!(
-        "{} is not a results folder of edgelag: {reason}\n  = help: {help}",
+        "{} is not a results folder of edgelag: {reason}",
         display_path(path)
     ))
+    .with_help(help)
 }

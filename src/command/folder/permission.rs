@@ -73,10 +73,7 @@ pub(crate) fn check_replaceable(
         Some(Refusal::Edited) => ("has changed since edgelag wrote it", FORCE),
         Some(Refusal::Unknown) => ("already exists", FORCE),
     };
-    Err(CliError::user(format!(
-        "{} {problem}\n  = help: {help}",
-        display_path(path)
-    )))
+    Err(CliError::user(format!("{} {problem}", display_path(path))).with_help(help))
 }
 
 /// Whether an outdated result may be deleted. `--force` permits only to replace files.

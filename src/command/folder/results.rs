@@ -44,10 +44,10 @@ const JOURNAL_FILES: [&str; 4] = [
 /// from a file such as `...toml`, and must not lead out of `results`.
 pub(crate) fn default_folder(scenario: &str) -> Result<PathBuf, CliError> {
     if !is_plain(scenario) {
-        return Err(CliError::user(format!(
-            "`{}` is not a valid folder name\n  = help: choose a results folder with --out",
-            escape(scenario)
-        )));
+        return Err(
+            CliError::user(format!("`{}` is not a valid folder name", escape(scenario)))
+                .with_help("choose a results folder with --out"),
+        );
     }
     Ok(Path::new("results").join(scenario))
 }
@@ -96,10 +96,13 @@ impl ResultsFolder {
             && folder.has_foreign_files().map_err(open_error)?
         {
             return Err(CliError::user(format!(
-                "{} contains files that are not results of edgelag\n  = help: choose another \
-                 folder with --out, or replace files of the same names there with --force",
+                "{} contains files that are not results of edgelag",
                 display_path(path)
-            )));
+            ))
+            .with_help(
+                "choose another folder with --out, or replace files of the same names there \
+                 with --force",
+            ));
         }
 
         for name in folder.directory.names().map_err(open_error)? {

@@ -81,7 +81,7 @@ impl OutputFile {
         // The work may have taken hours, so its result is kept.
         if let Err(refusal) = self.check() {
             let kept = display_path(&folder.path().join(&temporary));
-            return Err(refusal.with_note(&format!("the new content is in {kept}")));
+            return Err(refusal.with_note(format!("the new content is in {kept}")));
         }
         folder.rename(&temporary, name).map_err(discard)
     }

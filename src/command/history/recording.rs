@@ -20,9 +20,11 @@ pub(crate) fn record<'a>(
     let case = select_case(scenario, args.case.as_deref())?;
     if case.in_trial(args.trial).sample.is_some() {
         return Err(CliError::user(
-            "a history needs all operations, but the trials of this scenario simulate a weighted \
-             sample\n  = help: simulate all of them for a shorter time: --set sample=off --set \
-             horizon=TIME",
+            "a history needs all operations, but the trials of this scenario simulate a \
+             weighted sample",
+        )
+        .with_help(
+            "simulate all of them for a shorter time: --set sample=off --set horizon=TIME",
         ));
     }
     check_recordable(scenario, case, args.trial)?;
@@ -53,8 +55,11 @@ fn select_case<'a>(scenario: &'a Scenario, label: Option<&str>) -> Result<&'a Ca
             return Ok(only);
         }
         return Err(CliError::user(format!(
-            "the scenario has {}\n  = help: select one with --case, e.g. --case '{}'",
-            pluralize(cases.len(), "case"),
+            "the scenario has {}",
+            pluralize(cases.len(), "case")
+        ))
+        .with_help(format!(
+            "select one with --case, e.g. --case '{}'",
             cases[0].label
         )));
     };

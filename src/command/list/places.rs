@@ -18,9 +18,10 @@ pub(super) fn list(filter: Option<&str>) -> Result<(), CliError> {
     if found.is_empty() {
         let help = "search for a part of a code, a city, a country code (DE) or a region (Europe)";
         return Err(CliError::user(format!(
-            "no built-in location matches `{}`\n  = help: {help}",
+            "no built-in location matches `{}`",
             wanted.escape_debug()
-        )));
+        ))
+        .with_help(help));
     }
 
     let mut rows = vec![PlaceRow::heading()];

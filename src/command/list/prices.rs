@@ -25,11 +25,10 @@ pub(super) fn list() -> Result<(), CliError> {
 pub(super) fn show(name: &str) -> Result<(), CliError> {
     let Some(text) = PriceList::text(name) else {
         let names: Vec<&str> = price_lists().keys().map(String::as_str).collect();
-        return Err(CliError::user(format!(
-            "unknown price list `{}`\n  = help: {}",
-            name.escape_debug(),
-            suggestion(name, &names, "price lists")
-        )));
+        return Err(
+            CliError::user(format!("unknown price list `{}`", name.escape_debug()))
+                .with_help(suggestion(name, &names, "price lists")),
+        );
     };
     print_scenario(&format!("{}\n", text.trim_end()))
 }

@@ -18,13 +18,10 @@ use super::precision;
 use super::writer::ResultsWriter;
 use crate::args::{OutputArgs, Shard};
 use crate::execution::cores;
-use crate::failure::CliError;
+use crate::failure::{CliError, PARTIAL};
 use crate::folder::{Directory, JOURNAL, MANIFEST, default_folder};
 use crate::output::{display_path, pluralize, print_message};
 use crate::signals::Signals;
-
-/// The exit code if trials are missing.
-const PARTIAL: u8 = 5;
 
 /// Whether a folder has saved trials, or is no results folder and has them in a subfolder.
 pub(crate) fn has_saved_trials(path: &Path) -> bool {
@@ -177,10 +174,10 @@ fn open_in(path: &Path) -> Result<Vec<Journal>, CliError> {
     }
     if journals.is_empty() {
         return Err(CliError::user(format!(
-            "{} contains no shard: {JOURNAL} is missing there and in its subfolders\n  = help: run \
-             a shard: edgelag run FILE --shard I/N",
+            "{} contains no shard: {JOURNAL} is missing there and in its subfolders",
             display_path(path)
-        )));
+        ))
+        .with_help("run a shard: edgelag run FILE --shard I/N"));
     }
     Ok(journals)
 }

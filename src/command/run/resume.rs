@@ -130,12 +130,15 @@ fn set_aside_note(journal: &Journal, difference: &str) -> String {
 
 fn other_shard(journal: &Journal, requested: &JournalHeader, difference: &str) -> CliError {
     CliError::user(format!(
-        "{} contains {} {difference}\n  = note: they were written by `{}`\n  = note: this command \
-         is `{}`\n  = help: rerun the first command to resume it\n  = help: or choose another \
-         folder with --out, or delete the file to start again",
+        "{} contains {} {difference}",
         display_path(&journal.path()),
-        pluralize(journal.trial_count(), "trial"),
-        escape(&journal.header().command),
-        escape(&requested.command),
+        pluralize(journal.trial_count(), "trial")
     ))
+    .with_note(format!(
+        "they were written by `{}`",
+        escape(&journal.header().command)
+    ))
+    .with_note(format!("this command is `{}`", escape(&requested.command)))
+    .with_help("rerun the first command to resume it")
+    .with_help("or choose another folder with --out, or delete the file to start again")
 }

@@ -8,7 +8,7 @@ use edgelag_experiment::Status;
 use edgelag_report::{Answer, Bundle, Extent, Fact, PAGE, shell_quote};
 
 use crate::args::{OutputArgs, ResultFormat};
-use crate::failure::CliError;
+use crate::failure::{CliError, FAILED, UNDECIDED};
 use crate::output::{display_path, print_document, print_json, print_message, print_results};
 
 /// The answer of a run in the requested format.
@@ -63,8 +63,8 @@ impl Printout {
 
         Ok(match self.outcome {
             None | Some(Status::Meets) => ExitCode::SUCCESS,
-            Some(Status::Misses) => ExitCode::from(1),
-            Some(Status::Undecided) => ExitCode::from(3),
+            Some(Status::Misses) => ExitCode::from(FAILED),
+            Some(Status::Undecided) => ExitCode::from(UNDECIDED),
         })
     }
 }

@@ -182,11 +182,8 @@ impl Source {
 /// The built-in scenario with this name. The error suggests similar ones.
 pub(crate) fn find_preset(name: &str) -> Result<&'static Preset, CliError> {
     preset_named(name).ok_or_else(|| {
-        CliError::user(format!(
-            "unknown preset `{}`\n  = help: {}",
-            name.escape_debug(),
-            suggest_preset(name, "")
-        ))
+        CliError::user(format!("unknown preset `{}`", name.escape_debug()))
+            .with_help(suggest_preset(name, ""))
     })
 }
 
@@ -196,19 +193,19 @@ fn read_error(path: &Path, error: &io::Error) -> CliError {
         return CliError::io(action, error);
     }
 
-    let mut message = format!("{action}: {error}");
+    let failure = CliError::user(format!("{action}: {error}"));
     if error.kind() == ErrorKind::InvalidInput {
-        message.push_str("\n  = help: to read from a pipe, use `-` and standard input");
-    } else if presets()
-        .iter()
-        .any(|preset| Path::new(preset.name) == path)
-    {
-        let name = path.display();
-        message.push_str(&format!(
-            "\n  = help: for the built-in scenario, write preset:{name}"
-        ));
+        return failure.with_help("to read from a pipe, use `-` and standard input");
     }
-    CliError::user(message)
+
+    let names_preset = presets()
+        .iter()
+        .any(|preset| Path::new(preset.name) == path);
+    if names_preset {
+        let name = path.display();
+        return failure.with_help(format!("for the built-in scenario, write preset:{name}"));
+    }
+    failure
 }
 
 fn read_stdin() -> Result<Vec<u8>, CliError> {

@@ -43,9 +43,7 @@ impl Destination {
         let folder =
             ResultsFolder::open(&path, foreign_files, may_write).map_err(
                 |failure| match failure {
-                    CliError::Io(message) => {
-                        CliError::Io(format!("{message}  = help: {OTHER_FOLDER}\n"))
-                    }
+                    io @ CliError::Io(_) => io.with_help(OTHER_FOLDER),
                     user_error @ CliError::User(_) => user_error,
                 },
             )?;
@@ -56,9 +54,11 @@ impl Destination {
             .is_some_and(|manifest| !matches_scenario(manifest, subject));
         if is_other_scenario && !args.force {
             return Err(CliError::user(format!(
-                "{} contains results of another scenario or of other settings\n  = help: \
-                 {OTHER_FOLDER}, or replace run.json and the report there with --force",
+                "{} contains results of another scenario or of other settings",
                 display_path(&path)
+            ))
+            .with_help(format!(
+                "{OTHER_FOLDER}, or replace run.json and the report there with --force"
             )));
         }
         if is_other_scenario {

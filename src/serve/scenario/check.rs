@@ -9,10 +9,10 @@ use edgelag_scenario::Scenario;
 pub(super) fn check(scenario: &Scenario, args: &ServeArgs) -> Result<(), CliError> {
     let [case] = &scenario.cases[..] else {
         return Err(CliError::user(format!(
-            "`serve` needs a single system, but the scenario has {} cases\n  = help: use a \
-             scenario without `sweep`, `variant` and `compare`",
+            "`serve` needs a single system, but the scenario has {} cases",
             scenario.cases.len()
-        )));
+        ))
+        .with_help("use a scenario without `sweep`, `variant` and `compare`"));
     };
     check_namespaces(case)?;
 
@@ -20,9 +20,7 @@ pub(super) fn check(scenario: &Scenario, args: &ServeArgs) -> Result<(), CliErro
         return Ok(());
     }
     if let Some(problem) = unsupported_traffic(case) {
-        return Err(CliError::user(format!(
-            "{problem}\n  = help: remove all simulated clients: --no-traffic"
-        )));
+        return Err(CliError::user(problem).with_help("remove all simulated clients: --no-traffic"));
     }
     check_reads(scenario, args)
 }
@@ -38,9 +36,10 @@ fn check_namespaces(case: &Case) -> Result<(), CliError> {
         }
         if namespace.change_stream.is_some() {
             return Err(CliError::user(format!(
-                "the values of namespace `{name}` arrive from another one, which `serve` does not \
-                 support\n  = help: remove `source`"
-            )));
+                "the values of namespace `{name}` arrive from another one, which `serve` does \
+                 not support"
+            ))
+            .with_help("remove `source`"));
         }
     }
     Ok(())
@@ -87,8 +86,11 @@ fn check_reads(scenario: &Scenario, args: &ServeArgs) -> Result<(), CliError> {
 
     Err(CliError::user(format!(
         "the clients of the scenario would read {reads:.1e} times in this session, and `serve` \
-         simulates every read; the limit is {limit:.1e}\n  = help: remove all simulated clients, so \
-         that only your own reads fill the caches: --no-traffic\n  = help: or end the session \
-         earlier: --horizon TIME"
-    )))
+         simulates every read; the limit is {limit:.1e}"
+    ))
+    .with_help(
+        "remove all simulated clients, so that only your own reads fill the caches: \
+         --no-traffic",
+    )
+    .with_help("or end the session earlier: --horizon TIME"))
 }

@@ -136,9 +136,9 @@ fn compare(predictions: Vec<Prediction>) -> Result<Validation, CliError> {
 
     if compared.values.is_empty() {
         let help = "give it clients that do the measured operations, at the measured locations";
-        return Err(CliError::user(format!(
-            "the files have no value that the scenario predicts\n  = help: {help}"
-        )));
+        return Err(
+            CliError::user("the files have no value that the scenario predicts").with_help(help),
+        );
     }
     Ok(compared)
 }

@@ -51,9 +51,10 @@ impl<'a> Locator<'a> {
             }
         }
 
-        Err(CliError::user(format!(
-            "the scenario has no location `{name}`\n  = help: name one of its locations: --place \
-             '{name}=LOCATION'"
-        )))
+        Err(
+            CliError::user(format!("the scenario has no location `{name}`")).with_help(format!(
+                "name one of its locations: --place '{name}=LOCATION'"
+            )),
+        )
     }
 }

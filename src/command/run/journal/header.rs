@@ -113,10 +113,10 @@ impl JournalHeader {
         let saved_ids = self.cases.iter().map(|case| case.id);
         if !loaded_ids.eq(saved_ids) {
             return Err(CliError::user(format!(
-                "{origin} was written by another build of edgelag {}\n  = help: use the same \
-                 program on all machines",
+                "{origin} was written by another build of edgelag {}",
                 self.version
-            )));
+            ))
+            .with_help("use the same program on all machines"));
         }
         Ok(loaded)
     }
@@ -193,10 +193,10 @@ impl StoredFile {
         let content = match &self.content {
             StoredContent::Copy(bytes) => bytes.clone().into(),
             StoredContent::Hash(hash) => open_original(&path, hash).map_err(|problem| {
-                CliError::user(format!(
-                    "{problem}\n  = help: the file is too large to be stored with the trials: use \
-                     the machine that ran them, or copy it to this path"
-                ))
+                CliError::user(problem).with_help(
+                    "the file is too large to be stored with the trials: use the machine that \
+                     ran them, or copy it to this path",
+                )
             })?,
         };
         Ok(InputFile::new(&self.name, path, content))

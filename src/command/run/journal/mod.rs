@@ -215,9 +215,10 @@ impl Journal {
 /// The error for a file with the name of a journal, but without a valid header.
 pub(super) fn invalid_journal(folder: &Directory, then: &str) -> CliError {
     CliError::user(format!(
-        "{} is damaged, or is not a file of saved trials\n  = help: move or delete it, {then}",
+        "{} is damaged, or is not a file of saved trials",
         display_path(&folder.path().join(JOURNAL))
     ))
+    .with_help(format!("move or delete it, {then}"))
 }
 
 /// Encodes a trial as an entry.
