@@ -206,10 +206,14 @@ fn count_from(histogram: &Histogram, times: &[u64]) -> Vec<u64> {
     let all = histogram.count();
 
     izip!(times, begins, histogram.count_up_to_each(&ends_before))
-        .map(|(&time, begin, shorter)| match begin {
-            _ if Some(time) > histogram.max() => 0,
-            0 => all,
-            _ => all - shorter,
+        .map(|(&time, begin, shorter)| {
+            if Some(time) > histogram.max() {
+                0
+            } else if begin == 0 {
+                all
+            } else {
+                all - shorter
+            }
         })
         .collect()
 }

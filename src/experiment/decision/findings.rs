@@ -94,11 +94,14 @@ impl CaseVerdict {
     pub(super) fn of(profile: &Profile) -> CaseVerdict {
         let status = profile.assessment.status();
         let is_judged = profile.has_stated_goals() || status != Status::Meets;
-        let room = match status {
-            _ if !is_judged => MAX_LINES,
-            // The second line has the reason.
-            Status::Undecided => MAX_LINES - 2,
-            Status::Meets | Status::Misses => MAX_LINES - 1,
+        let room = if is_judged {
+            match status {
+                // The second line has the reason.
+                Status::Undecided => MAX_LINES - 2,
+                Status::Meets | Status::Misses => MAX_LINES - 1,
+            }
+        } else {
+            MAX_LINES
         };
 
         let mut findings = if profile.namespaces.is_empty() {

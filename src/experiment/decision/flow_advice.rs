@@ -284,10 +284,13 @@ impl FlowAdvice {
 
     fn find_doubts(&self, counts: &FlowCounts) -> Vec<FlowDoubt> {
         let case = counts.outcome.case;
+        if !self.is_subject {
+            return Vec::new();
+        }
+
         // A change in the warm-up can break flows, too.
         let has_met_change = self.breaks.iter().any(|it| it.cause != Break::Failed);
         let changes = match counts.changes {
-            _ if !self.is_subject => return Vec::new(),
             None if !has_met_change => return vec![FlowDoubt::NothingRequired],
             Some(0) if !has_met_change => return vec![FlowDoubt::NoChanges],
             changes => changes.unwrap_or(0),

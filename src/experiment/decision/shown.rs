@@ -208,11 +208,16 @@ impl Basis<'_> {
         }
 
         let none_meets = self.verdict.outcome(self.profiles) == Some(Status::Misses);
-        let rankings: Vec<Ranking> = match self.objective {
-            _ if none_meets => Vec::new(),
-            Some(objective) => vec![Ranking::by_objective(objective)],
-            None if self.goals.is_empty() => subjects.iter().cloned().map(Ranking::by).collect(),
-            None => Vec::new(),
+        let rankings: Vec<Ranking> = if none_meets {
+            Vec::new()
+        } else {
+            match self.objective {
+                Some(objective) => vec![Ranking::by_objective(objective)],
+                None if self.goals.is_empty() => {
+                    subjects.iter().cloned().map(Ranking::by).collect()
+                }
+                None => Vec::new(),
+            }
         };
 
         let standing = |case: &Profile| (case.assessment.status(), case.assessment.is_forbidden());
@@ -241,10 +246,13 @@ impl Basis<'_> {
             return order.to_vec();
         }
 
-        let mut kept = match self.verdict {
-            _ if self.is_ordered => spread(order),
-            Verdict::Differences(all) if !all.is_empty() => self.range_of(all[0].figure, order),
-            _ => order[..ROWS_IF_CUT].to_vec(),
+        let mut kept = if self.is_ordered {
+            spread(order)
+        } else {
+            match self.verdict {
+                Verdict::Differences(all) if !all.is_empty() => self.range_of(all[0].figure, order),
+                _ => order[..ROWS_IF_CUT].to_vec(),
+            }
         };
         for group in self.verdict.groups() {
             // Of cases that tie and that the verdict only counts, one is enough to compare with.

@@ -105,23 +105,24 @@ fn bill(case: &Case, index: usize, tally: &NamespaceTally, seconds: f64) -> Bill
             _ => quantity * (MONTH / seconds),
         };
 
-        let factor = match item {
-            _ if item_price.each_replica => {
-                let copies = namespace.policy.copies_per_key(&namespace.placement);
-                f64::from(copies) * mean_factor(namespace, price)
+        let factor = if item_price.each_replica {
+            let copies = namespace.policy.copies_per_key(&namespace.placement);
+            f64::from(copies) * mean_factor(namespace, price)
+        } else {
+            match item {
+                CostItem::OriginRequests => factor_of_origin_requests(namespace, price, tally),
+                CostItem::Reads
+                | CostItem::Writes
+                | CostItem::Deletes
+                | CostItem::Lists
+                | CostItem::Storage => mean_factor(namespace, price),
+                // The quantity of servers is weighted already.
+                CostItem::Servers
+                | CostItem::OriginBytes
+                | CostItem::Egress
+                | CostItem::Transfer
+                | CostItem::Base => 1.0,
             }
-            CostItem::OriginRequests => factor_of_origin_requests(namespace, price, tally),
-            CostItem::Reads
-            | CostItem::Writes
-            | CostItem::Deletes
-            | CostItem::Lists
-            | CostItem::Storage => mean_factor(namespace, price),
-            // The quantity of servers is weighted already.
-            CostItem::Servers
-            | CostItem::OriginBytes
-            | CostItem::Egress
-            | CostItem::Transfer
-            | CostItem::Base => 1.0,
         };
         bill.insert(*item, item_price.tariff.cost(per_month) * factor);
     }

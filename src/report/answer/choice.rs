@@ -286,10 +286,13 @@ fn all_meeting(wording: &Wording, meeting: &[usize], undecided: &[usize]) -> Str
     }
 
     // The values of a number answer the question, so they are worth more than their count.
-    let values = match meeting.len() {
-        _ if !wording.decision.is_ordered => None,
-        ..=MAX_NAMED => Some(wording.names.group(meeting, "and")),
-        _ => wording.names.span(meeting),
+    let values = if wording.decision.is_ordered {
+        match meeting.len() {
+            ..=MAX_NAMED => Some(wording.names.group(meeting, "and")),
+            _ => wording.names.span(meeting),
+        }
+    } else {
+        None
     };
     match values {
         None => format!("{share}."),

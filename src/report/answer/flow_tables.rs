@@ -78,11 +78,14 @@ impl<'a> TimeColumn<'a> {
         };
 
         let Some(seconds) = time.for_all else {
-            let text = match time.setting {
-                _ if !advice.is_tested() => "untested",
-                _ if time.is_at_least => UNKNOWN,
-                TimeSetting::Keep => "none",
-                _ => "no more",
+            let text = if !advice.is_tested() {
+                "untested"
+            } else if time.is_at_least {
+                UNKNOWN
+            } else if time.setting == TimeSetting::Keep {
+                "none"
+            } else {
+                "no more"
             };
             return text.to_owned();
         };

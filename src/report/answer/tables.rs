@@ -317,14 +317,17 @@ fn mark_of_case(wording: &Wording, case: usize) -> Option<Mark> {
 fn cell(wording: &Wording, profile: &Profile, selection: &Selection) -> TableCell {
     let checks = profile.assessment.checks.iter();
     let own_checks = checks.filter(|check| check.goal.selection == *selection);
-    let mark = match own_checks.map(|check| check.status).max() {
-        _ if profile.namespace.is_some() => None,
-        Some(Status::Misses) => Some(Mark::Misses),
-        // More trials would not help a case that misses another goal.
-        Some(Status::Undecided) if profile.assessment.status() == Status::Undecided => {
-            Some(Mark::Undecided)
+    let mark = if profile.namespace.is_some() {
+        None
+    } else {
+        match own_checks.map(|check| check.status).max() {
+            Some(Status::Misses) => Some(Mark::Misses),
+            // More trials would not help a case that misses another goal.
+            Some(Status::Undecided) if profile.assessment.status() == Status::Undecided => {
+                Some(Mark::Undecided)
+            }
+            _ => None,
         }
-        _ => None,
     };
 
     let value = profile.value(selection);

@@ -40,12 +40,15 @@ impl<'a> Wording<'a> {
 
     /// The time that figures cover if there are incidents. Of several, the worst one counts.
     pub(super) fn during(&self) -> String {
-        let incidents = match self.decision.incidents {
-            _ if !self.decision.takes_worst_incident => self.incidents(),
-            Incidents::Faults => "the worst fault",
-            Incidents::Peaks => "the worst peak",
-            Incidents::FaultsAndPeaks => "the worst fault or peak",
-            Incidents::None | Incidents::Fault | Incidents::Peak => self.incidents(),
+        let incidents = if self.decision.takes_worst_incident {
+            match self.decision.incidents {
+                Incidents::Faults => "the worst fault",
+                Incidents::Peaks => "the worst peak",
+                Incidents::FaultsAndPeaks => "the worst fault or peak",
+                Incidents::None | Incidents::Fault | Incidents::Peak => self.incidents(),
+            }
+        } else {
+            self.incidents()
         };
         format!("during {incidents}")
     }

@@ -16,13 +16,15 @@ const MAX_LISTED: usize = 5;
 pub(super) fn heading(context: &FlowContext) -> String {
     let pick = &context.facts.pick;
     let client = &context.spec().name;
-    let which = match pick.among {
-        _ if pick.is_nearest => {
-            format!("The broken flow of {client} nearest to the requested time")
-        }
-        _ if context.case.sample.is_some() => format!("A typical broken flow of {client}"),
-        1 => format!("The only broken flow of {client} with this cause"),
-        count => format!("A typical broken flow of {client} (1 of {count} with this cause)"),
+    let which = if pick.is_nearest {
+        format!("The broken flow of {client} nearest to the requested time")
+    } else if context.case.sample.is_some() {
+        format!("A typical broken flow of {client}")
+    } else if pick.among == 1 {
+        format!("The only broken flow of {client} with this cause")
+    } else {
+        let count = pick.among;
+        format!("A typical broken flow of {client} (1 of {count} with this cause)")
     };
 
     let last = &context.facts.last;
@@ -194,23 +196,24 @@ fn verdict(context: &FlowContext) -> Vec<String> {
     let key = context.key(last.step);
     let other = context.key(earlier.step);
 
-    let needed = match (context.cause(), last.write) {
-        _ if !context.has_two_keys() => {
-            let done = if earlier.operation.writes() {
-                "written"
-            } else {
-                "read"
-            };
-            format!("{seen}, which step {} had {done}", earlier.step + 1)
+    let needed = if context.has_two_keys() {
+        match (context.cause(), last.write) {
+            (Break::TooNew, _) => {
+                format!("{key} as it was before the change, to match {seen} of {other}")
+            }
+            (_, Some(write)) => {
+                let version = version_name(&last.numbers, write.record.version);
+                format!("{version}, to match {seen} of {other}")
+            }
+            (_, None) => format!("the version of that change, to match {seen} of {other}"),
         }
-        (Break::TooNew, _) => {
-            format!("{key} as it was before the change, to match {seen} of {other}")
-        }
-        (_, Some(write)) => {
-            let version = version_name(&last.numbers, write.record.version);
-            format!("{version}, to match {seen} of {other}")
-        }
-        (_, None) => format!("the version of that change, to match {seen} of {other}"),
+    } else {
+        let done = if earlier.operation.writes() {
+            "written"
+        } else {
+            "read"
+        };
+        format!("{seen}, which step {} had {done}", earlier.step + 1)
     };
 
     let mut sentences = vec![format!("But it needed {needed}.")];

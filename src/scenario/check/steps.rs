@@ -230,11 +230,14 @@ fn check_retries(retries: &Spanned<Retries>, errors: &mut Vec<Diagnostic>) {
 fn check_requirement(step: &StepSpec, kind: OpKind, errors: &mut Vec<Diagnostic>) {
     let requires = step.requires.value().copied();
     for (key, place) in step.keys_of_requirement() {
-        let reason = match (key, requires) {
-            _ if kind != OpKind::Read => "only a read requires a version",
-            ("keep", Some(Requires::AtLeast)) => "with `at-least`, any newer version will do",
-            ("keep" | "by_version", Some(Requires::Nothing)) => "the read requires nothing",
-            _ => continue,
+        let reason = if kind == OpKind::Read {
+            match (key, requires) {
+                ("keep", Some(Requires::AtLeast)) => "with `at-least`, any newer version will do",
+                ("keep" | "by_version", Some(Requires::Nothing)) => "the read requires nothing",
+                _ => continue,
+            }
+        } else {
+            "only a read requires a version"
         };
         errors.push(Diagnostic::new_with_help(
             format!("`{key}` has no effect: {reason}"),

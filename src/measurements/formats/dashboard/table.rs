@@ -326,15 +326,18 @@ impl Scale {
     /// The share of the reads that a cell stands for.
     fn share(self, cell: &str, weight: Weight) -> Result<f64, Skip> {
         let value = Number::parse(cell)?.value;
-        let share = match (self, weight) {
-            _ if value == 0.0 => 0.0,
-            (Scale::Share, _) => value,
-            (Scale::Percent, _) => value / 100.0,
-            (Scale::Count, Weight::Count(all) | Weight::Rate(all)) => value / all,
-            (Scale::Count, Weight::Unknown) => {
-                return Err(Skip::unreadable(
-                    "a count of reads needs the number of all requests",
-                ));
+        let share = if value == 0.0 {
+            0.0
+        } else {
+            match (self, weight) {
+                (Scale::Share, _) => value,
+                (Scale::Percent, _) => value / 100.0,
+                (Scale::Count, Weight::Count(all) | Weight::Rate(all)) => value / all,
+                (Scale::Count, Weight::Unknown) => {
+                    return Err(Skip::unreadable(
+                        "a count of reads needs the number of all requests",
+                    ));
+                }
             }
         };
 

@@ -76,10 +76,13 @@ fn chart(source: &Source, words: FlowWording, time: &TimeToChoose) -> Option<Cha
         None => "",
     };
 
-    let condition = match time.setting {
-        _ if !is_one_of_several => ", if nothing else changes",
-        TimeSetting::Keep => " because a version is gone, with the present wait",
-        _ => " because a version has not arrived yet",
+    let condition = if is_one_of_several {
+        match time.setting {
+            TimeSetting::Keep => " because a version is gone, with the present wait",
+            _ => " because a version has not arrived yet",
+        }
+    } else {
+        ", if nothing else changes"
     };
     let on_curve = without_longer_wait(time, chosen);
 

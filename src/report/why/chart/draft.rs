@@ -70,10 +70,12 @@ impl<'a> Draft<'a> {
     /// Such as `3.5 s after the commit`.
     pub(super) fn when(&self, time: Time) -> String {
         let missed = &self.context.facts.missed;
-        let event = match &self.key {
-            _ if missed.is_expiry => "expiry".to_owned(),
-            Some(key) => format!("commit of {key}"),
-            None => "commit".to_owned(),
+        let event = if missed.is_expiry {
+            "expiry".to_owned()
+        } else if let Some(key) = &self.key {
+            format!("commit of {key}")
+        } else {
+            "commit".to_owned()
         };
 
         if time == missed.committed {

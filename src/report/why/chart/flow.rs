@@ -52,8 +52,11 @@ pub(in crate::why) fn chart(context: &FlowContext, name: String, subtitle: Strin
 
 /// Completes "Broken because".
 fn reason(context: &FlowContext) -> &'static str {
+    if context.facts.flow().was_removed {
+        return "the value is gone";
+    }
+
     match context.cause() {
-        _ if context.facts.flow().was_removed => "the value is gone",
         Break::TooNew => "the old value is no longer kept",
         Break::TooOld if context.has_two_keys() => "one key is new, one is old",
         Break::TooOld => "a read goes back to the old value",
@@ -231,10 +234,17 @@ fn add_attempt(sheet: &mut Sheet, attempt: &Record, tone: Tone, next: Time) {
 
 /// Neutral if the version of the attempt does not matter.
 fn tone_of(context: &FlowContext, step: usize, attempt: &Record) -> Tone {
+    if attempt.failure.is_some() {
+        return Tone::Failed;
+    }
+    if context.cause() == Break::Failed {
+        return Tone::Neutral;
+    }
+    if context.facts.flow().was_removed && step != context.facts.last.step {
+        return Tone::Neutral;
+    }
+
     match context.facts.of_step(step) {
-        _ if attempt.failure.is_some() => Tone::Failed,
-        _ if context.cause() == Break::Failed => Tone::Neutral,
-        _ if context.facts.flow().was_removed && step != context.facts.last.step => Tone::Neutral,
         Some(facts) if facts.is_new(attempt.version) => Tone::New,
         // A read can return a write that never commits.
         Some(facts) if facts.write.is_none() && !context.facts.is_behind(step) => Tone::New,

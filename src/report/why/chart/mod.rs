@@ -76,10 +76,12 @@ fn add_write(draft: &mut Draft, caches: &[Cache]) {
     draft.new_value(missed.committed..Time::NEVER);
 
     let writer = draft.city(missed.record.location);
-    let mut text = match missed.record.kind {
-        _ if missed.is_expiry => "The value expires in the store.".to_owned(),
-        OpKind::Delete => format!("A delete from {writer} commits."),
-        _ => format!("A write from {writer} commits."),
+    let mut text = if missed.is_expiry {
+        "The value expires in the store.".to_owned()
+    } else if missed.record.kind == OpKind::Delete {
+        format!("A delete from {writer} commits.")
+    } else {
+        format!("A write from {writer} commits.")
     };
     let mut faults = caches.iter().map(|cache| cache.purge_fault(&context));
     if faults.any(|fault| fault == Some(PurgeFault::Lost)) {
