@@ -47,8 +47,8 @@ pub use results::{CaseRun, Results};
 pub use run::run;
 pub use scope::Scope;
 pub use summary::{
-    BeyondLimits, CaseSummary, FailureMetrics, Row, RowKey, Sensitivity, ServerTimeline, Summary,
-    TrialRows, summarise, summarise_overall,
+    CaseSummary, FailureMetrics, Row, RowKey, Sensitivity, ServerTimeline, Summary, TrialRows,
+    summarise, summarise_overall,
 };
 pub use theory::{Formula, TheoryRow, beside_theory};
 pub use trials::{

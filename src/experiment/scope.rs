@@ -109,16 +109,6 @@ impl Scope {
         location.is_none() && phase.is_none()
     }
 
-    /// Whether it is a single location, and otherwise the same as `whole`.
-    pub fn is_location_of(&self, whole: &Scope) -> bool {
-        let Scope {
-            subject,
-            location,
-            phase,
-        } = self;
-        location.is_some() && *subject == whole.subject && *phase == whole.phase
-    }
-
     /// The namespace as files write it: `*` for all together, and `client.NAME` for flows.
     pub fn namespace_or_star(&self) -> &str {
         match &self.subject {

@@ -13,8 +13,6 @@ pub struct Report<'a> {
     pub scenario: &'a str,
     /// The title; may be empty.
     pub title: &'a str,
-    /// The requested trials of each case.
-    pub trials: u32,
     /// The estimates, curves and checks of goals.
     pub results: &'a Results,
     /// The differences of the variants, if they are compared.

@@ -177,15 +177,6 @@ impl Live<'_> {
         self.world.stations.check_limit()
     }
 
-    /// Moves time forward until an operation ends.
-    ///
-    /// # Errors
-    /// As for [`Live::advance`].
-    pub fn finish(&mut self, operation: usize) -> Result<(), TrialError> {
-        self.run_within_budget(|live| live.record(operation).ended == Time::NEVER)?;
-        self.advance(self.now.max(self.world.context.now()))
-    }
-
     /// The version of a key at the replica nearest to a location.
     pub fn nearest_version(
         &self,

@@ -1,7 +1,5 @@
 //! Intervals that stay valid under interim analyses, while trials are still being added.
 
-use super::CONFIDENCE;
-
 /// The number of interim analyses of an estimate, each with more trials, until the verdict is
 /// final.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -26,15 +24,9 @@ impl InterimAnalyses {
         self.further + 1
     }
 
-    /// The confidence of each interval, so that all intervals together contain the truth with at
-    /// least 95 %. The allowed error is divided evenly (Bonferroni's inequality; Jennison and
-    /// Turnbull, Group Sequential Methods, 2000, §2). This holds for any dependence between the
-    /// analyses.
-    pub fn adjusted_confidence(self) -> f64 {
-        self.adjust(CONFIDENCE)
-    }
-
-    /// The confidence that each interval needs for all of them together to have `confidence`.
+    /// The confidence that each interval needs for all of them together to have `confidence`. The
+    /// allowed error is divided evenly (Bonferroni's inequality; Jennison and Turnbull, Group
+    /// Sequential Methods, 2000, §2). This holds for any dependence between the analyses.
     pub(super) fn adjust(self, confidence: f64) -> f64 {
         1.0 - (1.0 - confidence) / f64::from(self.count())
     }

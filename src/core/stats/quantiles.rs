@@ -24,12 +24,8 @@ impl Pooling {
     ///
     /// Each quantile is a value that occurs, up to that resolution. It has a [`QuantileInterval`],
     /// unless too few values lie beyond it, or nearly all of these come from one or two trials.
-    pub fn quantiles(self, trials: &[&Histogram], shares: &[f64]) -> Vec<SampledEstimate> {
-        self.weighted_quantiles(trials, 1.0, shares)
-    }
-
-    /// [`Pooling::quantiles`] for histograms in which a typical value was counted `weight` times.
-    /// Such copies are no further evidence.
+    ///
+    /// A typical value was counted `weight` times. Such copies are no further evidence.
     pub fn weighted_quantiles(
         self,
         trials: &[&Histogram],
@@ -188,7 +184,7 @@ mod tests {
     /// The quantile in milliseconds.
     fn quantile(pooling: Pooling, trials: &[Histogram], share: f64) -> SampledEstimate {
         let trials: Vec<&Histogram> = trials.iter().collect();
-        let nanos = pooling.quantiles(&trials, &[share]).remove(0);
+        let nanos = pooling.weighted_quantiles(&trials, 1.0, &[share]).remove(0);
         nanos.in_unit(MILLI as f64)
     }
 

@@ -226,6 +226,8 @@ impl FigureValue {
 pub struct Figures<'a> {
     case: &'a Case,
     summary: &'a CaseSummary,
+    /// Whether the case has faults at fixed times, or peaks. Random faults do not count: how much
+    /// of the time they take is a part of the result.
     has_incidents: bool,
     /// The one namespace that they cover, if not all.
     only: Option<NamespaceIx>,
@@ -287,12 +289,6 @@ impl<'a> Figures<'a> {
     /// The case that they describe.
     pub fn case(&self) -> &'a Case {
         self.case
-    }
-
-    /// Whether the case has faults at fixed times, or peaks. Random faults do not count: how much
-    /// of the time they take is a part of the result.
-    pub fn has_incidents(&self) -> bool {
-        self.has_incidents
     }
 
     /// One figure. Of several namespaces, flows, cities or incidents, it is the worst value.

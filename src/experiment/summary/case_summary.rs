@@ -6,7 +6,6 @@ use super::case_rows::{Detail, case_rows};
 use super::failures::FailureMetrics;
 use super::row::Row;
 use super::servers::{ServerTimeline, server_timelines};
-use super::system_limits::{BeyondLimits, beyond_limits};
 use super::uncertainty::{Sensitivity, mean_over_realisations, sensitivities};
 use crate::scope::Scope;
 use crate::trials::CaseTrials;
@@ -19,8 +18,6 @@ pub struct CaseSummary {
     pub label: String,
     /// The load of servers over simulated time.
     pub server_timelines: Vec<ServerTimeline>,
-    /// The namespaces that exceed published limits of their system.
-    pub beyond_limits: Vec<BeyondLimits>,
     /// How the estimates over all locations depend on uncertain inputs.
     pub sensitivities: Vec<Sensitivity>,
     /// The values of single trials; empty unless they were requested.
@@ -52,7 +49,6 @@ impl CaseSummary {
 
         CaseSummary {
             server_timelines: server_timelines(outcome),
-            beyond_limits: beyond_limits(outcome.case),
             sensitivities,
             ..CaseSummary::from_rows(&outcome.case.label, rows)
         }
@@ -93,7 +89,6 @@ impl CaseSummary {
         CaseSummary {
             label: label.to_owned(),
             server_timelines: Vec::new(),
-            beyond_limits: Vec::new(),
             sensitivities: Vec::new(),
             trials: Vec::new(),
             whole_run_count: whole_run(&rows).len(),
@@ -173,13 +168,6 @@ impl CaseSummary {
     /// all namespaces together.
     pub fn overall(&self, measure: Measure) -> impl Iterator<Item = &Row> {
         self.of_measure(measure).filter(|row| row.is_overall())
-    }
-
-    /// The estimates of a measure at each single location of a scope.
-    pub fn by_location(&self, scope: &Scope, measure: Measure) -> Vec<&Row> {
-        self.of_measure(measure)
-            .filter(|row| row.scope().is_location_of(scope))
-            .collect()
     }
 
     /// The estimates that a selection names. Without a namespace in the selection,

@@ -18,7 +18,6 @@ mod scope_table;
 mod servers;
 mod sessions;
 mod staleness;
-mod system_limits;
 mod time_stale;
 mod uncertainty;
 mod utilisation;
@@ -34,7 +33,6 @@ pub use failures::FailureMetrics;
 pub(crate) use failures::metric_of;
 pub use row::{Row, RowKey};
 pub use servers::ServerTimeline;
-pub use system_limits::BeyondLimits;
 pub use uncertainty::Sensitivity;
 
 /// The estimates of all cases that have trials.
@@ -86,11 +84,6 @@ impl Summary {
         self.case(label)?.get(scope, measure)
     }
 
-    /// Whether no case has any estimate.
-    pub fn is_empty(&self) -> bool {
-        self.rows().next().is_none()
-    }
-
     /// All estimates including those of phases, in the order of `summary.csv`.
     pub fn rows_with_phases(&self) -> impl Iterator<Item = &Row> {
         self.cases.iter().flat_map(CaseSummary::rows_with_phases)
@@ -106,13 +99,6 @@ impl Summary {
         self.cases
             .iter()
             .flat_map(move |case| case.of_metric(metric))
-    }
-
-    /// [`CaseSummary::of_measure`] of each case.
-    pub fn of_measure(&self, measure: Measure) -> impl Iterator<Item = &Row> {
-        self.cases
-            .iter()
-            .flat_map(move |case| case.of_measure(measure))
     }
 
     /// [`CaseSummary::overall`] of each case.

@@ -89,11 +89,9 @@ impl<'a> Bundle<'a> {
 
     /// The content of tables and charts.
     pub fn report(&self) -> Report<'a> {
-        let trials = self.scenario.cases.iter().map(|case| case.trials);
         Report {
             scenario: self.name,
             title: &self.scenario.title,
-            trials: trials.max().unwrap_or(0),
             results: self.results,
             comparison: self.comparison,
             cases: &self.scenario.cases,

@@ -152,13 +152,6 @@ impl Diagnostics {
         self.list.iter()
     }
 
-    /// Combines these errors with more.
-    #[must_use]
-    pub fn and(mut self, more: impl Into<Diagnostics>) -> Self {
-        self.list.extend(more.into());
-        Self::from_unsorted(self.list)
-    }
-
     /// Adds the same line of help to each error.
     pub(crate) fn with_help(mut self, help: &str) -> Self {
         for error in &mut self.list {

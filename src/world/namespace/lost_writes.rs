@@ -153,7 +153,6 @@ impl NamespaceState<'_> {
         }
         context.note(self.index, key, || StepKind::RolledBack {
             replica,
-            dropped,
             held: version,
             loss,
         });

@@ -91,7 +91,6 @@ impl Observers {
         let result = answer.map(|version| ReadResult {
             version,
             verdict: judge(world, read, version),
-            begun: read.begun,
         });
         self.answers.push(HypotheticalRead {
             location: read.location,

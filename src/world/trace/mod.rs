@@ -3,7 +3,7 @@
 
 pub(crate) mod step;
 
-use edgelag_core::base::{KeyId, NamespaceIx, Time, Version};
+use edgelag_core::base::{KeyId, NamespaceIx, Version};
 use edgelag_core::truth::Verdict;
 
 pub use step::{Payload, ReplicaChange, RequestTrace, Step, StepKind};
@@ -22,8 +22,6 @@ pub struct ReadResult {
     pub version: Version,
     /// Whether that version was stale.
     pub verdict: Verdict,
-    /// When the read began.
-    pub begun: Time,
 }
 
 /// Records the steps of one key.

@@ -216,8 +216,6 @@ pub enum StepKind {
     RolledBack {
         /// The replica.
         replica: ReplicaIx,
-        /// The version that it stored until now.
-        dropped: Version,
         /// The version that it stores afterwards.
         held: Version,
         /// Why it drops the version.

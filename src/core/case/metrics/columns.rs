@@ -123,13 +123,6 @@ crate::named! {
     }
 }
 
-impl MetricUnit {
-    /// The unit with this name in tables, if there is one.
-    pub fn from_name(name: &str) -> Option<MetricUnit> {
-        MetricUnit::ALL.into_iter().find(|unit| unit.name() == name)
-    }
-}
-
 impl fmt::Display for MetricUnit {
     fn fmt(&self, formatter: &mut fmt::Formatter) -> fmt::Result {
         formatter.pad(self.name())

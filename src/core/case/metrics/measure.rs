@@ -25,8 +25,6 @@ impl Measure {
     pub const READ_P50: Measure = Measure::latency(OpKind::Read, Stat::P50);
     /// The 99th percentile of the latency of reads.
     pub const READ_P99: Measure = Measure::latency(OpKind::Read, Stat::P99);
-    /// The 99th percentile of the latency of writes.
-    pub const WRITE_P99: Measure = Measure::latency(OpKind::Write, Stat::P99);
     /// The share of the requests to edge caches that were answered from an entry.
     pub const CACHE_HITS: Measure = Measure::rate(OpKind::Read, MetricName::HitRatio);
     /// The share of the time that the servers of a location were busy.

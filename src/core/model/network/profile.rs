@@ -30,8 +30,6 @@ const NEAR_KM: f64 = 1000.0;
 pub struct Accuracy {
     /// Half of the pairs of locations have a smaller error.
     pub median_error: f64,
-    /// Nine in ten pairs have a smaller error.
-    pub p90_error: f64,
     /// The measurements, as a noun phrase for readers.
     pub source: &'static str,
 }
@@ -72,7 +70,7 @@ impl Profile {
         match self {
             Self::Backbone => Some(Accuracy {
                 median_error: 0.069,
-                p90_error: 0.22,
+
                 source: "public measurements between 361 pairs of cloud regions, 2026",
             }),
             Self::PublicInternet => None,

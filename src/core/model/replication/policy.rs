@@ -281,22 +281,6 @@ impl Policy {
         voters.iter()
     }
 
-    /// Whether two replicas send each other writes while all are up.
-    pub fn are_replication_peers(&self, a: ReplicaIx, b: ReplicaIx, placement: &Placement) -> bool {
-        // Central stores receive all writes from the gateways, and a single copy has no peers.
-        if let Policy::Stores(_) | Policy::Single(_) = self {
-            return false;
-        }
-        if self.capabilities().relays {
-            return true;
-        }
-
-        match self.leader(placement) {
-            Some(leader) => leader == a || leader == b,
-            None => true,
-        }
-    }
-
     /// Whether the coordinator's own replica reads and stores locally, without a message.
     pub fn coordinator_stores(&self) -> bool {
         !matches!(
@@ -417,19 +401,6 @@ impl Policy {
     /// Whether hints wait for one another, because their rate is limited.
     pub fn paces_hints(&self) -> bool {
         matches!(self, Policy::Quorum(quorum) if quorum.paces_hints())
-    }
-
-    /// The approximate number of replicas, nearest first, that have a write before its client
-    /// receives the response.
-    pub fn needed_acks(&self, replica_count: u16) -> u16 {
-        match self {
-            Policy::Quorum(quorum) => quorum.needed_acks(),
-            Policy::Stores(stores) => stores.needed_acks(),
-            Policy::PrimaryBackup(policy) => policy.needed_acks(replica_count),
-            // What a custom policy waits for is unknown; a majority is the best guess.
-            Policy::Consensus(_) | Policy::Custom(_) => replica_count / 2 + 1,
-            Policy::MultiPrimary(_) | Policy::Gossip(_) | Policy::Single(_) => 1,
-        }
     }
 
     /// The lags of the followers; `None` if the policy has no such settings.

@@ -377,14 +377,6 @@ impl PrimaryBackup {
             && Self::count_available_backups(exchange, placement) < at_least
     }
 
-    /// The number of replicas that a write waits for while all are up, including the primary.
-    pub(super) fn needed_acks(&self, replica_count: u16) -> u16 {
-        match self.needed_backups {
-            NeededBackups::Exactly(backups) => 1 + backups,
-            NeededBackups::AllUp { .. } => replica_count,
-        }
-    }
-
     pub(super) fn lags(&self) -> &ReplicaLags {
         &self.propagator.lags
     }

@@ -170,11 +170,6 @@ impl Stores {
         delays.min().unwrap_or(Span::MAX)
     }
 
-    /// The number of acknowledgements that a write waits for.
-    pub(super) const fn needed_acks(&self) -> u16 {
-        self.needed_acks
-    }
-
     /// Whether reads, and no queue, usually repair the writes that a store has missed.
     pub(super) fn relies_on_reads(&self) -> bool {
         let repair = self.repair.as_ref();

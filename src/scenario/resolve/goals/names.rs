@@ -3,7 +3,6 @@
 use crate::resolve::goals::syntax::{GoalError, Lexeme};
 use crate::text::nearest;
 use edgelag_core::case::{Figure, METRICS, Measure, Metric, MetricName, OpLabel, Stat};
-use edgelag_core::model::workload::OpKind;
 
 /// The name for failed reads and failed writes at once.
 const FAILED: &str = "failed";
@@ -165,7 +164,7 @@ fn figure_with_label(label: &str) -> Option<Figure> {
                     continue;
                 }
                 // The limit of an availability would be wrong for the failures.
-                if measure == Measure::rate(OpKind::Read, MetricName::Availability) {
+                if measure == Measure::READ_AVAILABILITY {
                     return Some(Figure::Other(measure));
                 }
                 return Some(figure_of_row(measure));

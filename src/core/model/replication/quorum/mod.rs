@@ -161,11 +161,6 @@ impl Quorum {
         self.sizes()
     }
 
-    /// The number of acknowledgements that a write waits for.
-    pub(super) const fn needed_acks(&self) -> u16 {
-        self.w
-    }
-
     /// Whether every read quorum overlaps every write quorum.
     fn is_strict(&self) -> bool {
         self.regions.is_none() && self.r + self.w > self.n
