@@ -15,6 +15,16 @@ const ERROR_LIMIT: usize = 50;
 /// Maximum number of values that are read again, over all passes.
 const REREAD_LIMIT: usize = 200_000;
 
+impl Node {
+    /// Deserializes this part of a document.
+    ///
+    /// # Errors
+    /// As for [`Document::deserialize`](super::Document::deserialize).
+    pub fn deserialize<T: DeserializeOwned>(&self) -> Result<T, Diagnostics> {
+        deserialize(self, None)
+    }
+}
+
 /// Deserializes a `T`, or returns all errors found.
 ///
 /// `root_path` is the dotted path of `root` in its document, for messages. If it is `None`,

@@ -2,11 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use serde::de::DeserializeOwned;
 use serde::ser::{Serialize, Serializer};
 use toml::value::Datetime;
 
-use super::diagnostic::{Diagnostics, SourceRange, shift};
+use super::diagnostic::{SourceRange, shift};
 
 /// A key with this value counts as missing. A sweep, a variant or `--set` uses it to remove a part
 /// of the scenario.
@@ -74,14 +73,6 @@ impl Node {
             Ok(value) => value.to_string(),
             Err(_) => String::new(),
         }
-    }
-
-    /// Deserializes this part of a document.
-    ///
-    /// # Errors
-    /// As for [`Document::deserialize`](super::Document::deserialize).
-    pub fn deserialize<T: DeserializeOwned>(&self) -> Result<T, Diagnostics> {
-        super::recovery::deserialize(self, None)
     }
 
     /// The number of nodes in this subtree, including this one.
