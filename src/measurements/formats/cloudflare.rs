@@ -1,7 +1,8 @@
-//! HTTP requests from Cloudflare's Logpush, one JSON object on each line:
-//! <https://developers.cloudflare.com/logs/logpush/logpush-job/datasets/zone/http_requests/>.
+//! HTTP requests from Cloudflare's Logpush, one JSON object on each line.
 
-use serde::Deserialize;
+use serde_json::Value;
+
+use edgelag_core::model::workload::CloudflareLine;
 
 use crate::error::Defect;
 use crate::measured::{Measured, Operation};
@@ -17,49 +18,13 @@ pub(super) const FORMAT: Format = Format {
     read,
 };
 
-/// The user chooses the fields of a job, so nearly all are optional.
-#[derive(Deserialize)]
-#[serde(rename_all = "PascalCase")]
-struct Line {
-    edge_start_timestamp: Timestamp,
-    edge_end_timestamp: Option<Timestamp>,
-    /// The code of an airport.
-    edge_colo_code: Option<String>,
-    client_request_method: Option<String>,
-    #[serde(rename = "ClientRequestURI")]
-    client_request_uri: Option<String>,
-    client_request_path: Option<String>,
-    edge_response_status: Option<u16>,
-    edge_response_body_bytes: Option<u32>,
-    edge_response_bytes: Option<u32>,
-    cache_cache_status: Option<String>,
-    edge_time_to_first_byte_ms: Option<u32>,
-    /// 0 for a hit.
-    origin_response_duration_ms: Option<u32>,
-}
-
-/// A job writes seconds or nanoseconds since 1970, or dates.
-#[derive(Deserialize)]
-#[serde(untagged, expecting = "a number or a date")]
-enum Timestamp {
-    Number(u64),
-    Text(String),
-}
-
-impl Timestamp {
-    fn seconds(&self) -> Result<f64, Skip> {
-        match self {
-            Timestamp::Number(number) => unix_seconds(*number as f64),
-            Timestamp::Text(text) => timestamp(text),
-        }
-    }
-}
+type Line = CloudflareLine<u32>;
 
 fn read(input: &Input) -> Result<Reading, Defect> {
     let mut requests = RequestLog::new(Recorder::Edge);
     let mut has_locations = false;
     let lines = json::read_values(input.text, |line: Line| {
-        requests.add(line.request()?);
+        requests.add(request(&line)?);
         has_locations |= line.edge_colo_code.is_some();
         Ok(())
     })?;
@@ -74,45 +39,61 @@ fn read(input: &Input) -> Result<Reading, Defect> {
     Ok(Reading::new(lines, measured).with_requests(requests))
 }
 
-impl Line {
-    fn request(&self) -> Result<Request<&str>, Skip> {
-        let at = self.edge_start_timestamp.seconds()?;
-        let method = self.client_request_method.as_deref();
-        let operation = method.map_or(Operation::Any, Operation::named);
-        let outcome = self
-            .edge_response_status
-            .map_or(Outcome::Answered, Outcome::of_status);
+fn request(line: &Line) -> Result<Request<&str>, Skip> {
+    let at = seconds(&line.edge_start_timestamp)?;
+    let method = line.client_request_method.as_deref();
+    let operation = method.map_or(Operation::Any, Operation::named);
+    let outcome = match line.edge_response_status {
+        Some(status) => outcome_of(status)?,
+        None => Outcome::Answered,
+    };
 
-        let key = self.client_request_uri.as_deref();
-        let bytes = self.edge_response_body_bytes.or(self.edge_response_bytes);
-        let cache = self.cache_cache_status.as_deref();
-        Ok(Request {
-            place: self.edge_colo_code.as_deref(),
-            key: key.or(self.client_request_path.as_deref()),
-            bytes: bytes.map(f64::from),
-            time: self.nanos_taken(at)?,
-            cache: cache.and_then(CacheStatus::named),
-            ..Request::new(at, operation, outcome)
-        })
+    let bytes = line.edge_response_body_bytes.or(line.edge_response_bytes);
+    let cache = line.cache_cache_status.as_deref();
+    Ok(Request {
+        place: line.edge_colo_code.as_deref(),
+        key: line.uri(),
+        bytes: bytes.map(f64::from),
+        time: nanos_taken(line, at)?,
+        cache: cache.and_then(CacheStatus::named),
+        ..Request::new(at, operation, outcome)
+    })
+}
+
+fn outcome_of(status: u32) -> Result<Outcome, Skip> {
+    match u16::try_from(status) {
+        Ok(status) => Ok(Outcome::of_status(status)),
+        Err(_) => Err(Skip::invalid(&status.to_string(), "a status")),
     }
+}
 
-    fn nanos_taken(&self, start: f64) -> Result<Option<f64>, Skip> {
-        let millis = self.edge_time_to_first_byte_ms;
-        if let Some(millis) = millis.or(self.origin_response_duration_ms) {
-            return Ok(Some(f64::from(millis) * MILLISECOND));
-        }
-        let Some(end) = &self.edge_end_timestamp else {
-            return Ok(None);
-        };
+fn nanos_taken(line: &Line, start: f64) -> Result<Option<f64>, Skip> {
+    let millis = line.edge_time_to_first_byte_ms;
+    if let Some(millis) = millis.or(line.origin_response_duration_ms) {
+        return Ok(Some(f64::from(millis) * MILLISECOND));
+    }
+    let Some(end) = &line.edge_end_timestamp else {
+        return Ok(None);
+    };
 
-        let end = end.seconds()?;
-        if end < start {
-            return Err(Skip::unreadable("the request ends before it starts"));
-        }
-        let is_in_whole_seconds = start.fract() == 0.0 && end.fract() == 0.0;
-        if is_in_whole_seconds {
-            return Ok(None);
-        }
-        Ok(Some((end - start) * SECOND))
+    let end = seconds(end)?;
+    if end < start {
+        return Err(Skip::unreadable("the request ends before it starts"));
+    }
+    let is_in_whole_seconds = start.fract() == 0.0 && end.fract() == 0.0;
+    if is_in_whole_seconds {
+        return Ok(None);
+    }
+    Ok(Some((end - start) * SECOND))
+}
+
+/// Seconds since 1970. A job writes seconds or nanoseconds since then, or dates.
+fn seconds(time: &Value) -> Result<f64, Skip> {
+    if let Some(text) = time.as_str() {
+        return timestamp(text);
+    }
+    match time.as_u64() {
+        Some(number) => unix_seconds(number as f64),
+        None => Err(Skip::invalid(&time.to_string(), "a date")),
     }
 }

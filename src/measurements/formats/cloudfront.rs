@@ -1,8 +1,9 @@
-//! Standard logs of Amazon CloudFront, in the W3C format:
-//! <https://docs.aws.amazon.com/AmazonCloudFront/latest/DeveloperGuide/standard-logs-reference.html>.
+//! Standard logs of Amazon CloudFront, in the W3C format.
 
 use csv::StringRecord;
 use serde::Deserialize;
+
+use edgelag_core::model::workload::{CLOUDFRONT_FIELDS, CLOUDFRONT_VERSION};
 
 use crate::measured::{Measured, Operation, Purpose};
 use crate::outcome::{CacheStatus, Outcome};
@@ -16,13 +17,10 @@ pub(super) const FORMAT: Format = Format {
     name: "CloudFront log",
     recognizes: |text| {
         sample_of_lines(text)
-            .any(|line| line.starts_with(FIELDS) && line.contains("x-edge-location"))
+            .any(|line| line.starts_with(CLOUDFRONT_FIELDS) && line.contains("x-edge-location"))
     },
     read: |input| Ok(read(input)),
 };
-
-/// Begins the line that names the columns of the following ones.
-const FIELDS: &str = "#Fields:";
 
 #[derive(Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -48,11 +46,11 @@ fn read(input: &Input) -> Reading {
     let mut has_queries = false;
 
     let lines = read_lines(input.text, |line| {
-        if let Some(names) = line.strip_prefix(FIELDS) {
+        if let Some(names) = line.strip_prefix(CLOUDFRONT_FIELDS) {
             columns = names.split_whitespace().collect();
             return Ok(());
         }
-        if line.starts_with("#Version:") {
+        if line.starts_with(CLOUDFRONT_VERSION) {
             return Ok(());
         }
 

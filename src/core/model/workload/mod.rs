@@ -24,7 +24,7 @@ pub use popularity::{Popularity, PopularitySpec};
 pub use pulses::Pulses;
 pub use shuffle::Shuffle;
 pub use trace::{
-    BadRow, ColumnRef, ColumnsSpec, CompactReader, CompactRows, MANY_ROWS, ReplayedRow, RowBlock,
-    TimeUnit, TraceKeys, TraceReader, TraceRow, TraceRows, TraceSpec, TraceText, operation_kind,
-    parse_date_time,
+    BadRow, CLOUDFRONT_FIELDS, CLOUDFRONT_VERSION, CloudflareLine, ColumnRef, ColumnsSpec,
+    CompactReader, CompactRows, MANY_ROWS, ReplayedRow, RowBlock, TimeUnit, TraceKeys, TraceReader,
+    TraceRow, TraceRows, TraceSpec, TraceText, operation_kind, parse_date_time,
 };

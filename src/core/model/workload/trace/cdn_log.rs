@@ -8,9 +8,10 @@ use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 use std::io;
 
-use serde::Deserialize;
+use serde::de::IgnoredAny;
 use serde_json::Value;
 
+use super::cdn_formats::{CLOUDFRONT_FIELDS, CLOUDFRONT_VERSION, CloudflareLine};
 use super::date_time::parse_date_time;
 use super::lines::{BadRow, LineReader};
 use super::reader::quote_field;
@@ -18,8 +19,8 @@ use super::time_unit::TimeUnit;
 use crate::base::Problem;
 use crate::base::limits::TRACE_SORTING_BYTES;
 
-/// The line with which CloudFront names its columns begins with this.
-const FIELDS_DIRECTIVE: &[u8] = b"#Fields:";
+const VERSION_DIRECTIVE: &[u8] = CLOUDFRONT_VERSION.as_bytes();
+const FIELDS_DIRECTIVE: &[u8] = CLOUDFRONT_FIELDS.as_bytes();
 
 /// A request in a log. Requests sort by time, and then in the order of the file.
 #[derive(PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
@@ -65,7 +66,7 @@ impl CdnLog {
     /// # Errors
     /// It is a log of CloudFront without the necessary fields.
     pub(super) fn open(lines: &mut LineReader) -> Result<Option<CdnLog>, Problem> {
-        if lines.line().starts_with(b"#Version:") {
+        if lines.line().starts_with(VERSION_DIRECTIVE) {
             let unreadable = |error: io::Error| Problem::new(error.to_string());
             if !lines.advance().map_err(unreadable)? || !lines.line().starts_with(FIELDS_DIRECTIVE)
             {
@@ -142,7 +143,7 @@ impl LogFormat {
             *columns = CloudFrontColumns::named(names)?;
             return Ok(None);
         }
-        if line.starts_with(b"#Version:") {
+        if line.starts_with(VERSION_DIRECTIVE) {
             return Ok(None);
         }
         columns.parse(line).map(Some)
@@ -206,23 +207,8 @@ impl CloudFrontColumns {
     }
 }
 
-/// The fields of Cloudflare's data set `http_requests` that a trace needs.
-#[derive(Deserialize)]
-#[serde(rename_all = "PascalCase")]
-struct CloudflareLine {
-    /// A date, or a number since 1970, as `timestamp_format` of the Logpush job says.
-    edge_start_timestamp: Value,
-    edge_colo_code: Option<String>,
-    client_request_method: Option<String>,
-    client_request_host: Option<String>,
-    /// The path with the query.
-    #[serde(rename = "ClientRequestURI")]
-    client_request_uri: Option<String>,
-    client_request_path: Option<String>,
-}
-
-impl CloudflareLine {
-    fn parse(line: &[u8]) -> Result<CloudflareLine, Problem> {
+impl CloudflareLine<IgnoredAny> {
+    fn parse(line: &[u8]) -> Result<Self, Problem> {
         // serde would also fill the fields from an array.
         if line.starts_with(b"{")
             && let Ok(parsed) = serde_json::from_slice(line)
@@ -239,14 +225,14 @@ impl CloudflareLine {
             let field = quote_field(self.edge_start_timestamp.to_string().as_bytes());
             return Err(Problem::new(format!("{field} is not a time")));
         };
-        let Some(uri) = self.client_request_uri.or(self.client_request_path) else {
+        let Some(uri) = self.uri() else {
             return Err(Problem::new(
                 "it has neither `ClientRequestURI` nor `ClientRequestPath`",
             ));
         };
 
         // By default, Cloudflare caches by host, path and query.
-        let key = self.client_request_host.unwrap_or_default() + &uri;
+        let key = self.client_request_host.clone().unwrap_or_default() + uri;
         Ok(LoggedRequest {
             time,
             line: 0,

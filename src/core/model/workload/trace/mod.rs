@@ -2,6 +2,7 @@
 //! held in memory as a whole. Trials replay the rows in a compact form, or read the file again if it
 //! has too many.
 
+mod cdn_formats;
 mod cdn_log;
 mod compact;
 mod date_time;
@@ -14,6 +15,7 @@ mod spec;
 mod text;
 mod time_unit;
 
+pub use cdn_formats::{CLOUDFRONT_FIELDS, CLOUDFRONT_VERSION, CloudflareLine};
 pub use compact::{CompactReader, CompactRows, MANY_ROWS, ReplayedRow};
 pub use date_time::parse_date_time;
 pub use keys::{RowBlock, TraceKeys};

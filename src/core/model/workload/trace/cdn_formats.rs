@@ -1,0 +1,55 @@
+//! What the logs of CDNs look like, both for traces that replay them and for measurements.
+//!
+//! - CloudFront: <https://docs.aws.amazon.com/AmazonCloudFront/latest/DeveloperGuide/standard-logs-reference.html>
+//! - Cloudflare: <https://developers.cloudflare.com/logs/logpush/logpush-job/datasets/zone/http_requests/>
+
+use serde::Deserialize;
+use serde_json::Value;
+
+/// Begins the first line of a log of CloudFront. Joined files have it several times.
+pub const CLOUDFRONT_VERSION: &str = "#Version:";
+/// Begins the line with which CloudFront names the columns of the following ones.
+pub const CLOUDFRONT_FIELDS: &str = "#Fields:";
+
+/// A line of Cloudflare's data set `http_requests`. The user chooses the fields of a Logpush job,
+/// so nearly all are optional.
+///
+/// `Number` is the type of the numbers about the response. A reader that needs none of them uses
+/// [`IgnoredAny`](serde::de::IgnoredAny), so that it refuses no line because of them.
+#[derive(Debug, Deserialize)]
+#[serde(rename_all = "PascalCase")]
+pub struct CloudflareLine<Number> {
+    /// A date, or a number since 1970, as `timestamp_format` of the job says.
+    pub edge_start_timestamp: Value,
+    /// In the same format as the start.
+    pub edge_end_timestamp: Option<Value>,
+    /// The code of an airport.
+    pub edge_colo_code: Option<String>,
+    /// Such as `GET`.
+    pub client_request_method: Option<String>,
+    /// The name of the site.
+    pub client_request_host: Option<String>,
+    #[serde(rename = "ClientRequestURI")]
+    client_request_uri: Option<String>,
+    client_request_path: Option<String>,
+    /// Such as `hit` or `expired`.
+    pub cache_cache_status: Option<String>,
+    /// The status code of HTTP.
+    pub edge_response_status: Option<Number>,
+    /// Without the headers.
+    pub edge_response_body_bytes: Option<Number>,
+    /// With the headers.
+    pub edge_response_bytes: Option<Number>,
+    /// As the edge measures it, so without the way to the client.
+    pub edge_time_to_first_byte_ms: Option<Number>,
+    /// 0 for a hit.
+    pub origin_response_duration_ms: Option<Number>,
+}
+
+impl<Number> CloudflareLine<Number> {
+    /// The path with the query, or without it if the log has only the path.
+    pub fn uri(&self) -> Option<&str> {
+        let with_query = self.client_request_uri.as_deref();
+        with_query.or(self.client_request_path.as_deref())
+    }
+}
