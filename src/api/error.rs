@@ -25,7 +25,7 @@ pub enum Error {
     /// The text of [`Options::until`](crate::Options::until) is no precision for this scenario.
     #[error("invalid precision `{text}`: {reason}")]
     Precision {
-        /// The text.
+        /// The precision as it was given.
         text: String,
         /// What is wrong with it.
         reason: String,
@@ -69,7 +69,7 @@ pub enum Error {
         metric: &'static str,
         /// How many estimates match.
         count: usize,
-        /// The methods of [`Query`](crate::Query) that tell them apart.
+        /// The methods of [`Query`](crate::Query) that select one of them.
         methods: Vec<&'static str>,
     },
     /// The query of [`why`](crate::why()) has no answer.

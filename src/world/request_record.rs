@@ -132,7 +132,7 @@ impl IndexMut<RequestId> for RequestRecords {
 pub(crate) struct RequestRecord {
     /// Who sends it; `None` if the history does not record it.
     pub(crate) user: Option<ClientId>,
-    /// The client in a closed loop that goes on when the request ends.
+    /// The client in a closed loop that continues when the request ends.
     pub(crate) closed_loop: Option<ClosedLoopId>,
     /// The step of a flow to which it belongs, until it has its own answer or failure.
     pub(crate) step: Option<PartOfStep>,

@@ -80,7 +80,7 @@ impl<'a> Pipeline<'a> {
     }
 }
 
-/// Checks that the objective, if there is one, can tell any cases apart.
+/// Checks that the objective, if there is one, has a value in some case.
 fn check_objective(scenario: &Scenario) -> Result<(), Error> {
     let Some(objective) = &scenario.cases[0].objective else {
         return Ok(());

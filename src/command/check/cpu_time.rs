@@ -9,7 +9,7 @@ pub(super) fn cpu_seconds() -> f64 {
     time.tv_sec as f64 + time.tv_nsec as f64 / 1e9
 }
 
-/// The seconds since the first call. Without unsafe code, only Unix tells the processor time.
+/// The seconds since the first call. Without unsafe code, only Unix gives the processor time.
 #[cfg(not(unix))]
 #[expect(
     clippy::disallowed_methods,

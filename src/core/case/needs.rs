@@ -9,7 +9,7 @@
 //! The same holds for samples. A field is a [`Dependence`] unless it stays true when most other
 //! keys are absent, when hits of hot keys are thinned, and when only stretches of time are
 //! simulated. A comment that speaks only of single operations or of one key says that, too. A time
-//! for which an operation goes on acting also belongs in the margin (`scenario/sampling/margin.rs`).
+//! for which an operation keeps acting also belongs in the margin (`scenario/sampling/margin.rs`).
 
 use std::ops::BitOrAssign;
 
@@ -597,7 +597,7 @@ impl Needs {
         if !coalesce {
             needs.depend_on(Dependence::Stampedes);
         }
-        // Timers go on without reads, so the work of a location is not known in advance.
+        // Timers continue without reads, so the work of a location is not known in advance.
         if refresh_every.is_some() {
             needs.add(&[TimeOrderPerKey]);
         }

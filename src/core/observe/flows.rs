@@ -114,7 +114,7 @@ impl FlowTally {
         }
     }
 
-    /// Counts a flow that began at `location` and succeeded after this time and so many retries.
+    /// Counts a flow that began at `location` and succeeded after this time and this many retries.
     pub fn count_intact(&mut self, location: LocationIx, time: Span, retries: usize, weight: u64) {
         if weight == 0 {
             return;

@@ -143,7 +143,7 @@ impl<'a> FlowCounts<'a> {
         self.shares_beside(&others.collect::<Vec<u64>>(), needed, times)
     }
 
-    /// The same if so many `others` of each trial break whatever the time.
+    /// The same if this many `others` of each trial break whatever the time.
     fn shares_beside(
         &self,
         others: &[u64],

@@ -28,7 +28,7 @@ use propagation::Propagation;
 pub struct Curves {
     /// The label of the case; empty if there is only one.
     pub case: String,
-    /// The namespace.
+    /// The name of the namespace.
     pub namespace: String,
     /// The location; `None` for all together.
     pub location: Option<String>,
@@ -89,7 +89,7 @@ pub struct VisibilityPoint {
 /// Stale reads of one cause.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct CausePoint {
-    /// The cause.
+    /// Why these reads were stale.
     pub cause: Cause,
     /// The share of all reads.
     pub of_reads: Estimate,

@@ -66,7 +66,6 @@ pub enum Caveat {
     LeaderUndecided {
         /// At least two.
         cases: Vec<usize>,
-        /// The figure.
         figure: Figure,
         /// About how many trials in total separate them, if that is known.
         trials: Option<u64>,

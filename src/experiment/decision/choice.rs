@@ -80,9 +80,7 @@ pub struct Pick {
 /// The gravest figure without a goal in which a case does badly.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct Drawback {
-    /// The case.
     pub case: usize,
-    /// The figure.
     pub figure: Figure,
 }
 

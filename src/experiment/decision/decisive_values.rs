@@ -239,7 +239,7 @@ impl<'a> SystemValues<'a> {
         self.of_staleness(Staleness::of(case, profile, Stat::Max, longest))
     }
 
-    /// The assumptions behind the large items of a bill of so many `dollars`.
+    /// The assumptions behind the large items of a bill of `dollars`.
     fn of_cost(&self, results: CaseResults, bill: &Selection, dollars: f64) -> Vec<Assumption> {
         let figures = Figures::new(results.case, results.summary);
 

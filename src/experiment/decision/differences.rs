@@ -63,7 +63,6 @@ const DRAWBACKS: [Figure; 15] = [
 /// The best and the worst cases in a figure that differs.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Extremes {
-    /// The figure.
     pub figure: Figure,
     /// The best case and those that tie with it.
     pub best: Vec<usize>,
@@ -79,7 +78,6 @@ pub struct Extremes {
 /// A figure that rises or falls from the first to the last allowed value of a setting.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct Trend {
-    /// The figure.
     pub figure: Figure,
     /// The first case that its system allows.
     pub first: usize,

@@ -1,8 +1,8 @@
 //! The times to choose for a flow: for how long to keep old versions, and how long to wait.
 //!
 //! Each is the longest time that a simulated flow needed or, if that is near it, the limit that the
-//! scenario sets, rounded up. With a goal for broken flows, it is the shortest round time that meets
-//! the goal.
+//! scenario sets, rounded up. With a goal for broken flows, it is the shortest round time that
+//! meets the goal.
 
 use edgelag_core::base::{FlowIx, Span};
 use edgelag_core::case::{Cities, Figure, FlowStep, Goal, Operator, Period, Selection};
@@ -290,7 +290,7 @@ fn keep(
     }
 }
 
-/// The `keep` to which a longer wait adds, if flows have `needed` so many seconds. Few flows may
+/// The `keep` to which a longer wait adds, if flows have `needed` this many seconds. Few flows may
 /// have met the time between the two steps, so that time counts, too.
 fn keep_at_present_wait(counts: &FlowCounts, wait: &TimeToChoose, needed: f64) -> f64 {
     let longest_change = |flow: FlowIx| {

@@ -79,7 +79,6 @@ pub(super) struct Reading {
 /// The most frequent cause of something.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct MainCause<C> {
-    /// The cause.
     pub cause: C,
     /// Whether other causes together explain more than a tenth.
     pub has_others: bool,

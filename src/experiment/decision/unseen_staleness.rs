@@ -9,7 +9,7 @@ use edgelag_core::model::cache::{Tier, TtlFrom};
 const RISK: f64 = 0.05;
 
 /// The seconds by which the maximum of `stale_for` may exceed the `seen` ones in the full traffic
-/// of so many trials; 0 without a sample, and infinite if the scenario sets no limit.
+/// of this many trials; 0 without a sample, and infinite if the scenario sets no limit.
 pub(super) fn unseen_staleness(case: &Case, index: NamespaceIx, seen: f64, trials: u32) -> f64 {
     let namespace = &case.namespaces[index];
     if case.sample.is_none() {
@@ -50,7 +50,7 @@ pub(super) fn unseen_staleness(case: &Case, index: NamespaceIx, seen: f64, trial
 }
 
 /// For how long streams of changes, replicas and caches together keep an old value, if each random
-/// time is the longest of so many `draws`. Purges do not shorten it: among many, one is overtaken
+/// time is the longest of `draws` draws. Purges do not shorten it: among many, one is overtaken
 /// by a fetch.
 fn rare_staleness(case: &Case, index: NamespaceIx, draws: f64) -> Span {
     let namespace = &case.namespaces[index];

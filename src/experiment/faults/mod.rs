@@ -14,7 +14,7 @@ use recovery::{Recovery, recoveries};
 pub struct Faults {
     /// The label of the case; empty if there is only one.
     pub case: String,
-    /// The namespace.
+    /// The name of the namespace.
     pub namespace: String,
     /// When each fault occurs.
     pub intervals: Vec<FaultInterval>,

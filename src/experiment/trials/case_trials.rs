@@ -8,7 +8,6 @@ use edgelag_world::Execution;
 
 /// The finished trials of one case, in order.
 pub struct CaseTrials<'a> {
-    /// The case.
     pub case: &'a Case,
     /// How the trials are simulated.
     pub execution: Execution,

@@ -10,9 +10,9 @@ pub const MAX_ANALYSES: u32 = 5;
 /// Cases, and how their trials are simulated.
 #[derive(Clone, Copy, Debug)]
 pub struct Plan<'a> {
-    /// The cases.
+    /// The points of a sweep or the variants, or a single case.
     pub cases: &'a [Case],
-    /// The execution.
+    /// How trials are simulated; results do not depend on it.
     pub execution: Execution,
     /// The precision at which the run ends; `None` runs the trials of each case once.
     pub until: Option<&'a Precision>,

@@ -17,7 +17,7 @@ pub(super) fn is_clearly_longer(nanos: u64, other: u64) -> bool {
     nanos as f64 > CLEARLY_LONGER * other as f64
 }
 
-/// Whether a fault goes on after the horizon, and began too late to cause a longer time than
+/// Whether a fault continues after the horizon, and began too late to cause a longer time than
 /// `longest`. The trials cannot tell whether it would.
 pub(crate) fn has_unfinished_fault(case: &Case, longest: Span) -> bool {
     case.faults.iter().any(|fault| {

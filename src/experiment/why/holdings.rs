@@ -10,7 +10,6 @@ use edgelag_world::{Step, StepKind};
 pub struct Holding {
     /// When the replica began to store it.
     pub since: Time,
-    /// The version.
     pub version: Version,
     /// Why the replica dropped what it had before; `None` if it has received this version.
     pub loss: Option<Loss>,

@@ -26,7 +26,7 @@ use edgelag_core::stats::{Estimate, InterimAnalyses};
 use edgelag_core::truth::Cause;
 use edgelag_world::{Execution, History, OnProgress, TrialError, run_trial};
 
-/// Fewer trials of a remedy would give intervals that can tell nothing apart.
+/// Fewer trials of a remedy would give intervals too wide to rank it.
 const MIN_TRIALS: u32 = 4;
 /// The trials of the first round, if the budget allows them.
 const FIRST_TRIALS: u32 = 8;

@@ -8,7 +8,6 @@ use edgelag_world::{Record, RequestTrace, Step, StepKind};
 pub struct ServingLocation {
     /// The trace id of the read or of its hedged copy that was answered first.
     pub trace_id: RequestTrace,
-    /// The location.
     pub at: LocationIx,
     /// When the read arrived.
     pub arrived: Time,
@@ -29,7 +28,6 @@ pub struct Redirection {
     pub sent: Time,
     /// When it arrived at the new location.
     pub arrived: Time,
-    /// The reason.
     pub why: RedirectionReason,
 }
 

@@ -37,7 +37,6 @@ pub struct CacheEntry {
     pub at: LocationIx,
     /// The number of the sub-cache.
     pub sub: u16,
-    /// The version.
     pub version: Version,
     /// When it was stored.
     pub since: Time,

@@ -223,7 +223,7 @@ impl Step {
 }
 
 /// Sums of counters, as from `sum by (le)`. If one of the counters restarts, a sum falls, but not to
-/// 0. So that step tells nothing, and is left out of all series.
+/// 0. So that step shows nothing, and is left out of all series.
 struct Sums {
     /// The bits of the times at which those steps end.
     restarts: BTreeSet<u64>,

@@ -282,7 +282,7 @@ fn forms_of_flow(case: &Case, flow: &Flow) -> Vec<String> {
     ]
 }
 
-/// Such as ` from Paris`, if the flow begins in one place and goes on elsewhere.
+/// Such as ` from Paris`, if the flow begins in one place and continues elsewhere.
 fn origin_of_flow(case: &Case, flow: &Flow) -> String {
     let moves = flow.steps.iter().any(|step| !step.at.is_empty());
     match case.populations[flow.steps[0].population].at[..] {

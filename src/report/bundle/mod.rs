@@ -22,7 +22,6 @@ use manifest::manifest_json;
 pub struct Bundle<'a> {
     /// The scenario's name, as in its file name.
     pub name: &'a str,
-    /// The scenario.
     pub scenario: &'a Scenario,
     /// The warnings about the scenario, without those that the answer has.
     pub warnings: &'a [String],

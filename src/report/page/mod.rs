@@ -246,7 +246,7 @@ fn captioned(chart: &Chart) -> Markup {
 
 /// The words of a part, beside its chart.
 fn part(part: &Part) -> Markup {
-    // The title of a read goes on with its details, which would fill four bold lines.
+    // The title of a read continues with its details, which would fill four bold lines.
     let (title, subtitle) = part.title.split_once(": ").unwrap_or((&part.title, ""));
 
     html! {

@@ -50,7 +50,6 @@ const OWN_TRIALS: &str =
 pub struct Why<'a> {
     /// The scenario's name, as in its file name.
     pub scenario: &'a str,
-    /// The trial.
     pub trial_context: TrialContext<'a>,
     /// The explained reads.
     pub reads: &'a [Explanation],

@@ -251,7 +251,7 @@ fn why_no_feature(case: &Case, rows: &RowSelection, index: NamespaceIx) -> Optio
     None
 }
 
-/// Whether values of a namespace expire, and its caches go on serving them. Only writes are
+/// Whether values of a namespace expire, and its caches keep serving them. Only writes are
 /// followed, not expiries, so the distribution of `stale_for` is then unknown.
 pub fn serves_expired_values(case: &Case, index: NamespaceIx) -> bool {
     let namespace = &case.namespaces[index];

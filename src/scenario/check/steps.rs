@@ -41,7 +41,7 @@ pub(crate) fn check_step_count(file: &ScenarioFile) -> Result<(), Diagnostic> {
     Ok(())
 }
 
-/// Checks all that can be told from one `[client.NAME]` table about its flow.
+/// Checks a flow, as far as its own `[client.NAME]` table allows.
 pub(crate) fn check_steps(spec: &ClientSpec, horizon: Span, errors: &mut Vec<Diagnostic>) {
     let Some(list) = &spec.steps else {
         check_keys_per_read(spec, errors);

@@ -102,7 +102,7 @@ pub(super) fn remove_traffic_replaced_by(document: &mut Document, path: &str) {
 /// Removes the single operations of a client if `key` gives it steps, and the reverse.
 ///
 /// Single operations need a `namespace`, so only that key removes steps. A rate or a mix alone is
-/// reported as a conflict with them, which tells more than a missing namespace would.
+/// reported as a conflict with them, which says more than a missing namespace would.
 fn remove_other_operations(document: &mut Document, client: &str, key: &str, value: &Node) {
     if key == "namespace" && !value.is_off() {
         document.take(&key_path(client, "steps"));

@@ -1,5 +1,5 @@
-//! How long traffic must run before and after a stretch, so that the stretch is like the time around
-//! it, and after a fault, until the time is calm again.
+//! How long traffic must run before and after a stretch, so that the stretch is like the time
+//! around it, and after a fault, until the time is calm again.
 //!
 //! An operation can act long after it has begun: its client waits and tries again, its write lags,
 //! its purge is repeated, and what it has left in a cache stays there. These times follow one
@@ -21,9 +21,9 @@ use crate::start::longest_stationary_lead;
 const MIN_MARGIN: Span = Span::from_nanos(1_000_000_000);
 /// The one-way delay to the other side of the world.
 const LONGEST_TRIP: Span = Span::from_nanos(200_000_000);
-/// A margin covers all but one in so many random waits.
+/// A margin covers all but one in this many random waits.
 const COVERED_WAITS: f64 = 1_000.0;
-/// A key at its `writes_per_key` accepts writes in a rhythm that begins with the traffic. So many
+/// A key at its `writes_per_key` accepts writes in a rhythm that begins with the traffic. This many
 /// of them are in a margin, and twice as many in a stretch, which makes the error at most 1 %.
 const WRITES_AT_THE_LIMIT: f64 = 25.0;
 
@@ -61,7 +61,7 @@ pub(super) fn margin(case: &Case) -> Span {
     (of_clients + of_writes + of_caches).max(of_quotas)
 }
 
-/// How long a fault of this `length` goes on acting after its end, before things begin to recover.
+/// How long a fault of this `length` keeps acting after its end, before things begin to recover.
 pub(super) fn aftermath(case: &Case, fault: &Fault, length: Span) -> Span {
     let of_effect = match &fault.effect {
         FaultEffect::Clock { ahead, drift, .. } => {
@@ -175,7 +175,7 @@ fn spread_of_write(case: &Case, namespace: &Namespace) -> Span {
     let mut spread = match (&namespace.policy, namespace.policy.rare_lag(COVERED_WAITS)) {
         // Only its author knows its lags, and has chosen the warm-up by them.
         (Policy::Custom(_), _) => case.warmup.since(Time::ZERO),
-        // Its replicas have timers that go on in the gaps, or a sample has no gaps.
+        // Its replicas have timers that continue in the gaps, or a sample has no gaps.
         (_, Span::MAX) => Span::ZERO,
         (_, lag) => lag,
     };

@@ -31,8 +31,8 @@ pub(crate) const SAMPLED_ABOVE: f64 = 1e7;
 pub(crate) const DEFAULT_OPERATIONS: f64 = 1e6;
 /// A shorter stretch is not worth its few operations unless it saves this factor of the work.
 const LEAST_SAVING: f64 = 1.25;
-/// Whoever hedges by a quantile does not hedge the first 100 reads. With so many operations, those
-/// are 1 % of the reads.
+/// Whoever hedges by a quantile does not hedge the first 100 reads. With this many operations,
+/// those are 1 % of the reads.
 const OPERATIONS_OF_A_HEDGER: f64 = 20_000.0;
 
 /// Whether the scenario has `sample = "off"`. In a `ScenarioFile`, that looks like a missing key.
@@ -73,7 +73,8 @@ pub(crate) fn plan(case: &Case, start: StartSpec, operations: f64) -> Option<Sam
         stretch = shorter(stretch).max(calendar.shortest_stretch());
     };
 
-    // The coarsest sample has hardly any of the many rarely used keys, so they always get their half.
+    // The coarsest sample has hardly any of the many rarely used keys, so they always get their
+    // half.
     let density =
         allocation.density_for(operations.max(allocation.least_work() + operations / 2.0));
     let work = allocation.work_at(density) + work_without_sample(case);
@@ -112,7 +113,8 @@ fn work_without_sample(case: &Case) -> f64 {
     work
 }
 
-/// The operations that clients and coordinators need if they measure latencies to know when to hedge.
+/// The operations that clients and coordinators need if they measure latencies to know when to
+/// hedge.
 fn work_for_hedges(case: &Case) -> f64 {
     let mut hedgers = 0;
     for clients in &case.populations {

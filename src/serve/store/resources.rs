@@ -25,7 +25,7 @@ impl MemoryLimit {
         Ok(())
     }
 
-    /// Whether there is room for what the server can do without.
+    /// Whether the process uses less than half of it, so that optional work may allocate.
     pub(super) fn is_far(self) -> bool {
         allocated() < self.0 / 2
     }

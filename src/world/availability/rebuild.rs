@@ -13,7 +13,7 @@ use edgelag_core::truth::Loss;
 const RETRY_AFTER: Span = Span::from_nanos(1_000_000_000);
 
 impl NamespaceState<'_> {
-    /// Lets a primary go on without the data that it has lost, if the policy does so. Returns
+    /// Lets a primary continue without the data that it has lost, if the policy does so. Returns
     /// whether it does.
     pub(super) fn return_empty(&mut self, context: &mut Context, replica: ReplicaIx) -> bool {
         let wipes = self.spec.capabilities.wipes_backups && self.leader() == Some(replica);

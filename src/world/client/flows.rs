@@ -238,7 +238,7 @@ impl World<'_> {
         self.judge_step(id, &parts);
     }
 
-    /// Goes on with a flow whose step was answered, repeats the step, or lets the flow break.
+    /// Continues a flow whose step was answered, repeats the step, or lets the flow break.
     fn judge_step(&mut self, id: FlowId, parts: &[EndedPart]) {
         let (flow, step) = self.spec_of(id);
         let findings = self.compare_answers(id, parts);
@@ -324,7 +324,8 @@ impl World<'_> {
         findings
     }
 
-    /// Schedules another attempt at the current step if it has a retry left. Returns whether it did.
+    /// Schedules another attempt at the current step if it has a retry left. Returns whether it
+    /// did.
     fn repeat_step(&mut self, id: FlowId) -> bool {
         let (_, step) = self.spec_of(id);
         let running = &mut self.flows.running[id];
@@ -390,7 +391,7 @@ impl World<'_> {
         newest
     }
 
-    /// Counts a flow that is intact or has broken, and lets a client in a closed loop go on.
+    /// Counts a flow that is intact or has broken, and lets a client in a closed loop continue.
     fn end_flow(&mut self, id: FlowId, broken: Option<Break>) {
         let ended = self.flows.running.remove(id);
 

@@ -564,7 +564,8 @@ impl World<'_> {
         }
     }
 
-    /// Adds the end of an operation to the fingerprint, and lets a client in a closed loop go on.
+    /// Adds the end of an operation to the fingerprint, and lets a client in a closed loop
+    /// continue.
     #[inline]
     fn count_end(&mut self, operation: &Operation, at: Time) {
         self.context

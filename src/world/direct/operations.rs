@@ -229,8 +229,8 @@ impl World<'_> {
 
 /// Reads that meet no cache.
 impl World<'_> {
-    /// Computes a read that reaches its location at `reached`, and goes on to the replicas. Returns
-    /// false if events must simulate it.
+    /// Computes a read that reaches its location at `reached`, and continues to the replicas.
+    /// Returns false if events must simulate it.
     fn compute_at_replicas(
         &mut self,
         next: NextArrival,

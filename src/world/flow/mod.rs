@@ -48,13 +48,14 @@ pub(crate) struct RunningFlow {
     pub(crate) entered_at: LocationIx,
     /// Its user, if the clients have sessions.
     pub(crate) user: Option<ClientId>,
-    /// The client in a closed loop that goes on when the flow ends.
+    /// The client in a closed loop that continues when the flow ends.
     pub(crate) closed_loop: Option<ClosedLoopId>,
     /// The change to which its writes belong.
     pub(crate) change: ChangeNumber,
     /// Its own item, then those that steps with several keys request with it.
     pub(crate) items: Vec<Item>,
-    /// For each step that has succeeded, the versions that it wrote or saw, in the order of `items`.
+    /// For each step that has succeeded, the versions that it wrote or saw, in the order of
+    /// `items`.
     pub(crate) versions: Vec<Vec<Version>>,
     /// How often it has repeated a step, over all steps.
     pub(crate) retries: usize,

@@ -17,7 +17,7 @@ use edgelag_core::model::site::ServiceKind;
 const SAME_RATE: f64 = 0.01;
 /// A resource is not examined if it has room for this multiple of the load of its busiest bin.
 const CLEARLY_QUIET: f64 = 4.0;
-/// A load is in doubt if the capacity lies within so many standard errors of it.
+/// A load is in doubt if the capacity lies within this many standard errors of it.
 const DOUBTFUL_ERRORS: f64 = 2.5;
 /// Doubt matters only for a load that lasts for at least this share of the horizon. Each burst
 /// passes the capacity as it rises and falls.

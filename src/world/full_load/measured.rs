@@ -41,7 +41,7 @@ pub(super) struct Work {
 }
 
 impl Measured {
-    /// No requests in so many bins.
+    /// No requests in this many bins.
     pub(super) fn new(bins: usize) -> Measured {
         Measured {
             bins: vec![MeasuredBin::default(); bins],

@@ -37,12 +37,12 @@ use edgelag_core::case::Case;
 use edgelag_core::model::quota::PartitionLimit;
 use edgelag_core::observe::Observations;
 
-/// A load that still changes after so many passes feeds itself.
+/// A load that still changes after this many passes feeds itself.
 const MAX_PASSES: u32 = 16;
-/// For each operation of the sample, so many requests to steady queues are simulated, and at most
+/// For each operation of the sample, this many requests to steady queues are simulated, and at most
 /// as many while queues settle.
 const REQUESTS_PER_OPERATION: f64 = 4.0;
-/// Small samples get at least so many.
+/// Small samples get at least this many.
 const MIN_REQUESTS: f64 = 1e6;
 /// The greatest sum of [`LoadEstimate::doubt`] over all servers and links. The doubt about a few
 /// shows in the spread between trials. Of many, some would seem overloaded in every trial.
@@ -65,8 +65,8 @@ pub(crate) fn settled<'a>(mut trial: Trial<'a>, on_progress: &OnProgress) -> Tri
     trial
 }
 
-/// Runs the traffic of a trial that has a [`FullLoad`](crate::trial::full_load::FullLoad). The trial
-/// keeps the congestion of the last pass, so every further world repeats that pass.
+/// Runs the traffic of a trial that has a [`FullLoad`](crate::trial::full_load::FullLoad). The
+/// trial keeps the congestion of the last pass, so every further world repeats that pass.
 pub(crate) fn run(
     trial: &mut Trial,
     execution: Execution,

@@ -14,7 +14,7 @@ use crate::trial::demand::Requests;
 use edgelag_core::base::{KeyId, NamespaceIx};
 use edgelag_core::model::quota::QuotaSpec;
 
-/// So many keys of each partition are counted one by one.
+/// This many keys of each partition are counted one by one.
 const ROUNDS: u64 = 16;
 
 /// The partitions of one namespace in one pass.

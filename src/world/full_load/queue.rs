@@ -134,7 +134,7 @@ impl<'a> Queue<'a> {
         }
     }
 
-    /// The seconds of work in so many requests of each kind.
+    /// The seconds of work in this many requests of each kind.
     pub(super) fn work(&self, requests: &ByKind<f64>) -> f64 {
         let kinds = requests.iter().zip(&self.means);
         kinds.map(|(requests, mean)| requests * mean).sum()

@@ -18,7 +18,7 @@ const MAX_BINS: usize = 2_048;
 const FOLLOWED_LENGTHS: f64 = 16.0;
 /// Each part of a burst is at least this share of the time since it began.
 const GROWTH_OF_PARTS: f64 = 0.25;
-/// Each part of a burst has at least so many times as much work as its standard error.
+/// Each part of a burst has at least this many times as much work as its standard error.
 const ERRORS_IN_A_PART: f64 = 7.0;
 
 /// What is known about one bin.

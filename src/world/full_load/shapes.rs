@@ -9,9 +9,10 @@ use edgelag_core::base::math::ln;
 use edgelag_core::base::{LocationIx, Span, Time};
 use edgelag_core::case::Case;
 
-/// A bin with gaps is cut into so many steps.
+/// A bin with gaps is cut into this many steps.
 const STEPS_OF_A_PERIOD: u64 = 12;
-/// Requests can arrive while clients start none. So each rate is raised by this share of the highest.
+/// Requests can arrive while clients start none. So each rate is raised by this share of the
+/// highest.
 const LEAST_RATE: f64 = 1e-6;
 
 /// The shapes that the load of a resource may follow.

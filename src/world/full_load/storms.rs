@@ -2,9 +2,9 @@
 //! systems, HotOS 2021).
 //!
 //! While requests wait for longer than their clients do, servers work in vain and get retries or
-//! hedges. If that load exceeds the capacity, the queue never drains. Each pass through a sample would
-//! prolong such a storm by only a few seconds, which its noise hides. So this is decided from the
-//! rates.
+//! hedges. If that load exceeds the capacity, the queue never drains. Each pass through a sample
+//! would prolong such a storm by only a few seconds, which its noise hides. So this is decided from
+//! the rates.
 
 use crate::full_load::queue::{Interval, Queue, QueueLimit};
 use crate::trial::congestion::Course;
@@ -12,7 +12,7 @@ use edgelag_core::base::Span;
 use edgelag_core::case::{Case, Population};
 use edgelag_core::stats::HedgeAfter;
 
-/// A wait of so many service times is beyond any quantile after which reads are hedged.
+/// A wait of this many service times is beyond any quantile after which reads are hedged.
 const UNUSUAL_WAIT: f64 = 10.0;
 
 /// How the load reacts to long waits.
@@ -25,7 +25,8 @@ struct Impatience {
     unfiltered: f64,
 }
 
-/// Whether a queue is shown to recover from long waits, although they could have kept it overloaded.
+/// Whether a queue is shown to recover from long waits, although they could have kept it
+/// overloaded.
 pub(super) fn may_never_recover(
     case: &Case,
     queue: &Queue,

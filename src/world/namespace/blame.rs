@@ -25,7 +25,7 @@ impl NamespaceState<'_> {
     /// The answer from an entry, with the place that is to blame if its value is overwritten.
     #[inline(always)]
     pub(crate) fn with_blame(&mut self, entry: ServedEntry, now: Time) -> Snapshot {
-        // If the only cache always gets fresh values, the source of the answer tells the cause.
+        // If the only cache always gets fresh values, the source of the answer shows the cause.
         if self.only_cache_is_to_blame {
             return entry.snapshot;
         }

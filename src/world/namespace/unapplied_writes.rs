@@ -1,5 +1,6 @@
 //! The writes that followers have received and not applied yet, because of their `replay_lag`.
-//! They are on the follower's disk. This file only keeps the record; `replica/replay.rs` acts on it.
+//! They are on the follower's disk. This file only keeps the record; `replica/replay.rs` acts on
+//! it.
 
 use std::collections::VecDeque;
 
@@ -84,7 +85,7 @@ impl UnappliedWrites {
         newest
     }
 
-    /// Lets a follower drop some of its unapplied writes. Their exchanges go on waiting until they
+    /// Lets a follower drop some of its unapplied writes. Their exchanges keep waiting until they
     /// are due, and then end without a message.
     pub(crate) fn drop_if(
         &mut self,

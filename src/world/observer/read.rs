@@ -1,7 +1,7 @@
 //! An observer's read on its way through the cache tiers. Like a client's read, it is answered by a
-//! cache, joins a fetch in progress, or goes on to the replicas. Unlike a client's read, it creates
-//! no cache entry and no fetch, and puts no load on servers and links. It never moves to another
-//! location: if its own location is down, it fails.
+//! cache, joins a fetch in progress, or continues to the replicas. Unlike a client's read, it
+//! creates no cache entry and no fetch, and puts no load on servers and links. It never moves to
+//! another location: if its own location is down, it fails.
 
 use super::Observers;
 use super::reads_in_progress::{ObserverRead, ReadId, ReadKind};

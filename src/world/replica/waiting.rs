@@ -10,7 +10,7 @@ use edgelag_core::model::replication::{
     Applied, Coupling, ExchangeKind, LogTarget, Message, Participant,
 };
 
-/// What a replica must have before an exchange goes on. It is fixed when the wait begins.
+/// What a replica must have before an exchange continues. It is fixed when the wait begins.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Awaited {
     Log(LogTarget),

@@ -17,8 +17,8 @@ struct SenderDown {
 }
 
 impl Station<'_> {
-    /// Adds so many copies of a value to the demand on the link of a sampled trial. Returns when the
-    /// link begins to send it.
+    /// Adds this many copies of a value to the demand on the link of a sampled trial. Returns when
+    /// the link begins to send it.
     fn take_sampled_value(&mut self, at: LocationIx, now: Time, size: Bytes, copies: u64) -> Time {
         let trial = self.trial;
         let bits = size.as_u64().saturating_mul(8);

@@ -21,7 +21,7 @@ use edgelag_core::model::site::ServiceKind;
 use edgelag_core::observe::SiteTally;
 use edgelag_core::stats::Histogram;
 
-/// A task for a server.
+/// A request that needs a server, with what follows when it is served.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Task {
     pub(super) work: ServiceKind,
@@ -149,7 +149,7 @@ impl<'a> Station<'a> {
         }
     }
 
-    /// How often so many copies of a request count at this time.
+    /// The weight with which `copies` copies of a request count at this time.
     #[inline]
     pub(crate) fn weight(&self, copies: u64, at: Time) -> u64 {
         copies * self.trial.time_weight(at)
@@ -497,7 +497,7 @@ impl<'a> Stations<'a> {
         }
     }
 
-    /// Counts the services of so many copies of a read that was computed ahead. None has waited.
+    /// Counts the services of this many copies of a read that was computed ahead. None has waited.
     pub(crate) fn count_computed(&mut self, services: &[Service], copies: u64) {
         for service in services {
             let Some(station) = self.at(service.location) else {

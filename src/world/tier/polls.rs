@@ -1,8 +1,8 @@
 //! Caches that refresh their entries by a timer (`refresh_every`), whether or not anybody reads
 //! them. The timer of a cache has a random phase, and all its entries are due together.
 //!
-//! Clients stop at the horizon. Timers go on, unmeasured, for the entries that are out of date, so
-//! that the last writes become visible as all others did.
+//! Clients stop at the horizon. Timers continue, unmeasured, for the entries that are out of date,
+//! so that the last writes become visible as all others did.
 
 use crate::budget::RepeatingTimer;
 use crate::event::{CacheId, Event};

@@ -57,7 +57,6 @@ pub enum StepKind {
     Hedged {
         /// The original read.
         trace_id: RequestTrace,
-        /// The copy.
         copy: RequestTrace,
         /// Number of earlier copies.
         nth: u8,
@@ -70,7 +69,6 @@ pub enum StepKind {
     HedgeWon {
         /// The original read.
         trace_id: RequestTrace,
-        /// The copy.
         copy: RequestTrace,
     },
     /// An operation enters at a location that is down, and fails over to another one.
@@ -191,7 +189,6 @@ pub enum StepKind {
     },
     /// A coordinator responds to the requester.
     Replied {
-        /// The request.
         trace_id: RequestTrace,
         /// The location of the coordinator.
         at: LocationIx,
@@ -202,7 +199,6 @@ pub enum StepKind {
     Received {
         /// The follower.
         replica: ReplicaIx,
-        /// The version.
         version: Version,
     },
     /// A replica receives a version. It may already store this version or a newer one.
@@ -214,14 +210,13 @@ pub enum StepKind {
     },
     /// A replica drops its version, and returns to an older one.
     RolledBack {
-        /// The replica.
         replica: ReplicaIx,
         /// The version that it stores afterwards.
         held: Version,
         /// Why it drops the version.
         loss: Loss,
     },
-    /// A backup becomes the primary. The old primary may go on until it learns of this.
+    /// A backup becomes the primary. The old primary may continue until it learns of this.
     Promoted {
         /// The new primary.
         replica: ReplicaIx,
@@ -230,7 +225,6 @@ pub enum StepKind {
     },
     /// The state of a replica changes.
     Changed {
-        /// The replica.
         replica: ReplicaIx,
         /// Its new state.
         change: ReplicaChange,

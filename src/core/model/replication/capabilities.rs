@@ -46,7 +46,7 @@ pub struct Capabilities {
     pub relays: bool,
     /// How a failed leader is replaced, if the policy elects leaders.
     pub election: Option<Election>,
-    /// How long a leader that is cut off goes on accepting writes; `None` if it never stops.
+    /// How long a leader that is cut off keeps accepting writes; `None` if it never stops.
     pub fence_after: Option<Span>,
     /// Whether a leader that has lost its disk returns empty, instead of copying other replicas.
     pub wipes_backups: bool,

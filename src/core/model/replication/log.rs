@@ -16,7 +16,7 @@ impl Position {
     /// Before the first write. Every replica has reached it.
     pub const START: Position = Position(0);
 
-    /// The position so many entries earlier, or the start.
+    /// The position this many entries earlier, or the start.
     pub(super) const fn earlier_by(self, entries: u32) -> Position {
         Position(self.0.saturating_sub(entries))
     }
@@ -145,7 +145,7 @@ impl Log {
     }
 }
 
-/// Changes. `holds` tells whether the replica in question has a version of a key, or one that
+/// Changes. `holds` returns whether the replica in question has a version of a key, or one that
 /// replaces it.
 impl Log {
     /// An empty log, which all `count` replicas follow.

@@ -256,7 +256,7 @@ impl<'a> Route<'a> {
             .destination(self.kind, self.key, asker, self.placement)
     }
 
-    /// Whether a request that is sent from `location` now can come to the same coordinator.
+    /// Whether a request that is sent from `location` now can reach the same coordinator.
     fn is_possible_from(&self, location: LocationIx) -> bool {
         let mut is_possible = false;
         self.policy.for_each_destination(

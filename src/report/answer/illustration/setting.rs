@@ -57,7 +57,7 @@ fn chart(source: &Source, name: &str, selection: &Selection) -> Chart {
         .collect();
     points.sort_by(|a, b| a.at.total_cmp(&b.at));
 
-    // The chart cannot tell more apart.
+    // The chart cannot distinguish more.
     let every = points.len().div_ceil(MAX_POINTS).max(1);
     let kept = points
         .into_iter()

@@ -167,7 +167,7 @@ fn add_cache_of_new_value(sheet: &mut Sheet, context: &FlowContext) {
     sheet.step(fetched, Tone::Neutral, text);
 }
 
-/// A lane for each step, because steps often follow each other too closely to be told apart.
+/// A lane for each step, because steps often follow each other too closely to be distinguished.
 fn add_user(sheet: &mut Sheet, context: &FlowContext) {
     let facts = context.facts;
     for step in 0..=facts.last.step {
