@@ -137,8 +137,10 @@ impl Mistake {
 
 impl From<LoadError> for Error {
     fn from(error: LoadError) -> Error {
-        let diagnostics = error.diagnostics.iter();
-        let mistakes = diagnostics.map(|diagnostic| Mistake::new(diagnostic, &error.sources));
+        let mistakes = error
+            .diagnostics
+            .iter()
+            .map(|diagnostic| Mistake::new(diagnostic, &error.sources));
         Error::Scenario(ScenarioError {
             mistakes: mistakes.collect(),
             rendered: error.to_string(),

@@ -173,8 +173,9 @@ pub fn predict(outcome: &CaseTrials) -> impl Fn(&Observation) -> Option<Estimate
 }
 
 fn kind_of(measured: &Observation) -> Option<OpKind> {
-    let mut kinds = OpKind::ALL.into_iter();
-    kinds.find(|op| op.name() == measured.operation)
+    OpKind::ALL
+        .into_iter()
+        .find(|op| op.name() == measured.operation)
 }
 
 fn from_summary(summary: &CaseSummary, measured: &Observation) -> Option<Estimate> {

@@ -99,16 +99,25 @@ impl Source {
     /// Its warnings, each after its name, without hidden characters.
     pub(crate) fn warnings(&self) -> impl Iterator<Item = String> {
         let name = self.name();
-        let warnings = self.measured.warnings.iter();
-        warnings.map(move |warning| escape(&format!("{name}: {warning}")))
+        self.measured
+            .warnings
+            .iter()
+            .map(move |warning| escape(&format!("{name}: {warning}")))
     }
 
     /// The error if nothing in it serves the purpose, with all that may explain why.
     pub(crate) fn nothing_usable(&self) -> ReadError {
         let measured = &self.measured;
-        let times = measured.times.iter();
-        let notes = measured.warnings.iter().chain(&measured.notes).cloned();
-        let notes = notes.chain(times.map(|times| times.values.describe(Unit::Nanoseconds)));
+        let times = measured
+            .times
+            .iter()
+            .map(|times| times.values.describe(Unit::Nanoseconds));
+        let notes = measured
+            .warnings
+            .iter()
+            .chain(&measured.notes)
+            .cloned()
+            .chain(times);
 
         ReadError {
             file: self.name(),

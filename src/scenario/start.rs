@@ -331,8 +331,10 @@ pub(crate) struct UnsettledWarning {
 /// The horizon that the caches of a case need to reach their long-run state before the measurement;
 /// `None` if they reach it, or if no horizon helps because they start empty.
 pub fn horizon_to_fill_caches(case: &Case) -> Option<Span> {
-    let warnings = steady_state_warnings(case).into_iter();
-    warnings.filter_map(|warning| warning.horizon_to_fill).max()
+    steady_state_warnings(case)
+        .into_iter()
+        .filter_map(|warning| warning.horizon_to_fill)
+        .max()
 }
 
 /// The shortest horizon, in whole seconds, that allows a lead of `settling_time`.

@@ -218,8 +218,11 @@ impl<'a> World<'a> {
 
     /// Whether the results may be wrong, so that the trial has to be repeated in a safer way.
     fn has_given_up(&self) -> bool {
-        let mut namespaces = self.namespaces.iter();
-        self.must_repeat() || namespaces.any(NamespaceState::has_freed_too_early)
+        self.must_repeat()
+            || self
+                .namespaces
+                .iter()
+                .any(NamespaceState::has_freed_too_early)
     }
 
     /// Handles up to [`EVENTS_BETWEEN_CHECKS`] events and arrivals.

@@ -97,8 +97,11 @@ impl<'a> Pipeline<'a> {
             let Some(result) = self.search_once(&cases, objective, store)? else {
                 return Ok(None);
             };
-            let counts = result.trials.iter().copied().enumerate();
-            let trials: Vec<Vec<TrialId>> = counts
+            let trials: Vec<Vec<TrialId>> = result
+                .trials
+                .iter()
+                .copied()
+                .enumerate()
                 .map(|(case, count)| first_trials(case, count))
                 .collect();
 

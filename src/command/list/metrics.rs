@@ -8,8 +8,11 @@ use crate::output::print;
 const HOW_TO_USE: &str = "Use in a scenario: require = [\"stale_for < 5s\", \"failed < 0.1%\"]\n";
 
 pub(super) fn list() -> Result<(), CliError> {
-    let name_lengths = METRICS.iter().map(|metric| metric.name.len());
-    let width = name_lengths.max().unwrap_or(0);
+    let width = METRICS
+        .iter()
+        .map(|metric| metric.name.len())
+        .max()
+        .unwrap_or(0);
 
     let mut text = String::from("Figures\n");
     for figure in Figure::all_named() {

@@ -110,8 +110,10 @@ fn format_table(rows: &[PlaceRow]) -> String {
 }
 
 fn column_width(rows: &[PlaceRow], cell: fn(&PlaceRow) -> &str) -> usize {
-    let widths = rows.iter().map(|row| cell(row).chars().count());
-    widths.max().unwrap_or(0)
+    rows.iter()
+        .map(|row| cell(row).chars().count())
+        .max()
+        .unwrap_or(0)
 }
 
 /// Millions with one decimal, below that thousands.

@@ -125,8 +125,10 @@ impl Request {
                 "`--on` needs exactly one scenario, which defines the workload",
             ));
         }
-        let sources = paths.iter().map(|path| Source::read(path));
-        let sources = sources.collect::<Result<Vec<_>, _>>()?;
+        let sources = paths
+            .iter()
+            .map(|path| Source::read(path))
+            .collect::<Result<Vec<_>, _>>()?;
 
         // A scenario names files relative to its own folder, but the command line relative to the
         // current one.
@@ -207,8 +209,11 @@ fn load_several(
         let varied_prefix = format!("{name} ");
         for variant in &scenario.variants {
             if variant.name == *name || variant.name.starts_with(&varied_prefix) {
-                let opened = source.opened_files().into_iter();
-                files.extend(opened.map(|file| file.of_variant(&variant.name)));
+                let of_variant = source
+                    .opened_files()
+                    .into_iter()
+                    .map(|file| file.of_variant(&variant.name));
+                files.extend(of_variant);
             }
         }
     }

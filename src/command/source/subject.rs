@@ -63,16 +63,22 @@ impl Subject {
 impl EarlierRun {
     /// The most trials that a case had; `None` if the folder holds only an explanation.
     pub(crate) fn trials(&self) -> Option<u32> {
-        let cases = self.manifest["cases"].as_array()?.iter();
-        let most = cases.filter_map(|run| run["trials"].as_u64()).max()?;
+        let most = self.manifest["cases"]
+            .as_array()?
+            .iter()
+            .filter_map(|run| run["trials"].as_u64())
+            .max()?;
         u32::try_from(most).ok()
     }
 
     /// Whether a trial of the case with this label is known to have had another fingerprint. That
     /// needs a case with a single trial: the manifest has one fingerprint for all of them.
     pub(crate) fn contradicts(&self, label: &str, fingerprint: u64) -> bool {
-        let mut cases = self.manifest["cases"].as_array().into_iter().flatten();
-        let case_run = cases.find(|run| run["case"] == label && run["trials"] == 1);
+        let case_run = self.manifest["cases"]
+            .as_array()
+            .into_iter()
+            .flatten()
+            .find(|run| run["case"] == label && run["trials"] == 1);
         let recorded = case_run.and_then(|run| run["fingerprint"].as_str());
         recorded.is_some_and(|recorded| recorded != format!("{fingerprint:016x}"))
     }

@@ -187,8 +187,11 @@ fn matches_scenario(manifest: &Value, subject: &Subject) -> bool {
         return false;
     }
 
-    let stored = manifest["variants"].as_array().into_iter().flatten();
-    let stored_texts = stored.map(|variant| variant["resolved"].as_str());
+    let stored_texts = manifest["variants"]
+        .as_array()
+        .into_iter()
+        .flatten()
+        .map(|variant| variant["resolved"].as_str());
     let texts = scenario.variants.iter().map(|one| Some(&*one.merged_toml));
     stored_texts.eq(texts)
 }

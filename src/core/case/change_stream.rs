@@ -35,8 +35,10 @@ impl Case {
         &self,
         source: NamespaceIx,
     ) -> impl Iterator<Item = (NamespaceIx, &ChangeStream)> {
-        let receivers = self.namespaces[source].receivers.iter();
-        receivers.filter_map(|&to| Some((to, self.namespaces[to].change_stream.as_ref()?)))
+        self.namespaces[source]
+            .receivers
+            .iter()
+            .filter_map(|&to| Some((to, self.namespaces[to].change_stream.as_ref()?)))
     }
 }
 

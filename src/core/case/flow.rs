@@ -168,8 +168,9 @@ impl Population {
 impl Case {
     /// The flows that results have figures of.
     pub fn reported_flows(&self) -> impl Iterator<Item = (FlowIx, &Flow)> {
-        let flows = self.flows.iter().enumerate();
-        flows
+        self.flows
+            .iter()
+            .enumerate()
             .filter(|(_, flow)| flow.is_reported)
             .map(|(position, flow)| (FlowIx::from_position(position), flow))
     }

@@ -305,8 +305,10 @@ impl Case {
 }
 
 fn distinct_names(incidents: &[Incident]) -> IndexSet<String> {
-    let names = incidents.iter().map(|incident| incident.name.clone());
-    names.collect()
+    incidents
+        .iter()
+        .map(|incident| incident.name.clone())
+        .collect()
 }
 
 /// The names that have phases of their own. A single name needs none, because they would be those

@@ -127,8 +127,10 @@ impl Case {
             orders_by_clock: self.namespaces[index].conflicts.uses_clocks(),
             purges_caches: !self.purged_caches(index).is_empty(),
         };
-        let faults = self.faults.iter().enumerate();
-        faults.filter(move |(_, fault)| fault.effect.affects_namespace(index, exposure))
+        self.faults
+            .iter()
+            .enumerate()
+            .filter(move |(_, fault)| fault.effect.affects_namespace(index, exposure))
     }
 
     /// The greatest number of reads that a group of locations may have to be simulated key by key.
@@ -159,8 +161,11 @@ impl Case {
 
     /// Start time of the first clients.
     pub fn begins(&self) -> Time {
-        let starts = self.namespaces.iter().map(|namespace| namespace.begins);
-        starts.min().unwrap_or(Time::ZERO)
+        self.namespaces
+            .iter()
+            .map(|namespace| namespace.begins)
+            .min()
+            .unwrap_or(Time::ZERO)
     }
 
     /// How long clients start operations in a trial, including the unreported time before zero.
@@ -170,8 +175,10 @@ impl Case {
 
     /// The populations that use a namespace.
     pub fn clients(&self, namespace: NamespaceIx) -> impl Iterator<Item = &Population> + Clone {
-        let indices = self.namespaces[namespace].populations.iter();
-        indices.map(|&index| &self.populations[index])
+        self.namespaces[namespace]
+            .populations
+            .iter()
+            .map(|&index| &self.populations[index])
     }
 
     /// Clients in closed loops: when they start the next operation depends on the last answer.

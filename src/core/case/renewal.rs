@@ -44,8 +44,11 @@ impl Case {
         let front = namespace.tier_in_front(tier)?;
         let rules = namespace.tier(front)?;
 
-        let mut traces = self.populations.iter().filter_map(|it| it.trace.as_ref());
-        let traces_set_ttls = traces.any(|it| it.counts.with_ttl + it.counts.with_expiry > 0);
+        let traces_set_ttls = self
+            .populations
+            .iter()
+            .filter_map(|it| it.trace.as_ref())
+            .any(|it| it.counts.with_ttl + it.counts.with_expiry > 0);
         let locations = self.cache_locations(namespace, rules.write_through > Probability::ZERO);
         let evicts =
             front == Tier::Edge && locations.iter().any(|&at| self.limited_edge(at).is_some());

@@ -350,8 +350,10 @@ impl LinkEnds {
 
     /// The locations of the first end that does not contain all locations; empty if both do.
     pub fn named_end(&self) -> Vec<LocationIx> {
-        let mut ends = [&self.from, &self.to].into_iter();
-        let Some(end) = ends.find(|end| end.contains(&false)) else {
+        let limited_end = [&self.from, &self.to]
+            .into_iter()
+            .find(|end| end.contains(&false));
+        let Some(end) = limited_end else {
             return Vec::new();
         };
 

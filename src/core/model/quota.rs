@@ -51,8 +51,9 @@ impl QuotaSpec {
 
     /// Whether it has any limit that the keys of a partition share.
     pub fn limits_partitions(&self) -> bool {
-        let mut limits = PartitionLimit::ALL.into_iter();
-        limits.any(|limit| self.rate_of(limit).is_some())
+        PartitionLimit::ALL
+            .into_iter()
+            .any(|limit| self.rate_of(limit).is_some())
     }
 
     /// The rate that a limit allows each partition; `None` if it is unlimited.

@@ -92,8 +92,10 @@ impl AgeBins {
 
     /// The bins, each with the geometric mean of its bounds in seconds.
     pub fn iter(&self) -> impl Iterator<Item = (f64, Fraction)> + '_ {
-        let bins = self.bins.iter().enumerate();
-        bins.map(|(bin, &fraction)| (middle_age(bin as f64), fraction))
+        self.bins
+            .iter()
+            .enumerate()
+            .map(|(bin, &fraction)| (middle_age(bin as f64), fraction))
     }
 
     /// Like [`AgeBins::iter`] at half the resolution. Bin 0 stays alone; bins 1 and 2 are merged,

@@ -52,8 +52,10 @@ impl FineTimeline {
 
     /// The fine slices in order, each with its start.
     pub fn iter(&self) -> impl Iterator<Item = (Time, &FineSlice)> {
-        let fine_slices = self.fine_slices.iter().enumerate();
-        fine_slices.map(|(index, counts)| (self.start_of(index), counts))
+        self.fine_slices
+            .iter()
+            .enumerate()
+            .map(|(index, counts)| (self.start_of(index), counts))
     }
 
     fn start_of(&self, index: usize) -> Time {

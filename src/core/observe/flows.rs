@@ -173,11 +173,12 @@ impl FlowTally {
     /// Whether `other` has the same dimensions, so that both tallies can be combined.
     pub(super) fn is_compatible_with(&self, other: &FlowTally) -> bool {
         let is_valid = |times: &Histogram| times.is_valid_for(Resolution::Fine);
-        let mut steps = self.steps.iter();
-
         self.locations.len() == other.locations.len()
             && self.steps.len() == other.steps.len()
             && is_valid(&self.time)
-            && steps.all(|step| is_valid(&step.keep_needed) && is_valid(&step.wait_needed))
+            && self
+                .steps
+                .iter()
+                .all(|step| is_valid(&step.keep_needed) && is_valid(&step.wait_needed))
     }
 }

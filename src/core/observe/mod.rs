@@ -106,11 +106,13 @@ impl Observations {
             return false;
         }
 
-        let mut namespaces = self.namespaces.iter().zip(&other.namespaces);
-        let namespaces_are_valid = namespaces.all(|(tally, other)| tally.is_compatible_with(other));
+        let namespaces_are_valid = self
+            .namespaces
+            .iter()
+            .zip(&other.namespaces)
+            .all(|(tally, other)| tally.is_compatible_with(other));
 
-        let mut sites = self.sites.iter().zip(&other.sites);
-        let sites_are_valid = sites.all(|pair| match pair {
+        let sites_are_valid = self.sites.iter().zip(&other.sites).all(|pair| match pair {
             (Some(site), Some(other)) => site.is_compatible_with(other),
             (None, None) => true,
             _ => false,

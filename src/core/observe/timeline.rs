@@ -32,12 +32,14 @@ pub struct TimedSlice<'a, T> {
 pub(super) fn with_times<T>(slices: &[T], width: Span) -> impl Iterator<Item = TimedSlice<'_, T>> {
     let seconds = width.as_secs_f64();
 
-    let numbered = slices.iter().enumerate();
-    numbered.map(move |(index, counts)| TimedSlice {
-        from: index as f64 * seconds,
-        to: (index + 1) as f64 * seconds,
-        counts,
-    })
+    slices
+        .iter()
+        .enumerate()
+        .map(move |(index, counts)| TimedSlice {
+            from: index as f64 * seconds,
+            to: (index + 1) as f64 * seconds,
+            counts,
+        })
 }
 
 /// Equal slices of the time from the start of a trial to its horizon, for one namespace.

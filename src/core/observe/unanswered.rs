@@ -181,8 +181,10 @@ fn checkpoints(times: &PhaseTimes) -> Vec<Time> {
         checkpoints.push(measured.start + Span::from_nanos(step * spacing.as_nanos()));
     }
 
-    let changes = times.changes().iter();
-    let measured_changes = changes.filter(|change| measured.contains(change));
+    let measured_changes = times
+        .changes()
+        .iter()
+        .filter(|change| measured.contains(change));
     for &change in measured_changes.take(MAX_CHANGES) {
         checkpoints.push(change);
 

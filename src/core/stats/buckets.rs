@@ -226,8 +226,10 @@ impl Buckets {
 
     /// The indices of the non-empty buckets in ascending order, with their counts.
     pub(super) fn counts(&self) -> impl Iterator<Item = (usize, u64)> + '_ {
-        let in_array = self.counts.iter().copied().enumerate();
-        in_array
+        self.counts
+            .iter()
+            .copied()
+            .enumerate()
             .filter(|&(_, count)| count > 0)
             .chain(self.listed.iter().copied())
     }

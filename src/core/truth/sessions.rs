@@ -517,8 +517,11 @@ impl SeenWrites {
 
     /// The writes that began at or after a time, the latest first.
     fn begun_since(&self, time: Time) -> impl Iterator<Item = WritePosition> {
-        let latest_first = self.by_start.iter().rev().copied();
-        latest_first.take_while(move |write| write.begun >= time)
+        self.by_start
+            .iter()
+            .rev()
+            .copied()
+            .take_while(move |write| write.begun >= time)
     }
 
     /// Whether the client has seen a write that came after the dependency in its session.

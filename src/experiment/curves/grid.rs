@@ -36,8 +36,10 @@ pub(super) fn grid(trials: &[&Histogram]) -> Vec<u64> {
 }
 
 fn smallest_positive(histogram: &Histogram) -> Option<u64> {
-    let mut values = histogram.buckets().map(|(value, _)| value);
-    values.find(|&value| value >= MIN_NANOS)
+    histogram
+        .buckets()
+        .map(|(value, _)| value)
+        .find(|&value| value >= MIN_NANOS)
 }
 
 /// The position of a time on the grid, on which 1 ns is step 0.

@@ -92,8 +92,11 @@ pub(super) fn behind_of_location(
 
 /// The greatest number of versions that any read was behind.
 fn max_behind(tallies: &[&LocationTally]) -> usize {
-    let of_trials = tallies.iter().map(|tally| tally.max_versions_behind());
-    of_trials.max().unwrap_or(0)
+    tallies
+        .iter()
+        .map(|tally| tally.max_versions_behind())
+        .max()
+        .unwrap_or(0)
 }
 
 fn at_most_behind(

@@ -24,8 +24,10 @@ pub(super) fn everywhere(
         return Vec::new();
     };
 
-    let mut all_slices = timelines.iter().flatten();
-    let has_failures = all_slices.any(|slice| slice.counts.failed > 0);
+    let has_failures = timelines
+        .iter()
+        .flatten()
+        .any(|slice| slice.counts.failed > 0);
     let has_incidents = tallies.iter().any(|tally| tally.incidents.is_some());
     let sample = sample.during(1.0 / first.len() as f64);
 

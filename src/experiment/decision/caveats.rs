@@ -180,8 +180,9 @@ fn doubts_about_flows(profiles: &[Profile], chosen: &[usize]) -> Vec<Caveat> {
     let is_shared = |client: &str, doubt: &FlowDoubt| {
         relevant.iter().all(|profile| {
             let flows = profile.flows.iter().filter(|it| it.client == client);
-            let mut doubts = flows.flat_map(|advice| &advice.doubts);
-            doubts.any(|other| discriminant(other) == discriminant(doubt))
+            flows
+                .flat_map(|advice| &advice.doubts)
+                .any(|other| discriminant(other) == discriminant(doubt))
         })
     };
     // Only the verdict on a single case recommends times.
@@ -236,8 +237,9 @@ fn cases_where(profiles: &[Profile], condition: impl Fn(&Profile) -> bool) -> Ve
 fn unranked(profiles: &[Profile], chosen: &[usize], objective: &Objective) -> Option<Caveat> {
     let ranking = Ranking::by_objective(objective);
     let is_beaten = |profile: &Profile| {
-        let mut chosen = chosen.iter();
-        chosen.any(|&best| ranking.is_ahead(&profiles[best], profile))
+        chosen
+            .iter()
+            .any(|&best| ranking.is_ahead(&profiles[best], profile))
     };
 
     let mut cases = with_status(profiles, Status::Meets);
@@ -272,12 +274,15 @@ fn recommended(profiles: &[Profile], chosen: &[usize]) -> Vec<usize> {
 
 fn maximum_near_limit(profiles: &[Profile], chosen: &[usize]) -> Option<Caveat> {
     let narrowly_met = |case: usize| {
-        let mut checks = profiles[case].assessment.checks.iter();
-        let check = checks.find(|Check { goal, used, .. }| {
-            goal.selection.figure.is_maximum()
-                && !goal.operator.sets_minimum()
-                && *used > NEAR_LIMIT
-        });
+        let check = profiles[case]
+            .assessment
+            .checks
+            .iter()
+            .find(|Check { goal, used, .. }| {
+                goal.selection.figure.is_maximum()
+                    && !goal.operator.sets_minimum()
+                    && *used > NEAR_LIMIT
+            });
         check.map(|check| check.goal.selection.figure)
     };
 
@@ -333,8 +338,11 @@ fn still_filling(profiles: &[Profile], chosen: &[usize]) -> Option<Caveat> {
         relevant = (0..profiles.len()).collect();
     }
 
-    let horizons = relevant.iter().map(|&case| profiles[case].horizon_to_fill);
-    let horizon = horizons.max().flatten()?;
+    let horizon = relevant
+        .iter()
+        .map(|&case| profiles[case].horizon_to_fill)
+        .max()
+        .flatten()?;
     Some(Caveat::StillFilling { horizon })
 }
 

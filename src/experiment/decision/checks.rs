@@ -104,8 +104,10 @@ impl Check {
             checks.retain(applies);
         }
 
-        let values = checks.iter().filter_map(|check| check.value.clone().ok());
-        let values: Vec<FigureValue> = values.collect();
+        let values: Vec<FigureValue> = checks
+            .iter()
+            .filter_map(|check| check.value.clone().ok())
+            .collect();
         let mut worst = checks
             .into_iter()
             .max_by(Check::by_gravity)

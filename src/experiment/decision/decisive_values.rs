@@ -327,8 +327,10 @@ impl<'a> SystemValues<'a> {
     }
 
     fn about(&self, topics: &[Topic]) -> impl Iterator<Item = &'a SystemValue> {
-        let values = self.values.iter().copied();
-        values.filter(move |value| topics.contains(&value.topic))
+        self.values
+            .iter()
+            .copied()
+            .filter(move |value| topics.contains(&value.topic))
     }
 
     /// The values at or below a key of a namespace or site.

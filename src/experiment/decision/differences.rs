@@ -129,16 +129,18 @@ fn main_step(profiles: &[Profile], cases: &[usize], figure: Figure) -> Option<(u
     };
 
     let whole = change(first, last)?;
-    let mut steps = cases.array_windows().map(|&[from, to]| (from, to));
-    steps.find(|&(from, to)| change(from, to).is_some_and(|step| step / whole > MOST))
+    cases
+        .array_windows()
+        .map(|&[from, to]| (from, to))
+        .find(|&(from, to)| change(from, to).is_some_and(|step| step / whole > MOST))
 }
 
 /// Whether one of the cases is clearly better, or clearly worse, than both the first and the last.
 fn has_turn(profiles: &[Profile], cases: &[usize], figure: Figure) -> bool {
-    let values = cases
+    let values: Vec<&FigureValue> = cases
         .iter()
-        .filter_map(|&case| profiles[case].value(figure));
-    let values: Vec<&FigureValue> = values.collect();
+        .filter_map(|&case| profiles[case].value(figure))
+        .collect();
     let [first, between @ .., last] = &values[..] else {
         return false;
     };
@@ -248,8 +250,9 @@ pub(super) fn drawback(
         }
     };
 
-    let open = DRAWBACKS.into_iter();
-    open.filter(|figure| !settled.contains(figure))
+    DRAWBACKS
+        .into_iter()
+        .filter(|figure| !settled.contains(figure))
         .find(is_drawback)
 }
 
@@ -320,8 +323,9 @@ pub fn unbeaten(profiles: &[Profile], cases: &[usize], figures: [&Selection; 2])
     let leads = |a: usize, b: usize| {
         let a = &profiles[a];
         let b = &profiles[b];
-        let mut rankings = rankings.iter();
-        rankings.any(|ranking| ranking.compare(a, b).is_lt() && !ranking.are_level(a, b))
+        rankings
+            .iter()
+            .any(|ranking| ranking.compare(a, b).is_lt() && !ranking.are_level(a, b))
     };
 
     let mut unbeaten = cases.to_vec();

@@ -390,12 +390,12 @@ impl<'a> Figures<'a> {
         match &selection.cities {
             Cities::One(code) => vec![Some(code)],
             Cities::Together if !selection.figure.is_of_sites() => vec![None],
-            Cities::Together | Cities::Each => {
-                let locations = self.case.locations.iter();
-                locations
-                    .map(|location| Some(location.name.as_str()))
-                    .collect()
-            }
+            Cities::Together | Cities::Each => self
+                .case
+                .locations
+                .iter()
+                .map(|location| Some(location.name.as_str()))
+                .collect(),
         }
     }
 

@@ -105,12 +105,14 @@ impl CaseVerdict {
         };
 
         let mut findings = if profile.namespaces.is_empty() {
-            let findings = all_findings(profile, missed_figure(profile)).into_iter();
             let of_case = |finding| NamespaceFinding {
                 namespace: None,
                 finding,
             };
-            findings.map(of_case).collect()
+            all_findings(profile, missed_figure(profile))
+                .into_iter()
+                .map(of_case)
+                .collect()
         } else {
             gravest_of_each_namespace(profile)
         };
@@ -136,8 +138,10 @@ impl CaseVerdict {
 
     /// The figures whose values the verdict states.
     pub(super) fn figures(&self, profile: &Profile) -> Vec<Figure> {
-        let findings = self.findings.iter();
-        let stated = findings.flat_map(|about| about.finding.figures());
+        let stated = self
+            .findings
+            .iter()
+            .flat_map(|about| about.finding.figures());
         stated.chain(missed_figure(profile)).collect()
     }
 }
@@ -152,8 +156,10 @@ fn stated_flows(profile: &Profile) -> Vec<usize> {
 
     let has_subject = flows.iter().any(|advice| advice.is_subject);
     let has_news = |advice: &FlowAdvice| {
-        let mut breaks = advice.breaks.iter();
-        breaks.any(|it| it.cause != Break::Failed || !has_subject)
+        advice
+            .breaks
+            .iter()
+            .any(|it| it.cause != Break::Failed || !has_subject)
     };
 
     let mut positions: Vec<usize> = (0..flows.len()).collect();

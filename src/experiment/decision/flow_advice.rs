@@ -127,8 +127,11 @@ impl FlowAdvice {
 
     fn of(counts: &FlowCounts, figures: &Figures) -> FlowAdvice {
         let flow = counts.flow;
-        let mut flows = counts.outcome.case.reported_flows();
-        let has_longer_flows = flows.any(|(_, other)| other.has_reads() && other.steps.len() > 1);
+        let has_longer_flows = counts
+            .outcome
+            .case
+            .reported_flows()
+            .any(|(_, other)| other.has_reads() && other.steps.len() > 1);
 
         let needed = counts.needed_times();
         let mut advice = FlowAdvice {
@@ -179,8 +182,10 @@ impl FlowAdvice {
 
     /// Whether any change has put the flows to the test.
     pub fn is_tested(&self) -> bool {
-        let mut doubts = self.doubts.iter();
-        !doubts.any(|doubt| matches!(doubt, FlowDoubt::NothingRequired | FlowDoubt::NoChanges))
+        !self
+            .doubts
+            .iter()
+            .any(|doubt| matches!(doubt, FlowDoubt::NothingRequired | FlowDoubt::NoChanges))
     }
 
     /// The times of `keep` that are long enough, if the run shows how short they could be.
@@ -235,8 +240,10 @@ impl FlowAdvice {
     /// The first step with too short a time, if a later one requires a version, too.
     fn step_before_untested(&self, counts: &FlowCounts) -> Option<usize> {
         let first = self.too_short().next()?.step;
-        let mut later = counts.flow.steps[first + 1..].iter();
-        later.any(|it| it.requirement.is_some()).then_some(first)
+        counts.flow.steps[first + 1..]
+            .iter()
+            .any(|it| it.requirement.is_some())
+            .then_some(first)
     }
 
     fn needs_rerun(&self, counts: &FlowCounts) -> bool {
@@ -299,8 +306,11 @@ impl FlowAdvice {
         let changes = weights.simulated_writes(changes as f64) as u64;
 
         let mut doubts = Vec::new();
-        let mut times = self.times.iter();
-        if times.any(|time| time.setting == TimeSetting::Keep && time.is_at_least) {
+        let keep_outlasts_run = self
+            .times
+            .iter()
+            .any(|time| time.setting == TimeSetting::Keep && time.is_at_least);
+        if keep_outlasts_run {
             let horizon = longer_horizon(case, Span::ZERO);
             doubts.push(FlowDoubt::OutlastsRun { horizon });
         } else if changes < ENOUGH_CHANGES && !self.has_limits() {

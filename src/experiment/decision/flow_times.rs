@@ -294,8 +294,10 @@ fn keep(
 /// have met the time between the two steps, so that time counts, too.
 fn keep_at_present_wait(counts: &FlowCounts, wait: &TimeToChoose, needed: f64) -> f64 {
     let longest_change = |flow: FlowIx| {
-        let trials = counts.outcome.trials.iter();
-        let longest = trials
+        let longest = counts
+            .outcome
+            .trials
+            .iter()
             .filter_map(|trial| trial.flows[flow].time.max())
             .max();
         longest.map_or(0.0, |nanos| (nanos + 1) as f64 / 1e9)
@@ -373,12 +375,14 @@ pub(super) fn time_for_goals(
 
     let nanos = |seconds: &f64| ((seconds - origin) * 1e9).round() as u64;
     let on_curve: Vec<u64> = candidates.iter().map(nanos).collect();
-    let mut shares = counts.shares_with(needed, &on_curve).into_iter();
-    let first_met = shares.position(|share| {
-        let judged = share.with_interim_interval(counts.outcome.analyses);
-        let interval = judged.estimate.interval;
-        interval.is_some_and(|(_, high)| goals.iter().all(|goal| goal.allows(high)))
-    });
+    let first_met = counts
+        .shares_with(needed, &on_curve)
+        .into_iter()
+        .position(|share| {
+            let judged = share.with_interim_interval(counts.outcome.analyses);
+            let interval = judged.estimate.interval;
+            interval.is_some_and(|(_, high)| goals.iter().all(|goal| goal.allows(high)))
+        });
 
     match first_met {
         Some(0) => GoalTime::Any,

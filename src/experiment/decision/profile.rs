@@ -151,8 +151,11 @@ impl Incidents {
     }
 
     pub(super) fn of_all(profiles: &[Profile]) -> Incidents {
-        let of_each = profiles.iter().map(|profile| profile.incidents);
-        of_each.max().unwrap_or(Incidents::None)
+        profiles
+            .iter()
+            .map(|profile| profile.incidents)
+            .max()
+            .unwrap_or(Incidents::None)
     }
 
     fn of(results: CaseResults) -> Incidents {
@@ -359,8 +362,10 @@ impl Profile {
     /// Why the figure has no value.
     pub fn reading(&self, selection: impl Into<Selection>) -> Result<&FigureValue, Missing> {
         let selection = selection.into();
-        let mut readings = self.readings.iter();
-        let found = readings.find(|reading| reading.selection == selection);
+        let found = self
+            .readings
+            .iter()
+            .find(|reading| reading.selection == selection);
         let value = &found.ok_or(Missing::NotSimulated)?.value;
         value.as_ref().map_err(|&missing| missing)
     }
@@ -382,8 +387,10 @@ impl Profile {
 
     /// Whether the user has stated a goal. The goal that edgelag adds does not count.
     pub fn has_stated_goals(&self) -> bool {
-        let mut checks = self.assessment.checks.iter();
-        checks.any(|check| !check.goal.is_default)
+        self.assessment
+            .checks
+            .iter()
+            .any(|check| !check.goal.is_default)
     }
 
     pub(super) fn has_operations(&self) -> bool {
@@ -405,12 +412,11 @@ impl Profile {
             .iter()
             .find(|curves| namespace.is_none_or(|name| name == curves.namespace))?;
 
-        let causes = curves.causes.iter();
-        MainCause::among(
-            causes
-                .map(|point| (point.cause, point.count as f64))
-                .collect(),
-        )
+        let counts = curves
+            .causes
+            .iter()
+            .map(|point| (point.cause, point.count as f64));
+        MainCause::among(counts.collect())
     }
 
     /// The cause in the namespace that has the most failures of this kind.

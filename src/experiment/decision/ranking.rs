@@ -135,8 +135,10 @@ impl Ranking {
         let rivals = [self.leader(&entries), self.surest(&entries)];
 
         let behind = entries.iter().filter(|entry| {
-            let mut rivals = rivals.iter().flatten();
-            rivals.any(|rival| self.is_worse(entry.value, rival))
+            rivals
+                .iter()
+                .flatten()
+                .any(|rival| self.is_worse(entry.value, rival))
         });
         behind.map(|entry| entry.case).collect()
     }

@@ -261,8 +261,11 @@ impl Basis<'_> {
             kept.extend(group.iter().take(rows));
         }
 
-        let cases = order.iter().copied();
-        cases.filter(|case| kept.contains(case)).collect()
+        order
+            .iter()
+            .copied()
+            .filter(|case| kept.contains(case))
+            .collect()
     }
 
     /// The first case, and those that do not tie with it in `figure`; of too many, only some.

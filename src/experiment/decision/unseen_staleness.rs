@@ -71,8 +71,10 @@ fn rare_staleness(case: &Case, index: NamespaceIx, draws: f64) -> Span {
     }
 
     let mut in_caches = Span::ZERO;
-    let from_replicas = [Tier::Upper, Tier::Edge, Tier::Local].into_iter();
-    for tier in from_replicas.filter_map(|tier| namespace.tier(tier)) {
+    let from_replicas = [Tier::Upper, Tier::Edge, Tier::Local]
+        .into_iter()
+        .filter_map(|tier| namespace.tier(tier));
+    for tier in from_replicas {
         let mut lifetime = tier.added_lifetime();
         if tier.ttl.is_random() {
             lifetime = lifetime.max(tier.ttl.rare(draws));

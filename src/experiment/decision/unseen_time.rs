@@ -110,6 +110,9 @@ fn longest_seconds(case: &Case, incident: &Incident) -> f64 {
         return case.horizon.since(Time::ZERO).as_secs_f64();
     };
 
-    let lengths = periods.iter().map(|period| period.end.since(period.start));
-    lengths.max().map_or(0.0, Span::as_secs_f64)
+    periods
+        .iter()
+        .map(|period| period.end.since(period.start))
+        .max()
+        .map_or(0.0, Span::as_secs_f64)
 }

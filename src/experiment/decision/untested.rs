@@ -120,8 +120,11 @@ pub(super) fn unreached_keep(figure: Figure, client: &str, figures: &Figures) ->
 
 fn namespace_of<'a>(value: &FigureValue, figures: &Figures<'a>) -> Option<&'a Namespace> {
     let name = value.namespace.as_deref()?;
-    let mut namespaces = figures.case().namespaces.iter();
-    namespaces.find(|namespace| namespace.name == name)
+    figures
+        .case()
+        .namespaces
+        .iter()
+        .find(|namespace| namespace.name == name)
 }
 
 /// `None` if nothing was written.

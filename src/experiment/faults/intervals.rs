@@ -77,8 +77,10 @@ pub(crate) fn fault_intervals(outcome: &CaseTrials, namespace: NamespaceIx) -> V
 
 /// The periods of the fault at this position in a trial.
 fn periods_of(trial: &Observations, fault: usize) -> Vec<FaultPeriod> {
-    let periods = trial.faults.iter().copied();
-    periods
+    trial
+        .faults
+        .iter()
+        .copied()
         .filter(|period| usize::from(period.fault) == fault)
         .collect()
 }

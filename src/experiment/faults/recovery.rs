@@ -202,8 +202,8 @@ impl Occurrences {
             ..median.estimate
         }));
 
-        let stats = [Stat::P50, Stat::P90, Stat::Max].into_iter();
-        stats
+        [Stat::P50, Stat::P90, Stat::Max]
+            .into_iter()
             .zip(statistics)
             .map(|(stat, sampled)| RecoveryEstimate {
                 metric: RecoveryMetric::Time,

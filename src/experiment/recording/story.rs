@@ -135,8 +135,11 @@ pub(super) fn around(history: &History, read: &Record) -> Option<Story> {
 
 fn most_frequent_cause(history: &History) -> Option<Cause> {
     Cause::ALL.into_iter().max_by_key(|&cause| {
-        let records = history.records.iter();
-        records.filter(|record| record.cause == Some(cause)).count()
+        history
+            .records
+            .iter()
+            .filter(|record| record.cause == Some(cause))
+            .count()
     })
 }
 

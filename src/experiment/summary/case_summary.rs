@@ -126,8 +126,11 @@ impl CaseSummary {
 
     /// The estimates of a metric in one scope, in the order of the rows. This reads no other scope.
     pub(crate) fn in_scope(&self, scope: &Scope, metric: MetricName) -> Vec<&Row> {
-        let in_scope = self.position_by_key.get(scope).into_iter().flatten();
-        let mut positions: Vec<usize> = in_scope
+        let mut positions: Vec<usize> = self
+            .position_by_key
+            .get(scope)
+            .into_iter()
+            .flatten()
             .filter(|(measure, _)| measure.metric == metric)
             .map(|(_, &position)| position)
             .collect();
@@ -154,8 +157,11 @@ impl CaseSummary {
 
     /// [`CaseSummary::of_metric`], followed by the estimates of the metric in all phases.
     pub fn of_metric_with_phases(&self, metric: MetricName) -> impl Iterator<Item = &Row> {
-        let positions = self.positions_by_metric.get(&metric).into_iter().flatten();
-        positions.map(|&position| &self.rows[position])
+        self.positions_by_metric
+            .get(&metric)
+            .into_iter()
+            .flatten()
+            .map(|&position| &self.rows[position])
     }
 
     /// The estimates of a measure over the whole run.

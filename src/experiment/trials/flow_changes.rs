@@ -34,7 +34,9 @@ fn count_changes(case: &Case, trial: &Observations, [first, second]: [ItemKey; 2
 
 /// The number of flows for which the step at this position succeeded.
 fn flows_beyond(tally: &FlowTally, step: usize) -> u64 {
-    let later_steps = tally.steps[step + 1..].iter();
-    let broken_later: u64 = later_steps.flat_map(|step| step.broken).sum();
+    let broken_later: u64 = tally.steps[step + 1..]
+        .iter()
+        .flat_map(|step| step.broken)
+        .sum();
     tally.outcomes().intact + broken_later
 }

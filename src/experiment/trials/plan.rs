@@ -35,8 +35,7 @@ impl Plan<'_> {
 
     /// All trials, ordered by case. With a precision, those of the first analysis.
     pub fn jobs(&self) -> impl Iterator<Item = TrialId> {
-        let cases = self.cases.iter().enumerate();
-        cases.flat_map(|(position, case)| {
+        self.cases.iter().enumerate().flat_map(|(position, case)| {
             (0..case.trials).map(move |trial| TrialId {
                 case: position,
                 trial,

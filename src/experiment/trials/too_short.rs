@@ -68,12 +68,11 @@ fn is_always_written_through(
     tier: &TierSpec,
     reader: LocationIx,
 ) -> bool {
-    let mut populations = namespace
+    let is_written_elsewhere = namespace
         .populations
         .iter()
-        .map(|&index| &case.populations[index]);
-    let is_written_elsewhere =
-        populations.any(|clients| clients.writes_per_second() > 0.0 && clients.at != [reader]);
+        .map(|&index| &case.populations[index])
+        .any(|clients| clients.writes_per_second() > 0.0 && clients.at != [reader]);
 
     tier.write_through == Probability::ONE
         && tier.sub_caches == 1

@@ -76,8 +76,9 @@ impl Symptom {
 
     /// That of the most overdue read of a namespace.
     pub(super) fn of_namespace(history: &History, namespace: NamespaceIx) -> Symptom {
-        let reads = history.records.iter();
-        let worst = reads
+        let worst = history
+            .records
+            .iter()
             .filter(|read| read.namespace == namespace)
             .filter_map(|read| Some((overdue(read)?, read.cause?)))
             .max_by_key(|&(overdue, _)| overdue);
@@ -258,8 +259,11 @@ impl<'a> CandidateList<'a> {
         }
 
         // A fault of clocks is an error if no clock orders writes.
-        let faults = self.context.case.faults.iter();
-        let of_clocks: Vec<&str> = faults
+        let of_clocks: Vec<&str> = self
+            .context
+            .case
+            .faults
+            .iter()
             .filter(|fault| matches!(fault.effect, FaultEffect::Clock { .. }))
             .map(|fault| fault.name.as_str())
             .collect();
@@ -765,8 +769,10 @@ impl CandidateList<'_> {
     }
 
     fn may_cut_off_replicas(&self) -> bool {
-        let mut faults = self.context.case.faults_affecting(self.namespace_index);
-        faults.any(|(_, fault)| matches!(fault.effect, FaultEffect::Link { .. }))
+        self.context
+            .case
+            .faults_affecting(self.namespace_index)
+            .any(|(_, fault)| matches!(fault.effect, FaultEffect::Link { .. }))
     }
 
     fn add_reads_of_present(&mut self) {

@@ -284,8 +284,11 @@ const fn is_flow_time(figure: Figure) -> bool {
 
 /// The costs that only unbroken flows give; none for stale reads.
 pub(super) fn flow_times(target: &Target) -> impl Iterator<Item = Figure> {
-    let costs = target.costs().iter().copied();
-    costs.filter(|&figure| is_flow_time(figure))
+    target
+        .costs()
+        .iter()
+        .copied()
+        .filter(|&figure| is_flow_time(figure))
 }
 
 /// A figure over the whole run, as remedies are compared by it.

@@ -80,8 +80,10 @@ pub(super) fn pick_flows(
 
 /// Whether one of the steps of a flow has the selected namespace, location and key.
 fn is_covered(flow: &BrokenFlow, selector: &ReadSelector) -> bool {
-    let mut operations = flow.attempts.iter().flatten();
-    operations.any(|operation| selector.has_subject_of(operation))
+    flow.attempts
+        .iter()
+        .flatten()
+        .any(|operation| selector.has_subject_of(operation))
 }
 
 /// For how long the version had been replaced that a flow needed, or else that it got.

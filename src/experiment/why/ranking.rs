@@ -164,8 +164,10 @@ impl TestedRemedy {
     /// What it does to the share of the target or to a figure that the scenario asks about;
     /// `None` if that is unknown.
     pub fn change(&self, figure: Figure) -> Option<&FigureChange> {
-        let mut changes = self.share.iter().chain(&self.asked);
-        changes.find(|change| change.figure == figure)
+        self.share
+            .iter()
+            .chain(&self.asked)
+            .find(|change| change.figure == figure)
     }
 
     fn lowers_asked_figure(&self) -> bool {
@@ -187,10 +189,8 @@ impl TestedRemedy {
     /// The cheaper remedy is the lesser. A caveat that moves no figure weighs less than any cost
     /// that was measured, but a remedy that suits few comes last.
     fn by_cost(&self, other: &TestedRemedy) -> Ordering {
-        let suits_few = |one: &TestedRemedy| {
-            let mut caveats = one.remedy.caveats().into_iter();
-            caveats.any(Caveat::suits_few)
-        };
+        let suits_few =
+            |one: &TestedRemedy| one.remedy.caveats().into_iter().any(Caveat::suits_few);
         suits_few(self)
             .cmp(&suits_few(other))
             .then(self.cost_factor().total_cmp(&other.cost_factor()))
@@ -206,8 +206,8 @@ impl TestedRemedy {
     fn cost_factor(&self) -> f64 {
         // The time of a flow includes its reads, and says how much they matter.
         let is_for_flow = self.change(Figure::Broken).is_some();
-        let costs = self.costs.iter();
-        costs
+        self.costs
+            .iter()
             .filter(|cost| !(is_for_flow && matches!(cost.figure, Figure::Read(_))))
             .map(FigureChange::factor)
             .product()

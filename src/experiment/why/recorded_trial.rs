@@ -191,8 +191,9 @@ impl<'a> RecordedTrial<'a> {
             faults: &self.faults,
             until: Time::NEVER,
         };
-        let picks = picks.iter().cloned();
         picks
+            .iter()
+            .cloned()
             .map(|pick| FlowExplanation::of(evidence, pick))
             .collect()
     }

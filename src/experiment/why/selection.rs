@@ -81,10 +81,13 @@ impl ReadSelector {
 
     /// The answered reads that it covers, with their positions in the history.
     fn matching<'h>(&self, history: &'h History) -> impl Iterator<Item = (usize, &'h Record)> {
-        let records = history.records.iter().enumerate();
-        records.filter(|&(position, record)| {
-            self.covers(record) && record.failure.is_none() && history.weight(position) > 0
-        })
+        history
+            .records
+            .iter()
+            .enumerate()
+            .filter(|&(position, record)| {
+                self.covers(record) && record.failure.is_none() && history.weight(position) > 0
+            })
     }
 
     /// How far from a time a read began; zero within the resolution after it.

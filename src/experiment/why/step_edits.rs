@@ -50,8 +50,8 @@ impl RoundTime {
     /// The shortest one that is not shorter than `time`; at least 1 ms.
     pub(super) fn at_least(time: Span) -> RoundTime {
         let nanos = time.as_nanos() as f64;
-        let mut units = UNITS.into_iter();
-        let unit = units
+        let unit = UNITS
+            .into_iter()
             .find(|unit| nanos >= 2.0 * unit.nanos)
             .unwrap_or(UNITS[3]);
 

@@ -43,27 +43,36 @@ pub struct TypicalFlow {
 impl BreakingTrial {
     /// The first trial with a broken flow; `None` if there is none, or if replicas merge versions.
     pub fn of(outcome: &CaseTrials) -> Option<BreakingTrial> {
-        let mut namespaces = outcome.case.namespaces.iter();
-        if namespaces.any(|namespace| namespace.conflicts.merges()) {
+        let has_merging = outcome
+            .case
+            .namespaces
+            .iter()
+            .any(|namespace| namespace.conflicts.merges());
+        if has_merging {
             return None;
         }
 
-        let mut trials = outcome.trials.iter().zip(&outcome.numbers);
-        trials.find_map(|(observations, &trial)| {
-            Some(BreakingTrial {
-                flow: most_broken(&observations.flows)?,
-                case: outcome.case.label.clone(),
-                trial,
-                faults: observations.faults.clone(),
+        outcome
+            .trials
+            .iter()
+            .zip(&outcome.numbers)
+            .find_map(|(observations, &trial)| {
+                Some(BreakingTrial {
+                    flow: most_broken(&observations.flows)?,
+                    case: outcome.case.label.clone(),
+                    trial,
+                    faults: observations.faults.clone(),
+                })
             })
-        })
     }
 
     /// Explains a typical broken flow; `None` if this would take too long for a run with this many
     /// operations.
     pub fn explain(&self, scenario: &Scenario, operations: f64) -> Option<TypicalFlow> {
-        let mut cases = scenario.cases.iter();
-        let position = cases.position(|case| case.label == self.case)?;
+        let position = scenario
+            .cases
+            .iter()
+            .position(|case| case.label == self.case)?;
         let case = scenario.cases[position].in_trial(self.trial);
 
         let part = (operations * MAX_SHARE).max(MIN_OPERATIONS) / (RUNS * case.operations());

@@ -91,9 +91,11 @@ impl StaleKey {
         };
 
         let counts = trial.namespaces[write.namespace.index()].all.causes;
-        let causes = Cause::ALL.into_iter();
+        let main_cause = Cause::ALL
+            .into_iter()
+            .max_by_key(|&cause| counts[cause as usize])?;
         Some(StaleKey {
-            main_cause: causes.max_by_key(|&cause| counts[cause as usize])?,
+            main_cause,
             case: case.label.clone(),
             trial: *outcome.numbers.first()?,
             namespace: write.namespace,
@@ -105,8 +107,10 @@ impl StaleKey {
     /// Explains a typical stale read of the key; `None` if it has none, or if this would take too
     /// long for a run with this many operations, or too much memory.
     pub fn explain(&self, scenario: &Scenario, operations: f64) -> Option<TypicalRead> {
-        let mut cases = scenario.cases.iter();
-        let position = cases.position(|case| case.label == self.case)?;
+        let position = scenario
+            .cases
+            .iter()
+            .position(|case| case.label == self.case)?;
 
         let limit = self.trace_limit(scenario.cases[position].in_trial(self.trial));
         let until = self.until.min(limit);

@@ -124,8 +124,10 @@ impl ValuePath {
 
     /// The entries that have passed the value on, from the replicas to the reader.
     pub fn entries(&self) -> impl Iterator<Item = (Tier, CacheEntry)> {
-        let tiers = Tier::ALL.into_iter().rev();
-        tiers.filter_map(|tier| Some((tier, self.entry(tier)?)))
+        Tier::ALL
+            .into_iter()
+            .rev()
+            .filter_map(|tier| Some((tier, self.entry(tier)?)))
     }
 
     fn set_entry(&mut self, tier: Tier, entry: Option<CacheEntry>) {

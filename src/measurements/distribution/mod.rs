@@ -280,8 +280,10 @@ impl Distribution {
 
     /// The curve as `core` takes it: pairs of share and value.
     fn pairs(&self) -> Vec<(f64, f64)> {
-        let points = self.curve.iter();
-        points.map(|point| (point.share, point.value)).collect()
+        self.curve
+            .iter()
+            .map(|point| (point.share, point.value))
+            .collect()
     }
 }
 

@@ -76,8 +76,8 @@ impl Field<'_> {
     fn is_named_otherwise(&self) -> bool {
         const OTHERS: [&str; 8] = ["length", "bytes", "size", "port", "id", "pid", "ttl", "age"];
 
-        let mut words = words(self.name.unwrap_or_default());
-        words.any(|word| OTHERS.iter().any(|other| word.eq_ignore_ascii_case(other)))
+        words(self.name.unwrap_or_default())
+            .any(|word| OTHERS.iter().any(|other| word.eq_ignore_ascii_case(other)))
     }
 }
 
@@ -151,8 +151,10 @@ fn after_user_agent(text: &str) -> &str {
         return text;
     };
     // Apache escapes quotes in the user agent.
-    let mut quotes = rest.match_indices('"').map(|(at, _)| at);
-    let end = quotes.find(|&at| !rest[..at].ends_with('\\'));
+    let end = rest
+        .match_indices('"')
+        .map(|(at, _)| at)
+        .find(|&at| !rest[..at].ends_with('\\'));
     end.map_or("", |end| &rest[end + 1..])
 }
 
@@ -247,8 +249,9 @@ impl TimeField {
         }
 
         let (position, unit, example) = candidates.into_iter().min_by_key(|(_, _, example)| {
-            let mut names = TimeField::NAMES.iter();
-            let rank = names.position(|&name| example.name == Some(name));
+            let rank = TimeField::NAMES
+                .iter()
+                .position(|&name| example.name == Some(name));
             rank.unwrap_or(usize::MAX)
         })?;
         let example = match example.name {

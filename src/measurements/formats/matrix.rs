@@ -70,8 +70,10 @@ fn read(input: &Input) -> Result<Reading, Defect> {
 
     let mut measured = Measured::default();
     for pair in pairs {
-        let percentiles = pair.percentiles.iter();
-        let percentiles = percentiles.map(|&(share, nanos)| Quantile::new(share, nanos));
+        let percentiles = pair
+            .percentiles
+            .iter()
+            .map(|&(share, nanos)| Quantile::new(share, nanos));
         let times = Distribution::of_percentiles(percentiles.collect(), None, None);
         let ends = Ends {
             from: pair.from,

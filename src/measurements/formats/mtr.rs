@@ -127,8 +127,10 @@ fn parse_hub(columns: &[&str], fields: &[&str]) -> Result<Hub, Skip> {
         }
     };
 
-    let mut names = fields[1..].iter().copied();
-    let host = names.find(|word| !word.starts_with("AS"));
+    let host = fields[1..]
+        .iter()
+        .copied()
+        .find(|word| !word.starts_with("AS"));
     Ok(Hub {
         host: host.unwrap_or_default().to_owned(),
         sent: number("Snt")?,

@@ -108,12 +108,10 @@ impl Labels {
     /// The name of the histogram; `None` if a function of the query has removed it.
     fn family(&self) -> Option<&str> {
         let name = self.any_of(&[Labels::NAME])?;
-        let mut suffixes = ["_bucket", "_sum", "_count"].iter();
-        Some(
-            suffixes
-                .find_map(|end| name.strip_suffix(end))
-                .unwrap_or(name),
-        )
+        let stem = ["_bucket", "_sum", "_count"]
+            .iter()
+            .find_map(|end| name.strip_suffix(end));
+        Some(stem.unwrap_or(name))
     }
 
     /// The labels that all series of one histogram share.
@@ -126,8 +124,10 @@ impl Labels {
 
     /// From a label such as `cache` or `upstream_cache_status`.
     fn cache_status(&self) -> Option<CacheStatus> {
-        let mut labels = self.0.iter().filter(|(name, _)| name.contains("cache"));
-        labels.find_map(|(_, value)| CacheStatus::named(value))
+        self.0
+            .iter()
+            .filter(|(name, _)| name.contains("cache"))
+            .find_map(|(_, value)| CacheStatus::named(value))
     }
 
     fn histogram(&self, buckets: Vec<Frequency>, sum: Option<f64>) -> Histogram {
@@ -413,8 +413,10 @@ fn first_histogram<'s>(
         first.is_some() && series.metric.family() == family && !matches!(series.role(), Role::Other)
     });
     if let Some(example) = others.first() {
-        let labels = example.metric.0.iter();
-        let labels = labels
+        let labels = example
+            .metric
+            .0
+            .iter()
             .map(|(name, value)| format!("{name}={value}"))
             .join(", ");
         measured.warn(format!(

@@ -78,8 +78,10 @@ impl<'t> Table<'t> {
 
     /// Whether the name of any column has one of these words.
     pub(crate) fn has_word(&self, wanted: &[&str]) -> bool {
-        let mut all = self.columns.iter().flat_map(words);
-        all.any(|word| wanted.contains(&word))
+        self.columns
+            .iter()
+            .flat_map(words)
+            .any(|word| wanted.contains(&word))
     }
 
     /// Gives each row to `read_row`. The header may repeat, as in files that were joined.

@@ -58,8 +58,12 @@ impl State {
         let must_wait = |operation: &Record| operation.writes() || operation.value != value;
         self.pending.retain(|&at| must_wait(operations[at]));
 
-        let ends = self.pending.iter().map(|&at| operations[at].end);
-        let mut deadline = ends.min().unwrap_or(Record::NEVER);
+        let mut deadline = self
+            .pending
+            .iter()
+            .map(|&at| operations[at].end)
+            .min()
+            .unwrap_or(Record::NEVER);
         while let Some(next) = operations.get(self.begun)
             && next.start <= deadline
         {

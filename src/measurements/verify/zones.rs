@@ -81,8 +81,10 @@ impl<'h> Predecessors<'h> {
 
     /// The smallest one of another write that must also follow `zone`.
     fn smallest_after(&self, zone: &Zone) -> Option<&Zone<'h>> {
-        let mut smallest_first = self.by_size.iter().flatten();
-        smallest_first.find(|other| other.write.line != zone.write.line && zone.must_precede(other))
+        self.by_size
+            .iter()
+            .flatten()
+            .find(|other| other.write.line != zone.write.line && zone.must_precede(other))
     }
 }
 

@@ -36,8 +36,12 @@ pub(super) fn warning(wording: &Wording, aspect: Aspect, groups: &[Assuming]) ->
         return format!("{start} on {WHAT_IS_ASSUMED}: {}.", parts.join("; "));
     }
 
-    let assumptions = groups.iter().flat_map(|group| &group.assumptions);
-    let assumptions: Vec<Assumption> = assumptions.copied().sorted().collect();
+    let assumptions: Vec<Assumption> = groups
+        .iter()
+        .flat_map(|group| &group.assumptions)
+        .copied()
+        .sorted()
+        .collect();
     let clause = if cases_by_values.len() == 1 {
         depends_on(aspect, &assumptions)
     } else {

@@ -243,13 +243,12 @@ fn reason(wording: &Wording, Miss { cases, goal }: &Miss) -> String {
 
 /// `the goal`, and the default one too if more cases meet the user's own.
 fn goals_that_count(wording: &Wording) -> String {
-    let mut assessments = wording
+    let does_default_count = wording
         .decision
         .profiles
         .iter()
-        .map(|case| &case.assessment);
-    let does_default_count =
-        assessments.any(|case| case.meets_stated_goals() && case.status() != Status::Meets);
+        .map(|case| &case.assessment)
+        .any(|case| case.meets_stated_goals() && case.status() != Status::Meets);
 
     if does_default_count && wording.stated_goals() > 0 {
         format!("{} and the default limit on load", wording.the_goals())
@@ -330,10 +329,14 @@ fn title_of_best(wording: &Wording) -> String {
         _ => "Best",
     };
 
-    let mut profiles = wording.decision.profiles.iter();
+    let has_forbidden = wording
+        .decision
+        .profiles
+        .iter()
+        .any(|case| case.assessment.is_forbidden());
     if !wording.decision.goals.is_empty() {
         format!("{superlative} that meets {}", wording.the_goals())
-    } else if profiles.any(|case| case.assessment.is_forbidden()) {
+    } else if has_forbidden {
         format!("{superlative} that is allowed")
     } else {
         superlative.to_owned()
@@ -372,8 +375,11 @@ fn drawback_clause(wording: &Wording, cases: &[usize], figure: Figure) -> String
         return clause;
     }
 
-    let profiles = wording.decision.profiles.iter();
-    let rivals = profiles.filter(|case| case.assessment.status() != Status::Misses);
+    let rivals = wording
+        .decision
+        .profiles
+        .iter()
+        .filter(|case| case.assessment.status() != Status::Misses);
     let values = rivals.filter_map(|case| case.value(figure));
     match values.min_by(|a, b| a.value().total_cmp(&b.value())) {
         Some(lowest) => format!(
@@ -394,8 +400,8 @@ fn rejection(wording: &Wording, miss: &Miss) -> String {
 
     let misses = profiles
         .iter()
-        .filter(|case| case.assessment.status() == Status::Misses);
-    let misses = misses.count();
+        .filter(|case| case.assessment.status() == Status::Misses)
+        .count();
     if misses == miss.cases.len() {
         let names = wording.names.group(&miss.cases, "and");
         return format!("Rejected: {names}, where {reason}.");

@@ -126,21 +126,26 @@ fn stores(wording: &Wording, cases: &[&Case]) -> Vec<Fact> {
         return Vec::new();
     }
 
-    let shown = wording.decision.shown.cases.iter();
-    merged(shown.map(|&case| (wording.names.plain(case), store(cases[case]).remove(0))))
+    let shown = &wording.decision.shown.cases;
+    let stores = shown
+        .iter()
+        .map(|&case| (wording.names.plain(case), store(cases[case]).remove(0)));
+    merged(stores)
 }
 
 fn assumptions(wording: &Wording, scenario: &Scenario) -> Vec<Fact> {
     let values = |case: usize| &scenario.system_values[wording.decision.profiles[case].position];
-    let shown = wording.decision.shown.cases.iter();
 
     if scenario.variants.is_empty() {
         let topics = assumed_topics(scenario.system_values.iter().flatten());
         return Vec::from_iter(topics.map(|topics| Fact::new("Store", topics)));
     }
-    merged(
-        shown.filter_map(|&case| Some((wording.names.plain(case), assumed_topics(values(case))?))),
-    )
+
+    let shown = &wording.decision.shown.cases;
+    let topics = shown
+        .iter()
+        .filter_map(|&case| Some((wording.names.plain(case), assumed_topics(values(case))?)));
+    merged(topics)
 }
 
 /// Such as `TTL and service times`; `None` if no value is assumed.
@@ -164,8 +169,8 @@ fn merged<'a>(lines: impl Iterator<Item = (&'a str, String)>) -> Vec<Fact> {
         by_text.entry(text).or_default().push(name);
     }
 
-    let lines = by_text.into_iter();
-    lines
+    by_text
+        .into_iter()
         .map(|(text, names)| Fact::new(&names.join(", "), text))
         .collect()
 }

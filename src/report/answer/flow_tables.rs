@@ -30,8 +30,11 @@ impl<'a> TimeColumn<'a> {
         let mut columns = Vec::new();
         for advice in profiles.iter().flat_map(|profile| &profile.flows) {
             let is_waiting = |it: &&TimeToChoose| it.setting != TimeSetting::Keep && it.is_at_least;
-            let needed = advice.times.iter();
-            for time in needed.filter(|time| time.for_all.is_some() || is_waiting(time)) {
+            let needed = advice
+                .times
+                .iter()
+                .filter(|time| time.for_all.is_some() || is_waiting(time));
+            for time in needed {
                 let column = TimeColumn {
                     client: &advice.client,
                     step: time.step,
@@ -64,13 +67,15 @@ impl<'a> TimeColumn<'a> {
     }
 
     pub(super) fn text(&self, profile: &Profile) -> String {
-        let mut flows = profile.flows.iter();
-        let found = flows
+        let found = profile
+            .flows
+            .iter()
             .find(|it| it.client == self.client)
             .and_then(|advice| {
-                let mut times = advice.times.iter();
-                let time =
-                    times.find(|it| it.step == self.step && it.setting.step_time() == self.time);
+                let time = advice
+                    .times
+                    .iter()
+                    .find(|it| it.step == self.step && it.setting.step_time() == self.time);
                 Some((advice, time?))
             });
         let Some((advice, time)) = found else {
@@ -104,8 +109,10 @@ pub(super) fn by_step_and_cause(wording: &Wording) -> Vec<Table> {
     let [profile] = &wording.decision.profiles[..] else {
         return Vec::new();
     };
-    let flows = profile.flows.iter();
-    let tables = flows.map(|advice| table_of_flow(wording, profile, advice));
+    let tables = profile
+        .flows
+        .iter()
+        .map(|advice| table_of_flow(wording, profile, advice));
     tables.filter(|table| !table.rows.is_empty()).collect()
 }
 

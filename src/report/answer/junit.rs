@@ -27,8 +27,12 @@ pub(crate) fn junit(run: DecidedRun, name: &str) -> String {
     let mut tests = Vec::new();
     for profile in &run.decision.profiles {
         if Some(profile.assessment.status()) == run.decision.outcome {
-            let checks = profile.assessment.checks.iter();
-            tests.extend(checks.map(|check| Test::of(&wording, name, profile, check)));
+            let of_goals = profile
+                .assessment
+                .checks
+                .iter()
+                .map(|check| Test::of(&wording, name, profile, check));
+            tests.extend(of_goals);
             if profile.assessment.checks.is_empty() && profile.assessment.is_forbidden() {
                 tests.push(Test::of_limits(name, profile));
             }

@@ -51,8 +51,11 @@ fn meaning_of_at_least(run: DecidedRun) -> &'static str {
     let mut is_by_run = false;
     let mut is_by_sample = false;
     for (profile, case) in run.decision.profiles.iter().zip(run.cases()) {
-        let mut times = profile.flows.iter().flat_map(|advice| &advice.times);
-        let mut is_cut_short = times.any(|time| time.is_at_least);
+        let mut is_cut_short = profile
+            .flows
+            .iter()
+            .flat_map(|advice| &advice.times)
+            .any(|time| time.is_at_least);
         for selection in selections.into_iter().flatten() {
             let parts = profile.namespaces.iter().chain([profile]);
             for value in parts.filter_map(|part| part.value(selection)) {

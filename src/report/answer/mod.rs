@@ -85,8 +85,9 @@ impl<'a> DecidedRun<'a> {
 
     /// The cases of the decision, in its order.
     fn cases(&self) -> Vec<&'a Case> {
-        let profiles = self.decision.profiles.iter();
-        profiles
+        self.decision
+            .profiles
+            .iter()
             .map(|profile| &self.scenario.cases[profile.position])
             .collect()
     }
@@ -158,15 +159,17 @@ impl Answer {
 
     /// The part of the traffic that the trials have simulated; `None` if they had all of it.
     pub fn sample(&self) -> Option<&str> {
-        let mut facts = self.simulated.iter();
-        let fact = facts.find(|fact| fact.label == simulated::SAMPLE)?;
+        let fact = self
+            .simulated
+            .iter()
+            .find(|fact| fact.label == simulated::SAMPLE)?;
         Some(&fact.text)
     }
 }
 
 fn is_explainable(profile: &Profile) -> bool {
-    let mut flows = profile.flows.iter();
-    profile.number(Figure::Stale) > 0.0 || flows.any(|advice| !advice.breaks.is_empty())
+    profile.number(Figure::Stale) > 0.0
+        || profile.flows.iter().any(|advice| !advice.breaks.is_empty())
 }
 
 fn verdict_in_words(wording: &Wording, cases: &[&Case]) -> Vec<Statement> {

@@ -90,8 +90,10 @@ pub(super) fn regular_rate(case: &Case, rate: fn(&Stream) -> f64) -> f64 {
 
 /// The locations that have a replica of any namespace, each once.
 pub(super) fn replica_locations(case: &Case) -> impl Iterator<Item = &str> {
-    let namespaces = case.namespaces.iter();
-    let replicas = namespaces.flat_map(|namespace| &namespace.placement.at);
+    let replicas = case
+        .namespaces
+        .iter()
+        .flat_map(|namespace| &namespace.placement.at);
     replicas
         .map(|&at| case.locations[at].name.as_str())
         .unique()
@@ -263,10 +265,11 @@ impl Names {
         let mut parts = Vec::new();
         let mut differing = 0;
         for (index, setting) in first.iter().enumerate() {
-            let values = cases
+            let values: Vec<String> = cases
                 .iter()
-                .map(|&case| self.cases[case].settings[index].value.clone());
-            let values: Vec<String> = values.unique().collect();
+                .map(|&case| self.cases[case].settings[index].value.clone())
+                .unique()
+                .collect();
             differing += usize::from(values.len() > 1);
 
             // Between several settings, commas must separate only those.

@@ -64,8 +64,10 @@ pub(super) fn verdict(wording: &Wording, findings: &CaseVerdict, case: &Case) ->
 fn further_broken_flows(profile: &Profile, verdict: &CaseVerdict) -> Option<String> {
     let mut names = Vec::new();
     for (position, advice) in profile.flows.iter().enumerate() {
-        let mut findings = verdict.findings.iter();
-        let is_stated = findings.any(|about| about.finding == Finding::Flow(position));
+        let is_stated = verdict
+            .findings
+            .iter()
+            .any(|about| about.finding == Finding::Flow(position));
         if advice.is_subject && !advice.breaks.is_empty() && !is_stated {
             names.push(quoted(&advice.client));
         }

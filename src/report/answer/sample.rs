@@ -23,8 +23,10 @@ pub(super) fn sample_of_run(cases: &[&Case], noun: &str, trials: u32) -> Option<
 
 /// Whether the trials of a case measure only stretches of the horizon.
 pub(super) fn omits_time(case: &Case) -> bool {
-    let mut periods = case.sample.iter().flat_map(|sample| &sample.periods);
-    periods.any(|period| period.weight > 1)
+    case.sample
+        .iter()
+        .flat_map(|sample| &sample.periods)
+        .any(|period| period.weight > 1)
 }
 
 fn describe(cases: &[&Case], noun: &str) -> Option<String> {

@@ -92,8 +92,12 @@ pub(super) fn facts(wording: &Wording, cases: &[&Case], extent: Extent) -> Vec<F
     facts.push(Fact::new("Cost", unpriced_traffic(wording, cases)));
     facts.push(Fact::new("Run", trials(wording, cases)));
 
-    let profiles = wording.decision.profiles.iter();
-    let fewest_trials = profiles.map(|case| case.assessment.trials).min();
+    let fewest_trials = wording
+        .decision
+        .profiles
+        .iter()
+        .map(|case| case.assessment.trials)
+        .min();
     let sample = sample_of_run(cases, wording.names.noun(), fewest_trials.unwrap_or(0));
     facts.extend(sample.map(|text| Fact::new(SAMPLE, text)));
     facts.retain(|fact| !fact.text.is_empty());
@@ -207,8 +211,9 @@ fn traffic(case: &Case) -> Vec<String> {
 }
 
 fn follows_day(case: &Case) -> bool {
-    let mut streams = arriving_clients(case).flat_map(|population| &population.streams);
-    streams.any(|stream| stream.process.follows_day())
+    arriving_clients(case)
+        .flat_map(|population| &population.streams)
+        .any(|stream| stream.process.follows_day())
 }
 
 fn rate(per_second: f64, noun: &str) -> Option<String> {
@@ -238,8 +243,9 @@ fn flows(cases: &[&Case]) -> Vec<String> {
     let mut lines = Vec::new();
     for (_, flow) in cases[0].reported_flows() {
         let forms = common_to(cases, |case| {
-            let mut flows = case.reported_flows();
-            let same = flows.find(|(_, other)| other.name == flow.name);
+            let same = case
+                .reported_flows()
+                .find(|(_, other)| other.name == flow.name);
             same.map_or_else(Vec::new, |(_, same)| forms_of_flow(case, same))
         });
         let differs = || format!("{} differs between the cases", quoted(&flow.name));
@@ -627,8 +633,10 @@ fn list_or_count(places: &[String]) -> String {
 /// What the costs that are shown leave out; empty if all of them include traffic, even if it is
 /// free.
 fn unpriced_traffic(wording: &Wording, cases: &[&Case]) -> String {
-    let profiles = wording.decision.profiles.iter();
-    let priced: Vec<usize> = profiles
+    let priced: Vec<usize> = wording
+        .decision
+        .profiles
+        .iter()
         .positions(|profile| profile.value(Figure::Cost).is_some())
         .collect();
     let mut incomplete = priced.clone();
@@ -715,8 +723,11 @@ fn unequal_prices(wording: &Wording, cases: &[&Case]) -> Option<String> {
 }
 
 fn has_price_of_traffic(namespace: &Namespace) -> bool {
-    let mut parts = namespace.price.iter().flat_map(|price| &price.parts);
-    parts.any(|(item, _)| matches!(item, CostItem::Egress | CostItem::OriginBytes))
+    namespace
+        .price
+        .iter()
+        .flat_map(|price| &price.parts)
+        .any(|(item, _)| matches!(item, CostItem::Egress | CostItem::OriginBytes))
 }
 
 fn trials(wording: &Wording, cases: &[&Case]) -> String {

@@ -59,8 +59,12 @@ fn of_cases(wording: &Wording, extent: Extent, max_rows: usize) -> Tables {
     }
     let times = TimeColumn::all(&wording.decision.profiles);
     let (constant_times, varying_times): (Vec<_>, Vec<_>) = times.iter().partition(|time| {
-        let profiles = wording.decision.profiles.iter();
-        profiles.map(|case| time.text(case)).all_equal()
+        wording
+            .decision
+            .profiles
+            .iter()
+            .map(|case| time.text(case))
+            .all_equal()
     });
     let table = |columns: &[Selection]| {
         let mut table = table_of_cases(wording, cases, columns);
@@ -154,8 +158,10 @@ fn figures(shown: &Shown, extent: Extent) -> Vec<Selection> {
 }
 
 pub(super) fn is_constant(wording: &Wording, selection: &Selection) -> bool {
-    let profiles = wording.decision.profiles.iter();
-    profiles
+    wording
+        .decision
+        .profiles
+        .iter()
         .map(|case| cell(wording, case, selection).marked_text())
         .all_equal()
 }
@@ -315,8 +321,11 @@ fn mark_of_case(wording: &Wording, case: usize) -> Option<Mark> {
 
 /// A value, marked if it is why its case does not meet the goals.
 fn cell(wording: &Wording, profile: &Profile, selection: &Selection) -> TableCell {
-    let checks = profile.assessment.checks.iter();
-    let own_checks = checks.filter(|check| check.goal.selection == *selection);
+    let own_checks = profile
+        .assessment
+        .checks
+        .iter()
+        .filter(|check| check.goal.selection == *selection);
     let mark = if profile.namespace.is_some() {
         None
     } else {
@@ -409,8 +418,9 @@ fn table_of_namespaces(
         .iter()
         .filter(|selection| has_value(namespaces, selection))
     {
-        let profiles = namespaces.iter();
-        let cells = profiles.map(|profile| cell_without_interval(wording, profile, selection));
+        let cells = namespaces
+            .iter()
+            .map(|profile| cell_without_interval(wording, profile, selection));
         table
             .rows
             .push(row(wording.label_with_period(selection), cells.collect()));

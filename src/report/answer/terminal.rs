@@ -51,11 +51,14 @@ fn fact_line(Fact { label, text }: &Fact) -> String {
 }
 
 fn verdict_lines(verdict: &[Statement]) -> Vec<String> {
-    let label_widths = verdict.iter().map(|statement| match statement {
-        Statement::Sentence(_) => 0,
-        Statement::Leaders(leaders) => leaders.label.width() + ":".len(),
-    });
-    let label_width = label_widths.max().unwrap_or(0);
+    let label_width = verdict
+        .iter()
+        .map(|statement| match statement {
+            Statement::Sentence(_) => 0,
+            Statement::Leaders(leaders) => leaders.label.width() + ":".len(),
+        })
+        .max()
+        .unwrap_or(0);
 
     let mut lines = Vec::new();
     let mut current_period = "";

@@ -46,8 +46,9 @@ fn regret_table(wording: &Wording, results: &Results) -> Table {
         return Table::default();
     };
 
-    let all = regrets(&results.assessments).into_iter().enumerate();
-    let mut cases: Vec<_> = all
+    let mut cases: Vec<_> = regrets(&results.assessments)
+        .into_iter()
+        .enumerate()
         .filter_map(|(case, regret)| Some((case, regret?)))
         .collect();
     cases.retain(|(_, regret)| regret.meets_goals > 0.0);

@@ -455,10 +455,11 @@ fn cause_of_trouble(profile: &Profile, figures: &[Figure]) -> String {
     }
 
     let may_be_fenced = profile.has_fencing && figures.contains(&Figure::FailedWrites);
-    let words = failures
+    let words: Vec<String> = failures
         .iter()
-        .map(|main| failure_words(main.cause, may_be_fenced).to_owned());
-    let words: Vec<String> = words.unique().collect();
+        .map(|main| failure_words(main.cause, may_be_fenced).to_owned())
+        .unique()
+        .collect();
     let has_others = failures.iter().any(|main| main.has_others);
     let title = match words.len() {
         0 => return String::new(),

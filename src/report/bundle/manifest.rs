@@ -22,8 +22,11 @@ impl Bundle<'_> {
         illustrations: &Illustrations,
         files: &[String],
     ) -> Value {
-        let chosen = decision.verdict.chosen().iter();
-        let labels = chosen.map(|&case| decision.profiles[case].assessment.case.as_str());
+        let labels = decision
+            .verdict
+            .chosen()
+            .iter()
+            .map(|&case| decision.profiles[case].assessment.case.as_str());
 
         let mut manifest = self.description(&self.scenario.cases);
         manifest["files"] = json!(files);
@@ -171,8 +174,12 @@ fn trace_json(population: &Population) -> Option<Value> {
 fn cases_by_status(results: &Results) -> Value {
     let mut counts = json!({});
     for status in Status::ALL {
-        let cases = results.assessments.iter();
-        counts[status.name()] = cases.filter(|case| case.status() == status).count().into();
+        counts[status.name()] = results
+            .assessments
+            .iter()
+            .filter(|case| case.status() == status)
+            .count()
+            .into();
     }
     counts
 }

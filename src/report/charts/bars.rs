@@ -39,10 +39,8 @@ impl Draw for Bars {
 
     fn draw<B: DrawingBackend>(&self, canvas: &mut Canvas<B>) -> Drawn<B> {
         let bars = self.shown();
-        let widest = |label: fn(&Bar) -> Label| {
-            let widths = bars.iter().map(|bar| label(bar).width());
-            widths.max().unwrap_or(0)
-        };
+        let widest =
+            |label: fn(&Bar) -> Label| bars.iter().map(|bar| label(bar).width()).max().unwrap_or(0);
         let numbers = bars.iter().filter_map(|bar| bar.value.number);
         let x = Axis::with_ticks(0.0..numbers.fold(0.0, f64::max), Vec::new());
         let y = Axis::with_ticks(0.0..bars.len() as f64, Vec::new());

@@ -90,9 +90,8 @@ impl Fit {
     }
 
     fn bar_column(&self) -> BarColumn {
-        let pairs = self.shown().iter();
-        let names = pairs.clone().flat_map(Pair::name_labels);
-        let values = pairs.flat_map(Pair::values).map(value_label);
+        let names = self.shown().iter().flat_map(Pair::name_labels);
+        let values = self.shown().iter().flat_map(Pair::values).map(value_label);
 
         BarColumn {
             left: names.map(|label| label.width()).max().unwrap_or(0) + GAP,

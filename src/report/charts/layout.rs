@@ -214,8 +214,10 @@ impl Layout {
             ..frame
         };
 
-        let mut others = self.dots.iter().filter(|&&dot| dot != mark);
-        others.any(|&dot| near.overlaps(Frame::around(dot, PX)))
+        self.dots
+            .iter()
+            .filter(|&&dot| dot != mark)
+            .any(|&dot| near.overlaps(Frame::around(dot, PX)))
     }
 
     fn is_free(&self, mark: Point, spot: Spot, width: i32) -> bool {

@@ -110,8 +110,10 @@ impl NeededTime {
 
     fn share_axis(&self) -> Axis {
         // A very wide interval must not flatten the curve.
-        let samples = self.samples().iter();
-        let shares = samples.map(|sample| sample.high.min(2.0 * sample.y).max(sample.y));
+        let shares = self
+            .samples()
+            .iter()
+            .map(|sample| sample.high.min(2.0 * sample.y).max(sample.y));
         let limit = self.limit.as_ref().map_or(0.0, |limit| 1.2 * limit.at);
         Axis::linear(Quantity::Share, shares.fold(limit, f64::max).min(1.0), 5)
     }

@@ -123,8 +123,11 @@ impl Setting {
     }
 
     fn figure_axis(&self) -> Axis {
-        let points = self.shown().iter();
-        let mut values: Vec<f64> = points.filter_map(|point| point.value.number).collect();
+        let mut values: Vec<f64> = self
+            .shown()
+            .iter()
+            .filter_map(|point| point.value.number)
+            .collect();
         let Some(limit) = &self.limit else {
             return Axis::for_values(self.quantity, &values, 5);
         };
@@ -160,12 +163,14 @@ impl Setting {
             }
         };
 
-        let dots = self.shown().iter().map(|point| Dot {
-            point,
-            x: place(point.at),
-            y: point.value.number.filter(|&number| number <= y.high()),
-        });
-        dots.collect()
+        self.shown()
+            .iter()
+            .map(|point| Dot {
+                point,
+                x: place(point.at),
+                y: point.value.number.filter(|&number| number <= y.high()),
+            })
+            .collect()
     }
 
     /// The line skips values that are higher than their dots, because it would have a false slope.
@@ -267,8 +272,9 @@ fn setting_axis(dots: &[Dot]) -> Axis {
         first.abs().max(1.0)
     };
 
-    let order = by_importance(dots).into_iter();
-    let ticks = order.map(|dot| Tick::new(dot.x, &dot.point.name));
+    let ticks = by_importance(dots)
+        .into_iter()
+        .map(|dot| Tick::new(dot.x, &dot.point.name));
     Axis::with_ticks(first - padding..last + padding, ticks.collect())
 }
 

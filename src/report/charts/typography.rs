@@ -137,8 +137,8 @@ impl Font {
 
 impl Label {
     pub(super) fn width(&self) -> i32 {
-        let characters = self.text.chars();
-        characters
+        self.text
+            .chars()
             .map(|character| self.font.advance(character))
             .sum()
     }

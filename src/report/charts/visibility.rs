@@ -187,10 +187,10 @@ fn name_area<B: DrawingBackend>(
     let text = if is_old { "old value" } else { "new value" };
     let label = Font::bold(tone.ink()).fit(text, WIDTH);
 
-    let points = curve
+    let points: Vec<_> = curve
         .iter()
-        .map(|sample| canvas.locate(panel, (sample.x, sample.y)));
-    let points: Vec<_> = points.collect();
+        .map(|sample| canvas.locate(panel, (sample.x, sample.y)))
+        .collect();
     for percent in PLACES {
         let percent = if is_old { percent } else { 85 - percent };
         let x = frame.left + frame.width() * percent / 100;

@@ -8,8 +8,10 @@ use edgelag_core::case::SweepAxis;
 
 /// By the label of the case: a cell for each axis. Numbers are in s, 1/s, B or 1.
 pub(super) fn cells_by_case<'r>(report: &Report<'r>) -> IndexMap<&'r str, Line> {
-    let cases = report.cases.iter().enumerate();
-    cases
+    report
+        .cases
+        .iter()
+        .enumerate()
         .map(|(position, case)| (case.label.as_str(), cells(report.axes, position)))
         .collect()
 }

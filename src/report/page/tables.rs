@@ -206,8 +206,9 @@ pub(super) fn legend(remarks: &[String], symbols: &[String]) -> Markup {
 
 pub(super) fn setting_grid(grid: &SettingGrid) -> Markup {
     let cells = grid.rows.iter().flat_map(|row| &row.cells).flatten();
-    let mut marks = cells.filter_map(|cell| cell.mark);
-    let has_grey = marks.any(|mark| !matches!(mark, Mark::Best | Mark::Meets));
+    let has_grey = cells
+        .filter_map(|cell| cell.mark)
+        .any(|mark| !matches!(mark, Mark::Best | Mark::Meets));
     let subtitle = if has_grey {
         "Grey settings miss a goal, are undecided, or are not allowed."
     } else {

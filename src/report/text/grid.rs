@@ -144,9 +144,10 @@ impl Grid {
 
     /// A table with only the names of the rows and these columns.
     fn names_and_columns(&self, columns: Range<usize>) -> Grid {
-        let rows = self.rows.iter();
         Grid {
-            rows: rows
+            rows: self
+                .rows
+                .iter()
                 .map(|row| [&row[..1], &row[columns.clone()]].concat())
                 .collect(),
             heading_rows: self.heading_rows,
@@ -182,8 +183,10 @@ fn aligned(row: &[Cell], widths: &[usize]) -> String {
 }
 
 fn column_width(rows: &[Vec<Cell>], column: usize) -> usize {
-    let widths = rows.iter().map(|row| row[column].text.width());
-    widths.max().unwrap_or(0)
+    rows.iter()
+        .map(|row| row[column].text.width())
+        .max()
+        .unwrap_or(0)
 }
 
 /// The width of columns with gaps between them.

@@ -32,8 +32,11 @@ pub struct Verification<'a> {
 impl Verification<'_> {
     /// The worst verdict on any guarantee; a pass if none was checked.
     pub fn verdict(&self) -> Conformity {
-        let verdicts = self.findings.iter().map(verdict_on);
-        verdicts.max().unwrap_or(Conformity::Pass)
+        self.findings
+            .iter()
+            .map(verdict_on)
+            .max()
+            .unwrap_or(Conformity::Pass)
     }
 
     /// The answer, a line for each guarantee, and the witnesses.

@@ -118,16 +118,19 @@ fn read_at_old_primary(context: &ReadContext, promotion: Promotion) -> bool {
 /// Whether the old primary was replaced before `from`, and has no new role until `to`: it has not
 /// been promoted again, nor caught up as a backup.
 fn is_deposed(context: &ReadContext, promotion: Promotion, from: Time, to: Time) -> bool {
-    let steps = context.facts.steps.iter();
-    let mut since_then = steps.filter(|step| promotion.at <= step.at && step.at <= to);
-    let has_new_role = since_then.any(|step| match step.what {
-        StepKind::Promoted { replica, .. }
-        | StepKind::Changed {
-            replica,
-            change: ReplicaChange::CaughtUp,
-        } => replica == promotion.old_primary,
-        _ => false,
-    });
+    let has_new_role = context
+        .facts
+        .steps
+        .iter()
+        .filter(|step| promotion.at <= step.at && step.at <= to)
+        .any(|step| match step.what {
+            StepKind::Promoted { replica, .. }
+            | StepKind::Changed {
+                replica,
+                change: ReplicaChange::CaughtUp,
+            } => replica == promotion.old_primary,
+            _ => false,
+        });
     promotion.at < from && !has_new_role
 }
 

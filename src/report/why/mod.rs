@@ -305,11 +305,15 @@ impl Why<'_> {
         let case = self.trial_context.case;
         let mut rows = Vec::new();
 
-        let of_flows = self.flows.iter().map(FlowExplanation::flow);
-        let of_flows = of_flows.map(|flow| (flow.last().namespace, flow.cause.name()));
-        let of_reads = self.reads.iter();
-        let of_reads =
-            of_reads.map(|read| (read.facts.read.namespace, heading::pick_name(read.pick)));
+        let of_flows = self
+            .flows
+            .iter()
+            .map(FlowExplanation::flow)
+            .map(|flow| (flow.last().namespace, flow.cause.name()));
+        let of_reads = self
+            .reads
+            .iter()
+            .map(|read| (read.facts.read.namespace, heading::pick_name(read.pick)));
         let subjects = of_flows.chain(of_reads);
 
         for (position, (story, (namespace, pick))) in self.stories().zip(subjects).enumerate() {

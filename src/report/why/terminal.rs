@@ -39,8 +39,11 @@ impl Why<'_> {
     fn other_broken_flows(&self, trial: &RecordedTrial) -> String {
         let mut text = String::new();
         for (index, flow) in trial.case.reported_flows() {
-            let explained = self.flows.iter().filter(|one| one.flow().flow == index);
-            let explained = explained.count();
+            let explained = self
+                .flows
+                .iter()
+                .filter(|one| one.flow().flow == index)
+                .count();
             let broken = trial.flows[index].outcomes().broken;
             let causes = broken.iter().filter(|&&count| count > 0).count();
 
@@ -95,8 +98,11 @@ impl Why<'_> {
             text += &format!("A weighted sample: {sample}\n");
         }
 
-        let mut traces = case.populations.iter().filter_map(|one| one.trace.as_ref());
-        let dated = traces.find_map(|trace| Some((trace.describe_start()?, &trace.file)));
+        let dated = case
+            .populations
+            .iter()
+            .filter_map(|one| one.trace.as_ref())
+            .find_map(|trace| Some((trace.describe_start()?, &trace.file)));
         if let Some((start, file)) = dated {
             text += &format!("0 s is {start} in {}\n", escape(file));
         }

@@ -127,8 +127,10 @@ fn why_no_flow_value(case: &Case, selection: &Selection) -> Option<String> {
     let can_break = |flow: &&Flow| {
         let is_counted =
             |&cause: &Break| [Measure::BROKEN, Measure::broken_by(cause)].contains(&measure);
-        let mut causes = Break::ALL.into_iter().filter(is_counted);
-        causes.any(|cause| case.can_break(flow, cause))
+        Break::ALL
+            .into_iter()
+            .filter(is_counted)
+            .any(|cause| case.can_break(flow, cause))
     };
     let compares_keys =
         |flow: &&Flow| (0..flow.steps.len()).any(|index| case.compared_keys(flow, index).is_some());

@@ -26,8 +26,10 @@ pub(super) fn clarify_step_errors(errors: Diagnostics, document: &Document) -> D
 
 /// A path such as `steps.3.keep` leaves a table instead of the list if there is no such step.
 fn missing_step_error(steps: &Node) -> Option<Diagnostic> {
-    let entries = steps.as_table()?.iter();
-    let numbered = entries.filter_map(|entry| Some((entry.key.parse::<usize>().ok()?, entry)));
+    let numbered = steps
+        .as_table()?
+        .iter()
+        .filter_map(|entry| Some((entry.key.parse::<usize>().ok()?, entry)));
     // If any number is too large, the largest one is.
     let (number, entry) = numbered.max_by_key(|&(number, _)| (number == 0, number))?;
 

@@ -37,8 +37,10 @@ pub struct Checked<'a> {
 impl<'a> Checked<'a> {
     /// Reads the line `# Checked: 2026-12-26, against [1] [2]` in the head of a preset.
     pub(super) fn in_head(text: &'a str) -> Option<Checked<'a>> {
-        let mut head = text.lines().take_while(|line| line.starts_with('#'));
-        let line = head.find_map(|line| line.strip_prefix("# Checked:"))?;
+        let line = text
+            .lines()
+            .take_while(|line| line.starts_with('#'))
+            .find_map(|line| line.strip_prefix("# Checked:"))?;
         let (date, sources) = line.trim().split_once(',')?;
 
         let digits = date.split('-').map(|part| {
@@ -91,8 +93,11 @@ fn comments_at(text: &str, place: Range<usize>) -> String {
     let rest_of_line = text[place.end..].lines().next().unwrap_or_default();
     let end = place.end + rest_of_line.len();
 
-    let above = text[..start].lines().rev();
-    let mut comments: Vec<&str> = above.take_while(|line| line.starts_with('#')).collect();
+    let mut comments: Vec<&str> = text[..start]
+        .lines()
+        .rev()
+        .take_while(|line| line.starts_with('#'))
+        .collect();
     comments.reverse();
 
     // In an address, no space follows a `#`.

@@ -261,8 +261,9 @@ fn resolve_requirement(
     }
 
     let is_linked = |earlier: &FlowStep| {
-        let mut changes = changes.iter();
-        changes.any(|change| change.changes_both(earlier.key, step.key))
+        changes
+            .iter()
+            .any(|change| change.changes_both(earlier.key, step.key))
     };
     let before = &flow.steps[..index];
     // A read in between must not relieve the step of the flow's own write, or of some of its keys.

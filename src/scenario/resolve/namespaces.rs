@@ -223,8 +223,9 @@ impl<'a> NamespaceContext<'a> {
     /// The populations of this namespace: its clients, and the populations that represent the
     /// changes that it receives.
     fn namespace_populations(&self) -> impl Iterator<Item = &'a Population> {
-        let indices = self.own_populations.iter();
-        indices.map(|&index| &self.populations[index])
+        self.own_populations
+            .iter()
+            .map(|&index| &self.populations[index])
     }
 
     fn all_locations(&self) -> impl Iterator<Item = LocationIx> {
@@ -428,8 +429,11 @@ mod tests {
         let Err(failure) = load("case.toml", text.as_bytes(), &[], &no_files) else {
             return Vec::new();
         };
-        let diagnostics = failure.diagnostics.into_iter();
-        diagnostics.map(|error| error.message).collect()
+        failure
+            .diagnostics
+            .into_iter()
+            .map(|error| error.message)
+            .collect()
     }
 
     #[test]

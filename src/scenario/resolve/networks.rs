@@ -376,8 +376,11 @@ mod tests {
         let no_files = |_: &str| Err("no such file".to_owned());
         let scenario = load("case.toml", text.as_bytes(), &[], &no_files).unwrap();
 
-        let cases = scenario.cases.iter();
-        cases.map(|case| format!("{:?}", case.network)).collect()
+        scenario
+            .cases
+            .iter()
+            .map(|case| format!("{:?}", case.network))
+            .collect()
     }
 
     #[test]

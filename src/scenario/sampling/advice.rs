@@ -98,8 +98,10 @@ pub(crate) fn size_warning(
 fn excess_of(case: &Case) -> Option<Excess> {
     let excess = |what, obstacle| Some(Excess { what, obstacle });
     let rate = Population::operations_per_second;
-    let populations = case.populations.iter();
-    let busiest = populations.max_by(|a, b| rate(a).total_cmp(&rate(b)))?;
+    let busiest = case
+        .populations
+        .iter()
+        .max_by(|a, b| rate(a).total_cmp(&rate(b)))?;
     let of_busiest = rate(busiest) * case.simulated_span().as_secs_f64();
     if of_busiest < SHARE_OF_BUSY_CLIENTS * case.operations() {
         return None;

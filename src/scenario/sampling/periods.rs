@@ -51,8 +51,11 @@ impl Calendar {
             start.min(case.horizon)
         };
 
-        let mut streams = case.populations.iter().flat_map(|it| &it.streams);
-        let follows_day = streams.any(|stream| stream.process.follows_day());
+        let follows_day = case
+            .populations
+            .iter()
+            .flat_map(|it| &it.streams)
+            .any(|stream| stream.process.follows_day());
 
         let mut periods: Vec<UnweightedPeriod> = Vec::new();
         for slice in 0..SLICES {

@@ -145,8 +145,10 @@ impl ClientSpec {
     }
 
     fn operations_of_steps(&self) -> Vec<StepOperation<'_>> {
-        let steps = self.steps.value().into_iter().flatten();
-        steps
+        self.steps
+            .value()
+            .into_iter()
+            .flatten()
             .filter_map(|step| step.get_ref().operations().next())
             .collect()
     }

@@ -109,8 +109,9 @@ impl Document {
 
     /// Whether one of the texts is that of a preset.
     pub(crate) fn has_preset(&self) -> bool {
-        let mut texts = self.sources.named_texts();
-        texts.any(|(name, _)| name.starts_with("preset:"))
+        self.sources
+            .named_texts()
+            .any(|(name, _)| name.starts_with("preset:"))
     }
 
     /// The question in the comment at the top of the scenario. If there is none, the question is

@@ -46,8 +46,9 @@ fn starts_with_label(line: &str) -> bool {
 
 /// The first sentence of the first paragraph.
 fn first_sentence(comment: &[&str]) -> String {
-    let mut paragraphs = comment.split(|line| line.is_empty());
-    let first = paragraphs.find(|lines| !lines.is_empty());
+    let first = comment
+        .split(|line| line.is_empty())
+        .find(|lines| !lines.is_empty());
     let mut text = join_lines(first.unwrap_or_default());
 
     let stops = [". ", "? ", "! "];

@@ -92,8 +92,9 @@ impl SourceMap {
 
     /// The name and the content of each text, the top layer first.
     pub(super) fn named_texts(&self) -> impl Iterator<Item = (&str, &str)> {
-        let sources = self.sources.iter();
-        sources.map(|source| (&*source.name, &*source.text))
+        self.sources
+            .iter()
+            .map(|source| (&*source.name, &*source.text))
     }
 
     /// The offset at which the next text starts. One offset stays unused after each text, so that a

@@ -88,8 +88,9 @@ pub(crate) fn form_parts<'b, const N: usize>(
     body: &'b [u8],
     names: [&str; N],
 ) -> Option<[Option<&'b [u8]>; N]> {
-    let mut parameters = content_type.split(';');
-    let boundary = parameters.find_map(|parameter| parameter.trim().strip_prefix("boundary="))?;
+    let boundary = content_type
+        .split(';')
+        .find_map(|parameter| parameter.trim().strip_prefix("boundary="))?;
     let separator = format!("\r\n--{}", boundary.trim_matches('"'));
     let separator = separator.as_bytes();
 

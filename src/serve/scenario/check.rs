@@ -76,8 +76,11 @@ fn unsupported_traffic(case: &Case) -> Option<String> {
 
 /// Rejects a session with more reads than the scenario allows. A run would simulate a sample.
 fn check_reads(scenario: &Scenario, args: &ServeArgs) -> Result<(), CliError> {
-    let clients = scenario.cases[0].populations.iter();
-    let rate: f64 = clients.map(Population::reads_per_second).sum();
+    let rate: f64 = scenario.cases[0]
+        .populations
+        .iter()
+        .map(Population::reads_per_second)
+        .sum();
     let reads = rate * args.horizon.as_secs_f64();
     let limit = scenario.max_operations as f64;
     if reads <= limit {

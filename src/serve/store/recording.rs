@@ -97,8 +97,10 @@ impl Recording {
 }
 
 fn is_closed_loop(clients: &Population) -> bool {
-    let mut streams = clients.streams.iter();
-    streams.any(|stream| matches!(stream.process, ArrivalProcess::Closed { .. }))
+    clients
+        .streams
+        .iter()
+        .any(|stream| matches!(stream.process, ArrivalProcess::Closed { .. }))
 }
 
 fn trace_name(population: usize) -> String {

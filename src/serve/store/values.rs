@@ -123,10 +123,10 @@ impl Key {
 /// The number of the oldest version with a value that replicas with these versions have, or can
 /// still get.
 fn oldest_reachable(held: &[Version]) -> u32 {
-    let reachable = held
-        .iter()
-        .map(|version| version.number() + u32::from(version.is_absent()));
-    reachable.min().unwrap_or(0)
+    held.iter()
+        .map(|version| version.number() + u32::from(version.is_absent()))
+        .min()
+        .unwrap_or(0)
 }
 
 impl Values {
@@ -201,8 +201,10 @@ impl Values {
         if version.is_absent() {
             return None;
         }
-        let mut newest_first = self.keys[key].written.iter().rev();
-        newest_first
+        self.keys[key]
+            .written
+            .iter()
+            .rev()
             .find(|(number, _)| *number == version.number())
             .map(|(_, content)| content)
     }

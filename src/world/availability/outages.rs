@@ -272,8 +272,12 @@ impl NamespaceState<'_> {
         let mut unreachable = Vec::new();
         if faults.any_partition_detected() {
             for from in (0..context.trial.case.locations.len()).map(LocationIx::from_position) {
-                let replicas = self.spec.placement.at.iter();
-                let is_cut_off = replicas.map(|&to| faults.is_partition_detected(from, to));
+                let is_cut_off = self
+                    .spec
+                    .placement
+                    .at
+                    .iter()
+                    .map(|&to| faults.is_partition_detected(from, to));
                 unreachable.push(is_cut_off.collect());
             }
         }

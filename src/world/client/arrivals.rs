@@ -498,8 +498,8 @@ impl SampledPart {
 
         let keys = &trial.sampled_keys[population];
         let sampled_share = |kind| keys.of(kind).share_at(stream.location);
-        let kinds = OpKind::ALL.into_iter();
-        let share = kinds
+        let share = OpKind::ALL
+            .into_iter()
             .map(|kind| stream.mix.share(kind) * sampled_share(kind))
             .sum();
         scaled_by(share, stream.mix.reweighted(sampled_share))

@@ -222,8 +222,10 @@ impl World<'_> {
         }
 
         let mut parts = std::mem::take(ended);
-        let mut failures = parts.iter().map(|part| part.operation.snapshot.failure);
-        let first_failure = failures.find_map(|failure| failure);
+        let first_failure = parts
+            .iter()
+            .map(|part| part.operation.snapshot.failure)
+            .find_map(|failure| failure);
         for EndedPart { operation, .. } in &parts {
             self.finish_operation(operation, operation.snapshot.failure.or(first_failure));
         }
@@ -356,8 +358,8 @@ impl World<'_> {
         };
         let versions = parts
             .iter()
-            .map(|part| self.newest_of_key(parts, &part.operation));
-        let versions = versions.collect();
+            .map(|part| self.newest_of_key(parts, &part.operation))
+            .collect();
         let running = &mut self.flows.running[id];
         running.versions.push(versions);
 

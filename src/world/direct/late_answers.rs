@@ -135,9 +135,12 @@ impl World<'_> {
         // The count cannot be undone if a write has followed the read in the same instant.
         let request = read.request;
         if let Some(recent) = self.namespaces[request.namespace].replicas.recent() {
-            let mut answers = self.direct.last_read.answers.iter();
-            self.direct.is_ambiguous |=
-                answers.any(|answer| recent.is_late(answer.replica, request.key, read.computed));
+            self.direct.is_ambiguous |= self
+                .direct
+                .last_read
+                .answers
+                .iter()
+                .any(|answer| recent.is_late(answer.replica, request.key, read.computed));
         }
 
         self.retract_replies(request, read.computed);

@@ -203,8 +203,11 @@ impl World<'_> {
             return false;
         };
 
-        let mut answers = self.direct.last_read.answers.iter();
-        answers.any(|answer| recent.is_late(answer.replica, request.key, answer.read_at))
+        self.direct
+            .last_read
+            .answers
+            .iter()
+            .any(|answer| recent.is_late(answer.replica, request.key, answer.read_at))
     }
 
     /// Whether different answers to the last read arrive at the same instant, in an order that only
@@ -215,12 +218,15 @@ impl World<'_> {
             return false;
         }
 
-        let mut neighbours = self.direct.last_read.answers.array_windows();
-        neighbours.any(|[one, next]| {
-            one.arrives == next.arrives
-                && one.read_at == next.read_at
-                && self.version_in(one, request) != self.version_in(next, request)
-        })
+        self.direct
+            .last_read
+            .answers
+            .array_windows()
+            .any(|[one, next]| {
+                one.arrives == next.arrives
+                    && one.read_at == next.read_at
+                    && self.version_in(one, request) != self.version_in(next, request)
+            })
     }
 
     /// Whether all replicas answer the last read with the same version, as far as is known now.

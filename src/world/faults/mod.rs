@@ -328,8 +328,10 @@ impl<'a> Faults<'a> {
     /// Whether a detected link fault drops all messages between two locations in at least one
     /// direction.
     pub(crate) fn is_partition_detected(&self, one: LocationIx, other: LocationIx) -> bool {
-        let mut detected = self.active.iter().filter(|active| active.is_detected);
-        detected.any(|active| active.cuts(one, other) || active.cuts(other, one))
+        self.active
+            .iter()
+            .filter(|active| active.is_detected)
+            .any(|active| active.cuts(one, other) || active.cuts(other, one))
     }
 
     /// Whether the location `from` avoids the caches at `location`, because it knows that they are

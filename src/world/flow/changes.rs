@@ -91,8 +91,10 @@ impl Changes {
             None => versions.partition_point(|linked| linked.change < change),
         };
 
-        let mut later = versions[earlier..].iter();
-        Some(later.find(|linked| linked.change != change)?.version)
+        let next = versions[earlier..]
+            .iter()
+            .find(|linked| linked.change != change);
+        Some(next?.version)
     }
 
     /// The versions that each change has written.

@@ -171,9 +171,9 @@ impl NamespaceState<'_> {
         self.absent.rates.clear();
         let mut is_steady = true;
         for share in &shares {
-            let streams = trial.case.populations[share.population].streams.iter();
+            let streams = &trial.case.populations[share.population].streams;
             // The key of a flash crowd is in every sample.
-            for stream in streams.filter(|stream| stream.key().is_none()) {
+            for stream in streams.iter().filter(|stream| stream.key().is_none()) {
                 let gets = stream.mix.share(OpKind::Read) + stream.mix.share(OpKind::Update);
                 let absent = gets * share.of_reads + stream.mix.share_of_writes() * share.of_writes;
 
@@ -207,8 +207,11 @@ impl NamespaceState<'_> {
         for &population in &self.spec.populations {
             let absent = |kind| {
                 let choice = trial.keys[population].of(kind);
-                let keys = sample.keys(self.index);
-                (1.0 - keys.map(|key| choice.mean_share(key)).sum::<f64>()).max(0.0)
+                (1.0 - sample
+                    .keys(self.index)
+                    .map(|key| choice.mean_share(key))
+                    .sum::<f64>())
+                .max(0.0)
             };
 
             shares.push(AbsentShare {

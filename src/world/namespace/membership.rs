@@ -307,8 +307,10 @@ impl ReplicaStatus {
 
     /// Returns a response that arrives now, and closes its request.
     pub(crate) fn receive_response(&mut self, now: Time) -> Option<CatchUpResponse> {
-        let mut responses = self.responses.iter();
-        let position = responses.position(|response| response.arrives <= now)?;
+        let position = self
+            .responses
+            .iter()
+            .position(|response| response.arrives <= now)?;
         self.open_requests -= 1;
         Some(self.responses.remove(position))
     }

@@ -427,8 +427,10 @@ fn initial_replicas(trial: &Trial, index: NamespaceIx) -> Replicas {
     let initial = spec.catalogue.initial_versions(trial.stream(spec));
     let mut replicas = Replicas::new(spec.placement.count(), initial);
 
-    let mut populations = trial.case.clients(index);
-    let has_tokens = populations.any(Population::has_position_token);
+    let has_tokens = trial
+        .case
+        .clients(index)
+        .any(Population::has_position_token);
     if let Some(leader) = spec.capabilities.leader
         && (spec.capabilities.uses_log || has_tokens)
     {

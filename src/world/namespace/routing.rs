@@ -51,8 +51,9 @@ impl NamespaceState<'_> {
         let route = self.route(ExchangeKind::Read, request);
         let awaited = route.for_each_asked(|_| {});
 
-        let first = route.asked_by_preference().into_iter();
-        first
+        route
+            .asked_by_preference()
+            .into_iter()
             .take(usize::from(awaited))
             .map(|replica| self.replicas.read(replica, request.key, now))
             .reduce(|a, b| if self.replicas.covers(a, b) { a } else { b })

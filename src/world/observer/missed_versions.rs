@@ -326,8 +326,9 @@ impl WaitingFlow {
         // An entry that lives as long as it is read may have gone only because the trial has ended.
         let case = trial.case;
         let step = &case.flows[self.step.flow].steps[self.step.index];
-        let mut tiers = case.namespaces[step.namespace].tiers();
-        let is_kept_by_reads = tiers.any(|tier| tier.sliding_ttl.is_some() && tier.ttl.is_never());
+        let is_kept_by_reads = case.namespaces[step.namespace]
+            .tiers()
+            .any(|tier| tier.sliding_ttl.is_some() && tier.ttl.is_never());
         self.served_since != Time::NEVER && !is_kept_by_reads
     }
 }

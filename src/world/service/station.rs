@@ -544,11 +544,13 @@ impl<'a> Stations<'a> {
 
     /// Removes and returns the demand that each location has measured.
     pub(crate) fn take_demands(&mut self) -> impl Iterator<Item = (LocationIx, SiteDemand)> {
-        let stations = self.by_location.iter_mut().enumerate();
-        stations.filter_map(|(position, station)| {
-            let demand = std::mem::take(&mut station.as_mut()?.demand);
-            Some((LocationIx::from_position(position), demand))
-        })
+        self.by_location
+            .iter_mut()
+            .enumerate()
+            .filter_map(|(position, station)| {
+                let demand = std::mem::take(&mut station.as_mut()?.demand);
+                Some((LocationIx::from_position(position), demand))
+            })
     }
 
     /// The measurements of each location.

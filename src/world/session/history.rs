@@ -203,8 +203,8 @@ impl History {
 
     /// All operations on a key.
     pub fn of_key(&self, namespace: NamespaceIx, key: KeyId) -> Vec<&Record> {
-        let records = self.records.iter();
-        records
+        self.records
+            .iter()
             .filter(|record| record.namespace == namespace && record.key == key)
             .collect()
     }

@@ -108,12 +108,14 @@ impl BoundedCaches {
             });
         }
 
-        let local = case.namespaces.iter();
+        let local = case
+            .namespaces
+            .iter()
+            .map(|spec| new_local_caches(case, spec, &is_included))
+            .collect();
         Some(Box::new(BoundedCaches {
             shared: [edge, upper],
-            local: local
-                .map(|spec| new_local_caches(case, spec, &is_included))
-                .collect(),
+            local,
             evicted: Vec::new(),
         }))
     }

@@ -72,8 +72,10 @@ fn are_cached_alike(case: &Case, cache: CacheId, a: &FlowStep, b: &FlowStep) -> 
 fn are_only_read_together(case: &Case, cache: CacheId, a: &FlowStep, b: &FlowStep) -> bool {
     let reads_both = |flow: &Flow| {
         [a, b].into_iter().all(|wanted| {
-            let mut reads = flow.steps.iter().filter(|step| step.kind == OpKind::Read);
-            reads.any(|step| use_same_key(step, wanted))
+            flow.steps
+                .iter()
+                .filter(|step| step.kind == OpKind::Read)
+                .any(|step| use_same_key(step, wanted))
         })
     };
 
@@ -90,11 +92,14 @@ fn are_only_read_together(case: &Case, cache: CacheId, a: &FlowStep, b: &FlowSte
 
 /// Whether these clients read the key of a step. Those without `steps` use all keys.
 fn reads_key(case: &Case, clients: &Population, wanted: &FlowStep) -> bool {
-    let mut streams = clients.streams.iter();
+    let has_gets = clients
+        .streams
+        .iter()
+        .any(|stream| stream.gets_per_second() > 0.0);
     let own_key = case.step_of(clients).map(|step| step.key);
 
     clients.namespace == wanted.namespace
-        && streams.any(|stream| stream.gets_per_second() > 0.0)
+        && has_gets
         && own_key.is_none_or(|own| own.of == 1 || own == wanted.key)
 }
 

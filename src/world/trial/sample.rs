@@ -79,11 +79,13 @@ impl<'a> DrawnSample<'a> {
     /// The drawn keys of a namespace.
     pub(crate) fn keys(&self, namespace: NamespaceIx) -> impl Iterator<Item = KeyId> {
         let sampled = self.plan.namespaces[namespace];
-        let items = self.items[sampled.items].in_order.iter();
-        items.flat_map(move |item| {
-            let first = item.0 * sampled.keys_per_item;
-            (first..first + sampled.keys_per_item).map(KeyId)
-        })
+        self.items[sampled.items]
+            .in_order
+            .iter()
+            .flat_map(move |item| {
+                let first = item.0 * sampled.keys_per_item;
+                (first..first + sampled.keys_per_item).map(KeyId)
+            })
     }
 
     /// The periods, each with its stretch.

@@ -84,8 +84,10 @@ impl SampledKeys {
         shared: &mut BTreeMap<NamespaceIx, Candidates>,
     ) -> SampledKeys {
         let mut sampled = SampledKeys::default();
-        let streams = clients.streams.iter();
-        let drawing = streams.filter(|it| it.process.is_poisson() && it.key().is_none());
+        let drawing = clients
+            .streams
+            .iter()
+            .filter(|it| it.process.is_poisson() && it.key().is_none());
         if clients.follows_a_step() || drawing.clone().next().is_none() {
             return sampled;
         }

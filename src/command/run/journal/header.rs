@@ -157,8 +157,11 @@ impl StoredText {
     }
 
     fn to_source(&self) -> Result<Source, CliError> {
-        let files = self.files.iter().map(StoredFile::open);
-        let files = files.collect::<Result<_, _>>()?;
+        let files = self
+            .files
+            .iter()
+            .map(StoredFile::open)
+            .collect::<Result<_, _>>()?;
         Ok(Source::with_files(
             &self.name,
             &self.origin,
@@ -271,8 +274,9 @@ impl TrialIndex {
 
     /// All trials that belong into the journal.
     pub(crate) fn trials(&self) -> impl Iterator<Item = TrialId> {
-        let cases = self.cases.iter().enumerate();
-        cases
+        self.cases
+            .iter()
+            .enumerate()
             .flat_map(|(case, planned)| {
                 (0..planned.max_trials).map(move |trial| TrialId { case, trial })
             })

@@ -124,8 +124,9 @@ impl Case {
         omission: Omission,
     ) -> Option<SamplingObstacle> {
         let namespace = &self.namespaces[index];
-        let mut dependences = Needs::of_namespace(self, namespace).against(omission);
-        let dependence = dependences.find(|&it| self.matters(it, index, omission))?;
+        let dependence = Needs::of_namespace(self, namespace)
+            .against(omission)
+            .find(|&it| self.matters(it, index, omission))?;
         let name = &namespace.name;
         Some(SamplingObstacle::in_table("namespace", name, dependence))
     }
@@ -344,8 +345,8 @@ impl Case {
         }
 
         let difference = clocks.usual_greatest_difference(self.horizon.since(Time::ZERO));
-        let mut trips = self.trips_between_replicas(namespace);
-        trips.any(|trip| trip < difference)
+        self.trips_between_replicas(namespace)
+            .any(|trip| trip < difference)
     }
 
     /// The typical time in which a write travels from each replica to each other one.

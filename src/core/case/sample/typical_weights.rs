@@ -109,8 +109,12 @@ impl Case {
             return;
         };
 
-        let futures = self.uncertainty.realisations.iter();
-        for of_future in futures.filter_map(|future| future.sample.as_deref()) {
+        let samples = self
+            .uncertainty
+            .realisations
+            .iter()
+            .filter_map(|future| future.sample.as_deref());
+        for of_future in samples {
             sample.fills_caches &= of_future.fills_caches;
             for (weights, other) in sample.weights.iter_mut().zip(&of_future.weights) {
                 *weights = weights.max(*other);

@@ -91,8 +91,10 @@ impl Destination {
         from: LocationIx,
         placement: &Placement,
     ) -> impl Iterator<Item = Destination> + Clone {
-        let near = placement.equally_near(from).iter();
-        near.map(|&replica| Destination::replica(replica, placement))
+        placement
+            .equally_near(from)
+            .iter()
+            .map(|&replica| Destination::replica(replica, placement))
     }
 
     /// A coordinator that asks replicas by messages, even one at its own location.

@@ -158,16 +158,21 @@ impl ReplicaLags {
         let most = |position: Option<usize>| {
             position.map_or(Span::ZERO, |it| longest(&self.distributions[it]))
         };
-        let replicas = self.replicas.iter();
-        let lags = replicas.map(|lags| most(lags.receive) + most(lags.replay));
-        lags.max().unwrap_or_default()
+        self.replicas
+            .iter()
+            .map(|lags| most(lags.receive) + most(lags.replay))
+            .max()
+            .unwrap_or_default()
     }
 
     /// The time until followers lag as much as in steady state: twice the mean lag of the slowest
     /// one. Lags count as at most `max`.
     pub(super) fn typical(&self, max: Span) -> Span {
-        let distributions = self.distributions.iter();
-        let means: Vec<f64> = distributions.map(|lag| lag.clamped_mean(max)).collect();
+        let means: Vec<f64> = self
+            .distributions
+            .iter()
+            .map(|lag| lag.clamped_mean(max))
+            .collect();
         let mean = |position: Option<usize>| position.map_or(0.0, |position| means[position]);
 
         let mut longest: f64 = 0.0;

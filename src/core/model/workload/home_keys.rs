@@ -165,8 +165,9 @@ impl HomeKeys {
 
     /// Each location that has keys, with their number, in the order of the keys.
     pub fn counts(&self) -> impl Iterator<Item = (LocationIx, u32)> {
-        let blocks = self.blocks.iter();
-        blocks.map(|block| (block.location, block.popularity.count()))
+        self.blocks
+            .iter()
+            .map(|block| (block.location, block.popularity.count()))
     }
 
     /// The keys of a location; `None` if it has no operations.

@@ -88,11 +88,13 @@ struct WeightedSum {
 }
 
 fn add_averages(group: Group, windows: &[Window], measured: &mut Measured) {
-    let counts = windows.iter().map(|window| match window.weight {
-        Weight::Count(count) => Some(count),
-        Weight::Rate(_) | Weight::Unknown => None,
-    });
-    let count: Option<f64> = counts.sum();
+    let count: Option<f64> = windows
+        .iter()
+        .map(|window| match window.weight {
+            Weight::Count(count) => Some(count),
+            Weight::Rate(_) | Weight::Unknown => None,
+        })
+        .sum();
 
     let mut percentiles = Vec::new();
     let mut mean = None;

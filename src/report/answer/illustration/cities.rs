@@ -120,8 +120,7 @@ fn bar(source: &Source, case: usize, selection: &Selection, value: &FigureValue)
     let name = city(location);
 
     // A region and an edge have different codes, even if they lie in one city.
-    let mut replicas = replica_locations(source.case(case));
-    let has_replica = replicas.any(|replica| city(replica) == name);
+    let has_replica = replica_locations(source.case(case)).any(|replica| city(replica) == name);
     Bar {
         name,
         value: source.value(selection, value),

@@ -60,17 +60,22 @@ fn shown_cases(source: &Source) -> Vec<usize> {
     kept.sort_by_key(|case| !chosen.contains(case));
     kept.truncate(MAX_CASES);
 
-    let in_order = decision.shown.cases.iter().copied();
-    in_order.filter(|case| kept.contains(case)).collect()
+    decision
+        .shown
+        .cases
+        .iter()
+        .copied()
+        .filter(|case| kept.contains(case))
+        .collect()
 }
 
 /// `None` if nothing ever fails or is stale.
 fn shares(source: &Source, cases: &[usize]) -> Option<Chart> {
     let occurs = |&(figure, metric): &(Figure, TimelineMetric)| {
-        let mut lines = cases
+        cases
             .iter()
-            .filter_map(|&case| line(source, case, figure, metric));
-        lines.any(|line| line.points.iter().any(|&(_, share)| share > 0.0))
+            .filter_map(|&case| line(source, case, figure, metric))
+            .any(|line| line.points.iter().any(|&(_, share)| share > 0.0))
     };
     let shares: Vec<_> = SHARES.into_iter().filter(occurs).collect();
 
@@ -183,8 +188,10 @@ fn diluting_interval(source: &Source, cases: &[usize]) -> Option<f64> {
     cases.iter().find_map(|&case| {
         let point = source.curves(case).next()?.timeline.first()?;
         let interval = point.to - point.from;
-        let mut incidents = course(source, case, Vec::new()).incidents.into_iter();
-        let has_shorter = incidents.any(|(from, to)| to - from < interval);
+        let has_shorter = course(source, case, Vec::new())
+            .incidents
+            .into_iter()
+            .any(|(from, to)| to - from < interval);
         has_shorter.then_some(interval)
     })
 }
@@ -214,8 +221,10 @@ fn course(source: &Source, case: usize, lines: Vec<Line>) -> Course {
 fn line(source: &Source, case: usize, figure: Figure, metric: TimelineMetric) -> Option<Line> {
     let value = source.profile(case).value(figure)?;
     let points = if figure == Figure::Busy {
-        let mut sites = source.summary(case)?.server_timelines.iter();
-        &sites
+        &source
+            .summary(case)?
+            .server_timelines
+            .iter()
             .find(|site| site.scope.location() == value.location.as_deref())?
             .points
     } else {

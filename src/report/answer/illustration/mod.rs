@@ -140,8 +140,12 @@ fn of_cases(source: &Source) -> Vec<Shown> {
         shown.extend(trade_off::charts(source).into_iter().map(Shown::Chart));
     }
 
-    let mut subjects = decision.shown.subjects.iter();
-    if let Some(of_each_city) = subjects.find(|subject| subject.cities == Cities::Each)
+    let of_each_city = decision
+        .shown
+        .subjects
+        .iter()
+        .find(|subject| subject.cities == Cities::Each);
+    if let Some(of_each_city) = of_each_city
         && let Some(&best) = decision
             .verdict
             .chosen()

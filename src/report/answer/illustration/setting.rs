@@ -25,8 +25,8 @@ pub(super) fn charts(source: &Source) -> Vec<Chart> {
     let objective = decision
         .objective
         .iter()
-        .map(|objective| &objective.selection);
-    let objective = objective.filter(|selection| decision.shown.subjects.contains(selection));
+        .map(|objective| &objective.selection)
+        .filter(|selection| decision.shown.subjects.contains(selection));
     let of_table = decision
         .shown
         .required
@@ -119,9 +119,12 @@ fn point(source: &Source, case: usize, selection: &Selection) -> Option<SettingP
     }
 
     let value = profile.value(selection)?;
-    let mut axes = source.run.scenario.axes.iter();
-    let axis = axes.find(|axis| axis.values.len() > 1)?;
-    let mut checks = profile.assessment.checks.iter();
+    let axis = source
+        .run
+        .scenario
+        .axes
+        .iter()
+        .find(|axis| axis.values.len() > 1)?;
     let interval = value.estimate.interval.filter(|(_, high)| high.is_finite());
 
     Some(SettingPoint {
@@ -132,7 +135,10 @@ fn point(source: &Source, case: usize, selection: &Selection) -> Option<SettingP
         name: source.wording.names.after_another(case),
         value: source.value(selection, value),
         interval: interval.map(|(low, high)| (for_drawing(low), for_drawing(high))),
-        misses: checks
+        misses: profile
+            .assessment
+            .checks
+            .iter()
             .any(|check| check.goal.selection == *selection && check.status == Status::Misses),
         is_chosen: source.run.decision.verdict.chosen().contains(&case),
     })

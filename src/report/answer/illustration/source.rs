@@ -54,8 +54,11 @@ impl<'a> Source<'a> {
     /// The curves of each namespace.
     pub(super) fn curves(&self, case: usize) -> impl Iterator<Item = &'a Curves> {
         let label = &self.case(case).label;
-        let all = self.run.results.curves.iter();
-        all.filter(move |curves| curves.case == *label)
+        self.run
+            .results
+            .curves
+            .iter()
+            .filter(move |curves| curves.case == *label)
     }
 
     /// The curves of the namespace whose value of a figure the answer has.
@@ -99,8 +102,11 @@ impl<'a> Source<'a> {
             values.filter(|value| !goal.allows(value.value())).count()
         };
 
-        let goals = decision.goals.iter().rev();
-        let of_figure = goals.filter(|goal| goal.selection == *selection && goal.limit.is_finite());
+        let of_figure = decision
+            .goals
+            .iter()
+            .rev()
+            .filter(|goal| goal.selection == *selection && goal.limit.is_finite());
         let goal = of_figure.max_by_key(misses)?;
         let default = if goal.is_default { "default " } else { "" };
 
@@ -129,8 +135,12 @@ impl<'a> Source<'a> {
 
     /// Whether at least `least` cases have a value of a figure, and these do not all read the same.
     pub(super) fn varies(&self, selection: &Selection, least: usize) -> bool {
-        let profiles = self.run.decision.profiles.iter();
-        let values = profiles.filter_map(|profile| profile.value(selection));
+        let values = self
+            .run
+            .decision
+            .profiles
+            .iter()
+            .filter_map(|profile| profile.value(selection));
         let texts: Vec<String> = values
             .map(|value| self.wording.value(selection, value))
             .collect();

@@ -96,10 +96,10 @@ fn chart(source: &Source, name: &str, x: &Selection, y: &Selection) -> Option<Ch
 
     let highlight = Highlight::of(source, &cases, [x, y]);
     cases.sort_by_key(|case| !highlight.cases.contains(case));
-    let dots = cases
+    let dots: Vec<NamedDot> = cases
         .iter()
-        .filter_map(|&case| dot(source, case, [x, y], &highlight.cases));
-    let dots: Vec<NamedDot> = dots.collect();
+        .filter_map(|&case| dot(source, case, [x, y], &highlight.cases))
+        .collect();
 
     Some(Chart {
         name: name.to_owned(),

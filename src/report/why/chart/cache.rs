@@ -90,8 +90,11 @@ impl Cache {
     /// `None` if the missed write sent no purge to this cache, or if the purge did all it could.
     pub(super) fn purge_fault(&self, context: &ReadContext) -> Option<PurgeFault> {
         let facts = context.facts;
-        let mut purges = facts.missed.purges.iter();
-        let &(_, arrives) = purges.find(|&&(location, _)| location == self.at)?;
+        let &(_, arrives) = facts
+            .missed
+            .purges
+            .iter()
+            .find(|&&(location, _)| location == self.at)?;
 
         match arrives {
             None => Some(PurgeFault::Lost),
@@ -140,9 +143,12 @@ impl Cache {
 
     /// When the entry ceased to be valid, and why.
     fn end(&self, context: &ReadContext) -> (Time, Ending) {
-        let steps = context.facts.steps.iter();
-        let mut while_valid = steps.filter(|step| self.stored < step.at && step.at < self.expires);
-        let early = while_valid.find_map(|step| Some((step.at, self.ending_by(&step.what)?)));
+        let early = context
+            .facts
+            .steps
+            .iter()
+            .filter(|step| self.stored < step.at && step.at < self.expires)
+            .find_map(|step| Some((step.at, self.ending_by(&step.what)?)));
         early.unwrap_or((self.expires, Ending::Expiry))
     }
 

@@ -120,8 +120,12 @@ fn add_read(draft: &mut Draft) {
     );
     if let Some(location) = served_elsewhere(&context) {
         let server = draft.city(location);
-        let mut detours = facts.served.detours.iter();
-        if detours.any(|detour| matches!(detour.why, RedirectionReason::Hedged { .. })) {
+        let was_hedged = facts
+            .served
+            .detours
+            .iter()
+            .any(|detour| matches!(detour.why, RedirectionReason::Hedged { .. }));
+        if was_hedged {
             text += &format!(" Its hedged read to {server} is answered first.");
         } else {
             text += &format!(" An outage redirects the read to {server}.");

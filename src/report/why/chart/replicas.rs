@@ -108,8 +108,11 @@ fn sources(context: &ReadContext) -> Vec<Source> {
 
     let mut sources: Vec<Source> = Vec::new();
     for answer in &path.answers {
-        let mut holders = facts.holders.iter();
-        if let Some(&holder) = holders.find(|holder| holder.replica == answer.replica)
+        let answering = facts
+            .holders
+            .iter()
+            .find(|holder| holder.replica == answer.replica);
+        if let Some(&holder) = answering
             && sources.iter().all(|source| source.holder != holder)
         {
             let read_at = answer.read_at;
@@ -136,8 +139,9 @@ fn loser(context: &ReadContext) -> Option<(ReplicaReceipt, Setback)> {
         return None;
     }
 
-    let holders = facts.holders.iter();
-    holders
+    facts
+        .holders
+        .iter()
         .filter_map(|&holder| Some((holder, holder.setback?)))
         .filter(|(_, setback)| setback.to.since <= facts.read.ended)
         .max_by_key(|(_, setback)| setback.to.since)

@@ -233,8 +233,11 @@ pub(crate) fn limiting_upper_ttls(cases: &[Case]) -> Vec<String> {
     };
 
     let mut warnings = Vec::new();
-    let namespaces = first_case.namespaces.iter();
-    for Namespace { name, .. } in namespaces.filter(|namespace| namespace.upper.is_some()) {
+    let with_upper_tier = first_case
+        .namespaces
+        .iter()
+        .filter(|namespace| namespace.upper.is_some());
+    for Namespace { name, .. } in with_upper_tier {
         if let Some(upper_ttl) = limiting_upper_ttl(cases, name) {
             warnings.push(format!(
                 "the upper tier's TTL of {upper_ttl} limits the effect of shorter edge TTLs on \

@@ -13,8 +13,11 @@ pub(crate) fn flow_warnings(file: &ScenarioFile, case: &Case) -> Vec<String> {
     for (_, flow) in case.reported_flows() {
         let spec = &file.client[flow.steps[0].population.index()];
 
-        let written = spec.steps.value().into_iter().flatten();
-        let mut unconfirmed = written
+        let mut unconfirmed = spec
+            .steps
+            .value()
+            .into_iter()
+            .flatten()
             .enumerate()
             .filter(|(_, step)| step.get_ref().requires.value() != Some(&Requires::Nothing));
         warnings.extend(unconfirmed.find_map(|(index, _)| read_warning(case, flow, index)));
@@ -47,8 +50,11 @@ fn read_warning(case: &Case, flow: &Flow, index: usize) -> Option<String> {
     );
 
     if !is_written(case, step.key) {
-        let mut writes = case.flows.iter().flat_map(Flow::writing_steps);
-        let other = writes.find(|write| write.key.origin == step.key.origin)?;
+        let other = case
+            .flows
+            .iter()
+            .flat_map(Flow::writing_steps)
+            .find(|write| write.key.origin == step.key.origin)?;
         return Some(format!(
             "{subject} reads {read}, which nobody writes; steps write {}; give them the same \
              `key`, {confirm}",
@@ -59,8 +65,9 @@ fn read_warning(case: &Case, flow: &Flow, index: usize) -> Option<String> {
     if step.requirement.is_some() {
         return None;
     }
-    let mut before = flow.steps[..index].iter();
-    let earlier = before.rfind(|earlier| is_written(case, earlier.key))?;
+    let earlier = flow.steps[..index]
+        .iter()
+        .rfind(|earlier| is_written(case, earlier.key))?;
     Some(format!(
         "{subject} accepts any version, because no flow writes both {} and {read}; if they belong \
          together, write them in the `steps` of one client, {confirm}",

@@ -55,8 +55,12 @@ pub(crate) fn billed_without_capacity(case: &Case) -> Vec<Warning> {
         if !namespace.pays_for_servers() {
             continue;
         }
-        let mut replicas = namespace.placement.at.iter();
-        let Some(&at) = replicas.find(|&&at| case.servers_of_replicas(at).is_none()) else {
+        let without_servers = namespace
+            .placement
+            .at
+            .iter()
+            .find(|&&at| case.servers_of_replicas(at).is_none());
+        let Some(&at) = without_servers else {
             continue;
         };
 

@@ -113,8 +113,9 @@ impl PercentileTable {
 /// whose percentiles reach the results as they are.
 fn what_the_mean_decides(path: &str) -> Option<&'static str> {
     let is_below = |table: &str, keys: &[&str]| {
-        let mut inner = path.split('.').skip_while(|&key| key != table);
-        inner.any(|key| keys.contains(&key))
+        path.split('.')
+            .skip_while(|&key| key != table)
+            .any(|key| keys.contains(&key))
     };
 
     if is_below("site", &["service"]) {

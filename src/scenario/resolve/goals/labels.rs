@@ -25,9 +25,10 @@ pub(crate) struct GoalContext<'c> {
 
 impl<'c> GoalContext<'c> {
     pub(crate) fn of(case: &'c Case) -> GoalContext<'c> {
-        let namespaces = case.namespaces.iter();
         GoalContext {
-            namespaces: namespaces
+            namespaces: case
+                .namespaces
+                .iter()
                 .map(|namespace| namespace.name.as_str())
                 .collect(),
             case: Some(case),

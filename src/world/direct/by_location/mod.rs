@@ -89,8 +89,11 @@ fn run_writes(
     let mut world = World::new(trial, Part::Writes);
     world.run(on_progress)?;
 
-    let states = world.namespaces.into_iter();
-    let (logs, tallies) = states.map(NamespaceState::into_log).unzip();
+    let (logs, tallies) = world
+        .namespaces
+        .into_iter()
+        .map(NamespaceState::into_log)
+        .unzip();
 
     // A case with flows, sites or faults needs the order of time, and does not come here.
     let observations = Observations {

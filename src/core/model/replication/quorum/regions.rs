@@ -56,8 +56,11 @@ impl Regions {
 
     /// The number of replicas in the smallest region.
     pub(super) fn smallest_size(&self) -> u16 {
-        let sizes = self.members.iter().map(|region| region.count());
-        sizes.min().unwrap_or(0)
+        self.members
+            .iter()
+            .map(|region| region.count())
+            .min()
+            .unwrap_or(0)
     }
 
     /// The replicas in a coordinator's region. A coordinator belongs to the region of its nearest
