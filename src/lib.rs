@@ -2,35 +2,159 @@
 //! estimates how stale and how slow reads are, with confidence intervals.
 //!
 //! [`run`] takes the text of a scenario and returns [`Results`]. Query them by metric, or take the
-//! tables and the page that the command `edgelag` writes.
+//! tables and the page that the command `edgelag` writes. In all examples below, `scenario` is this
+//! text:
+//!
+//! ```toml
+#![doc = include_str!("../examples/settings.toml")]
+//! ```
+//!
+//! # Run a scenario, and read a figure
+//!
+//! Each [`Estimate`] has a value and its 95 % confidence interval. More trials narrow it.
 //!
 //! ```
 //! use edgelag::{Metric, Op, Options};
+//! # let scenario = include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/examples/settings.toml"));
 //!
-//! let scenario = r#"
-//!     horizon = "60s"
-//!
-//!     [namespace.settings]
-//!     keys.count = 10
-//!     replicas = ["FRA"]
-//!     replication.quorum = { r = 1, w = 1 }
-//!     cache.edge.ttl = "5s"
-//!
-//!     [client.users]
-//!     at = ["FRA", "SIN"]
-//!     namespace = "settings"
-//!     arrivals.poisson = "10/s"
-//!     mix = { read = 0.9, write = 0.1 }
-//! "#;
 //! let results = edgelag::run(scenario, &Options::new().trials(5))?;
 //! let stale = results.metric(Metric::StaleRate).at("SIN").op(Op::Read).estimate()?;
-//! println!("stale reads in Singapore: {stale}"); // such as 26.9 ± 1.4 %
-//! assert!(stale.value > 0.1);
+//! println!("stale reads in Singapore: {stale}");
 //!
-//! let table: &[u8] = results.file("summary.csv").unwrap();
-//! # assert!(table.starts_with(b"scenario,case,namespace,location,op,metric"));
+//! let (low, high) = stale.interval().expect("five trials give an interval");
+//! assert!(0.1 < low && low < stale.value && stale.value < high);
 //! # Ok::<(), edgelag::Error>(())
 //! ```
+//!
+//! # Change a setting, or try several values
+//!
+//! [`Options::set`] changes a key. [`Options::vary`] makes a *case* of each value.
+//!
+//! ```
+//! use edgelag::{Metric, Op, Options};
+//! # let scenario = include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/examples/settings.toml"));
+//!
+//! let options = Options::new().set("keys.count=20").vary("ttl=1s,5s,30s");
+//! let results = edgelag::run(scenario, &options)?;
+//!
+//! let stale = results.metric(Metric::StaleRate).op(Op::Read).estimates();
+//! for estimate in &stale {
+//!     println!("{}: {estimate} of reads are stale", estimate.case);
+//! }
+//! assert_eq!(stale[0].case, "ttl=1s");
+//! assert!(stale[0].value < stale[2].value);
+//! # Ok::<(), edgelag::Error>(())
+//! ```
+//!
+//! # Compare systems
+//!
+//! [`Options::on`] runs the clients of the scenario on other stores. `edgelag list presets` shows
+//! their names.
+//!
+//! ```
+//! use edgelag::{Metric, Op, Options};
+//! # let scenario = include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/examples/settings.toml"));
+//!
+//! let results = edgelag::run(scenario, &Options::new().on(["workers-kv", "postgres-async"]))?;
+//!
+//! let stale = results.metric(Metric::StaleRate).op(Op::Read);
+//! let with_caches = stale.clone().in_case("workers-kv").estimate()?;
+//! let with_replicas = stale.in_case("postgres-async").estimate()?;
+//! assert!(with_replicas.value < with_caches.value);
+//! # Ok::<(), edgelag::Error>(())
+//! ```
+//!
+//! # Check a goal
+//!
+//! [`Results::goals`] has a check for each goal and case. [`Results::status`] says whether any case
+//! meets all goals.
+//!
+//! ```
+//! use edgelag::{Options, Status};
+//! # let scenario = include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/examples/settings.toml"));
+//!
+//! let options = Options::new().vary("ttl=5s,30s").require("stale_for < 10s");
+//! let results = edgelag::run(scenario, &options)?;
+//!
+//! let statuses: Vec<Status> = results.goals().map(|check| check.status).collect();
+//! assert_eq!(statuses, [Status::Meets, Status::Misses]);
+//! assert_eq!(results.status(), Some(Status::Meets));
+//! # Ok::<(), edgelag::Error>(())
+//! ```
+//!
+//! # Explain a stale read
+//!
+//! [`why()`] follows a stale read to its cause, and tests remedies.
+//!
+//! ```
+//! use edgelag::{Options, WhyQuery};
+//! # let scenario = include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/examples/settings.toml"));
+//!
+//! let query = WhyQuery {
+//!     location: Some("SIN".to_owned()),
+//!     max_trials: Some(4),
+//!     ..WhyQuery::default()
+//! };
+//! let diagnosis = edgelag::why(scenario, &query, &Options::new())?;
+//! println!("{diagnosis}");
+//!
+//! let best = diagnosis.best().expect("a remedy helps");
+//! assert_eq!(best.name, "purge on each write");
+//! # Ok::<(), edgelag::Error>(())
+//! ```
+//!
+//! # Write the report
+//!
+//! [`Results::files`] has all that the command writes: the page, its charts, and the tables.
+//!
+//! ```
+//! use edgelag::Options;
+//! # let scenario = include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/examples/settings.toml"));
+//! # let temporary = tempfile::tempdir()?;
+//! # let folder = temporary.path();
+//!
+//! let results = edgelag::run(scenario, &Options::new().name("settings"))?;
+//! for (name, content) in results.files() {
+//!     std::fs::write(folder.join(name), content)?;
+//! }
+//! assert!(folder.join("report.html").exists());
+//! # Ok::<(), Box<dyn std::error::Error>>(())
+//! ```
+//!
+//! # Add a policy of your own
+//!
+//! A [`ReplicationPolicy`] says which replicas a read asks, and when a write commits. This one
+//! writes to all replicas and reads the nearest, so without caches no read is stale.
+//!
+//! ```
+//! use edgelag::{Metric, Op, Operation, Options, ReplicationPolicy};
+//! # let scenario = include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/examples/settings.toml"));
+//!
+//! #[derive(Debug)]
+//! struct WriteAll;
+//!
+//! impl ReplicationPolicy for WriteAll {
+//!     fn read(&self, read: &Operation) -> (Vec<u16>, u16) {
+//!         (vec![read.nearest[0]], 1)
+//!     }
+//!
+//!     fn commits(&self, write: &Operation, acknowledged: &[u16]) -> bool {
+//!         acknowledged.len() == write.nearest.len()
+//!     }
+//! }
+//!
+//! let options = Options::new()
+//!     .policy("write-all", WriteAll)
+//!     .set("namespace.settings.replication.custom=write-all")
+//!     .set("namespace.settings.cache=off");
+//! let results = edgelag::run(scenario, &options)?;
+//!
+//! let stale = results.metric(Metric::StaleRate).op(Op::Read).estimate()?;
+//! assert_eq!(stale.value, 0.0);
+//! # Ok::<(), edgelag::Error>(())
+//! ```
+//!
+//! # Files and reproducibility
 //!
 //! The library reads no file, clock or environment variable. Scenarios that name files get them
 //! from [`Options`]. The same scenario, edits and seed give the same bytes on one platform, on any

@@ -66,30 +66,7 @@ pub struct Change {
 /// This takes a few seconds, or about as long as four runs. Results do not depend on the number of
 /// threads.
 ///
-/// ```
-/// # use edgelag_api as edgelag;
-/// use edgelag::{Options, WhyQuery};
-///
-/// let scenario = r#"
-///     horizon = "1min"
-///     [namespace.kv]
-///     keys.count = 10
-///     replicas = ["IAD"]
-///     replication.single = {}
-///     cache.edge.ttl = "10s"
-///     [client.users]
-///     at = ["FRA", "SIN"]
-///     namespace = "kv"
-///     arrivals.poisson = "20/s"
-///     mix = { read = 0.95, write = 0.05 }
-/// "#;
-/// let diagnosis = edgelag::why(scenario, &WhyQuery::default(), &Options::new())?;
-///
-/// let best = diagnosis.best().expect("a remedy helps");
-/// assert_eq!(best.name, "purge on each write");
-/// println!("{diagnosis}");
-/// # Ok::<(), edgelag::Error>(())
-/// ```
+/// The first page of this documentation has an example.
 ///
 /// # Errors
 /// The scenario is wrong, the query selects something that it lacks, its trial cannot be recorded,
