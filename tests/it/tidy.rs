@@ -2,6 +2,7 @@
 
 mod colours;
 mod order;
+mod style;
 
 use std::fs;
 
