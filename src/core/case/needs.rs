@@ -380,6 +380,7 @@ impl Needs {
         if policy.paces_hints() {
             needs.depend_on(Dependence::PacedHints);
         }
+
         // All keys share the measured latencies, and the rate at which hints are delivered. The
         // latencies of a sample count with their weights.
         if policy.hedges_by_quantile() || policy.paces_hints() {

@@ -273,23 +273,26 @@ fn recommended(profiles: &[Profile], chosen: &[usize]) -> Vec<usize> {
 }
 
 fn maximum_near_limit(profiles: &[Profile], chosen: &[usize]) -> Option<Caveat> {
-    let narrowly_met = |case: usize| {
-        let check = profiles[case]
-            .assessment
-            .checks
-            .iter()
-            .find(|Check { goal, used, .. }| {
-                goal.selection.figure.is_maximum()
-                    && !goal.operator.sets_minimum()
-                    && *used > NEAR_LIMIT
-            });
-        check.map(|check| check.goal.selection.figure)
-    };
-
     let mut cases = recommended(profiles, chosen);
-    let figure = cases.iter().find_map(|&case| narrowly_met(case))?;
-    cases.retain(|&case| narrowly_met(case) == Some(figure));
+    let figure = cases
+        .iter()
+        .find_map(|&case| narrowly_met(&profiles[case]))?;
+    cases.retain(|&case| narrowly_met(&profiles[case]) == Some(figure));
     Some(Caveat::MaximumNearLimit { cases, figure })
+}
+
+/// The first maximum that is near the limit of its goal.
+fn narrowly_met(profile: &Profile) -> Option<Figure> {
+    let check = profile
+        .assessment
+        .checks
+        .iter()
+        .find(|Check { goal, used, .. }| {
+            goal.selection.figure.is_maximum()
+                && !goal.operator.sets_minimum()
+                && *used > NEAR_LIMIT
+        });
+    check.map(|check| check.goal.selection.figure)
 }
 
 fn misses_in_futures(profiles: &[Profile], chosen: &[usize]) -> Option<Caveat> {

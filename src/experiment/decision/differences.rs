@@ -225,35 +225,40 @@ pub(super) fn drawback(
     let mut rivals = allowed.clone();
     rivals.retain(|&case| profiles[case].assessment.status() != Status::Misses);
 
-    let is_drawback = |&figure: &Figure| {
-        let are_above = |least: f64| {
-            chosen
-                .iter()
-                .all(|&case| profiles[case].number(figure) > least)
-        };
-        let are_behind = || {
-            let behind = Ranking::by(figure).behind(profiles, &rivals);
-            chosen.iter().all(|case| behind.binary_search(case).is_ok())
-        };
-
-        match figure {
-            Figure::LostWrites => are_above(figure.floor()),
-            Figure::StaleFor(_) => are_above(NOTICEABLE_STALENESS) && are_behind(),
-            Figure::FlowTime(_)
-            | Figure::Read(_)
-            | Figure::Write(_)
-            | Figure::Cost
-            | Figure::Polls => are_behind(),
-            Figure::PrimaryReads => divert_reads(profiles) && are_behind(),
-            Figure::WaitingReads => are_above(NOTICEABLE_SHARE) && are_behind(),
-            _ => are_above(NOTICEABLE_SHARE) && !is_shared(profiles, &allowed, figure),
-        }
-    };
-
     DRAWBACKS
         .into_iter()
         .filter(|figure| !settled.contains(figure))
-        .find(is_drawback)
+        .find(|&figure| is_drawback(figure, profiles, chosen, &allowed, &rivals))
+}
+
+/// Whether all `chosen` cases are noticeably bad in this figure, or worse than their `rivals`.
+fn is_drawback(
+    figure: Figure,
+    profiles: &[Profile],
+    chosen: &[usize],
+    allowed: &[usize],
+    rivals: &[usize],
+) -> bool {
+    let are_above = |least: f64| {
+        chosen
+            .iter()
+            .all(|&case| profiles[case].number(figure) > least)
+    };
+    let are_behind = || {
+        let behind = Ranking::by(figure).behind(profiles, rivals);
+        chosen.iter().all(|case| behind.binary_search(case).is_ok())
+    };
+
+    match figure {
+        Figure::LostWrites => are_above(figure.floor()),
+        Figure::StaleFor(_) => are_above(NOTICEABLE_STALENESS) && are_behind(),
+        Figure::FlowTime(_) | Figure::Read(_) | Figure::Write(_) | Figure::Cost | Figure::Polls => {
+            are_behind()
+        }
+        Figure::PrimaryReads => divert_reads(profiles) && are_behind(),
+        Figure::WaitingReads => are_above(NOTICEABLE_SHARE) && are_behind(),
+        _ => are_above(NOTICEABLE_SHARE) && !is_shared(profiles, allowed, figure),
+    }
 }
 
 /// Whether there are several cases, and all have about the same value.

@@ -247,10 +247,12 @@ impl Profile {
                 selections.push(selection.clone().in_period(Period::WholeRun));
             }
         }
+
         selections.extend(Figure::LISTED.map(Selection::of));
         selections.push(Figure::Load.into());
         selections.push(Profile::READ_WAIT.into());
         selections.push(Profile::STALE_IN_LISTS.into());
+
         Profile {
             flows: results.flows.to_vec(),
             ..Profile::new(results, &WholeCase::of(results), None, selections)

@@ -85,26 +85,32 @@ impl FlowWording<'_> {
     }
 
     fn shortest_keeps(self) -> String {
-        let sentence = |time: &TimeToChoose| {
-            let key = self.key(time.step);
-            let would = if time.is_limit {
-                "would be"
-            } else {
-                "would have been"
-            };
-            match time.for_all {
-                Some(enough) => format!(
-                    "Keeping old versions of {key} for {}{} {would} enough.",
-                    exact_time(enough),
-                    now(time)
-                        .filter(|_| time.present != time.for_all)
-                        .unwrap_or_default()
-                ),
-                None => format!("None needed an old version of {key}."),
-            }
-        };
-        let sentences: Vec<String> = self.advice.ample_keeps().map(sentence).collect();
+        let sentences: Vec<String> = self
+            .advice
+            .ample_keeps()
+            .map(|time| self.shortest_keep(time))
+            .collect();
         sentences.join(" ")
+    }
+
+    fn shortest_keep(self, time: &TimeToChoose) -> String {
+        let key = self.key(time.step);
+        let Some(enough) = time.for_all else {
+            return format!("None needed an old version of {key}.");
+        };
+
+        let enough = exact_time(enough);
+        let present = if time.present == time.for_all {
+            String::new()
+        } else {
+            now(time).unwrap_or_default()
+        };
+        let would = if time.is_limit {
+            "would be"
+        } else {
+            "would have been"
+        };
+        format!("Keeping old versions of {key} for {enough}{present} {would} enough.")
     }
 
     fn broken(self, wording: &Wording, profile: &Profile) -> String {

@@ -595,25 +595,29 @@ fn when(case: &Case, timing: &Timing) -> String {
     let Timing::Fixed(periods) = timing else {
         return "at random times".to_owned();
     };
-    let period = |Range { start, end }: &Range<Time>| {
-        let from = exact_time(start.as_secs_f64());
-        let to = exact_time(end.as_secs_f64());
-        if *end >= case.horizon {
-            format!("from {from} to the end")
-        } else if from == to {
-            format!(
-                "for {} at {from}",
-                exact_time(end.since(*start).as_secs_f64())
-            )
-        } else {
-            format!("from {from} to {to}")
-        }
-    };
-
     match &periods[..] {
         [] => "after the end".to_owned(),
-        [only] => period(only),
-        [first, ..] => format!("{} times, first {}", periods.len(), period(first)),
+        [only] => period_in_words(case, only),
+        [first, ..] => format!(
+            "{} times, first {}",
+            periods.len(),
+            period_in_words(case, first)
+        ),
+    }
+}
+
+fn period_in_words(case: &Case, Range { start, end }: &Range<Time>) -> String {
+    let from = exact_time(start.as_secs_f64());
+    let to = exact_time(end.as_secs_f64());
+    if *end >= case.horizon {
+        format!("from {from} to the end")
+    } else if from == to {
+        format!(
+            "for {} at {from}",
+            exact_time(end.since(*start).as_secs_f64())
+        )
+    } else {
+        format!("from {from} to {to}")
     }
 }
 

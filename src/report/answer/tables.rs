@@ -57,15 +57,13 @@ fn of_cases(wording: &Wording, extent: Extent, max_rows: usize) -> Tables {
     for selections in [&mut required, &mut optional] {
         constant.extend(selections.extract_if(.., |selection| is_constant(wording, selection)));
     }
-    let times = TimeColumn::all(&wording.decision.profiles);
-    let (constant_times, varying_times): (Vec<_>, Vec<_>) = times.iter().partition(|time| {
-        wording
-            .decision
-            .profiles
-            .iter()
-            .map(|case| time.text(case))
-            .all_equal()
-    });
+
+    let profiles = &wording.decision.profiles;
+    let times = TimeColumn::all(profiles);
+    let (constant_times, varying_times): (Vec<_>, Vec<_>) = times
+        .iter()
+        .partition(|time| profiles.iter().map(|case| time.text(case)).all_equal());
+
     let table = |columns: &[Selection]| {
         let mut table = table_of_cases(wording, cases, columns);
         // The times stand beside the broken flows, unless a period covers the columns there.
@@ -101,7 +99,7 @@ fn of_cases(wording: &Wording, extent: Extent, max_rows: usize) -> Tables {
 
     let mut constants = None;
     if !constant.is_empty() || !constant_times.is_empty() {
-        let first = &wording.decision.profiles[0];
+        let first = &profiles[0];
         let constant = arranged(wording, &constant);
         let of_figures = constant.iter().map(|selection| {
             let value = cell(wording, first, selection).marked_text();
