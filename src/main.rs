@@ -7,6 +7,7 @@ use std::process::ExitCode;
 use anstream::ColorChoice;
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand, ValueEnum};
 use clap_complete::Shell;
+
 use edgelag_classroom::PlayArgs;
 use edgelag_command::failure::{IO_ERROR, USER_ERROR};
 use edgelag_command::output::print_json;

@@ -3,11 +3,12 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::estimate::Estimate;
-use crate::goal_check::GoalCheck;
 use edgelag_core::case::Selection;
 use edgelag_experiment::{Compared, Decision, FigureValue, Missing, Profile, Status};
 use edgelag_report::{Bundle, Extent, Statement};
+
+use crate::estimate::Estimate;
+use crate::goal_check::GoalCheck;
 
 /// The version of the format. New fields do not change it; removing a field or changing its meaning
 /// does.

@@ -1,6 +1,13 @@
 //! Computes the results case by case, so that the trials of a case can be dropped before the next
 //! case is loaded.
 
+use rustc_hash::FxHashMap;
+
+use edgelag_core::base::parallel;
+use edgelag_core::case::Case;
+use edgelag_scenario::Scenario;
+use edgelag_world::Execution;
+
 use crate::curves::{Curves, FlowCurve, curves, flow_curves};
 use crate::decision::assessment::Assessment;
 use crate::decision::checks::Check;
@@ -13,11 +20,6 @@ use crate::summary::{CaseSummary, FailureMetrics, Summary};
 use crate::theory::{TheoryRow, beside_theory};
 use crate::trials::CaseTrials;
 use crate::why::{BreakingTrial, StaleKey, TypicalFlow, TypicalRead};
-use edgelag_core::base::parallel;
-use edgelag_core::case::Case;
-use edgelag_scenario::Scenario;
-use edgelag_world::Execution;
-use rustc_hash::FxHashMap;
 
 /// The results of a run.
 #[derive(Debug, Default)]

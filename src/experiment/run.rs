@@ -2,9 +2,10 @@
 
 use std::sync::{Mutex, PoisonError};
 
-use crate::trials::{CaseTrials, Plan, RunError, TrialId, each_trial};
 use edgelag_core::case::Case;
 use edgelag_world::{Execution, OnProgress};
+
+use crate::trials::{CaseTrials, Plan, RunError, TrialId, each_trial};
 
 /// Runs all trials of all cases on `threads` threads. All threads call `on_progress` with small
 /// increments of progress, in trials. If it returns `false`, the trials that have finished are

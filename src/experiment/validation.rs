@@ -2,8 +2,6 @@
 
 use serde::Serialize;
 
-use crate::summary::{CaseSummary, FailureMetrics};
-use crate::trials::{CaseTrials, per_trial};
 use edgelag_core::base::NamespaceIx;
 use edgelag_core::base::math::hypot;
 use edgelag_core::case::{Metric, MetricName, MetricUnit, OpLabel};
@@ -11,6 +9,9 @@ use edgelag_core::dist::PercentileKey;
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::stats::Estimate;
 use edgelag_measurements::Observation;
+
+use crate::summary::{CaseSummary, FailureMetrics};
+use crate::trials::{CaseTrials, per_trial};
 
 edgelag_core::named! {
     /// Whether measurements conform to a simulation, or a history to a guarantee. The greatest of

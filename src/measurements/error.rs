@@ -1,7 +1,8 @@
 //! Why a file of measurements cannot be used.
 
-use edgelag_scenario::text::escape;
 use thiserror::Error;
+
+use edgelag_scenario::text::escape;
 
 /// A file of measurements cannot be used. The message shows no hidden characters of the file.
 #[derive(Debug, Error)]

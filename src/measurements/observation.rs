@@ -1,9 +1,10 @@
 //! A measured value that a simulation can predict.
 
+use serde::Serialize;
+
 use edgelag_core::case::{Metric, MetricName, MetricUnit};
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::stats::Estimate;
-use serde::Serialize;
 
 /// A measured value of a metric.
 #[derive(Clone, PartialEq, Debug, Serialize)]

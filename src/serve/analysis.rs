@@ -6,8 +6,6 @@ use std::sync::{Arc, OnceLock};
 use serde::Serialize;
 use tokio::sync::{Semaphore, oneshot};
 
-use crate::scenario::{OUTSIDE, ServedScenario};
-use crate::store::{MemoryLimit, StaleRead, StoreClient, StoreError};
 use edgelag_command::failure::CliError;
 use edgelag_command::{cores, on_threads};
 use edgelag_experiment::why::{
@@ -15,6 +13,9 @@ use edgelag_experiment::why::{
 };
 use edgelag_report::why::Why;
 use edgelag_world::{Record, TrialError, record_trial_while};
+
+use crate::scenario::{OUTSIDE, ServedScenario};
+use crate::store::{MemoryLimit, StaleRead, StoreClient, StoreError};
 
 /// Remedies are tested only if the replay has at most this many operations. Whatever their budget,
 /// they simulate it about 25 times.

@@ -5,10 +5,11 @@ use std::path::PathBuf;
 
 use clap::{Args as ClapArgs, ValueHint};
 
-use crate::clock::Pace;
 use edgelag_command::args::ForceArg;
 use edgelag_command::{Hosts, ScenarioArgs};
 use edgelag_core::base::Span;
+
+use crate::clock::Pace;
 
 #[derive(Debug, ClapArgs)]
 pub struct ServeArgs {

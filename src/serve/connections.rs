@@ -18,12 +18,13 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore};
 use tokio::time::{sleep, timeout};
 
+use edgelag_core::base::LocationIx;
+
 use crate::control;
 use crate::http::rejection::Rejection;
 use crate::http::response::{Response, failed};
 use crate::http::server::Server;
 use crate::workers_kv::{binding, rest_api};
-use edgelag_core::base::LocationIx;
 
 /// Maximum number of open connections. Further ones wait.
 const CONNECTIONS: u64 = 16_384;

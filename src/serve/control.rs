@@ -5,14 +5,15 @@ use std::net::SocketAddr;
 use hyper::{Method, Request};
 use serde_json::json;
 
+use edgelag_command::output::print_message;
+use edgelag_core::base::Span;
+
 use crate::clock::Pace;
 use crate::http::rejection::Rejection;
 use crate::http::request::{Query, segments};
 use crate::http::response::{Response, json};
 use crate::http::server::{Server, session_name};
 use crate::store::{ClockState, LogEntry};
-use edgelag_command::output::print_message;
-use edgelag_core::base::Span;
 
 /// The longest time that a request can ask for, in seconds. The horizon is usually much closer.
 const MAX_ADVANCE: f64 = 1e9;

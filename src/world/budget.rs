@@ -8,12 +8,13 @@
 
 use std::collections::BTreeMap;
 
-use crate::trial::Trial;
-use crate::trial_error::{Excess, TrialError};
 use edgelag_core::base::{NamespaceIx, Time};
 use edgelag_core::case::Namespace;
 use edgelag_core::model::cache::Tier;
 use edgelag_core::model::replication::{Policy, Timer};
+
+use crate::trial::Trial;
+use crate::trial_error::{Excess, TrialError};
 
 /// A timer that starts itself again, any number of times.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]

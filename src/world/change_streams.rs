@@ -3,6 +3,11 @@
 
 use rustc_hash::FxHashMap;
 
+use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, RngStream, Span, Time, Version};
+use edgelag_core::dist::wait_for_batch;
+use edgelag_core::model::cache::Snapshot;
+use edgelag_core::model::replication::ExchangeKind;
+
 use crate::event::{ChangeId, Event, Requester};
 use crate::id_slab::IdSlab;
 use crate::message::Subject;
@@ -12,10 +17,6 @@ use crate::session::history::Record;
 use crate::trace::{RequestTrace, StepKind};
 use crate::trial::streams::Purpose;
 use crate::{World, priority};
-use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, RngStream, Span, Time, Version};
-use edgelag_core::dist::wait_for_batch;
-use edgelag_core::model::cache::Snapshot;
-use edgelag_core::model::replication::ExchangeKind;
 
 /// Time after which a change that could not be written is sent again.
 const RESENT_AFTER: Span = Span::from_nanos(1_000_000_000);

@@ -1,6 +1,9 @@
 //! State that all subsystems use: the trial, the clock with its pending events, the active faults,
 //! the trace, and the number of events.
 
+use edgelag_core::base::{KeyId, NamespaceIx, RngStream, Span, Time, Version};
+use edgelag_core::engine::{Pending, Priority};
+
 use crate::budget::Budget;
 use crate::event::{CacheId, Event};
 use crate::faults::Faults;
@@ -8,8 +11,6 @@ use crate::message::{Endpoints, Subject};
 use crate::priority;
 use crate::trace::{Payload, Step, StepKind, Tracer};
 use crate::trial::{Part, Trial};
-use edgelag_core::base::{KeyId, NamespaceIx, RngStream, Span, Time, Version};
-use edgelag_core::engine::{Pending, Priority};
 
 /// The shared state of a trial.
 pub(crate) struct Context<'a> {

@@ -1,10 +1,11 @@
 //! The end of a trial: collects its measurements.
 
+use edgelag_core::observe::Observations;
+
 use crate::World;
 use crate::faults::Faults;
 use crate::session::history::History;
 use crate::session::violations::count_session_violations;
-use edgelag_core::observe::Observations;
 
 impl World<'_> {
     /// Returns all measurements of the trial.

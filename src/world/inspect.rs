@@ -1,5 +1,10 @@
 //! Trials that expose internal state, for tests.
 
+use edgelag_core::base::{Freeing, KeyId, NamespaceIx, Version};
+use edgelag_core::case::Case;
+use edgelag_core::observe::Observations;
+use edgelag_core::truth::Ledger;
+
 use crate::World;
 use crate::direct::{self, by_location};
 use crate::execution::Execution;
@@ -8,10 +13,6 @@ use crate::runs::{run_general, run_prepared, run_recorded};
 use crate::trace::Tracer;
 use crate::trial::{OnProgress, Part, Trial};
 use crate::trial_error::TrialError;
-use edgelag_core::base::{Freeing, KeyId, NamespaceIx, Version};
-use edgelag_core::case::Case;
-use edgelag_core::observe::Observations;
-use edgelag_core::truth::Ledger;
 
 pub use crate::runs::TracedTrial;
 

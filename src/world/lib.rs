@@ -40,6 +40,10 @@ mod trial_error;
 mod weights;
 mod write_log;
 
+use edgelag_core::base::{KeyId, NamespaceIx, Span, Time};
+use edgelag_core::engine::Priority;
+use edgelag_core::model::replication::{Message, Participant};
+
 use crate::change_streams::Changes;
 use crate::client::Clients;
 use crate::client::arrivals::ArrivalQueue;
@@ -60,9 +64,6 @@ use crate::tier::Tiers;
 use crate::tier::capacity::BoundedCaches;
 use crate::tier::ttl_overrides::TtlOverrides;
 use crate::trial::{EVENTS_BETWEEN_CHECKS, Part, Trial};
-use edgelag_core::base::{KeyId, NamespaceIx, Span, Time};
-use edgelag_core::engine::Priority;
-use edgelag_core::model::replication::{Message, Participant};
 
 pub use edgelag_core::model::cache::Tier;
 pub use execution::Execution;

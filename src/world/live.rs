@@ -7,6 +7,12 @@
 
 use rustc_hash::FxHashSet;
 
+use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, PopulationIx, Span, Time, Version};
+use edgelag_core::case::Case;
+use edgelag_core::engine::Priority;
+use edgelag_core::model::cache::Tier;
+use edgelag_core::model::workload::OpKind;
+
 use crate::World;
 use crate::budget::Budget;
 use crate::client::arrivals::NextArrival;
@@ -16,11 +22,6 @@ use crate::session::history::Record;
 use crate::session::recorder::Recorder;
 use crate::trial::{Part, Trial};
 use crate::trial_error::TrialError;
-use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, PopulationIx, Span, Time, Version};
-use edgelag_core::case::Case;
-use edgelag_core::engine::Priority;
-use edgelag_core::model::cache::Tier;
-use edgelag_core::model::workload::OpKind;
 
 /// A trial in progress.
 pub struct Live<'a> {

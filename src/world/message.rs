@@ -1,7 +1,8 @@
 //! What identifies a message on the network: the request that causes it, and its two ends.
 
-use crate::trace::RequestTrace;
 use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, RngStream};
+
+use crate::trace::RequestTrace;
 
 /// The request to which a message belongs, and the key that it concerns.
 #[derive(Clone, Copy, Debug)]

@@ -1,6 +1,11 @@
 //! Decides whether a message arrives and how long it takes, from network delays and active faults.
 //! Senders are not notified of lost messages.
 
+use edgelag_core::base::{LocationIx, NamespaceIx, ReplicaIx, RngStream, Span, Time};
+use edgelag_core::model::cache::Tier;
+use edgelag_core::model::network::Leg;
+use edgelag_core::model::replication::{Delivery, Participant};
+
 use crate::context::Context;
 use crate::event::{Event, FaultPhase};
 use crate::faults::connections::{STREAM_PATIENCE, patience};
@@ -11,10 +16,6 @@ use crate::priority;
 use crate::requests::Fetch;
 use crate::trial::MemberMessage;
 use crate::trial::streams::Purpose;
-use edgelag_core::base::{LocationIx, NamespaceIx, ReplicaIx, RngStream, Span, Time};
-use edgelag_core::model::cache::Tier;
-use edgelag_core::model::network::Leg;
-use edgelag_core::model::replication::{Delivery, Participant};
 
 /// The locations that a read passes if its coordinator sends it back to the requester, who asks
 /// another one.

@@ -1,11 +1,12 @@
 //! Counts the polls of followers. Only a poll that finds a write is simulated, as a message of this
 //! write, so their number is computed from the timers and the faults.
 
-use crate::trial::Trial;
 use edgelag_core::base::{NamespaceIx, ReplicaIx};
 use edgelag_core::model::faults::Occurrence;
 use edgelag_core::model::replication::PollTimer;
 use edgelag_core::observe::Observations;
+
+use crate::trial::Trial;
 
 /// Adds the polls of the measured time to the counts of each namespace.
 pub(crate) fn count_polls_of_followers(trial: &Trial, observations: &mut Observations) {

@@ -17,13 +17,14 @@ use std::ops::{Index, IndexMut};
 
 use slab::Slab;
 
-use crate::event::{ClosedLoopId, FlowId, OpId, RequestId};
-use crate::requests::{Operation, RowTtls};
-use crate::trial::streams::Purpose;
 use edgelag_core::base::{LocationIx, RngStream, Span, Time, Version};
 use edgelag_core::model::replication::Position;
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::truth::ClientId;
+
+use crate::event::{ClosedLoopId, FlowId, OpId, RequestId};
+use crate::requests::{Operation, RowTtls};
+use crate::trial::streams::Purpose;
 
 /// The records of all requests in progress that have one.
 #[derive(Default)]

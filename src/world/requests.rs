@@ -2,11 +2,6 @@
 
 use rand::RngExt;
 
-use crate::event::{CacheId, NO_WAITER, RequestId};
-use crate::priority;
-use crate::trace::{RequestTrace, StepKind};
-use crate::trial::Trial;
-use crate::trial::streams::Purpose;
 use edgelag_core::base::{
     KeyId, LocationIx, NamespaceIx, PopulationIx, Rng, RngStream, Span, Time, Version,
 };
@@ -16,6 +11,12 @@ use edgelag_core::model::cache::{Snapshot, Tier};
 use edgelag_core::model::conflicts::UpdatesSpec;
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::truth::{AnswerSource, Verdict};
+
+use crate::event::{CacheId, NO_WAITER, RequestId};
+use crate::priority;
+use crate::trace::{RequestTrace, StepKind};
+use crate::trial::Trial;
+use crate::trial::streams::Purpose;
 
 /// One RPC of a client, on its way to the answer. It fills one cache line; all else about its
 /// request is in the [`RequestRecord`](crate::request_record::RequestRecord).

@@ -1,5 +1,10 @@
 //! Runs one trial: for its measurements, its history, or a trace of one key.
 
+use edgelag_core::base::{Freeing, KeyId, NamespaceIx, Time};
+use edgelag_core::case::{Case, WeightMeans};
+use edgelag_core::model::price::CostItem;
+use edgelag_core::observe::{FaultPeriod, Observations, ThinTraffic};
+
 use crate::execution::Execution;
 use crate::faults::Faults;
 use crate::full_load::{self, settled_trial};
@@ -10,10 +15,6 @@ use crate::trace::{KeyTrace, Tracer};
 use crate::trial::{OnProgress, Part, Trial};
 use crate::trial_error::TrialError;
 use crate::{World, direct, polls};
-use edgelag_core::base::{Freeing, KeyId, NamespaceIx, Time};
-use edgelag_core::case::{Case, WeightMeans};
-use edgelag_core::model::price::CostItem;
-use edgelag_core::observe::{FaultPeriod, Observations, ThinTraffic};
 
 /// Runs one trial of a case. The direct execution uses up to `threads` threads of the pool if reads
 /// cannot influence writes, or keys one another; otherwise only the current thread is used.

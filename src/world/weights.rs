@@ -3,10 +3,11 @@
 //! An operation has one weight from its first attempt to its end. What belongs to no operation, such
 //! as a fetch, a commit or an eviction, has the weight of its key at the time at which it is counted.
 
+use edgelag_core::base::Time;
+
 use crate::World;
 use crate::event::{RequestId, Requester};
 use crate::requests::{Operation, Request};
-use edgelag_core::base::Time;
 
 impl World<'_> {
     /// How many operations an operation stands for. Its request must still have its record.

@@ -2,12 +2,13 @@
 
 use std::sync::Arc;
 
-use crate::event::Event;
-use crate::requests::{CommittedWrite, WriteThrough};
 use edgelag_core::base::{KeyId, NamespaceIx, Time};
 use edgelag_core::engine::Priority;
 use edgelag_core::model::replication::{Applied, VersionHistory};
 use edgelag_core::truth::CommitHistory;
+
+use crate::event::Event;
+use crate::requests::{CommittedWrite, WriteThrough};
 
 /// The effects of all writes in one namespace.
 pub(crate) struct NamespaceLog {

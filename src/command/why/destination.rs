@@ -4,16 +4,17 @@ use std::path::{Path, PathBuf};
 
 use serde_json::Value;
 
+use edgelag_core::base::Span;
+use edgelag_experiment::Results;
+use edgelag_report::why::{Why, is_ours};
+use edgelag_report::{Bundle, Chart, PAGE, ResultFile, manifest_json};
+
 use crate::args::{WhyArgs, time};
 use crate::failure::CliError;
 use crate::folder::{ForeignFiles, ResultsFolder, default_folder};
 use crate::output::display_path;
 use crate::report::create_page;
 use crate::source::{Subject, rerun};
-use edgelag_core::base::Span;
-use edgelag_experiment::Results;
-use edgelag_report::why::{Why, is_ours};
-use edgelag_report::{Bundle, Chart, PAGE, ResultFile, manifest_json};
 
 /// A results folder to which the explanation is added.
 pub(crate) struct Destination {

@@ -1,11 +1,12 @@
 //! Stale reads by cause.
 
-use super::CausePoint;
-use crate::trials::EffectiveSample;
 use edgelag_core::case::MetricName;
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::LocationTally;
 use edgelag_core::truth::Cause;
+
+use super::CausePoint;
+use crate::trials::EffectiveSample;
 
 /// These causes need features that few scenarios have, so they are listed only if they occurred.
 const RARE_CAUSES: [Cause; 8] = [

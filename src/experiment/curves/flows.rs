@@ -4,13 +4,14 @@
 
 use itertools::izip;
 
-use super::CurvePoint;
-use super::grid::grid;
-use crate::trials::{CaseTrials, EffectiveSample, changes_per_trial, per_trial};
 use edgelag_core::base::FlowIx;
 use edgelag_core::case::{Flow, MetricName};
 use edgelag_core::observe::{Break, FlowTally};
 use edgelag_core::stats::{Histogram, Resolution, SampledEstimate};
+
+use super::CurvePoint;
+use super::grid::grid;
+use crate::trials::{CaseTrials, EffectiveSample, changes_per_trial, per_trial};
 
 edgelag_core::named! {
     /// A time of a step that decides whether flows break.

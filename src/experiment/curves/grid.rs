@@ -1,8 +1,9 @@
 //! The times at which cumulative distributions of durations have their points.
 
-use crate::trials::per_trial;
 use edgelag_core::base::math::{log10, pow};
 use edgelag_core::stats::{Histogram, Resolution};
+
+use crate::trials::per_trial;
 
 const POINTS_PER_DECADE: f64 = 30.0;
 const MAX_DECADES: f64 = 6.0;

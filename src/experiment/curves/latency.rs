@@ -2,13 +2,14 @@
 
 use std::iter::zip;
 
-use super::CurvePoint;
-use crate::trials::{EffectiveSample, per_trial};
 use edgelag_core::base::math::{log10, pow};
 use edgelag_core::case::{OpLabel, Stat};
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::LocationTally;
 use edgelag_core::stats::Pooling;
+
+use super::CurvePoint;
+use crate::trials::{EffectiveSample, per_trial};
 
 /// The curve of each operation that was answered, over all locations.
 pub(super) fn everywhere(

@@ -11,13 +11,14 @@ mod staleness;
 mod timeline;
 mod visibility;
 
-use crate::scope::Scope;
-use crate::trials::{CaseTrials, EffectiveSample, per_trial};
 use edgelag_core::case::MetricUnit;
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::NamespaceTally;
 use edgelag_core::stats::Estimate;
 use edgelag_core::truth::Cause;
+
+use crate::scope::Scope;
+use crate::trials::{CaseTrials, EffectiveSample, per_trial};
 pub(crate) use flows::{FlowCounts, NeededTimes, flow_curves};
 pub use flows::{FlowCurve, StepTime};
 pub use latency_classes::LatencyClass;

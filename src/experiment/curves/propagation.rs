@@ -2,13 +2,14 @@
 
 use std::collections::BTreeSet;
 
-use super::CurvePoint;
-use super::grid::grid;
-use crate::trials::{CaseTrials, EffectiveSample, LongestStale, per_trial};
 use edgelag_core::base::{LocationIx, Span};
 use edgelag_core::case::MetricName;
 use edgelag_core::observe::LogHistogram;
 use edgelag_core::stats::{Histogram, Redistribution, Resolution};
+
+use super::CurvePoint;
+use super::grid::grid;
+use crate::trials::{CaseTrials, EffectiveSample, LongestStale, per_trial};
 
 /// The distribution of `stale_for` at each location of a case. If it is partly hidden, the curves
 /// count only what is known, and stay below 100 %.

@@ -4,12 +4,13 @@
 use std::collections::BTreeSet;
 use std::iter::zip;
 
-use super::CurvePoint;
-use super::grid::counts_on_grid;
-use crate::trials::{EffectiveSample, per_trial};
 use edgelag_core::case::MetricName;
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::{LocationTally, LogHistogram, NamespaceTally};
+
+use super::CurvePoint;
+use super::grid::counts_on_grid;
+use crate::trials::{EffectiveSample, per_trial};
 
 /// The share of the reads at all locations that are overdue by at most some seconds.
 pub(super) fn overdue_everywhere(

@@ -1,12 +1,13 @@
 //! Metrics in intervals of simulated time.
 
-use super::{TimelineMetric, TimelinePoint};
-use crate::trials::{EffectiveSample, per_trial};
 use edgelag_core::case::{MetricName, OpLabel};
 use edgelag_core::observe::{
     LocationSlice, LocationTally, Merge, NamespaceSlice, NamespaceTally, TimedSlice, Timeline,
 };
 use edgelag_core::stats::{Estimate, Pooling, ratio};
+
+use super::{TimelineMetric, TimelinePoint};
+use crate::trials::{EffectiveSample, per_trial};
 
 /// Single locations have longer intervals: each covers this many slices.
 const SLICES_PER_INTERVAL: usize = 5;

@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use edgelag_core::case::{MetricName, Namespace};
+use edgelag_core::observe::{Fraction, LocationTally, NamespaceTally, ProbeOrigin, Thresholds};
+
 use super::VisibilityPoint;
 use super::grid::counts_on_grid;
 use crate::trials::{EffectiveSample, per_trial};
-use edgelag_core::case::{MetricName, Namespace};
-use edgelag_core::observe::{Fraction, LocationTally, NamespaceTally, ProbeOrigin, Thresholds};
 
 /// For reads at all locations.
 pub(super) fn everywhere(

@@ -1,13 +1,14 @@
 //! How one case does against all its goals, its objective and the limits of its system.
 
+use edgelag_core::base::NamespaceIx;
+use edgelag_core::case::{Case, Figure, Objective};
+use edgelag_scenario::{ExceededLimit, exceeded_limits};
+
 use super::checks::{Check, Doubt, Status};
 use super::figures::{FigureValue, Figures, Missing};
 use super::untested::unreached_keep;
 use crate::summary::CaseSummary;
 use crate::trials::CaseTrials;
-use edgelag_core::base::NamespaceIx;
-use edgelag_core::case::{Case, Figure, Objective};
-use edgelag_scenario::{ExceededLimit, exceeded_limits};
 
 /// What is known about one case for the choice among cases.
 #[derive(Clone, PartialEq, Debug)]

@@ -2,9 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use indexmap::IndexMap;
+
 use edgelag_core::case::{Figure, Objective, Selection};
 use edgelag_scenario::SystemValue;
-use indexmap::IndexMap;
 
 use super::choice::Choice;
 use super::decisive_values::{Assumption, SystemValues};

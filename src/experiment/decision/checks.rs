@@ -3,11 +3,12 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::figures::{FigureValue, Figures, Lack, Missing};
-use super::untested::{is_about_observations, lack, may_miss_stale_read, time_needed};
 use edgelag_core::base::{Span, Time};
 use edgelag_core::case::{Case, Cities, Figure, Goal, Operator, Period};
 use edgelag_core::stats::additional_trials_needed;
+
+use super::figures::{FigureValue, Figures, Lack, Missing};
+use super::untested::{is_about_observations, lack, may_miss_stale_read, time_needed};
 
 /// If a time outlasts the run, a horizon of this many times the length is suggested.
 const HORIZON_FACTOR: u64 = 4;

@@ -1,10 +1,11 @@
 //! Compares variants: the difference of each estimate from that of the first variant, paired by
 //! trial.
 
-use crate::summary::{CaseSummary, Row, Summary};
-use crate::trials::CaseTrials;
 use edgelag_core::case::Case;
 use edgelag_core::stats::{Difference, Outcomes, difference};
+
+use crate::summary::{CaseSummary, Row, Summary};
+use crate::trials::CaseTrials;
 
 /// The differences between the variants of a run.
 #[derive(Clone, Debug)]

@@ -4,13 +4,14 @@
 //! that the figure measures, and has about its size. An assumed price decides the bill if its item
 //! is a large part of it.
 
+use itertools::Itertools;
+
 use edgelag_core::base::{Failure, Probability, Span};
 use edgelag_core::case::{Case, Figure, Measure, Selection, Stat};
 use edgelag_core::dist::Dist;
 use edgelag_core::model::price::CostItem;
 use edgelag_core::truth::Cause;
 use edgelag_scenario::{SystemValue, Topic};
-use itertools::Itertools;
 
 use super::figures::{FigureValue, Figures};
 use super::profile::{CaseResults, Profile};

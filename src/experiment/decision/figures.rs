@@ -1,9 +1,5 @@
 //! The figures of a case, computed from the rows of its summary.
 
-use super::unseen_staleness::unseen_staleness;
-use super::unseen_time::unseen_seconds;
-use crate::scope::Scope;
-use crate::summary::{CaseSummary, Row};
 use std::borrow::Cow;
 use std::ops::Range;
 
@@ -14,6 +10,11 @@ use edgelag_core::case::{
 };
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::stats::{Estimate, InterimAnalyses, SampledEstimate, TrialVariation};
+
+use super::unseen_staleness::unseen_staleness;
+use super::unseen_time::unseen_seconds;
+use crate::scope::Scope;
+use crate::summary::{CaseSummary, Row};
 
 /// A time is shown as a lower bound if more than this share of it may have passed unseen.
 const NOTABLE_SHARE: f64 = 0.2;

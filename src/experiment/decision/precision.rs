@@ -1,9 +1,10 @@
 //! Decides whether the figures of a case are as precise as `--until` requests.
 
+use edgelag_core::case::{Figure, Precision};
+
 use super::figures::{FigureValue, Figures};
 use crate::summary::CaseSummary;
 use crate::trials::CaseTrials;
-use edgelag_core::case::{Figure, Precision};
 
 /// The figures that count if the precision names none.
 const MAIN_FIGURES: [Figure; 4] = [

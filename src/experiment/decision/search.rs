@@ -8,11 +8,12 @@
 //!
 //! The search only allots trials. The verdict follows from the results of these trials.
 
+use edgelag_core::case::Objective;
+use edgelag_core::stats::{InterimAnalyses, interim_difference};
+
 use super::assessment::Assessment;
 use super::checks::{Check, Status};
 use crate::trials::{CaseTrials, Plan, TrialId};
-use edgelag_core::case::Objective;
-use edgelag_core::stats::{InterimAnalyses, interim_difference};
 
 /// The trials of the first round; fewer are rarely conclusive.
 const FIRST_TRIALS: u32 = 4;

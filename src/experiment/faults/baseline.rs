@@ -7,11 +7,12 @@
 
 use rustc_hash::FxHashSet;
 
-use crate::trials::unless_luck;
 use edgelag_core::base::{NamespaceIx, Time};
 use edgelag_core::case::{Case, TypicalWeights};
 use edgelag_core::observe::{FaultPeriod, FineSlice, FineTimeline, Fraction, Merge, Observations};
 use edgelag_core::stats::CensoredDuration;
+
+use crate::trials::unless_luck;
 
 /// Rates are judged over this many fine slices, which have the length of a slice of the timeline.
 const WINDOW: usize = FineTimeline::PER_SLICE;

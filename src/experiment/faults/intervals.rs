@@ -1,10 +1,11 @@
 //! The times of faults, and their labels.
 
-use crate::trials::{CaseTrials, per_trial};
 use edgelag_core::base::{LocationIx, NamespaceIx, Span};
 use edgelag_core::case::{Case, Namespace};
 use edgelag_core::model::faults::{Fault, FaultEffect, FaultKind, Schedule};
 use edgelag_core::observe::{FaultPeriod, Observations};
+
+use crate::trials::{CaseTrials, per_trial};
 
 /// One occurrence of a fault.
 #[derive(Clone, PartialEq, Debug)]

@@ -4,8 +4,9 @@ mod baseline;
 pub(crate) mod intervals;
 pub(crate) mod recovery;
 
-use crate::trials::CaseTrials;
 use edgelag_core::base::NamespaceIx;
+
+use crate::trials::CaseTrials;
 use intervals::{FaultInterval, fault_intervals};
 use recovery::{Recovery, recoveries};
 

@@ -3,14 +3,15 @@
 
 use indexmap::IndexMap;
 
-use super::baseline::{FaultRecovery, fault_recoveries};
-use crate::trials::{CaseTrials, EffectiveSample, per_trial};
 use edgelag_core::base::NamespaceIx;
 use edgelag_core::case::{MetricName, MetricUnit, Stat};
 use edgelag_core::model::faults::Fault;
 use edgelag_core::stats::{
     CensoredDuration, Estimate, SampledEstimate, sampled_censored, sampled_ratio,
 };
+
+use super::baseline::{FaultRecovery, fault_recoveries};
+use crate::trials::{CaseTrials, EffectiveSample, per_trial};
 
 edgelag_core::named! {
     /// A metric of `recovery.csv`.

@@ -4,12 +4,13 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 
-use super::period::Period;
-use crate::faults::intervals::{fault_label, fault_locations};
 use edgelag_core::base::NamespaceIx;
 use edgelag_core::case::Case;
 use edgelag_core::model::faults::{Fault, FaultEffect};
 use edgelag_core::observe::FaultPeriod;
+
+use super::period::Period;
+use crate::faults::intervals::{fault_label, fault_locations};
 
 /// A period of a fault.
 #[derive(Clone, Debug, Serialize)]

@@ -21,12 +21,13 @@ pub use stores::{Held, Store, StoreKind};
 use serde::Serialize;
 use thiserror::Error;
 
-use crate::why::{ReadSelector, Selection, pick};
 use edgelag_core::base::{KeyId, NamespaceIx, Span, Time};
 use edgelag_core::case::Case;
 use edgelag_world::{
     History, Step, StepKind, TracedKey, TrialError, record_trial, trace_key, trace_key_until,
 };
+
+use crate::why::{ReadSelector, Selection, pick};
 use period::Period;
 use story::Story;
 

@@ -4,11 +4,12 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 
-use super::messages::RequestNumbers;
-use super::period::Period;
 use edgelag_core::base::{Failure, LocationIx, Time, Version};
 use edgelag_core::truth::{AnswerSource, Cause};
 use edgelag_world::{History, Outcome, Record, RequestTrace, Step, StepKind};
+
+use super::messages::RequestNumbers;
+use super::period::Period;
 
 /// An operation of a client. An update has two: a read, and a write after the answer.
 #[derive(Clone, Debug, Serialize)]

@@ -4,10 +4,11 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 
-use super::period::Period;
 use edgelag_core::base::{LocationIx, ReplicaIx, Time, Version};
 use edgelag_core::case::Namespace;
 use edgelag_world::{ReplicaChange, Step, StepKind, Tier};
+
+use super::period::Period;
 
 /// A replica or a cache.
 #[derive(Clone, Debug, Serialize)]

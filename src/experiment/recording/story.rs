@@ -3,10 +3,11 @@
 
 use std::collections::BTreeMap;
 
-use super::period::Period;
 use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, Span, Time};
 use edgelag_core::truth::Cause;
 use edgelag_world::{History, Outcome, Record};
+
+use super::period::Period;
 
 /// A part of a trial, seen from one key.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

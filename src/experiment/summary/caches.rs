@@ -1,11 +1,12 @@
 //! Caches: their hits, purges and capacity, and the load that they leave to the replicas.
 
-use super::scope_table::{ScopeTable, per_second};
-use crate::trials::{peaks, per_trial};
 use edgelag_core::case::{Case, Measure, MetricName, OpLabel, Stat};
 use edgelag_core::model::cache::Tier;
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::{BoundedCacheTally, LocationTally, Merge, NamespaceTally};
+
+use super::scope_table::{ScopeTable, per_second};
+use crate::trials::{peaks, per_trial};
 
 /// The metrics that each tier of caches has under its own names.
 struct TierMetrics {

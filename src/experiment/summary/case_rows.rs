@@ -1,6 +1,12 @@
 //! Which rows a case has, in the order of `summary.csv`. A subject adds no row where nothing was
 //! counted.
 
+use edgelag_core::base::{LocationIx, NamespaceIx};
+use edgelag_core::case::Namespace;
+use edgelag_core::model::workload::OpKind;
+use edgelag_core::observe::{LocationTally, NamespaceTally};
+use edgelag_core::stats::Resolution;
+
 use super::failures::{FailureMetrics, NamespaceFailures};
 use super::row::Row;
 use super::scope_table::ScopeTable;
@@ -10,11 +16,6 @@ use super::{
 };
 use crate::scope::Scope;
 use crate::trials::{CaseTrials, EffectiveSample, LongestStale, per_trial};
-use edgelag_core::base::{LocationIx, NamespaceIx};
-use edgelag_core::case::Namespace;
-use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::{LocationTally, NamespaceTally};
-use edgelag_core::stats::Resolution;
 
 /// The scopes that get rows.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -2,6 +2,8 @@
 
 use rustc_hash::FxHashMap;
 
+use edgelag_core::case::{Measure, MetricName, Phase, RowSelection};
+
 use super::case_rows::{Detail, case_rows};
 use super::failures::FailureMetrics;
 use super::row::Row;
@@ -9,7 +11,6 @@ use super::servers::{ServerTimeline, server_timelines};
 use super::uncertainty::{Sensitivity, mean_over_realisations, sensitivities};
 use crate::scope::Scope;
 use crate::trials::CaseTrials;
-use edgelag_core::case::{Measure, MetricName, Phase, RowSelection};
 
 /// The estimates of one case.
 #[derive(Clone, Debug)]

@@ -1,11 +1,12 @@
 //! Concurrent writes: lost updates, siblings, and timestamps in the wrong order.
 
-use super::scope_table::ScopeTable;
-use crate::trials::per_trial;
 use edgelag_core::case::{Measure, MetricName, Namespace, Stat};
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::{LocationTally, NamespaceTally};
 use edgelag_core::stats::Estimate;
+
+use super::scope_table::ScopeTable;
+use crate::trials::per_trial;
 
 /// Adds lost and overwritten updates. If replicas merge, an update of an old value is not lost: its
 /// version is kept as a sibling of those it had not seen.

@@ -2,10 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::row::Row;
-use super::scope_table::ScopeTable;
-use crate::scope::Scope;
-use crate::trials::{CaseTrials, EffectiveSample, per_trial};
 use edgelag_core::base::geography::great_circle_km;
 use edgelag_core::case::{Case, Measure, Namespace};
 use edgelag_core::model::price::{CostItem, MONTH, Price};
@@ -13,6 +9,11 @@ use edgelag_core::model::topology::Location;
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::NamespaceTally;
 use edgelag_core::stats::{SampledEstimate, sampled_ratio};
+
+use super::row::Row;
+use super::scope_table::ScopeTable;
+use crate::scope::Scope;
+use crate::trials::{CaseTrials, EffectiveSample, per_trial};
 
 /// Locations within this distance of each other count as zones of one region.
 const REGION_KM: f64 = 100.0;

@@ -5,12 +5,13 @@
 
 use std::iter::zip;
 
-use super::scope_table::{NANOS_PER_SECOND, ScopeTable};
-use crate::trials::per_trial;
 use edgelag_core::case::{Measure, MetricName, OpLabel, Stat, WRITE_KINDS};
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::LocationTally;
 use edgelag_core::stats::{Estimate, Histogram, SampledEstimate};
+
+use super::scope_table::{NANOS_PER_SECOND, ScopeTable};
+use crate::trials::per_trial;
 
 /// An estimated percentile.
 pub(super) struct Percentile {

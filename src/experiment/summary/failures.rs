@@ -3,13 +3,14 @@
 
 use std::collections::BTreeMap;
 
-use super::scope_table::ScopeTable;
-use crate::faults::recovery::recovery_estimates;
-use crate::trials::{CaseTrials, per_trial};
 use edgelag_core::base::Failure;
 use edgelag_core::case::{Case, Measure, MetricName};
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::{LocationTally, NamespaceTally, OpTally};
+
+use super::scope_table::ScopeTable;
+use crate::faults::recovery::recovery_estimates;
+use crate::trials::{CaseTrials, per_trial};
 
 /// Which failure metrics each namespace reports. They are the same in all cases of a run, so that
 /// cases can be compared.

@@ -1,16 +1,17 @@
 //! The flows of each client with steps: how many break and why, how long they take, and how often
 //! they repeat a step.
 
+use edgelag_core::base::Span;
+use edgelag_core::case::{Flow, Measure, MetricName, OpLabel, Stat};
+use edgelag_core::observe::{Break, FlowOutcomes, FlowTally};
+use edgelag_core::stats::Estimate;
+
 use super::durations;
 use super::incidents::{CountedPhase, phase_lengths, phases};
 use super::row::Row;
 use super::scope_table::ScopeTable;
 use crate::scope::Scope;
 use crate::trials::{CaseTrials, EffectiveSample, changes_per_trial, per_trial};
-use edgelag_core::base::Span;
-use edgelag_core::case::{Flow, Measure, MetricName, OpLabel, Stat};
-use edgelag_core::observe::{Break, FlowOutcomes, FlowTally};
-use edgelag_core::stats::Estimate;
 
 /// The rows of all flows over all locations.
 pub(super) fn overall_rows(outcome: &CaseTrials) -> Vec<Row> {

@@ -1,12 +1,6 @@
 //! What faults and peaks do to the operations of a namespace: the rows of each phase, the failures
 //! long after the last incident, and the longest time without an answer.
 
-use super::durations;
-use super::failures::{NamespaceFailures, metric_of};
-use super::row::Row;
-use super::scope_table::{NANOS_PER_SECOND, ScopeTable};
-use crate::scope::Scope;
-use crate::trials::{CaseTrials, EffectiveSample, has_unfinished_fault, per_trial};
 use edgelag_core::base::{Failure, Span};
 use edgelag_core::case::{Case, Measure, MetricName, OpLabel, Phase, Stage, Stat};
 use edgelag_core::model::workload::OpKind;
@@ -14,6 +8,13 @@ use edgelag_core::observe::{IncidentTally, NamespaceTally, PhaseTally, Unanswere
 use edgelag_core::stats::{
     CensoredDuration, Estimate, SampledEstimate, sampled_censored, sampled_ratio,
 };
+
+use super::durations;
+use super::failures::{NamespaceFailures, metric_of};
+use super::row::Row;
+use super::scope_table::{NANOS_PER_SECOND, ScopeTable};
+use crate::scope::Scope;
+use crate::trials::{CaseTrials, EffectiveSample, has_unfinished_fault, per_trial};
 
 /// A phase of a case, and where tallies have its counts.
 pub(super) struct CountedPhase {

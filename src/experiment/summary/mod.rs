@@ -24,9 +24,10 @@ mod utilisation;
 
 use rustc_hash::FxHashMap;
 
+use edgelag_core::case::{Measure, MetricName};
+
 use crate::scope::Scope;
 use crate::trials::CaseTrials;
-use edgelag_core::case::{Measure, MetricName};
 
 pub use case_summary::{CaseSummary, TrialRows};
 pub use failures::FailureMetrics;

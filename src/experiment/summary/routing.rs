@@ -1,11 +1,12 @@
 //! The price of fresh reads at replicas: reads that go to the primary, and reads that wait.
 
-use super::scope_table::{NANOS_PER_SECOND, ScopeTable};
-use crate::trials::per_trial;
 use edgelag_core::base::NamespaceIx;
 use edgelag_core::case::{Measure, MetricName};
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::LocationTally;
+
+use super::scope_table::{NANOS_PER_SECOND, ScopeTable};
+use crate::trials::per_trial;
 
 /// Adds both shares, also if they cannot be above 0, so that a remedy can be compared with the case
 /// without it.

@@ -1,10 +1,11 @@
 //! One estimate of the summary, and what identifies it.
 
-use crate::scope::Scope;
 use edgelag_core::case::{
     EACH_LOCATION, Measure, MetricName, MetricUnit, OpLabel, Phase, RowSelection, Stat,
 };
 use edgelag_core::stats::{Estimate, SampledEstimate, TrialVariation};
+
+use crate::scope::Scope;
 
 /// Identifies an estimate within a case. Estimates of different cases with the same key can be
 /// compared.

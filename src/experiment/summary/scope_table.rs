@@ -1,10 +1,11 @@
 //! Turns the counts of trials into the rows of one scope.
 
+use edgelag_core::case::{Case, Measure, MetricName, OpLabel, Stat};
+use edgelag_core::stats::{Estimate, SampledEstimate, sampled_ratio};
+
 use super::row::Row;
 use crate::scope::Scope;
 use crate::trials::{EffectiveSample, per_trial};
-use edgelag_core::case::{Case, Measure, MetricName, OpLabel, Stat};
-use edgelag_core::stats::{Estimate, SampledEstimate, sampled_ratio};
 
 /// Trials count time in nanoseconds; rows have seconds.
 pub(super) const NANOS_PER_SECOND: f64 = 1e9;

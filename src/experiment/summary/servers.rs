@@ -1,15 +1,16 @@
 //! The servers and the outgoing link of a location, which all namespaces share.
 
+use edgelag_core::case::{Measure, MetricName, OpLabel, Stat};
+use edgelag_core::model::site::StationSpec;
+use edgelag_core::observe::{SiteTally, TimedSlice};
+use edgelag_core::stats::{Estimate, ratio};
+
 use super::row::Row;
 use super::scope_table::{NANOS_PER_SECOND, ScopeTable};
 use super::{durations, incidents, utilisation};
 use crate::curves::{TimelineMetric, TimelinePoint};
 use crate::scope::Scope;
 use crate::trials::{CaseTrials, EffectiveSample, per_trial};
-use edgelag_core::case::{Measure, MetricName, OpLabel, Stat};
-use edgelag_core::model::site::StationSpec;
-use edgelag_core::observe::{SiteTally, TimedSlice};
-use edgelag_core::stats::{Estimate, ratio};
 
 /// The load of the servers of one location over simulated time.
 #[derive(Clone, Debug)]

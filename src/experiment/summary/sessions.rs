@@ -1,12 +1,13 @@
 //! Session guarantees and read-backs.
 
-use super::durations;
-use super::scope_table::ScopeTable;
-use crate::trials::per_trial;
 use edgelag_core::case::{Measure, MetricName, OpLabel};
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::{GuaranteeTally, LocationTally, NamespaceTally};
 use edgelag_core::truth::Guarantee;
+
+use super::durations;
+use super::scope_table::ScopeTable;
+use crate::trials::per_trial;
 
 /// Adds the share of stale read-backs, and the shares of reads and writes of sessions that violated
 /// each guarantee.

@@ -1,10 +1,11 @@
 //! What reads return: how many are stale, by how many versions, and for which keys.
 
-use super::scope_table::ScopeTable;
-use crate::trials::per_trial;
 use edgelag_core::case::{Measure, MetricName};
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::{LocationTally, NamespaceTally};
+
+use super::scope_table::ScopeTable;
+use crate::trials::per_trial;
 
 /// Adds how the versions that an operation returned compare with the commits.
 pub(super) fn add_staleness(table: &mut ScopeTable, op: OpKind, tallies: &[&LocationTally]) {

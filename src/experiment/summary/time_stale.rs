@@ -1,14 +1,15 @@
 //! How long values stay stale.
 
-use super::durations::{self, Percentile};
-use super::scope_table::{NANOS_PER_SECOND, ScopeTable};
-use crate::trials::{LongestStale, per_trial};
 use edgelag_core::base::NamespaceIx;
 use edgelag_core::case::{Measure, MetricName, OpLabel, Stat};
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::{LocationTally, NamespaceTally, WeightSums};
 use edgelag_core::stats::{Estimate, Histogram, Redistribution, Resolution};
 use edgelag_scenario::serves_expired_values;
+
+use super::durations::{self, Percentile};
+use super::scope_table::{NANOS_PER_SECOND, ScopeTable};
+use crate::trials::{LongestStale, per_trial};
 
 /// Percentiles that are closer than this factor may lie in the same bucket of a histogram.
 const SAME_BUCKET: f64 = 1.01;

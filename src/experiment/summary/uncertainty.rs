@@ -2,10 +2,11 @@
 
 use rustc_hash::FxHashMap;
 
-use super::row::{Row, RowKey};
-use crate::trials::{CaseTrials, per_trial};
 use edgelag_core::case::{Stat, UncertainInput};
 use edgelag_core::stats::{ExplainedShare, explained_shares};
+
+use super::row::{Row, RowKey};
+use crate::trials::{CaseTrials, per_trial};
 
 /// With fewer trials, there is no lowest and highest tenth of the realisations.
 const MIN_TRIALS_FOR_SENSITIVITY: usize = 10;

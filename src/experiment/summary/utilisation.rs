@@ -12,13 +12,14 @@
 
 use std::ops::Range;
 
-use super::incidents::CountedPhase;
-use super::scope_table::{NANOS_PER_SECOND, ScopeTable};
-use crate::trials::{CaseTrials, per_trial};
 use edgelag_core::base::LocationIx;
 use edgelag_core::case::{Case, Measure, Stage};
 use edgelag_core::observe::{SLICES, SiteTally};
 use edgelag_core::stats::{SampledEstimate, sampled_ratio};
+
+use super::incidents::CountedPhase;
+use super::scope_table::{NANOS_PER_SECOND, ScopeTable};
+use crate::trials::{CaseTrials, per_trial};
 
 /// The lengths of the periods that compete for the peak, in slices of the timeline or in seconds.
 const PERIOD_SLICES: [usize; 3] = [10, 3, 1];

@@ -1,10 +1,11 @@
 //! Edge caches with a TTL in front of a single replica, with or without purges.
 
-use super::cycles::{Cycle, EdgeCaches};
-use super::{Expected, Formula};
 use edgelag_core::base::NamespaceIx;
 use edgelag_core::case::{Case, FlowStep, Measure, MetricName};
 use edgelag_core::model::workload::OpKind;
+
+use super::cycles::{Cycle, EdgeCaches};
+use super::{Expected, Formula};
 
 const SYMBOLS: &str = "for each key and location: λ reads and μ writes per second, T the TTL, D \
                        the duration of a fetch";

@@ -4,8 +4,6 @@
 //! read fetches it again. Reads are a Poisson process, so the share of reads in a state is the
 //! share of time in it (PASTA).
 
-use super::NANOS_PER_SECOND;
-use super::clients::{KeyClass, PoissonClients, key_classes};
 use edgelag_core::base::math::{exp, exp_m1};
 use edgelag_core::base::{LocationIx, NamespaceIx, Span};
 use edgelag_core::case::{Case, Namespace};
@@ -13,6 +11,9 @@ use edgelag_core::model::cache::{PurgeBy, PurgeSpec, TierSpec, TtlFrom};
 use edgelag_core::model::network::{Leg, MeanDelays};
 use edgelag_core::model::replication::{ExchangeKind, PossibleRoute, Route};
 use edgelag_core::model::workload::OpKind;
+
+use super::NANOS_PER_SECOND;
+use super::clients::{KeyClass, PoissonClients, key_classes};
 
 /// Maximum number of keys times locations, so that formulas take no longer than the simulation.
 const MAX_CYCLES: usize = 1_000_000;

@@ -3,13 +3,14 @@
 //! Each entry stays for the same time t after its last read (LRU) or after its fetch (FIFO). In a
 //! large cache, this time hardly varies. It follows from the number of entries that fit.
 
-use super::cycles::{Cycle, EdgeCaches};
-use super::{Expected, Formula};
 use edgelag_core::base::math::exp;
 use edgelag_core::base::{LocationIx, NamespaceIx};
 use edgelag_core::case::{Case, Measure};
 use edgelag_core::model::cache::{EvictionSpec, Limit};
 use edgelag_scenario::TURNOVERS;
+
+use super::cycles::{Cycle, EdgeCaches};
+use super::{Expected, Formula};
 
 const LRU: Formula = Formula {
     expression: "≈ (1 − e^(−λt)) / (1 + λD e^(−λt))",

@@ -2,8 +2,6 @@
 
 use itertools::Itertools;
 
-use super::clients::{PoissonClients, key_classes};
-use super::{Expected, Formula};
 use edgelag_core::base::math::exp_m1;
 use edgelag_core::base::{LocationIx, NamespaceIx, Span};
 use edgelag_core::case::{Case, Measure, MetricName};
@@ -12,6 +10,9 @@ use edgelag_core::model::conflicts::UpdatesSpec;
 use edgelag_core::model::network::Leg;
 use edgelag_core::model::replication::Policy;
 use edgelag_core::model::workload::OpKind;
+
+use super::clients::{PoissonClients, key_classes};
+use super::{Expected, Formula};
 
 const KEPT: Formula = Formula {
     expression: "1 / (1 + LD)",

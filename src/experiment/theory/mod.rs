@@ -10,10 +10,11 @@ mod order_statistics;
 mod queues;
 mod quorums;
 
-use crate::scope::Scope;
-use crate::summary::{CaseSummary, Row};
 use edgelag_core::base::NamespaceIx;
 use edgelag_core::case::{Case, Measure, Namespace};
+
+use crate::scope::Scope;
+use crate::summary::{CaseSummary, Row};
 
 const NANOS_PER_SECOND: f64 = 1e9;
 

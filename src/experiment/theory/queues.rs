@@ -2,14 +2,15 @@
 
 use itertools::Itertools;
 
-use super::clients::PoissonClients;
-use super::{Expected, Formula, NANOS_PER_SECOND};
-use crate::scope::Scope;
 use edgelag_core::base::math::ln;
 use edgelag_core::base::{LocationIx, NamespaceIx};
 use edgelag_core::case::{Case, Measure, MetricName, Stat};
 use edgelag_core::model::site::{ServiceKind, StationSpec};
 use edgelag_core::model::workload::OpKind;
+
+use super::clients::PoissonClients;
+use super::{Expected, Formula, NANOS_PER_SECOND};
+use crate::scope::Scope;
 
 const SYMBOLS: &str = "λ requests per second, c servers that each complete μ per second, C(c, λ/μ) \
                        the probability of waiting";

@@ -3,17 +3,18 @@
 
 use itertools::Itertools;
 
-use super::clients::PoissonClients;
-use super::order_statistics::{
-    KthFastest, RoundTrip, binomial, integral, nearly_equal, nudged, power,
-};
-use super::{Expected, Formula, NANOS_PER_SECOND};
 use edgelag_core::base::math::{exp, ln};
 use edgelag_core::base::{LocationIx, NamespaceIx};
 use edgelag_core::case::{Case, Measure, MetricName, Namespace, Stat};
 use edgelag_core::model::network::Leg;
 use edgelag_core::model::replication::{Policy, QuorumSizes};
 use edgelag_core::model::workload::OpKind;
+
+use super::clients::PoissonClients;
+use super::order_statistics::{
+    KthFastest, RoundTrip, binomial, integral, nearly_equal, nudged, power,
+};
+use super::{Expected, Formula, NANOS_PER_SECOND};
 
 const FRESH: Formula = Formula {
     expression: "1 − E[e^(−wRc)] E[e^(−w Σ r)]",

@@ -1,10 +1,11 @@
 //! The finished trials of a case, from which all estimates are made.
 
-use super::plan::Plan;
 use edgelag_core::case::Case;
 use edgelag_core::observe::{LocationTally, NamespaceTally, Observations, SiteTally};
 use edgelag_core::stats::InterimAnalyses;
 use edgelag_world::Execution;
+
+use super::plan::Plan;
 
 /// The finished trials of one case, in order.
 pub struct CaseTrials<'a> {

@@ -1,9 +1,10 @@
 //! Counts the changes that put a flow to the test. A read can miss the version that it requires
 //! only after one, however many flows there are.
 
-use super::case_trials::{CaseTrials, per_trial};
 use edgelag_core::case::{Case, Flow, ItemKey};
 use edgelag_core::observe::{FlowTally, Observations};
+
+use super::case_trials::{CaseTrials, per_trial};
 
 /// For each trial, the measured changes of the keys whose versions the flow compares. Of several
 /// comparisons, that with the fewest changes counts. `None` if it compares nothing that changes.

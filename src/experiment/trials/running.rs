@@ -4,11 +4,12 @@ use std::sync::{Mutex, PoisonError};
 
 use thiserror::Error;
 
-use super::plan::{Plan, TrialId};
 use edgelag_core::base::parallel::{self, Pool, ThreadError};
 use edgelag_core::case::Case;
 use edgelag_core::observe::Observations;
 use edgelag_world::{Execution, OnProgress, Overrun, TrialError, run_trial};
+
+use super::plan::{Plan, TrialId};
 
 /// An error that prevents a run.
 #[derive(Debug, Error)]

@@ -4,10 +4,6 @@ use std::collections::BTreeMap;
 
 use itertools::Itertools;
 
-use super::explanation::TrialContext;
-use super::facts::ReadHistory;
-use super::remedy::{Remedy, Timer};
-use super::selection::overdue;
 use edgelag_core::base::{NamespaceIx, Probability, Span};
 use edgelag_core::case::{Adjustable, Namespace};
 use edgelag_core::model::cache::{PurgeSpec, Tier, TierSpec};
@@ -19,6 +15,11 @@ use edgelag_core::model::replication::{
 use edgelag_core::truth::Cause;
 use edgelag_scenario::{SingleCase, quoted};
 use edgelag_world::History;
+
+use super::explanation::TrialContext;
+use super::facts::ReadHistory;
+use super::remedy::{Remedy, Timer};
+use super::selection::overdue;
 
 /// A duration is tested at a tenth and at a half of its value.
 const DIVISORS: [u64; 2] = [10, 2];

@@ -1,11 +1,12 @@
 //! Judges a remedy: compares the figures of a case without and with it, over the same trials.
 
-use super::target::Target;
-use crate::decision::figures::{FigureValue, Figures, Missing};
-use crate::trials::MAX_ANALYSES;
 use edgelag_core::case::{Case, Figure, Goal};
 use edgelag_core::stats::{Estimate, InterimAnalyses, interim_difference};
 use edgelag_core::truth::Cause;
+
+use super::target::Target;
+use crate::decision::figures::{FigureValue, Figures, Missing};
+use crate::trials::MAX_ANALYSES;
 
 /// The share of the target has changed if it is this much lower or higher, relative to its value.
 const MIN_EFFECT: f64 = 0.05;

@@ -1,13 +1,14 @@
 //! The explanation of one stale read, and the trial that it belongs to.
 
-use super::facts::ReadHistory;
-use super::selection::SelectedRead;
-use crate::decision::decisive_values::{Assumption, Staleness, SystemValues};
 use edgelag_core::base::SourceFile;
 use edgelag_core::case::Case;
 use edgelag_core::truth::Cause;
 use edgelag_scenario::SingleCase;
 use edgelag_world::{History, HypotheticalRead, Question, Record, ask, trace_key};
+
+use super::facts::ReadHistory;
+use super::selection::SelectedRead;
+use crate::decision::decisive_values::{Assumption, Staleness, SystemValues};
 
 /// Remedies need dozens of trials, and only their large effects matter. So their samples have
 /// this many operations, unless no true sample is that small.

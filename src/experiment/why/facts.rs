@@ -1,18 +1,19 @@
 //! Reconstructs what happened to a stale read, from the trace of its key and the history of its
 //! trial.
 
-use super::holdings::{Miss, ReplicaReceipt};
-use super::missed_write::{MissedWrite, RequiredReplies, committed, keep_first};
-use super::numbers::VersionNumbers;
-use super::routing::ServingLocation;
-use super::selection::overdue;
-use super::value_path::{ServedValue, ValuePath};
 use edgelag_core::base::{Span, Time, Version};
 use edgelag_core::case::{Case, Namespace};
 use edgelag_core::model::cache::Snapshot;
 use edgelag_core::truth::{AnswerSource, Cause};
 use edgelag_scenario::{SingleCase, quoted};
 use edgelag_world::{History, Outcome, Record, RequestTrace, Step, StepKind};
+
+use super::holdings::{Miss, ReplicaReceipt};
+use super::missed_write::{MissedWrite, RequiredReplies, committed, keep_first};
+use super::numbers::VersionNumbers;
+use super::routing::ServingLocation;
+use super::selection::overdue;
+use super::value_path::{ServedValue, ValuePath};
 
 /// The reconstructed events.
 #[derive(Clone, Debug)]

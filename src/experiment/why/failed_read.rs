@@ -1,9 +1,10 @@
 //! What is known about a read that failed.
 
-use super::selection::{ReadSelector, TIME_TOLERANCE};
 use edgelag_core::base::{Span, Time};
 use edgelag_core::observe::FaultPeriod;
 use edgelag_world::{History, Record};
+
+use super::selection::{ReadSelector, TIME_TOLERANCE};
 
 /// One of the failed reads of a trial.
 #[derive(Clone, Debug)]

@@ -10,17 +10,18 @@ use std::collections::BTreeMap;
 use itertools::Itertools;
 use toml::Table;
 
-use super::candidates::{Candidate, Symptom, candidates};
-use super::explanation::TrialContext;
-use super::pilot::{Pilot, TOO_EARLY};
-use super::remedy::{Remedy, StepChange};
-use super::step_edits::{RoundTime, StepEdits};
 use edgelag_core::base::{FlowIx, NamespaceIx, Span};
 use edgelag_core::case::{Case, Flow, FlowStep};
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::Break;
 use edgelag_scenario::quoted;
 use edgelag_world::History;
+
+use super::candidates::{Candidate, Symptom, candidates};
+use super::explanation::TrialContext;
+use super::pilot::{Pilot, TOO_EARLY};
+use super::remedy::{Remedy, StepChange};
+use super::step_edits::{RoundTime, StepEdits};
 
 /// The retries that are proposed. Their waits double.
 const RETRIES: u8 = 3;

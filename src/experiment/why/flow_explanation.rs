@@ -1,17 +1,18 @@
 //! Reconstructs why a flow broke: the write that only one of two steps saw, and why the other one
 //! did not.
 
+use edgelag_core::base::{Time, Version};
+use edgelag_core::case::Case;
+use edgelag_core::observe::{Break, FaultPeriod};
+use edgelag_scenario::SingleCase;
+use edgelag_world::{BrokenFlow, History, Record, trace_key_until};
+
 use super::facts::ReadHistory;
 use super::failed_read::{ActiveFault, active_during};
 use super::flow_selection::SelectedFlow;
 use super::missed_write::committed;
 use super::numbers::VersionNumbers;
 use super::selection::overdue;
-use edgelag_core::base::{Time, Version};
-use edgelag_core::case::Case;
-use edgelag_core::observe::{Break, FaultPeriod};
-use edgelag_scenario::SingleCase;
-use edgelag_world::{BrokenFlow, History, Record, trace_key_until};
 
 /// The story of one broken flow.
 #[derive(Debug)]

@@ -2,10 +2,11 @@
 
 use std::cmp::Reverse;
 
-use super::selection::{ReadSelector, overdue, weighted_median};
 use edgelag_core::base::{FlowIx, Span};
 use edgelag_core::observe::{Break, FlowTally};
 use edgelag_world::BrokenFlow;
+
+use super::selection::{ReadSelector, overdue, weighted_median};
 
 /// A selected broken flow.
 #[derive(Clone, Debug)]

@@ -1,9 +1,10 @@
 //! What each replica held when, compared with the write that a read missed.
 
-use super::numbers::VersionNumbers;
 use edgelag_core::base::{LocationIx, ReplicaIx, Time, Version};
 use edgelag_core::truth::Loss;
 use edgelag_world::{Step, StepKind};
+
+use super::numbers::VersionNumbers;
 
 /// A version that a replica stores from a time on.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

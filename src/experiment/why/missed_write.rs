@@ -2,13 +2,14 @@
 
 use std::collections::BTreeSet;
 
-use super::numbers::VersionNumbers;
-use super::value_path::ValuePath;
 use edgelag_core::base::{LocationIx, ReplicaIx, Time};
 use edgelag_core::case::Namespace;
 use edgelag_core::model::replication::{Ack, Message, ReplicationSpec, Scope};
 use edgelag_scenario::{SingleCase, quoted};
 use edgelag_world::{Outcome, Payload, Record, RequestTrace, Step, StepKind};
+
+use super::numbers::VersionNumbers;
+use super::value_path::ValuePath;
 
 /// The first write that a read missed.
 #[derive(Clone, Debug)]

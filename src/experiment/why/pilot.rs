@@ -1,12 +1,13 @@
 //! A few trials that show where a flow breaks, and how long to wait or to keep so that it does not.
 
-use super::explanation::TrialContext;
-use crate::trials::TimeLimit;
 use edgelag_core::base::{FlowIx, Span};
 use edgelag_core::case::OpLabel;
 use edgelag_core::observe::{Break, FlowTally, Merge, StepTally};
 use edgelag_core::stats::Histogram;
 use edgelag_world::{Execution, run_trial};
+
+use super::explanation::TrialContext;
+use crate::trials::TimeLimit;
 
 /// The causes that waiting can remove.
 pub(super) const TOO_EARLY: [Break; 2] = [Break::TooOld, Break::OwnMissed];

@@ -2,13 +2,14 @@
 
 use std::ops::Range;
 
-use super::error::{NameKind, WhyError};
-use super::selection::ReadSelector;
 use edgelag_core::base::{FlowIx, KeyId, LocationIx, NamespaceIx, Span, Time};
 use edgelag_core::case::{Case, Trace};
 use edgelag_core::model::topology::locations_named;
 use edgelag_scenario::Scenario;
 use edgelag_scenario::text::{escape, parse_quantity};
+
+use super::error::{NameKind, WhyError};
+use super::selection::ReadSelector;
 
 /// Which stale reads or broken flows to explain. The default is a typical broken flow in the first
 /// trial of the first case that has any, or else the most overdue stale read. Remedies are ranked

@@ -6,6 +6,12 @@
 
 use std::cmp::Ordering;
 
+use edgelag_core::base::{FlowIx, parallel};
+use edgelag_core::case::{Case, Figure};
+use edgelag_core::stats::{Estimate, InterimAnalyses};
+use edgelag_core::truth::Cause;
+use edgelag_world::{Execution, History, OnProgress, TrialError, run_trial};
+
 use super::candidates::{Candidate, Symptom, candidates};
 use super::effect::{
     BeforeAndAfter, Effect, FigureChange, Judgement, MissedGoal, asked_figures, flow_times,
@@ -20,11 +26,6 @@ use super::target::Target;
 use crate::decision::figures::{FigureValue, Figures};
 use crate::summary::{Summary, summarise, summarise_overall};
 use crate::trials::CaseTrials;
-use edgelag_core::base::{FlowIx, parallel};
-use edgelag_core::case::{Case, Figure};
-use edgelag_core::stats::{Estimate, InterimAnalyses};
-use edgelag_core::truth::Cause;
-use edgelag_world::{Execution, History, OnProgress, TrialError, run_trial};
 
 /// Fewer trials of a remedy would give intervals too wide to rank it.
 const MIN_TRIALS: u32 = 4;

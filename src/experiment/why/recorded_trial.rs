@@ -1,6 +1,13 @@
 //! From a query to its answer: repeats a trial, selects reads or flows of it, explains them, and
 //! plans the remedies. The command and the library both take this way.
 
+use edgelag_core::base::{FlowIx, Time};
+use edgelag_core::case::Case;
+use edgelag_core::model::workload::OpKind;
+use edgelag_core::observe::{FaultPeriod, FlowTally};
+use edgelag_scenario::{Scenario, SingleCase};
+use edgelag_world::{History, Record, record_trial};
+
 use super::error::WhyError;
 use super::explanation::{Explanation, FilesOfAny, TrialContext};
 use super::failed_read::FailedRead;
@@ -9,12 +16,6 @@ use super::flow_selection::{SelectedFlow, most_broken, pick_flows};
 use super::query::WhyQuery;
 use super::ranking::{Budget, RemedyPlan};
 use super::selection::{ReadSelector, SelectedRead, Selection, pick};
-use edgelag_core::base::{FlowIx, Time};
-use edgelag_core::case::Case;
-use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::{FaultPeriod, FlowTally};
-use edgelag_scenario::{Scenario, SingleCase};
-use edgelag_world::{History, Record, record_trial};
 
 /// Memory for each operation of a trial while it is recorded, in bytes.
 const BYTES_PER_OPERATION: f64 = 300.0;

@@ -1,14 +1,15 @@
 //! Explains one typical broken flow for the report page of a run. It takes little time compared
 //! with the run: it tests no remedies, and may repeat only the beginning of a trial.
 
-use super::flow_explanation::{Evidence, FlowExplanation};
-use super::flow_selection::{most_broken, pick_flows};
-use super::selection::ReadSelector;
-use crate::trials::CaseTrials;
 use edgelag_core::base::{FlowIx, Span, Time};
 use edgelag_core::observe::FaultPeriod;
 use edgelag_scenario::Scenario;
 use edgelag_world::record_trial_until;
+
+use super::flow_explanation::{Evidence, FlowExplanation};
+use super::flow_selection::{most_broken, pick_flows};
+use super::selection::ReadSelector;
+use crate::trials::CaseTrials;
 
 /// The explanation may simulate this share of the operations of the run.
 const MAX_SHARE: f64 = 0.1;

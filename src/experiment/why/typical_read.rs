@@ -1,16 +1,17 @@
 //! Explains one typical stale read for the report page of a run. It takes little time compared with
 //! the run: it tests no remedies, and simulates one key until a write to it was visible everywhere.
 
-use super::explanation::Explanation;
-use super::facts::ReadHistory;
-use super::selection::{pick_typical, weighted_median};
-use crate::trials::CaseTrials;
 use edgelag_core::base::{KeyId, NamespaceIx, Span, Time};
 use edgelag_core::case::{Case, Population};
 use edgelag_core::observe::SpreadWrite;
 use edgelag_core::truth::Cause;
 use edgelag_scenario::Scenario;
 use edgelag_world::{Record, trace_key_alone, trace_key_until};
+
+use super::explanation::Explanation;
+use super::facts::ReadHistory;
+use super::selection::{pick_typical, weighted_median};
+use crate::trials::CaseTrials;
 
 /// A key of a finished trial that probably has stale reads.
 #[derive(Clone, PartialEq, Eq, Debug)]

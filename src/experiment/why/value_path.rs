@@ -1,12 +1,13 @@
 //! Follows the value that a read returned back through the caches to the replicas.
 
-use super::routing::ServingLocation;
 use edgelag_core::base::{LocationIx, ReplicaIx, Span, Time, Version};
 use edgelag_core::case::Namespace;
 use edgelag_core::model::cache::Snapshot;
 use edgelag_core::model::replication::Message;
 use edgelag_core::truth::AnswerSource;
 use edgelag_world::{Payload, RequestTrace, Step, StepKind, Tier};
+
+use super::routing::ServingLocation;
 
 /// The path of a value from the replicas to a read.
 #[derive(Clone, Debug, Default)]

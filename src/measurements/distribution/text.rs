@@ -1,9 +1,10 @@
 //! A distribution in words, and as the value of a key in a scenario.
 
+use itertools::Itertools;
+
 use edgelag_core::base::Span;
 use edgelag_core::base::words::{pluralize, quoted};
 use edgelag_core::dist::Percentiles;
-use itertools::Itertools;
 
 use super::knots::knots;
 use super::{Bucket, Distribution, Source, percentile_name};

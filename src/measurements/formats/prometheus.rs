@@ -3,10 +3,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use edgelag_core::base::words::pluralize;
 use itertools::Itertools;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
+
+use edgelag_core::base::words::pluralize;
 
 use crate::distribution::Frequency;
 use crate::error::Defect;

@@ -2,9 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use itertools::Itertools;
+
 use edgelag_core::base::words::pluralize;
 use edgelag_core::model::topology::find;
-use itertools::Itertools;
 
 use super::writer::{Writer, toml_string};
 use crate::file::Source;

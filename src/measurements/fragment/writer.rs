@@ -4,10 +4,11 @@
 
 use std::collections::BTreeSet;
 
+use toml_writer::{ToTomlValue, TomlStringBuilder};
+
 use edgelag_core::base::words::quoted;
 use edgelag_core::model::topology::find;
 use edgelag_scenario::text::escape;
-use toml_writer::{ToTomlValue, TomlStringBuilder};
 
 use crate::places::Places;
 

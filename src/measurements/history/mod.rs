@@ -8,10 +8,11 @@ mod versions;
 
 use std::fmt;
 
-use edgelag_core::base::words::pluralize;
-use edgelag_core::model::workload::OpKind;
 use indexmap::IndexSet;
 use thiserror::Error;
+
+use edgelag_core::base::words::pluralize;
+use edgelag_core::model::workload::OpKind;
 
 use rows::{Row, RowReader, Status};
 

@@ -3,8 +3,9 @@
 use std::io::{Cursor, SeekFrom};
 
 use csv::{Position, Reader, ReaderBuilder, StringRecord};
-use edgelag_core::model::workload::OpKind;
 use serde::Deserialize;
+
+use edgelag_core::model::workload::OpKind;
 
 use super::{HistoryError, Problem};
 

@@ -3,8 +3,9 @@
 use std::io::{Cursor, SeekFrom};
 
 use csv::{Position, StringRecord, Trim};
-use edgelag_core::base::words::pluralize;
 use serde::Deserialize;
+
+use edgelag_core::base::words::pluralize;
 
 use super::{LineCount, Skip, read_lines};
 

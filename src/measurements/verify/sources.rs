@@ -1,7 +1,8 @@
 //! The writes from which a read can have its value.
 
-use edgelag_core::model::workload::OpKind;
 use rustc_hash::FxHashMap;
+
+use edgelag_core::model::workload::OpKind;
 
 use crate::history::{Name, Record};
 

@@ -1,8 +1,9 @@
 //! Which figures depend on what a preset assumes, in words.
 
-use edgelag_experiment::{Aspect, Assuming, Assumption, MAX_NAMED};
 use indexmap::IndexMap;
 use itertools::Itertools;
+
+use edgelag_experiment::{Aspect, Assuming, Assumption, MAX_NAMED};
 
 use super::text::{list, list_with};
 use super::wording::Wording;

@@ -1,10 +1,11 @@
 //! The verdict on several cases with goals or an objective, in words.
 
+use unicode_width::UnicodeWidthStr;
+
 use edgelag_core::case::{Cities, Figure, Objective, Unit};
 use edgelag_experiment::{
     Choice, Drawback, MAX_NAMED, Miss, Pick, Profile, Status, is_clearly_worse,
 };
-use unicode_width::UnicodeWidthStr;
 
 use super::statement::Statement;
 use super::text::{WIDTH, list};

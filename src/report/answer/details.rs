@@ -2,11 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use edgelag_core::case::{Better, Case};
-use edgelag_scenario::{Scenario, SystemValue};
 use indexmap::IndexMap;
 use itertools::Itertools;
 use serde::{Deserialize, Serialize};
+
+use edgelag_core::case::{Better, Case};
+use edgelag_scenario::{Scenario, SystemValue};
 
 use super::DecidedRun;
 use super::flow_tables::by_step_and_cause;

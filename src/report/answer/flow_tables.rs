@@ -1,10 +1,11 @@
 //! What tables say about flows beyond their figures: the times that each of several cases needs,
 //! and the breaks of a single case by step and cause.
 
+use itertools::Itertools;
+
 use edgelag_core::case::{Figure, Selection};
 use edgelag_core::observe::Break;
 use edgelag_experiment::{FlowAdvice, Profile, StepTime, TimeSetting, TimeToChoose};
-use itertools::Itertools;
 
 use super::names::quoted;
 use super::table::{Table, TableCell, TableColumn, TableRow};

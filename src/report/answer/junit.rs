@@ -1,8 +1,9 @@
 //! The goals as JUnit XML, which CI services show as tests.
 
+use maud::{Markup, PreEscaped, html};
+
 use edgelag_experiment::{Check, Profile, Status};
 use edgelag_scenario::text::escape;
-use maud::{Markup, PreEscaped, html};
 
 use super::wording::{
     Undecided, Wording, advice_and_reason, exceeded_limit, goal_in_brackets, label,

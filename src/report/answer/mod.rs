@@ -28,10 +28,11 @@ mod uncertainty;
 mod warnings;
 mod wording;
 
+use serde::{Deserialize, Serialize};
+
 use edgelag_core::case::{Case, Figure};
 use edgelag_experiment::{Decision, Profile, Results, Verdict};
 use edgelag_scenario::Scenario;
-use serde::{Deserialize, Serialize};
 
 use legend::symbols;
 use names::Names;

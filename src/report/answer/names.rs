@@ -1,11 +1,12 @@
 //! The reader's names for cases and places: "Workers KV", "TTL 60 s", "Frankfurt".
 
+use itertools::Itertools;
+
 use edgelag_core::case::{Case, FlowStep, Population, Stream, SweepAxis};
 use edgelag_core::model::topology;
 use edgelag_experiment::{Decision, MAX_NAMED};
 use edgelag_scenario::text::escape;
 use edgelag_scenario::{Scenario, preset_named};
-use itertools::Itertools;
 
 use super::text::list_with;
 use crate::text::names::city;

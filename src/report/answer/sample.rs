@@ -2,8 +2,9 @@
 
 use itertools::Itertools;
 
-use crate::text::numbers::{amount, count, range};
 use edgelag_core::case::{Case, Figure};
+
+use crate::text::numbers::{amount, count, range};
 
 /// What each trial of these cases simulates, such as `210,000 keys over 9 min of each trial
 /// stand for all traffic`; `None` if no case is sampled.

@@ -1,9 +1,10 @@
 //! One figure for each combination of two settings.
 
-use edgelag_core::case::Selection;
-use edgelag_experiment::Status;
 use indexmap::IndexSet;
 use serde::{Deserialize, Serialize};
+
+use edgelag_core::case::Selection;
+use edgelag_experiment::Status;
 
 use super::table::{Mark, TableCell, TableColumn, TableRow};
 use super::tables::{is_constant, table_of_cases};

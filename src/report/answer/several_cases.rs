@@ -1,8 +1,9 @@
 //! The verdict on several cases without goals, in words.
 
+use indexmap::IndexMap;
+
 use edgelag_core::case::{Figure, Selection};
 use edgelag_experiment::{Extremes, Incidents, Trend};
-use indexmap::IndexMap;
 
 use super::statement::{Leaders, Statement};
 use super::wording::Wording;

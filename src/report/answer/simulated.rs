@@ -3,6 +3,10 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
+use indexmap::IndexMap;
+use itertools::Itertools;
+use serde::{Deserialize, Serialize};
+
 use edgelag_core::base::{LocationIx, Span, Time};
 use edgelag_core::case::{
     Case, Figure, Flow, FlowStep, Incident, IncidentKind, Namespace, Stream, Timing,
@@ -14,9 +18,6 @@ use edgelag_core::model::replication::Policy;
 use edgelag_core::model::topology;
 use edgelag_core::model::workload::ArrivalProcess;
 use edgelag_experiment::{Choice, Verdict};
-use indexmap::IndexMap;
-use itertools::Itertools;
-use serde::{Deserialize, Serialize};
 
 use super::names::{
     CaseKind, arriving_clients, clients, key_of_step, place, quoted, regular_rate,

@@ -1,9 +1,10 @@
 //! The table of the answer: cases as rows, or the figures of a single case.
 
+use itertools::Itertools;
+
 use edgelag_core::case::{Figure, Period, Selection};
 use edgelag_experiment::{FigureValue, Incidents, Profile, Shown, Status, Verdict};
 use edgelag_scenario::text::escape;
-use itertools::Itertools;
 
 use super::flow_tables::TimeColumn;
 use super::table::{Mark, Table, TableCell, TableColumn, TableRow};

@@ -1,5 +1,7 @@
 //! The phrases from which verdicts, warnings and tables are made.
 
+use itertools::Itertools;
+
 use edgelag_core::base::Failure;
 use edgelag_core::case::{Cities, Figure, Goal, Operator, Period, Selection};
 use edgelag_core::truth::Cause;
@@ -7,7 +9,6 @@ use edgelag_experiment::{
     Check, Decision, Doubt, FigureValue, FlowAdvice, Incidents, Lack, MainCause, Missing, Profile,
 };
 use edgelag_scenario::text::escape;
-use itertools::Itertools;
 
 use super::names::{Names, place, quoted};
 use super::text::list;

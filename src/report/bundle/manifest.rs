@@ -2,15 +2,16 @@
 
 use serde_json::{Value, json};
 
-use super::Bundle;
-use crate::answer::Extent;
-use crate::answer::details::Details;
-use crate::answer::illustration::Illustrations;
 use edgelag_core::base::Time;
 use edgelag_core::case::{Case, Obstacle, Population, TraceCounts};
 use edgelag_experiment::{CaseRun, Decision, Results, Status};
 use edgelag_scenario::Variant;
 use edgelag_world::Execution;
+
+use super::Bundle;
+use crate::answer::Extent;
+use crate::answer::details::Details;
+use crate::answer::illustration::Illustrations;
 
 impl Bundle<'_> {
     /// The content of `run.json`. It does not depend on time, thread count or machine.

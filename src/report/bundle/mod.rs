@@ -3,6 +3,10 @@
 pub(crate) mod checksums;
 pub(crate) mod manifest;
 
+use edgelag_core::base::parallel;
+use edgelag_experiment::{Comparison, Decision, Results};
+use edgelag_scenario::Scenario;
+
 use crate::answer::illustration::Illustrations;
 use crate::answer::junit::junit;
 use crate::answer::{Answer, DecidedRun, Extent};
@@ -12,9 +16,6 @@ use crate::files::scenario_input::ScenarioInput;
 use crate::page::{PAGE, PageContent};
 use crate::{files, why};
 use checksums::Checksums;
-use edgelag_core::base::parallel;
-use edgelag_experiment::{Comparison, Decision, Results};
-use edgelag_scenario::Scenario;
 use manifest::manifest_json;
 
 /// The data from which the files of a results folder are generated.

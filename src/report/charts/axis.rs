@@ -5,10 +5,11 @@
 
 use std::ops::Range;
 
+use plotters::coord::ranged1d::{KeyPointHint, NoDefaultFormatting, Ranged, ValueFormatter};
+
 use edgelag_core::base::math::{log10, pow};
 use edgelag_core::case::Unit;
 use edgelag_experiment::Rounded;
-use plotters::coord::ranged1d::{KeyPointHint, NoDefaultFormatting, Ranged, ValueFormatter};
 
 use super::style::{PX, SOFT};
 use super::typography::Font;

@@ -1,9 +1,10 @@
 //! A figure over the values of a setting, with the limit of its goal and the answer.
 
-use edgelag_core::base::math::log10;
 use plotters::prelude::*;
 use plotters::style::text_anchor::HPos;
 use serde::{Deserialize, Serialize};
+
+use edgelag_core::base::math::log10;
 
 use super::axis::{Axis, TWO_DECADES, Tick};
 use super::canvas::{Canvas, Draw, Drawn, Panel, TICK_ROW, TITLE_ROW, at_most, band};

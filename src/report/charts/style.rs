@@ -1,8 +1,9 @@
 //! The sizes and colours of all charts.
 
-use edgelag_core::case::Figure;
 use plotters::style::{Color, RGBColor, ShapeStyle};
 use serde::{Deserialize, Serialize};
+
+use edgelag_core::case::Figure;
 
 /// Units in a pixel. plotters rounds to whole units, so whole pixels would make curves wobble.
 pub(super) const PX: i32 = 10;

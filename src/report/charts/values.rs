@@ -1,8 +1,9 @@
 //! The numbers in the data of charts. JSON has no infinity, so all of them are finite.
 
+use serde::{Deserialize, Serialize};
+
 use edgelag_core::case::Unit;
 use edgelag_core::stats::Estimate;
-use serde::{Deserialize, Serialize};
 
 /// What the numbers of an axis mean.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]

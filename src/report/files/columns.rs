@@ -1,8 +1,9 @@
 //! The tables of a results folder and their columns. Headers and the guide's reference are made
 //! from this list.
 
-use crate::text::format::csv_text;
 use edgelag_core::case::SweepAxis;
+
+use crate::text::format::csv_text;
 
 /// The description of a CSV file.
 #[derive(Clone, Copy, Debug)]

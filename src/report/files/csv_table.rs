@@ -1,8 +1,9 @@
 //! Writes tables as CSV: RFC 4180, UTF-8, `.` as decimal point.
 
+use edgelag_core::case::SweepAxis;
+
 use super::columns::header;
 use crate::contents::ResultFile;
-use edgelag_core::case::SweepAxis;
 
 const CANNOT_FAIL: &str = "memory can be written, and each line has the columns of its table";
 

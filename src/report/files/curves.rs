@@ -1,10 +1,11 @@
 //! The tables of curves: a line for each point of a distribution or a timeline.
 
+use edgelag_experiment::{Curves, TimelinePoint};
+
 use super::csv_table::CsvTable;
 use super::line::Line;
 use crate::contents::Report;
 use crate::text::format::{NumberFormat, csv_instant, csv_number, csv_number_short};
-use edgelag_experiment::{Curves, TimelinePoint};
 
 pub(super) fn latency(report: &Report) -> CsvTable {
     let mut table = CsvTable::new("latency.csv");

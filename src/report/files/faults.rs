@@ -1,10 +1,11 @@
 //! The tables of faults: when they occur, and the recovery from each.
 
+use edgelag_experiment::Faults;
+
 use super::csv_table::CsvTable;
 use super::line::Line;
 use crate::contents::Report;
 use crate::text::format::csv_number;
-use edgelag_experiment::Faults;
 
 pub(super) fn intervals(report: &Report) -> CsvTable {
     let mut table = CsvTable::new("faults.csv");

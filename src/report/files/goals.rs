@@ -1,11 +1,12 @@
 //! `goals.csv`: how each case does against each goal, and its objective.
 
+use edgelag_core::case::{Objective, Selection};
+use edgelag_experiment::{Assessment, Check, FigureValue, Regret, regrets};
+
 use super::csv_table::CsvTable;
 use super::line::Line;
 use crate::contents::Report;
 use crate::text::format::csv_number;
-use edgelag_core::case::{Objective, Selection};
-use edgelag_experiment::{Assessment, Check, FigureValue, Regret, regrets};
 
 /// A row of the table, without the cells that all rows of a case share.
 struct GoalRow<'r> {

@@ -5,12 +5,13 @@ use std::io::{Error, Result, Write};
 
 use itertools::Itertools;
 
-use super::columns::header;
-use super::line::Line;
 use edgelag_core::base::Time;
 use edgelag_core::case::Case;
 use edgelag_core::truth::{Guarantee, ViolatedGuarantees};
 use edgelag_world::{History, Outcome, Record, Status};
+
+use super::columns::header;
+use super::line::Line;
 
 /// The meaning of `end_ns` for writes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]

@@ -2,10 +2,11 @@
 
 use std::fmt::Display;
 
-use crate::text::format::{NumberFormat, csv_number, csv_text};
 use edgelag_core::case::{Measure, MetricUnit};
 use edgelag_core::stats::Estimate;
 use edgelag_experiment::Scope;
+
+use crate::text::format::{NumberFormat, csv_number, csv_text};
 
 /// The cells of a line. Each method appends to them.
 #[derive(Clone, Default)]

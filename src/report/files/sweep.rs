@@ -2,9 +2,10 @@
 
 use indexmap::IndexMap;
 
+use edgelag_core::case::SweepAxis;
+
 use super::line::Line;
 use crate::contents::Report;
-use edgelag_core::case::SweepAxis;
 
 /// By the label of the case: a cell for each axis. Numbers are in s, 1/s, B or 1.
 pub(super) fn cells_by_case<'r>(report: &Report<'r>) -> IndexMap<&'r str, Line> {

@@ -1,12 +1,13 @@
 //! Which tables a report has, and those that list the rows of its summary.
 
+use edgelag_core::base::parallel;
+use edgelag_experiment::Row;
+
 use super::csv_table::CsvTable;
 use super::line::Line;
 use super::{curves, faults, goals, sweep};
 use crate::contents::{Report, ResultFile};
 use crate::text::format::csv_number;
-use edgelag_core::base::parallel;
-use edgelag_experiment::Row;
 
 /// In the order in which they are listed.
 const WRITERS: [fn(&Report) -> CsvTable; 12] = [

@@ -6,10 +6,11 @@ use std::ops::Range;
 use indexmap::IndexMap;
 use itertools::Itertools;
 
-use super::groups::{ComparedPercentiles, Group, share_of};
-use crate::text::format::seconds;
 use edgelag_core::case::{MetricName, Stat};
 use edgelag_experiment::{Conformity, Validated};
+
+use super::groups::{ComparedPercentiles, Group, share_of};
+use crate::text::format::seconds;
 
 /// A smaller difference of latencies shows nothing, in seconds.
 const NOTICEABLE: f64 = 0.001;

@@ -3,14 +3,15 @@
 use std::cmp::Reverse;
 use std::iter::repeat_n;
 
+use edgelag_core::case::{MetricUnit, Stat};
+use edgelag_core::stats::Estimate;
+use edgelag_experiment::{Conformity, Validated};
+
 use super::groups::{groups, measured_name};
 use crate::charts::fit::{Fit, MAX_PAIRS, Pair};
 use crate::charts::values::{Value, for_drawing};
 use crate::charts::{Chart, Plot, Tone};
 use crate::text::format::formatter;
-use edgelag_core::case::{MetricUnit, Stat};
-use edgelag_core::stats::Estimate;
-use edgelag_experiment::{Conformity, Validated};
 
 /// The measured values against the predicted ones, below the `verdict`.
 pub(super) fn chart(verdict: String, scenario_title: &str, values: &[Validated]) -> Chart {

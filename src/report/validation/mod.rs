@@ -8,12 +8,13 @@ mod groups;
 use itertools::Itertools;
 use serde_json::json;
 
+use edgelag_core::case::{MetricUnit, Stat};
+use edgelag_experiment::{Conformity, Observation, Validated, Validation};
+
 use crate::charts::Chart;
 use crate::part::Part;
 use crate::text::format::{format_estimate, formatter, percentage_points};
 use crate::text::grid::{Cell, Grid};
-use edgelag_core::case::{MetricUnit, Stat};
-use edgelag_experiment::{Conformity, Observation, Validated, Validation};
 use groups::{groups, measured_name};
 
 /// The sentences and the table of a comparison with measurements.

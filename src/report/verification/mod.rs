@@ -6,10 +6,11 @@ mod wording;
 use itertools::Itertools;
 use serde_json::{Value, json};
 
-use crate::charts::story::MAX_STEPS;
 use edgelag_core::base::words::pluralize;
 use edgelag_experiment::Conformity;
 use edgelag_measurements::{Finding, History, Record, Undecided};
+
+use crate::charts::story::MAX_STEPS;
 use wording::{Narrator, reason, result, title};
 
 /// Longer witnesses help nobody; only JSON has all their operations.

@@ -1,10 +1,11 @@
 //! A witness as a chart: a lane for each client, with a period and a step for each operation.
 
+use edgelag_measurements::{Finding, History, Record};
+
 use super::wording::{Narrator, reason, title};
 use crate::charts::story::{Lane, MAX_PINS, Period, Step, Story};
 use crate::charts::{Chart, Plot, Tone};
 use crate::text::format::seconds;
-use edgelag_measurements::{Finding, History, Record};
 
 /// `None` if the finding has no witness.
 pub(super) fn chart(history: &History, finding: &Finding) -> Option<Chart> {

@@ -1,9 +1,10 @@
 //! Sentences about the caches through which a stale value reached a read.
 
-use super::read_context::{ReadContext, format_duration, format_time};
 use edgelag_core::base::Time;
 use edgelag_experiment::why::{CacheEntry, ReadHistory};
 use edgelag_world::{StepKind, Tier};
+
+use super::read_context::{ReadContext, format_duration, format_time};
 
 /// The entries from the upper tier down to the local cache, then purges and evictions.
 pub(super) fn cache_sentences(context: &ReadContext) -> Vec<String> {

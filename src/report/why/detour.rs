@@ -1,9 +1,10 @@
 //! Why a read was served at another location than its client's.
 
-use super::read_context::{ReadContext, format_time};
 use edgelag_core::base::LocationIx;
 use edgelag_core::model::faults::FaultEffect;
 use edgelag_experiment::why::{Redirection, RedirectionReason};
+
+use super::read_context::{ReadContext, format_time};
 
 /// One sentence for each step of the read on its way to the location that served it.
 pub(super) fn detours(context: &ReadContext) -> Vec<String> {

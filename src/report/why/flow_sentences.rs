@@ -1,13 +1,14 @@
 //! The story of a broken flow: the writes that matter, what each step saw, and why that breaks.
 
-use super::flow_context::FlowContext;
-use super::not_stale::{failure_reason, fault_sentence};
-use super::read_context::{ReadContext, format_duration, format_time, join_with_and, version_name};
-use super::sentences::{cache_answer_sentence, way_of_the_old_value};
 use edgelag_core::base::Span;
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::Break;
 use edgelag_experiment::why::{DecisiveWrite, StepFacts};
+
+use super::flow_context::FlowContext;
+use super::not_stale::{failure_reason, fault_sentence};
+use super::read_context::{ReadContext, format_duration, format_time, join_with_and, version_name};
+use super::sentences::{cache_answer_sentence, way_of_the_old_value};
 
 /// The most attempts whose times are listed.
 const MAX_LISTED: usize = 5;

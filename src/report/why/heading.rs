@@ -1,9 +1,10 @@
 //! The heading of an explanation.
 
-use super::detour::served_elsewhere;
-use super::read_context::{ReadContext, format_duration, format_time, format_version_count};
 use edgelag_core::case::Case;
 use edgelag_experiment::why::{Reason, SelectedRead};
+
+use super::detour::served_elsewhere;
+use super::read_context::{ReadContext, format_duration, format_time, format_version_count};
 
 /// The heading: identifies the read and says how stale it was.
 pub(super) fn heading(context: &ReadContext, pick: SelectedRead) -> String {

@@ -3,12 +3,6 @@
 
 use serde_json::{Value, json};
 
-use super::Why;
-use super::flow_context::FlowContext;
-use super::heading::{heading, pick_name};
-use super::read_context::ReadContext;
-use super::remedies::label;
-use super::sentences::sentences;
 use edgelag_core::base::{Failure, Span, Time};
 use edgelag_core::case::Case;
 use edgelag_core::stats::Estimate;
@@ -18,6 +12,13 @@ use edgelag_experiment::why::{
     RedirectionReason, Remedy, ReplicaReceipt, StepFacts, Target, TestedRemedy,
 };
 use edgelag_world::{HypotheticalRead, Record};
+
+use super::Why;
+use super::flow_context::FlowContext;
+use super::heading::{heading, pick_name};
+use super::read_context::ReadContext;
+use super::remedies::label;
+use super::sentences::sentences;
 
 pub(super) fn json(why: &Why) -> String {
     let case = why.trial_context.case;

@@ -1,11 +1,12 @@
 //! Sentences about what undoes a write: wrong clocks, promotions, and replicas that go back to an
 //! older version.
 
-use super::read_context::{ReadContext, format_time};
 use edgelag_core::base::{ReplicaIx, Time};
 use edgelag_core::truth::{Cause, Loss};
 use edgelag_experiment::why::{ReplicaReceipt, Setback};
 use edgelag_world::{ReplicaChange, StepKind};
+
+use super::read_context::{ReadContext, format_time};
 
 /// The most replicas whose setbacks are described.
 const MAX_SETBACKS: usize = 3;

@@ -19,6 +19,12 @@ mod terminal;
 pub use not_stale::{without_broken_flows, without_stale_reads};
 pub use remedies::label as remedy_label;
 
+use edgelag_experiment::Aspect;
+use edgelag_experiment::why::{
+    Effect, Explanation, FlowExplanation, Ranking, TrialContext, TypicalFlow, TypicalRead,
+};
+use edgelag_scenario::Scenario;
+
 use crate::answer::assumptions::depends_on;
 use crate::answer::illustration::STORY;
 use crate::charts::Chart;
@@ -27,11 +33,6 @@ use crate::files::csv_table::csv;
 use crate::part::Part;
 use crate::text::format::{capitalised, csv_text};
 use crate::text::names::city;
-use edgelag_experiment::Aspect;
-use edgelag_experiment::why::{
-    Effect, Explanation, FlowExplanation, Ranking, TrialContext, TypicalFlow, TypicalRead,
-};
-use edgelag_scenario::Scenario;
 use flow_context::FlowContext;
 use read_context::{ReadContext, format_time};
 

@@ -1,8 +1,6 @@
 //! What to say about reads that are not stale: they failed, or they are fresh. And about flows
 //! that did not break.
 
-use super::read_context::format_time;
-use crate::text::numbers::percent;
 use edgelag_core::base::Failure;
 use edgelag_core::case::{Case, Namespace};
 use edgelag_experiment::fault_label;
@@ -10,6 +8,9 @@ use edgelag_experiment::why::{ActiveFault, FailedRead, Finding, RecordedTrial, W
 use edgelag_scenario::Scenario;
 use edgelag_scenario::text::escape;
 use edgelag_world::Record;
+
+use super::read_context::format_time;
+use crate::text::numbers::percent;
 
 /// The answer to a query that selects no stale read or broken flow; empty if it selects one.
 pub fn without_stale_reads(scenario: &Scenario, query: &WhyQuery, trial: &RecordedTrial) -> String {

@@ -1,11 +1,12 @@
 //! Names, versions and times as they appear in sentences.
 
-use crate::text::format::seconds;
 use edgelag_core::base::{LocationIx, ReplicaIx, Span, Time, Version};
 use edgelag_core::case::{Case, Namespace};
 use edgelag_experiment::why::{ReadHistory, VersionNumbers};
 use edgelag_scenario::text::escape;
 use edgelag_world::{Record, ReplicaChange, StepKind};
+
+use crate::text::format::seconds;
 
 /// Maximum length of a key's name in sentences, in characters.
 const MAX_KEY_CHARS: usize = 60;

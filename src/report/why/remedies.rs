@@ -6,10 +6,6 @@ use std::mem::discriminant;
 use itertools::Itertools;
 use unicode_width::UnicodeWidthStr;
 
-use super::read_context::format_duration;
-use crate::shell_quote;
-use crate::text::format::capitalised;
-use crate::text::numbers::{UNCERTAIN, amount, has_wide_interval};
 use edgelag_core::base::Span;
 use edgelag_core::base::words::pluralize;
 use edgelag_core::case::{Case, Figure, Namespace};
@@ -20,6 +16,11 @@ use edgelag_experiment::why::{
     Timer,
 };
 use edgelag_scenario::text::escape;
+
+use super::read_context::format_duration;
+use crate::shell_quote;
+use crate::text::format::capitalised;
+use crate::text::numbers::{UNCERTAIN, amount, has_wide_interval};
 
 /// The width of the table, in columns.
 const WIDTH: usize = 80;

@@ -2,13 +2,14 @@
 
 use itertools::Itertools;
 
-use super::losses::{promotion_sentences, setback_sentences, wrong_clock};
-use super::read_context::{ReadContext, format_duration, format_time, join_with_and};
-use crate::text::format::capitalised;
 use edgelag_core::base::{LocationIx, ReplicaIx, Time};
 use edgelag_core::model::replication::Message;
 use edgelag_experiment::why::{ReadHistory, ReadRule, ReplicaAnswer, Reply, holdings};
 use edgelag_world::{Payload, ReplicaChange, StepKind};
+
+use super::losses::{promotion_sentences, setback_sentences, wrong_clock};
+use super::read_context::{ReadContext, format_duration, format_time, join_with_and};
+use crate::text::format::capitalised;
 
 /// The most replicas or paths that are named individually.
 const MAX_NAMED: usize = 5;

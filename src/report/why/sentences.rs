@@ -2,17 +2,18 @@
 
 use itertools::Itertools;
 
+use edgelag_core::base::{Failure, Time, Version};
+use edgelag_core::model::workload::OpKind;
+use edgelag_core::truth::AnswerSource;
+use edgelag_experiment::why::{CacheEntry, MissedWrite, ReadHistory};
+use edgelag_world::{HypotheticalRead, Payload, StepKind, Tier};
+
 use super::caches::cache_sentences;
 use super::detour::{cache_location, detours};
 use super::read_context::{
     ReadContext, format_duration, format_time, format_version_count, join_with_and,
 };
 use super::replicas::replica_sentences;
-use edgelag_core::base::{Failure, Time, Version};
-use edgelag_core::model::workload::OpKind;
-use edgelag_core::truth::AnswerSource;
-use edgelag_experiment::why::{CacheEntry, MissedWrite, ReadHistory};
-use edgelag_world::{HypotheticalRead, Payload, StepKind, Tier};
 
 /// The most locations that are named for each result of the probes.
 const MAX_NAMED: usize = 12;

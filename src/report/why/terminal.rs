@@ -1,12 +1,13 @@
 //! The answer of `why` as text: the verdict; then the remedies and the story of each read, or the
 //! story of each flow and the remedies.
 
+use edgelag_experiment::why::{Ranking, RecordedTrial};
+use edgelag_scenario::text::escape;
+
 use super::not_stale::{failed_read, trial_name};
 use super::{Why, remedies};
 use crate::answer::sample::sample_in_words;
 use crate::shell_quote;
-use edgelag_experiment::why::{Ranking, RecordedTrial};
-use edgelag_scenario::text::escape;
 
 impl Why<'_> {
     /// All that there is to say about the stale reads or broken flows of `trial`, under the title

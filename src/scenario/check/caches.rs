@@ -1,10 +1,11 @@
 //! Checks the cache tiers of a namespace.
 
+use edgelag_core::base::{Span, Spanned};
+use edgelag_core::model::cache::{PurgeBy, Tier, TierSpec};
+
 use crate::spec::file::ScenarioFile;
 use crate::spec::namespaces::CacheSpec;
 use crate::text::{Diagnostic, Document, SourceRange, quoted};
-use edgelag_core::base::{Span, Spanned};
-use edgelag_core::model::cache::{PurgeBy, Tier, TierSpec};
 
 /// Maximum number of sub-caches of a tier at one location.
 const MAX_SUB_CACHES: u16 = 1_000;

@@ -1,15 +1,16 @@
 //! Checks the options of clients, among themselves and against the namespace that they use.
 
-use crate::spec::OptionalValue;
-use crate::spec::clients::ClientSpec;
-use crate::spec::namespaces::NamespaceSpec;
-use crate::text::{Diagnostic, SourceRange};
 use edgelag_core::base::{Probability, Span, Spanned};
 use edgelag_core::case::{Population, Token, WhenBehind};
 use edgelag_core::model::conflicts::{Retries, UpdatesSpec};
 use edgelag_core::model::replication::{Coupling, Policy, ReadPath};
 use edgelag_core::model::workload::{Hedge, OpKind};
 use edgelag_core::stats::HedgeAfter;
+
+use crate::spec::OptionalValue;
+use crate::spec::clients::ClientSpec;
+use crate::spec::namespaces::NamespaceSpec;
+use crate::text::{Diagnostic, SourceRange};
 
 /// Maximum number of hedged requests for a read.
 const MAX_HEDGES: u8 = 10;

@@ -3,13 +3,14 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use crate::spec::NO_PLACE;
-use crate::spec::file::ScenarioFile;
-use crate::text::{Diagnostic, SourceRange};
 use edgelag_core::base::{LocationIx, NamespaceIx, Time};
 use edgelag_core::case::{Case, Namespace};
 use edgelag_core::model::faults::{ClientsOfSite, Disk, Fault, FaultEffect, LinkEnds, Schedule};
 use edgelag_core::model::replication::ExchangeKind;
+
+use crate::spec::NO_PLACE;
+use crate::spec::file::ScenarioFile;
+use crate::text::{Diagnostic, SourceRange};
 
 /// Maximum number of faults and outages of a case. A trial stores the index of a fault in a `u16`.
 const MAX_FAULTS: usize = u16::MAX as usize;

@@ -1,9 +1,10 @@
 //! Checks the names of a scenario's tables, and the references to them.
 
+use edgelag_core::base::{NamespaceIx, Spanned};
+
 use crate::spec::NO_PLACE;
 use crate::spec::file::ScenarioFile;
 use crate::text::{Diagnostic, SimilarNames, SourceRange, check_name, suggestion};
-use edgelag_core::base::{NamespaceIx, Spanned};
 
 /// Checks that there are namespaces and clients, and that their names are valid.
 pub(crate) fn check_required_tables(file: &ScenarioFile, errors: &mut Vec<Diagnostic>) {

@@ -1,14 +1,15 @@
 //! Checks the options of a namespace against one another and against its replication policy.
 
+use edgelag_core::base::Spanned;
+use edgelag_core::model::conflicts::{ConflictsSpec, UpdatesSpec};
+use edgelag_core::model::replication::{CatchUp, Placement, Policy, ReplicaLags};
+use edgelag_core::model::workload::OpKind;
+
 use crate::check::clients::{
     ResolvedClients, check_clients_of_namespace, check_retry_count, check_timeout,
 };
 use crate::spec::namespaces::NamespaceSpec;
 use crate::text::Diagnostic;
-use edgelag_core::base::Spanned;
-use edgelag_core::model::conflicts::{ConflictsSpec, UpdatesSpec};
-use edgelag_core::model::replication::{CatchUp, Placement, Policy, ReplicaLags};
-use edgelag_core::model::workload::OpKind;
 
 /// Checks a namespace and the `clients` that use it.
 pub(crate) fn check_namespace(

@@ -4,17 +4,18 @@ use std::collections::BTreeSet;
 
 use itertools::Itertools;
 
+use edgelag_core::base::limits::STEPS;
+use edgelag_core::base::{Span, Spanned};
+use edgelag_core::case::{Case, Flow, FlowStep};
+use edgelag_core::model::conflicts::Retries;
+use edgelag_core::model::workload::OpKind;
+
 use crate::check::clients::check_retry_count;
 use crate::spec::OptionalValue;
 use crate::spec::clients::ClientSpec;
 use crate::spec::file::ScenarioFile;
 use crate::spec::steps::{Requires, StepSpec};
 use crate::text::{Diagnostic, SourceRange, check_name};
-use edgelag_core::base::limits::STEPS;
-use edgelag_core::base::{Span, Spanned};
-use edgelag_core::case::{Case, Flow, FlowStep};
-use edgelag_core::model::conflicts::Retries;
-use edgelag_core::model::workload::OpKind;
 
 /// Maximum number of steps of a flow.
 const MAX_STEPS: usize = 20;

@@ -1,8 +1,9 @@
 //! Finds the published limits of systems that a scenario exceeds.
 
-use crate::check::warnings::Warning;
 use edgelag_core::base::{Bytes, NamespaceIx, Rate, Span};
 use edgelag_core::case::{Adjustable, Case, Namespace, Population};
+
+use crate::check::warnings::Warning;
 
 /// Most distributions have some very short samples. Less than this share of them is ignored.
 const NOTABLE_SHARE: f64 = 0.01;

@@ -3,10 +3,11 @@
 
 use std::collections::BTreeMap;
 
+use indexmap::IndexSet;
+
 use edgelag_core::base::{Spanned, Time};
 use edgelag_core::case::Case;
 use edgelag_core::model::replication::CustomPolicies;
-use indexmap::IndexSet;
 
 use super::content::FileHashes;
 use super::goal_keys::{check_former_keys, check_same_objective};

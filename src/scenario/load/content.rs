@@ -3,9 +3,10 @@
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 
+use sha2::{Digest, Sha256};
+
 use edgelag_core::base::SourceFile;
 use edgelag_core::case::Case;
-use sha2::{Digest, Sha256};
 
 use crate::text::Files;
 

@@ -4,9 +4,10 @@
 //! Two ways to write a value are equal if one can replace the other without changing the resolved
 //! case.
 
+use indexmap::IndexSet;
+
 use edgelag_core::model::replication::CustomPolicies;
 use edgelag_core::model::topology::locations_named;
-use indexmap::IndexSet;
 
 use super::base::CHOICES;
 use super::comparison::{COMPARE_ON_HELP, VariantDraft};

@@ -1,7 +1,8 @@
 //! A single case of a scenario, extracted so that it can be changed and rerun.
 
-use edgelag_core::case::Case;
 use serde::de::DeserializeOwned;
+
+use edgelag_core::case::Case;
 
 use super::base::CHOICES;
 use super::settings::Setting;

@@ -4,9 +4,10 @@
 
 use std::slice;
 
+use serde::Deserialize;
+
 use edgelag_core::base::{Problem, Spanned};
 use edgelag_core::model::replication::CustomPolicies;
-use serde::Deserialize;
 
 use super::base::{Chain, PRESET_PREFIX, is_scenario_file, keys_not_merged, read_base};
 use super::comparison::{VariantDraft, resolve_variants};

@@ -1,10 +1,11 @@
 //! Warnings about a scenario, to read before trusting the results.
 
-use edgelag_core::base::Span;
-use edgelag_core::case::Case;
 use indexmap::IndexMap;
 use indexmap::map::Entry;
 use itertools::Itertools;
+
+use edgelag_core::base::Span;
+use edgelag_core::case::Case;
 
 use super::Scenario;
 use crate::check::missing_results::goals_without_results;

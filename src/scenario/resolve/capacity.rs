@@ -1,11 +1,12 @@
 //! Resolves the capacity that a `[site.NAME]` table gives to the caches of its locations.
 
-use crate::spec::OptionalValue;
-use crate::spec::sites::{CapacitySpec, SiteSpec};
-use crate::text::Diagnostic;
 use edgelag_core::base::{LocationIx, Probability, Problem, Spanned};
 use edgelag_core::case::{Case, Namespace};
 use edgelag_core::model::cache::{AdmissionSpec, Capacity, EvictionSpec, Limit, TierSpec};
+
+use crate::spec::OptionalValue;
+use crate::spec::sites::{CapacitySpec, SiteSpec};
+use crate::text::Diagnostic;
 
 /// The capacity of each cache; `None` if an error leaves it undefined.
 pub(super) fn resolve_capacity(

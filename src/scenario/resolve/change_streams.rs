@@ -2,6 +2,10 @@
 
 use std::borrow::Cow;
 
+use edgelag_core::base::limits::{POPULATIONS, RECEIVERS};
+use edgelag_core::base::{NamespaceIx, Probability};
+use edgelag_core::case::{Case, ChangeStream, Namespace, Population};
+
 use crate::check::names::find_namespace;
 use crate::spec::OptionalValue;
 use crate::spec::clients::ClientSpec;
@@ -9,9 +13,6 @@ use crate::spec::faults::{FaultKindSpec, PausedChangesSpec};
 use crate::spec::file::ScenarioFile;
 use crate::spec::namespaces::NamespaceSpec;
 use crate::text::Diagnostic;
-use edgelag_core::base::limits::{POPULATIONS, RECEIVERS};
-use edgelag_core::base::{NamespaceIx, Probability};
-use edgelag_core::case::{Case, ChangeStream, Namespace, Population};
 
 /// Resolves the stream of changes that the namespace `receiver` gets from its `source`. Returns
 /// `None` if the namespace has no source, or if the source is unknown or part of a cycle.

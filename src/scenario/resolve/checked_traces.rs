@@ -4,13 +4,14 @@
 use std::fmt::Display;
 use std::sync::Arc;
 
-use crate::text::{Diagnostic, Files, SourceRange};
 use edgelag_core::base::limits::COMPACT_TRACE_ROWS;
 use edgelag_core::base::{LocationIx, Problem, Span, Time};
 use edgelag_core::case::{Trace, TraceCounts};
 use edgelag_core::model::workload::{
     BadRow, CompactRows, Mix, ReplayedRow, RowBlock, TraceKeys, TraceReader, TraceRow, TraceRows,
 };
+
+use crate::text::{Diagnostic, Files, SourceRange};
 
 /// Maximum number of different problems of rows that an error lists.
 const MAX_LISTED_PROBLEMS: usize = 10;

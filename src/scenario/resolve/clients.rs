@@ -4,6 +4,11 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use edgelag_core::base::limits::CLIENT_LOCATIONS;
+use edgelag_core::base::{LocationIx, Probability, Problem, Spanned};
+use edgelag_core::case::{Flow, Namespace, Population, PopulationKeys, UserSessions};
+use edgelag_core::model::workload::{HomeKeys, OpKind, Popularity, PopularitySpec};
+
 use crate::check::clients::check_client_timeouts;
 use crate::check::names::find_namespace;
 use crate::check::steps::check_steps;
@@ -15,10 +20,6 @@ use crate::spec::OptionalValue;
 use crate::spec::clients::{ClientKeysSpec, ClientSpec, SessionsSpec};
 use crate::spec::file::ScenarioFile;
 use crate::text::Diagnostic;
-use edgelag_core::base::limits::CLIENT_LOCATIONS;
-use edgelag_core::base::{LocationIx, Probability, Problem, Spanned};
-use edgelag_core::case::{Flow, Namespace, Population, PopulationKeys, UserSessions};
-use edgelag_core::model::workload::{HomeKeys, OpKind, Popularity, PopularitySpec};
 
 /// Default number of keys that a list returns.
 const DEFAULT_KEYS_PER_LIST: u16 = 10;

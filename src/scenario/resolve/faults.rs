@@ -1,5 +1,10 @@
 //! Resolves the `[fault.NAME]` tables.
 
+use edgelag_core::base::{LocationIx, NamespaceIx, Problem, Rate, Span, Spanned, Time};
+use edgelag_core::model::faults::{
+    ClientsOfSite, Disk, Fault, FaultEffect, FaultKind, LinkEnds, LinkImpairment, Schedule,
+};
+
 use crate::check::names::{check_table_names, find_namespace};
 use crate::resolve::locations::LocationTable;
 use crate::spec::OptionalValue;
@@ -10,10 +15,6 @@ use crate::spec::faults::{
 use crate::spec::file::ScenarioFile;
 use crate::spec::locations::LocationNames;
 use crate::text::Diagnostic;
-use edgelag_core::base::{LocationIx, NamespaceIx, Problem, Rate, Span, Spanned, Time};
-use edgelag_core::model::faults::{
-    ClientsOfSite, Disk, Fault, FaultEffect, FaultKind, LinkEnds, LinkImpairment, Schedule,
-};
 
 /// How long other locations take to notice a fault, unless the scenario sets `noticed_after`.
 const DEFAULT_DETECTION_DELAY: Span = Span::from_nanos(1_000_000_000);

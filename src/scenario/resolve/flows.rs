@@ -4,6 +4,10 @@
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
+use edgelag_core::base::{FlowIx, LocationIx, NamespaceIx, PopulationIx, Span, Spanned};
+use edgelag_core::case::{Flow, FlowStep, ItemKey, Population, Requirement, StepRef, Stream};
+use edgelag_core::model::workload::{Mix, OpKind};
+
 use crate::check::names::find_namespace;
 use crate::resolve::change_streams::original_source;
 use crate::resolve::locations::LocationTable;
@@ -12,9 +16,6 @@ use crate::spec::clients::ClientSpec;
 use crate::spec::file::ScenarioFile;
 use crate::spec::steps::{Requires, StepSpec};
 use crate::text::Diagnostic;
-use edgelag_core::base::{FlowIx, LocationIx, NamespaceIx, PopulationIx, Span, Spanned};
-use edgelag_core::case::{Flow, FlowStep, ItemKey, Population, Requirement, StepRef, Stream};
-use edgelag_core::model::workload::{Mix, OpKind};
 
 /// The clients of a case while their flows are resolved.
 pub(super) struct ClientDrafts<'f> {

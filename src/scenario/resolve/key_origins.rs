@@ -1,9 +1,10 @@
 //! Where the keys of a namespace are created, for policies that store each key near its users.
 
-use crate::check::clients::ResolvedClients;
-use crate::resolve::clients::regular_rates;
 use edgelag_core::model::replication::KeyOrigins;
 use edgelag_core::model::workload::{HomeKeys, Keys, PopularitySpec};
+
+use crate::check::clients::ResolvedClients;
+use crate::resolve::clients::regular_rates;
 
 /// Keys are created at their homes, as the first clients with `at_home` define them. Otherwise all
 /// clients create keys.

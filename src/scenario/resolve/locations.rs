@@ -4,13 +4,14 @@ use std::collections::BTreeSet;
 
 use indexmap::{IndexMap, IndexSet};
 
-use crate::spec::locations::{EdgesSpec, LargestSpec, LocationNames, LocationsSpec, OwnLocation};
-use crate::text::{Diagnostic, SimilarNames, SourceRange, check_name, nearest};
 use edgelag_core::base::geography::{Area, Coordinates};
 use edgelag_core::base::limits::LOCATIONS;
 use edgelag_core::base::{LocationIx, Problem, Spanned};
 use edgelag_core::model::network::PathEnd;
 use edgelag_core::model::topology::{self, BuiltInLocation, Location};
+
+use crate::spec::locations::{EdgesSpec, LargestSpec, LocationNames, LocationsSpec, OwnLocation};
+use crate::text::{Diagnostic, SimilarNames, SourceRange, check_name, nearest};
 
 /// The names of the groups of locations, apart from regions such as `"europe"`.
 const GROUP_NAMES: [&str; 2] = ["edges", "replicas"];

@@ -32,6 +32,13 @@ mod weights;
 
 use std::sync::Arc;
 
+use edgelag_core::base::limits::TRIALS;
+use edgelag_core::base::{NamespaceIx, PopulationIx};
+use edgelag_core::case::{Case, Namespace, Population, Uncertainty};
+use edgelag_core::model::network::Network;
+use edgelag_core::model::replication::CustomPolicies;
+use edgelag_core::model::workload::{Peak, TraceKeys};
+
 use crate::check::caches::check_ttls;
 use crate::check::faults::check_faults;
 use crate::check::names::check_required_tables;
@@ -56,12 +63,6 @@ use crate::resolve::traces::CaseTraces;
 use crate::spec::file::ScenarioFile;
 use crate::start::set_start;
 use crate::text::{Diagnostic, Diagnostics, Document, Files};
-use edgelag_core::base::limits::TRIALS;
-use edgelag_core::base::{NamespaceIx, PopulationIx};
-use edgelag_core::case::{Case, Namespace, Population, Uncertainty};
-use edgelag_core::model::network::Network;
-use edgelag_core::model::replication::CustomPolicies;
-use edgelag_core::model::workload::{Peak, TraceKeys};
 
 /// The inputs that all cases of a scenario share. The caches avoid building the same network and
 /// reading the same trace again for each case of a sweep.

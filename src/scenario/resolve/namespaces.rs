@@ -2,6 +2,17 @@
 
 use std::borrow::Cow;
 
+use edgelag_core::base::{LocationIx, NamespaceIx, PopulationIx, ReplicaIx, Span, Time};
+use edgelag_core::case::{Namespace, Population, UpperTier};
+use edgelag_core::model::cache::TierSpec;
+use edgelag_core::model::conflicts::UpdatesSpec;
+use edgelag_core::model::network::Network;
+use edgelag_core::model::replication::{
+    ConfigError, CustomPolicies, Placement, Policy, PolicyNames,
+};
+use edgelag_core::model::topology::{Location, locations_named};
+use edgelag_core::model::workload::{Keys, TraceKeys};
+
 use crate::check::caches::check_caches;
 use crate::check::clients::ResolvedClients;
 use crate::check::namespaces::check_namespace;
@@ -17,16 +28,6 @@ use crate::spec::clients::ClientSpec;
 use crate::spec::file::ScenarioFile;
 use crate::spec::namespaces::NamespaceSpec;
 use crate::text::{Diagnostic, Document, SourceRange, quoted};
-use edgelag_core::base::{LocationIx, NamespaceIx, PopulationIx, ReplicaIx, Span, Time};
-use edgelag_core::case::{Namespace, Population, UpperTier};
-use edgelag_core::model::cache::TierSpec;
-use edgelag_core::model::conflicts::UpdatesSpec;
-use edgelag_core::model::network::Network;
-use edgelag_core::model::replication::{
-    ConfigError, CustomPolicies, Placement, Policy, PolicyNames,
-};
-use edgelag_core::model::topology::{Location, locations_named};
-use edgelag_core::model::workload::{Keys, TraceKeys};
 
 /// Default timeout of requests to replicas that may not answer. The defaults of etcd and many other
 /// clients are between 1 and 10 s.

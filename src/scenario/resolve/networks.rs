@@ -4,11 +4,6 @@ use std::sync::Arc;
 
 use indexmap::IndexMap;
 
-use crate::resolve::locations::{LocationTable, names_without_coordinates};
-use crate::spec::file::ScenarioFile;
-use crate::spec::network::{NetworkSpec, RttSpec};
-use crate::spec::{NO_PLACE, OptionalValue};
-use crate::text::{Diagnostic, Document, Files, Node, SourceRange};
 use edgelag_core::base::limits::{LINKED_PAIRS, LINKS};
 use edgelag_core::base::{LocationIx, Problem, Span, Spanned};
 use edgelag_core::dist::{Dist, DistSpec};
@@ -16,6 +11,12 @@ use edgelag_core::model::network::{
     GeoSpec, HubDistances, HubGraph, Leg, Network, PathEnd, Profile, RoundTrips, Route,
 };
 use edgelag_core::model::topology::Location;
+
+use crate::resolve::locations::{LocationTable, names_without_coordinates};
+use crate::spec::file::ScenarioFile;
+use crate::spec::network::{NetworkSpec, RttSpec};
+use crate::spec::{NO_PLACE, OptionalValue};
+use crate::text::{Diagnostic, Document, Files, Node, SourceRange};
 
 /// Round-trip time within one availability zone: 0.1 ms, from public measurements of 2026; see the
 /// guide, page Network.

@@ -4,12 +4,13 @@ use std::collections::BTreeMap;
 
 use indexmap::IndexMap;
 
+use edgelag_core::base::{LocationIx, NamespaceIx, ReplicaIx, Span, Spanned, Time};
+use edgelag_core::model::faults::{Fault, FaultEffect, FaultKind, Schedule};
+
 use crate::resolve::locations::LocationTable;
 use crate::spec::file::ScenarioFile;
 use crate::spec::namespaces::OutageSpec;
 use crate::text::Diagnostic;
-use edgelag_core::base::{LocationIx, NamespaceIx, ReplicaIx, Span, Spanned, Time};
-use edgelag_core::model::faults::{Fault, FaultEffect, FaultKind, Schedule};
 
 /// An entry of `outages` whose replicas are resolved.
 struct Outage<'s> {

@@ -2,14 +2,15 @@
 
 use std::sync::Arc;
 
-use crate::check::names::check_table_names;
-use crate::spec::clients::PeakSpec;
-use crate::spec::file::ScenarioFile;
-use crate::text::{Diagnostic, SourceRange};
 use edgelag_core::base::limits::PEAK_STREAMS;
 use edgelag_core::base::{Problem, Time};
 use edgelag_core::case::{Population, Stream};
 use edgelag_core::model::workload::Peak;
+
+use crate::check::names::check_table_names;
+use crate::spec::clients::PeakSpec;
+use crate::spec::file::ScenarioFile;
+use crate::text::{Diagnostic, SourceRange};
 
 /// A peak, and where the scenario names it.
 struct WrittenPeak {

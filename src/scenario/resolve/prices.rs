@@ -1,11 +1,12 @@
 //! Resolves the prices of a namespace: a published price list, own figures, or both.
 
-use crate::check::clients::ResolvedClients;
-use crate::text::{Diagnostic, suggestion};
 use edgelag_core::base::Spanned;
 use edgelag_core::base::geography::great_circle_km;
 use edgelag_core::model::price::{CostItem, Price, PriceList, PriceSpec, price_lists};
 use edgelag_core::model::topology::{self, Location};
+
+use crate::check::clients::ResolvedClients;
+use crate::text::{Diagnostic, suggestion};
 
 /// The prices of a namespace with these clients and replicas; `None` after an error, or if no price
 /// applies.

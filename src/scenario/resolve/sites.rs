@@ -2,6 +2,11 @@
 
 use indexmap::IndexMap;
 
+use edgelag_core::base::{LocationIx, Span, Spanned};
+use edgelag_core::case::{Case, ReplacedTable, Site};
+use edgelag_core::model::cache::Capacity;
+use edgelag_core::model::site::{ServiceKind, StationSpec};
+
 use crate::check::faults::has_replica_at;
 use crate::check::names::check_table_names;
 use crate::resolve::capacity::resolve_capacity;
@@ -9,10 +14,6 @@ use crate::resolve::locations::LocationTable;
 use crate::spec::OptionalValue;
 use crate::spec::sites::SiteSpec;
 use crate::text::{Diagnostic, Document};
-use edgelag_core::base::{LocationIx, Span, Spanned};
-use edgelag_core::case::{Case, ReplacedTable, Site};
-use edgelag_core::model::cache::Capacity;
-use edgelag_core::model::site::{ServiceKind, StationSpec};
 
 /// Maximum number of servers of a location.
 const MAX_SERVERS: u32 = 1_000_000;

@@ -5,6 +5,11 @@
 
 use std::sync::Arc;
 
+use edgelag_core::base::{LocationIx, NamespaceIx, Spanned};
+use edgelag_core::case::{Case, Population};
+use edgelag_core::model::topology::names_of;
+use edgelag_core::model::workload::{TraceKeys, TraceReader, TraceSpec};
+
 use crate::resolve::change_streams::original_source;
 use crate::resolve::checked_traces::{CheckedTrace, TraceCache, TraceRequest};
 use crate::spec::OptionalValue;
@@ -12,10 +17,6 @@ use crate::spec::clients::ClientSpec;
 use crate::spec::file::ScenarioFile;
 use crate::spec::namespaces::NamespaceSpec;
 use crate::text::{Diagnostic, Files, quoted};
-use edgelag_core::base::{LocationIx, NamespaceIx, Spanned};
-use edgelag_core::case::{Case, Population};
-use edgelag_core::model::topology::names_of;
-use edgelag_core::model::workload::{TraceKeys, TraceReader, TraceSpec};
 
 /// Reads the traces of one case. All traces of a namespace share one numbering of keys, so the same
 /// key has the same number in each of them.

@@ -1,13 +1,6 @@
 //! Resolves the traffic of a population into streams of arrivals: one for each location, and one
 //! more for each location and flash crowd.
 
-use crate::resolve::checked_traces::CheckedTrace;
-use crate::resolve::locations::{LocationTable, names_without_coordinates};
-use crate::resolve::traces::CaseTraces;
-use crate::resolve::weights::resolve_rate_factors;
-use crate::spec::clients::{ClientSpec, FlashSpec, TotalRate};
-use crate::spec::{NO_PLACE, OptionalValue};
-use crate::text::{Diagnostic, SourceRange, check_name};
 use edgelag_core::base::geography::Coordinates;
 use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, Problem, Rate, Span, Spanned, Time};
 use edgelag_core::case::{FlashCrowd, LocationShare, Stream, Trace};
@@ -15,6 +8,14 @@ use edgelag_core::model::workload::{
     ArrivalProcess, ArrivalsSpec, BurstsSpec, DailyVariation, Keys, Mix, MixSpec, OpKind,
     PopularitySpec, Pulses, TraceSpec,
 };
+
+use crate::resolve::checked_traces::CheckedTrace;
+use crate::resolve::locations::{LocationTable, names_without_coordinates};
+use crate::resolve::traces::CaseTraces;
+use crate::resolve::weights::resolve_rate_factors;
+use crate::spec::clients::{ClientSpec, FlashSpec, TotalRate};
+use crate::spec::{NO_PLACE, OptionalValue};
+use crate::text::{Diagnostic, SourceRange, check_name};
 
 /// Maximum number of closed-loop clients at one location.
 const MAX_CLOSED_LOOP_CLIENTS: u32 = 100_000;

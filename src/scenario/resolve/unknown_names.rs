@@ -4,12 +4,13 @@
 //! second attempt. This module therefore works on the untyped document, and skips each value that
 //! has an unexpected type.
 
+use edgelag_core::base::Spanned;
+
 use crate::check::names::unknown_namespace_error;
 use crate::resolve::goals::{GoalContext, parse_goals};
 use crate::resolve::locations::LocationTable;
 use crate::spec::locations::LocationsSpec;
 use crate::text::{Diagnostic, Diagnostics, Document, Node};
-use edgelag_core::base::Spanned;
 
 /// Adds the errors in names of locations, namespaces and metrics to other errors of the scenario.
 pub(crate) fn with_unknown_names(errors: Diagnostics, document: &Document) -> Diagnostics {

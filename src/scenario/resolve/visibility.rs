@@ -2,13 +2,14 @@
 
 use std::collections::BTreeSet;
 
-use crate::spec::namespaces::VisibilitySpec;
-use crate::text::Diagnostic;
 use edgelag_core::base::{LocationIx, Probability, Span, Spanned, Time};
 use edgelag_core::case::{Population, VisibilityPlan};
 use edgelag_core::model::cache::TierSpec;
 use edgelag_core::model::replication::{Policy, ReadPath};
 use edgelag_core::model::workload::OpKind;
+
+use crate::spec::namespaces::VisibilitySpec;
+use crate::text::Diagnostic;
 
 /// Default number of observations of followed writes for each operation of a trial. An observation
 /// is one write at one location.

@@ -2,13 +2,14 @@
 
 use indexmap::IndexMap;
 
+use edgelag_core::base::{LocationIx, Problem, Spanned};
+use edgelag_core::model::topology::metropolitan_area;
+use edgelag_core::model::workload::ArrivalsSpec;
+
 use crate::resolve::locations::{LocationTable, shorten_name};
 use crate::spec::OptionalValue;
 use crate::spec::clients::{ClientSpec, WeightsSpec};
 use crate::text::{Diagnostic, SourceRange, nearest};
-use edgelag_core::base::{LocationIx, Problem, Spanned};
-use edgelag_core::model::topology::metropolitan_area;
-use edgelag_core::model::workload::ArrivalsSpec;
 
 /// Maximum weight of a location.
 const MAX_WEIGHT: f64 = 1e12;

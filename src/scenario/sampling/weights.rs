@@ -1,7 +1,8 @@
 //! The weights that the operations of a planned sample can be expected to have.
 
-use super::demand::Demands;
 use edgelag_core::case::{Sample, TypicalWeights, WeightMeans};
+
+use super::demand::Demands;
 
 /// Sums over the true traffic, each part of which has one weight.
 #[derive(Clone, Copy, Default)]

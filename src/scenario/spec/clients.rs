@@ -7,10 +7,6 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::spec::locations::LocationNames;
-use crate::spec::steps::{StepOperation, StepSpec};
-use crate::spec::{NO_PLACE, OptionalValue};
-use crate::text::SourceRange;
 use edgelag_core::base::{Probability, Rate, Span, Spanned, defaults};
 use edgelag_core::case::{Token, WRITE_KINDS};
 use edgelag_core::dist::Dist;
@@ -18,6 +14,11 @@ use edgelag_core::model::conflicts::Retries;
 use edgelag_core::model::workload::{
     ArrivalsSpec, DaySpec, Hedge, Mix, OpKind, PopularitySpec, TraceSpec,
 };
+
+use crate::spec::locations::LocationNames;
+use crate::spec::steps::{StepOperation, StepSpec};
+use crate::spec::{NO_PLACE, OptionalValue};
+use crate::text::SourceRange;
 
 /// A population of clients with the same behaviour.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]

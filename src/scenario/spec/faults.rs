@@ -3,10 +3,11 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::spec::locations::LocationNames;
 use edgelag_core::base::{Probability, Rate, Span, Spanned, defaults};
 use edgelag_core::dist::Dist;
 use edgelag_core::model::faults::{ClientsOfSite, Disk, FaultKind};
+
+use crate::spec::locations::LocationNames;
 
 /// A fault that occurs once, or repeatedly at random times.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]

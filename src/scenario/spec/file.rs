@@ -4,6 +4,9 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
+use edgelag_core::base::{Bytes, NamespaceIx, Span, Spanned, Time, defaults};
+use edgelag_core::case::TrialLimits;
+
 use crate::spec::NO_PLACE;
 use crate::spec::clients::{ClientSpec, PeakSpec};
 use crate::spec::faults::FaultSpec;
@@ -11,8 +14,6 @@ use crate::spec::locations::LocationsSpec;
 use crate::spec::namespaces::NamespaceSpec;
 use crate::spec::network::NetworkSpec;
 use crate::spec::sites::SiteSpec;
-use edgelag_core::base::{Bytes, NamespaceIx, Span, Spanned, Time, defaults};
-use edgelag_core::case::TrialLimits;
 
 /// An edgelag scenario: a simulated edge key-value store, its clients, and what can go wrong.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]

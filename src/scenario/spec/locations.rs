@@ -12,8 +12,9 @@ use serde::Deserialize;
 use serde::de::value::{MapAccessDeserializer, SeqAccessDeserializer};
 use serde::de::{Deserializer, Error, MapAccess, SeqAccess, Visitor};
 
-use crate::text::SourceRange;
 use edgelag_core::base::Spanned;
+
+use crate::text::SourceRange;
 
 /// The group `edges`, and locations that are not built in.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]

@@ -13,8 +13,9 @@ pub(crate) mod network;
 pub(crate) mod sites;
 pub(crate) mod steps;
 
-use crate::text::SourceRange;
 use edgelag_core::base::Spanned;
+
+use crate::text::SourceRange;
 
 /// The place of something that the scenario does not contain, such as a default value or a missing
 /// table.

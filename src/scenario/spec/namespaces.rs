@@ -3,8 +3,6 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::spec::locations::{CombinationsSpec, LocationNames};
-use crate::spec::{NO_PLACE, OptionalValue};
 use edgelag_core::base::{Probability, Span, Spanned, defaults};
 use edgelag_core::case::SystemLimits;
 use edgelag_core::dist::Dist;
@@ -15,6 +13,9 @@ use edgelag_core::model::price::PriceSpec;
 use edgelag_core::model::quota::QuotaSpec;
 use edgelag_core::model::replication::{CatchUp, ReplicationSpec};
 use edgelag_core::model::workload::Keys;
+
+use crate::spec::locations::{CombinationsSpec, LocationNames};
+use crate::spec::{NO_PLACE, OptionalValue};
 
 /// A set of keys with the same placement, replication and caching.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]

@@ -4,10 +4,11 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::spec::locations::LocationNames;
 use edgelag_core::base::{Span, Spanned};
 use edgelag_core::dist::Dist;
 use edgelag_core::model::network::{GeoSpec, LegsSpec};
+
+use crate::spec::locations::LocationNames;
 
 /// Delays between locations.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]

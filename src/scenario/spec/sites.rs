@@ -3,10 +3,11 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::spec::locations::LocationNames;
 use edgelag_core::base::{Bandwidth, Bytes, Spanned};
 use edgelag_core::model::cache::{AdmissionSpec, EvictionSpec};
 use edgelag_core::model::site::ServiceTimes;
+
+use crate::spec::locations::LocationNames;
 
 /// Servers, link and cache capacity of locations. If several tables name a location, only the last
 /// one applies there.

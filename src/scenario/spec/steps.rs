@@ -3,12 +3,13 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::spec::locations::LocationNames;
-use crate::text::SourceRange;
 use edgelag_core::base::{Span, Spanned};
 use edgelag_core::dist::Dist;
 use edgelag_core::model::conflicts::Retries;
 use edgelag_core::model::workload::OpKind;
+
+use crate::spec::locations::LocationNames;
+use crate::text::SourceRange;
 
 /// One step of a flow. It has exactly one of `read`, `write`, `update` and `delete`.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]

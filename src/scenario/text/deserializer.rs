@@ -3,7 +3,6 @@
 //! serde creates an error without a place. While the error is returned up the tree, the innermost
 //! node sets its place, and each enclosing table or array adds a step to its path.
 
-use edgelag_core::base::Problem;
 use serde::de::value::StrDeserializer;
 use serde::de::{
     DeserializeOwned, DeserializeSeed, EnumAccess, Error, IntoDeserializer, MapAccess, SeqAccess,
@@ -11,6 +10,8 @@ use serde::de::{
 };
 use serde::{Deserializer, forward_to_deserialize_any};
 use serde_spanned::de::{SpannedDeserializer, is_spanned};
+
+use edgelag_core::base::Problem;
 
 use super::read_error::{ReadError, ReadErrorKind};
 use super::skipped::Skipped;

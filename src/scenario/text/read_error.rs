@@ -2,8 +2,9 @@
 
 use std::fmt;
 
-use edgelag_core::base::Problem;
 use serde::de::{Error, Expected, Unexpected};
+
+use edgelag_core::base::Problem;
 
 use super::diagnostic::{Diagnostic, SourceRange, TEXT_START, nearest, suggestion};
 

@@ -2,11 +2,12 @@
 
 use hyper::StatusCode;
 
+use edgelag_command::failure::CliError;
+use edgelag_core::base::Failure;
+
 use crate::analysis::AnalysisError;
 use crate::scenario::UnknownName;
 use crate::store::StoreError;
-use edgelag_command::failure::CliError;
-use edgelag_core::base::Failure;
 
 /// The reason why a request fails.
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -5,13 +5,14 @@ use std::sync::Arc;
 use hyper::Request;
 use hyper::header::HeaderName;
 
+use edgelag_command::Hosts;
+use edgelag_core::base::LocationIx;
+
 use super::rejection::Rejection;
 use super::request::{Query, header_text};
 use crate::analysis::Analyst;
 use crate::scenario::{Place, ServedScenario, central_place, find_location};
 use crate::store::{MemoryLimit, Sessions, StoreClient};
-use edgelag_command::Hosts;
-use edgelag_core::base::LocationIx;
 
 const LOCATION: HeaderName = HeaderName::from_static("el-location");
 const SESSION: HeaderName = HeaderName::from_static("el-session");

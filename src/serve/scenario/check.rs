@@ -1,9 +1,10 @@
 //! Scenarios that cannot be served.
 
-use crate::args::ServeArgs;
 use edgelag_command::failure::CliError;
 use edgelag_core::case::{Case, Population};
 use edgelag_scenario::Scenario;
+
+use crate::args::ServeArgs;
 
 /// Rejects a scenario that cannot be served with these arguments.
 pub(super) fn check(scenario: &Scenario, args: &ServeArgs) -> Result<(), CliError> {

@@ -7,12 +7,13 @@ mod settings;
 
 use indexmap::IndexSet;
 
-use crate::args::ServeArgs;
 use edgelag_command::failure::CliError;
 use edgelag_command::source::{self, Loaded};
 use edgelag_core::base::{LocationIx, PopulationIx, SourceFile};
 use edgelag_core::case::Case;
 use edgelag_scenario::{Scenario, Setting, load};
+
+use crate::args::ServeArgs;
 pub(crate) use places::{Place, UnknownName, central_place, find_location};
 pub(crate) use settings::{OUTSIDE, clients_with};
 

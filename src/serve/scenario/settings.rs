@@ -1,9 +1,10 @@
 //! The settings that turn the user's scenario into the served one.
 
-use crate::args::ServeArgs;
 use edgelag_core::base::NamespaceIx;
 use edgelag_core::case::Population;
 use edgelag_scenario::{Scenario, quoted};
+
+use crate::args::ServeArgs;
 
 /// The number of keys in a session without traffic, unless the scenario has more.
 const KEYS: usize = 100_000;

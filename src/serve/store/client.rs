@@ -6,13 +6,14 @@ use std::sync::mpsc::{Receiver, Sender, channel};
 use serde::Serialize;
 use tokio::sync::oneshot;
 
+use edgelag_core::base::{Failure, Span};
+
 use super::error::StoreError;
 use super::log::LogEntry;
 use super::recording::Recording;
 use super::values::{Content, NewValue};
 use crate::clock::Pace;
 use crate::scenario::Place;
-use edgelag_core::base::{Failure, Span};
 
 /// An operation on a key.
 #[derive(Clone, Debug)]

@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use super::client::{ListQuery, Page};
 use edgelag_core::base::Time;
+
+use super::client::{ListQuery, Page};
 
 /// Maximum number of pages that a session keeps.
 const MAX_PAGES: usize = 100;

@@ -5,14 +5,15 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 
-use super::resources::MemoryLimit;
-use crate::scenario::{Files, Place, ServedScenario, clients_with};
 use edgelag_command::failure::CliError;
 use edgelag_core::base::{KeyId, NamespaceIx, PopulationIx, Span, Time};
 use edgelag_core::case::Population;
 use edgelag_core::model::workload::{ArrivalProcess, OpKind};
 use edgelag_scenario::Scenario;
 use edgelag_world::OutsideOperation;
+
+use super::resources::MemoryLimit;
+use crate::scenario::{Files, Place, ServedScenario, clients_with};
 
 /// Keys of `[client.NAME]` that a trace replaces.
 const TRAFFIC: [&str; 11] = [

@@ -3,8 +3,9 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use super::error::StoreError;
 use edgelag_command::allocated;
+
+use super::error::StoreError;
 
 /// Maximum size of the values of all sessions, in bytes.
 const VALUE_BYTES: usize = 1 << 30;

@@ -6,6 +6,10 @@ use std::thread::{self, JoinHandle};
 
 use indexmap::IndexMap;
 
+use edgelag_command::failure::CliError;
+use edgelag_command::output::print_message;
+use edgelag_world::live;
+
 use super::client::StoreClient;
 use super::error::StoreError;
 use super::log::Log;
@@ -13,9 +17,6 @@ use super::resources::{MemoryLimit, Quota};
 use super::simulation::Simulation;
 use crate::clock::Pace;
 use crate::scenario::ServedScenario;
-use edgelag_command::failure::CliError;
-use edgelag_command::output::print_message;
-use edgelag_world::live;
 
 /// The name of the main session.
 const MAIN: &str = "";

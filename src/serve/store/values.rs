@@ -6,11 +6,12 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 
+use edgelag_core::base::{KeyId, Span, Time, Version};
+use edgelag_core::case::Namespace;
+
 use super::error::StoreError;
 use super::resources::{Quota, Reservation};
 use crate::scenario::Place;
-use edgelag_core::base::{KeyId, Span, Time, Version};
-use edgelag_core::case::Namespace;
 
 /// Messages are assumed to arrive within this time, or never.
 const IN_TRANSIT: Span = Span::from_nanos(60_000_000_000);

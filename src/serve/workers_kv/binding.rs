@@ -5,6 +5,8 @@ use hyper::header::{HeaderName, HeaderValue};
 use hyper::{Method, Request, StatusCode};
 use serde_json::json;
 
+use edgelag_core::base::LocationIx;
+
 use super::limits::VALUE_BYTES;
 use super::miniflare;
 use super::namespace::{Caller, KeyPage, KvNamespace, Upload, expiration_in};
@@ -14,7 +16,6 @@ use crate::http::request::{Query, segments};
 use crate::http::response::{Response, json, ok};
 use crate::http::server::Server;
 use crate::store::Completed;
-use edgelag_core::base::LocationIx;
 
 const METADATA: &str = "cf-kv-metadata";
 /// Maximum size of the body of a bulk get, in bytes; far more than its keys need.

@@ -5,9 +5,10 @@
 
 use hyper::StatusCode;
 
-use crate::http::rejection::Rejection;
 use edgelag_core::base::Span;
 use edgelag_core::case::SystemLimits;
+
+use crate::http::rejection::Rejection;
 
 /// Maximum size of a key in bytes.
 const KEY_BYTES: usize = 512;

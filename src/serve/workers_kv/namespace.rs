@@ -7,6 +7,8 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
+use edgelag_core::base::Span;
+
 use super::limits::{self, Expiration, LIST_KEYS, Limits, VALUE_BYTES};
 use crate::clock::unix_seconds;
 use crate::http::rejection::Rejection;
@@ -16,7 +18,6 @@ use crate::scenario::Place;
 use crate::store::{
     Action, Completed, Content, ListQuery, MemoryLimit, NewValue, Operation, StoreClient,
 };
-use edgelag_core::base::Span;
 
 /// A namespace of a session, as clients at one location see it.
 pub(super) struct KvNamespace {

@@ -4,6 +4,10 @@
 //! replica stores the response (`receive_missed`). Meanwhile, new writes may have to wait
 //! (`hold_back`).
 
+use edgelag_core::base::{NamespaceIx, ReplicaIx, Span};
+use edgelag_core::model::faults::LinkEnds;
+use edgelag_core::model::replication::{ExchangeKind, Message, Participant};
+
 use crate::context::Context;
 use crate::event::{Event, ExchangeId, MembershipChange};
 use crate::namespace::NamespaceState;
@@ -11,9 +15,6 @@ use crate::namespace::membership::{CatchUpResponse, HeldBackWrite, MissedWrite};
 use crate::namespace::unapplied_writes::ReceivedWrite;
 use crate::trace::ReplicaChange;
 use crate::{World, priority};
-use edgelag_core::base::{NamespaceIx, ReplicaIx, Span};
-use edgelag_core::model::faults::LinkEnds;
-use edgelag_core::model::replication::{ExchangeKind, Message, Participant};
 
 /// Time between two requests for missed writes, while older writes are still on their way.
 const REPEAT_AFTER: Span = Span::from_nanos(1_000_000_000);

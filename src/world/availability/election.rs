@@ -3,14 +3,15 @@
 
 use rand::RngExt;
 
+use edgelag_core::base::{NamespaceIx, ReplicaIx, Span};
+use edgelag_core::model::replication::Election;
+use edgelag_core::truth::Loss;
+
 use crate::World;
 use crate::context::Context;
 use crate::event::MembershipChange;
 use crate::namespace::NamespaceState;
 use crate::trace::{ReplicaChange, StepKind};
-use edgelag_core::base::{NamespaceIx, ReplicaIx, Span};
-use edgelag_core::model::replication::Election;
-use edgelag_core::truth::Loss;
 
 impl World<'_> {
     /// Completes an election when the votes of a majority have arrived, or the time for a promotion

@@ -1,11 +1,12 @@
 //! Changes of the state of replicas, and their consequences.
 
+use edgelag_core::base::{NamespaceIx, ReplicaIx, Span};
+
 use crate::context::Context;
 use crate::event::{Event, MembershipChange};
 use crate::namespace::NamespaceState;
 use crate::trace::{ReplicaChange, StepKind};
 use crate::{World, priority};
-use edgelag_core::base::{NamespaceIx, ReplicaIx, Span};
 
 impl World<'_> {
     /// Applies a change of the state of a replica, and all that follows from it at this instant.

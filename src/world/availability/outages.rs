@@ -1,12 +1,13 @@
 //! The consequences of the beginning, the detection and the end of a fault.
 
+use edgelag_core::base::{LocationIx, NamespaceIx, ReplicaIx};
+use edgelag_core::model::conflicts::ClockFault;
+use edgelag_core::model::faults::{FaultEffect, LinkEnds, LinkImpairment, Occurrence};
+
 use crate::context::Context;
 use crate::event::{Event, FaultPhase, MembershipChange};
 use crate::namespace::NamespaceState;
 use crate::{World, priority};
-use edgelag_core::base::{LocationIx, NamespaceIx, ReplicaIx};
-use edgelag_core::model::conflicts::ClockFault;
-use edgelag_core::model::faults::{FaultEffect, LinkEnds, LinkImpairment, Occurrence};
 
 impl<'a> World<'a> {
     /// Applies the beginning, the detection or the end of the occurrence of a fault with this

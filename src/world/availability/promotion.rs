@@ -3,9 +3,10 @@
 
 use std::cmp::Reverse;
 
+use edgelag_core::base::{LocationIx, ReplicaIx};
+
 use crate::context::Context;
 use crate::namespace::NamespaceState;
-use edgelag_core::base::{LocationIx, ReplicaIx};
 
 impl NamespaceState<'_> {
     /// Records which replicas are cut off, after a link has failed or recovered.

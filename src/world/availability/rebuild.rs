@@ -1,13 +1,14 @@
 //! Rebuilding: a replica that has lost its disk copies the data of the other replicas before it
 //! serves requests again. A leader then begins a new term, because it may lack what it had before.
 
+use edgelag_core::base::{NamespaceIx, ReplicaIx, Span};
+use edgelag_core::truth::Loss;
+
 use crate::World;
 use crate::budget::RepeatingTimer;
 use crate::context::Context;
 use crate::event::MembershipChange;
 use crate::namespace::NamespaceState;
-use edgelag_core::base::{NamespaceIx, ReplicaIx, Span};
-use edgelag_core::truth::Loss;
 
 /// A replica that can reach no source retries after this time.
 const RETRY_AFTER: Span = Span::from_nanos(1_000_000_000);

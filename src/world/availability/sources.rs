@@ -1,10 +1,11 @@
 //! Which writes a replica has missed, and which replicas can supply them.
 
+use edgelag_core::base::ReplicaIx;
+use edgelag_core::model::faults::LinkEnds;
+
 use crate::context::Context;
 use crate::namespace::membership::MissedWrite;
 use crate::namespace::{NamespaceState, Truth};
-use edgelag_core::base::ReplicaIx;
-use edgelag_core::model::faults::LinkEnds;
 
 impl NamespaceState<'_> {
     /// The versions that a replica lacks and any of `sources` has: the newest of each key; the join

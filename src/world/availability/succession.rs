@@ -1,12 +1,13 @@
 //! The beginning of a term: its leader's data become the history, and the locations learn of it.
 //! Their replicas drop the writes that this history lacks, and catch up.
 
+use edgelag_core::base::{LocationIx, ReplicaIx};
+use edgelag_core::truth::Loss;
+
 use crate::context::Context;
 use crate::namespace::NamespaceState;
 use crate::namespace::membership::MissedWrite;
 use crate::namespace::terms::{OldTerm, SurvivingVersions, Term};
-use edgelag_core::base::{LocationIx, ReplicaIx};
-use edgelag_core::truth::Loss;
 
 impl NamespaceState<'_> {
     /// Begins a term in which `leader` continues from the data that it has now. All later versions

@@ -5,16 +5,17 @@ use std::collections::BinaryHeap;
 use std::collections::binary_heap::PeekMut;
 use std::ops::Range;
 
+use edgelag_core::base::{KeyId, LocationIx, PopulationIx, Rng, RngStream, Time};
+use edgelag_core::case::{Namespace, Stream};
+use edgelag_core::engine::Priority;
+use edgelag_core::model::workload::{ArrivalGenerator, ArrivalProcess, Mix, OpKind};
+
 use crate::client::replay::{Replay, TraceFields};
 use crate::client::selection::Selection;
 use crate::requests::{Arrival, RowTtls, draw_sub_cache};
 use crate::trial::key_choice::ClientKeys;
 use crate::trial::streams::Purpose;
 use crate::trial::{EVENTS_BETWEEN_CHECKS, Part, Trial};
-use edgelag_core::base::{KeyId, LocationIx, PopulationIx, Rng, RngStream, Time};
-use edgelag_core::case::{Namespace, Stream};
-use edgelag_core::engine::Priority;
-use edgelag_core::model::workload::{ArrivalGenerator, ArrivalProcess, Mix, OpKind};
 
 /// Approximate number of operations that are drawn ahead, over all streams. They are still in the
 /// processor's cache when they begin.

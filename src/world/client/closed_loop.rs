@@ -1,14 +1,15 @@
 //! Clients in a closed loop: each receives the answer to its operation, thinks, and then begins the
 //! next operation.
 
-use crate::client::arrivals::{NextArrival, OperationSampler};
-use crate::context::Context;
-use crate::event::{ClosedLoopId, Event};
-use crate::{World, priority};
 use edgelag_core::base::{LocationIx, PopulationIx, Rng, RngStream, Span, Time};
 use edgelag_core::case::Stream;
 use edgelag_core::dist::standard_exponential;
 use edgelag_core::model::workload::ArrivalProcess;
+
+use crate::client::arrivals::{NextArrival, OperationSampler};
+use crate::context::Context;
+use crate::event::{ClosedLoopId, Event};
+use crate::{World, priority};
 
 /// The label of the random stream for think times. Operations have their sequence number, from 0,
 /// as label.

@@ -1,5 +1,8 @@
 //! Failover of clients: if their location is down, another location can serve their operations.
 
+use edgelag_core::base::{LocationIx, Span, Time};
+use edgelag_core::model::network::Leg;
+
 use crate::World;
 use crate::client::Clients;
 use crate::context::Context;
@@ -9,8 +12,6 @@ use crate::message::{Endpoints, Subject};
 use crate::requests::Operation;
 use crate::trace::{RequestTrace, StepKind};
 use crate::trial::streams::Purpose;
-use edgelag_core::base::{LocationIx, Span, Time};
-use edgelag_core::model::network::Leg;
 
 impl World<'_> {
     /// An operation reaches a location that is down. It goes to another location if its client can

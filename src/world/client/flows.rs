@@ -6,6 +6,11 @@
 
 use rand::RngExt;
 
+use edgelag_core::base::{FlowIx, Span, Version};
+use edgelag_core::case::{Flow, FlowStep};
+use edgelag_core::model::workload::OpKind;
+use edgelag_core::observe::Break;
+
 use crate::client::arrivals::{NextArrival, OperationSampler};
 use crate::client::retries::backoff;
 use crate::event::{ClosedLoopId, Event, FlowId};
@@ -16,10 +21,6 @@ use crate::requests::{Arrival, Operation, RowTtls, sub_cache};
 use crate::session::users::UserAt;
 use crate::trial::streams::Purpose;
 use crate::{World, priority};
-use edgelag_core::base::{FlowIx, Span, Version};
-use edgelag_core::case::{Flow, FlowStep};
-use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::Break;
 
 /// What all keys of a step have in common. The arrival decides it for the first step.
 #[derive(Clone, Copy)]

@@ -11,16 +11,17 @@ use std::ops::Range;
 
 use rustc_hash::FxHashMap;
 
+use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, PopulationIx, RngStream, Span, Time};
+use edgelag_core::case::{Population, SampledNamespace, Stream};
+use edgelag_core::model::cache::{Lookup, TierSpec, TtlFrom};
+use edgelag_core::model::workload::OpKind;
+
 use crate::client::arrivals::{NextArrival, stream_of_arrivals};
 use crate::client::selection::Selection;
 use crate::event::{CacheId, Event, HotReadId};
 use crate::requests::Arrival;
 use crate::trial::Trial;
 use crate::{World, priority};
-use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, PopulationIx, RngStream, Span, Time};
-use edgelag_core::case::{Population, SampledNamespace, Stream};
-use edgelag_core::model::cache::{Lookup, TierSpec, TtlFrom};
-use edgelag_core::model::workload::OpKind;
 
 /// A read counts as passive only if this share of the access delays would let it arrive in time.
 const COVERED_DELAYS: f64 = 0.9999;

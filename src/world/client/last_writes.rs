@@ -9,6 +9,11 @@ use std::ops::Range;
 use rand_distr::Distribution;
 use rand_distr::weighted::WeightedIndex;
 
+use edgelag_core::base::{PopulationIx, Span, Time};
+use edgelag_core::case::{Case, Population, Sample, Stream};
+use edgelag_core::dist::standard_exponential;
+use edgelag_core::model::workload::{Mix, OpKind};
+
 use crate::client::arrivals::NextArrival;
 use crate::client::selection::Selection;
 use crate::event::Event;
@@ -16,10 +21,6 @@ use crate::requests::{Arrival, sub_cache};
 use crate::trial::Trial;
 use crate::trial::sample::DrawnSample;
 use crate::{World, priority};
-use edgelag_core::base::{PopulationIx, Span, Time};
-use edgelag_core::case::{Case, Population, Sample, Stream};
-use edgelag_core::dist::standard_exponential;
-use edgelag_core::model::workload::{Mix, OpKind};
 
 /// A rate that follows the day counts as constant for a quarter of an hour.
 const STEP_OF_A_DAY: Span = Span::from_nanos(900_000_000_000);

@@ -14,6 +14,8 @@ mod retries;
 pub(crate) mod selection;
 mod timeouts_and_hedges;
 
+use edgelag_core::case::Case;
+
 use crate::client::arrivals::{ArrivalQueue, NextArrival};
 use crate::client::closed_loop::ClosedLoops;
 use crate::client::hot_reads::HotReads;
@@ -23,7 +25,6 @@ use crate::event::OpId;
 use crate::id_slab::IdSlab;
 use crate::request_record::RequestRecords;
 use crate::requests::Operation;
-use edgelag_core::case::Case;
 
 /// All clients of a trial.
 pub(crate) struct Clients {

@@ -1,5 +1,12 @@
 //! Operations of clients, from their start to the answer.
 
+use edgelag_core::base::{Failure, LocationIx, PopulationIx, RngStream, Span, Time};
+use edgelag_core::model::cache::{Object, Snapshot};
+use edgelag_core::model::network::Leg;
+use edgelag_core::model::workload::OpKind;
+use edgelag_core::observe::EndedOperation;
+use edgelag_core::truth::AnswerSource;
+
 use crate::client::Clients;
 use crate::client::arrivals::NextArrival;
 use crate::context::Context;
@@ -13,12 +20,6 @@ use crate::tier::capacity::CachePlace;
 use crate::trace::{RequestTrace, StepKind};
 use crate::trial::streams::Purpose;
 use crate::{World, priority};
-use edgelag_core::base::{Failure, LocationIx, PopulationIx, RngStream, Span, Time};
-use edgelag_core::model::cache::{Object, Snapshot};
-use edgelag_core::model::network::Leg;
-use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::EndedOperation;
-use edgelag_core::truth::AnswerSource;
 
 /// From the arrival of an operation to its location.
 impl World<'_> {

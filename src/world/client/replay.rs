@@ -5,13 +5,14 @@ use std::sync::Arc;
 
 use rand::RngExt;
 
+use edgelag_core::base::{LocationIx, PopulationIx, RngStream, Time};
+use edgelag_core::case::{LocationShare, Trace, TraceCounts};
+use edgelag_core::model::workload::{CompactReader, CompactRows, ReplayedRow, TraceRows};
+
 use crate::client::selection::Selection;
 use crate::requests::{Arrival, RowTtls, sub_cache};
 use crate::trial::Trial;
 use crate::trial::streams::Purpose;
-use edgelag_core::base::{LocationIx, PopulationIx, RngStream, Time};
-use edgelag_core::case::{LocationShare, Trace, TraceCounts};
-use edgelag_core::model::workload::{CompactReader, CompactRows, ReplayedRow, TraceRows};
 
 /// Why a trace is broken if its file differs from what the scenario has seen.
 const CHANGED: &str = "it has changed since the scenario was loaded";

@@ -3,10 +3,11 @@
 
 use std::sync::Arc;
 
-use crate::client::replay::{ChosenRows, location_of};
-use crate::trial::Trial;
 use edgelag_core::base::{LocationIx, PopulationIx};
 use edgelag_core::model::workload::{CompactRows, OpKind};
+
+use crate::client::replay::{ChosenRows, location_of};
+use crate::trial::Trial;
 
 /// The reads of one population.
 pub(crate) struct ReplayedReads {

@@ -3,16 +3,17 @@
 use rand::RngExt;
 use rustc_hash::FxHashMap;
 
-use crate::event::{Event, NO_WAITER, OpId};
-use crate::request_record::{EarlierAttempts, Rpc};
-use crate::requests::{NO_ANSWER_YET, Operation, Phase, first_phase};
-use crate::trial::streams::Purpose;
-use crate::{World, priority};
 use edgelag_core::base::{Failure, LocationIx, PopulationIx, Probability, RngStream, Span};
 use edgelag_core::case::{Case, Population};
 use edgelag_core::model::conflicts::{Retries, UpdatesSpec};
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::truth::AnswerSource;
+
+use crate::event::{Event, NO_WAITER, OpId};
+use crate::request_record::{EarlierAttempts, Rpc};
+use crate::requests::{NO_ANSWER_YET, Operation, Phase, first_phase};
+use crate::trial::streams::Purpose;
+use crate::{World, priority};
 
 impl World<'_> {
     /// Schedules a retry of a failed operation if its client may retry it. Returns whether it did.

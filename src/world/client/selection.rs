@@ -1,8 +1,9 @@
 //! The operations that a part of a simulation needs.
 
-use crate::trial::Part;
 use edgelag_core::base::{KeyId, NamespaceIx};
 use edgelag_core::model::workload::{Mix, OpKind};
+
+use crate::trial::Part;
 
 /// Which operations of a trial a world simulates.
 #[derive(Clone, Copy, Debug)]

@@ -2,6 +2,13 @@
 
 use rustc_hash::FxHashMap;
 
+use edgelag_core::base::{Failure, LocationIx, PopulationIx, Span};
+use edgelag_core::case::{Case, Population};
+use edgelag_core::model::cache::Snapshot;
+use edgelag_core::model::network::Leg;
+use edgelag_core::model::workload::OpKind;
+use edgelag_core::stats::{HedgeAfter, LatencyQuantiles};
+
 use crate::client::Clients;
 use crate::context::Context;
 use crate::event::{Event, RequestId, TimerId};
@@ -12,12 +19,6 @@ use crate::requests::{Operation, Phase};
 use crate::trace::{RequestTrace, StepKind};
 use crate::trial::streams::Purpose;
 use crate::{World, priority};
-use edgelag_core::base::{Failure, LocationIx, PopulationIx, Span};
-use edgelag_core::case::{Case, Population};
-use edgelag_core::model::cache::Snapshot;
-use edgelag_core::model::network::Leg;
-use edgelag_core::model::workload::OpKind;
-use edgelag_core::stats::{HedgeAfter, LatencyQuantiles};
 
 /// What the timers of all requests share. Those of one request are in its record.
 #[derive(Default)]

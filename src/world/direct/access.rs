@@ -1,9 +1,10 @@
 //! The delays between clients and the location that serves them.
 
-use crate::trial::streams::Purpose;
 use edgelag_core::base::{RngStream, Span};
 use edgelag_core::case::Population;
 use edgelag_core::dist::Dist;
+
+use crate::trial::streams::Purpose;
 
 /// The access delay of a population; `None` if its clients reach their location immediately.
 #[derive(Clone, Copy, Debug)]

@@ -1,14 +1,15 @@
 //! Confirmations of the leadership, computed when they begin. Only the answer that completes a
 //! majority decides anything, so only that one becomes an event.
 
+use edgelag_core::base::{ReplicaIx, Span};
+use edgelag_core::engine::EventRank;
+use edgelag_core::model::replication::{ExchangeKind, Message, Participant};
+
 use crate::World;
 use crate::event::{Event, ExchangeId};
 use crate::priority;
 use crate::replica::exchange::RunningExchange;
 use crate::trial::{MemberMessage, Trial};
-use edgelag_core::base::{ReplicaIx, Span};
-use edgelag_core::engine::EventRank;
-use edgelag_core::model::replication::{ExchangeKind, Message, Participant};
 
 impl World<'_> {
     /// Lets the leader confirm its leadership for a read that it coordinates. Returns false if the

@@ -2,6 +2,11 @@
 //! replica lacks a write, which read repair then sends. From then on, events simulate the read, as
 //! in the general execution. Late answers also correct the count of the bytes that replicas send.
 
+use edgelag_core::base::{KeyId, LocationIx, Time};
+use edgelag_core::model::replication::{
+    Effect, Effects, Exchange, ExchangeKind, Message, Participant, PolicyContext, ReplicaAccess,
+};
+
 use crate::World;
 use crate::direct::read_outcome::ReplicaAnswer;
 use crate::event::{Event, ExchangeId, Requester};
@@ -9,10 +14,6 @@ use crate::namespace::NamespaceState;
 use crate::priority;
 use crate::replica::exchange::RunningExchange;
 use crate::requests::Request;
-use edgelag_core::base::{KeyId, LocationIx, Time};
-use edgelag_core::model::replication::{
-    Effect, Effects, Exchange, ExchangeKind, Message, Participant, PolicyContext, ReplicaAccess,
-};
 
 /// A computed read with answers to come. All its replicas had the same version when it was
 /// computed.

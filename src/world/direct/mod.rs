@@ -22,6 +22,10 @@ use std::collections::VecDeque;
 
 use slab::Slab;
 
+use edgelag_core::base::{LocationIx, NamespaceIx, Span, Time, parallel};
+use edgelag_core::case::Case;
+use edgelag_core::observe::Observations;
+
 use crate::World;
 use crate::budget::Budget;
 use crate::client::selection::Selection;
@@ -31,9 +35,6 @@ use crate::direct::read_outcome::ReadSteps;
 use crate::trial::congestion::Resource;
 use crate::trial::{OnProgress, Part, Trial};
 use crate::trial_error::TrialError;
-use edgelag_core::base::{LocationIx, NamespaceIx, Span, Time, parallel};
-use edgelag_core::case::Case;
-use edgelag_core::observe::Observations;
 
 /// What the direct execution has computed ahead of the clock.
 #[derive(Default)]

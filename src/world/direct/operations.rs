@@ -2,6 +2,11 @@
 //! answers. Such a read is computed when it begins, and judged when everything that could influence
 //! it has happened.
 
+use edgelag_core::base::{LocationIx, NamespaceIx, Time};
+use edgelag_core::model::cache::{Lookup, Snapshot};
+use edgelag_core::model::workload::OpKind;
+use edgelag_core::truth::AnswerSource;
+
 use crate::World;
 use crate::client::arrivals::NextArrival;
 use crate::direct::access::AccessDelay;
@@ -11,10 +16,6 @@ use crate::namespace::blame::ServedEntry;
 use crate::priority;
 use crate::request_record::RequestRecord;
 use crate::requests::{JudgedRead, Operation, Request};
-use edgelag_core::base::{LocationIx, NamespaceIx, Time};
-use edgelag_core::model::cache::{Lookup, Snapshot};
-use edgelag_core::model::workload::OpKind;
-use edgelag_core::truth::AnswerSource;
 
 /// Stands for the requester of a read that has no [`Operation`]. It is never looked up: such a read
 /// becomes an exchange only for a repair, after it has been answered.

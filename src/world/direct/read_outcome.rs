@@ -2,6 +2,14 @@
 //! Each delay, service time and loss comes from the random stream that events would use for it, so
 //! both executions find the same times.
 
+use edgelag_core::base::{LocationIx, ReplicaIx, RngStream, Span, Time, Version};
+use edgelag_core::model::cache::Snapshot;
+use edgelag_core::model::network::Leg;
+use edgelag_core::model::replication::{
+    Exchange, ExchangeKind, Message, Participant, ReadPath, Route,
+};
+use edgelag_core::model::site::ServiceKind;
+
 use crate::faults::connections::patience;
 use crate::faults::{Faults, Transmission};
 use crate::message::Endpoints;
@@ -10,13 +18,6 @@ use crate::requests::Request;
 use crate::service::station::{Service, Stations};
 use crate::trial::streams::Purpose;
 use crate::trial::{MemberMessage, Trial};
-use edgelag_core::base::{LocationIx, ReplicaIx, RngStream, Span, Time, Version};
-use edgelag_core::model::cache::Snapshot;
-use edgelag_core::model::network::Leg;
-use edgelag_core::model::replication::{
-    Exchange, ExchangeKind, Message, Participant, ReadPath, Route,
-};
-use edgelag_core::model::site::ServiceKind;
 
 /// What a read at the replicas returns, and when, if no further write reaches them.
 #[derive(Clone, Copy, Debug)]

@@ -3,16 +3,17 @@
 //! when the answer arrives: if a write has reached a replica meanwhile, the read is computed again
 //! from the recorded changes.
 
+use edgelag_core::base::{LocationIx, Span, Time, Version};
+use edgelag_core::engine::EventRank;
+use edgelag_core::model::cache::Snapshot;
+use edgelag_core::model::replication::{ExchangeKind, ReadPath};
+
 use crate::World;
 use crate::direct::late_answers::UnfinishedRead;
 use crate::direct::read_outcome::{ReadCalculation, ReadOutcome, ReplicaAnswer};
 use crate::event::{Event, Requester};
 use crate::priority;
 use crate::requests::Request;
-use edgelag_core::base::{LocationIx, Span, Time, Version};
-use edgelag_core::engine::EventRank;
-use edgelag_core::model::cache::Snapshot;
-use edgelag_core::model::replication::{ExchangeKind, ReadPath};
 
 /// The answer to a read, which is right unless a write reaches a replica before the read does.
 #[derive(Clone, Copy, Debug)]

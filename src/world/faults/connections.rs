@@ -2,11 +2,12 @@
 //! doubles each time. So a connection that survives a link failure stays silent until its first
 //! retry after the end of the failure.
 
-use super::{Faults, failed_links};
-use crate::message::Endpoints;
 use edgelag_core::base::{LocationIx, Span, Time};
 use edgelag_core::case::Namespace;
 use edgelag_core::model::faults::{LinkEnds, Occurrence};
+
+use super::{Faults, failed_links};
+use crate::message::Endpoints;
 
 /// Time until a connection retransmits a lost message: the minimum of TCP on Linux. It doubles with
 /// each further loss.

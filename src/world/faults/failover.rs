@@ -1,8 +1,9 @@
 //! Failover: clients of a site that is down use another location.
 
-use super::{ActiveFault, Faults};
 use edgelag_core::base::LocationIx;
 use edgelag_core::model::faults::{ClientsOfSite, FaultEffect};
+
+use super::{ActiveFault, Faults};
 
 impl ActiveFault<'_> {
     /// Whether clients know that the fault makes a location unavailable. Without edge caches

@@ -2,11 +2,12 @@
 //! Connections resend lost messages. If one is lost for good, neither its sender nor its receiver
 //! is notified.
 
+use edgelag_core::base::{LocationIx, RngStream, Span, Time};
+use edgelag_core::model::faults::{FaultEffect, LinkImpairment};
+
 use super::connections::retransmission_timeout;
 use super::{ActiveFault, Faults};
 use crate::trial::streams::Purpose;
-use edgelag_core::base::{LocationIx, RngStream, Span, Time};
-use edgelag_core::model::faults::{FaultEffect, LinkImpairment};
 
 /// The error for a lost message.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -7,14 +7,14 @@ mod store_errors;
 
 use std::cmp::Reverse;
 
-use crate::event::FaultPhase;
-use crate::trial::{Trial, fault_stream};
 use edgelag_core::base::{LocationIx, NamespaceIx, Span, Time};
 use edgelag_core::case::Case;
 use edgelag_core::model::conflicts::ClockFault;
 use edgelag_core::model::faults::{Fault, FaultEffect, LinkEnds, LinkImpairment, Occurrence};
 use edgelag_core::observe::FaultPeriod;
 
+use crate::event::FaultPhase;
+use crate::trial::{Trial, fault_stream};
 use connections::SilentConnections;
 pub(crate) use links::{Dropped, Transmission};
 

@@ -1,9 +1,10 @@
 //! Stores that are up, but answer requests with errors.
 
-use super::Faults;
-use crate::trial::streams::Purpose;
 use edgelag_core::base::{NamespaceIx, Probability, RngStream};
 use edgelag_core::model::faults::FaultEffect;
+
+use super::Faults;
+use crate::trial::streams::Purpose;
 
 /// An active fault that makes a store answer with errors.
 struct ErrorSource {

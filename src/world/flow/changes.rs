@@ -5,11 +5,12 @@
 
 use rustc_hash::FxHashMap;
 
+use edgelag_core::base::{KeyId, PopulationIx, Version};
+use edgelag_core::case::{FlowStep, Item, ItemKey};
+
 use crate::World;
 use crate::namespace::NamespaceState;
 use crate::request_record::{ChangeNumber, PartOfChange};
-use edgelag_core::base::{KeyId, PopulationIx, Version};
-use edgelag_core::case::{FlowStep, Item, ItemKey};
 
 /// One key of an item, as far as it changes together with another.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]

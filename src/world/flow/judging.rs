@@ -1,12 +1,13 @@
 //! Whether the reads of a step have found the versions that their flow requires.
 
+use edgelag_core::base::{FlowIx, KeyId, LocationIx, NamespaceIx, Span, Time, Version};
+use edgelag_core::case::FlowStep;
+
 use crate::World;
 use crate::flow::RunningFlow;
 use crate::flow::changes::Link;
 use crate::request_record::ChangeNumber;
 use crate::requests::Operation;
-use edgelag_core::base::{FlowIx, KeyId, LocationIx, NamespaceIx, Span, Time, Version};
-use edgelag_core::case::FlowStep;
 
 /// What one read of a step has to find.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]

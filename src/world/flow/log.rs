@@ -2,14 +2,15 @@
 
 use rustc_hash::FxHashMap;
 
+use edgelag_core::base::{FlowIx, Span};
+use edgelag_core::observe::Break;
+
 use crate::World;
 use crate::flow::changes::Link;
 use crate::flow::judging::{Found, Wanted};
 use crate::flow::{EndedPart, RunningFlow};
 use crate::request_record::{ChangeNumber, HistoryIx};
 use crate::session::history::{BrokenFlow, ChangeVersions, Record};
-use edgelag_core::base::{FlowIx, Span};
-use edgelag_core::observe::Break;
 
 /// The operations of the flows in progress, and of those that broke.
 #[derive(Default)]

@@ -5,16 +5,17 @@ pub(crate) mod changes;
 pub(crate) mod judging;
 pub(crate) mod log;
 
+use edgelag_core::base::{FlowIx, LocationIx, RngStream, Time, Version};
+use edgelag_core::case::{Case, Item};
+use edgelag_core::observe::FlowTally;
+use edgelag_core::truth::ClientId;
+
 use crate::event::{ClosedLoopId, FlowId};
 use crate::flow::changes::Changes;
 use crate::flow::log::FlowLog;
 use crate::id_slab::IdSlab;
 use crate::request_record::ChangeNumber;
 use crate::requests::Operation;
-use edgelag_core::base::{FlowIx, LocationIx, RngStream, Time, Version};
-use edgelag_core::case::{Case, Item};
-use edgelag_core::observe::FlowTally;
-use edgelag_core::truth::ClientId;
 
 /// All flows of a trial.
 #[derive(Default)]

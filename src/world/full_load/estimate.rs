@@ -2,6 +2,10 @@
 
 use std::ops::Range;
 
+use edgelag_core::base::LocationIx;
+use edgelag_core::model::faults::FaultEffect;
+use edgelag_core::model::site::ServiceKind;
+
 use crate::full_load::measured::{Measured, Work};
 use crate::full_load::queue::{Interval, Queue};
 use crate::full_load::segments::{Evidence, segments};
@@ -9,9 +13,6 @@ use crate::full_load::shapes::Shapes;
 use crate::trial::Trial;
 use crate::trial::congestion::Resource;
 use crate::trial::demand::{ByKind, Grid};
-use edgelag_core::base::LocationIx;
-use edgelag_core::model::faults::FaultEffect;
-use edgelag_core::model::site::ServiceKind;
 
 /// Successive steps form one interval while their rates differ by at most this share.
 const SAME_RATE: f64 = 0.01;

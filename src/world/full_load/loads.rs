@@ -2,15 +2,16 @@
 
 use std::collections::BTreeMap;
 
+use edgelag_core::base::{LocationIx, NamespaceIx};
+use edgelag_core::case::Case;
+use edgelag_core::model::quota::{PartitionLimit, QuotaRequest, QuotaSpec};
+
 use crate::World;
 use crate::full_load::measured::{Factor, Measured};
 use crate::full_load::partitions::Partitions;
 use crate::full_load::queue::Queue;
 use crate::service::station::SiteDemand;
 use crate::trial::congestion::Resource;
-use edgelag_core::base::{LocationIx, NamespaceIx};
-use edgelag_core::case::Case;
-use edgelag_core::model::quota::{PartitionLimit, QuotaRequest, QuotaSpec};
 
 /// The measurements of one pass.
 #[derive(Default)]

@@ -14,10 +14,11 @@ use std::ops::Range;
 
 use rand::RngExt;
 
-use crate::full_load::queue::{Interval, Queue, QueueLimit};
-use crate::trial::congestion::{Course, Stage, Waits};
 use edgelag_core::base::{Rng, Span, Time};
 use edgelag_core::dist::standard_exponential;
+
+use crate::full_load::queue::{Interval, Queue, QueueLimit};
+use crate::trial::congestion::{Course, Stage, Waits};
 
 /// No stage rests on fewer requests, unless it has no more.
 const MIN_REQUESTS: f64 = 200.0;

@@ -19,6 +19,11 @@ mod storms;
 
 use std::collections::BTreeMap;
 
+use edgelag_core::base::{Freeing, RngStream, Time};
+use edgelag_core::case::Case;
+use edgelag_core::model::quota::PartitionLimit;
+use edgelag_core::observe::Observations;
+
 use crate::World;
 use crate::execution::Execution;
 use crate::full_load::estimate::{Estimator, LoadEstimate};
@@ -32,10 +37,6 @@ use crate::trial::congestion::{Congestion, Resource, Waits};
 use crate::trial::demand::Bin;
 use crate::trial::{OnProgress, Part, Trial};
 use crate::trial_error::{Excess, Overload, TrialError};
-use edgelag_core::base::{Freeing, RngStream, Time};
-use edgelag_core::case::Case;
-use edgelag_core::model::quota::PartitionLimit;
-use edgelag_core::observe::Observations;
 
 /// A load that still changes after this many passes feeds itself.
 const MAX_PASSES: u32 = 16;

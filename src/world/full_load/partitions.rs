@@ -8,11 +8,12 @@ use std::collections::BTreeMap;
 
 use rustc_hash::FxHashMap;
 
+use edgelag_core::base::{KeyId, NamespaceIx};
+use edgelag_core::model::quota::QuotaSpec;
+
 use crate::full_load::measured::{Factor, Measured};
 use crate::trial::Trial;
 use crate::trial::demand::Requests;
-use edgelag_core::base::{KeyId, NamespaceIx};
-use edgelag_core::model::quota::QuotaSpec;
 
 /// This many keys of each partition are counted one by one.
 const ROUNDS: u64 = 16;

@@ -4,12 +4,13 @@ use std::ops::Range;
 
 use rand::RngExt;
 
-use crate::trial::demand::{ByKind, KINDS};
 use edgelag_core::base::{Bandwidth, Rate, Rng, Span, Time};
 use edgelag_core::dist::Dist;
 use edgelag_core::model::quota;
 use edgelag_core::model::site::{ServiceKind, StationSpec, ample_servers};
 use edgelag_core::stats::Histogram;
+
+use crate::trial::demand::{ByKind, KINDS};
 
 /// Servers that take requests in order of arrival.
 pub(super) struct Queue<'a> {

@@ -3,11 +3,12 @@
 
 use std::ops::Range;
 
-use crate::full_load::measured::Work;
-use crate::trial::demand::Grid;
 use edgelag_core::base::math::ln;
 use edgelag_core::base::{LocationIx, Span, Time};
 use edgelag_core::case::Case;
+
+use crate::full_load::measured::Work;
+use crate::trial::demand::Grid;
 
 /// A bin with gaps is cut into this many steps.
 const STEPS_OF_A_PERIOD: u64 = 12;

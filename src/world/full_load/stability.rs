@@ -4,9 +4,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
+use edgelag_core::case::Case;
+
 use crate::full_load::loads::Loads;
 use crate::trial::congestion::Resource;
-use edgelag_core::case::Case;
 
 /// The standard errors by which the load of one segment may change. There can be thousands.
 const ERRORS_OF_A_SEGMENT: f64 = 4.0;

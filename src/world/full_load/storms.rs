@@ -6,11 +6,12 @@
 //! would prolong such a storm by only a few seconds, which its noise hides. So this is decided from
 //! the rates.
 
-use crate::full_load::queue::{Interval, Queue, QueueLimit};
-use crate::trial::congestion::Course;
 use edgelag_core::base::Span;
 use edgelag_core::case::{Case, Population};
 use edgelag_core::stats::HedgeAfter;
+
+use crate::full_load::queue::{Interval, Queue, QueueLimit};
+use crate::trial::congestion::Course;
 
 /// A wait of this many service times is beyond any quantile after which reads are hedged.
 const UNUSUAL_WAIT: f64 = 10.0;

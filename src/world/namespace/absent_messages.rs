@@ -10,15 +10,16 @@
 
 use rustc_hash::FxHashMap;
 
-use crate::context::Context;
-use crate::namespace::NamespaceState;
-use crate::namespace::channels::Channel;
-use crate::trial::{MemberMessage, Trial};
 use edgelag_core::base::{LocationIx, PopulationIx, Span, Time};
 use edgelag_core::dist::Stragglers;
 use edgelag_core::model::network::Leg;
 use edgelag_core::model::replication::{Coupling, Message};
 use edgelag_core::model::workload::OpKind;
+
+use crate::context::Context;
+use crate::namespace::NamespaceState;
+use crate::namespace::channels::Channel;
+use crate::trial::{MemberMessage, Trial};
 
 /// For this long, rates count as constant. The wait grows only slowly with the rate.
 const RATES_VALID_FOR: Span = Span::from_nanos(1_000_000_000);

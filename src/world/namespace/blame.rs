@@ -5,12 +5,13 @@
 //! as long as they hold that value, too. So the cause of a stale read is always a place that holds
 //! the old value when it is read.
 
-use crate::event::CacheId;
-use crate::namespace::NamespaceState;
-use crate::requests::Request;
 use edgelag_core::base::{KeyId, LocationIx, Span, Time};
 use edgelag_core::model::cache::{KeptBy, Lookup, Snapshot, Tier};
 use edgelag_core::truth::AnswerSource;
+
+use crate::event::CacheId;
+use crate::namespace::NamespaceState;
+use crate::requests::Request;
 
 /// An entry with which a cache answers a request.
 #[derive(Clone, Copy, Debug)]

@@ -2,13 +2,14 @@
 
 use std::ops::Range;
 
+use edgelag_core::base::{Freeing, KeyId, LocationIx, Time};
+use edgelag_core::case::{CacheGroup, Namespace};
+use edgelag_core::model::cache::{Cache, Snapshot, Tier, TierSpec};
+
 use crate::event::{CacheId, FetchId};
 use crate::namespace::{NamespaceState, Truth};
 use crate::trial::Trial;
 use crate::trial::streams::Purpose;
-use edgelag_core::base::{Freeing, KeyId, LocationIx, Time};
-use edgelag_core::case::{CacheGroup, Namespace};
-use edgelag_core::model::cache::{Cache, Snapshot, Tier, TierSpec};
 
 /// The slot of a location that is not simulated. It lies beyond all caches, so that reads need no
 /// check of their own.

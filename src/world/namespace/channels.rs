@@ -3,9 +3,10 @@
 
 use rustc_hash::FxHashMap;
 
-use crate::trial::MemberMessage;
 use edgelag_core::base::{LocationIx, ReplicaIx, Span, Time};
 use edgelag_core::model::replication::{Delivery, Participant};
+
+use crate::trial::MemberMessage;
 
 /// One end of a connection: a coordinator by its location, or a replica.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]

@@ -1,10 +1,11 @@
 //! Confirmations of the leadership that reads share. Members of a consensus group request one
 //! confirmation at a time, as in etcd: reads that arrive meanwhile wait, and share the next one.
 
-use crate::event::ExchangeId;
-use crate::namespace::NamespaceState;
 use edgelag_core::base::{LocationIx, Span, Time};
 use edgelag_core::model::replication::{Coupling, ExchangeKind};
+
+use crate::event::ExchangeId;
+use crate::namespace::NamespaceState;
 
 /// A confirmation that takes longer counts as lost, and the next read requests a new one. etcd
 /// repeats its request after this time (`readIndexRetryTime`).

@@ -3,8 +3,9 @@
 
 use rustc_hash::FxHashMap;
 
-use crate::namespace::terms::Term;
 use edgelag_core::base::{KeyId, Version};
+
+use crate::namespace::terms::Term;
 
 /// For each term and key, the versions in progress. The replica that orders writes may not have
 /// stored them yet.

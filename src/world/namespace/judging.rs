@@ -1,7 +1,5 @@
 //! The verdict on reads, its cause, and what is counted of a read.
 
-use crate::namespace::{NamespaceState, Truth};
-use crate::requests::JudgedRead;
 use edgelag_core::base::{KeyId, LocationIx, Time, Version};
 use edgelag_core::model::cache::{Snapshot, Tier};
 use edgelag_core::model::conflicts::ConflictsSpec;
@@ -10,6 +8,9 @@ use edgelag_core::model::replication::Coupling;
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::{AnswerKind, CompletedRead, Fraction, weighted};
 use edgelag_core::truth::{AnswerSource, Cause, Ledger, Loss, Place, Verdict, WriteOrder, cause};
+
+use crate::namespace::{NamespaceState, Truth};
+use crate::requests::JudgedRead;
 
 impl NamespaceState<'_> {
     /// Whether the verdict on reads that have begun and return this version can no longer change:

@@ -2,11 +2,12 @@
 
 use rustc_hash::FxHashMap;
 
-use crate::context::Context;
-use crate::namespace::NamespaceState;
 use edgelag_core::base::{LocationIx, ReplicaIx, Span, Time};
 use edgelag_core::dist::{Lag, LagCycles};
 use edgelag_core::model::replication::LagStep;
+
+use crate::context::Context;
+use crate::namespace::NamespaceState;
 
 /// The random lags of a namespace. Each is created when a write first needs it.
 #[derive(Debug, Default)]

@@ -1,10 +1,11 @@
 //! Which nodes can handle a request during faults, and which ones the locations prefer.
 
+use edgelag_core::base::{LocationIx, Time};
+use edgelag_core::model::replication::{Exchange, ExchangeKind, Message, Participant, Timer};
+
 use crate::namespace::NamespaceState;
 use crate::namespace::terms::Term;
 use crate::requests::Request;
-use edgelag_core::base::{LocationIx, Time};
-use edgelag_core::model::replication::{Exchange, ExchangeKind, Message, Participant, Timer};
 
 impl NamespaceState<'_> {
     /// Whether a participant of an exchange is up. `coordinator` is the location of its

@@ -8,15 +8,16 @@ use std::collections::BTreeMap;
 
 use rustc_hash::FxHashMap;
 
+use edgelag_core::base::{KeyId, LocationIx, ReplicaIx, Time, Version};
+use edgelag_core::case::Case;
+use edgelag_core::model::replication::Applied;
+use edgelag_core::truth::{FreedVersion, Ledger, Loss};
+
 use crate::context::Context;
 use crate::namespace::membership::MissedWrite;
 use crate::namespace::{NamespaceState, Truth};
 use crate::trace::StepKind;
 use crate::trial::{Part, Trial};
-use edgelag_core::base::{KeyId, LocationIx, ReplicaIx, Time, Version};
-use edgelag_core::case::Case;
-use edgelag_core::model::replication::Applied;
-use edgelag_core::truth::{FreedVersion, Ledger, Loss};
 
 /// The lost versions of each key, by their numbers. Only those that commit count as lost writes.
 #[derive(Debug, Default)]

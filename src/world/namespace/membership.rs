@@ -5,10 +5,11 @@ use std::ops::{Index, IndexMut};
 
 use rustc_hash::FxHashMap;
 
-use crate::event::ExchangeId;
-use crate::namespace::terms::Term;
 use edgelag_core::base::{KeyId, LocationIx, ReplicaIx, Time, Version};
 use edgelag_core::model::replication::Message;
+
+use crate::event::ExchangeId;
+use crate::namespace::terms::Term;
 
 /// The state of a namespace's replicas. Without faults, it never changes.
 #[derive(Debug)]

@@ -1,13 +1,14 @@
 //! Writes to replicas that merge. The coordinating replica immediately merges a write into its own
 //! state, and sends the whole state to the others.
 
-use crate::namespace::{NamespaceState, Truth};
-use crate::requests::NewValue;
-use crate::trial::Trial;
 use edgelag_core::base::{KeyId, LocationIx, ReplicaIx, Time, Version};
 use edgelag_core::model::conflicts::ConflictsSpec;
 use edgelag_core::model::replication::{MergingWrite, ReplacedWrites};
 use edgelag_core::truth::{CausalLedger, KeptUpdates, UpdateConflict};
+
+use crate::namespace::{NamespaceState, Truth};
+use crate::requests::NewValue;
+use crate::trial::Trial;
 
 impl NamespaceState<'_> {
     /// The replica at a coordinator's location.

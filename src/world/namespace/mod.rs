@@ -26,6 +26,21 @@ use std::sync::Arc;
 
 use rustc_hash::FxHashMap;
 
+use edgelag_core::base::{
+    Bytes, InitialVersions, KeyId, LocationIx, NamespaceIx, Probability, ReplicaIx, RngStream,
+    Span, Time, Version,
+};
+use edgelag_core::case::{CacheGroup, Case, Namespace, Population};
+use edgelag_core::model::cache::Snapshot;
+use edgelag_core::model::conflicts::{Clocks, ConflictsSpec, UpdatesSpec};
+use edgelag_core::model::price::CostItem;
+use edgelag_core::model::quota::Quota;
+use edgelag_core::model::replication::{Contacts, Coupling, Placement, Replicas, VersionHistory};
+use edgelag_core::model::workload::OpKind;
+use edgelag_core::observe::NamespaceTally;
+use edgelag_core::stats::LatencyQuantiles;
+use edgelag_core::truth::{CausalLedger, CommitHistory, CommitReader, Ledger, Updates};
+
 use crate::event::{ExchangeId, WaitingPurgeId};
 use crate::faults::wrong_clocks;
 use crate::id_slab::IdSlab;
@@ -47,20 +62,6 @@ use crate::requests::{WaitingPurge, WriteThrough};
 use crate::trial::demand::Requests;
 use crate::trial::{Part, Trial};
 use crate::write_log::{NamespaceLog, WriteLog};
-use edgelag_core::base::{
-    Bytes, InitialVersions, KeyId, LocationIx, NamespaceIx, Probability, ReplicaIx, RngStream,
-    Span, Time, Version,
-};
-use edgelag_core::case::{CacheGroup, Case, Namespace, Population};
-use edgelag_core::model::cache::Snapshot;
-use edgelag_core::model::conflicts::{Clocks, ConflictsSpec, UpdatesSpec};
-use edgelag_core::model::price::CostItem;
-use edgelag_core::model::quota::Quota;
-use edgelag_core::model::replication::{Contacts, Coupling, Placement, Replicas, VersionHistory};
-use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::NamespaceTally;
-use edgelag_core::stats::LatencyQuantiles;
-use edgelag_core::truth::{CausalLedger, CommitHistory, CommitReader, Ledger, Updates};
 
 /// A namespace's replicas, caches, commits and measurements.
 #[expect(

@@ -1,12 +1,13 @@
 //! Charges requests to the quota of a namespace. In a sampled trial, the limits that keys share
 //! reject requests as they would under the full load.
 
+use edgelag_core::base::Time;
+use edgelag_core::model::quota::{PartitionLimit, QuotaRequest};
+
 use crate::namespace::NamespaceState;
 use crate::requests::Request;
 use crate::trial::Trial;
 use crate::trial::congestion::Resource;
-use edgelag_core::base::Time;
-use edgelag_core::model::quota::{PartitionLimit, QuotaRequest};
 
 impl NamespaceState<'_> {
     /// Counts a request against the quota, if there is one. Returns `false` if it is rejected.

@@ -5,12 +5,13 @@
 //! messages. No margin suffices for all delays. So the ledger notices if a freed version is needed
 //! after all, and the trial is then repeated without freeing.
 
-use crate::namespace::{NamespaceState, Truth};
-use crate::trial::Trial;
 use edgelag_core::base::{Freeing, KeyId, KeyMap, Span, Time, Version};
 use edgelag_core::case::Namespace;
 use edgelag_core::model::replication::Replicas;
 use edgelag_core::truth::{FreedVersion, Updates};
+
+use crate::namespace::{NamespaceState, Truth};
+use crate::trial::Trial;
 
 /// The margin for reads and writes that are on their way.
 const MESSAGE_MARGIN: Span = Span::from_nanos(10_000_000_000);

@@ -1,10 +1,11 @@
 //! The routes of requests, given what the locations know about the replicas at the moment.
 
+use edgelag_core::base::{LocationIx, Time, Version};
+use edgelag_core::model::replication::{Asker, Exchange, ExchangeKind, Route};
+
 use crate::namespace::NamespaceState;
 use crate::requests::Request;
 use crate::trial::streams::Purpose;
-use edgelag_core::base::{LocationIx, Time, Version};
-use edgelag_core::model::replication::{Asker, Exchange, ExchangeKind, Route};
 
 impl NamespaceState<'_> {
     /// Where a request goes if it is sent now. This is the only place that tells the policy who

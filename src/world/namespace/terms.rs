@@ -7,10 +7,11 @@
 
 use rustc_hash::FxHashMap;
 
-use crate::namespace::NamespaceState;
 use edgelag_core::base::{InitialVersions, KeyId, LocationIx, ReplicaIx, Version};
 use edgelag_core::model::replication::Replicas;
 use edgelag_core::truth::Loss;
+
+use crate::namespace::NamespaceState;
 
 /// The number of a term. Later terms are greater.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]

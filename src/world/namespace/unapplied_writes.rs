@@ -6,8 +6,9 @@ use std::collections::VecDeque;
 
 use rustc_hash::FxHashMap;
 
-use crate::event::ExchangeId;
 use edgelag_core::base::{KeyId, ReplicaIx, Time, Version};
+
+use crate::event::ExchangeId;
 
 /// A write that a follower has received.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]

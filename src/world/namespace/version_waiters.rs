@@ -2,10 +2,11 @@
 
 use rustc_hash::FxHashMap;
 
-use crate::event::ExchangeId;
-use crate::namespace::terms::Term;
 use edgelag_core::base::{KeyId, ReplicaIx, Version};
 use edgelag_core::model::replication::{Applied, Replicas};
+
+use crate::event::ExchangeId;
+use crate::namespace::terms::Term;
 
 /// A waiting read, and the replica and version for which it waits.
 #[derive(Clone, Copy, Debug)]

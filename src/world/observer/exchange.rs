@@ -7,6 +7,13 @@
 
 use std::mem;
 
+use edgelag_core::base::{LocationIx, NamespaceIx, ReplicaIx, RngStream, Span, Version};
+use edgelag_core::model::network::Leg;
+use edgelag_core::model::replication::{
+    Contacts, Delivery, Effect, Exchange, ExchangeKind, LogTarget, Message, Participant, Policy,
+    PolicyContext, ReadJoins, ReplicaAccess,
+};
+
 use super::Observers;
 use super::read::ReadStep;
 use super::reads_in_progress::{ReadId, ReadsInProgress};
@@ -15,12 +22,6 @@ use crate::message::Endpoints;
 use crate::network::{OutgoingMessage, Redirection, Transit};
 use crate::trial::MemberMessage;
 use crate::trial::streams::Purpose;
-use edgelag_core::base::{LocationIx, NamespaceIx, ReplicaIx, RngStream, Span, Version};
-use edgelag_core::model::network::Leg;
-use edgelag_core::model::replication::{
-    Contacts, Delivery, Effect, Exchange, ExchangeKind, LogTarget, Message, Participant, Policy,
-    PolicyContext, ReadJoins, ReplicaAccess,
-};
 
 /// The parts of a read that its exchange works with.
 struct ReadAtReplicas<'r> {

@@ -4,6 +4,9 @@
 //! A location is checked whenever something happens that may change what it serves: the commit, a
 //! new version at a replica or in a cache, the expiry of an entry, or a fault.
 
+use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, Time, Version};
+use edgelag_core::model::replication::Applied;
+
 use super::followed_writes::{FollowedWrite, ReaderState, StartedWrite};
 use super::selection::Observed;
 use super::{DueEvent, Observers};
@@ -13,8 +16,6 @@ use crate::message::Subject;
 use crate::trial::Part;
 use crate::trial::streams::Purpose;
 use crate::write_log::ScheduledEvent;
-use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, Time, Version};
-use edgelag_core::model::replication::Applied;
 
 impl Observers {
     /// Follows a write that its coordinator starts, if it belongs to the sample.

@@ -6,10 +6,11 @@ use std::ops::{Index, IndexMut};
 use rustc_hash::FxHashMap;
 use slab::Slab;
 
-use super::selection::Observed;
-use crate::namespace::NamespaceState;
 use edgelag_core::base::{KeyId, LocationIx, ReplicaIx, RngStream, Time, Version};
 use edgelag_core::case::VisibilityPlan;
+
+use super::selection::Observed;
+use crate::namespace::NamespaceState;
 
 /// The followed writes of a namespace.
 #[derive(Default)]

@@ -7,16 +7,17 @@ use std::collections::BTreeMap;
 use rand_distr::Distribution;
 use rand_distr::weighted::WeightedAliasIndex;
 
-use super::round_trips::{DrawnRoundTrips, Legs};
-use super::threshold::ThresholdCalculator;
-use crate::message::Endpoints;
-use crate::trial::streams::Purpose;
-use crate::trial::{OnProgress, Trial};
 use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, Rng, RngStream, Span};
 use edgelag_core::case::{Case, Namespace, Population};
 use edgelag_core::model::network::{Leg, LinkDelay};
 use edgelag_core::model::replication::{ExchangeKind, IsolatedWrite, PossibleRoute, Route};
 use edgelag_core::observe::Observations;
+
+use super::round_trips::{DrawnRoundTrips, Legs};
+use super::threshold::ThresholdCalculator;
+use crate::message::Endpoints;
+use crate::trial::streams::Purpose;
+use crate::trial::{OnProgress, Trial};
 
 /// The key of an isolated operation has no influence, because the operation meets no other.
 const ANY_KEY: KeyId = KeyId(0);

@@ -10,6 +10,11 @@ use std::collections::BTreeMap;
 use rustc_hash::FxHashMap;
 use slab::Slab;
 
+use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, Time};
+use edgelag_core::case::{Case, StepRef};
+use edgelag_core::observe::FlowTally;
+use edgelag_core::truth::Place;
+
 use super::selection::Observed;
 use super::serving::RequiringRead;
 use super::{DueEvent, Observers};
@@ -18,10 +23,6 @@ use crate::event::ObserverEvent;
 use crate::flow::judging::{Miss, MissedKey, Wanted};
 use crate::request_record::ChangeNumber;
 use crate::trial::Trial;
-use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, Time};
-use edgelag_core::case::{Case, StepRef};
-use edgelag_core::observe::FlowTally;
-use edgelag_core::truth::Place;
 
 /// The broken flows whose wait is not known yet.
 #[derive(Default)]

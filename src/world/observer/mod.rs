@@ -25,15 +25,16 @@ mod what_if;
 use rustc_hash::FxHashMap;
 use slab::Slab;
 
+use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, Probability, Time};
+use edgelag_core::case::Case;
+use edgelag_core::model::replication::Effects;
+use edgelag_core::observe::{Merge, NamespaceTally, Observations};
+
 use crate::event::{Event, FetchId, ObserverEvent, ProbedWriteId};
 use crate::namespace::log_waiters::LogWaiters;
 use crate::trial::{Part, Trial};
 use crate::write_log::ScheduledEvent;
 use crate::{World, priority};
-use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, Probability, Time};
-use edgelag_core::case::Case;
-use edgelag_core::model::replication::Effects;
-use edgelag_core::observe::{Merge, NamespaceTally, Observations};
 use followed_writes::FollowedWrites;
 use missed_versions::MissedVersions;
 use probe::ProbedWrite;

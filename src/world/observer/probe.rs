@@ -1,6 +1,9 @@
 //! Probes: additional reads at fixed delays after a commit. They measure whether the write is
 //! visible.
 
+use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, RngStream, Time, Version};
+use edgelag_core::observe::ProbeOrigin;
+
 use super::reads_in_progress::{ObserverRead, ReadKind};
 use super::selection::Observed;
 use super::{DueEvent, Observers};
@@ -9,8 +12,6 @@ use crate::event::{ObserverEvent, ProbedWriteId};
 use crate::message::Subject;
 use crate::trial::Part;
 use crate::trial::streams::Purpose;
-use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, RngStream, Time, Version};
-use edgelag_core::observe::ProbeOrigin;
 
 /// A committed write that is probed.
 #[derive(Clone, Copy, Debug)]

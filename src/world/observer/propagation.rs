@@ -1,16 +1,17 @@
 //! Records the results of followed writes: when each location serves them, and from when on reads
 //! are fresh.
 
-use super::followed_writes::FollowedWrite;
-use super::selection::Observed;
-use super::threshold::ThresholdCalculator;
-use crate::trial::Trial;
-use crate::trial::streams::Purpose;
 use edgelag_core::base::{LocationIx, ReplicaIx, RngStream, Span, Time};
 use edgelag_core::case::Namespace;
 use edgelag_core::model::network::Leg;
 use edgelag_core::model::replication::{Asker, ExchangeKind, ReadPath, ReplicaRoundTrip};
 use edgelag_core::observe::{NamespaceTally, SpreadWrite, Thresholds};
+
+use super::followed_writes::FollowedWrite;
+use super::selection::Observed;
+use super::threshold::ThresholdCalculator;
+use crate::trial::Trial;
+use crate::trial::streams::Purpose;
 
 impl Trial<'_> {
     /// Records the results of a followed write. `since` has, for each reading location, the time

@@ -3,6 +3,11 @@
 //! creates no cache entry and no fetch, and puts no load on servers and links. It never moves to
 //! another location: if its own location is down, it fails.
 
+use edgelag_core::base::{LocationIx, NamespaceIx, Span, Time, Version};
+use edgelag_core::model::cache::{Cache, Tier, TierSpec};
+use edgelag_core::model::network::Leg;
+use edgelag_core::model::replication::{Message, Participant};
+
 use super::Observers;
 use super::reads_in_progress::{ObserverRead, ReadId, ReadKind};
 use crate::World;
@@ -12,10 +17,6 @@ use crate::message::{Endpoints, Subject};
 use crate::requests::{Fetch, Request, later_sub_cache, sub_cache};
 use crate::tier::fetch::{LookupResult, evaluate_lookup};
 use crate::trial::streams::Purpose;
-use edgelag_core::base::{LocationIx, NamespaceIx, Span, Time, Version};
-use edgelag_core::model::cache::{Cache, Tier, TierSpec};
-use edgelag_core::model::network::Leg;
-use edgelag_core::model::replication::{Message, Participant};
 
 /// The next step of a read.
 #[derive(Clone, Copy, Debug)]

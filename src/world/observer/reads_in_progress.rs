@@ -5,11 +5,12 @@ use std::ops::Index;
 
 use slab::Slab;
 
-use crate::event::ProbedWriteId;
-use crate::message::Subject;
 use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, RngStream, Time};
 use edgelag_core::model::cache::Tier;
 use edgelag_core::model::replication::{Exchange, ReadJoins};
+
+use crate::event::ProbedWriteId;
+use crate::message::Subject;
 
 /// The purpose of a read.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -1,11 +1,12 @@
 //! Round trips of isolated writes and reads. They are drawn in blocks, which is faster than one
 //! after the other.
 
-use crate::message::Endpoints;
-use crate::trial::Trial;
 use edgelag_core::base::{Rng, RngStream, Span};
 use edgelag_core::model::network::{Leg, LinkDelay};
 use edgelag_core::model::replication::ReplicaRoundTrip;
+
+use crate::message::Endpoints;
+use crate::trial::Trial;
 
 /// Number of round trips in a block.
 const BLOCK: usize = 64;

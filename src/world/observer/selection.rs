@@ -1,7 +1,8 @@
 //! Which writes are observed, how often each counts, and until when.
 
-use crate::trial::Trial;
 use edgelag_core::base::{Probability, Time};
+
+use crate::trial::Trial;
 
 /// How an observed write or a broken flow counts.
 #[derive(Clone, Copy, Debug)]

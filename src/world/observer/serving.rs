@@ -1,11 +1,6 @@
 //! Whether a location could return an older version than a write, or than a flow requires,
 //! according to the present content of its caches and the replicas.
 
-use super::followed_writes::StartedWrite;
-use crate::World;
-use crate::flow::judging::{Found, Wanted};
-use crate::namespace::NamespaceState;
-use crate::trial::streams::Purpose;
 use edgelag_core::base::{
     KeyId, LocationIx, NamespaceIx, ReplicaIx, RngStream, Span, Time, Version,
 };
@@ -13,6 +8,12 @@ use edgelag_core::model::cache::Tier;
 use edgelag_core::model::replication::{
     Asker, Exchange, ExchangeKind, Message, Participant, Route,
 };
+
+use super::followed_writes::StartedWrite;
+use crate::World;
+use crate::flow::judging::{Found, Wanted};
+use crate::namespace::NamespaceState;
+use crate::trial::streams::Purpose;
 
 /// What reads at a location return, compared with a write.
 #[derive(Clone, Copy, Debug)]

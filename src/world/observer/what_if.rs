@@ -1,5 +1,8 @@
 //! Answers what reads of one key would return at several locations at the same instant.
 
+use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, Time, Version};
+use edgelag_core::truth::Verdict;
+
 use super::Observers;
 use super::reads_in_progress::{ObserverRead, ReadKind};
 use crate::event::{Event, ObserverEvent};
@@ -9,8 +12,6 @@ use crate::trace::ReadResult;
 use crate::trial::Trial;
 use crate::trial::streams::Purpose;
 use crate::{World, priority};
-use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, Time, Version};
-use edgelag_core::truth::Verdict;
 
 /// Asks what a read of a key would return at each of several locations.
 #[derive(Clone, Debug)]

@@ -1,11 +1,12 @@
 //! The answers of the replicas to reads, and what waits for them: operations of clients and fetches
 //! of caches.
 
+use edgelag_core::base::{LocationIx, NamespaceIx};
+use edgelag_core::model::cache::Snapshot;
+
 use crate::World;
 use crate::event::Requester;
 use crate::requests::{Operation, Request};
-use edgelag_core::base::{LocationIx, NamespaceIx};
-use edgelag_core::model::cache::Snapshot;
 
 impl World<'_> {
     /// What a requester asks of the replicas.

@@ -1,14 +1,15 @@
 //! Commits of writes. From its commit on, a read that misses a write is stale.
 
+use edgelag_core::base::Time;
+use edgelag_core::model::replication::Exchange;
+use edgelag_core::truth::UpdateConflict;
+
 use crate::World;
 use crate::event::ExchangeId;
 use crate::namespace::NamespaceState;
 use crate::replica::exchange::RunningExchange;
 use crate::requests::CommittedWrite;
 use crate::trace::StepKind;
-use edgelag_core::base::Time;
-use edgelag_core::model::replication::Exchange;
-use edgelag_core::truth::UpdateConflict;
 
 impl World<'_> {
     /// Commits a write now, and starts all that follows a commit: purges, observers, and changes

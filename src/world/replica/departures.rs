@@ -2,13 +2,14 @@
 //! is down sends nothing, so its outage delays or destroys them. So does a link that fails
 //! before they leave.
 
+use edgelag_core::base::{LocationIx, Span, Time};
+use edgelag_core::model::faults::{Disk, FaultEffect};
+use edgelag_core::model::replication::{Delivery, Message, Participant};
+
 use crate::context::Context;
 use crate::namespace::NamespaceState;
 use crate::namespace::channels::Channel;
 use crate::network::OutgoingMessage;
-use edgelag_core::base::{LocationIx, Span, Time};
-use edgelag_core::model::faults::{Disk, FaultEffect};
-use edgelag_core::model::replication::{Delivery, Message, Participant};
 
 impl NamespaceState<'_> {
     /// The lag of the receiver of a message, if that is a replica and the message enters its log.

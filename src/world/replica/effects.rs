@@ -1,5 +1,11 @@
 //! Runs the replication policy of an exchange, and carries out its effects.
 
+use edgelag_core::base::NamespaceIx;
+use edgelag_core::model::cache::Snapshot;
+use edgelag_core::model::replication::{
+    Applied, Effect, Exchange, Message, Policy, PolicyContext, ReplicaAccess,
+};
+
 use crate::World;
 use crate::budget::RepeatingTimer;
 use crate::event::{Event, ExchangeId};
@@ -7,11 +13,6 @@ use crate::replica::waiting::Awaited;
 use crate::trace::StepKind;
 use crate::trial::streams::Purpose;
 use crate::trial::{MemberMessage, Part};
-use edgelag_core::base::NamespaceIx;
-use edgelag_core::model::cache::Snapshot;
-use edgelag_core::model::replication::{
-    Applied, Effect, Exchange, Message, Policy, PolicyContext, ReplicaAccess,
-};
 
 impl World<'_> {
     /// Calls `step` with the policy of an exchange, then carries out the effects.

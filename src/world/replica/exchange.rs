@@ -1,5 +1,16 @@
 //! Exchanges with the replicas: requests to coordinators, and responses to requesters.
 
+use edgelag_core::base::{
+    Failure, LocationIx, NamespaceIx, PopulationIx, ReplicaIx, RngStream, Span, Time,
+};
+use edgelag_core::engine::EventRank;
+use edgelag_core::model::cache::Snapshot;
+use edgelag_core::model::network::Leg;
+use edgelag_core::model::replication::{
+    Exchange, ExchangeKind, Message, Participant, Policy, Route,
+};
+use edgelag_core::model::workload::OpKind;
+
 use crate::event::{Event, ExchangeId, OpId, RequestId, Requester};
 use crate::faults::Dropped;
 use crate::id_slab::IdSlab;
@@ -12,16 +23,6 @@ use crate::session::tokens::TokenRequirement;
 use crate::trace::{Payload, StepKind};
 use crate::trial::streams::Purpose;
 use crate::{World, priority};
-use edgelag_core::base::{
-    Failure, LocationIx, NamespaceIx, PopulationIx, ReplicaIx, RngStream, Span, Time,
-};
-use edgelag_core::engine::EventRank;
-use edgelag_core::model::cache::Snapshot;
-use edgelag_core::model::network::Leg;
-use edgelag_core::model::replication::{
-    Exchange, ExchangeKind, Message, Participant, Policy, Route,
-};
-use edgelag_core::model::workload::OpKind;
 
 /// An exchange in progress.
 #[derive(Clone, Copy, Debug)]

@@ -1,5 +1,9 @@
 //! Messages between the participants of an exchange: its coordinator and the replicas.
 
+use edgelag_core::base::{NamespaceIx, Span, Time};
+use edgelag_core::engine::EventRank;
+use edgelag_core::model::replication::{Delivery, Message, Participant};
+
 use crate::event::{Event, ExchangeId};
 use crate::faults::Dropped;
 use crate::namespace::absent_messages::OrderedMessage;
@@ -10,9 +14,6 @@ use crate::requests::SentValue;
 use crate::trace::Payload;
 use crate::trial::MemberMessage;
 use crate::{World, priority};
-use edgelag_core::base::{NamespaceIx, Span, Time};
-use edgelag_core::engine::EventRank;
-use edgelag_core::model::replication::{Delivery, Message, Participant};
 
 impl World<'_> {
     /// Sends a message, which first waits for `wait` at its sender. Faults can prevent or lose it.

@@ -23,10 +23,11 @@ mod waiting;
 
 use std::ops::{Index, IndexMut};
 
+use edgelag_core::model::replication::Effects;
+
 use crate::event::ExchangeId;
 use crate::id_slab::IdSlab;
 use crate::replica::exchange::RunningExchange;
-use edgelag_core::model::replication::Effects;
 
 /// The exchanges in progress. An exchange is one read or write at the replicas.
 #[derive(Default)]

@@ -1,9 +1,10 @@
 //! Requests whose coordinator is down.
 
-use crate::World;
-use crate::event::{ExchangeId, Requester};
 use edgelag_core::base::{Failure, LocationIx, NamespaceIx};
 use edgelag_core::model::replication::Participant;
+
+use crate::World;
+use crate::event::{ExchangeId, Requester};
 
 impl World<'_> {
     /// Parks a request whose coordinator is down, or is a leader whose lease has expired. Returns

@@ -1,11 +1,12 @@
 //! Replay: a follower with a `replay_lag` applies the writes that it has received later, in order.
 
+use edgelag_core::base::{NamespaceIx, ReplicaIx};
+use edgelag_core::model::replication::{Applied, Message, Participant, Timer};
+
 use crate::event::{Event, ExchangeId};
 use crate::namespace::unapplied_writes::ReceivedWrite;
 use crate::trace::StepKind;
 use crate::{World, priority};
-use edgelag_core::base::{NamespaceIx, ReplicaIx};
-use edgelag_core::model::replication::{Applied, Message, Participant, Timer};
 
 impl World<'_> {
     /// Lets the replay lag of a write begin, although the follower may not apply it yet.

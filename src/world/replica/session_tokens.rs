@@ -1,6 +1,10 @@
 //! Reads with a session token. If a replica is behind the token, the read waits or goes to another
 //! replica. Answers carry the position in the log that the token takes over.
 
+use edgelag_core::base::{ReplicaIx, Time};
+use edgelag_core::case::WhenBehind;
+use edgelag_core::model::replication::{Exchange, ExchangeKind, Policy};
+
 use crate::World;
 use crate::event::{Event, ExchangeId};
 use crate::namespace::NamespaceState;
@@ -9,9 +13,6 @@ use crate::replica::waiting::Awaited;
 use crate::requests::Request;
 use crate::session::tokens::{Required, TokenRequirement};
 use crate::trial::streams::Purpose;
-use edgelag_core::base::{ReplicaIx, Time};
-use edgelag_core::case::WhenBehind;
-use edgelag_core::model::replication::{Exchange, ExchangeKind, Policy};
 
 impl From<Required> for Awaited {
     fn from(required: Required) -> Awaited {

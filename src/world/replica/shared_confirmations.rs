@@ -1,10 +1,11 @@
 //! Reads that wait at a member of a consensus group until they can share the next confirmation of
 //! the leadership.
 
+use edgelag_core::base::NamespaceIx;
+
 use crate::World;
 use crate::event::ExchangeId;
 use crate::namespace::confirmations::{EntryPoint, WaitingReads};
-use edgelag_core::base::NamespaceIx;
 
 impl World<'_> {
     /// Whether a request that has reached `entry` must wait there until the confirmation in

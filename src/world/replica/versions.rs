@@ -1,5 +1,10 @@
 //! Versions of writes, and the rejection of requests.
 
+use edgelag_core::base::{Failure, Span, Time, Version};
+use edgelag_core::model::conflicts::UpdatesSpec;
+use edgelag_core::model::quota::QuotaRequest;
+use edgelag_core::model::replication::{Applied, Exchange, ExchangeKind};
+
 use crate::World;
 use crate::context::Context;
 use crate::event::{ExchangeId, Requester};
@@ -7,10 +12,6 @@ use crate::namespace::NamespaceState;
 use crate::replica::exchange::RunningExchange;
 use crate::trace::StepKind;
 use crate::trial::streams::Purpose;
-use edgelag_core::base::{Failure, Span, Time, Version};
-use edgelag_core::model::conflicts::UpdatesSpec;
-use edgelag_core::model::quota::QuotaRequest;
-use edgelag_core::model::replication::{Applied, Exchange, ExchangeKind};
 
 impl NamespaceState<'_> {
     /// Why the coordinator rejects a request: a quota, too few available replicas, fencing or a

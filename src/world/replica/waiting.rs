@@ -1,14 +1,15 @@
 //! Exchanges that wait until a replica has caught up, and what faults do to the log.
 
+use edgelag_core::base::{KeyId, NamespaceIx, ReplicaIx, Span, Time, Version};
+use edgelag_core::model::replication::{
+    Applied, Coupling, ExchangeKind, LogTarget, Message, Participant,
+};
+
 use crate::context::Context;
 use crate::event::{Event, ExchangeId};
 use crate::namespace::NamespaceState;
 use crate::namespace::version_waiters::Waiter;
 use crate::{World, priority};
-use edgelag_core::base::{KeyId, NamespaceIx, ReplicaIx, Span, Time, Version};
-use edgelag_core::model::replication::{
-    Applied, Coupling, ExchangeKind, LogTarget, Message, Participant,
-};
 
 /// What a replica must have before an exchange continues. It is fixed when the wait begins.
 #[derive(Clone, Copy, Debug)]

@@ -1,6 +1,13 @@
 //! Submits requests and messages to the servers of the location at which they arrive, and
 //! carries out their jobs when the servers have finished.
 
+use edgelag_core::base::{Failure, LocationIx, ReplicaIx};
+use edgelag_core::case::Namespace;
+use edgelag_core::model::cache::{Snapshot, Tier};
+use edgelag_core::model::network::Leg;
+use edgelag_core::model::replication::{Exchange, ExchangeKind, Message, Participant, ReadPath};
+use edgelag_core::model::site::ServiceKind;
+
 use crate::event::{Event, ExchangeId, FetchId, JobId, OpId};
 use crate::faults::Transmission;
 use crate::faults::connections::{RETRANSMISSION_TIMEOUT, patience};
@@ -9,12 +16,6 @@ use crate::requests::{Fetch, Operation};
 use crate::service::station::{Job, Submission, Task};
 use crate::trial::streams::Purpose;
 use crate::{World, priority};
-use edgelag_core::base::{Failure, LocationIx, ReplicaIx};
-use edgelag_core::case::Namespace;
-use edgelag_core::model::cache::{Snapshot, Tier};
-use edgelag_core::model::network::Leg;
-use edgelag_core::model::replication::{Exchange, ExchangeKind, Message, Participant, ReadPath};
-use edgelag_core::model::site::ServiceKind;
 
 impl World<'_> {
     /// The edge cache answers an operation from an entry. This may take service time.

@@ -1,5 +1,9 @@
 //! Egress: the link of a location sends one value after another.
 
+use edgelag_core::base::{Bytes, Failure, LocationIx, Span, Time};
+use edgelag_core::model::cache::Snapshot;
+use edgelag_core::model::workload::OpKind;
+
 use crate::context::Context;
 use crate::faults::Dropped;
 use crate::message::Endpoints;
@@ -7,9 +11,6 @@ use crate::namespace::NamespaceState;
 use crate::requests::{Operation, Phase, SentValue};
 use crate::service::station::{Station, Stations};
 use crate::trial::congestion::Resource;
-use edgelag_core::base::{Bytes, Failure, LocationIx, Span, Time};
-use edgelag_core::model::cache::Snapshot;
-use edgelag_core::model::workload::OpKind;
 
 /// The sender of a value goes down before its link has sent it.
 struct SenderDown {

@@ -5,13 +5,6 @@ use std::ops::Range;
 
 use slab::Slab;
 
-use crate::context::Context;
-use crate::event::{Event, ExchangeId, FetchId, JobId, OpId};
-use crate::service::load::Load;
-use crate::trial::Trial;
-use crate::trial::congestion::{Course, Resource};
-use crate::trial::demand::Requests;
-use crate::trial_error::{Excess, Overload, TrialError};
 use edgelag_core::base::{LocationIx, RngStream, Span, Time};
 use edgelag_core::case::Site;
 use edgelag_core::engine::Priority;
@@ -20,6 +13,14 @@ use edgelag_core::model::replication::{Message, Participant};
 use edgelag_core::model::site::ServiceKind;
 use edgelag_core::observe::SiteTally;
 use edgelag_core::stats::Histogram;
+
+use crate::context::Context;
+use crate::event::{Event, ExchangeId, FetchId, JobId, OpId};
+use crate::service::load::Load;
+use crate::trial::Trial;
+use crate::trial::congestion::{Course, Resource};
+use crate::trial::demand::Requests;
+use crate::trial_error::{Excess, Overload, TrialError};
 
 /// A request that needs a server, with what follows when it is served.
 #[derive(Clone, Copy, Debug)]

@@ -11,10 +11,11 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};
 
-use crate::session::history::{History, Record, Status};
 use edgelag_core::base::{KeyId, Time, Version};
 use edgelag_core::model::replication::Replicas;
 use edgelag_core::truth::{ClientId, Guarantee, ViolatedGuarantees};
+
+use crate::session::history::{History, Record, Status};
 
 /// The guarantees that are judged by inclusion.
 pub(super) const BY_INCLUSION: [Guarantee; 2] =

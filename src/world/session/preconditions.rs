@@ -17,9 +17,10 @@ use std::hash::Hash;
 
 use rustc_hash::FxHashMap;
 
-use crate::session::history::{History, Record, Status};
 use edgelag_core::base::{KeyId, NamespaceIx, Time};
 use edgelag_core::truth::{ClientId, Guarantee};
+
+use crate::session::history::{History, Record, Status};
 
 /// When each session first wrote a key, or read a write.
 #[derive(Default)]

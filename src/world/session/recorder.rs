@@ -1,16 +1,18 @@
 //! Assigns operations to users, and writes the history of a trial while it runs.
 
+use rustc_hash::FxHashMap;
+
+use edgelag_core::base::{Failure, LocationIx, NamespaceIx, PopulationIx, Time, Version};
+use edgelag_core::case::{Case, Population};
+use edgelag_core::model::workload::OpKind;
+use edgelag_core::truth::{Cause, Verdict};
+
 use crate::event::RequestId;
 use crate::request_record::{HistoryIx, RequestRecords};
 use crate::requests::{Arrival, JudgedRead, Operation, Phase, first_phase};
 use crate::session::history::{History, Outcome, Record};
 use crate::session::users::{UserAt, Users};
 use crate::trial::Trial;
-use edgelag_core::base::{Failure, LocationIx, NamespaceIx, PopulationIx, Time, Version};
-use edgelag_core::case::{Case, Population};
-use edgelag_core::model::workload::OpKind;
-use edgelag_core::truth::{Cause, Verdict};
-use rustc_hash::FxHashMap;
 
 /// The outcome of a write until it commits.
 const UNCOMMITTED: Outcome = Outcome::Write {

@@ -8,9 +8,10 @@
 
 use rustc_hash::FxHashMap;
 
-use crate::session::history::{History, Outcome, Record, Status};
 use edgelag_core::base::{KeyId, Span, Time};
 use edgelag_core::truth::ClientId;
+
+use crate::session::history::{History, Outcome, Record, Status};
 
 /// The size of each step back, for reads that violate monotonic reads. Reads are given by their
 /// indices in the history.

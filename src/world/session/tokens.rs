@@ -3,12 +3,13 @@
 //! A replica that follows a log must have reached the user's position in it. Caches and other
 //! replicas have no position, so they must have the newest version of the key that the user knows.
 
-use crate::World;
-use crate::event::{OpId, Requester};
-use crate::requests::Operation;
 use edgelag_core::base::{PopulationIx, Version};
 use edgelag_core::case::{TokenScope, WhenBehind};
 use edgelag_core::model::replication::Position;
+
+use crate::World;
+use crate::event::{OpId, Requester};
+use crate::requests::Operation;
 
 /// What a replica must have to answer a read with a token.
 #[derive(Clone, Copy, Debug)]

@@ -3,14 +3,15 @@
 use rand::RngExt;
 use rustc_hash::FxHashMap;
 
-use crate::requests::Arrival;
-use crate::session::history::Record;
-use crate::trial::streams::Purpose;
 use edgelag_core::base::{KeyId, LocationIx, PopulationIx, Rng, Span, Time, Version};
 use edgelag_core::case::{Case, Population, UserSessions};
 use edgelag_core::model::replication::Position;
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::truth::ClientId;
+
+use crate::requests::Arrival;
+use crate::session::history::Record;
+use crate::trial::streams::Purpose;
 
 /// The user of an operation, and the location at which the operation enters.
 #[derive(Clone, Copy, Debug)]

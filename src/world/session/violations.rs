@@ -1,13 +1,14 @@
 //! Counts how often session guarantees were tested and violated, at the end of a trial.
 
+use edgelag_core::case::Case;
+use edgelag_core::truth::Guarantee;
+
 use crate::namespace::NamespaceState;
 use crate::session::history::{History, Record, Status};
 use crate::session::inclusion::{BY_INCLUSION, judge_by_inclusion};
 use crate::session::preconditions::Preconditions;
 use crate::session::steps_back::steps_back;
 use crate::trial::Trial;
-use edgelag_core::case::Case;
-use edgelag_core::truth::Guarantee;
 
 /// Counts, for each guarantee, the operations of users with sessions that tested it, and those that
 /// violated it.

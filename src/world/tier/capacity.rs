@@ -2,6 +2,13 @@
 //! of an edge cache or an upper cache, but each namespace stores its own entries. Local caches have
 //! a limit for each namespace.
 
+use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, RngStream};
+use edgelag_core::case::{CacheGroup, Case, LimitedCaches, Namespace};
+use edgelag_core::model::cache::{
+    BoundedCache, Cache, Capacity, EvictionSpec, Limit, Object, Tier,
+};
+use edgelag_core::observe::weighted;
+
 use crate::World;
 use crate::event::{CacheId, FetchId};
 use crate::namespace::NamespaceState;
@@ -10,12 +17,6 @@ use crate::tier::Tiers;
 use crate::trace::StepKind;
 use crate::trial::Trial;
 use crate::trial::streams::Purpose;
-use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, RngStream};
-use edgelag_core::case::{CacheGroup, Case, LimitedCaches, Namespace};
-use edgelag_core::model::cache::{
-    BoundedCache, Cache, Capacity, EvictionSpec, Limit, Object, Tier,
-};
-use edgelag_core::observe::weighted;
 
 /// The sub-caches of each location; empty for locations without a limit.
 type ByLocation = Vec<Vec<BoundedCache>>;

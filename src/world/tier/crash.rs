@@ -1,11 +1,12 @@
 //! The caches of a site that goes down: they restart empty, and their fetches are abandoned.
 
+use edgelag_core::base::{Failure, LocationIx, NamespaceIx};
+use edgelag_core::model::cache::{Snapshot, Tier};
+
 use crate::event::{Event, FetchId, NO_WAITER, OpId};
 use crate::requests::{Fetch, Operation};
 use crate::trace::StepKind;
 use crate::{World, priority};
-use edgelag_core::base::{Failure, LocationIx, NamespaceIx};
-use edgelag_core::model::cache::{Snapshot, Tier};
 
 impl World<'_> {
     /// A site goes down: empties its caches, abandons their fetches, and fails the operations that

@@ -3,6 +3,13 @@
 //! Local caches and the edge caches behind them are at the same location, so no message passes
 //! between them. The upper tier is reached over the network.
 
+use edgelag_core::base::{Failure, KeyId, RngStream, Time};
+use edgelag_core::case::CacheGroup;
+use edgelag_core::model::cache::{Lookup, Snapshot, Tier};
+use edgelag_core::model::network::Leg;
+use edgelag_core::observe::TierOutcome;
+use edgelag_core::truth::AnswerSource;
+
 use crate::event::{CacheId, Event, FetchId, NO_WAITER, OpId};
 use crate::message::{Endpoints, Subject};
 use crate::namespace::blame::ServedEntry;
@@ -11,12 +18,6 @@ use crate::tier::waiting::FetchAnswer;
 use crate::trace::{Payload, RequestTrace, StepKind};
 use crate::trial::streams::Purpose;
 use crate::{World, priority};
-use edgelag_core::base::{Failure, KeyId, RngStream, Time};
-use edgelag_core::case::CacheGroup;
-use edgelag_core::model::cache::{Lookup, Snapshot, Tier};
-use edgelag_core::model::network::Leg;
-use edgelag_core::observe::TierOutcome;
-use edgelag_core::truth::AnswerSource;
 
 /// How a cache handles a request.
 #[derive(Clone, Copy)]

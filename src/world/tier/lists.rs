@@ -8,16 +8,17 @@ use std::ops::Range;
 use rustc_hash::FxHashMap;
 use slab::Slab;
 
-use crate::World;
-use crate::namespace::NamespaceState;
-use crate::requests::{Operation, Request};
-use crate::trial::initial_entries::ListCacheId;
-use crate::trial::request_rates::listed_keys;
 use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, Span, Time, Version};
 use edgelag_core::case::Case;
 use edgelag_core::model::cache::{Snapshot, Tier};
 use edgelag_core::model::replication::ExchangeKind;
 use edgelag_core::truth::AnswerSource;
+
+use crate::World;
+use crate::namespace::NamespaceState;
+use crate::requests::{Operation, Request};
+use crate::trial::initial_entries::ListCacheId;
+use crate::trial::request_rates::listed_keys;
 
 /// The lists in progress, and the results that locations keep.
 #[derive(Debug, Default)]

@@ -17,13 +17,14 @@ use std::collections::VecDeque;
 
 use rustc_hash::FxHashMap;
 
+use edgelag_core::base::Time;
+
 use crate::event::FetchId;
 use crate::id_slab::IdSlab;
 use crate::requests::Fetch;
 use crate::tier::capacity::BoundedCaches;
 use crate::tier::lists::Lists;
 use crate::tier::ttl_overrides::TtlOverrides;
-use edgelag_core::base::Time;
 
 /// The state of the cache tiers that all namespaces share. The entries are in
 /// [`NamespaceState`](crate::namespace::NamespaceState).

@@ -1,16 +1,17 @@
 //! The requests of caches to the replicas, and expired entries that are served if these fail
 //! (stale-if-error).
 
+use edgelag_core::base::Failure;
+use edgelag_core::model::cache::Snapshot;
+use edgelag_core::model::replication::ExchangeKind;
+use edgelag_core::truth::AnswerSource;
+
 use crate::World;
 use crate::event::{FetchId, NO_WAITER, Requester};
 use crate::namespace::blame::ServedEntry;
 use crate::requests::{Fetch, Request};
 use crate::tier::waiting::FetchAnswer;
 use crate::trace::{RequestTrace, StepKind};
-use edgelag_core::base::Failure;
-use edgelag_core::model::cache::Snapshot;
-use edgelag_core::model::replication::ExchangeKind;
-use edgelag_core::truth::AnswerSource;
 
 impl World<'_> {
     /// Sends a fetch to the replicas. If they are known to be unable to answer, and an expired

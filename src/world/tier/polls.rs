@@ -4,13 +4,14 @@
 //! Clients stop at the horizon. Timers continue, unmeasured, for the entries that are out of date,
 //! so that the last writes become visible as all others did.
 
+use edgelag_core::base::{KeyId, Span, Time};
+
 use crate::budget::RepeatingTimer;
 use crate::event::{CacheId, Event};
 use crate::requests::Fetch;
 use crate::tier::fetch::FetchCause;
 use crate::trial::streams::Purpose;
 use crate::{World, priority};
-use edgelag_core::base::{KeyId, Span, Time};
 
 impl World<'_> {
     /// Lets the timer of a cache refresh a key at its next tick, unless it will do so already.

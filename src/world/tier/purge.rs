@@ -1,5 +1,11 @@
 //! Purges: when a write commits, messages invalidate its key, or all keys of its tag, in caches.
 
+use edgelag_core::base::{LocationIx, NamespaceIx, RngStream, Span, Time};
+use edgelag_core::case::{CacheGroup, Namespace};
+use edgelag_core::dist::wait_for_batch;
+use edgelag_core::model::cache::{PurgeSpec, Tier};
+use edgelag_core::model::network::Leg;
+
 use crate::context::Context;
 use crate::event::{CacheId, Event, Purge, WaitingPurgeId};
 use crate::faults::connections::patience;
@@ -12,11 +18,6 @@ use crate::trial::streams::Purpose;
 use crate::trial::{Part, Trial};
 use crate::write_log::ScheduledEvent;
 use crate::{World, priority};
-use edgelag_core::base::{LocationIx, NamespaceIx, RngStream, Span, Time};
-use edgelag_core::case::{CacheGroup, Namespace};
-use edgelag_core::dist::wait_for_batch;
-use edgelag_core::model::cache::{PurgeSpec, Tier};
-use edgelag_core::model::network::Leg;
 
 /// A purge message that is about to be sent.
 #[derive(Clone, Copy)]

@@ -1,14 +1,15 @@
 //! A read reaches the first tier of caches, which answers it or starts a fetch.
 
+use edgelag_core::base::Version;
+use edgelag_core::model::cache::{Lookup, Snapshot, Tier};
+use edgelag_core::model::replication::ExchangeKind;
+use edgelag_core::truth::AnswerSource;
+
 use crate::World;
 use crate::event::{FetchId, Requester};
 use crate::namespace::blame::ServedEntry;
 use crate::requests::{Fetch, Operation};
 use crate::tier::fetch::{FetchCause, LookupResult, evaluate_lookup};
-use edgelag_core::base::Version;
-use edgelag_core::model::cache::{Lookup, Snapshot, Tier};
-use edgelag_core::model::replication::ExchangeKind;
-use edgelag_core::truth::AnswerSource;
 
 impl World<'_> {
     /// A read reaches its location. The first cache answers it or fetches the key; without caches,

@@ -4,11 +4,12 @@
 
 use rustc_hash::FxHashMap;
 
-use crate::event::FetchId;
-use crate::requests::{Fetch, WriteThrough};
 use edgelag_core::base::{KeyId, NamespaceIx, Span, Version};
 use edgelag_core::case::Case;
 use edgelag_core::model::cache::Tier;
+
+use crate::event::FetchId;
+use crate::requests::{Fetch, WriteThrough};
 
 /// The TTLs of fetches and written values that replace those of the caches.
 #[derive(Default)]

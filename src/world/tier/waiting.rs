@@ -4,13 +4,14 @@
 
 use std::collections::VecDeque;
 
+use edgelag_core::base::Span;
+use edgelag_core::truth::AnswerSource;
+
 use crate::event::{Event, FetchId, NO_WAITER, OpId};
 use crate::requests::Fetch;
 use crate::tier::Tiers;
 use crate::tier::fetch::FetchCause;
 use crate::{World, priority};
-use edgelag_core::base::Span;
-use edgelag_core::truth::AnswerSource;
 
 impl Tiers {
     /// Takes the requests that need fetches of their own after this one, in order of arrival.

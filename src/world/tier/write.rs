@@ -1,15 +1,16 @@
 //! Writes on their way to the replicas. The acknowledgement returns through the writer's edge
 //! cache and local cache, which can store the value (write-through).
 
+use edgelag_core::base::RngStream;
+use edgelag_core::model::cache::{Lookup, Snapshot, Tier};
+use edgelag_core::model::replication::ExchangeKind;
+
 use crate::World;
 use crate::event::{OpId, WriteThroughId};
 use crate::requests::{Operation, WriteThrough};
 use crate::trace::StepKind;
 use crate::trial::Part;
 use crate::trial::streams::Purpose;
-use edgelag_core::base::RngStream;
-use edgelag_core::model::cache::{Lookup, Snapshot, Tier};
-use edgelag_core::model::replication::ExchangeKind;
 
 impl World<'_> {
     /// A write reaches its location, which sends it to the coordinator.

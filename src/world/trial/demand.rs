@@ -3,9 +3,10 @@
 
 use std::ops::Range;
 
-use crate::trial::sample::DrawnSample;
 use edgelag_core::base::{Span, Time};
 use edgelag_core::model::site::ServiceKind;
+
+use crate::trial::sample::DrawnSample;
 
 /// The number of kinds of requests: those of servers. Links and quotas use the first ones.
 pub(crate) const KINDS: usize = ServiceKind::ALL.len();

@@ -1,13 +1,14 @@
 //! What a sampled trial knows about the full load of its servers, links and quotas.
 
+use edgelag_core::base::{RngStream, Time};
+use edgelag_core::case::Case;
+use edgelag_core::observe::PhaseTimes;
+
 use crate::trial::Trial;
 use crate::trial::congestion::{Congestion, Course, Resource, Turn};
 use crate::trial::demand::Grid;
 use crate::trial::sample::DrawnSample;
 use crate::trial::streams::Purpose;
-use edgelag_core::base::{RngStream, Time};
-use edgelag_core::case::Case;
-use edgelag_core::observe::PhaseTimes;
 
 /// The sampled requests are too few to queue. They only measure the load, and take their waits from
 /// what an earlier pass through the trial has measured.

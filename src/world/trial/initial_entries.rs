@@ -14,12 +14,13 @@
 
 use std::ops::Range;
 
+use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, RngStream, Span, Time};
+use edgelag_core::model::cache::{Cache, Snapshot, Tier, TierSpec};
+
 use crate::event::{CacheId, FetchId};
 use crate::trial::Trial;
 use crate::trial::read_together::leading_key;
 use crate::trial::streams::Purpose;
-use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, RngStream, Span, Time};
-use edgelag_core::model::cache::{Cache, Snapshot, Tier, TierSpec};
 
 /// Labels the random streams of kept lists. The labels 0 to 2 are those of the [`Tier`]s.
 const LIST_LABEL: u16 = 3;

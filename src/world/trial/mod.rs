@@ -16,13 +16,6 @@ use std::sync::Arc;
 
 use rustc_hash::FxHashSet;
 
-use crate::trial::full_load::FullLoad;
-use crate::trial::key_choice::ClientKeys;
-use crate::trial::request_rates::ReadRates;
-use crate::trial::sample::DrawnSample;
-use crate::trial::sampled_keys::SampledKeys;
-use crate::trial::streams::{Purpose, Streams};
-use crate::trial_error::{Excess, Overrun, TrialError};
 use edgelag_core::base::{
     Freeing, KeyId, LocationIx, NamespaceIx, ReplicaIx, RngStream, Span, Time,
 };
@@ -31,6 +24,14 @@ use edgelag_core::model::faults::{Fault, Occurrence};
 use edgelag_core::model::network::{Leg, Network};
 use edgelag_core::model::replication::{Message, Participant};
 use edgelag_core::observe::PhaseTimes;
+
+use crate::trial::full_load::FullLoad;
+use crate::trial::key_choice::ClientKeys;
+use crate::trial::request_rates::ReadRates;
+use crate::trial::sample::DrawnSample;
+use crate::trial::sampled_keys::SampledKeys;
+use crate::trial::streams::{Purpose, Streams};
+use crate::trial_error::{Excess, Overrun, TrialError};
 
 /// Number of events between two checks whether the trial has been cancelled.
 pub(crate) const EVENTS_BETWEEN_CHECKS: u64 = 1 << 14;

@@ -4,10 +4,11 @@
 //! independent ages would need thousands of TTLs to fall into step, and would mix old and new
 //! values until then.
 
-use crate::event::CacheId;
 use edgelag_core::base::{KeyId, NamespaceIx, Span};
 use edgelag_core::case::{Case, Flow, FlowStep, Population};
 use edgelag_core::model::workload::OpKind;
+
+use crate::event::CacheId;
 
 /// The key with whose entry that of another key is always filled.
 #[derive(Clone, Copy, Debug)]

@@ -3,11 +3,12 @@
 
 use std::ops::Range;
 
-use crate::trial::Trial;
 use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, PopulationIx, Span};
 use edgelag_core::case::{Case, Population};
 use edgelag_core::model::cache::{Tier, TierSpec};
 use edgelag_core::model::workload::{KeyShare, OpKind};
+
+use crate::trial::Trial;
 
 /// The kinds of operations that ask caches for a value.
 const READING_KINDS: [OpKind; 2] = [OpKind::Read, OpKind::Update];

@@ -6,10 +6,11 @@ use std::ops::Range;
 use rand::RngExt;
 use rustc_hash::FxHashMap;
 
-use crate::trial::Trial;
-use crate::trial::key_choice::{ClientKeys, KeyChoice};
 use edgelag_core::base::{KeyId, NamespaceIx, RngStream, Span, Time};
 use edgelag_core::case::{Band, Case, Item, ItemStrata, Ranking, Sample, SampledPeriod};
+
+use crate::trial::Trial;
+use crate::trial::key_choice::{ClientKeys, KeyChoice};
 
 /// The sample of one trial.
 pub(crate) struct DrawnSample<'a> {

@@ -8,11 +8,12 @@ use rand::RngExt;
 use rand_distr::Distribution;
 use rand_distr::weighted::WeightedAliasIndex;
 
-use crate::trial::key_choice::{ClientKeys, KeyChoice};
-use crate::trial::sample::DrawnSample;
 use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, Rng, Time};
 use edgelag_core::case::{Case, Population};
 use edgelag_core::model::workload::{KeyShare, OpKind};
+
+use crate::trial::key_choice::{ClientKeys, KeyChoice};
+use crate::trial::sample::DrawnSample;
 
 /// Thinning pays for keys that have this multiple of the thinned rate.
 const HOT_FACTOR: f64 = 2.0;

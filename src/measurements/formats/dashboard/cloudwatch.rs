@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use edgelag_core::dist::PercentileKey;
 use serde::Deserialize;
+
+use edgelag_core::dist::PercentileKey;
 
 use super::windows::{Measure, Weight, Window, Windows};
 use crate::error::Defect;

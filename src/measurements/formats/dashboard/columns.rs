@@ -1,8 +1,9 @@
 //! What the columns of a dashboard's table mean, by the words in their names.
 
+use itertools::Itertools;
+
 use edgelag_core::base::parse_measured_nanos;
 use edgelag_core::dist::PercentileKey;
-use itertools::Itertools;
 
 use super::windows::Measure;
 use crate::measured::Operation;

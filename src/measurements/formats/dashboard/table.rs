@@ -2,8 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use edgelag_core::base::words::pluralize;
 use itertools::Itertools;
+
+use edgelag_core::base::words::pluralize;
 
 use super::columns::{Column, Number, Suffix, has_long_period, unit_in};
 use super::decimal_mark::{DecimalMark, plain};

@@ -11,9 +11,10 @@ mod setting;
 mod source;
 mod trade_off;
 
+use serde::{Deserialize, Serialize};
+
 use edgelag_core::case::{Cities, Figure};
 use edgelag_experiment::{Incidents, Verdict};
-use serde::{Deserialize, Serialize};
 
 use super::DecidedRun;
 use crate::charts::Chart;

@@ -1,8 +1,9 @@
 //! Many systems or variants by two figures.
 
+use itertools::Itertools;
+
 use edgelag_core::case::{Figure, Selection};
 use edgelag_experiment::{Status, unbeaten};
-use itertools::Itertools;
 
 use super::source::Source;
 use crate::answer::names::CaseKind;

@@ -1,13 +1,14 @@
 //! The lane of a cache that passed the old value on, and its steps.
 
+use edgelag_core::base::{LocationIx, Time};
+use edgelag_core::truth::{AnswerSource, Cause};
+use edgelag_world::{StepKind, Tier};
+
 use super::draft::Draft;
 use super::sheet::duration;
 use crate::charts::Tone;
 use crate::text::format::capitalised;
 use crate::why::read_context::ReadContext;
-use edgelag_core::base::{LocationIx, Time};
-use edgelag_core::truth::{AnswerSource, Cause};
-use edgelag_world::{StepKind, Tier};
 
 /// A cache with its entry of the old value.
 pub(super) struct Cache {

@@ -2,12 +2,13 @@
 
 use std::ops::Range;
 
+use edgelag_core::base::{LocationIx, Time};
+
 use super::sheet::{Sheet, duration};
 use crate::charts::Tone;
 use crate::text::format::capitalised;
 use crate::text::names::city;
 use crate::why::read_context::ReadContext;
-use edgelag_core::base::{LocationIx, Time};
 
 pub(super) struct Draft<'a> {
     pub(super) context: ReadContext<'a>,

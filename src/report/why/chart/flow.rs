@@ -1,6 +1,13 @@
 //! The chart of one broken flow: the writes of its keys, the way of the old value to the step that
 //! got it, and the steps of the user.
 
+use edgelag_core::base::{Span, Time};
+use edgelag_core::model::workload::OpKind;
+use edgelag_core::observe::Break;
+use edgelag_experiment::fault_label;
+use edgelag_experiment::why::{DecisiveWrite, ReadHistory, StepFacts};
+use edgelag_world::Record;
+
 use super::cache::Cache;
 use super::draft::Draft;
 use super::replicas;
@@ -10,12 +17,6 @@ use crate::text::names::city;
 use crate::why::flow_context::FlowContext;
 use crate::why::not_stale::failure_reason;
 use crate::why::read_context::ReadContext;
-use edgelag_core::base::{Span, Time};
-use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::Break;
-use edgelag_experiment::fault_label;
-use edgelag_experiment::why::{DecisiveWrite, ReadHistory, StepFacts};
-use edgelag_world::Record;
 
 /// The most attempts at a step that are drawn: the first ones, and the last.
 const MAX_ATTEMPTS: usize = 5;

@@ -6,15 +6,16 @@ pub(super) mod flow;
 mod replicas;
 mod sheet;
 
+use edgelag_core::base::Time;
+use edgelag_core::model::workload::OpKind;
+use edgelag_core::truth::{AnswerSource, Cause};
+use edgelag_experiment::why::RedirectionReason;
+
 use super::detour::served_elsewhere;
 use super::read_context::ReadContext;
 use crate::charts::{Chart, Plot, Tone};
 use cache::{Cache, PurgeFault};
 use draft::Draft;
-use edgelag_core::base::Time;
-use edgelag_core::model::workload::OpKind;
-use edgelag_core::truth::{AnswerSource, Cause};
-use edgelag_experiment::why::RedirectionReason;
 use sheet::Sheet;
 
 /// The lanes follow the old value: from the replicas through the caches to the reader.

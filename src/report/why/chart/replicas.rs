@@ -1,12 +1,13 @@
 //! The lanes of the replicas from which the old value came, and their steps.
 
-use super::draft::Draft;
-use crate::charts::Tone;
-use crate::why::read_context::ReadContext;
 use edgelag_core::base::Time;
 use edgelag_core::truth::{Cause, Loss};
 use edgelag_experiment::why::{ReadRule, ReplicaReceipt, Setback, holdings};
 use edgelag_world::{ReplicaChange, StepKind};
+
+use super::draft::Draft;
+use crate::charts::Tone;
+use crate::why::read_context::ReadContext;
 
 /// Of a larger quorum, only the first replicas get a lane.
 const MAX_LANES: usize = 3;

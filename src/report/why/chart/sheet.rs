@@ -2,12 +2,13 @@
 
 use std::ops::Range;
 
+use edgelag_core::base::{Span, Time};
+use edgelag_core::case::Figure;
+
 use crate::charts::Tone;
 use crate::charts::story::{Lane, Period, Step, Story};
 use crate::charts::values::for_drawing;
 use crate::text::numbers::amount;
-use edgelag_core::base::{Span, Time};
-use edgelag_core::case::Figure;
 
 /// Periods and steps go into the lane that was begun last.
 pub(super) struct Sheet {

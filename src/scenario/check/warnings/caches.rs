@@ -2,15 +2,16 @@
 
 use std::collections::BTreeMap;
 
-use crate::check::warnings::Warning;
-use crate::offered_load::{FULL_LOAD, mean_service_seconds, replicas_on_route};
-use crate::text::quoted;
 use edgelag_core::base::{KeyId, LocationIx, Span, Time, Version};
 use edgelag_core::case::{Case, Namespace, Population, UpperTier};
 use edgelag_core::model::cache::{Snapshot, TierSpec};
 use edgelag_core::model::network::{Leg, MeanDelays};
 use edgelag_core::model::replication::{ExchangeKind, Route};
 use edgelag_core::model::site::ServiceKind;
+
+use crate::check::warnings::Warning;
+use crate::offered_load::{FULL_LOAD, mean_service_seconds, replicas_on_route};
+use crate::text::quoted;
 
 /// Warns if reads of a key wait for one another, because a cache coalesces them but cannot store
 /// what it fetches. The fetches then run one after the other, like a queue with a single server.

@@ -2,13 +2,14 @@
 
 use indexmap::{IndexMap, IndexSet};
 
-use crate::check::faults::has_replica_at;
-use crate::check::warnings::Warning;
 use edgelag_core::base::geography::great_circle_km;
 use edgelag_core::base::{LocationIx, NamespaceIx, Span};
 use edgelag_core::case::{Case, Namespace};
 use edgelag_core::model::faults::{Disk, FaultEffect, LinkImpairment, Schedule};
 use edgelag_core::model::topology::Location;
+
+use crate::check::faults::has_replica_at;
+use crate::check::warnings::Warning;
 
 /// A fault counts as rare if it is expected fewer times than this in a whole run. With 3 expected
 /// occurrences, 5 % of the runs (e⁻³) still have none.

@@ -1,11 +1,12 @@
 //! Warnings about flows that cannot break in the way that their author probably expects.
 
+use edgelag_core::case::{Case, Flow, FlowStep, ItemKey};
+use edgelag_core::model::workload::OpKind;
+
 use crate::spec::OptionalValue;
 use crate::spec::file::ScenarioFile;
 use crate::spec::steps::Requires;
 use crate::text::{element_key, quoted};
-use edgelag_core::case::{Case, Flow, FlowStep, ItemKey};
-use edgelag_core::model::workload::OpKind;
 
 /// The warnings about all flows; at most one about the reads of each.
 pub(crate) fn flow_warnings(file: &ScenarioFile, case: &Case) -> Vec<String> {

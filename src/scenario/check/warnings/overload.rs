@@ -3,13 +3,14 @@
 
 use indexmap::IndexMap;
 
-use super::Warning;
-use super::situations::{Situation, situations};
-use crate::offered_load::{FULL_LOAD, OfferedLoad, estimate_loads};
 use edgelag_core::base::LocationIx;
 use edgelag_core::case::{Case, ReplacedTable};
 use edgelag_core::model::faults::FaultEffect;
 use edgelag_core::model::site::StationSpec;
+
+use super::Warning;
+use super::situations::{Situation, situations};
+use crate::offered_load::{FULL_LOAD, OfferedLoad, estimate_loads};
 
 /// Warns of servers and links with an offered load of 1 or more at any time, and of replaced
 /// `[site]` tables.

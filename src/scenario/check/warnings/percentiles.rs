@@ -1,8 +1,9 @@
 //! Warns of distributions whose shape is uncertain, because only a few percentiles are given.
 
-use crate::text::{Node, Table, element_key};
 use edgelag_core::base::{Quantity, Span};
 use edgelag_core::dist::{PercentileKey, Percentiles};
+
+use crate::text::{Node, Table, element_key};
 
 /// No warning is given if the upper and lower bounds of the missing percentile differ by less than
 /// this factor.

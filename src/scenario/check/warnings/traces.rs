@@ -1,9 +1,10 @@
 //! Warnings about traces that are replayed only in part, or probably not as their author means.
 
-use crate::text::escape;
 use edgelag_core::base::Time;
 use edgelag_core::case::{Trace, TraceCounts};
 use edgelag_core::model::workload::MANY_ROWS;
+
+use crate::text::escape;
 
 /// Maximum number of ignored columns that are listed.
 const MAX_LISTED_COLUMNS: usize = 20;

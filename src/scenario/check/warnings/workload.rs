@@ -2,12 +2,13 @@
 
 use std::sync::Arc;
 
-use crate::check::warnings::Warning;
-use crate::spec::file::ScenarioFile;
-use crate::text::quoted;
 use edgelag_core::case::{Case, Namespace, Population};
 use edgelag_core::model::price::CostItem;
 use edgelag_core::model::workload::Popularity;
+
+use crate::check::warnings::Warning;
+use crate::spec::file::ScenarioFile;
+use crate::text::quoted;
 
 /// The share of the keys that count as the hottest.
 const HOTTEST_SHARE: f64 = 0.01;

@@ -3,9 +3,10 @@
 
 use std::collections::BTreeSet;
 
+use itertools::Itertools;
+
 use edgelag_core::base::Spanned;
 use edgelag_core::base::limits::COMBINED_LOCATIONS;
-use itertools::Itertools;
 
 use crate::load::workloads::namespace_paths;
 use crate::spec::locations::CombinationsSpec;

@@ -2,11 +2,12 @@
 
 use std::ops::Range;
 
+use edgelag_core::base::{Bytes, Problem, Rate, Span};
+use edgelag_core::case::{Operator, Unit};
+
 use crate::resolve::goals::subject::GoalSubject;
 use crate::resolve::goals::syntax::{GoalError, Lexeme, Scanner};
 use crate::text::parse_quantity;
-use edgelag_core::base::{Bytes, Problem, Rate, Span};
-use edgelag_core::case::{Operator, Unit};
 
 /// Parses the rest of a goal about `subject`, such as `< 50ms`, into the operator and the limit.
 pub(super) fn parse_comparison(

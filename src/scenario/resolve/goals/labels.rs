@@ -1,11 +1,12 @@
 //! Resolves the labels in the braces of a goal: `{namespace="kv", location="Frankfurt"}`.
 
-use crate::resolve::goals::syntax::{GoalError, LabelMatcher, Lexeme};
-use crate::text::nearest;
 use edgelag_core::case::{
     Case, Cities, EACH_LOCATION, Figure, Period, Selection, Stage, UnknownPhase,
 };
 use edgelag_core::model::topology::locations_named;
+
+use crate::resolve::goals::syntax::{GoalError, LabelMatcher, Lexeme};
+use crate::text::nearest;
 
 /// Maximum number of names that a line of help lists.
 const MAX_LISTED_NAMES: usize = 12;

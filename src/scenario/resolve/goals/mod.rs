@@ -11,11 +11,12 @@ mod syntax;
 
 use std::collections::BTreeMap;
 
+use edgelag_core::base::Spanned;
+use edgelag_core::case::{Case, Figure, Goal, Objective, Period, Precision, Unit};
+
 use crate::spec::file::ScenarioFile;
 use crate::text::{Diagnostic, Diagnostics, Document, Node, SourceRange};
 use comparison::{parse_comparison, parse_limit};
-use edgelag_core::base::Spanned;
-use edgelag_core::case::{Case, Figure, Goal, Objective, Period, Precision, Unit};
 use names::{is_known, label_error};
 use subject::{parse_subject, parse_whole_subject};
 use syntax::{GoalError, Scanner, collapse_spaces, remove_spaces};

@@ -1,8 +1,9 @@
 //! Finds what the name in a goal stands for, and suggests the right name for a wrong one.
 
+use edgelag_core::case::{Figure, METRICS, Measure, Metric, MetricName, OpLabel, Stat};
+
 use crate::resolve::goals::syntax::{GoalError, Lexeme};
 use crate::text::nearest;
-use edgelag_core::case::{Figure, METRICS, Measure, Metric, MetricName, OpLabel, Stat};
 
 /// The name for failed reads and failed writes at once.
 const FAILED: &str = "failed";

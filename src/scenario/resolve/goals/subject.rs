@@ -3,16 +3,17 @@
 //! It may also name a metric of `summary.csv`. If a figure shows that metric, the result is the
 //! figure, so that both names mean the same.
 
+use edgelag_core::case::{
+    Figure, Measure, Metric, MetricName, OpLabel, Selection, Stat, Unit, WRITE_KINDS,
+};
+use edgelag_core::model::workload::OpKind;
+
 use crate::resolve::goals::labels::{GoalContext, GoalLabels};
 use crate::resolve::goals::names::{
     figure_of_row, figures_named, label_error, unknown_figure_error,
 };
 use crate::resolve::goals::syntax::{GoalError, LabelMatcher, Lexeme, Scanner};
 use crate::text::suggestion;
-use edgelag_core::case::{
-    Figure, Measure, Metric, MetricName, OpLabel, Selection, Stat, Unit, WRITE_KINDS,
-};
-use edgelag_core::model::workload::OpKind;
 
 /// What a goal limits.
 pub(super) struct GoalSubject {

@@ -2,8 +2,9 @@
 
 use std::ops::Range;
 
-use crate::text::{Diagnostic, Document};
 use edgelag_core::base::Spanned;
+
+use crate::text::{Diagnostic, Document};
 
 const LABELS_HELP: &str = "write labels as {namespace=\"NAME\", location=\"NAME\", op=\"read\"}";
 

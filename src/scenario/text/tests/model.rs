@@ -3,9 +3,10 @@
 
 use std::collections::BTreeMap;
 
-use edgelag_core::base::Problem;
 use serde::Deserialize;
 use toml::Spanned;
+
+use edgelag_core::base::Problem;
 
 #[derive(Debug, Deserialize, PartialEq)]
 pub(super) struct ToyScenario {

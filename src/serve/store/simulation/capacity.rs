@@ -2,12 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use edgelag_core::case::SystemLimits;
+
 use super::Simulation;
 use crate::scenario::Place;
 use crate::store::client::{Action, Operation};
 use crate::store::error::StoreError;
 use crate::store::values::Usage;
-use edgelag_core::case::SystemLimits;
 
 impl Simulation<'_> {
     /// Checks that the namespace of a place stays within its limits after the puts among

@@ -9,6 +9,10 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, RecvTimeoutError};
 
+use edgelag_command::failure::CliError;
+use edgelag_core::base::{KeyId, NamespaceIx, Span, Time};
+use edgelag_world::Live;
+
 use crate::clock::{Clock, Pace};
 use crate::scenario::{Place, ServedScenario};
 use crate::store::client::{ClockState, Completed, Reply, StoreRequest};
@@ -17,9 +21,6 @@ use crate::store::log::Log;
 use crate::store::recording::Recorder;
 use crate::store::resources::{MemoryLimit, Quota};
 use crate::store::values::{Content, Values};
-use edgelag_command::failure::CliError;
-use edgelag_core::base::{KeyId, NamespaceIx, Span, Time};
-use edgelag_world::Live;
 
 /// With a manual clock, a list or a stale read takes at least this long. Otherwise a loop that
 /// waits for a new value would get the old one from its cache forever.

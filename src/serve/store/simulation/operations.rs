@@ -2,6 +2,11 @@
 
 use std::sync::Arc;
 
+use edgelag_command::failure::CliError;
+use edgelag_core::base::{Failure, KeyId, NamespaceIx, Time};
+use edgelag_core::model::workload::OpKind;
+use edgelag_world::{Holder, Outcome, OutsideOperation, Record};
+
 use super::{Batch, Begun, POLL, Simulation, Unnumbered};
 use crate::clock::Pace;
 use crate::scenario::Place;
@@ -9,10 +14,6 @@ use crate::store::client::{Action, Completed, Operation, Reply};
 use crate::store::error::StoreError;
 use crate::store::log::{Judgement, LogEntry};
 use crate::store::values::{Content, KeyName};
-use edgelag_command::failure::CliError;
-use edgelag_core::base::{Failure, KeyId, NamespaceIx, Time};
-use edgelag_core::model::workload::OpKind;
-use edgelag_world::{Holder, Outcome, OutsideOperation, Record};
 
 /// A get is compared with this number of the last writes to its key. Older ones have been replaced
 /// long before.

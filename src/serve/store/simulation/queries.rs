@@ -1,13 +1,14 @@
 //! Questions about the state of a store, which begin no operation in the simulation.
 
+use edgelag_core::base::{LocationIx, Span};
+use edgelag_world::Holder;
+
 use super::Simulation;
 use crate::scenario::Place;
 use crate::store::client::{ListQuery, ListedKey, MapEntry, Page, StaleRead};
 use crate::store::error::StoreError;
 use crate::store::log::LogEntry;
 use crate::store::values::KeyName;
-use edgelag_core::base::{LocationIx, Span};
-use edgelag_world::Holder;
 
 impl Simulation<'_> {
     pub(super) fn log_since(&self, id: u64) -> Result<Vec<LogEntry>, StoreError> {

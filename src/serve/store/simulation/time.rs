@@ -3,12 +3,13 @@
 
 use std::time::Duration;
 
+use edgelag_command::failure::CliError;
+use edgelag_core::base::{Span, Time};
+
 use super::{Advance, Batch, Simulation};
 use crate::clock::Pace;
 use crate::store::client::{ClockState, Reply};
 use crate::store::error::StoreError;
-use edgelag_command::failure::CliError;
-use edgelag_core::base::{Span, Time};
 
 /// How long the simulation may fall behind a running clock while no operation is in progress.
 const MAX_IDLE: Duration = Duration::from_millis(100);

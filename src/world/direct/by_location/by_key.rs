@@ -5,6 +5,10 @@
 
 use std::hint::black_box;
 
+use edgelag_core::base::KeyId;
+use edgelag_core::case::Case;
+use edgelag_core::model::workload::OpKind;
+
 use crate::client::arrivals::ArrivalStream;
 use crate::direct::access::AccessDelay;
 use crate::direct::by_location::GroupReads;
@@ -13,9 +17,6 @@ use crate::requests::Arrival;
 use crate::trial::{EVENTS_BETWEEN_CHECKS, OnProgress, Trial};
 use crate::trial_error::TrialError;
 use crate::write_log::ScheduledEvent;
-use edgelag_core::base::KeyId;
-use edgelag_core::case::Case;
-use edgelag_core::model::workload::OpKind;
 
 /// The data of the keys of this many reads is prefetched together.
 const PREFETCHED_TOGETHER: usize = 64;

@@ -1,13 +1,14 @@
 //! The reads of a group of locations, drawn in advance and sorted by key.
 
+use edgelag_core::base::{KeyId, NamespaceIx, RngStream, Time};
+use edgelag_core::case::Case;
+use edgelag_core::engine::Priority;
+
 use crate::client::arrivals::{ArrivalStream, Batch};
 use crate::direct::access::AccessDelay;
 use crate::priority;
 use crate::trial::Trial;
 use crate::write_log::ScheduledEvent;
-use edgelag_core::base::{KeyId, NamespaceIx, RngStream, Time};
-use edgelag_core::case::Case;
-use edgelag_core::engine::Priority;
 
 /// The number of reads that are drawn together.
 const READS_PER_BATCH: usize = 128;

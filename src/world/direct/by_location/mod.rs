@@ -7,6 +7,9 @@ mod drawn_reads;
 mod parallel_fold;
 mod plain_reads;
 
+use edgelag_core::base::{LocationIx, NamespaceIx, PopulationIx, Time};
+use edgelag_core::observe::Observations;
+
 use crate::client::arrivals::{ArrivalQueue, ArrivalStream, arrival_streams};
 use crate::client::replay::Replay;
 use crate::client::replayed_reads::ReplayedReads;
@@ -22,8 +25,6 @@ use crate::trial::{OnProgress, Part, Trial};
 use crate::trial_error::TrialError;
 use crate::write_log::{NamespaceLog, ScheduledEvent};
 use crate::{World, priority};
-use edgelag_core::base::{LocationIx, NamespaceIx, PopulationIx, Time};
-use edgelag_core::observe::Observations;
 
 /// Runs a trial on `threads` threads of the pool, or on the current thread if `threads` is 1.
 /// Groups with more than `max_reads_by_key` reads are simulated in order of time, others key by key

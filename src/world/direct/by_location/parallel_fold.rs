@@ -2,8 +2,9 @@
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use crate::trial_error::TrialError;
 use edgelag_core::base::parallel;
+
+use crate::trial_error::TrialError;
 
 /// Folds all parts into results, on `threads` threads of the pool, or on the current thread if
 /// `threads` is 1. Each result starts as `initial()`, and `add` adds one part to it.

@@ -2,6 +2,13 @@
 //! of one cache entry, or a miss and the reads that join its fetch. The results are the same as if
 //! each read were simulated alone. Each fetch is routed on its own.
 
+use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, Span, Time};
+use edgelag_core::case::Case;
+use edgelag_core::model::cache::{Lookup, Snapshot, Tier, TierSpec};
+use edgelag_core::model::workload::OpKind;
+use edgelag_core::observe::HitTally;
+use edgelag_core::truth::{AnswerSource, cause};
+
 use crate::client::arrivals::ArrivalStream;
 use crate::direct::access::AccessDelay;
 use crate::direct::by_location::GroupReads;
@@ -10,12 +17,6 @@ use crate::event::CacheId;
 use crate::namespace::Truth;
 use crate::namespace::blame::ServedEntry;
 use crate::requests::{JudgedRead, Request};
-use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, Span, Time};
-use edgelag_core::case::Case;
-use edgelag_core::model::cache::{Lookup, Snapshot, Tier, TierSpec};
-use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::HitTally;
-use edgelag_core::truth::{AnswerSource, cause};
 
 /// Sampled trials are never simulated by location, so each read stands only for itself.
 const WEIGHT: u64 = 1;
