@@ -14,10 +14,18 @@ use crate::event::{CacheId, Event, FetchId, NO_WAITER, OpId};
 use crate::message::{Endpoints, Subject};
 use crate::namespace::blame::ServedEntry;
 use crate::requests::{Fetch, SentValue, later_sub_cache};
-use crate::tier::waiting::FetchAnswer;
 use crate::trace::{Payload, RequestTrace, StepKind};
 use crate::trial::streams::Purpose;
 use crate::{World, priority};
+
+/// What the requests that wait for a fetch receive.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum FetchAnswer {
+    /// The result of the fetch, which may be a failure.
+    Fetched,
+    /// An expired entry, because the fetch has failed.
+    Expired,
+}
 
 /// How a cache handles a request.
 #[derive(Clone, Copy)]

@@ -10,7 +10,7 @@ use crate::World;
 use crate::event::{FetchId, NO_WAITER, Requester};
 use crate::namespace::blame::ServedEntry;
 use crate::requests::{Fetch, Request};
-use crate::tier::waiting::FetchAnswer;
+use crate::tier::fetch::FetchAnswer;
 use crate::trace::{RequestTrace, StepKind};
 
 impl World<'_> {

@@ -10,7 +10,7 @@ use edgelag_core::truth::AnswerSource;
 use crate::event::{Event, FetchId, NO_WAITER, OpId};
 use crate::requests::Fetch;
 use crate::tier::Tiers;
-use crate::tier::fetch::FetchCause;
+use crate::tier::fetch::{FetchAnswer, FetchCause};
 use crate::{World, priority};
 
 impl Tiers {
@@ -22,15 +22,6 @@ impl Tiers {
         }
         self.queues.remove(&fetch).unwrap_or_default()
     }
-}
-
-/// What the requests that wait for a fetch receive.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum FetchAnswer {
-    /// The result of the fetch, which may be a failure.
-    Fetched,
-    /// An expired entry, because the fetch has failed.
-    Expired,
 }
 
 impl World<'_> {
