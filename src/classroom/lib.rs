@@ -1,7 +1,10 @@
 //! Eventual consistency to try and to learn: `edgelag play`.
 
 mod catch;
+mod common;
 mod engine;
 mod play;
+mod playback;
 
 pub use play::{PlayArgs, play};
+pub use playback::{PLAYBACK_STYLE, playback_script};

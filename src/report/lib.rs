@@ -27,10 +27,7 @@ pub use contents::{Report, ResultFile};
 pub use files::columns::{Column, TABLES, TableFile};
 pub use files::history::{HistoryColumns, WriteEnd, write_history};
 pub use files::scenario_input::{InputContent, ScenarioInput};
-pub use page::{
-    COMMON_SCRIPTS, Excerpt, GLOBE_SCRIPT, PAGE, PageContent, PageError, THEME, WORLD_STYLE,
-    csp_hash, embedded, head, world_script,
-};
+pub use page::{Excerpt, PAGE, PageContent, PageError, THEME, csp_hash, head};
 pub use part::Part;
 pub use text::format::with_unit;
 pub use text::numbers::{amount, interval, limit, value_text, with_separators};

@@ -4,10 +4,10 @@ mod catch;
 pub(crate) mod driver;
 mod lessons;
 mod numbers;
+mod playback;
 mod playground;
 mod presentation;
 mod report;
-mod world;
 
 use driver::Screen;
 

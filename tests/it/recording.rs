@@ -327,7 +327,7 @@ fn merging_replicas_have_no_newest_version() {
 /// Each cause of stale reads has a sentence in the moving world.
 #[test]
 fn every_cause_is_explained() {
-    let script = edgelag_report::world_script();
+    let script = edgelag_classroom::playback_script();
     let has_sentence = |cause: &Cause| script.contains(&format!("\n  {}: \"", cause.name()));
     assert_eq!(
         Cause::ALL.into_iter().find(|cause| !has_sentence(cause)),

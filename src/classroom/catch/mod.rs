@@ -5,9 +5,10 @@ use std::collections::BTreeMap;
 use maud::{DOCTYPE, PreEscaped, html};
 use serde_json::json;
 
+use crate::common;
 use crate::engine::{self, Engine};
 use edgelag_playground::lessons;
-use edgelag_report::{COMMON_SCRIPTS, GLOBE_SCRIPT, csp_hash, head};
+use edgelag_report::{csp_hash, head};
 
 /// `screens.css` is last, because it overrides the others.
 const STYLE: &str = concat!(
@@ -62,8 +63,8 @@ const SCRIPT: &str = concat!(
 pub(crate) fn page(playground: Option<&str>, engine: Option<Engine>) -> String {
     let script = [
         "\"use strict\";\n",
-        COMMON_SCRIPTS,
-        GLOBE_SCRIPT,
+        common::SCRIPT,
+        common::GLOBE_SCRIPT,
         engine::SCRIPT,
         SCRIPT,
     ]

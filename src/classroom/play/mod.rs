@@ -2,6 +2,7 @@
 //! its results at once.
 
 mod args;
+mod embedded;
 mod engine_process;
 mod page;
 mod server;

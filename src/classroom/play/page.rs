@@ -3,11 +3,12 @@
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 use serde::Serialize;
 
+use super::embedded::embedded;
+use crate::common;
 use crate::engine::{self, Engine, data};
+use crate::playback::{PLAYBACK_STYLE, playback_script};
 use edgelag_playground::{ScenarioText, library};
-use edgelag_report::{
-    COMMON_SCRIPTS, Excerpt, THEME, WORLD_STYLE, csp_hash, embedded, head, world_script,
-};
+use edgelag_report::{Excerpt, THEME, csp_hash, head};
 use edgelag_scenario::SCHEMA;
 
 const STYLE: &str = concat!(
@@ -20,6 +21,8 @@ const STYLE: &str = concat!(
 
 /// The scripts share one scope. Only the last one does anything when it loads.
 const SCRIPT: &str = concat!(
+    include_str!("embedded.js"),
+    include_str!("theme.js"),
     include_str!("address.js"),
     include_str!("library.js"),
     include_str!("runs.js"),
@@ -40,9 +43,9 @@ const SCRIPT: &str = concat!(
 
 /// The page. It opens with the scenario `start`, or else with the first one of the library.
 pub(super) fn page(start: Option<&ScenarioText>, engine: Engine) -> String {
-    let scripts = [&world_script(), COMMON_SCRIPTS, engine::SCRIPT, SCRIPT].concat();
+    let scripts = [&playback_script(), common::SCRIPT, engine::SCRIPT, SCRIPT].concat();
     let script = format!("\"use strict\";\n(() => {{\n{scripts}}})();\n");
-    let style = [THEME, &Excerpt::style_sheet(), STYLE, WORLD_STYLE].concat();
+    let style = [THEME, &Excerpt::style_sheet(), STYLE, PLAYBACK_STYLE].concat();
 
     let (compiled, sources) = engine.permissions();
     let policy = format!(

@@ -1,6 +1,8 @@
 //! The head of pages that need no other file.
 
+use base64::prelude::{BASE64_STANDARD, Engine};
 use maud::{Markup, PreEscaped, html};
+use sha2::{Digest, Sha256};
 
 /// The head of a page: its title, its Content Security Policy and its style.
 pub fn head(title: &str, policy: &str, style: &str) -> Markup {
@@ -16,4 +18,12 @@ pub fn head(title: &str, policy: &str, style: &str) -> Markup {
             style { (PreEscaped(style)) }
         }
     }
+}
+
+/// The Content-Security-Policy source expression that permits exactly this script or style.
+pub fn csp_hash(text: &str) -> String {
+    format!(
+        "'sha256-{}'",
+        BASE64_STANDARD.encode(Sha256::digest(text.as_bytes()))
+    )
 }

@@ -3,15 +3,12 @@
 //! It is drawn from `run.json`, which may come from somebody else. That has only texts and numbers,
 //! and all of them are escaped.
 
-mod assets;
-mod embedded;
 mod folds;
 mod head;
 mod prose;
 mod simulated;
 mod tables;
 mod verdict;
-mod world;
 
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 use serde::{Deserialize, Serialize};
@@ -23,17 +20,17 @@ use crate::answer::illustration::Illustrations;
 use crate::charts::{self, Chart};
 use crate::part::Part;
 use crate::text::grid::shorten;
-pub use assets::{COMMON_SCRIPTS, GLOBE_SCRIPT, THEME};
-pub use embedded::{csp_hash, embedded};
 use folds::VariantText;
-pub use head::head;
+pub use head::{csp_hash, head};
 use prose::{heading, unbroken, with_code};
 use tables::Intervals;
 use verdict::MAX_QUESTION_CHARACTERS;
-pub use world::{WORLD_STYLE, world_script};
 
 /// The file name of the page.
 pub const PAGE: &str = "report.html";
+
+/// The colours and general styles, which the playground also uses.
+pub const THEME: &str = include_str!("theme.css");
 
 const STYLE: &str = include_str!("style.css");
 

@@ -2,7 +2,7 @@
 
 use super::driver::Browser;
 
-const SCRIPT: &str = include_str!("../../../src/report/page/format.js");
+const SCRIPT: &str = include_str!("../../../src/classroom/common/format.js");
 const SAMPLES: &str = include_str!("../../../src/report/text/samples.csv");
 
 /// The samples of the unit test of `src/report/text/format.rs`, as far as scripts write such values:

@@ -43,7 +43,11 @@ fn pages_and_game_have_the_colours_of_the_charts() {
 fn style_sheets_use_only_variables_that_their_page_defines() {
     let pages: [&[&str]; 3] = [
         &["src/report/page"],
-        &["src/report/page", "src/classroom/play"],
+        &[
+            "src/report/page",
+            "src/classroom/play",
+            "src/classroom/playback",
+        ],
         &["src/classroom/catch"],
     ];
 

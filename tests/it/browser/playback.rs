@@ -1,8 +1,7 @@
-//! The moving world in the browser: it shows the recorded messages and reads, and playback can go
-//! back.
+//! The playback in the browser: it shows the recorded messages and reads, and can go back.
 
+use edgelag_classroom::{PLAYBACK_STYLE, playback_script};
 use edgelag_experiment::recording::{RecordingSelector, record};
-use edgelag_report::{WORLD_STYLE, world_script};
 use indoc::formatdoc;
 use serde_json::{Value, json};
 
@@ -19,14 +18,22 @@ fn open(screen: Screen) -> (Folder, Browser) {
     let recording =
         record(&scenario.cases[0], 0, &RecordingSelector::default()).expect("it has writes");
     let recording = serde_json::to_string(&recording).expect("it is valid JSON");
+
+    let script = playback_script();
     let page = formatdoc! {"
-            <!DOCTYPE html><meta charset=utf-8><meta name=viewport content='width=device-width'><style>{WORLD_STYLE}</style><main></main><script>{}const recording = {recording};
-            const selected = [];
-            window.recording = recording;
-            window.selected = selected;
-            window.world = createWorld(document.querySelector('main'), recording, \
-        {{ onSelect: (read) => selected.push(read) }});</script>",
-    world_script()};
+        <!DOCTYPE html>
+        <meta charset=utf-8>
+        <meta name=viewport content='width=device-width'>
+        <style>{PLAYBACK_STYLE}</style>
+        <main></main>
+        <script>
+          {script}
+          window.recording = {recording};
+          window.selected = [];
+          const onSelect = (read) => selected.push(read);
+          window.world = createWorld(document.querySelector('main'), recording, {{ onSelect }});
+        </script>
+    "};
 
     let folder = Folder::empty().file("world.html", page);
     browser.open(&folder.at("world.html"), screen);
