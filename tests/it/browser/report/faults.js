@@ -7,8 +7,10 @@ const box = (node) => node.getBoundingClientRect();
 
 function checkStart() {
   const first = document.querySelector(".chart, table");
-  if (WIDTH > 1000 && first && box(first).top > 900) faults.add(`the first chart or table begins at ${box(first).top} px`);
-  if (document.querySelector("script, img, iframe, object, embed")) faults.add("a name became markup");
+  if (WIDTH > 1000 && first && box(first).top > 900)
+    faults.add(`the first chart or table begins at ${box(first).top} px`);
+  if (document.querySelector("script, img, iframe, object, embed"))
+    faults.add("a name became markup");
 }
 
 /** All text is large enough, and stays within the screen and its cell. */
@@ -29,7 +31,8 @@ function checkText() {
     if (size < 11.995) faults.add(`"${words(node)}" has ${size.toFixed(1)} px`);
 
     const frame = parent.closest("td, th") ?? document.body;
-    if (left < box(frame).left - 1 || right > box(frame).right + 1) faults.add(`"${words(node)}" has no room`);
+    if (left < box(frame).left - 1 || right > box(frame).right + 1)
+      faults.add(`"${words(node)}" has no room`);
   }
 }
 
@@ -41,10 +44,17 @@ function ink(text) {
 
 function checkLabels(chart) {
   const frame = box(chart);
-  const labels = all("text", chart).filter(words).map((text) => ({ text: words(text), ...ink(text) }));
+  const labels = all("text", chart)
+    .filter(words)
+    .map((text) => ({ text: words(text), ...ink(text) }));
 
   for (const [position, a] of labels.entries()) {
-    const beyond = Math.max(frame.left - a.left, a.right - frame.right, frame.top - a.top, a.bottom - frame.bottom);
+    const beyond = Math.max(
+      frame.left - a.left,
+      a.right - frame.right,
+      frame.top - a.top,
+      a.bottom - frame.bottom,
+    );
     if (beyond > 2) faults.add(`the label "${a.text}" leaves its chart by ${beyond.toFixed(0)} px`);
 
     for (const b of labels.slice(0, position)) {
@@ -64,7 +74,11 @@ function tableValues() {
       for (const [column, cell] of all("td", row).entries()) {
         if (cell.matches(".interval")) continue;
         const place = `${words(row.querySelector("bdi"))} / ${headings[column]}`.toLowerCase();
-        values.push({ place, isOfCity: Boolean(row.querySelector(".indented")), text: words(cell.querySelector("span")) });
+        values.push({
+          place,
+          isOfCity: Boolean(row.querySelector(".indented")),
+          text: words(cell.querySelector("span")),
+        });
       }
     }
   }
@@ -91,16 +105,23 @@ function checkValues() {
 
   const seen = new Map();
   for (const { place, text } of values.filter((value) => !value.isOfCity)) {
-    if (seen.has(place) && seen.get(place) !== bare(text)) faults.add(`${place} is ${seen.get(place)} and ${text}`);
+    if (seen.has(place) && seen.get(place) !== bare(text))
+      faults.add(`${place} is ${seen.get(place)} and ${text}`);
     seen.set(place, bare(text));
   }
 
   const constants = all(".legend p").map(words).join(" ");
-  const prose = all("h1, .lead, .warning, .tile .value, figcaption h2, .chart text, .settings small").map(words);
+  const prose = all(
+    "h1, .lead, .warning, .tile .value, figcaption h2, .chart text, .settings small",
+  ).map(words);
   for (const [figure, phrases] of Object.entries(PHRASES)) {
-    const known = values.filter(({ place, isOfCity }) => isOfCity || place.includes(figure)).map(({ text }) => bare(text));
+    const known = values
+      .filter(({ place, isOfCity }) => isOfCity || place.includes(figure))
+      .map(({ text }) => bare(text));
     for (const text of prose) {
-      for (const [, value] of phrases.flatMap((phrase) => [...text.matchAll(new RegExp(phrase, "g"))])) {
+      for (const [, value] of phrases.flatMap((phrase) => [
+        ...text.matchAll(new RegExp(phrase, "g")),
+      ])) {
         const isKnown = known.includes(value) || constants.includes(`${figure} ${value}`);
         if (!isKnown) faults.add(`no table has ${figure} ${value}, as in "${text}"`);
       }
