@@ -57,7 +57,7 @@ pub use sample::{
 };
 pub use sessions::{Token, TokenScope, UserSessions, WhenBehind};
 pub use shortcuts::{Obstacle, Shortcuts};
-pub use sites::{LimitedCaches, LimitedTiers, ReplacedTable, Site};
+pub use sites::{LimitedCaches, LimitedTiers, ReplacedTable, Site, SitePart};
 pub use sweep_axis::SweepAxis;
 pub use trace::{LocationShare, Trace, TraceCounts, TraceCoupling};
 pub use trial_limits::TrialLimits;

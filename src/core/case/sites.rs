@@ -6,7 +6,7 @@ use crate::model::cache::{Capacity, Limit, TierSpec};
 use crate::model::site::StationSpec;
 
 /// Servers, link and cache capacity of one location.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct Site {
     /// Its servers and their queue, which queueing theory calls a *station*; `None` if no request
     /// takes time.
@@ -18,20 +18,52 @@ pub struct Site {
 }
 
 impl Site {
-    /// Whether `other` sets servers, a link or a cache capacity that this site leaves unset.
-    pub fn lacks_keys_of(&self, other: &Site) -> bool {
-        (self.station.is_none() && other.station.is_some())
-            || (self.bandwidth.is_none() && other.bandwidth.is_some())
-            || (self.cache.is_none() && other.cache.is_some())
+    /// The parts that it sets.
+    pub fn parts(&self) -> Vec<SitePart> {
+        let mut parts = Vec::new();
+        if self.station.is_some() {
+            parts.push(SitePart::Servers);
+        }
+        if self.bandwidth.is_some() {
+            parts.push(SitePart::Bandwidth);
+        }
+        if self.cache.is_some() {
+            parts.push(SitePart::Cache);
+        }
+        parts
+    }
+
+    /// Takes the parts that `later` sets, and keeps the others.
+    pub fn update(&mut self, later: &Site) {
+        for part in later.parts() {
+            match part {
+                SitePart::Servers => self.station.clone_from(&later.station),
+                SitePart::Bandwidth => self.bandwidth = later.bandwidth,
+                SitePart::Cache => self.cache = later.cache,
+            }
+        }
     }
 }
 
-/// A `[site]` table that a later table replaces at a location, perhaps by mistake.
+/// What a `[site]` table sets as a whole. Each part of a location can come from another table.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub enum SitePart {
+    /// The keys `servers`, `service` and `queue`.
+    Servers,
+    /// The key `bandwidth`.
+    Bandwidth,
+    /// The table `cache`.
+    Cache,
+}
+
+/// A part of a `[site]` table that a later table replaces at a location, perhaps by mistake.
 #[derive(Clone, Debug)]
 pub struct ReplacedTable {
     /// A location that both tables name.
     pub at: LocationIx,
-    /// The name of the table that has no effect there.
+    /// The part that both tables set.
+    pub part: SitePart,
+    /// The name of the earlier table.
     pub name: String,
     /// The name of the later table.
     pub by: String,

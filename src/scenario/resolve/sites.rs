@@ -26,14 +26,13 @@ pub(super) struct Sites {
     pub(super) capacities: Vec<Option<Capacity>>,
     /// For each table, the locations that the table names and the case uses.
     pub(super) locations_by_table: Vec<Vec<LocationIx>>,
-    /// The tables that a later table replaces at a location, probably by mistake. They cause
-    /// warnings.
+    /// What a table for a group replaces of earlier tables, perhaps by mistake. It causes warnings.
     pub(super) replaced_tables: Vec<ReplacedTable>,
 }
 
 impl Sites {
-    /// Applies the tables in order. If several tables name a location, only the last table applies
-    /// there. A table adds no locations to the case.
+    /// Applies the tables in order. A location gets its servers, its link and its cache capacity
+    /// each from the last table that sets them. A table adds no locations to the case.
     pub(super) fn resolve(
         specs: &IndexMap<Spanned<String>, SiteSpec>,
         locations: &mut LocationTable,
@@ -42,7 +41,7 @@ impl Sites {
         check_table_names(specs.keys(), errors);
 
         let mut by_location: Vec<Option<Site>> = vec![None; locations.count()];
-        let mut last_table_names: Vec<Option<&str>> = vec![None; locations.count()];
+        let mut table_of_part = IndexMap::new();
         let mut locations_by_table = Vec::new();
         let mut replaced_tables = Vec::new();
 
@@ -52,21 +51,20 @@ impl Sites {
             let names_group = names_group(spec, locations);
 
             for &at in &table_locations {
-                // Replacing an earlier table is probably a mistake if this table names a group,
-                // which may include the location unnoticed, or if it drops the servers, the link or
-                // the cache capacity that the earlier table has set.
-                if let Some(earlier) = &by_location[at]
-                    && let Some(earlier_name) = last_table_names[at]
-                    && (names_group || site.lacks_keys_of(earlier))
-                {
-                    replaced_tables.push(ReplacedTable {
-                        at,
-                        name: earlier_name.to_owned(),
-                        by: name.get_ref().clone(),
-                    });
+                by_location[at].get_or_insert_default().update(&site);
+
+                for part in site.parts() {
+                    let earlier = table_of_part.insert((at, part), name.get_ref());
+                    // A group may include the location unnoticed.
+                    if names_group && let Some(earlier) = earlier {
+                        replaced_tables.push(ReplacedTable {
+                            at,
+                            part,
+                            name: earlier.clone(),
+                            by: name.get_ref().clone(),
+                        });
+                    }
                 }
-                by_location[at] = Some(site.clone());
-                last_table_names[at] = Some(name.get_ref().as_str());
             }
             locations_by_table.push(table_locations);
         }

@@ -9,8 +9,8 @@ use edgelag_core::model::site::ServiceTimes;
 
 use crate::spec::locations::LocationNames;
 
-/// Servers, link and cache capacity of locations. If several tables name a location, only the last
-/// one applies there.
+/// Servers, link and cache capacity of locations. If several tables name a location, each of the
+/// three comes from the last table that sets it.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct SiteSpec {

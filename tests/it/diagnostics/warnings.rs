@@ -48,38 +48,52 @@ offered load exceeds capacity: the load on the servers of origin is about 2.0, b
     assert!(!warns(&text("10s"), "offered load"));
 }
 
-/// The later table has no servers, so none would remain at the location.
+/// Two `[site]` tables, the first of which names the only edge.
+fn two_sites(first: &str, second: &str) -> ScenarioText {
+    scenario()
+        .times("0s", "100s")
+        .keys("count = 100")
+        .replicas("origin", "single = {}")
+        .with("cache.edge.ttl = '10s'")
+        .clients("users", "edge", "arrivals.poisson = '2/s'")
+        .table("site.first", &format!("at = 'edge', {first}"))
+        .table("site.second", second)
+}
+
+/// Law: two tables that set different parts of a location equal one table that sets both.
 #[test]
-fn a_site_that_loses_its_servers_is_reported() {
-    let text = |more: &str| {
-        scenario()
-            .times("0s", "100s")
-            .keys("count = 100")
-            .replicas("origin", "single = {}")
-            .with("cache.edge.ttl = '10s'")
-            .clients("users", "edge", "arrivals.poisson = '2/s'")
-            .table(
-                "site.first",
-                "at = ['edge', 'origin'], service = { hit = '1ms', replica_read = '1ms' }",
-            )
-            .table("site.second", &format!("at = 'edge', {more}"))
+fn tables_of_one_site_add_up() {
+    let parts = [
+        "service.hit = '1ms'",
+        "bandwidth = '1Gbit/s'",
+        "cache.entries = 10",
+    ];
+    let sites_of = |text: &ScenarioText| {
+        let case = load(&text.text()).cases.remove(0);
+        format!("{:?} {:?}", case.sites, case.capacities)
     };
 
-    assert_text(
-        warnings(&text("bandwidth = '1Gbit/s'")),
-        str![[r#"
-[site.first] has no effect at edge: the later table [site.second] replaces all of its keys
+    for first in parts {
+        for second in parts.into_iter().filter(|&part| part != first) {
+            let apart = two_sites(first, &format!("at = 'edges', {second}"));
+            let together = two_sites(first, &format!("at = 'edge', {first}, {second}"));
+            assert_eq!(sites_of(&apart), sites_of(&together));
+            assert!(!warns(&apart, "replaces"));
+        }
+    }
+}
 
-"#]],
+/// A group may include the location unnoticed. The answer of a run would not show that.
+#[test]
+fn a_group_that_replaces_servers_is_reported_before_a_run() {
+    let by_group = two_sites("service.hit = '1ms'", "at = 'edges', service.hit = '2ms'");
+    assert_eq!(
+        load(&by_group.text()).warnings_besides_answer(),
+        ["[site.second] replaces the servers and service times of [site.first] at edge"]
     );
-    assert_text(
-        warnings(&text("cache.entries = 10")),
-        str![[r#"
-[site.first] has no effect at edge: the later table [site.second] replaces all of its keys
 
-"#]],
-    );
-    assert!(!warns(&text("service.hit = '2ms'"), "has no effect"));
+    let by_name = two_sites("service.hit = '1ms'", "at = 'edge', service.hit = '2ms'");
+    assert!(!warns(&by_name, "replaces"));
 }
 
 /// A trial of 10 minutes has 0.07 faults at a rate of ten a day, and four trials have 0.3.

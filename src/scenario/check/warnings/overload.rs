@@ -4,7 +4,7 @@
 use indexmap::IndexMap;
 
 use edgelag_core::base::LocationIx;
-use edgelag_core::case::{Case, ReplacedTable};
+use edgelag_core::case::{Case, ReplacedTable, SitePart};
 use edgelag_core::model::faults::FaultEffect;
 use edgelag_core::model::site::StationSpec;
 
@@ -12,8 +12,7 @@ use super::Warning;
 use super::situations::{Situation, situations};
 use crate::offered_load::{FULL_LOAD, OfferedLoad, estimate_loads};
 
-/// Warns of servers and links with an offered load of 1 or more at any time, and of replaced
-/// `[site]` tables.
+/// Warns of servers and links with an offered load of 1 or more at any time.
 pub(crate) fn overloads(case: &Case) -> Vec<String> {
     let mean_loads = estimate_loads(case);
     let highest_loads = highest_loads(case, &mean_loads);
@@ -43,8 +42,6 @@ pub(crate) fn overloads(case: &Case) -> Vec<String> {
             }
         }
     }
-
-    warnings.extend(replaced_table_warnings(case));
     warnings
 }
 
@@ -200,16 +197,21 @@ fn slow_server_warning(
     ))
 }
 
-/// Warns of `[site]` tables that a later table replaces.
-fn replaced_table_warnings(case: &Case) -> Vec<String> {
-    let mut locations_by_tables: IndexMap<(&str, &str), Vec<&str>> = IndexMap::new();
-    for ReplacedTable { at, name, by } in &case.replaced_tables {
-        let locations = locations_by_tables.entry((name, by)).or_default();
+/// Warns of `[site]` tables of which a later table replaces a part.
+pub(crate) fn replaced_table_warnings(case: &Case) -> Vec<String> {
+    let mut locations_by_tables: IndexMap<_, Vec<&str>> = IndexMap::new();
+    for ReplacedTable { at, part, name, by } in &case.replaced_tables {
+        let locations = locations_by_tables.entry((name, by, part)).or_default();
         locations.push(&case.locations[*at].name);
     }
 
     let mut warnings = Vec::new();
-    for ((replaced, later), locations) in locations_by_tables {
+    for ((replaced, later, part), locations) in locations_by_tables {
+        let part = match part {
+            SitePart::Servers => "servers and service times",
+            SitePart::Bandwidth => "bandwidth",
+            SitePart::Cache => "cache capacity",
+        };
         let first = locations[0];
         let others = if locations.len() > 1 {
             " and other locations"
@@ -217,8 +219,7 @@ fn replaced_table_warnings(case: &Case) -> Vec<String> {
             ""
         };
         warnings.push(format!(
-            "[site.{replaced}] has no effect at {first}{others}: the later table [site.{later}] \
-             replaces all of its keys"
+            "[site.{later}] replaces the {part} of [site.{replaced}] at {first}{others}"
         ));
     }
     warnings
