@@ -458,33 +458,44 @@ fn small_differences_are_left_to_the_table() {
     }
 }
 
-/// A sweep replaces a setting of the command line at each of its points. Without the sweep, the
-/// setting applies, also in comparisons.
+/// Law: a setting of a swept key, or of a table that contains it, gives the cases of the scenario
+/// without that axis.
 #[test]
-fn a_setting_of_a_swept_key_has_no_effect() {
-    let sweep = "[sweep]\n\"namespace.kv.cache.edge.ttl\" = [\"1s\", \"2s\"]\n";
-    let folder = Folder::with_small().file("swept.toml", with(sweep));
-    let set = "--set namespace.kv.cache.edge.ttl=3s";
+fn a_setting_replaces_the_axis_of_its_key() {
+    let seeds = with("[sweep]\nseed = [3, 4]\n");
+    let cases_of = |text: &str, setting: &str| {
+        let scenario = crate::lab::load_with(text, &[setting.to_owned()]);
+        format!("{:?}", scenario.cases)
+    };
 
-    folder
-        .edgelag(&format!("check swept.toml {set}"))
+    for key in [
+        "'namespace.kv.cache.edge.ttl'",
+        "namespace.kv.cache.edge.ttl",
+    ] {
+        let both = format!("{seeds}{key} = ['1s', '2s']\n");
+        for setting in ["ttl=3s", "namespace.kv.cache.edge={ ttl = '3s' }"] {
+            assert_eq!(cases_of(&both, setting), cases_of(&seeds, setting));
+        }
+    }
+}
+
+#[test]
+fn a_key_that_is_both_set_and_varied_is_reported() {
+    Folder::with_small()
+        .edgelag("check small.toml --vary ttl=1s,2s --set ttl=3s")
         .run()
         .exits(0)
         .stderr_eq(str![[r#"
-warning: the value of `namespace.kv.cache.edge.ttl` has no effect, because the scenario sweeps it; to run a single case, add --set sweep={} to `edgelag run`
+warning: the value of `namespace.kv.cache.edge.ttl` has no effect, because another option varies it
 
 "#]]);
+}
 
-    let replaced = "check swept.toml --set sweep={seed=[3,4]} --seed 5";
-    folder.edgelag(replaced).run().exits(0).stderr_eq(str![[r#"
-warning: the value of `seed` has no effect, because the scenario sweeps it; to run a single case, add --set sweep={} to `edgelag run`
+#[test]
+fn a_side_of_a_comparison_has_no_sweep() {
+    let sweep = "[sweep]\n\"namespace.kv.cache.edge.ttl\" = [\"1s\", \"2s\"]\n";
+    let folder = Folder::with_small().file("swept.toml", with(sweep));
 
-"#]]);
-    folder
-        .edgelag(&format!("check swept.toml {set} --set sweep={{}}"))
-        .run()
-        .exits(0)
-        .says_nothing();
     folder
         .edgelag("run small.toml swept.toml")
         .run()
@@ -500,7 +511,7 @@ error: `swept` cannot be one side of a comparison: it has a `sweep` table
 
 "#]]);
     folder
-        .edgelag(&format!("run small.toml swept.toml --set sweep={{}} {set}"))
+        .edgelag("run small.toml swept.toml --set sweep={}")
         .run()
         .exits(0);
 }

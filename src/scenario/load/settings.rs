@@ -212,7 +212,7 @@ pub(super) fn apply_settings_with(
         remove_replaced_objective(document, written.trim());
         let result = match kind {
             SettingKind::Values => vary::add_axis(document, origin, written, &paths, value),
-            _ => assign(document, origin, &paths, value),
+            _ => assign(document, origin, &paths, value, &varied),
         };
         errors.extend(result.err().into_iter().flatten());
     }
@@ -231,15 +231,17 @@ fn assign(
     origin: &str,
     paths: &[String],
     value: &str,
+    varied: &vary::VariedKeys,
 ) -> Result<(), Diagnostics> {
     for path in paths {
         document.apply_assignment(path, value, origin, CHOICES)?;
         remove_traffic_replaced_by(document, path);
+        vary::remove_axes_fixed_by(path, varied, document);
     }
     Ok(())
 }
 
-/// Warnings about settings that the sweep replaces at each of its points.
+/// Warnings about settings whose key another setting varies.
 pub(super) fn ignored_setting_warnings(document: &Document, settings: &[Setting]) -> Vec<String> {
     let assignments = settings
         .iter()
@@ -252,8 +254,7 @@ pub(super) fn ignored_setting_warnings(document: &Document, settings: &[Setting]
             && is_swept(document, path)
         {
             warnings.push(format!(
-                "the value of `{}` has no effect, because the scenario sweeps it; to run a single \
-                 case, add --set sweep={{}} to `edgelag run`",
+                "the value of `{}` has no effect, because another option varies it",
                 escape(path.trim())
             ));
         }

@@ -43,6 +43,31 @@ impl<'s> VariedKeys<'s> {
         }
         Ok(())
     }
+
+    fn contains(&self, keys: &[String]) -> bool {
+        self.0.iter().any(|varied| varied.keys == keys)
+    }
+}
+
+/// Removes the axes of the scenario's sweep that would overwrite the value just assigned to `path`,
+/// or a value inside it. The axes of the options `--vary` stay.
+pub(super) fn remove_axes_fixed_by(path: &str, varied: &VariedKeys, document: &mut Document) {
+    let Some(assigned) = unquoted_keys(path) else {
+        return;
+    };
+
+    for axis in axes_of(document) {
+        for key in &axis.keys {
+            if let Some(swept) = unquoted_keys(&key.path)
+                && swept.starts_with(&assigned)
+                && document.get(&key.path).is_some()
+                && !varied.contains(&swept)
+            {
+                remove_axis(&axis.path, document);
+                break;
+            }
+        }
+    }
 }
 
 /// The keys that the sweep of the scenario changes together under the name `written`, if it has
