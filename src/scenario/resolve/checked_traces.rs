@@ -187,6 +187,7 @@ fn read_trace(
 
     check_rows(&rows, &tally, request)?;
 
+    let coarse_seconds = spread_rounded_times(&mut tally, request);
     let kept_rows = finish_rows(tally.replayed, tally.counts.rows, rows.sha256(), request)?;
     let trace = Trace {
         file: file.to_owned(),
@@ -195,9 +196,7 @@ fn read_trace(
         keys: Arc::default(),
         location_shares: Vec::new(),
         counts: tally.counts,
-        coarse_seconds: kept_rows
-            .as_deref()
-            .and_then(|rows| undeclared_resolution(rows, reader)),
+        coarse_seconds,
         rows: kept_rows,
         ignored_columns: rows.unused_columns().to_vec(),
         source,
@@ -408,14 +407,24 @@ fn finish_rows(
     Ok(Some(rows))
 }
 
-/// Detects a trace that sets no `resolution` although all of its times are whole minutes or whole
-/// seconds. Returns that resolution, in seconds.
-fn undeclared_resolution(rows: &CompactRows, reader: &TraceReader) -> Option<u64> {
-    if reader.resolution().is_some() {
+/// Spreads the rows of a trace that sets no `resolution` although all of its times are whole minutes
+/// or whole seconds. Returns that resolution, in seconds.
+///
+/// Otherwise reads would begin at the very moment of a write. Replicas would seem staler than they
+/// are if writes commit at once, and fresher if writes take time.
+fn spread_rounded_times(tally: &mut RowTally, request: &TraceRequest) -> Option<u64> {
+    let fits_in_memory = tally.counts.rows <= COMPACT_TRACE_ROWS as u64;
+    if request.reader.resolution().is_some() || !fits_in_memory {
         return None;
     }
-    COMMON_RESOLUTIONS.into_iter().find(|seconds| {
-        let period = reader.to_simulated_span(Span::from_nanos(seconds * 1_000_000_000));
-        rows.looks_rounded_to(period)
-    })
+
+    for seconds in COMMON_RESOLUTIONS {
+        let recorded = Span::from_nanos(seconds * 1_000_000_000);
+        let period = request.reader.to_simulated_span(recorded);
+        if tally.replayed.looks_rounded_to(period) {
+            tally.replayed.spread(period, request.horizon);
+            return Some(seconds);
+        }
+    }
+    None
 }

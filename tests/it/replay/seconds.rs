@@ -10,7 +10,7 @@ use crate::lab::{first_history, load_with_file};
 /// period; if they are spread, those after 100 and 200 ms do. A write in Frankfurt commits at once
 /// and reaches the backup after 260 ms. In whole seconds, all reads begin in this period.
 #[test]
-fn rows_of_a_second_can_be_spread() {
+fn rows_of_a_second_are_spread() {
     let text = indoc! {r#"
         trials = 2
         horizon = "200s"
@@ -25,11 +25,14 @@ fn rows_of_a_second_can_be_spread() {
     "#};
 
     let spread = r#", resolution = "1s""#;
+    let exact = r#", resolution = "0s""#;
     for (writer, more, stale) in [
-        ("SIN", "", 0),
+        ("SIN", exact, 0),
         ("SIN", spread, 2 * 200),
-        ("FRA", "", 9 * 200),
+        ("SIN", "", 2 * 200),
+        ("FRA", exact, 9 * 200),
         ("FRA", spread, 2 * 200),
+        ("FRA", "", 2 * 200),
     ] {
         let mut trace = "time,key,op,location\n".to_owned();
         for second in 0..200 {

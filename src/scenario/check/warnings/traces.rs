@@ -29,9 +29,8 @@ pub(crate) fn trace_warnings(clients: &str, trace: &Trace, horizon: Time) -> Vec
 
     if let Some(seconds) = trace.coarse_seconds {
         warnings.push(format!(
-            "all times in `{file}` are multiples of {seconds} s, so reads begin at the moment of \
-             a write: replicas seem staler than they are if writes commit at once, and fresher if \
-             they take time; to spread the rows, set resolution = \"{seconds}s\" in `trace`"
+            "all times in `{file}` are multiples of {seconds} s, so rows with the same time are \
+             spread over {seconds} s; if the times are exact, set resolution = \"0s\" in `trace`"
         ));
     }
 

@@ -31,9 +31,9 @@ pub struct TraceSpec {
     /// Time in the file at which a trial starts, in the format of the file; default: the time of
     /// the first row. Earlier rows are skipped.
     pub start: Option<String>,
-    /// Resolution of the times; default exact. Rows with the same time are spread evenly over this
-    /// period, in the order of the file. Set "1s" for times in whole seconds: otherwise reads and
-    /// writes of a second coincide, which distorts staleness of less than a second.
+    /// Resolution of the times. Rows with the same time are spread evenly over this period, in the
+    /// order of the file; "0s" keeps the times. By default, whole seconds and whole minutes are
+    /// recognised in long traces with reads and writes.
     pub resolution: Option<Span>,
     /// Factor on the times between rows; default 1. With 0.1, the replay is ten times as fast.
     #[serde(default = "defaults::number::<f64, 1>")]
