@@ -24,7 +24,8 @@ fn read(input: &Input) -> Result<Reading, Defect> {
     let mut requests = RequestLog::new(Recorder::Edge);
     let mut has_locations = false;
     let lines = json::read_values(input.text, |line: Line| {
-        requests.add(request(&line)?);
+        let key = line.cache_key();
+        requests.add(request(&line, key.as_deref())?);
         has_locations |= line.edge_colo_code.is_some();
         Ok(())
     })?;
@@ -39,7 +40,7 @@ fn read(input: &Input) -> Result<Reading, Defect> {
     Ok(Reading::new(lines, measured).with_requests(requests))
 }
 
-fn request(line: &Line) -> Result<Request<&str>, Skip> {
+fn request<'a>(line: &'a Line, key: Option<&'a str>) -> Result<Request<&'a str>, Skip> {
     let at = seconds(&line.edge_start_timestamp)?;
     let method = line.client_request_method.as_deref();
     let operation = method.map_or(Operation::Any, Operation::named);
@@ -52,7 +53,7 @@ fn request(line: &Line) -> Result<Request<&str>, Skip> {
     let cache = line.cache_cache_status.as_deref();
     Ok(Request {
         place: line.edge_colo_code.as_deref(),
-        key: line.uri(),
+        key,
         bytes: bytes.map(f64::from),
         time: nanos_taken(line, at)?,
         cache: cache.and_then(CacheStatus::named),

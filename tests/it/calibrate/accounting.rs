@@ -141,6 +141,31 @@ fn logs_of_cdns_have_their_locations() {
     }
 }
 
+/// Cloudflare caches by host and path, so ten sites with one page each are like one with ten pages.
+#[test]
+fn equal_paths_of_different_hosts_are_different_keys() {
+    let fragment_with_ten = |field: &str| {
+        let mut log = String::new();
+        for number in 0..200 {
+            let mut line = serde_json::json!({
+                "EdgeStartTimestamp": 1_800_000_000 + number,
+                "EdgeColoCode": "SEA",
+                "ClientRequestMethod": "GET",
+                "ClientRequestHost": "example.com",
+                "ClientRequestURI": "/",
+            });
+            line[field] = format!("name-{}", number % 10).into();
+            log += &format!("{line}\n");
+        }
+        calibrated("log", &log)
+    };
+
+    assert_eq!(
+        fragment_with_ten("ClientRequestHost"),
+        fragment_with_ten("ClientRequestURI")
+    );
+}
+
 /// Each of these seconds has 10 requests, each with a key of its own.
 fn part_of_log(address: &str, seconds: Range<usize>) -> String {
     (10 * seconds.start..10 * seconds.end)

@@ -27,8 +27,7 @@ pub struct CloudflareLine<Number> {
     pub edge_colo_code: Option<String>,
     /// Such as `GET`.
     pub client_request_method: Option<String>,
-    /// The name of the site.
-    pub client_request_host: Option<String>,
+    client_request_host: Option<String>,
     #[serde(rename = "ClientRequestURI")]
     client_request_uri: Option<String>,
     client_request_path: Option<String>,
@@ -47,9 +46,12 @@ pub struct CloudflareLine<Number> {
 }
 
 impl<Number> CloudflareLine<Number> {
-    /// The path with the query, or without it if the log has only the path.
-    pub fn uri(&self) -> Option<&str> {
+    /// Host, path and query, by which Cloudflare caches by default, as far as the log has them.
+    /// `None` without a path.
+    pub fn cache_key(&self) -> Option<String> {
+        let host = self.client_request_host.as_deref().unwrap_or_default();
         let with_query = self.client_request_uri.as_deref();
-        with_query.or(self.client_request_path.as_deref())
+        let uri = with_query.or(self.client_request_path.as_deref())?;
+        Some(format!("{host}{uri}"))
     }
 }

@@ -225,14 +225,12 @@ impl CloudflareLine<IgnoredAny> {
             let field = quote_field(self.edge_start_timestamp.to_string().as_bytes());
             return Err(Problem::new(format!("{field} is not a time")));
         };
-        let Some(uri) = self.uri() else {
+        let Some(key) = self.cache_key() else {
             return Err(Problem::new(
                 "it has neither `ClientRequestURI` nor `ClientRequestPath`",
             ));
         };
 
-        // By default, Cloudflare caches by host, path and query.
-        let key = self.client_request_host.clone().unwrap_or_default() + uri;
         Ok(LoggedRequest {
             time,
             line: 0,
