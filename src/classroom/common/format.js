@@ -42,11 +42,6 @@ function counted(count, one, many = `${one}s`) {
   return `${count} ${count === 1 ? one : many}`;
 }
 
-/** A name as in the scenario, without the apostrophe that keeps spreadsheets from running it as a formula. */
-function nameOf(cell) {
-  return /^'[=+\-@\t\r']/.test(cell) ? cell.slice(1) : cell;
-}
-
 /** Truncates a text to `most` characters. */
 function cut(text, most) {
   const characters = [...text];

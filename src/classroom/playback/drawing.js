@@ -1,28 +1,42 @@
 // Helpers that the map and the strip share.
 
+/** Narrower pictures have smaller stores, shorter names and fewer ticks. */
+const NARROW_WIDTH = 560;
+
+function clamp(value, low, high) {
+  return Math.min(Math.max(value, low), high);
+}
+
+/** The SVG transform that moves the origin to a point. */
+function translation(x, y) {
+  return `translate(${x.toFixed(1)} ${y.toFixed(1)})`;
+}
+
+function avoidsMotion() {
+  return matchMedia("(prefers-reduced-motion: reduce)").matches;
+}
+
 /** Truncates a text to a width and marks the cut with an ellipsis. */
-function fitted(text, width, size = 12, bold = false) {
-  if (textWidth(text, size, bold) <= width) return text;
+function fitted(text, width) {
+  if (textWidth(text) <= width) return text;
 
   const characters = [...text];
-  while (characters.length > 1 && textWidth(`${characters.join("")}…`, size, bold) > width)
+  while (characters.length > 1 && textWidth(`${characters.join("")}…`) > width) {
     characters.pop();
+  }
   return `${characters.join("")}…`;
 }
 
 /** An axis label centred at x, shifted if it would leave the picture. */
 function tickText(label, x, y, width) {
   const half = textWidth(label) / 2 + 1;
-  return s(
-    "text",
-    { class: "tick middle", x: Math.max(Math.min(x, width - half), half), y },
-    label,
-  );
+  const centre = Math.max(Math.min(x, width - half), half);
+  return s("text", { class: "tick middle", x: centre, y }, label);
 }
 
 /**
- * Calls `draw` with the width of an element, now and after each change. The width is in units of a sixteenth of the
- * page's text size, so pictures grow with the text.
+ * Calls `draw` with the width of an element, now and after each change. The width is in units of a
+ * sixteenth of the page's text size, so pictures grow with the text.
  */
 function onWidth(element, draw) {
   let last = 0;

@@ -3,8 +3,12 @@
 /** The outlines of stores, around the origin. */
 const STORE_SHAPES = {
   replica: (r) => `M${-r} ${-r}H${r}V${r}H${-r}Z`,
-  upper: (r) =>
-    `M0 ${-1.2 * r}L${1.04 * r} ${-0.6 * r}V${0.6 * r}L0 ${1.2 * r}L${-1.04 * r} ${0.6 * r}V${-0.6 * r}Z`,
+  upper: (r) => {
+    const tip = 1.2 * r;
+    const x = 1.04 * r;
+    const y = 0.6 * r;
+    return `M0 ${-tip}L${x} ${-y}V${y}L0 ${tip}L${-x} ${y}V${-y}Z`;
+  },
   edge: (r) => `M0 ${-r}A${r} ${r} 0 1 1 0 ${r}A${r} ${r} 0 1 1 0 ${-r}Z`,
   local: (r) => `M0 ${-r}L${r} 0L0 ${r}L${-r} 0Z`,
 };
@@ -12,9 +16,77 @@ const STORE_SHAPES = {
 const MAP_EDGE = 10;
 /** With more locations, stores are drawn as small dots without versions. */
 const MOST_LARGE_PLACES = 40;
+/** On a small map, places may never all fit. */
+const MOST_SEPARATION_ROUNDS = 200;
 
 /** The text size at which a version fits into a shape. */
-const fittedSize = (version, radius) => (radius * Math.min(1, 2.4 / version.length)).toFixed(1);
+function fittedSize(version, radius) {
+  return (radius * Math.min(1, 2.4 / version.length)).toFixed(1);
+}
+
+/**
+ * Moves two places apart by the shortest way, in their true order. Returns whether they overlapped.
+ */
+function pushApart(a, b, height) {
+  const overlapX = a.reach + b.reach + 4 - Math.abs(b.x - a.x);
+  const overlapY = height - Math.abs(b.y - a.y);
+  if (overlapX <= 0 || overlapY <= 0) return false;
+
+  const axis = overlapX < overlapY ? "x" : "y";
+  const direction = Math.sign(b.truePosition[axis] - a.truePosition[axis]) || 1;
+  const push = (Math.min(overlapX, overlapY) / 2 + 0.2) * direction;
+  a[axis] -= push;
+  b[axis] += push;
+  return true;
+}
+
+/** An arc between two places that stays on the map. */
+function arcBetween(a, b) {
+  const room = (a.y + b.y) / 2 - MAP_EDGE;
+  const rise = Math.max(Math.min(Math.hypot(b.x - a.x, b.y - a.y) * 0.2, room), 0);
+
+  const points = [];
+  for (let step = 0; step <= GREAT_CIRCLE_STEPS; step += 1) {
+    const share = step / GREAT_CIRCLE_STEPS;
+    const height = 4 * share * (1 - share) * rise;
+    points.push([a.x + (b.x - a.x) * share, a.y + (b.y - a.y) * share - height]);
+  }
+  return points;
+}
+
+/** Bends a way from `a` to `b` to the right, so that both directions are visible. */
+function bentWay(way, a, b) {
+  const [startX, startY] = way[0];
+  const [endX, endY] = way.at(-1);
+  const bend = Math.min(Math.hypot(endX - startX, endY - startY) * 0.07, 14);
+
+  return way.map(([x, y], index) => {
+    // The ends follow places that were moved apart.
+    const share = index / (way.length - 1);
+    const movedX = x + (a.x - startX) * (1 - share) + (b.x - endX) * share;
+    const movedY = y + (a.y - startY) * (1 - share) + (b.y - endY) * share;
+
+    const [nextX, nextY] = way[Math.min(index + 1, way.length - 1)];
+    const [lastX, lastY] = way[Math.max(index - 1, 0)];
+    const dx = nextX - lastX;
+    const dy = nextY - lastY;
+    const side = (bend * Math.sin(Math.PI * share)) / (Math.hypot(dx, dy) || 1);
+    return [movedX - dy * side, Math.max(movedY + dx * side, MAP_EDGE)];
+  });
+}
+
+/** What a group of stores holds, in words. */
+function heldText(group, { look, version, age, expiresIn, copies = 0 }) {
+  let name = STORE_NAMES[group.kind];
+  if (group.members.length > 1) name = `${copies} of ${group.members.length} ${name}s`;
+  if (look === "down" || look === "empty") return `${name}: ${look}`;
+
+  const remark = look === "outdated" ? " (outdated)" : "";
+  const text = `${name}: ${versionName(version)}${remark}, for ${seconds(age)}`;
+  if (expiresIn === Infinity) return text;
+  if (expiresIn > 0) return `${text}, expires in ${seconds(expiresIn)}`;
+  return `${text}, expired`;
+}
 
 class LiveMap extends WorldMap {
   constructor(host, replay, actions) {
@@ -31,6 +103,7 @@ class LiveMap extends WorldMap {
     const project = super.projection();
     const added = Math.max(Math.round(Math.min(this.width * 0.72, 330)) - this.ground, 0);
     this.ground += added;
+
     return (lon, lat) => {
       const [x, y] = project(lon, lat);
       return [x, y + added * 0.6];
@@ -41,63 +114,64 @@ class LiveMap extends WorldMap {
     // The constructor of the parent class draws before the recording is known.
     if (!this.replay) return;
     super.draw();
+
     this.layers.flights = s("g", { class: "flights", "aria-hidden": "true" });
     this.layers.notes = s("g", { class: "notes", "aria-hidden": "true" });
     this.layers.places.before(this.layers.flights);
     this.svg.append(this.layers.notes);
+
     this.flightPaths = new Map();
     this.onDrawn?.();
   }
 
-  /** Places must not overlap, so they are moved apart. Lines connect them with their true positions. */
+  /**
+   * Places must not overlap, so they are moved apart. Lines connect them with their true positions.
+   */
   locate(project) {
     super.locate(project);
-    const large =
-      this.places.filter((place) => place.groups.length > 0).length <= MOST_LARGE_PLACES;
-    this.radius = large ? (this.width < 560 ? 8 : 11) : 4;
+
+    const withStores = this.places.filter((place) => place.groups.length > 0);
+    const isCrowded = withStores.length > MOST_LARGE_PLACES;
+    if (isCrowded) this.radius = 4;
+    else this.radius = this.width < NARROW_WIDTH ? 8 : 11;
+
     for (const place of this.places) {
-      Object.assign(place, { trueX: place.x, trueY: place.y });
-      const shown = Math.max(place.groups.length, 1);
-      place.reach = place.groups.length === 0 ? 3 : shown * (this.radius + 3);
+      place.truePosition = { x: place.x, y: place.y };
+      // Half the width of the place.
+      place.reach = place.groups.length === 0 ? 3 : place.groups.length * (this.radius + 3);
     }
-    if (large) this.separate();
+    if (!isCrowded) this.separate();
   }
 
   separate() {
     const height = this.radius * 2 + 10;
-    for (let round = 0; round < 200; round += 1) {
-      let moved = false;
-      this.places.forEach((a, index) => {
+    for (let round = 0; round < MOST_SEPARATION_ROUNDS; round += 1) {
+      let hasMoved = false;
+      for (const [index, a] of this.places.entries()) {
         for (const b of this.places.slice(index + 1)) {
-          const [dx, dy] = [b.x - a.x, b.y - a.y];
-          const [overX, overY] = [a.reach + b.reach + 4 - Math.abs(dx), height - Math.abs(dy)];
-          if (overX <= 0 || overY <= 0) continue;
-          moved = true;
-          const alongX = overX < overY;
-          const axis = alongX ? "x" : "y";
-          const truth = alongX ? b.trueX - a.trueX : b.trueY - a.trueY;
-          const push = (Math.min(overX, overY) / 2 + 0.2) * (Math.sign(truth) || 1);
-          a[axis] -= push;
-          b[axis] += push;
+          if (pushApart(a, b, height)) hasMoved = true;
         }
-      });
-      for (const place of this.places) {
-        place.x = Math.min(Math.max(place.x, place.reach + 3), this.width - place.reach - 3);
-        place.y = Math.min(Math.max(place.y, height / 2 + 2), this.height - height / 2 - 2);
       }
-      if (!moved) return;
+
+      for (const place of this.places) {
+        place.x = clamp(place.x, place.reach + 3, this.width - place.reach - 3);
+        place.y = clamp(place.y, height / 2 + 2, this.height - height / 2 - 2);
+      }
+      if (!hasMoved) return;
     }
   }
 
-  namesOf(place) {
-    return [place.city, nameOf(place.name)];
+  placeOf(location) {
+    return this.places.find((place) => place.index === location);
   }
 
-  paint = (place) => ({
-    r: place.reach,
-    rise: Math.min(place.reach, this.radius + 3),
-    look: "stores",
-  });
+  namesOf(place) {
+    return [place.city, place.name];
+  }
+
+  paint(place) {
+    return { r: place.reach, rise: Math.min(place.reach, this.radius + 3), look: "stores" };
+  }
 
   /** The clock lies on wide maps, and above narrow ones (world.css). */
   covered() {
@@ -110,12 +184,17 @@ class LiveMap extends WorldMap {
     const element = super.dot({ ...painted, label: this.describe(place) });
     const target = element.querySelector(".target");
     element.replaceChildren();
-    const [dx, dy] = [place.trueX - place.x, place.trueY - place.y];
-    if (Math.hypot(dx, dy) > this.radius)
+
+    const dx = place.truePosition.x - place.x;
+    const dy = place.truePosition.y - place.y;
+    if (Math.hypot(dx, dy) > this.radius) {
       element.append(s("path", { class: "tether", d: `M0 0L${dx} ${dy}` }));
+    }
+
     if (place.groups.length === 0) element.append(s("circle", { class: "client", r: 2.5 }));
     place.fault = s("circle", { class: "fault", r: place.reach + 7 });
     element.append(place.fault);
+
     place.shapes = place.groups.map((group, index) => {
       const x = (index - (place.groups.length - 1) / 2) * (2 * this.radius + 5);
       return this.storeShape(element, group, x);
@@ -131,14 +210,9 @@ class LiveMap extends WorldMap {
     const ring = s("path", { class: "ring", d: around, pathLength: 1 });
     const text = s("text", { class: "version", y: this.radius * 0.36 }, "");
     const body = s("path", { class: "body", d });
-    const shape = s(
-      "g",
-      { class: "store", transform: `translate(${x} 0)` },
-      track,
-      ring,
-      body,
-      text,
-    );
+
+    const shape = s("g", { class: "store", transform: `translate(${x} 0)` });
+    fill(shape, {}, [track, ring, body, text]);
     element.append(shape);
     return { group, shape, ring, text, drawn: "" };
   }
@@ -148,86 +222,53 @@ class LiveMap extends WorldMap {
     const faulty = new Set(this.replay.activeFaults(t).flatMap((fault) => fault.locations));
     for (const place of this.places) {
       place.fault?.setAttribute("class", faulty.has(place.index) ? "fault active" : "fault");
-      for (const one of place.shapes ?? []) {
-        const { look, version, left } = this.replay.held(one.group, t);
-        const drawn = `${look} ${version}`;
-        if (drawn !== one.drawn) {
-          one.drawn = drawn;
-          one.shape.setAttribute("class", `store ${one.group.kind} ${look}`);
-          const name = look === "down" ? "×" : String(version ?? "");
-          one.text.textContent = this.radius < 6 ? "" : name;
-          one.text.setAttribute("font-size", fittedSize(name, this.radius));
-        }
-        one.ring.setAttribute("stroke-dasharray", `${left ?? 0} 1`);
-      }
+      for (const store of place.shapes ?? []) this.showStore(store, t);
     }
     this.time = t;
   }
 
-  /** What the stores of a place hold, in words. */
-  describe(place) {
-    const t = this.time ?? this.replay.from;
-    const parts = place.groups.map((group) => {
-      const { look, version, age, expiresIn, copies } = this.replay.held(group, t);
-      const name =
-        group.members.length > 1
-          ? `${copies ?? 0} of ${group.members.length} ${STORE_NAMES[group.kind]}s`
-          : STORE_NAMES[group.kind];
-      if (look === "down") return `${name}: down`;
-      if (look === "empty") return `${name}: empty`;
-      const expiry =
-        expiresIn === Infinity
-          ? ""
-          : expiresIn > 0
-            ? `, expires in ${seconds(expiresIn)}`
-            : ", expired";
-      return `${name}: ${versionName(version)}${look === "outdated" ? " (outdated)" : ""}, for ${seconds(age)}${expiry}`;
-    });
-    return [place.city, ...(parts.length > 0 ? parts : ["clients only"])].join("; ");
+  showStore(store, t) {
+    const { look, version, left } = this.replay.held(store.group, t);
+    store.ring.setAttribute("stroke-dasharray", `${left ?? 0} 1`);
+
+    // Only the ring changes with each frame.
+    const drawn = `${look} ${version}`;
+    if (drawn === store.drawn) return;
+    store.drawn = drawn;
+
+    const name = look === "down" ? "×" : String(version ?? "");
+    store.shape.setAttribute("class", `store ${store.group.kind} ${look}`);
+    store.text.textContent = this.radius < 6 ? "" : name;
+    store.text.setAttribute("font-size", fittedSize(name, this.radius));
   }
 
-  /** The points of the way from one place to another, bent to the right so that both directions are visible. */
+  /** What the stores of a place hold, in words. */
+  describe(place) {
+    if (place.groups.length === 0) return `${place.city}; clients only`;
+
+    const t = this.time ?? this.replay.from;
+    const parts = place.groups.map((group) => heldText(group, this.replay.held(group, t)));
+    return [place.city, ...parts].join("; ");
+  }
+
+  /** The points of the way from one location to another; null if the map lacks one of them. */
   flightPath(from, to) {
     const name = `${from} ${to}`;
-    if (!this.flightPaths.has(name)) this.flightPaths.set(name, this.newFlightPath(from, to));
+    if (!this.flightPaths.has(name)) {
+      const a = this.placeOf(from);
+      const b = this.placeOf(to);
+      this.flightPaths.set(name, a && b ? bentWay(this.way(a, b), a, b) : null);
+    }
     return this.flightPaths.get(name);
   }
 
-  newFlightPath(from, to) {
-    const [a, b] = [from, to].map((index) => this.places.find((place) => place.index === index));
-    if (!a || !b) return null;
-    const onGround = a.lat !== null && b.lat !== null;
-    const circle =
-      onGround &&
-      greatCircle(a, b).map((piece) => piece.map(([lon, lat]) => this.project(lon, lat)));
-    const leavesMap = circle && circle.flat().some(([, y]) => y < MAP_EDGE);
-    const way = circle && !leavesMap ? circle.flat() : this.arc(a, b);
-    const [first, last] = [way[0], way.at(-1)];
-    const length = Math.hypot(last[0] - first[0], last[1] - first[1]);
-    const bend = Math.min(length * 0.07, 14);
-    return way.map(([x, y], index) => {
-      const share = index / (way.length - 1);
-      const [nextX, nextY] = way[Math.min(index + 1, way.length - 1)];
-      const [lastX, lastY] = way[Math.max(index - 1, 0)];
-      const [dx, dy] = [nextX - lastX, nextY - lastY];
-      const side = (bend * Math.sin(Math.PI * share)) / (Math.hypot(dx, dy) || 1);
-      return [
-        x + (a.x - first[0]) * (1 - share) + (b.x - last[0]) * share - dy * side,
-        Math.max(
-          y + (a.y - first[1]) * (1 - share) + (b.y - last[1]) * share + dx * side,
-          MAP_EDGE,
-        ),
-      ];
-    });
-  }
+  /** The great circle between two places, unless it leaves the map near a pole. */
+  way(a, b) {
+    if (a.lat === null || b.lat === null) return arcBetween(a, b);
 
-  /** An arc that stays on the map, for ways that would leave it near a pole. */
-  arc(a, b) {
-    const rise = Math.min(Math.hypot(b.x - a.x, b.y - a.y) * 0.2, (a.y + b.y) / 2 - MAP_EDGE);
-    return Array.from({ length: 49 }, (_, index) => {
-      const share = index / 48;
-      const height = 4 * share * (1 - share) * Math.max(rise, 0);
-      return [a.x + (b.x - a.x) * share, a.y + (b.y - a.y) * share - height];
-    });
+    const degrees = greatCircle(a, b).flat();
+    const points = degrees.map(([lon, lat]) => this.project(lon, lat));
+    const leavesMap = points.some(([, y]) => y < MAP_EDGE);
+    return leavesMap ? arcBetween(a, b) : points;
   }
 }

@@ -76,8 +76,8 @@ class WorldMap {
   taken = [];
 
   /**
-   * Calls `choose(name)` on a click or Enter, and `look(name or null)` when the pointer or the focus
-   * moves.
+   * Calls `choose(name)` on a click or Enter, and `look(name or null)` when the pointer or the
+   * focus moves.
    */
   constructor(host, places, { label, choose, look }) {
     this.host = host;
@@ -102,7 +102,7 @@ class WorldMap {
   /** Sets the height of the ground, and returns the function from degrees to the picture. */
   projection() {
     const bounds = boundsAround(this.located);
-    const ratio = Math.min(Math.max(bounds.height / bounds.width, 0.42), 0.62);
+    const ratio = clamp(bounds.height / bounds.width, 0.42, 0.62);
     // The controls below the map stay in sight.
     const mostHeight = Math.max(0.42 * innerHeight, 300);
     this.ground = Math.round(Math.min(this.width * ratio, mostHeight));
@@ -183,7 +183,7 @@ class WorldMap {
       role: "button",
       tabindex: place.name === this.cursor ? 0 : -1,
       "aria-label": label,
-      transform: `translate(${place.x.toFixed(1)} ${place.y.toFixed(1)})`,
+      transform: translation(place.x, place.y),
       onpointerenter: () => this.look(place.name),
       onpointerleave: () => this.look(null),
       onfocus: () => {

@@ -35,9 +35,8 @@ function versionName(version, isAbsent = false) {
 function joined(names) {
   const unique = [...new Set(names)];
   if (unique.length > 4) return `${unique.length} locations`;
-  return unique.length < 2
-    ? unique.join("")
-    : `${unique.slice(0, -1).join(", ")} and ${unique.at(-1)}`;
+  if (unique.length < 2) return unique.join("");
+  return `${unique.slice(0, -1).join(", ")} and ${unique.at(-1)}`;
 }
 
 /** What a client receives, and why it is stale. */
@@ -45,11 +44,14 @@ function answerText(replay, read) {
   const answer = `${replay.city(read.location)} reads ${versionName(read.version, read.is_absent)}`;
   if (read.earlier) {
     const ago = seconds(read.ended - read.earlier.ended);
-    return `${answer}, but ${ago} earlier it read version ${read.earlier.version}: the value goes back in time.`;
+    const before = `${ago} earlier it read version ${read.earlier.version}`;
+    return `${answer}, but ${before}: the value goes back in time.`;
   }
   if (read.behind === 0) return `${answer}.`;
+
   const missed = seconds(read.begun - read.missed);
-  return `${answer}, although a newer one committed ${missed} earlier: ${reasonText(replay, read)}.`;
+  const reason = reasonText(replay, read);
+  return `${answer}, although a newer one committed ${missed} earlier: ${reason}.`;
 }
 
 /** Why a read is stale. A lost message explains more than the store that it did not reach. */
@@ -62,109 +64,126 @@ function reasonText(replay, read) {
   return `the message with version ${lost.version} ${way} was lost`;
 }
 
-function operationMoments(replay) {
-  return replay.operations.flatMap((operation) => {
-    const { begun, ended, committed, version, failure } = operation;
-    const city = replay.city(operation.location);
-    const moments = [];
-    if (operation.kind !== "read") {
-      const change = operation.kind === "delete" ? "deletes the key" : "changes the value";
-      const created = version === null ? "" : `: ${versionName(version)}`;
-      moments.push({
-        at: begun,
-        text: `A client in ${city} ${change}${created}.`,
-        operation,
-        look: "write",
-      });
-      if (operation.overwritten) {
-        const [base, lost] = [versionName(operation.base.version), operation.overwritten.version];
-        const text = `Version ${version} has committed. Its client had read ${base}, so it overwrites version ${lost} unseen.`;
-        moments.push({ at: committed, text, operation, look: "overwrite" });
-      } else if (committed !== null)
-        moments.push({
-          at: committed,
-          text: `Version ${version} has committed.`,
-          operation,
-          look: "commit",
-        });
-    } else if (ended !== null && failure === null) {
-      const look = operation.behind > 0 ? "stale" : operation.earlier ? "anomaly" : "fresh";
-      moments.push({ at: ended, text: answerText(replay, operation), operation, look });
-    }
+function readLook(read) {
+  if (read.behind > 0) return "stale";
+  return read.earlier ? "anomaly" : "fresh";
+}
+
+/** The start of a write or a delete, and its commit. */
+function* writeMoments(replay, operation) {
+  const { begun, committed, version, overwritten } = operation;
+  const city = replay.city(operation.location);
+  const change = operation.kind === "delete" ? "deletes the key" : "changes the value";
+  const created = version === null ? "" : `: ${versionName(version)}`;
+  yield { at: begun, text: `A client in ${city} ${change}${created}.`, operation, look: "write" };
+  if (committed === null) return;
+
+  let text = `Version ${version} has committed.`;
+  if (overwritten) {
+    const base = versionName(operation.base.version);
+    text += ` Its client had read ${base}, so it overwrites version ${overwritten.version} unseen.`;
+  }
+  yield { at: committed, text, operation, look: overwritten ? "overwrite" : "commit" };
+}
+
+function* operationMoments(replay) {
+  for (const operation of replay.operations) {
+    const { kind, location, ended, failure } = operation;
+    if (kind !== "read") yield* writeMoments(replay, operation);
+
     if (failure !== null) {
-      const text = `A ${operation.kind} in ${city} fails: ${failure.replaceAll("_", " ")}.`;
-      moments.push({ at: ended, text, operation, look: "failed" });
+      const text = `A ${kind} in ${replay.city(location)} fails: ${failure.replaceAll("_", " ")}.`;
+      yield { at: ended, text, operation, look: "failed" };
+    } else if (kind === "read" && ended !== null) {
+      const text = answerText(replay, operation);
+      yield { at: ended, text, operation, look: readLook(operation) };
     }
-    return moments;
-  });
+  }
+}
+
+/** Messages that differ only in their receivers, in words. */
+function messageText(replay, messages) {
+  const { from, kind, version } = messages[0];
+  const sender = replay.city(from);
+  const receivers = joined(messages.map((message) => replay.city(message.to)));
+  const value = version === null ? "the value" : versionName(version);
+
+  switch (kind) {
+    case "request":
+      return `${sender} asks ${receivers} for the value.`;
+    case "answer":
+      if (version === null) return `${sender} refuses the request of ${receivers}.`;
+      return `${sender} returns ${value} to ${receivers}.`;
+    case "write":
+      return `${sender} sends ${value} to ${receivers}.`;
+    case "gossip":
+      return `${sender} passes ${value} on to ${receivers}.`;
+    case "confirmation":
+      return `${sender} sends a confirmation to ${receivers}.`;
+    case "purge":
+      return `${sender} sends a purge to ${receivers}.`;
+    default:
+      return `${sender} sends a message to ${receivers}.`;
+  }
 }
 
 /** Messages that leave a location at the same time with the same content are one event. */
-function messageMoments(replay) {
+function* messageMoments(replay) {
   const batches = new Map();
   for (const message of replay.messages) {
-    const name = [
-      message.start,
-      message.from,
-      message.kind,
-      message.version,
-      message.is_lost,
-    ].join();
-    batches.set(name, [...(batches.get(name) ?? []), message]);
+    const { start, from, kind, version, is_lost } = message;
+    const name = [start, from, kind, version, is_lost].join();
+    if (!batches.has(name)) batches.set(name, []);
+    batches.get(name).push(message);
   }
-  return [...batches.values()].map((batch) => {
-    const [{ start, from, kind, version, is_lost: isLost }] = batch;
-    const [sender, receivers] = [
-      replay.city(from),
-      joined(batch.map((message) => replay.city(message.to))),
-    ];
-    const value = version === null ? "the value" : versionName(version);
-    const texts = {
-      request: `${sender} asks ${receivers} for the value.`,
-      answer:
-        version === null
-          ? `${sender} refuses the request of ${receivers}.`
-          : `${sender} returns ${value} to ${receivers}.`,
-      write: `${sender} sends ${value} to ${receivers}.`,
-      gossip: `${sender} passes ${value} on to ${receivers}.`,
-      confirmation: `${sender} sends a confirmation to ${receivers}.`,
-      purge: `${sender} sends a purge to ${receivers}.`,
-      unknown: `${sender} sends a message to ${receivers}.`,
-    };
-    return {
-      at: start,
-      text: texts[kind] + (isLost ? " The message is lost." : ""),
-      look: isLost ? "lost" : "message",
-      messages: batch,
-    };
-  });
+
+  for (const messages of batches.values()) {
+    const { start, is_lost } = messages[0];
+    let text = messageText(replay, messages);
+    if (is_lost) text += " The message is lost.";
+    yield { at: start, text, look: is_lost ? "lost" : "message", messages };
+  }
 }
 
-function storeMoments(replay) {
-  return replay.groups.flatMap((group) => {
-    const place = `${STORE_NAMES[group.kind]} in ${replay.city(group.location)}`;
-    const moments = [];
+function storeName(replay, group) {
+  return `${STORE_NAMES[group.kind]} in ${replay.city(group.location)}`;
+}
+
+/** When the entries of one store arrive, expire and are dropped. */
+function* entryMoments(replay, group, entries) {
+  const store = storeName(replay, group);
+  const isReplica = group.kind === "replica";
+  const verb = isReplica ? "receives" : "stores";
+
+  for (const [index, { version, from, until, expires }] of entries.entries()) {
+    // A replica has its first version from the start.
+    if (index > 0 || !isReplica) {
+      const life = expires === Infinity ? "" : ` for ${seconds(expires - from)}`;
+      const text = `The ${store} ${verb} ${versionName(version)}${life}.`;
+      yield { at: from, text, look: "store", location: group.location, version };
+    }
+
+    const isReplaced = entries[index + 1]?.from === until;
+    if (expires < until) {
+      yield { at: expires, text: `The entry of the ${store} expires.`, look: "expiry" };
+    } else if (until < Math.min(expires, replay.until) && !isReplaced) {
+      yield { at: until, text: `The ${store} drops its entry.`, look: "expiry" };
+    }
+  }
+}
+
+function* storeMoments(replay) {
+  for (const group of replay.groups) {
+    const store = storeName(replay, group);
     for (const { held, outages } of group.members) {
-      for (const [index, { version, from, until, expires }] of held.entries()) {
-        const life = expires === Infinity ? "" : ` for ${seconds(expires - from)}`;
-        const verb = group.kind === "replica" ? "receives" : "stores";
-        const text = `The ${place} ${verb} ${versionName(version)}${life}.`;
-        if (index > 0 || group.kind !== "replica")
-          moments.push({ at: from, text, look: "store", location: group.location, version });
-        if (expires < until)
-          moments.push({ at: expires, text: `The entry of the ${place} expires.`, look: "expiry" });
-        const next = held[index + 1];
-        if (until < Math.min(expires, replay.until) && next?.from !== until)
-          moments.push({ at: until, text: `The ${place} drops its entry.`, look: "expiry" });
-      }
+      yield* entryMoments(replay, group, held);
+
       for (const [from, until] of outages) {
-        moments.push({ at: from, text: `The ${place} goes down.`, look: "fault" });
-        if (until < replay.until)
-          moments.push({ at: until, text: `The ${place} is up again.`, look: "fault" });
+        yield { at: from, text: `The ${store} goes down.`, look: "fault" };
+        yield { at: until, text: `The ${store} is up again.`, look: "fault" };
       }
     }
-    return moments;
-  });
+  }
 }
 
 function faultMoments(replay) {
@@ -174,26 +193,31 @@ function faultMoments(replay) {
   ]);
 }
 
+/** The old version is stored, a newer one commits, and a message is lost. Each may be undefined. */
+function causesOfStaleRead(replay, moments, read) {
+  const stored = moments.findLast(
+    ({ at, location, version }) =>
+      location === read.location && version === read.version && at <= read.ended,
+  );
+  const commit = moments.find(
+    ({ operation, at }) => operation?.committed === at && at === read.missed,
+  );
+
+  const lostMessage = replay.lostMessageBefore(read);
+  const loss = moments.find(({ messages }) => messages?.includes(lostMessage));
+  return [stored, commit, loss];
+}
+
 /** The few events that explain the featured operation, in order of time. */
 function keyMoments(replay, moments) {
   const { featured } = replay;
   if (!featured) return [];
-  const last = (operation) =>
-    operation && moments.findLast((moment) => moment.operation === operation);
-  const commit = moments.find(
-    ({ operation, at }) => operation?.committed === at && at === featured.missed,
-  );
-  const stored = moments.findLast(
-    ({ at, location, version }) =>
-      location === featured.location && version === featured.version && at <= featured.ended,
-  );
-  const lostMessage = replay.lostMessageBefore(featured);
-  const loss = moments.find(({ messages }) => messages?.includes(lostMessage));
-  const causes =
-    featured.behind > 0
-      ? [stored, commit, loss]
-      : [featured.earlier, featured.base, featured.overwritten].map(last);
-  return [...causes, last(featured)].filter(Boolean).sort((a, b) => a.at - b.at);
+
+  const found = featured.behind > 0 ? causesOfStaleRead(replay, moments, featured) : [];
+  for (const operation of [featured.earlier, featured.base, featured.overwritten, featured]) {
+    if (operation) found.push(moments.findLast((moment) => moment.operation === operation));
+  }
+  return found.filter(Boolean).sort((a, b) => a.at - b.at);
 }
 
 /** All events: `at`, `text`, `look`, and their `operation` or `messages` if they have any. */

@@ -2,7 +2,7 @@
 
 class Player {
   /**
-   * `playback` has the present `time`, the `speed`, `show(time)`, `atEnd()`, and `turn(1)` for the
+   * `playback` has the present `time`, `show(time)`, `atEnd()`, and `nextTime()` for the
    * time of the next event.
    */
   constructor(playback, button) {
@@ -12,22 +12,25 @@ class Player {
     this.stop = null;
   }
 
+  get isPlaying() {
+    return this.stop !== null;
+  }
+
   toggle() {
-    if (this.stop !== null) {
+    if (this.isPlaying) {
       this.pause();
       return;
     }
 
     if (this.playback.atEnd()) this.playback.show(0);
-    const avoidsMotion = matchMedia("(prefers-reduced-motion: reduce)").matches;
-    this.stop = avoidsMotion ? this.playBySteps() : this.playSmoothly();
+    this.stop = avoidsMotion() ? this.playBySteps() : this.playSmoothly();
     this.label(true);
   }
 
   /** Jumps from one event to the next. Returns the function that stops it. */
   playBySteps() {
     const timer = setInterval(() => {
-      this.playback.show(this.playback.turn(1));
+      this.playback.show(this.playback.nextTime());
       if (this.playback.atEnd()) this.pause();
     }, 1000);
     return () => clearInterval(timer);
@@ -42,7 +45,7 @@ class Player {
     const frame = (now) => {
       if (last !== null) {
         const elapsedSeconds = (now - last) / 1000;
-        playback.show(playback.time + elapsedSeconds * Number(playback.speed.value));
+        playback.show(playback.time + elapsedSeconds);
       }
       last = now;
 

@@ -1,17 +1,51 @@
-// A recording, as questions about an instant: which version is the newest, what does a store hold, which messages are
-// under way. Everything follows from the time, so playback can go back. Times are in seconds since the trial's start.
+// A recording, as questions about an instant: which version is the newest, what does a store hold,
+// which messages are under way. Everything follows from the time, so playback can go back. Times
+// are in seconds since the trial's start.
 
-const secondsOf = (nanos) => (nanos === null ? null : nanos / 1e9);
+/** The resolution of recorded times. */
+const NANOSECOND = 1e-9;
 
-/** The number of items at the start for which `isBefore` is true; it must be false for all later ones. */
+function secondsOf(nanos) {
+  return nanos === null ? null : nanos / 1e9;
+}
+
+/** The number of operations at a location. */
+function countAt(operations, location) {
+  return operations.filter((operation) => operation.location === location).length;
+}
+
+/**
+ * The number of items at the start for which `isBefore` is true; it must be false for all later
+ * ones.
+ */
 function countWhile(items, isBefore) {
-  let [low, high] = [0, items.length];
+  let low = 0;
+  let high = items.length;
   while (low < high) {
     const middle = (low + high) >> 1;
     if (isBefore(items[middle])) low = middle + 1;
     else high = middle;
   }
   return low;
+}
+
+function timedOperation(operation) {
+  return {
+    ...operation,
+    begun: secondsOf(operation.begun_ns),
+    ended: secondsOf(operation.ended_ns),
+    committed: secondsOf(operation.committed_ns),
+    missed: secondsOf(operation.missed_ns),
+  };
+}
+
+function timedEntry(entry) {
+  return {
+    version: entry.version,
+    from: secondsOf(entry.from_ns),
+    until: secondsOf(entry.until_ns),
+    expires: secondsOf(entry.expires_ns) ?? Infinity,
+  };
 }
 
 class Replay {
@@ -23,63 +57,68 @@ class Replay {
       version,
       since: secondsOf(since),
     }));
-    const withCities = ({ label, locations }) =>
-      locations.reduce(
-        (text, location) => text.replace(recording.locations[location].name, this.city(location)),
-        label,
-      );
-    this.faults = recording.faults.map((fault) => ({
-      ...fault,
-      label: withCities(fault),
-      from: secondsOf(fault.from_ns),
-      until: secondsOf(fault.until_ns),
-    }));
-    this.operations = recording.operations.map((operation, index) => ({
-      ...operation,
-      index,
-      begun: secondsOf(operation.begun_ns),
-      ended: secondsOf(operation.ended_ns),
-      committed: secondsOf(operation.committed_ns),
-      missed: secondsOf(operation.missed_ns),
-    }));
-    this.stale = this.operations.filter(
-      (operation) => operation.behind > 0 && operation.ended !== null,
-    );
+    this.faults = recording.faults.map((fault) => this.timedFault(fault));
+
+    this.operations = recording.operations.map(timedOperation);
+    /** The reads that have returned a version. */
+    this.reads = this.operations.filter(({ kind, version }) => kind === "read" && version !== null);
+    /** The writes that have committed. */
+    this.writes = this.operations.filter(({ committed }) => committed !== null);
+    this.stale = this.operations.filter(({ behind, ended }) => behind > 0 && ended !== null);
     this.stale.sort((a, b) => a.ended - b.ended);
-    this.findAnomalies();
-    const selected = this.operations[recording.featured];
-    /** The operation that the picture is about; null if nothing went wrong. */
-    this.featured =
-      selected?.behind > 0 || selected?.earlier
-        ? selected
-        : (this.stale.at(-1) ?? this.operations.find((operation) => operation.overwritten) ?? null);
+
+    this.markNonMonotonicReads();
+    this.markLostUpdates();
+    this.featured = this.featuredOperation();
+
     this.messages = this.timedMessages(recording.messages);
     this.groups = this.groupStores(recording.stores);
     this.places = this.usedPlaces(recording.locations);
     this.identifyLostWrites();
   }
 
+  /** A fault with its times in seconds, and with cities in its label. */
+  timedFault(fault) {
+    let { label } = fault;
+    for (const location of fault.locations) {
+      label = label.replace(this.recording.locations[location].name, this.city(location));
+    }
+    return { ...fault, label, from: secondsOf(fault.from_ns), until: secondsOf(fault.until_ns) };
+  }
+
+  /** The operation that the picture is about; null if nothing went wrong. */
+  featuredOperation() {
+    const selected = this.operations[this.recording.featured];
+    if (selected?.behind > 0 || selected?.earlier) return selected;
+    if (this.stale.length > 0) return this.stale.at(-1);
+    return this.writes.find((write) => write.overwritten) ?? null;
+  }
+
+  /** Gives a fresh read the `earlier` one at the same place that returned a newer version. */
+  markNonMonotonicReads() {
+    for (const read of this.reads) {
+      if (read.behind !== 0) continue;
+      read.earlier = this.reads.findLast(
+        ({ location, ended, version }) =>
+          location === read.location && ended < read.begun && version > read.version,
+      );
+    }
+  }
+
   /**
-   * Marks what goes wrong without a stale read. `earlier`: a read at the same place had already returned a newer
-   * version. `overwritten`: the write of an update replaces a version that is newer than its read, `base`.
+   * Gives the write of an update its read, `base`, and the `overwritten` write that this read has
+   * not seen. An update is a write that begins where and when a read ends.
    */
-  findAnomalies() {
-    const reads = this.operations.filter(
-      ({ kind, version }) => kind === "read" && version !== null,
-    );
-    const writes = this.operations.filter(({ committed }) => committed !== null);
-    for (const read of reads) {
-      const isHere = ({ location }) => location === read.location;
-      if (read.behind === 0)
-        read.earlier = reads.findLast(
-          (it) => isHere(it) && it.ended < read.begun && it.version > read.version,
-        );
-      const write = writes.find(
-        (it) => isHere(it) && it.begun_ns === read.ended_ns && read.ended > read.begun,
+  markLostUpdates() {
+    for (const read of this.reads) {
+      if (read.ended <= read.begun) continue;
+      const write = this.writes.find(
+        ({ location, begun_ns }) => location === read.location && begun_ns === read.ended_ns,
       );
       if (!write) continue;
+
       write.base = read;
-      write.overwritten = writes.findLast(
+      write.overwritten = this.writes.findLast(
         ({ version, committed }) =>
           version > read.version && version < write.version && committed < write.committed,
       );
@@ -106,11 +145,14 @@ class Replay {
     }
   }
 
-  /** The lost purge or write that would have made a stale read fresh; undefined if there is none. */
+  /**
+   * The lost purge or write that would have made a stale read fresh; undefined if there is none.
+   */
   lostMessageBefore(read) {
     const lost = this.messages.filter(
       ({ is_lost, version, start }) => is_lost && version > read.version && start <= read.ended,
     );
+
     if (read.cause === "edge_cache") {
       const cache = this.group("edge", read.location);
       // A purge cannot remove an entry that is stored after it.
@@ -119,6 +161,7 @@ class Replay {
         ({ kind, to, start }) => kind === "purge" && to === read.location && stored <= start,
       );
     }
+
     if (read.cause === "replica_behind") {
       const answers = this.messages.filter(
         ({ kind, request }) => kind === "answer" && request === read.request,
@@ -134,9 +177,12 @@ class Replay {
     return this.groups.find((group) => group.kind === kind && group.location === location);
   }
 
-  /** The recording ends all entries and faults. Its last instant shows them as they were just before. */
+  /**
+   * The recording ends all entries and faults. Its last instant shows them as they were just
+   * before.
+   */
   inside(t) {
-    return Math.min(t, this.until - 1e-9);
+    return Math.min(t, this.until - NANOSECOND);
   }
 
   /** Lost messages end where they would have been after half of a typical flight. */
@@ -166,18 +212,13 @@ class Replay {
   /** The stores of one type at one location are shown as one. */
   groupStores(stores) {
     const groups = new Map();
-    for (const store of stores) {
-      const name = `${store.kind} ${store.location}`;
-      if (!groups.has(name))
-        groups.set(name, { kind: store.kind, location: store.location, members: [] });
+    for (const { kind, location, outages, held } of stores) {
+      const name = `${kind} ${location}`;
+      if (!groups.has(name)) groups.set(name, { kind, location, members: [] });
+
       groups.get(name).members.push({
-        outages: store.outages.map((ends) => ends.map(secondsOf)),
-        held: store.held.map((held) => ({
-          version: held.version,
-          from: secondsOf(held.from_ns),
-          until: secondsOf(held.until_ns),
-          expires: secondsOf(held.expires_ns) ?? Infinity,
-        })),
+        outages: outages.map((ends) => ends.map(secondsOf)),
+        held: held.map(timedEntry),
       });
     }
     return [...groups.values()];
@@ -190,8 +231,11 @@ class Replay {
       ...this.operations.map((operation) => operation.location),
       ...this.messages.flatMap((message) => [message.from, message.to]),
     ]);
-    return locations
-      .map((location, index) => ({
+
+    const places = [];
+    for (const [index, location] of locations.entries()) {
+      if (!used.has(index) && location.roles.length === 0) continue;
+      places.push({
         index,
         name: location.name,
         city: location.city ?? location.name,
@@ -199,9 +243,9 @@ class Replay {
         lon: location.longitude,
         roles: location.roles.filter((role) => role !== "clients"),
         groups: this.groups.filter((group) => group.location === index),
-        isQuiet: !used.has(index),
-      }))
-      .filter((place) => !place.isQuiet || locations[place.index].roles.length > 0);
+      });
+    }
+    return places;
   }
 
   /** The city of a location, or its name. */
@@ -227,27 +271,39 @@ class Replay {
   }
 
   /**
-   * What a group of stores holds: the oldest version that one of them would serve. `look` is `current`, `outdated`,
-   * `expired`, `empty` or `down`.
+   * What a group of stores holds: the oldest version that one of them would serve. `look` is
+   * `current`, `outdated`, `expired`, `empty` or `down`.
    */
   held(group, time) {
     const t = this.inside(time);
-    const isOut = ({ outages }) => outages.some(([from, until]) => from <= t && t < until);
-    const isDown = (fault) => fault.is_outage && fault.locations.includes(group.location);
-    if (group.members.every(isOut) || this.activeFaults(t).some(isDown))
-      return { look: "down", version: null };
-    const entries = group.members
-      .map(({ held }) => held[countWhile(held, (entry) => entry.from <= t) - 1])
-      .filter((entry) => entry && t < entry.until);
+    if (this.isDown(group, t)) return { look: "down", version: null };
+
+    const entries = [];
+    for (const { held } of group.members) {
+      const latest = held[countWhile(held, (entry) => entry.from <= t) - 1];
+      if (latest && t < latest.until) entries.push(latest);
+    }
     if (entries.length === 0) return { look: "empty", version: null };
-    const [entry] = entries.sort(
-      (a, b) => (a.expires <= t) - (b.expires <= t) || a.version - b.version,
-    );
-    const { version, expires, from } = entry;
-    const outdated = version < this.newest(t).version;
-    const look = expires <= t ? "expired" : outdated ? "outdated" : "current";
+
+    entries.sort((a, b) => a.version - b.version);
+    const { version, expires, from } = entries.find((entry) => t < entry.expires) ?? entries[0];
+
+    let look = "current";
+    if (expires <= t) look = "expired";
+    else if (version < this.newest(t).version) look = "outdated";
+
+    // The share of its time to live that the entry has left.
     const left = expires === Infinity ? null : Math.max((expires - t) / (expires - from), 0);
     return { look, version, left, age: t - from, expiresIn: expires - t, copies: entries.length };
+  }
+
+  /** Whether all stores of a group are down, or their whole location. */
+  isDown(group, t) {
+    const isOut = ({ outages }) => outages.some(([from, until]) => from <= t && t < until);
+    if (group.members.every(isOut)) return true;
+
+    const faults = this.activeFaults(t);
+    return faults.some((fault) => fault.is_outage && fault.locations.includes(group.location));
   }
 
   /** The messages that have left and not arrived. */

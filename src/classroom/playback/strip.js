@@ -1,8 +1,13 @@
-// The whole recording at a glance: a row for each replica and cache, coloured by whether its version was the newest.
+// The whole recording at a glance: a row for each replica and cache, coloured by whether its
+// version was the newest.
 
 const ROW_HEIGHT = 17;
 const AXIS_HEIGHT = 20;
 const MOST_ROWS = 14;
+/** Replicas keep this many rows, however many caches there are. */
+const LEAST_REPLICA_ROWS = 3;
+/** With more commits, none gets a line. */
+const MOST_COMMIT_LINES = 12;
 
 /** With more stale reads, their marks are lines. */
 const MOST_LARGE_MARKS = 80;
@@ -14,197 +19,209 @@ function roundInterval(length, parts) {
   return [1, 2, 5, 10].map((factor) => factor * power).find((interval) => interval >= exact);
 }
 
+/** The index of the row that shows the operations of each location: its cache, if it has one. */
+function operationRows(rows) {
+  const rowOf = new Map();
+  for (const [index, { kind, location }] of rows.entries()) {
+    if (kind === "upper") continue;
+    if (kind !== "replica" || !rowOf.has(location)) rowOf.set(location, index);
+  }
+  return rowOf;
+}
+
 class Strip {
   /**
-   * Calls `seek(time)` while the pointer is down, `choose(read)` on a click on a stale read, and `align(share)` with the
-   * width of the names before the time axis.
+   * Calls `seek(time)` while the pointer is down, `choose(read)` on a click on a stale read, and
+   * `align(share)` with the width of the names before the time axis.
    */
   constructor(host, replay, { seek, choose, align }) {
-    Object.assign(this, { replay, choose, align });
+    this.replay = replay;
+    this.choose = choose;
+    this.align = align;
+
     this.svg = s("svg", { class: "strip", "aria-hidden": "true" });
     host.append(this.svg);
-    const seekTo = (event) => {
-      const x =
-        ((event.clientX - this.svg.getBoundingClientRect().left) / this.svg.clientWidth) *
-        this.width;
-      seek(
-        replay.from + ((x - this.left) / (this.width - this.left)) * (replay.until - replay.from),
-      );
-    };
+
     this.svg.addEventListener("pointerdown", (event) => {
       if (event.target.closest(".stale-read")) return;
       this.svg.setPointerCapture(event.pointerId);
-      seekTo(event);
+      seek(this.timeAt(event));
     });
     this.svg.addEventListener("pointermove", (event) => {
-      if (this.svg.hasPointerCapture(event.pointerId)) seekTo(event);
+      if (this.svg.hasPointerCapture(event.pointerId)) seek(this.timeAt(event));
     });
+
     onWidth(host, (width) => {
       this.width = width;
       this.draw();
     });
   }
 
+  /** The time below the pointer. */
+  timeAt(event) {
+    const { from, until } = this.replay;
+    const pixels = event.clientX - this.svg.getBoundingClientRect().left;
+    const x = (pixels / this.svg.clientWidth) * this.width;
+    const share = (x - this.left) / (this.width - this.left);
+    return from + share * (until - from);
+  }
+
   x(t) {
     const { from, until } = this.replay;
-    return (
-      this.left +
-      ((Math.min(Math.max(t, from), until) - from) / (until - from)) * (this.width - this.left)
-    );
+    const share = (clamp(t, from, until) - from) / (until - from);
+    return this.left + share * (this.width - this.left);
   }
 
   /** The replicas, and the stores and clients of the locations with most stale reads. */
   rows() {
-    const { replay } = this;
-    const count = (operations, location) =>
-      operations.filter((one) => one.location === location).length;
-    const isUsed = ({ held }) => held.some((entry) => entry.expires > replay.from);
-    const caches = replay.groups.filter(
-      (group) => group.kind !== "replica" && group.members.some(isUsed),
-    );
-    const stored = new Set(
-      replay.groups.filter((group) => group.kind !== "upper").map((group) => group.location),
-    );
-    const clients = [...new Set(replay.operations.map((operation) => operation.location))]
-      .filter((location) => !stored.has(location))
-      .map((location) => ({ kind: "clients", location, members: [] }));
+    const { groups, stale, operations } = this.replay;
     const weight = ({ location }) =>
-      count(replay.stale, location) * 1000 + count(replay.operations, location);
-    const readers = [...caches, ...clients].sort((a, b) => weight(b) - weight(a));
-    const replicas = replay.groups.filter((group) => group.kind === "replica");
-    return [...replicas.slice(0, Math.max(MOST_ROWS - readers.length, 3)), ...readers].slice(
-      0,
-      MOST_ROWS,
-    );
+      countAt(stale, location) * 1000 + countAt(operations, location);
+    const readers = [...this.cacheRows(), ...this.clientRows()];
+    readers.sort((a, b) => weight(b) - weight(a));
+
+    const replicas = groups.filter((group) => group.kind === "replica");
+    const replicaRows = Math.max(MOST_ROWS - readers.length, LEAST_REPLICA_ROWS);
+    return [...replicas.slice(0, replicaRows), ...readers].slice(0, MOST_ROWS);
+  }
+
+  /** The caches that have a valid entry during the recording. */
+  cacheRows() {
+    const { groups, from } = this.replay;
+    const isUsed = ({ held }) => held.some((entry) => entry.expires > from);
+    return groups.filter((group) => group.kind !== "replica" && group.members.some(isUsed));
+  }
+
+  /** A row for each location whose clients have no store of their own. */
+  clientRows() {
+    const locations = new Set(this.replay.operations.map((operation) => operation.location));
+    for (const group of this.replay.groups) {
+      if (group.kind !== "upper") locations.delete(group.location);
+    }
+    return [...locations].map((location) => ({ kind: "clients", location, members: [] }));
   }
 
   draw() {
-    const { width, replay } = this;
-    this.left = width < 560 ? 104 : 170;
+    const { width, replay, svg } = this;
+    this.left = width < NARROW_WIDTH ? 104 : 170;
     this.align(this.left / width);
+
     const rows = this.rows();
-    const height = rows.length * ROW_HEIGHT + AXIS_HEIGHT;
-    const rowOf = new Map();
-    rows.forEach((row, index) => {
-      if (row.kind !== "upper" && !(row.kind === "replica" && rowOf.has(row.location)))
-        rowOf.set(row.location, index);
-    });
-    fill(this.svg, { viewBox: `0 0 ${width} ${height}`, width, height }, []);
-    this.head = s("path", { class: "playhead", d: `M0 0V${height - AXIS_HEIGHT + 4}` });
-    this.svg.replaceChildren(
-      ...replay.faults.map((fault) => this.fault(fault, height - AXIS_HEIGHT)),
-      ...rows.flatMap((row, index) => this.row(row, index * ROW_HEIGHT)),
-      ...this.axis(height - AXIS_HEIGHT),
-      ...this.commits(height - AXIS_HEIGHT),
-      ...replay.operations.flatMap((operation) =>
-        this.mark(operation, rowOf.get(operation.location)),
-      ),
-      this.head,
-    );
+    const bottom = rows.length * ROW_HEIGHT;
+    const height = bottom + AXIS_HEIGHT;
+    fill(svg, { viewBox: `0 0 ${width} ${height}`, width, height }, []);
+    svg.replaceChildren();
+
+    for (const fault of replay.faults) this.drawFault(fault, bottom);
+    for (const [index, row] of rows.entries()) this.drawRow(row, index * ROW_HEIGHT);
+    this.drawAxis(bottom);
+    this.drawCommits(bottom);
+
+    const rowOf = operationRows(rows);
+    for (const operation of replay.operations) {
+      if (operation.ended === null || !rowOf.has(operation.location)) continue;
+      this.drawOperation(operation, rowOf.get(operation.location) * ROW_HEIGHT + 8);
+    }
+
+    this.head = this.add("path", { class: "playhead", d: `M0 0V${bottom + 4}` });
     this.show(this.time ?? replay.from);
   }
 
-  row(row, y) {
-    const sign = STORE_SHAPES[row.kind]?.(4.5);
-    const name = fitted(this.replay.city(row.location), this.left - 26, 12);
-    const label = s("text", { class: "row-name", x: 18, y: y + 12 }, name);
-    const symbol =
-      sign && s("path", { class: "row-sign", d: sign, transform: `translate(8 ${y + 8})` });
-    const track = s("path", { class: "row-track", d: `M${this.left} ${y + 8}H${this.width}` });
+  /** Adds an element on top of the others, and returns it. */
+  add(name, attributes, ...children) {
+    return this.svg.appendChild(s(name, attributes, ...children));
+  }
+
+  drawRow(row, y) {
+    if (row.kind in STORE_SHAPES) {
+      const d = STORE_SHAPES[row.kind](4.5);
+      this.add("path", { class: "row-sign", d, transform: `translate(8 ${y + 8})` });
+    }
+
+    const name = fitted(this.replay.city(row.location), this.left - 26);
+    this.add("text", { class: "row-name", x: 18, y: y + 12 }, name);
+    this.add("path", { class: "row-track", d: `M${this.left} ${y + 8}H${this.width}` });
+
     const height = (ROW_HEIGHT - 4) / Math.max(row.members.length, 1);
-    const bars = row.members.flatMap(({ held }, index) =>
-      held.flatMap((entry) => this.bars(entry, y + 2 + index * height, height)),
-    );
-    return [symbol, label, track, ...bars].filter(Boolean);
+    for (const [index, { held }] of row.members.entries()) {
+      for (const entry of held) this.drawEntry(entry, y + 2 + index * height, height);
+    }
   }
 
   /** An entry is first current, then outdated, and at last expired. */
-  bars({ version, from, until, expires }, y, height) {
+  drawEntry({ version, from, until, expires }, y, height) {
     const outdated = Math.max(this.replay.outdatedSince(version), from);
-    const parts = [
-      ["current", from, Math.min(outdated, until, expires)],
-      ["outdated", outdated, Math.min(until, expires)],
-      ["expired", Math.max(expires, from), until],
+    const periods = [
+      { look: "current", start: from, end: Math.min(outdated, until, expires) },
+      { look: "outdated", start: outdated, end: Math.min(until, expires) },
+      { look: "expired", start: Math.max(expires, from), end: until },
     ];
-    return parts
-      .filter(([, start, end]) => end > start && end > this.replay.from)
-      .flatMap(([look, start, end]) => {
-        const [x, right] = [this.x(start), this.x(end)];
-        const bar = s("rect", {
-          class: `bar ${look}`,
-          x,
-          y,
-          width: Math.max(right - x - 0.6, 0.6),
-          height: height - 0.5,
-        });
-        const hasRoom = height > 10 && right - x > 24 && look !== "expired";
-        return [
-          bar,
-          hasRoom && s("text", { class: `bar-name ${look}`, x: x + 5, y: y + 10 }, `v${version}`),
-        ];
-      })
-      .filter(Boolean);
+
+    for (const { look, start, end } of periods) {
+      if (end <= start || end <= this.replay.from) continue;
+
+      const x = this.x(start);
+      const length = this.x(end) - x;
+      const width = Math.max(length - 0.6, 0.6);
+      this.add("rect", { class: `bar ${look}`, x, y, width, height: height - 0.5 });
+
+      const hasRoom = height > 10 && length > 24;
+      if (hasRoom && look !== "expired") {
+        this.add("text", { class: `bar-name ${look}`, x: x + 5, y: y + 10 }, `v${version}`);
+      }
+    }
   }
 
-  fault({ label, from, until }, height) {
+  drawFault({ label, from, until }, height) {
     const x = this.x(from);
-    return s(
-      "rect",
-      { class: "fault-band", x, y: 0, width: Math.max(this.x(until) - x, 1), height },
-      s("title", {}, label),
-    );
+    const width = Math.max(this.x(until) - x, 1);
+    this.add("rect", { class: "fault-band", x, y: 0, width, height }, s("title", {}, label));
   }
 
-  commits(bottom) {
-    const shown = this.replay.commits.filter(
-      ({ since }) => since > this.replay.from && since < this.replay.until,
-    );
-    return shown.length > 12
-      ? []
-      : shown.map(({ since }) =>
-          s("path", { class: "commit", d: `M${this.x(since)} 0V${bottom}` }),
-        );
+  drawCommits(bottom) {
+    const { commits, from, until } = this.replay;
+    const shown = commits.filter(({ since }) => since > from && since < until);
+    if (shown.length > MOST_COMMIT_LINES) return;
+
+    for (const { since } of shown) {
+      this.add("path", { class: "commit", d: `M${this.x(since)} 0V${bottom}` });
+    }
   }
 
-  axis(y) {
+  drawAxis(y) {
     const { from, until } = this.replay;
-    const interval = roundInterval(until - from, this.width < 560 ? 4 : 8);
-    const first = Math.ceil(from / interval);
-    const count = Math.floor(until / interval) - first + 1;
-    return Array.from({ length: count }, (_, index) => {
-      const t = (first + index) * interval;
-      return tickText(`${trimmed(t, 3)} s`, this.x(t), y + 15, this.width);
-    });
+    const interval = roundInterval(until - from, this.width < NARROW_WIDTH ? 4 : 8);
+
+    for (let tick = Math.ceil(from / interval); tick <= until / interval; tick += 1) {
+      const t = tick * interval;
+      this.svg.append(tickText(`${trimmed(t, 3)} s`, this.x(t), y + 15, this.width));
+    }
   }
 
-  /** The end of an operation. */
-  mark(operation, row) {
-    if (row === undefined || operation.ended === null) return [];
-    const [x, y] = [
-      this.x(operation.kind === "read" ? operation.ended : operation.begun),
-      row * ROW_HEIGHT + 8,
-    ];
+  /** Marks the start of a write, or the end of a read. */
+  drawOperation(operation, y) {
     const outcome = operation.failure === null ? "" : " failed";
     if (operation.kind !== "read") {
-      const transform = `translate(${x} ${y})`;
-      return [s("path", { class: `write-mark${outcome}`, d: STORE_SHAPES.replica(4), transform })];
+      const transform = `translate(${this.x(operation.begun)} ${y})`;
+      this.add("path", { class: `write-mark${outcome}`, d: STORE_SHAPES.replica(4), transform });
+      return;
     }
-    if (!operation.behind)
-      return [s("path", { class: `read-mark${outcome}`, d: `M${x} ${y - 4}V${y + 4}` })];
-    return [
-      s(
-        "g",
-        {
-          class: "stale-read",
-          transform: `translate(${x} ${y})`,
-          onclick: () => this.choose(operation),
-        },
-        s("title", {}, answerText(this.replay, operation)),
-        ...(this.replay.stale.length > MOST_LARGE_MARKS
-          ? [s("path", { class: "tick", d: "M0 -6V6" })]
-          : [s("circle", { r: 6 }), s("path", { d: "M-2.4 -2.4L2.4 2.4M2.4 -2.4L-2.4 2.4" })]),
-      ),
-    ];
+
+    const x = this.x(operation.ended);
+    if (operation.behind > 0) this.drawStaleRead(operation, x, y);
+    else this.add("path", { class: `read-mark${outcome}`, d: `M${x} ${y - 4}V${y + 4}` });
+  }
+
+  drawStaleRead(read, x, y) {
+    const onclick = () => this.choose(read);
+    const mark = this.add("g", { class: "stale-read", transform: `translate(${x} ${y})`, onclick });
+    mark.append(s("title", {}, answerText(this.replay, read)));
+
+    if (this.replay.stale.length > MOST_LARGE_MARKS) {
+      mark.append(s("path", { class: "tick", d: "M0 -6V6" }));
+    } else {
+      mark.append(s("circle", { r: 6 }), s("path", { d: "M-2.4 -2.4L2.4 2.4M2.4 -2.4L-2.4 2.4" }));
+    }
   }
 
   show(t) {

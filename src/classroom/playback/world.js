@@ -1,5 +1,18 @@
 // A recording as a moving picture: `createWorld(element, recording, { onSelect })`.
 
+const SLIDER_STEPS = 1000;
+
+function controlButton({ look, text, label, onclick }) {
+  const attributes = { type: "button", class: look, onclick, "aria-label": label, title: label };
+  return h("button", attributes, text);
+}
+
+function legendItem(kind, look, text) {
+  const shape = s("path", { class: "body", d: STORE_SHAPES[kind](7) });
+  const icon = s("g", { class: `store ${look}` }, shape);
+  return h("li", {}, s("svg", { viewBox: "-10 -10 20 20", width: 18, height: 18 }, icon), text);
+}
+
 class LiveWorld {
   constructor(host, recording, onSelect) {
     this.onSelect = onSelect;
@@ -9,32 +22,46 @@ class LiveWorld {
     this.isRecording = false;
     this.played = 0;
     this.setTempo("");
+
     const actions = { choose: (read) => this.select(read), seek: (t) => this.seek(t) };
     this.present = new Present(this.replay, this.moments, actions);
-    const [mapHost, stripHost] = [
-      h("div", { class: "map-host" }),
-      h("div", { class: "strip-host" }),
-    ];
+    const mapHost = h("div", { class: "map-host" });
+    const stripHost = h("div", { class: "strip-host" });
     this.element = this.build(mapHost, stripHost);
     host.replaceChildren(this.element);
-    const point = (name) => this.point(name);
-    this.map = new LiveMap(mapHost, this.replay, { choose: point, look: point });
-    this.flights = new Flights(this.map, this.replay, this.moments, {
-      still: matchMedia("(prefers-reduced-motion: reduce)").matches,
-      choose: actions.choose,
-    });
-    const align = (share) => {
-      this.range.style.marginInlineStart = `calc(${(share * 100).toFixed(2)}% - 8px)`;
-    };
-    this.strip = new Strip(stripHost, this.replay, { ...actions, align });
-    this.map.onDrawn = () => {
-      this.flights.reset();
-      this.redraw();
-    };
+
+    // The pictures measure their hosts, so these must be in the page first.
+    this.addMap(mapHost, actions);
+    this.addStrip(stripHost, actions);
     this.showPoster();
   }
 
-  /** Before the first playback, the featured read is shown, so that a glance explains the picture. */
+  addMap(host, { choose }) {
+    const point = (name) => this.point(name);
+    this.map = new LiveMap(host, this.replay, { choose: point, look: point });
+
+    const isStill = avoidsMotion();
+    this.flights = new Flights(this.map, this.replay, { isStill });
+    this.notes = new Notes(this.map, this.replay, this.moments, { isStill, choose });
+
+    this.map.onDrawn = () => {
+      this.flights.reset();
+      this.notes.reset();
+      this.redraw();
+    };
+  }
+
+  addStrip(host, actions) {
+    // The slider begins where the time axis does.
+    const align = (share) => {
+      this.range.style.marginInlineStart = `calc(${(share * 100).toFixed(2)}% - 8px)`;
+    };
+    this.strip = new Strip(host, this.replay, { ...actions, align });
+  }
+
+  /**
+   * Before the first playback, the featured read is shown, so that a glance explains the picture.
+   */
   showPoster() {
     const { featured } = this.replay;
     this.show(featured ? this.tempo.played(featured.committed ?? featured.ended) : 0);
@@ -65,86 +92,107 @@ class LiveWorld {
   }
 
   question() {
-    const read = this.replay.featured;
-    if (!read) return this.withoutStaleReads();
-    if (read.overwritten)
-      return `Why is version ${read.overwritten.version} lost, although no read is stale?`;
-    if (read.earlier)
-      return `Why does ${this.replay.city(read.location)} read ${versionName(read.version)} after version ${read.earlier.version}?`;
-    return `Why does ${this.replay.city(read.location)} still read ${versionName(read.version, read.is_absent)}?`;
+    const { featured } = this.replay;
+    if (!featured) return this.withoutStaleReads();
+
+    const { overwritten, earlier, version } = featured;
+    if (overwritten) {
+      return `Why is version ${overwritten.version} lost, although no read is stale?`;
+    }
+
+    const city = this.replay.city(featured.location);
+    if (earlier) {
+      return `Why does ${city} read ${versionName(version)} after version ${earlier.version}?`;
+    }
+    return `Why does ${city} still read ${versionName(version, featured.is_absent)}?`;
   }
 
   withoutStaleReads() {
     const duration = ({ begun, committed }) => committed - begun;
-    const writes = this.replay.operations.filter((operation) => operation.committed !== null);
-    const slowest = writes.sort((a, b) => duration(b) - duration(a))[0];
+    const [slowest] = this.replay.writes.toSorted((a, b) => duration(b) - duration(a));
     if (!slowest) return "No read is stale";
-    return `Version ${slowest.version} takes ${seconds(duration(slowest))} to commit, and no read is stale`;
+
+    const time = seconds(duration(slowest));
+    return `Version ${slowest.version} takes ${time} to commit, and no read is stale`;
   }
 
   summary() {
-    const { recording, stale, operations, from, until } = this.replay;
-    const reads = operations.filter(
-      (operation) => operation.kind === "read" && operation.version !== null,
-    );
+    const { recording, stale, reads, from, until } = this.replay;
+    const when = `${seconds(until - from)} of trial ${recording.trial}`;
     const where = [recording.case, recording.namespace].filter(Boolean).join(" · ");
-    const part = `Key ${recording.key} of ${where}, ${seconds(until - from)} of trial ${recording.trial}`;
+    const part = `Key ${recording.key} of ${where}, ${when}`;
+
     const cut = recording.is_cut ? " The recording ends early, because too much happens." : "";
     return `${part}: ${stale.length} of ${counted(reads.length, "read")} stale.${cut}`;
   }
 
   controls() {
-    const button = (look, text, label, onclick) =>
-      h(
-        "button",
-        { type: "button", class: look, onclick, "aria-label": label, title: label },
-        text,
-      );
-    const play = button("play", "▶ Play", "Play", () => this.player.toggle());
+    const play = controlButton({
+      look: "play",
+      text: "▶ Play",
+      label: "Play",
+      onclick: () => this.player.toggle(),
+    });
     this.player = new Player(this.playback(), play);
-    const steady = STEADY_SPEEDS.map(([value, name]) =>
-      h("option", { value }, `${name} per second`),
-    );
-    const tempo = h(
-      "select",
-      { class: "tempo", onchange: () => this.changeTempo(tempo.value) },
-      h("option", { value: "" }, "adaptive"),
-      steady,
-    );
-    return h(
-      "div",
-      { class: "controls", role: "group", "aria-label": "Playback" },
-      button("back", "◀︎|", "Previous event", () => this.step(-1)),
-      play,
-      button("forward", "|▶︎", "Next event", () => this.step(1)),
-      this.replay.stale.length > 0 &&
-        button("next-stale", "Next stale read", "Next stale read (N)", () => this.stepToStale(1)),
-      h(
-        "label",
-        { class: "speed", title: "Adaptive: slow while messages travel, fast in quiet periods" },
-        "Speed ",
-        tempo,
-      ),
-      canRecord() && this.videoButton(),
-    );
+
+    const back = controlButton({
+      look: "back",
+      text: "◀︎|",
+      label: "Previous event",
+      onclick: () => this.step(-1),
+    });
+    const forward = controlButton({
+      look: "forward",
+      text: "|▶︎",
+      label: "Next event",
+      onclick: () => this.step(1),
+    });
+    const nextStale = controlButton({
+      look: "next-stale",
+      text: "Next stale read",
+      label: "Next stale read (N)",
+      onclick: () => this.stepToStale(1),
+    });
+
+    const controls = h("div", { class: "controls", role: "group", "aria-label": "Playback" });
+    controls.append(back, play, forward);
+    if (this.replay.stale.length > 0) controls.append(nextStale);
+    controls.append(this.speedMenu());
+    if (canRecord()) controls.append(this.videoButton());
+    return controls;
+  }
+
+  speedMenu() {
+    const menu = h("select", { class: "tempo", onchange: () => this.changeTempo(menu.value) });
+    menu.append(h("option", { value: "" }, "adaptive"));
+    for (const { speed, label } of STEADY_SPEEDS) {
+      menu.append(h("option", { value: speed }, `${label} per second`));
+    }
+
+    const title = "Adaptive: slow while messages travel, fast in quiet periods";
+    return h("label", { class: "speed", title }, "Speed ", menu);
   }
 
   videoButton() {
-    const name = "Save as video";
-    const button = h("button", { type: "button", class: "video", onclick: () => save() }, name);
-    const save = async () => {
-      this.player.pause();
-      button.disabled = true;
-      const video = await recordVideo(this, (share) => {
-        button.textContent = `Recording: ${Math.round(share * 100)} %`;
-      });
-      const url = URL.createObjectURL(video);
-      h("a", { href: url, download: `key-${this.replay.recording.key}.webm` }).click();
-      setTimeout(() => URL.revokeObjectURL(url), 1000);
-      button.disabled = false;
-      button.textContent = name;
-    };
-    return button;
+    const onclick = (event) => this.saveVideo(event.currentTarget);
+    return h("button", { type: "button", class: "video", onclick }, "Save as video");
+  }
+
+  /** Records the playback and downloads it. The button shows the progress. */
+  async saveVideo(button) {
+    const label = button.textContent;
+    this.player.pause();
+    button.disabled = true;
+
+    const video = await recordVideo(this, (share) => {
+      button.textContent = `Recording: ${Math.round(share * 100)} %`;
+    });
+    const url = URL.createObjectURL(video);
+    h("a", { href: url, download: `key-${this.replay.recording.key}.webm` }).click();
+    setTimeout(() => URL.revokeObjectURL(url), 1000);
+
+    button.disabled = false;
+    button.textContent = label;
   }
 
   /** The playback as the player sees it: its time counts seconds of playback. */
@@ -154,10 +202,9 @@ class LiveWorld {
       get time() {
         return world.played;
       },
-      speed: { value: 1 },
       show: (played) => world.show(played),
       atEnd: () => world.isPoster || world.played >= world.tempo.end || !world.element.isConnected,
-      turn: () => world.tempo.played(world.nextEvent(world.moments, 1) ?? world.replay.until),
+      nextTime: () => world.tempo.played(world.nextEvent(world.moments, 1) ?? world.replay.until),
     };
   }
 
@@ -167,25 +214,21 @@ class LiveWorld {
       type: "range",
       class: "when",
       min: 0,
-      max: 1000,
+      max: SLIDER_STEPS,
       "aria-label": "Time",
-      oninput: () => this.seek(from + (Number(this.range.value) / 1000) * (until - from)),
+      oninput: () => this.seek(from + (Number(this.range.value) / SLIDER_STEPS) * (until - from)),
     });
     return this.range;
   }
 
   legend() {
-    const sample = (kind, look, text) => {
-      const shape = s("path", { class: "body", d: STORE_SHAPES[kind](7) });
-      const icon = s("g", { class: `store ${look}` }, shape);
-      return h("li", {}, s("svg", { viewBox: "-10 -10 20 20", width: 18, height: 18 }, icon), text);
-    };
-    const kinds = ["replica", "upper", "edge", "local"];
+    const kinds = Object.keys(STORE_NAMES);
     const used = kinds.filter((kind) => this.replay.groups.some((group) => group.kind === kind));
+
     return h("ul", { class: "steps", "aria-label": "Legend" }, [
-      ...used.map((kind) => sample(kind, "", STORE_NAMES[kind])),
-      sample(used.at(-1) ?? "edge", "current", "newest version"),
-      sample(used.at(-1) ?? "edge", "outdated", "old version"),
+      ...used.map((kind) => legendItem(kind, "", STORE_NAMES[kind])),
+      legendItem(used.at(-1) ?? "edge", "current", "newest version"),
+      legendItem(used.at(-1) ?? "edge", "outdated", "old version"),
     ]);
   }
 
@@ -197,29 +240,32 @@ class LiveWorld {
   /** Shows the world after some seconds of playback. */
   show(played) {
     this.isPoster = false;
-    this.played = Math.min(Math.max(played, 0), this.tempo.end);
+    this.played = clamp(played, 0, this.tempo.end);
+
     const { time, replay } = this;
     this.map.showStores(time);
-    this.flights.show(time, this.selected?.request);
-    this.flights.showNotes(this.played);
+    this.flights.show(time, this.selected?.request ?? null);
+    this.notes.show(this.played);
     this.strip.show(time);
-    this.present.show(time, this.played, this.isRecording || this.player.stop !== null);
+    this.present.show(time, this.played, this.isRecording || this.player.isPlaying);
+
+    // An explanation must not stay below another stale read.
     const { moment } = this.present;
     if (this.selected && moment?.look === "stale" && moment.at !== this.selected.ended) {
       this.selected = null;
       this.onSelect?.(null);
     }
-    this.range.value = String(
-      Math.round(((time - replay.from) / (replay.until - replay.from)) * 1000),
-    );
+
+    const share = (time - replay.from) / (replay.until - replay.from);
+    this.range.value = String(Math.round(share * SLIDER_STEPS));
     this.range.setAttribute("aria-valuetext", `${time.toFixed(3)} s`);
   }
 
   /** The time of the next or previous event; undefined if there is none. */
   nextEvent(moments, direction) {
     const now = this.time;
-    if (direction > 0) return moments.find(({ at }) => at > now + 1e-9)?.at;
-    return moments.findLast(({ at }) => at < now - 1e-9)?.at;
+    if (direction > 0) return moments.find(({ at }) => at > now + NANOSECOND)?.at;
+    return moments.findLast(({ at }) => at < now - NANOSECOND)?.at;
   }
 
   step(direction) {
@@ -227,11 +273,14 @@ class LiveWorld {
     this.seek(this.nextEvent(this.moments, direction) ?? (direction > 0 ? until : from));
   }
 
-  /** After the last stale read follows the first one. If a read is selected, the selection moves. */
+  /**
+   * After the last stale read follows the first one. If a read is selected, the selection moves.
+   */
   stepToStale(direction) {
     const stale = this.moments.filter((moment) => moment.look === "stale");
     const t = this.nextEvent(stale, direction) ?? (direction > 0 ? stale[0] : stale.at(-1))?.at;
     if (t === undefined) return;
+
     if (this.selected) this.select(stale.findLast(({ at }) => at === t).operation);
     else this.seek(t);
   }
@@ -248,6 +297,7 @@ class LiveWorld {
     const time = this.tempo ? this.time : this.replay.from;
     this.tempo =
       speed === "" ? Tempo.adaptive(this.replay) : Tempo.steady(this.replay, Number(speed));
+
     for (const moment of this.moments) moment.played = this.tempo.played(moment.at);
     this.played = this.tempo.played(time);
   }
@@ -268,6 +318,7 @@ class LiveWorld {
   select(read) {
     this.selected = read;
     this.seek(read.ended);
+
     const { case: label, trial, namespace, key, locations } = this.replay.recording;
     const { name: location } = locations[read.location];
     this.onSelect?.({ case: label, trial, namespace, key, location, begun_ns: read.begun_ns });
@@ -282,24 +333,26 @@ class LiveWorld {
 
   key(event) {
     if (event.ctrlKey || event.metaKey || event.altKey || event.target.matches("select")) return;
-    const isSlider = event.target === this.range;
-    const isFree = isSlider || !event.target.closest("button, .place");
-    const actions = {
-      n: () => this.stepToStale(1),
-      p: () => this.stepToStale(-1),
-      " ": isFree && (() => this.player.toggle()),
-      ArrowRight: isSlider && (() => this.step(1)),
-      ArrowLeft: isSlider && (() => this.step(-1)),
-    };
-    if (!actions[event.key]) return;
+
+    const isOnSlider = event.target === this.range;
+    // Buttons and places use the space bar themselves.
+    const isSpaceFree = !event.target.closest("button, .place");
+
+    if (event.key === "n") this.stepToStale(1);
+    else if (event.key === "p") this.stepToStale(-1);
+    else if (event.key === " " && isSpaceFree) this.player.toggle();
+    else if (event.key === "ArrowRight" && isOnSlider) this.step(1);
+    else if (event.key === "ArrowLeft" && isOnSlider) this.step(-1);
+    else return;
+
     event.preventDefault();
-    actions[event.key]();
   }
 }
 
 /**
- * Shows a recording in an element. `onSelect(read)` is called when a stale read is selected, with what identifies it:
- * `case`, `trial`, `namespace`, `key`, `location` and `begun_ns`; and with null when another stale read is shown.
+ * Shows a recording in an element. `onSelect(read)` is called when a stale read is selected, with
+ * what identifies it: `case`, `trial`, `namespace`, `key`, `location` and `begun_ns`; and with null
+ * when another stale read is shown.
  */
 function createWorld(element, recording, { onSelect } = {}) {
   return new LiveWorld(element, recording, onSelect);
