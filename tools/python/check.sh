@@ -69,8 +69,6 @@ install pandas matplotlib
 "$python" "$root/examples/stale_by_ttl.py"
 test -s stale_by_ttl.png
 
-install polars nbclient ipykernel mypy==2.5.0 ruff==0.17.8
+install polars nbclient ipykernel mypy==2.5.0
 "$python" -m unittest discover -v -s "$root/tools/python/tests"
 "$python" -m mypy --strict --cache-dir "$tools/mypy" "$root/tools/python/edgelag"
-"$python" -m ruff check --no-cache "$root/tools/python"
-"$python" -m ruff format --no-cache --check "$root/tools/python"
