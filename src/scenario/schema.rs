@@ -92,7 +92,9 @@ fn extends_schema() -> Value {
     json!({
         "description": "The scenario that this file extends: \"preset:NAME\" or the path of a \
                         scenario file. Tables are merged. An empty `sweep`, `variant`, `compare`, \
-                        `fault`, `peak` or `site` removes the inherited one.",
+                        `fault`, `peak` or `site` removes the inherited one. A new namespace \
+                        without `replication` gets the store of the preset, and replaces its \
+                        example workload unless the file refers to that.",
         "type": "string"
     })
 }

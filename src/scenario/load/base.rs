@@ -6,6 +6,7 @@ use edgelag_core::base::Problem;
 use edgelag_core::base::limits::EXTENDS_DEPTH;
 
 use super::goal_keys::remove_replaced_objective;
+use super::own_namespaces::share_store_of_preset;
 use super::traffic_forms::remove_replaced_traffic;
 use super::{COMPARE, PLAY, SWEEP, VARIANTS};
 use crate::presets::{preset_named, suggest_preset};
@@ -113,7 +114,10 @@ fn resolve_extends(
     let Some(extends) = document.take("extends") else {
         return Ok(document);
     };
-    let base = read_base(&extends, &document, files, chain)?;
+    let mut base = read_base(&extends, &document, files, chain)?;
+    if base_name(&extends).is_ok_and(|name| name.starts_with(PRESET_PREFIX)) {
+        share_store_of_preset(&mut base, &document);
+    }
 
     // An empty table has served to remove the inherited one. Without a base, it is a mistake.
     let mut merged = merge_into_base(base, document);

@@ -11,6 +11,7 @@ use edgelag_core::model::replication::CustomPolicies;
 
 use super::content::FileHashes;
 use super::goal_keys::{check_former_keys, check_same_objective};
+use super::own_namespaces::example_client_notes;
 use super::settings::{Setting, apply_settings};
 use super::sweep::combinations::paths_of_chosen_replicas;
 use super::system_values::values_of_case;
@@ -64,6 +65,7 @@ pub(super) fn resolve_variants(
     let (mut cases, content) = resolve_cases(&mut variants, policies)?;
     notes.extend(different_times_note(&cases));
     notes.extend(uncompared_namespaces_note(&cases));
+    notes.extend(example_client_notes(&variants[0].document));
 
     let mut warnings = IndexSet::new();
     for (variant, case) in variants.iter().zip(&cases) {

@@ -9,6 +9,7 @@ mod content;
 mod equal_workloads;
 mod goal_keys;
 mod misspelt_tables;
+mod own_namespaces;
 mod play;
 mod provenance;
 mod quantity;
@@ -28,6 +29,7 @@ mod variants;
 mod varied_variants;
 mod vary;
 mod warnings;
+mod weight_errors;
 mod workloads;
 
 use std::collections::BTreeMap;
@@ -58,6 +60,7 @@ use settings::apply_settings;
 use step_errors::clarify_step_errors;
 use sweep::{Sweep, SweepPoint, combinations};
 use system_values::{assumed_among, values_of_case};
+use weight_errors::clarify_weight_errors;
 
 pub use base::is_scenario_file;
 pub use content::ContentHash;
@@ -334,7 +337,7 @@ fn load_sweep(
         merged_toml,
         content,
         play: Vec::new(),
-        notes: Vec::new(),
+        notes: own_namespaces::example_client_notes(document),
         setting_warnings: too_large.into_iter().chain(warnings).collect(),
         max_memory: limits.memory,
         max_operations: limits.operations,
@@ -367,7 +370,9 @@ fn resolve_point(
 
 /// The errors of a case, with what its whole document adds to them.
 fn complete_errors(errors: Diagnostics, document: &Document) -> Diagnostics {
-    clarify_step_errors(with_unknown_names(errors, document), document)
+    let errors = with_unknown_names(errors, document);
+    let errors = clarify_weight_errors(errors, document);
+    clarify_step_errors(errors, document)
 }
 
 /// Adds a line to each error that names the point of the sweep, if there is a sweep.

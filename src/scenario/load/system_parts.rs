@@ -44,7 +44,7 @@ pub(super) fn remove_system(document: &mut Document) -> Vec<String> {
     removed
 }
 
-fn is_all_from_preset(node: &Node, document: &Document) -> bool {
+pub(super) fn is_all_from_preset(node: &Node, document: &Document) -> bool {
     match node.as_table() {
         Some(table) if !table.is_empty() => table
             .iter()
@@ -138,14 +138,14 @@ fn namespace_names(workload: &Document) -> Vec<&str> {
 }
 
 /// The token of the first client that has one.
-fn session_token(system: &Document) -> Option<&Node> {
+pub(super) fn session_token(system: &Document) -> Option<&Node> {
     system
         .entries("client")
         .find_map(|client| client.node.get(TOKEN_KEY))
 }
 
 /// The table `client`, which gives the token to each of `session_clients`.
-fn clients_with_token(token: &Node, session_clients: &[&Entry]) -> Entry {
+pub(super) fn clients_with_token(token: &Node, session_clients: &[&Entry]) -> Entry {
     let mut clients = Table::default();
     for client in session_clients {
         let keys = Table::from_iter([entry(TOKEN_KEY, token.clone())]);
@@ -155,7 +155,7 @@ fn clients_with_token(token: &Node, session_clients: &[&Entry]) -> Entry {
 }
 
 /// Creates an entry. Its key is not written in any text, so the key gets the place of the value.
-fn entry(key: &str, node: Node) -> Entry {
+pub(super) fn entry(key: &str, node: Node) -> Entry {
     Entry {
         key: key.to_owned(),
         key_place: node.place.clone(),

@@ -394,7 +394,7 @@ impl<'a> LocationTable<'a> {
         let help = if self.is_group(name) {
             "name a single location; this is a group".to_owned()
         } else if self.unknown_name_count <= MAX_COMPARED_NAMES
-            && let Some(similar) = nearest(name, &self.known_names())
+            && let Some(similar) = with_cloud_prefix(name).or(nearest(name, &self.known_names()))
         {
             format!("did you mean `{similar}`?")
         } else {
@@ -416,6 +416,12 @@ impl<'a> LocationTable<'a> {
 
         self.own.keys().map(String::as_str).chain(names).collect()
     }
+}
+
+/// The cloud region that its provider calls `name`: `aws:us-east-1` for `us-east-1`.
+fn with_cloud_prefix(name: &str) -> Option<&'static str> {
+    let suffix = format!(":{}", name.to_lowercase());
+    topology::names().find(|known| known.ends_with(&suffix))
 }
 
 /// Cuts a name from the scenario to a length that fits into a message.

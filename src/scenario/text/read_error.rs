@@ -173,10 +173,11 @@ impl ReadError {
             ReadErrorKind::MissingKey(key) => {
                 let label = format!("`{key}` is required in {node}");
                 let diagnostic = Diagnostic::new(format!("missing key `{key}`"), place, label);
-                if *key == "replication" {
-                    return diagnostic.with_help("for one replica, write replication.single = {}");
-                }
-                diagnostic
+                match *key {
+"replication" => diagnostic.with_help("for one replica, write replication.single = {}"),
+"replicas" if is_namespace(node) => diagnostic.with_help(
+"write replicas = [\"Frankfurt\"], or take the store of a preset: --on NAME"),
+_ => diagnostic, }
             }
             ReadErrorKind::Mismatch { expected, found } => {
                 let message = format!("expected {expected}, found {found}");
@@ -200,6 +201,12 @@ impl ReadError {
             }
         }
     }
+}
+
+/// Whether messages have this name for a table `[namespace.NAME]`.
+fn is_namespace(node: &str) -> bool {
+    node.strip_prefix("`namespace.")
+        .is_some_and(|name| !name.contains('.'))
 }
 
 /// What to do about a key that earlier versions accepted. The `known` keys identify its table.

@@ -67,6 +67,16 @@ impl Node {
         self.as_table()?.get(key)
     }
 
+    /// Whether any value in this subtree is the string `name`.
+    pub(crate) fn mentions(&self, name: &str) -> bool {
+        match &self.value {
+            Value::String(text) => text == name,
+            Value::Array(items) => items.iter().any(|item| item.mentions(name)),
+            Value::Table(table) => table.iter().any(|entry| entry.node.mentions(name)),
+            _ => false,
+        }
+    }
+
     /// The value as one line of TOML.
     pub fn to_inline(&self) -> String {
         match toml::Value::try_from(self) {

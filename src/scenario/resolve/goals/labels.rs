@@ -18,7 +18,7 @@ const STAR: &str = "*";
 
 /// What a goal may name.
 pub(crate) struct GoalContext<'c> {
-    namespaces: Vec<&'c str>,
+    pub(super) namespaces: Vec<&'c str>,
     /// `None` if an earlier error kept the case from being resolved. Every name of a client, a
     /// location or an incident is then accepted.
     pub(super) case: Option<&'c Case>,

@@ -91,7 +91,7 @@ pub(crate) fn parse_goals(
         match parse_goal(text.get_ref(), context) {
             Ok(parsed) => goals.extend(parsed),
             Err(error) => {
-                let error = label_error(text.get_ref()).unwrap_or(error);
+                let error = label_error(text.get_ref(), context).unwrap_or(error);
                 errors.push(error.into_diagnostic(text, document));
             }
         }

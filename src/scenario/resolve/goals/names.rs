@@ -2,6 +2,7 @@
 
 use edgelag_core::case::{Figure, METRICS, Measure, Metric, MetricName, OpLabel, Stat};
 
+use crate::resolve::goals::labels::GoalContext;
 use crate::resolve::goals::syntax::{GoalError, Lexeme};
 use crate::text::nearest;
 
@@ -113,9 +114,20 @@ fn name_with_common_part<'n>(unknown: &str, names: &[&'n str]) -> Option<&'n str
 /// A better error for an invalid goal that begins with a label from the tables of results. For
 /// `read p99`, the error suggests `read.p99`.
 ///
-/// Returns `None` if the text does not begin with a label of several words.
-pub(super) fn label_error(text: &str) -> Option<GoalError> {
+/// Returns `None` if the text begins neither with a label of several words nor with a namespace.
+pub(super) fn label_error(text: &str, context: &GoalContext) -> Option<GoalError> {
     let label = text.split(['<', '>', '=', '!', '{']).next()?.trim_end();
+    if let Some((namespace, figure)) = label.split_once('.')
+        && context.namespaces.contains(&namespace)
+        && !is_known(namespace)
+    {
+        let error = GoalError::new(
+            0..namespace.len(),
+            format!("`{namespace}` is a namespace, not a figure"),
+        );
+        return Some(error.help(format!("write `{figure}{{namespace=\"{namespace}\"}}`")));
+    }
+
     let words: Vec<&str> = label.split_whitespace().collect();
     if words.len() < 2 {
         return None;

@@ -48,13 +48,13 @@ pub(super) fn parse_whole_subject(
     context: &GoalContext,
 ) -> Result<GoalSubject, GoalError> {
     let mut scanner = Scanner::new(text);
-    let subject =
-        parse_subject(&mut scanner, context).map_err(|error| label_error(text).unwrap_or(error))?;
+    let subject = parse_subject(&mut scanner, context)
+        .map_err(|error| label_error(text, context).unwrap_or(error))?;
 
     let rest = scanner.take_remainder();
     if !rest.text.is_empty() {
         let error = GoalError::new(rest.range, "unexpected text after the figure");
-        return Err(label_error(text).unwrap_or(error));
+        return Err(label_error(text, context).unwrap_or(error));
     }
     Ok(subject)
 }
