@@ -27,8 +27,9 @@ pub struct ScenarioArgs {
 pub struct OverrideArgs {
     /// Change a value: ttl=30s; repeatable
     ///
-    /// The end of a key is enough if only one key has it; cache tiers with the same value change
-    /// together. A table in braces replaces the whole table, and `off` removes it.
+    /// The end of a key is enough if only one key has it. Cache tiers and namespaces with the same
+    /// value change together; NAME.ttl selects one namespace. A table in braces replaces the whole
+    /// table, and `off` removes it.
     #[arg(long, value_name = "KEY=VALUE", help_heading = CHANGES)]
     pub set: Vec<String>,
     /// Number of independent trials of each case

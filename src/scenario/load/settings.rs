@@ -5,7 +5,7 @@ use edgelag_core::base::Problem;
 use super::base::{CHOICES, remove_switched_off_cases};
 use super::goal_keys::{MAXIMISE, MINIMISE, REQUIRE, remove_replaced_objective};
 use super::misspelt_tables::TableNames;
-use super::short_keys::{check_is_no_inner_key, full_paths};
+use super::short_keys::{full_paths, path_of_missing_key};
 use super::sweep::is_swept;
 use super::traffic_forms::remove_traffic_replaced_by;
 use super::{COMPARE, VARIANTS, regions, vary};
@@ -134,7 +134,7 @@ pub(super) fn apply_comparison_settings(
 /// What to do with a short key that a document does not have.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum MissingKey {
-    /// It becomes a top-level key, which is then reported as unknown, with similar keys.
+    /// It becomes a new key, which is then reported as unknown, with similar keys.
     Report,
     /// The setting is left out: it is meant for another side of a comparison.
     Skip,
@@ -201,8 +201,7 @@ pub(super) fn apply_settings_with(
                 applied.skipped.push(setting.clone());
                 continue;
             }
-            check_is_no_inner_key(written, document).map_err(fail)?;
-            paths.push(written.to_owned());
+            paths.push(path_of_missing_key(written, document).map_err(fail)?);
         }
 
         if *kind == SettingKind::Values {

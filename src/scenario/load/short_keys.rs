@@ -8,6 +8,7 @@ use serde_json::Value as Json;
 use edgelag_core::base::Problem;
 
 use super::sweep::{swept_paths, unquoted_keys};
+use super::workloads::SYSTEM_KEYS;
 use super::{COMPARE, PLAY, SWEEP, VARIANTS};
 use crate::spec::clients::TOTAL_RATE_KEYS;
 use crate::spec::file::ScenarioFile;
@@ -25,8 +26,9 @@ type Keys = Vec<String>;
 /// The full paths that `written` stands for; none if no key of the scenario ends with it.
 ///
 /// A path that begins with a top-level key stands for itself. The last keys of a short path need
-/// not exist yet: `edge.purge.by` is found by `edge`. There are several paths only if the tiers of
-/// one cache have the same value, which users take for one setting.
+/// not exist yet: `edge.purge.by` is found by `edge`. The name of a namespace limits the search to
+/// it: `flags.ttl`. There are several paths only if tiers of caches, or the stores of namespaces,
+/// have the same value, which users take for one setting.
 ///
 /// # Errors
 /// Several unrelated keys end with `written`.
@@ -44,51 +46,96 @@ pub(super) fn full_paths(written: &str, document: &Document) -> Result<Vec<Strin
         return Ok(vec![format!("client.{}.{key}", quoted(&client.key))]);
     }
 
-    let existing = existing_paths(document);
-    for length in (1..=keys.len()).rev() {
-        let (end, new_keys) = keys.split_at(length);
-        let found: Vec<Keys> = existing
-            .iter()
-            .filter(|path| path.ends_with(end))
-            .map(|path| [path, new_keys].concat())
-            .collect();
-        if found.is_empty() {
-            continue;
-        }
-
-        let paths: Vec<String> = found.iter().map(|keys| to_path(keys)).collect();
-        if found.len() == 1 || are_equal_tiers(&found, document) {
-            return Ok(paths);
-        }
+    let search = Search::new(&keys, document);
+    let found = search.best_matches();
+    let paths: Vec<String> = found.iter().map(|keys| to_path(keys)).collect();
+    if found.len() > 1 && !are_one_setting(&found, document) {
         return Err(ambiguous(written.trim(), &paths));
     }
-    Ok(Vec::new())
+    Ok(paths)
 }
 
-/// Checks a short key that the scenario does not have.
+/// The path under which to report a short key that the scenario does not have.
 ///
 /// # Errors
 /// Tables of the scenario could have this key. The help lists the full paths.
-pub(super) fn check_is_no_inner_key(written: &str, document: &Document) -> Result<(), Problem> {
+pub(super) fn path_of_missing_key(written: &str, document: &Document) -> Result<String, Problem> {
     let Some(keys) = unquoted_keys(written) else {
-        return Ok(());
+        return Ok(written.to_owned());
     };
-    let schema: Json = serde_json::from_str(crate::SCHEMA).expect("the schema is valid JSON");
+    let search = Search::new(&keys, document);
+    let schema = parse_schema();
 
     let mut paths = Vec::new();
-    for table in existing_paths(document) {
-        let is_table = document.table(&to_path(&table)).is_some();
-        if is_table && has_field(&schema, &table, &keys[0]) {
-            paths.push(format!("`{}`", to_path(&[table, keys.clone()].concat())));
+    for table in &search.existing {
+        let is_table = document.table(&to_path(table)).is_some();
+        if is_table && has_field(&schema, table, &search.keys[0]) {
+            paths.push(format!("`{}`", to_path(&[table, search.keys].concat())));
         }
     }
     if paths.is_empty() {
-        return Ok(());
+        let prefix = if search.is_in_namespace {
+            "namespace."
+        } else {
+            ""
+        };
+        return Ok(format!("{prefix}{written}"));
     }
 
     let listed = paths.iter().take(MAX_LISTED).join(" or ");
     let message = format!("the scenario has no key `{}` yet", to_path(&keys));
     Err(Problem::new(message).help(format!("to add it, write it in full: {listed}")))
+}
+
+/// A short path, and the paths of the scenario among which it is sought.
+struct Search<'k> {
+    keys: &'k [String],
+    existing: IndexSet<Keys>,
+    /// Whether the first written key has selected a namespace. It is then not among the `keys`.
+    is_in_namespace: bool,
+}
+
+impl<'k> Search<'k> {
+    fn new(keys: &'k [String], document: &Document) -> Search<'k> {
+        let mut existing = existing_paths(document);
+        let namespace = vec!["namespace".to_owned(), keys[0].clone()];
+
+        // Two keys that can follow each other are taken as they stand, as in `flags.timeout`.
+        let is_in_namespace = keys.len() > 1
+            && existing.contains(&namespace)
+            && !existing.iter().any(|path| path.ends_with(&keys[..2]))
+            && !has_field(&parse_schema(), &namespace, &keys[1]);
+        if is_in_namespace {
+            existing.retain(|path| path.starts_with(&namespace));
+        }
+
+        Search {
+            keys: if is_in_namespace { &keys[1..] } else { keys },
+            existing,
+            is_in_namespace,
+        }
+    }
+
+    /// The full paths in which the most of the keys exist already.
+    fn best_matches(&self) -> Vec<Keys> {
+        for length in (1..=self.keys.len()).rev() {
+            let (end, new_keys) = self.keys.split_at(length);
+            let found: Vec<Keys> = self
+                .existing
+                .iter()
+                .filter(|path| path.ends_with(end))
+                .map(|path| [path, new_keys].concat())
+                .collect();
+            if !found.is_empty() {
+                return found;
+            }
+        }
+        Vec::new()
+    }
+}
+
+fn parse_schema() -> Json {
+    serde_json::from_str(crate::SCHEMA).expect("the schema is valid JSON")
 }
 
 /// Whether the schema names `field` among the keys of the table at a path.
@@ -155,19 +202,24 @@ fn add_paths(paths: &mut IndexSet<Keys>, path: Keys, node: &Node) {
     paths.insert(path);
 }
 
-/// Whether the paths are `namespace.NAME.cache.TIER.…`, differ only in the tier, and have the same
-/// value.
-fn are_equal_tiers(paths: &[Keys], document: &Document) -> bool {
+/// Whether the paths lead into stores, differ only in the namespace or in the tier of caches, and
+/// have the same value.
+fn are_one_setting(paths: &[Keys], document: &Document) -> bool {
     let mut settings = Vec::new();
     for path in paths {
-        let [top, namespace, cache, _tier, in_tier @ ..] = &path[..] else {
+        let [top, _namespace, part, in_part @ ..] = &path[..] else {
             return false;
         };
-        if top != "namespace" || cache != "cache" {
+        if top != "namespace" || !SYSTEM_KEYS.contains(&part.as_str()) {
             return false;
         }
+
+        let inner = match in_part {
+            [_tier, in_tier @ ..] if part == "cache" => in_tier,
+            _ => in_part,
+        };
         let value = document.get(&to_path(path)).map(Node::to_inline);
-        settings.push((namespace, in_tier, value));
+        settings.push((part, inner, value));
     }
     settings.iter().all_equal()
 }
