@@ -12,6 +12,7 @@ use edgelag_core::model::replication::CustomPolicies;
 use super::base::{Chain, PRESET_PREFIX, is_scenario_file, keys_not_merged, read_base};
 use super::comparison::{VariantDraft, resolve_variants};
 use super::settings::{MissingKey, Setting, SettingKind, apply_settings_with};
+use super::sweep::unquoted_keys;
 use super::system_parts::{extract_system, remove_system};
 use super::varied_variants::{apply_fixed_settings, vary_variants};
 use super::workloads::any_namespace_has;
@@ -19,6 +20,7 @@ use super::{COMPARE, Scenario, VARIANTS};
 use crate::spec::clients::TOTAL_RATE_KEYS;
 use crate::text::{
     Diagnostic, Diagnostics, Document, Entry, Files, LoadError, Node, Value, check_name, quoted,
+    split_assignment,
 };
 
 /// The systems to compare.
@@ -123,6 +125,11 @@ fn combine_with_each_system<'f>(
         {
             if let Some(problem) = policy_replacement_problem(&setting, &document, &name) {
                 return Err(fail(problem));
+            }
+            if let Some(note) = added_cache_note(&setting, &document, &name)
+                && !notes.contains(&note)
+            {
+                notes.push(note);
             }
         }
         drafts.push(VariantDraft {
@@ -277,6 +284,28 @@ fn policy_replacement_problem(setting: &Setting, system: &Document, name: &str) 
         path.trim()
     );
     Some(Problem::new(message).help("to replace it, set the whole policy: replication={ … }"))
+}
+
+/// A note that a setting gives a system a tier of caches that it does not have. The setting may be
+/// meant for another system only.
+fn added_cache_note(setting: &Setting, system: &Document, name: &str) -> Option<String> {
+    let (path, value) = split_assignment(&setting.assignment)?;
+    let keys = unquoted_keys(path)?;
+    let [top, namespace, cache, tier, ..] = &keys[..] else {
+        return None;
+    };
+    if top != "namespace" || cache != "cache" || value.trim() == "off" {
+        return None;
+    }
+
+    let tier_path = format!("namespace.{}.cache.{}", quoted(namespace), quoted(tier));
+    if system.table(&tier_path).is_some() {
+        return None;
+    }
+    Some(format!(
+        "`{name}` has no {tier} cache; {} adds one, whose cost is not included",
+        setting.origin
+    ))
 }
 
 fn is_rate_of_client(path: &str) -> bool {

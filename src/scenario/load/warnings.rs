@@ -20,6 +20,7 @@ use crate::check::warnings::samples::sample_warnings;
 use crate::check::warnings::traces::trace_warnings;
 use crate::check::warnings::workload::{costs_of_partial_days, hot_writes, peak_warnings};
 use crate::start::{fault_warnings, steady_state_warnings};
+use crate::text::quoted;
 
 /// Whether an answer will follow the warnings.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -70,8 +71,20 @@ impl Scenario {
             warnings.push(group.into_text(self.cases.len()));
         }
         warnings.extend(goals_without_results(&self.cases));
-        warnings.extend(limiting_upper_ttls(&self.cases));
+        warnings.extend(limiting_upper_ttls(&self.cases, |case, namespace| {
+            self.changes_only_edge_ttl(case, namespace)
+        }));
         warnings
+    }
+
+    /// Whether the user has set the edge TTL of a namespace, while a preset sets the upper one.
+    fn changes_only_edge_ttl(&self, case: usize, namespace: &str) -> bool {
+        let is_from_preset = |tier: &str| {
+            let path = format!("namespace.{}.cache.{tier}.ttl", quoted(namespace));
+            let mut values = self.system_values.get(case).into_iter().flatten();
+            values.any(|value| value.path == path && value.evidence.is_some())
+        };
+        is_from_preset("upper") && !is_from_preset("edge")
     }
 }
 

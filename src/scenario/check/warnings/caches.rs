@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use indexmap::IndexMap;
+
 use edgelag_core::base::{KeyId, LocationIx, Span, Time, Version};
 use edgelag_core::case::{Case, Namespace, Population, UpperTier};
 use edgelag_core::model::cache::{Snapshot, TierSpec};
@@ -226,40 +228,58 @@ fn shares_fetch(rules: &TierSpec, version: Version) -> bool {
     rules.is_servable_at_once(answer, Time::ZERO, rules.ttl.longest)
 }
 
-/// Warns of a sweep that varies the edge TTL while the upper tier keeps a fixed, longer TTL. The
-/// edges then fetch old values from the upper tier, so a shorter edge TTL has little effect.
-pub(crate) fn limiting_upper_ttls(cases: &[Case]) -> Vec<String> {
-    let Some(first_case) = cases.first() else {
-        return Vec::new();
-    };
+/// Warns if the edge TTL is changed while the upper tier keeps a longer TTL. The edges then fetch
+/// old values from the upper tier, so a shorter edge TTL has little effect.
+///
+/// The change shows between the cases, or against a preset: `changes_only_edge` says so for the
+/// index of a case and the name of a namespace.
+pub(crate) fn limiting_upper_ttls(
+    cases: &[Case],
+    changes_only_edge: impl Fn(usize, &str) -> bool,
+) -> Vec<String> {
+    let mut by_namespace: IndexMap<&str, Vec<TierTtls>> = IndexMap::new();
+    let mut left_by_preset = BTreeMap::new();
+    for (index, case) in cases.iter().enumerate() {
+        for namespace in &case.namespaces {
+            let Some(ttls) = TierTtls::of(namespace) else {
+                continue;
+            };
+            let name = namespace.name.as_str();
+            if ttls.edge < ttls.upper && changes_only_edge(index, name) {
+                left_by_preset.insert(name, ttls.upper);
+            }
+            by_namespace.entry(name).or_default().push(ttls);
+        }
+    }
 
     let mut warnings = Vec::new();
-    let with_upper_tier = first_case
-        .namespaces
-        .iter()
-        .filter(|namespace| namespace.upper.is_some());
-    for Namespace { name, .. } in with_upper_tier {
-        if let Some(upper_ttl) = limiting_upper_ttl(cases, name) {
-            warnings.push(format!(
-                "the upper tier's TTL of {upper_ttl} limits the effect of shorter edge TTLs on \
-                 `{name}`; to change both: [sweep] ttl = {{ keys = \
-                 [\"namespace.{name}.cache.edge.ttl\", \"namespace.{name}.cache.upper.ttl\"], \
-                 values = […] }}"
-            ));
-        }
+    for (name, ttls) in by_namespace {
+        let (upper_ttl, advice) = if let Some(&ttl) = left_by_preset.get(name) {
+            (
+                ttl,
+                format!("shorten it too; in options, `{name}.ttl` changes equal TTLs together"),
+            )
+        } else if let Some(ttl) = fixed_upper_ttl(&ttls) {
+            let cache = format!("namespace.{name}.cache");
+            let keys = format!(r#"["{cache}.edge.ttl", "{cache}.upper.ttl"]"#);
+            (
+                ttl,
+                format!("to change both: [sweep] ttl = {{ keys = {keys}, values = […] }}"),
+            )
+        } else {
+            continue;
+        };
+
+        warnings.push(format!(
+            "the upper tier's TTL of {upper_ttl} limits the effect of shorter edge TTLs on \
+             `{name}`; {advice}"
+        ));
     }
     warnings
 }
 
-fn limiting_upper_ttl(cases: &[Case], name: &str) -> Option<Span> {
-    let mut ttls_by_case = Vec::new();
-    for case in cases {
-        let namespace = case
-            .namespaces
-            .iter()
-            .find(|namespace| namespace.name == name)?;
-        ttls_by_case.push(TierTtls::of(namespace)?);
-    }
+/// The upper TTL of all cases, if their edge TTLs differ and one of them is shorter.
+fn fixed_upper_ttl(ttls_by_case: &[TierTtls]) -> Option<Span> {
     let first = ttls_by_case.first()?;
 
     let edge_varies = ttls_by_case.iter().any(|ttls| ttls.edge != first.edge);
