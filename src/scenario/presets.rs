@@ -28,6 +28,21 @@ impl Preset {
     }
 }
 
+/// The services that place their replicas themselves. Customers can at most give a hint or a
+/// jurisdiction.
+pub(crate) const PLACED_BY_VENDOR: [&str; 10] = [
+    "alibaba-esa",
+    "cloudfront-kvs",
+    "d1-replicas",
+    "durable-objects",
+    "fastly-kv",
+    "gcore-fastedge",
+    "kv-outage-2025-06-12",
+    "vercel-edge-config",
+    "workers-kv",
+    "workers-kv-instant",
+];
+
 /// Defines `PRESETS` from names, titles and descriptions. Each text is the file
 /// `presets/NAME.toml`.
 macro_rules! presets {

@@ -73,7 +73,7 @@ pub(super) fn facts(wording: &Wording, cases: &[&Case], extent: Extent) -> Vec<F
     let mut facts = vec![Fact::new("Users", users(wording, cases))];
     facts.extend(flows(cases).into_iter().map(|text| Fact::new("Flow", text)));
     if wording.names.kind() == CaseKind::System && regions_differ(cases) {
-        let text = "the regions differ, which affects latency; see --regions";
+        let text = "the regions differ; --regions aligns them as far as each system allows";
         facts.push(Fact::new("Store", text.to_owned()));
     } else {
         facts.push(Fact::new("Store", common_store(cases)));
@@ -690,7 +690,7 @@ fn unequal_regions(wording: &Wording, cases: &[&Case]) -> Option<String> {
     Some(if fewest == most {
         "the systems are in different regions, which affects latency.".to_owned()
     } else {
-        format!("the systems run in {fewest} to {most} different places, which affects latency.")
+        format!("one system runs in {most} places, another in {fewest}, which affects latency.")
     })
 }
 

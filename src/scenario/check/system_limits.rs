@@ -21,6 +21,15 @@ pub struct ExceededLimit {
 
 /// The published limits of its system that a namespace exceeds; empty if the scenario names none.
 pub fn exceeded_limits(case: &Case, index: NamespaceIx) -> Vec<ExceededLimit> {
+    if case.namespaces.len() == 1 {
+        return describe_excesses(case, index, "");
+    }
+    let name = &case.namespaces[index].name;
+    describe_excesses(case, index, &format!(" in \"{name}\""))
+}
+
+/// In each text, `scope` follows the value of the scenario.
+fn describe_excesses(case: &Case, index: NamespaceIx, scope: &str) -> Vec<ExceededLimit> {
     let namespace = &case.namespaces[index];
     let Some(limits) = &namespace.limits else {
         return Vec::new();
@@ -39,7 +48,10 @@ pub fn exceeded_limits(case: &Case, index: NamespaceIx) -> Vec<ExceededLimit> {
     {
         let data = format_bytes(data);
         let limit = format_bytes(limit);
-        report("data", format!("{data} of values; the limit is {limit}"));
+        report(
+            "data",
+            format!("{data} of values{scope}; the limit is {limit}"),
+        );
     }
 
     let largest_value = namespace.catalogue.largest_size();
@@ -48,13 +60,16 @@ pub fn exceeded_limits(case: &Case, index: NamespaceIx) -> Vec<ExceededLimit> {
     {
         let size = format_bytes(largest_value);
         let limit = format_bytes(limit);
-        report("value", format!("values of {size}; the limit is {limit}"));
+        report(
+            "value",
+            format!("values of {size}{scope}; the limit is {limit}"),
+        );
     }
 
     if let Some(limit) = limits.keys
         && keys as u64 > limit
     {
-        report("keys", format!("{keys} keys; the limit is {limit}"));
+        report("keys", format!("{keys} keys{scope}; the limit is {limit}"));
     }
 
     if let Some(limit) = limits.writes.map(Rate::as_per_second) {
@@ -62,7 +77,7 @@ pub fn exceeded_limits(case: &Case, index: NamespaceIx) -> Vec<ExceededLimit> {
         if writes > limit {
             report(
                 "writes",
-                format!("{writes:.0} writes/s; the limit is {limit:.0}/s"),
+                format!("{writes:.0} writes/s{scope}; the limit is {limit:.0}/s"),
             );
         }
     }
@@ -70,7 +85,7 @@ pub fn exceeded_limits(case: &Case, index: NamespaceIx) -> Vec<ExceededLimit> {
     if let Some(minimum) = limits.min_ttl
         && let Some(ttl) = ttl_below(case, index, minimum)
     {
-        report("min_ttl", format!("{ttl}; the minimum is {minimum}"));
+        report("min_ttl", format!("{ttl}{scope}; the minimum is {minimum}"));
     }
 
     if let Some(minimum) = limits.min_expiry
@@ -78,7 +93,10 @@ pub fn exceeded_limits(case: &Case, index: NamespaceIx) -> Vec<ExceededLimit> {
             .clients(index)
             .find_map(|clients| expiry_below(clients, minimum))
     {
-        report("min_expiry", format!("{expiry}; the minimum is {minimum}"));
+        report(
+            "min_expiry",
+            format!("{expiry}{scope}; the minimum is {minimum}"),
+        );
     }
 
     exceeded
@@ -142,7 +160,7 @@ pub(crate) fn beyond_limits(case: &Case) -> Vec<Warning> {
     let mut warnings = Vec::new();
     for (position, Namespace { name, .. }) in case.namespaces.iter().enumerate() {
         let index = NamespaceIx::from_position(position);
-        for ExceededLimit { key, text, source } in exceeded_limits(case, index) {
+        for ExceededLimit { key, text, source } in describe_excesses(case, index, "") {
             warnings.push(Warning {
                 subject: format!("{key} of {name} in {source}"),
                 text: format!("beyond a limit of the system: `{name}` has {text} ({source})"),

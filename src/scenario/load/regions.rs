@@ -8,14 +8,16 @@
 
 use std::collections::BTreeMap;
 
+use indexmap::IndexMap;
 use itertools::Itertools;
 
 use edgelag_core::base::geography::{Area, Coordinates, great_circle_km};
 use edgelag_core::model::topology;
 
-use super::base::CHOICES;
+use super::base::{CHOICES, PRESET_PREFIX};
 use super::sweep::swept_paths;
 use super::workloads::quoted_keys;
+use crate::presets::PLACED_BY_VENDOR;
 use crate::text::{Diagnostic, Diagnostics, Document, Node, SourceRange, Value, quoted};
 
 /// Replicas within this distance are zones of one region.
@@ -43,8 +45,8 @@ struct Place {
 }
 
 /// Moves the replicas of all namespaces to the places in `list`, which are separated by commas.
-/// Returns a note on each namespace that does not get replicas in exactly these places, and on
-/// each that a vendor runs.
+/// Returns notes on the namespaces that do not get replicas in exactly these places, and on a
+/// service whose customers cannot choose them.
 pub(super) fn move_replicas(
     document: &mut Document,
     origin: &str,
@@ -58,21 +60,47 @@ pub(super) fn move_replicas(
         return Err(Diagnostic::new_with_help(message, list.place, help).into());
     }
 
+    let namespaces = quoted_keys(document, "namespace");
+    let mut notes = Vec::new();
+    if namespaces
+        .iter()
+        .any(|name| is_placed_by_vendor(name, document))
+    {
+        notes.push("the vendor chooses the regions, so yours are hypothetical".to_owned());
+    }
+
     let mut mover = Mover {
         document,
         places: &places,
         option: list.place,
-        notes: Vec::new(),
+        remarks: IndexMap::new(),
     };
     let mut all_successors = Successors::new();
-    for namespace in quoted_keys(mover.document, "namespace") {
-        for (old, new) in mover.move_namespace(&namespace)? {
+    for namespace in &namespaces {
+        for (old, new) in mover.move_namespace(namespace)? {
             all_successors.entry(old).or_default().extend(new);
         }
     }
     mover.move_sites_and_links(&all_successors)?;
     mover.remove_unused_locations(&all_successors);
-    Ok(mover.notes)
+
+    for (remark, subjects) in mover.remarks {
+        if subjects.len() > 1 && subjects == namespaces {
+            notes.push(format!("each namespace {remark}"));
+        } else {
+            notes.extend(subjects.iter().map(|name| format!("`{name}` {remark}")));
+        }
+    }
+    Ok(notes)
+}
+
+fn is_placed_by_vendor(namespace: &str, document: &Document) -> bool {
+    // Every service has this key, and users seldom change it, so its source names the preset.
+    document
+        .get(&format!("namespace.{namespace}.limits.adjustable"))
+        .and_then(|adjustable| document.sources().locate(&adjustable.place))
+        .and_then(|source| source.name.strip_prefix(PRESET_PREFIX))
+        .is_some_and(|preset| PLACED_BY_VENDOR.contains(&preset))
 }
 
 fn is_replicas(path: &[String]) -> bool {
@@ -123,7 +151,8 @@ struct Mover<'a> {
     places: &'a [Place],
     /// Where the option is written. All new values come from there.
     option: SourceRange,
-    notes: Vec<String>,
+    /// Notes without their subject, each with the namespaces that it is about.
+    remarks: IndexMap<String, Vec<String>>,
 }
 
 impl Mover<'_> {
@@ -137,19 +166,11 @@ impl Mover<'_> {
 
         let regions = self.regions(&replicas, &policy_path);
         if regions.is_empty() {
-            self.notes.push(format!(
-                "the replicas of `{namespace}` cannot be moved: they are not listed by place"
-            ));
+            self.remark(
+                namespace,
+                "cannot be moved: its replicas are not listed by place",
+            );
             return Ok(Successors::new());
-        }
-
-        // Presets say that a vendor runs a store, but not whether its customers choose the regions.
-        let adjustable = format!("namespace.{namespace}.limits.adjustable");
-        if self.document.get(&adjustable).is_some() {
-            self.notes.push(format!(
-                "a vendor runs `{namespace}`: these regions are hypothetical unless its customers \
-                 can choose them"
-            ));
         }
 
         let mut places = self.places;
@@ -162,16 +183,15 @@ impl Mover<'_> {
             regions.len() == 1 && (replicas.len() > 1 || is_origin || !groups.is_empty());
         if is_central && places.len() > 1 {
             places = &places[..1];
-            self.notes.push(format!(
-                "`{namespace}` is stored in one region, so it moves to {} only",
-                places[0].name
-            ));
+            let only = &places[0].name;
+            self.remark(
+                namespace,
+                &format!("is stored in one region, so it moves to {only} only"),
+            );
         }
         if !groups.is_empty() {
-            self.notes.push(format!(
-                "`{namespace}` also keeps its replicas at `{}`",
-                groups.join("`, `")
-            ));
+            let groups = groups.join("`, `");
+            self.remark(namespace, &format!("also keeps its replicas at `{groups}`"));
         }
 
         let mut successors: Successors = replicas
@@ -201,6 +221,11 @@ impl Mover<'_> {
         self.move_outages(namespace, &successors)?;
         self.set(&replicas_path, self.list(&[new_replicas, groups].concat()))?;
         Ok(successors)
+    }
+
+    fn remark(&mut self, namespace: &str, remark: &str) {
+        let subjects = self.remarks.entry(remark.to_owned()).or_default();
+        subjects.push(namespace.to_owned());
     }
 
     /// Groups replicas into regions. The leader is the first replica of the first region.
@@ -408,7 +433,7 @@ impl Mover<'_> {
     /// Removes the own locations that only had old replicas.
     fn remove_unused_locations(&mut self, successors: &Successors) {
         for old in successors.keys() {
-            if !mentions(self.document.root(), old) {
+            if !self.document.root().mentions(old) {
                 self.document
                     .take(&format!("locations.own.{}", quoted(old)));
             }
@@ -499,14 +524,4 @@ fn renamed(names: &[String], successors: &Successors) -> Vec<String> {
         }
     }
     new_names.into_iter().unique().cloned().collect()
-}
-
-/// Whether any value at or below the node is this name.
-fn mentions(node: &Node, name: &str) -> bool {
-    match &node.value {
-        Value::String(text) => text == name,
-        Value::Array(items) => items.iter().any(|item| mentions(item, name)),
-        Value::Table(table) => table.iter().any(|entry| mentions(&entry.node, name)),
-        _ => false,
-    }
 }

@@ -1,5 +1,7 @@
 //! Applies settings to all sides of a comparison. `--vary` makes a variant of each side and value.
 
+use indexmap::IndexMap;
+
 use super::comparison::{VariantDraft, add_variant_help};
 use super::settings::{MissingKey, Setting, SettingKind, apply_settings, apply_settings_with};
 use super::sweep::Sweep;
@@ -58,16 +60,23 @@ fn apply_to_each(
     notes: &mut Vec<String>,
 ) -> Result<(), LoadError> {
     let mut skipped = Vec::new();
+    let mut drafts_by_note: IndexMap<String, Vec<String>> = IndexMap::new();
     for draft in drafts.iter_mut() {
         let applied = apply_settings_with(&mut draft.document, settings, MissingKey::Skip)?;
-        let name = &draft.name;
-        notes.extend(
-            applied
-                .notes
-                .iter()
-                .map(|note| format!("in `{name}`, {note}")),
-        );
+        for note in applied.notes {
+            let names = drafts_by_note.entry(note).or_default();
+            names.push(format!("`{}`", draft.name));
+        }
         skipped.push(applied.skipped);
+    }
+
+    for (note, mut names) in drafts_by_note {
+        let last = names.pop().expect("each note comes from a draft");
+        if names.is_empty() {
+            notes.push(format!("in {last}, {note}"));
+        } else {
+            notes.push(format!("in {} and {last}, {note}", names.join(", ")));
+        }
     }
 
     for setting in settings {
