@@ -1,5 +1,7 @@
 //! What a run changes in its scenario: the options that the library and the command share.
 
+use std::path::Path;
+
 use serde::{Deserialize, Serialize};
 
 use edgelag_report::{seed_and_trials, shell_quote};
@@ -74,8 +76,15 @@ impl Edits {
     /// another name, so that their folder does not replace that of the scenario's own results.
     pub fn results_name(&self, name: &str) -> String {
         let mut name = name.to_owned();
-        if !self.on.is_empty() {
-            name.push_str("-on-systems");
+        match &self.on[..] {
+            [] => {}
+            // A closer look at one system must not replace the comparison that led to it.
+            [system] => {
+                let path = Path::new(system.trim_start_matches("preset:"));
+                name.push_str("-on-");
+                name.push_str(&path.file_stem().unwrap_or_default().to_string_lossy());
+            }
+            _ => name.push_str("-on-systems"),
         }
         if !self.vary.is_empty() {
             name.push_str("-varied");
