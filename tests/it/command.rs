@@ -1,5 +1,6 @@
 //! The command line: exit codes, streams and the results folder.
 
+mod namespaces;
 mod options;
 mod replacing;
 mod results;

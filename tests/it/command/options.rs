@@ -6,7 +6,7 @@ use snapbox::str;
 
 use crate::edgelag::{Folder, SMALL};
 
-fn loaded(text: &str, settings: &[Setting]) -> Result<Scenario, String> {
+pub(super) fn loaded(text: &str, settings: &[Setting]) -> Result<Scenario, String> {
     let no_files = |_: &str| Err("there are no files".to_owned());
     load("s.toml", text.as_bytes(), settings, &no_files).map_err(|error| error.to_string())
 }
@@ -17,17 +17,17 @@ fn on_preset(preset: &str, settings: &[Setting]) -> Scenario {
 }
 
 /// The value at a path in a case, as TOML.
-fn value(scenario: &Scenario, case: usize, path: &str) -> String {
+pub(super) fn value(scenario: &Scenario, case: usize, path: &str) -> String {
     let value = scenario.single_case(case, 0).toml_at(path);
     value.unwrap_or_else(|| panic!("{path} is missing"))
 }
 
-fn labels(scenario: &Scenario) -> Vec<&str> {
+pub(super) fn labels(scenario: &Scenario) -> Vec<&str> {
     let cases = scenario.cases.iter();
     cases.map(|case| case.label.as_str()).collect()
 }
 
-fn regions(places: &str) -> Setting {
+pub(super) fn regions(places: &str) -> Setting {
     Setting::regions(&[places.to_owned()])
 }
 

@@ -1,0 +1,211 @@
+//! A workload with several namespaces, on presets and with options.
+
+use edgelag_scenario::{Scenario, Setting, presets};
+
+use super::options::{labels, loaded, regions, value};
+use crate::edgelag::Folder;
+
+/// A workload without a store. The text ends in the table of a client.
+const SHOP: &str = r#"
+horizon = "5min"
+trials = 2
+[namespace.flags]
+keys.count = 40
+[namespace.settings]
+keys = { count = 2000, size = "10kB" }
+[client.storefront]
+at = "FRA"
+namespace = "flags"
+reads = "6/s"
+[client.shoppers]
+at = ["FRA", "NRT"]
+namespace = "settings"
+reads = "2/s"
+writes = "1/s"
+"#;
+
+fn extending(preset: &str) -> String {
+    format!("extends = 'preset:{preset}'{SHOP}")
+}
+
+fn on(systems: &[&str]) -> Setting {
+    Setting::from_set(format!("compare.systems={systems:?}"))
+}
+
+fn clients(scenario: &Scenario) -> Vec<&str> {
+    let populations = scenario.cases[0].populations.iter();
+    populations.map(|clients| clients.name.as_str()).collect()
+}
+
+#[test]
+fn own_namespaces_get_the_store_of_a_preset_without_its_example() {
+    for preset in presets() {
+        let name = preset.name;
+        let plain = loaded(&format!("extends = 'preset:{name}'"), &[]).unwrap();
+        let text = extending(name).replace("horizon = \"5min\"", "");
+        let scenario = loaded(&text, &[]).unwrap_or_else(|error| panic!("{name}: {error}"));
+
+        assert_eq!(clients(&scenario), ["storefront", "shoppers"], "{name}");
+        assert_eq!(scenario.cases[0].namespaces.len(), 2, "{name}");
+        for key in ["replicas", "replication", "cache", "price", "outages"] {
+            assert_eq!(
+                scenario
+                    .single_case(0, 0)
+                    .toml_at(&format!("namespace.flags.{key}")),
+                plain
+                    .single_case(0, 0)
+                    .toml_at(&format!("namespace.kv.{key}")),
+                "{name}"
+            );
+        }
+    }
+
+    let elsewhere = loaded(&extending("workers-kv"), &[on(&["etcd"])]).unwrap();
+    assert_eq!(clients(&elsewhere), ["storefront", "shoppers"]);
+}
+
+#[test]
+fn own_sessions_get_the_token_of_the_preset() {
+    let scenario = loaded(&(extending("d1-replicas") + "sessions.users = 9"), &[]).unwrap();
+    assert_eq!(
+        value(&scenario, 0, "client.shoppers.token.when_behind"),
+        "\"wait\""
+    );
+}
+
+#[test]
+fn clients_of_a_preset_that_stay_are_announced() {
+    let text = extending("workers-kv").replace("flags", "kv");
+    for settings in [&[][..], &[on(&["etcd", "riak"])]] {
+        let scenario = loaded(&text, settings).unwrap();
+        assert!(clients(&scenario).contains(&"users"));
+        assert_eq!(
+            scenario.notes,
+            [
+                "the preset's clients `users` run beside yours; to remove them: \
+                 --set client.users=off"
+            ]
+        );
+    }
+
+    let scenario = loaded(&text, &[Setting::from_set("client.users=off")]).unwrap();
+    assert_eq!(clients(&scenario), ["storefront", "shoppers"]);
+    assert!(scenario.notes.is_empty());
+}
+
+#[test]
+fn a_short_key_changes_all_namespaces_or_the_one_that_it_names() {
+    for (key, of_settings) in [("ttl", "\"30s\""), ("flags.ttl", "\"60s\"")] {
+        let vary = Setting::vary(format!("{key}=30s,90s"));
+        let scenario = loaded(SHOP, &[vary, on(&["workers-kv", "etcd"])]).unwrap();
+        assert_eq!(
+            labels(&scenario),
+            ["workers-kv ttl=30s", "workers-kv ttl=90s", "etcd"]
+        );
+
+        for tier in ["edge", "upper"] {
+            let ttl = |name| value(&scenario, 0, &format!("namespace.{name}.cache.{tier}.ttl"));
+            assert_eq!([ttl("flags"), ttl("settings")], ["\"30s\"", of_settings]);
+        }
+    }
+}
+
+#[test]
+fn a_short_key_that_is_unclear_is_an_error() {
+    for (assignments, expected) in [
+        (&["flags.ttl=30s", "ttl=40s"][..], "4 keys end with `ttl`"),
+        (&["flags.replcas=1"], "did you mean `replicas`?"),
+        (
+            &["flags.stale_if_error=1s"],
+            "`namespace.flags.cache.edge.stale_if_error`",
+        ),
+    ] {
+        let settings: Vec<Setting> = assignments.iter().copied().map(Setting::from_set).collect();
+        let error = loaded(&extending("workers-kv"), &settings).unwrap_err();
+        assert!(error.contains(expected), "{error}");
+    }
+}
+
+#[test]
+fn an_edge_ttl_says_which_cache_it_adds_and_which_it_leaves() {
+    const KEY: &str = "namespace.flags.cache.edge.ttl";
+
+    for setting in [
+        Setting::vary(format!("{KEY}=30s,60s")),
+        Setting::from_set(format!("{KEY}=30s")),
+    ] {
+        let note = format!(
+            "`dynamodb-mrec` has no edge cache; {} adds one, whose cost is not included",
+            setting.origin
+        );
+        let scenario = loaded(SHOP, &[setting, on(&["dynamodb-mrec", "workers-kv"])]).unwrap();
+        assert_eq!(scenario.notes, [note]);
+
+        let warnings = scenario.warnings().join("\n");
+        assert_eq!(
+            warnings.matches("upper tier's TTL").count(),
+            1,
+            "{warnings}"
+        );
+    }
+}
+
+#[test]
+fn notes_on_regions_are_not_repeated() {
+    let systems = on(&["workers-kv", "dynamodb-mrec", "cloudfront-kvs"]);
+    assert_eq!(
+        loaded(SHOP, &[regions("FRA,NRT"), systems]).unwrap().notes,
+        [
+            "in `workers-kv` and `cloudfront-kvs`, the vendor chooses the regions, so yours are \
+             hypothetical",
+            "in `cloudfront-kvs`, each namespace is stored in one region, so it moves to FRA only",
+            "in `cloudfront-kvs`, each namespace also keeps its replicas at `edges`",
+        ]
+    );
+}
+
+#[test]
+fn a_natural_guess_gets_one_error_with_the_right_form() {
+    for (guess, form) in [
+        (
+            "require=['flags.stale_for < 30s']",
+            r#"`stale_for{namespace="flags"}`"#,
+        ),
+        (
+            "minimise=flags.read.p99",
+            r#"`read.p99{namespace="flags"}`"#,
+        ),
+        ("shoppers.at={ FRA = 3, NRT = 1 }", r#"at = ["FRA", "NRT"]"#),
+        ("shoppers.weights={ FRA = 3, NRT = 1 }", "weights.each ="),
+        ("shoppers.at=us-east-1", "`aws:us-east-1`"),
+    ] {
+        let error = loaded(&extending("etcd"), &[Setting::from_set(guess)]).unwrap_err();
+        assert_eq!(error.matches("error:").count(), 1, "{error}");
+        assert!(error.contains(form), "{error}");
+    }
+}
+
+#[test]
+fn an_exceeded_limit_names_its_namespace() {
+    let folder = Folder::empty().file("shop.toml", SHOP);
+    let answer = folder
+        .edgelag("run shop.toml --on etcd,cloudfront-kvs")
+        .run()
+        .stdout();
+    assert!(
+        answer.contains(r#"20 MB of values in "settings""#),
+        "{answer}"
+    );
+}
+
+#[test]
+fn one_system_does_not_replace_the_results_of_a_comparison() {
+    let folder = Folder::empty().file("shop.toml", SHOP);
+    for systems in ["etcd,riak", "preset:etcd"] {
+        folder
+            .edgelag(&format!("run shop.toml --on {systems}"))
+            .run()
+            .exits(0);
+    }
+    assert_eq!(folder.names("results"), ["shop-on-etcd", "shop-on-systems"]);
+}
