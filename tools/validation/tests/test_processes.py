@@ -55,7 +55,10 @@ class Interruption(unittest.TestCase):
                     [sys.executable, VALIDATE, "redis-replica"],
                     stdout=subprocess.DEVNULL,
                     stderr=subprocess.DEVNULL,
+                    # A shell's background jobs ignore SIGINT, and their children inherit that.
+                    preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL),
                 )
+                self.addCleanup(run.kill)
                 # A process that removes the folder, two stores and a relay.
                 self.assertTrue(wait_until(lambda: len(descendants(run.pid)) >= 4))
                 started = descendants(run.pid)
