@@ -586,11 +586,16 @@ fn long_traces_are_replayed_from_their_file() {
             trace.push('\n');
         }
 
-        let text = world(r#"trace = { file = "t.csv", start = "9" }"#);
+        // Only rows in memory can be spread.
+        let text = world(r#"trace = { file = "t.csv", start = "9", resolution = "0s" }"#);
         let in_memory = records(&load_with_file(&text, &trace));
         let from_file = records(&without_rows(load_with_file(&text, &trace)));
         assert!(in_memory.len() > 100_000, "{columns}");
         assert!(in_memory == from_file, "{columns}");
+
+        let rounded = without_rows(load_with_file(&world(TRACE), &trace));
+        let warnings = rounded.warnings().concat();
+        assert!(warnings.contains("distorts short staleness"), "{warnings}");
     }
 }
 

@@ -187,7 +187,7 @@ fn read_trace(
 
     check_rows(&rows, &tally, request)?;
 
-    let coarse_seconds = spread_rounded_times(&mut tally, request);
+    let coarse_seconds = spread_rounded_times(&mut tally.replayed, request);
     let kept_rows = finish_rows(tally.replayed, tally.counts.rows, rows.sha256(), request)?;
     let trace = Trace {
         file: file.to_owned(),
@@ -412,17 +412,16 @@ fn finish_rows(
 ///
 /// Otherwise reads would begin at the very moment of a write. Replicas would seem staler than they
 /// are if writes commit at once, and fresher if writes take time.
-fn spread_rounded_times(tally: &mut RowTally, request: &TraceRequest) -> Option<u64> {
-    let fits_in_memory = tally.counts.rows <= COMPACT_TRACE_ROWS as u64;
-    if request.reader.resolution().is_some() || !fits_in_memory {
+fn spread_rounded_times(rows: &mut CompactRows, request: &TraceRequest) -> Option<u64> {
+    if request.reader.resolution().is_some() {
         return None;
     }
 
     for seconds in COMMON_RESOLUTIONS {
         let recorded = Span::from_nanos(seconds * 1_000_000_000);
         let period = request.reader.to_simulated_span(recorded);
-        if tally.replayed.looks_rounded_to(period) {
-            tally.replayed.spread(period, request.horizon);
+        if rows.looks_rounded_to(period) {
+            rows.spread(period, request.horizon);
             return Some(seconds);
         }
     }

@@ -28,9 +28,15 @@ pub(crate) fn trace_warnings(clients: &str, trace: &Trace, horizon: Time) -> Vec
     }
 
     if let Some(seconds) = trace.coarse_seconds {
+        let consequence = if trace.rows.is_some() {
+            "so rows with the same time are spread evenly; if the times are exact, set \
+             resolution = \"0s\" in `trace`"
+        } else {
+            "which distorts short staleness; set a shorter horizon, so that the rows fit into \
+             memory and can be spread"
+        };
         warnings.push(format!(
-            "all times in `{file}` are multiples of {seconds} s, so rows with the same time are \
-             spread over {seconds} s; if the times are exact, set resolution = \"0s\" in `trace`"
+            "all times in `{file}` are multiples of {seconds} s, {consequence}"
         ));
     }
 
