@@ -1,6 +1,6 @@
 //! Values that are within their limit only because the run never put them to the test.
 
-use edgelag_core::base::Span;
+use edgelag_core::base::{NamespaceIx, Span};
 use edgelag_core::case::{
     Figure, Goal, Measure, MetricName, Namespace, Operator, Period, Phase, Selection, Stage, Stat,
     Timing,
@@ -8,6 +8,7 @@ use edgelag_core::case::{
 use edgelag_core::model::workload::OpKind;
 
 use super::figures::{FigureValue, Figures, Lack};
+use super::unseen_staleness::staleness_of_longer_run;
 use crate::scope::Scope;
 
 /// What the run lacks to test a goal in the namespace of `value`; `None` if it tests the goal.
@@ -72,11 +73,29 @@ pub(super) fn time_needed(goal: &Goal, value: &FigureValue, figures: &Figures) -
         return Some(Span::from_millis_f64(slowest * 1e3));
     }
 
+    if longer_run_may_be_too_stale(goal, value, figures) {
+        return Some(measured);
+    }
+
     // That no read was stale says little while old values are still waiting to be read.
     if forbids_stale_reads(goal) && max_staleness(namespace, figures)?.outlasts_run() {
         return Some(measured);
     }
     None
+}
+
+/// Whether the goal limits the max staleness to less than further writes may well reach.
+fn longer_run_may_be_too_stale(goal: &Goal, value: &FigureValue, figures: &Figures) -> bool {
+    if goal.selection.figure != Figure::MAX_STALENESS {
+        return false;
+    }
+    let Some(index) = namespace_index(value, figures) else {
+        return false;
+    };
+
+    let location = value.location.as_deref();
+    let possible = staleness_of_longer_run(figures.case(), index, location, value.estimate.trials);
+    !goal.allows(possible.as_secs_f64().max(value.value()))
 }
 
 /// Whether the goal allows no stale read, but the traffic that a sample leaves out may have one.
@@ -119,12 +138,14 @@ pub(super) fn unreached_keep(figure: Figure, client: &str, figures: &Figures) ->
 }
 
 fn namespace_of<'a>(value: &FigureValue, figures: &Figures<'a>) -> Option<&'a Namespace> {
+    Some(&figures.case().namespaces[namespace_index(value, figures)?])
+}
+
+fn namespace_index(value: &FigureValue, figures: &Figures) -> Option<NamespaceIx> {
     let name = value.namespace.as_deref()?;
-    figures
-        .case()
-        .namespaces
-        .iter()
-        .find(|namespace| namespace.name == name)
+    let namespaces = &figures.case().namespaces;
+    let position = namespaces.iter().position(|it| it.name == name)?;
+    Some(NamespaceIx::from_position(position))
 }
 
 /// `None` if nothing was written.

@@ -39,6 +39,17 @@ pub(super) fn has_longer_ttl(
     reader: LocationIx,
     longest: Span,
 ) -> bool {
+    let ttl = longest_ttl(case, namespace, reader);
+    is_clearly_longer(ttl.as_nanos(), (longest + TIME_TO_COMMIT).as_nanos())
+}
+
+/// For how long a cache of `reader` keeps an old value at least, once a write meets a new entry.
+pub(crate) fn staleness_by_ttl(case: &Case, namespace: &Namespace, reader: LocationIx) -> Span {
+    let ttl = longest_ttl(case, namespace, reader);
+    Span::from_nanos(ttl.as_nanos().saturating_sub(TIME_TO_COMMIT.as_nanos()))
+}
+
+fn longest_ttl(case: &Case, namespace: &Namespace, reader: LocationIx) -> Span {
     let mut ttl = Span::ZERO;
     for tier in Tier::ALL {
         if let Some(rules) = namespace.tier(tier)
@@ -48,8 +59,7 @@ pub(super) fn has_longer_ttl(
             ttl = ttl.max(time_until_removal(rules).min(by_front));
         }
     }
-
-    is_clearly_longer(ttl.as_nanos(), (longest + TIME_TO_COMMIT).as_nanos())
+    ttl
 }
 
 /// How long an old value may wait for the end of its TTL, for a poll, or for a purge to be sent.
