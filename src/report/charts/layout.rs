@@ -30,6 +30,8 @@ pub(super) struct Spot {
     pub(super) right: i32,
     /// Pixels down, to the middle of the label.
     pub(super) down: i32,
+    /// Pixels by which a centred label is moved to the right. It must still reach over its mark.
+    shift: i32,
 }
 
 /// What a picture already has.
@@ -97,6 +99,9 @@ impl Frame {
 impl Spot {
     pub(super) const HERE: Spot = Spot::new(0, 0);
 
+    /// From this many pixels above or below its mark, a label needs a line to it.
+    pub(super) const FAR_DOWN: i32 = 45;
+
     /// Around a dot on a curve, the best first.
     pub(super) const AROUND: [Spot; 13] = [
         Spot::new(0, -17),
@@ -115,7 +120,20 @@ impl Spot {
     ];
 
     pub(super) const fn new(right: i32, down: i32) -> Spot {
-        Spot { right, down }
+        Spot {
+            right,
+            down,
+            shift: 0,
+        }
+    }
+
+    /// Straight above or below the mark, but not centred on it.
+    pub(super) const fn shifted(shift: i32, down: i32) -> Spot {
+        Spot {
+            right: 0,
+            down,
+            shift,
+        }
     }
 
     /// In pixels, along the axes.
@@ -124,7 +142,7 @@ impl Spot {
     }
 
     pub(super) fn seen_from(self, (x, y): Point) -> Point {
-        (x + self.right * PX, y + self.down * PX)
+        (x + (self.right + self.shift) * PX, y + self.down * PX)
     }
 
     /// A label extends away from what it names.
@@ -140,10 +158,13 @@ impl Spot {
     pub(super) fn leader_end(self, mark: Point) -> Option<Point> {
         const FAR: i32 = 20;
 
-        if self.right.abs() < FAR {
+        let before_label = if self.right.abs() >= FAR {
+            Spot::new(self.right - 2 * self.right.signum(), self.down)
+        } else if self.down.abs() >= Spot::FAR_DOWN {
+            Spot::new(0, self.down - LINE / PX / 2 * self.down.signum())
+        } else {
             return None;
-        }
-        let before_label = Spot::new(self.right - 2 * self.right.signum(), self.down);
+        };
         Some(before_label.seen_from(mark))
     }
 
@@ -221,6 +242,10 @@ impl Layout {
     }
 
     fn is_free(&self, mark: Point, spot: Spot, width: i32) -> bool {
+        if spot.shift.abs() * PX > width / 2 {
+            return false;
+        }
+
         let frame = spot.frame(mark, width);
         let mut taken = self.texts.iter().chain(&self.marks);
         if !self.bounds.contains(frame) || taken.any(|other| other.overlaps(frame)) {

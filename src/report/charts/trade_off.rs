@@ -119,6 +119,10 @@ impl Draw for TradeOff {
             canvas
                 .area
                 .draw(&Circle::new(name.dot, 5 * PX, case.tone.colour().filled()))?;
+            if case.is_lower_bound() {
+                let hole = Circle::new(name.dot, 3 * PX, PAPER.filled());
+                canvas.area.draw(&hole)?;
+            }
         }
         Ok(())
     }
@@ -214,6 +218,11 @@ impl Dimension {
 }
 
 impl NamedDot {
+    /// Whether its true place may be further right or further up. It is then drawn as a ring.
+    pub(crate) fn is_lower_bound(&self) -> bool {
+        self.x.is_at_least || self.y.is_at_least
+    }
+
     fn name_at(&self, dot: Point) -> Name {
         let font = if self.stands_out {
             Font::bold(INK)
@@ -281,6 +290,14 @@ fn spots() -> Vec<Spot> {
     }
 
     further.sort_by_key(|spot| spot.distance());
+
+    // Between an axis and a limit, a long name may fit only straight above or below its dot.
+    for distance in (Spot::FAR_DOWN..=126).step_by(9) {
+        for down in [-distance, distance] {
+            further.extend([0, 30, -30, 60, -60, 90, -90].map(|shift| Spot::shifted(shift, down)));
+            further.push(Spot::new(-84, down));
+        }
+    }
     [&BESIDE[..], &further].concat()
 }
 

@@ -185,14 +185,20 @@ fn subtitle(source: &Source, dots: &[NamedDot], bold_means: &str) -> String {
     if dots.iter().any(|dot| dot.is_rejected) {
         hints.push("Grey: rejected; the table says why.".to_owned());
     }
+    if dots.iter().any(|dot| dot.tone == Tone::Old) {
+        hints.push("Orange: reads can be stale.".to_owned());
+    }
     if dots.iter().any(|dot| dot.tone == Tone::New) {
         hints.push("Blue: no old value was seen.".to_owned());
+    }
+    if dots.iter().any(NamedDot::is_lower_bound) {
+        hints.push("Ring: the true value may be higher.".to_owned());
     }
 
     let left_out = source.run.decision.profiles.len() - dots.len();
     if left_out > 0 {
         hints.push(format!(
-            "Only in the table: {}.",
+            "Not drawn: {}; see the table.",
             source.wording.names.count(left_out)
         ));
     }
