@@ -2,6 +2,7 @@
 
 mod assumed;
 mod examples;
+mod rare_writes;
 
 use edgelag_report::{Answer, Statement, TableCell, TableRow};
 use indoc::{formatdoc, indoc};

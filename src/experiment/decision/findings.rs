@@ -96,8 +96,9 @@ impl CaseVerdict {
         let is_judged = profile.has_stated_goals() || status != Status::Meets;
         let room = if is_judged {
             match status {
-                // The second line has the reason.
+                // The second line has the reason, or the other missed goals.
                 Status::Undecided => MAX_LINES - 2,
+                Status::Misses if !profile.assessment.further_misses().is_empty() => MAX_LINES - 2,
                 Status::Meets | Status::Misses => MAX_LINES - 1,
             }
         } else {

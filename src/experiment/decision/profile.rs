@@ -37,6 +37,8 @@ pub struct Profile {
     pub incidents: Incidents,
     /// A profile for each namespace with reads, if this is the only case and has several.
     pub namespaces: Vec<Profile>,
+    /// Whether clients read several of its namespaces, so that most figures are those of the worst.
+    pub mixes_namespaces: bool,
     /// One for each client with steps; empty in the profile of a namespace.
     pub flows: Vec<FlowAdvice>,
     /// Why reads are stale; `None` if none is.
@@ -315,6 +317,9 @@ impl Profile {
         let lost = highest_share(summary, MetricName::LostWrites, namespace);
         let outranked = highest_share(summary, MetricName::OutrankedWrites, namespace);
         let mut covered = figures.namespaces().map(NamespaceIx::from_position);
+        let read_namespaces = covered
+            .clone()
+            .filter(|&index| case.clients(index).any(|it| it.reads_per_second() > 0.0));
 
         let mut profile = Profile {
             position: results.position,
@@ -322,6 +327,7 @@ impl Profile {
             assessment: results.assessment.clone(),
             incidents: whole.incidents,
             namespaces: Vec::new(),
+            mixes_namespaces: read_namespaces.count() > 1,
             flows: Vec::new(),
             stale_cause: None,
             read_failure: None,

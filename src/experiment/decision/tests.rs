@@ -60,6 +60,7 @@ fn case() -> Profile {
         },
         incidents: Incidents::None,
         namespaces: Vec::new(),
+        mixes_namespaces: false,
         flows: Vec::new(),
         stale_cause: None,
         read_failure: None,

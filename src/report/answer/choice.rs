@@ -134,9 +134,14 @@ fn none_meets(wording: &Wording, closest: Option<&Miss>) -> Vec<String> {
     }
 
     let value = wording.labelled(&wording.profiles(cases), &goal.selection);
+    let closest = if cases.len() == wording.decision.profiles.len() {
+        "Each has".to_owned()
+    } else {
+        format!("Closest: {names}, with")
+    };
     let mut lines = vec![
         format!("{none} meets {}.", wording.the_goals()),
-        format!("Closest: {names}, with {value} {}.", goal_in_brackets(goal)),
+        format!("{closest} {value} {}.", goal_in_brackets(goal)),
     ];
 
     // The name of a city suggests a remedy, which the other cases may already have tried.
@@ -295,6 +300,9 @@ fn all_meeting(wording: &Wording, meeting: &[usize], undecided: &[usize]) -> Str
         None
     };
     match values {
+        None if meeting.len() <= MAX_NAMED => {
+            format!("{share}: {}.", wording.names.group(meeting, "and"))
+        }
         None => format!("{share}."),
         Some(values) if !undecided.is_empty() => format!("{share}: {values}."),
         Some(values) => format!("Only {values} meet {}.", goals_that_count(wording)),
@@ -376,19 +384,23 @@ fn drawback_clause(wording: &Wording, cases: &[usize], figure: Figure) -> String
         return clause;
     }
 
-    let rivals = wording
-        .decision
-        .profiles
+    let profiles = &wording.decision.profiles;
+    let rivals = profiles
         .iter()
         .filter(|case| case.assessment.status() != Status::Misses);
     let values = rivals.filter_map(|case| case.value(figure));
-    match values.min_by(|a, b| a.value().total_cmp(&b.value())) {
-        Some(lowest) => format!(
-            "{clause} (lowest: {})",
-            wording.value(&figure.into(), lowest)
-        ),
-        None => clause,
-    }
+    let Some(lowest) = values.min_by(|a, b| a.value().total_cmp(&b.value())) else {
+        return clause;
+    };
+
+    // The table shows the rejected cases, too.
+    let text_of = |value| wording.value(&figure.into(), value);
+    let is_undercut = profiles
+        .iter()
+        .filter_map(|case| case.value(figure))
+        .any(|value| value.value() < lowest.value() && text_of(value) != text_of(lowest));
+    let among = if is_undercut { " not rejected" } else { "" };
+    format!("{clause} (lowest{among}: {})", text_of(lowest))
 }
 
 fn rejection(wording: &Wording, miss: &Miss) -> String {

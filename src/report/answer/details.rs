@@ -86,7 +86,7 @@ fn title(wording: &Wording, hidden: usize) -> String {
     }
 }
 
-/// Whether short bars are good.
+/// Whether low values are good. It names no bars, because narrow screens have none.
 fn direction(wording: &Wording, blocks: &[Table]) -> String {
     if !blocks.iter().any(|block| block.has_cases_as_rows) {
         return String::new();
@@ -102,9 +102,9 @@ fn direction(wording: &Wording, blocks: &[Table]) -> String {
         .collect();
 
     if exceptions.is_empty() {
-        "Shorter bars are better.".to_owned()
+        "Lower is better.".to_owned()
     } else {
-        format!("Shorter bars are better, except for {}.", list(&exceptions))
+        format!("Lower is better, except for {}.", list(&exceptions))
     }
 }
 
@@ -115,7 +115,7 @@ fn remarks(wording: &Wording, tables: &Tables, advice: &str) -> Vec<String> {
         let hidden = wording.names.count(tables.hidden);
         remarks.push(format!("Not shown: {hidden}; {advice}."));
     }
-    remarks.extend(tables.constants.clone());
+    remarks.extend(tables.remarks.clone());
     remarks
 }
 

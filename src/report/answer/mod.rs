@@ -144,7 +144,7 @@ impl Answer {
             let hidden = wording.names.count(tables.hidden);
             remarks.push(format!("Not shown: {hidden}; -v prints all."));
         }
-        remarks.extend(tables.constants);
+        remarks.extend(tables.remarks);
 
         Answer {
             verdict,

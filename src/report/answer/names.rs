@@ -132,9 +132,20 @@ impl Names {
             format!("\"{}\"", name.text)
         } else if self.kind == CaseKind::Placement && name.text.contains(", ") {
             format!("[{}]", name.text)
+        } else if let Some((system, settings)) = self.system_and_settings(case) {
+            format!("{system} ({settings})")
         } else {
             name.text.clone()
         }
+    }
+
+    /// The two parts of a name such as `Workers KV, TTL 30 s`.
+    fn system_and_settings(&self, case: usize) -> Option<(&str, &str)> {
+        let name = &self.cases[case];
+        if self.kind != CaseKind::System || name.is_label {
+            return None;
+        }
+        name.text.split_once(", ")
     }
 
     /// The name in a sentence that has already named another value of the same key: `300 s`.
@@ -190,7 +201,9 @@ impl Names {
 
     /// What a case is, such as `system`.
     pub(super) fn noun(&self) -> &'static str {
+        let has_settings = |case| self.system_and_settings(case).is_some();
         match self.kind {
+            CaseKind::System if (0..self.cases.len()).any(has_settings) => "setup",
             CaseKind::System => "system",
             CaseKind::Variant => "variant",
             CaseKind::Placement => "placement",
@@ -210,6 +223,9 @@ impl Names {
             return format!("{all}{}", self.count(cases.len()));
         }
         if let Some(name) = self.joint_name(cases, conjunction) {
+            return name;
+        }
+        if let Some(name) = self.setups_of_one_system(cases, conjunction) {
             return name;
         }
 
@@ -254,6 +270,24 @@ impl Names {
         } else {
             self.group(cases, "or")
         }
+    }
+
+    /// Such as `Workers KV (TTL 30 s or TTL 60 s)`; `None` unless all cases have the same system.
+    fn setups_of_one_system(&self, cases: &[usize], conjunction: &str) -> Option<String> {
+        let (system, _) = self.system_and_settings(*cases.first()?)?;
+
+        let mut all_settings = Vec::new();
+        for &case in cases {
+            let (own_system, settings) = self.system_and_settings(case)?;
+            if own_system != system || settings.contains(", ") {
+                return None;
+            }
+            all_settings.push(settings.to_owned());
+        }
+        Some(format!(
+            "{system} ({})",
+            list_with(&all_settings, conjunction)
+        ))
     }
 
     /// One name for cases that differ in a single setting, such as `R=1 or 2, W=1`.

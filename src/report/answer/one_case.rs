@@ -1,7 +1,7 @@
 //! The verdict on a single case, in words.
 
 use edgelag_core::case::{Case, Figure, Period, Selection};
-use edgelag_experiment::{CaseVerdict, Finding, Incidents, MAX_NAMED, Profile, Status};
+use edgelag_experiment::{CaseVerdict, Check, Finding, Incidents, MAX_NAMED, Profile, Status};
 
 use super::flows::FlowWording;
 use super::names::{place, quoted};
@@ -91,6 +91,10 @@ fn judgement(wording: &Wording, profile: &Profile, status: Status) -> Vec<String
         return Vec::new();
     };
 
+    let beside_goal = |check: &Check| {
+        let value = wording.labelled(&[profile], &check.goal.selection);
+        format!("{value} {}", goal_in_brackets(&check.goal))
+    };
     match status {
         Status::Meets if wording.stated_goals() == 2 => vec!["Both goals are met.".to_owned()],
         Status::Meets if wording.stated_goals() > 2 => {
@@ -106,18 +110,16 @@ fn judgement(wording: &Wording, profile: &Profile, status: Status) -> Vec<String
             let check = stated
                 .max_by(|a, b| a.used.total_cmp(&b.used))
                 .unwrap_or(check);
-            let value = wording.labelled(&[profile], &check.goal.selection);
-            vec![format!(
-                "Goal met: {value} {}.",
-                goal_in_brackets(&check.goal)
-            )]
+            vec![format!("Goal met: {}.", beside_goal(check))]
         }
         Status::Misses => {
-            let value = wording.labelled(&[profile], &check.goal.selection);
-            vec![format!(
-                "Goal missed: {value} {}.",
-                goal_in_brackets(&check.goal)
-            )]
+            let mut lines = vec![format!("Goal missed: {}.", beside_goal(check))];
+            match profile.assessment.further_misses()[..] {
+                [] => {}
+                [other] => lines.push(format!("Also missed: {}.", beside_goal(other))),
+                ref others => lines.push(format!("{} more goals are missed.", others.len())),
+            }
+            lines
         }
         Status::Undecided => {
             let Undecided { advice, reason } = advice_and_reason(check);

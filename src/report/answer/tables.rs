@@ -8,7 +8,7 @@ use edgelag_scenario::text::escape;
 
 use super::flow_tables::TimeColumn;
 use super::table::{Mark, Table, TableCell, TableColumn, TableRow};
-use super::wording::{Wording, label, whose_flows};
+use super::wording::{Wording, label, remark_on_namespaces, whose_flows};
 use crate::charts::Tone;
 use crate::charts::values::for_drawing;
 use crate::text::names::city;
@@ -29,8 +29,8 @@ pub(super) struct Tables {
     pub(super) blocks: Vec<Table>,
     /// The number of cases that have no row.
     pub(super) hidden: usize,
-    /// The sentence about the figures that all cases share.
-    pub(super) constants: Option<String>,
+    /// The sentences about the figures that all cases share, and about namespaces.
+    pub(super) remarks: Vec<String>,
 }
 
 /// Cases beyond `max_rows` are hidden.
@@ -98,7 +98,7 @@ fn of_cases(wording: &Wording, extent: Extent, max_rows: usize) -> Tables {
     let columns = arranged(wording, &columns);
     let blocks = split(&table(&columns));
 
-    let mut constants = None;
+    let mut remarks = Vec::new();
     if !constant.is_empty() || !constant_times.is_empty() {
         let first = &profiles[0];
         let constant = arranged(wording, &constant);
@@ -116,13 +116,15 @@ fn of_cases(wording: &Wording, extent: Extent, max_rows: usize) -> Tables {
         } else {
             "In all rows"
         };
-        constants = Some(format!("{all}: {}.", values.join(", ")));
+        remarks.push(format!("{all}: {}.", values.join(", ")));
     }
+    let all_shown = [columns, constant].concat();
+    remarks.extend(remark_on_namespaces(&wording.profiles(cases), &all_shown));
 
     Tables {
         blocks,
         hidden: shown.all_cases.len() - cases.len(),
-        constants,
+        remarks,
     }
 }
 

@@ -553,9 +553,48 @@ fn in_namespace(selection: &Selection) -> String {
     namespace.map_or_else(String::new, |name| format!(" in {}", quoted(name)))
 }
 
+/// Such as ` in "settings"`, if the values are those of one namespace only because it is the worst.
+fn in_worst_namespace(profiles: &[&Profile], selection: &Selection) -> String {
+    if selection.namespace.is_some() || !profiles.iter().any(|case| case.mixes_namespaces) {
+        return String::new();
+    }
+
+    // If the worst value is 0, all namespaces have it.
+    let names: Vec<&str> = profiles
+        .iter()
+        .filter_map(|case| case.value(selection))
+        .filter(|value| value.value() > 0.0)
+        .filter_map(|value| value.namespace.as_deref())
+        .unique()
+        .collect();
+    match names[..] {
+        [] => String::new(),
+        [name] => format!(" in {}", quoted(name)),
+        _ => " in the worst namespace".to_owned(),
+    }
+}
+
+/// Explains a table whose cases have several namespaces each.
+pub(super) fn remark_on_namespaces(profiles: &[&Profile], shown: &[Selection]) -> Option<String> {
+    let is_of_worst = |selection| !in_worst_namespace(profiles, selection).is_empty();
+    if !shown.iter().any(is_of_worst) {
+        return None;
+    }
+
+    let mut remark = "Each figure is that of the worst namespace".to_owned();
+    if shown.iter().any(|it| it.namespace.is_some()) {
+        remark += ", unless it names one";
+    }
+    if shown.contains(&Figure::Cost.into()) {
+        remark += "; cost is the sum";
+    }
+    Some(remark + ".")
+}
+
 /// Where values were taken, such as ` in Singapore`; empty if they cover everything.
 fn whereabouts(profiles: &[&Profile], selection: &Selection) -> String {
     let mut text = in_namespace(selection) + &whose_flows(profiles, selection);
+    text += &in_worst_namespace(profiles, selection);
     if selection.cities == Cities::Together {
         return text;
     }

@@ -259,7 +259,8 @@ fn problem_and_best_remedy(case: &Case, ranking: &Ranking) -> String {
 
     let remedy = match ranking.best() {
         Some(best) if ranking.own_missed.is_some() && !lowers(best, Figure::OwnMissed) => format!(
-            "Best remedy for other reads, but not clearly for these: {}.",
+            "Best remedy for stale reads in general: {}. It may not help \
+             after a user's own write.",
             label(&best.remedy)
         ),
         Some(best) => format!("Best remedy: {}.", label(&best.remedy)),

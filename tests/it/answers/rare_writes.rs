@@ -1,0 +1,104 @@
+//! A shop whose flags rarely change, beside settings that change often.
+
+use indoc::indoc;
+
+use super::{answer_to, verdict};
+use crate::edgelag::Folder;
+
+/// All trials together have about four writes of a flag. Flags come from a cache; settings come
+/// from Frankfurt, which takes 200 ms.
+const SHOP: &str = indoc! {r#"
+    trials = 4
+    horizon = "5min"
+    network.rtt.constant = "200ms"
+
+    [namespace.flags]
+    keys.count = 1
+    replicas = ["FRA"]
+    replication.single = {}
+    cache.edge.ttl = "60s"
+
+    [namespace.settings]
+    keys.count = 100
+    replicas = ["FRA"]
+    replication.single = {}
+
+    [client.storefront]
+    at = "NRT"
+    namespace = "flags"
+    reads = "2/s"
+    writes = "12/h"
+
+    [client.shoppers]
+    at = "NRT"
+    namespace = "settings"
+    reads = "2/s"
+    writes = "1/s"
+"#};
+
+/// The seeds among the first 20 with which a scenario meets its goal.
+fn seeds_that_meet(goal: &str, scenario: &str) -> Vec<u32> {
+    let text = format!("require = ['{goal}']\n{scenario}");
+    let folder = Folder::empty().file("s.toml", text);
+
+    let mut seeds = Vec::new();
+    for seed in 1..=20 {
+        let ran = folder.edgelag(&format!("run s.toml --seed {seed}")).run();
+        if ran.stdout().starts_with("Goal met") {
+            seeds.push(seed);
+        }
+    }
+    seeds
+}
+
+/// By hand: sooner or later a write meets a new entry, which stays for 60 s. None stays longer.
+#[test]
+fn a_goal_below_the_ttl_is_never_met() {
+    let below = seeds_that_meet(r#"stale_for{namespace="flags"} < 58s"#, SHOP);
+    assert_eq!(below, [0; 0]);
+
+    let above = seeds_that_meet(r#"stale_for{namespace="flags"} < 62s"#, SHOP);
+    assert!(!above.is_empty());
+}
+
+/// By hand: the lag exceeds 2 s for exp(−2) = 14 % of the writes. Four writes often all stay below.
+#[test]
+fn a_few_writes_do_not_prove_a_limit_on_the_lag() {
+    let lagging = indoc! {r#"
+        trials = 4
+        horizon = "5min"
+
+        [namespace.flags]
+        keys.count = 1
+        replicas = ["FRA", "NRT"]
+        replication.primary-backup = { primary = "FRA", lag.exponential.mean = "1s" }
+
+        [client.storefront]
+        at = "NRT"
+        namespace = "flags"
+        reads = "2/s"
+        writes = "12/h"
+    "#};
+
+    assert_eq!(seeds_that_meet("stale_for < 2s", lagging), [0; 0]);
+    assert!(!seeds_that_meet("stale_for < 20s", lagging).is_empty());
+}
+
+#[test]
+fn each_missed_goal_is_named_with_its_namespace() {
+    let goals = "require = ['read.p50 < 100ms', 'stale_for < 1ms']";
+    let lines = verdict(&answer_to(&format!("{goals}\n{SHOP}"), "", 1));
+
+    assert!(lines[0].contains(r#" in "flags" (goal"#), "{lines:#?}");
+    assert_eq!(
+        lines[1],
+        r#"Also missed: read p50 200 ms in "settings" (goal < 100 ms)."#
+    );
+}
+
+#[test]
+fn a_comparison_says_that_it_shows_the_worst_namespace() {
+    let answer = answer_to(SHOP, "--vary ttl=10s,60s", 0);
+    let text = answer.to_text(&[]);
+    assert!(text.contains("that of the worst namespace."), "{text}");
+}
