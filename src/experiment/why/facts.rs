@@ -159,7 +159,7 @@ impl ReadHistory {
     }
 }
 
-fn find_served_value(read: &Record, steps: &[Step]) -> ServedValue {
+pub(super) fn find_served_value(read: &Record, steps: &[Step]) -> ServedValue {
     for step in steps {
         if let StepKind::Answered {
             trace_id,

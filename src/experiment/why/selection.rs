@@ -32,7 +32,7 @@ pub enum Reason {
     Worst,
     /// The read with the median age of staleness.
     Typical,
-    /// The read with the median age of staleness among those of one key.
+    /// A read of one key that is typical in its age of staleness, and in when its value was fetched.
     TypicalOfKey,
     /// The read with the median age of staleness among those with this cause.
     OfCause(Cause),
@@ -143,12 +143,10 @@ struct StaleRecord {
     weight: u64,
 }
 
-/// Selects the reads to explain from a history.
-pub fn pick(history: &History, selector: &ReadSelector) -> Selection {
-    let mut reads = 0;
+/// The stale reads that a selector covers, sorted.
+fn stale_records(history: &History, selector: &ReadSelector) -> Vec<StaleRecord> {
     let mut stale = Vec::new();
     for (record, read) in selector.matching(history) {
-        reads += 1;
         if let Some(overdue) = overdue(read) {
             let weight = history.weight(record);
             stale.push(StaleRecord {
@@ -159,26 +157,61 @@ pub fn pick(history: &History, selector: &ReadSelector) -> Selection {
         }
     }
     stale.sort_unstable();
+    stale
+}
+
+/// Selects the reads to explain from a history.
+pub fn pick(history: &History, selector: &ReadSelector) -> Selection {
+    let stale = stale_records(history, selector);
 
     let selection = match selector.at {
         Some(time) => select_by_time(history, &stale, selector, time),
         None if stale.is_empty() => None,
         None => Some(Selection::Stale(select_stale(history, &stale, selector))),
     };
-    selection.unwrap_or(Selection::Nothing(reads))
+    selection.unwrap_or_else(|| Selection::Nothing(selector.matching(history).count()))
 }
 
-/// Selects a typical stale read from the history of one key.
-pub(super) fn pick_typical(history: &History) -> Option<SelectedRead> {
-    let Selection::Stale(picks) = pick(history, &ReadSelector::default()) else {
-        return None;
-    };
+/// Selects a typical stale read from the history of one key. `fetched` gives the time at which the
+/// value of a read left the replicas.
+///
+/// Its chart shows two times: from the fetch to the commit, and from the commit to the read. The
+/// median of the second alone can be an extreme of the first.
+pub(super) fn pick_typical(
+    history: &History,
+    fetched: impl Fn(&Record) -> Time,
+) -> Option<SelectedRead> {
+    let selector = ReadSelector::default();
+    let stale = stale_records(history, &selector);
 
-    let typical = picks.iter().find(|pick| pick.reason == Reason::Typical);
-    Some(SelectedRead {
-        reason: Reason::TypicalOfKey,
-        ..*typical.or(picks.first())?
-    })
+    let mut candidates = middle_half(&stale);
+    candidates.sort_by_cached_key(|candidate| {
+        let read = &history.records[candidate.record];
+        let committed = read.begun.earlier_by(candidate.overdue);
+        committed.since(fetched(read))
+    });
+
+    let typical = candidates.get(candidates.len() / 2)?;
+    Some(selector.selected(typical.record, Reason::TypicalOfKey, &stale))
+}
+
+/// Of sorted reads, those at every fifth percentile between the quartiles, by weight.
+fn middle_half(reads: &[StaleRecord]) -> Vec<&StaleRecord> {
+    let total = total_weight(reads);
+    let mut percentiles = (25..=75_u64).step_by(5).peekable();
+
+    let mut found = Vec::new();
+    let mut sum = 0;
+    for read in reads {
+        sum += read.weight;
+        while percentiles
+            .next_if(|percent| percent * total <= 100 * sum)
+            .is_some()
+        {
+            found.push(read);
+        }
+    }
+    found
 }
 
 /// The stale read that began at a time, or else the fresh one, or else the nearest stale read.

@@ -9,7 +9,7 @@ use edgelag_scenario::Scenario;
 use edgelag_world::{Record, trace_key_alone, trace_key_until};
 
 use super::explanation::Explanation;
-use super::facts::ReadHistory;
+use super::facts::{ReadHistory, find_served_value};
 use super::selection::{pick_typical, weighted_median};
 use crate::trials::CaseTrials;
 
@@ -214,13 +214,16 @@ impl StaleKey {
         };
 
         let history = &traced.history;
-        let pick = pick_typical(history)?;
+        let steps = &traced.trace.steps;
+        let pick = pick_typical(history, |read| {
+            find_served_value(read, steps).snapshot.read_at
+        })?;
         let read = &history.records[pick.record];
 
         let single_case = scenario.single_case(position, self.trial);
         Some(Explanation {
             pick,
-            facts: ReadHistory::of(case, &single_case, history, read, &traced.trace.steps),
+            facts: ReadHistory::of(case, &single_case, history, read, steps),
             elsewhere: Vec::new(),
         })
     }

@@ -97,3 +97,25 @@ fn why_draws_no_read_that_the_page_already_shows() {
         "{part}"
     );
 }
+
+/// In lesson 5, writes are 20 s apart on average, and the TTL is 60 s. Fewer than a tenth of the stale
+/// reads get a value that was outdated within a second; the read with the median age is one of them.
+#[test]
+fn the_typical_read_is_no_extreme_in_either_of_its_times() {
+    let text = include_str!("../../../scenarios/lessons/05-what-a-ttl-costs/scenario.toml");
+    let folder = Folder::empty().file("lesson.toml", text.replace("require =", "# require ="));
+    folder.edgelag("run lesson.toml -q -o out").run().exits(0);
+
+    let manifest: Value = serde_json::from_slice(&folder.bytes("out/run.json")).unwrap();
+    let charts = manifest["illustrations"]["charts"].as_array().unwrap();
+    let chart = charts.iter().find(|it| it["name"] == "story").unwrap();
+    let time = |step: usize| {
+        chart["plot"]["story"]["steps"][step]["at"]
+            .as_f64()
+            .unwrap()
+    };
+    let [stored, committed, read] = [0, 1, 2].map(time);
+
+    assert!((2.0..40.0).contains(&(committed - stored)), "{chart}");
+    assert!((5.0..45.0).contains(&(read - committed)), "{chart}");
+}
