@@ -107,7 +107,7 @@ pub(crate) fn typical_flow_chart(scenario: &Scenario, flow: &TypicalFlow) -> Cha
     let case = scenario.cases[flow.case].in_trial(flow.trial);
     let context = FlowContext::of(case, &flow.explanation);
     let subtitle = format!(
-        "One typical broken flow of {}, to scale",
+        "One typical \"{}\" flow that breaks, to scale",
         context.spec().name
     );
     chart::flow::chart(&context, STORY.to_owned(), subtitle)

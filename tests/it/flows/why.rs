@@ -528,6 +528,6 @@ fn the_page_of_a_run_shows_a_broken_flow() {
     folder.edgelag("run d.toml -q -o out").run().exits(0);
     assert_says(
         &folder.text("out/report.html"),
-        &["One typical broken flow of visitors"],
+        &["One typical &quot;visitors&quot; flow that breaks"],
     );
 }

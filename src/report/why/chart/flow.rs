@@ -189,7 +189,11 @@ fn add_step(sheet: &mut Sheet, context: &FlowContext, step: usize) {
     let drawn = repeated.iter().take(MAX_ATTEMPTS - 1).chain([last]);
     let next_begins = drawn.clone().skip(1).map(|next| next.begun);
     for (attempt, next) in drawn.zip(next_begins.chain([Time::NEVER])) {
-        add_attempt(sheet, attempt, tone_of(context, step, attempt), next);
+        if finds_version_gone(context, step, attempt) {
+            sheet.period(attempt.begun..next, Tone::Failed, "nothing");
+        } else {
+            add_attempt(sheet, attempt, tone_of(context, step, attempt), next);
+        }
     }
 
     let mut text = first_attempt_in_words(context, step, &attempts[0]);
@@ -216,6 +220,15 @@ fn add_step(sheet: &mut Sheet, context: &FlowContext, step: usize) {
     } else {
         sheet.step(last.begun, Tone::Neutral, text + ".");
     }
+}
+
+/// Whether an attempt asks for an old version that the store has kept for a while, and then dropped.
+/// Such a version has a name of its own, like a script with a hash, so the user gets no other one.
+fn finds_version_gone(context: &FlowContext, step: usize, attempt: &Record) -> bool {
+    context.cause() == Break::TooNew
+        && context.keep() > Span::ZERO
+        && step == context.facts.last.step
+        && tone_of(context, step, attempt) == Tone::New
 }
 
 /// The user has the value that a read returns until the `next` attempt begins.
@@ -292,6 +305,10 @@ fn result(context: &FlowContext, step: usize, attempt: &Record) -> String {
         return format!("fails after {after}: {}", failure_reason(failure));
     }
 
+    if finds_version_gone(context, step, attempt) {
+        return "finds that the old value is gone".to_owned();
+    }
+
     let words = match tone_of(context, step, attempt) {
         tone if tone == Tone::Neutral || attempt.writes() => "succeeds",
         _ if attempt.version.is_absent() => "gets \"not\u{a0}found\"",
@@ -317,7 +334,7 @@ fn ending(context: &FlowContext) -> String {
 
     if context.has_two_keys() {
         let other = context.key(earlier.step);
-        format!(". To match {other}, it needs the {needed} value")
+        format!(". The value from {other} requires the {needed} one")
     } else {
         format!(". It needs the {needed} value")
     }
