@@ -6,8 +6,8 @@ const READERS = 1000;
 /** The numbers of columns with which a grid has exactly one seat for each reader. */
 const COLUMN_COUNTS = [20, 25, 40, 50];
 
-/** The true line is dotted wherever a drawing is beside it. */
-const TRUE_LINE_STYLE = { width: 3, dashes: [2, 8] };
+/** The true line is dashed wherever a drawing is beside it. */
+const TRUE_LINE_STYLE = { width: 6, dashes: [10, 12] };
 
 /** The chart for the present size and colours; a change of either needs a new one. */
 class Chart {
@@ -86,6 +86,17 @@ class Chart {
 
     context.fillStyle = this.ink[colour];
     context.fillText(words, x, y);
+  }
+
+  /** Names a line, on a plate that hides the readers behind it. `x` and `y` are its centre. */
+  tag(words, x, y) {
+    const { context, rem } = this;
+    context.font = this.font;
+    const width = context.measureText(words).width + rem;
+
+    context.fillStyle = this.ink.sea;
+    context.fillRect(x - width / 2, y - 0.75 * rem, width, 1.5 * rem);
+    this.text(words, x, y, "center", "ink");
   }
 
   /** Joins points of `[time, share]`. */

@@ -34,4 +34,6 @@ function showDeeperLessons(names) {
 function addPlaygroundLink() {
   if (!HAS_PLAYGROUND) return;
   byId("more").append(h("a", { id: "playground", href: LINKS.playground }, "Playground"));
+  byId("first-lesson").href = `${LINKS.playground}#01-how-eventual`;
+  byId("first-lesson").hidden = false;
 }

@@ -28,7 +28,7 @@ const SCENES = {
     lessons: ["07-do-tiers-add", "10-ttl-purge-or-both"],
   },
   cable: { title: "Cut a cable", view: "map", play: playCable, lessons: ["11-partition"] },
-  mend: { title: "Mend it", view: "map", play: playMend, lessons: ["11-partition"] },
+  mend: { title: "Repair the cable", view: "map", play: playMend, lessons: ["11-partition"] },
   you: { title: "What you have built", view: "field", play: playYou, lessons: CACHE_LESSONS },
   end: { title: "What comes next", view: "ending", play: playEnd },
 };

@@ -14,7 +14,8 @@ class SystemScales {
   constructor() {
     const { clientWidth: width, clientHeight: height } = byId("stage");
     this.rem = remInPixels();
-    this.fontSize = (width < 600 ? 0.8 : 0.95) * this.rem;
+    this.isNarrow = width < 600;
+    this.fontSize = (this.isNarrow ? 0.8 : 0.95) * this.rem;
 
     const margin = Math.max(0, (width - 68 * this.rem) / 2);
     this.left = margin + 3.2 * this.rem;
@@ -51,16 +52,17 @@ function systemsChart(ttl, onSystem) {
   const yourPoint = scales.pointOf(yourStore(ttl));
   const allYourPoints = STORED.yours.map((store) => scales.pointOf(store));
 
+  const shown = SYSTEMS.filter(({ preset }) => !scales.isNarrow || FEW_SYSTEMS.includes(preset));
   const labels = new LabelPlacer(scales);
   labels.avoid(boxAround(yourPoint, YOUR_RADIUS));
-  for (const system of SYSTEMS) labels.avoid(boxAround(scales.pointOf(system), SYSTEM_RADIUS));
+  for (const system of shown) labels.avoid(boxAround(scales.pointOf(system), SYSTEM_RADIUS));
 
   // A system that is like the player's store lies under its picture, so the name goes beside that.
   const like = systemLike(ttl);
   const likeLabel = like && labels.label(like.name, yourPoint, YOUR_RADIUS);
   const yourLabel = labels.label("You", yourPoint, YOUR_RADIUS);
 
-  const systems = SYSTEMS.map((system) => {
+  const systems = shown.map((system) => {
     const point = scales.pointOf(system);
     const label = system === like ? likeLabel : labels.label(system.name, point, SYSTEM_RADIUS);
     const mark = systemMark(system, point, label, onSystem);
@@ -78,6 +80,7 @@ function systemsChart(ttl, onSystem) {
     msAxis(scales),
     staleAxis(scales),
     s("path", { class: "path", d: pathThrough(allYourPoints) }),
+    pathLegend(scales),
     yourMark(yourPoint, yourLabel),
     systems,
   );
@@ -110,6 +113,16 @@ function staleAxis(scales) {
   const legend = "○ edgelag’s models: tap one";
   const note = s("text", { x: right + rem, y, "text-anchor": "end" }, legend);
   return s("g", { id: "stale-axis" }, ticks, title, note);
+}
+
+function pathLegend({ right, top, rem, fontSize }) {
+  const words = "where the slider takes you";
+  const x = right + rem - textWidth(words, fontSize);
+  const y = top + 0.7 * rem;
+  return [
+    s("path", { class: "path", d: `M${x - 8} ${y}h-28` }),
+    s("text", { x, y: y + fontSize / 3 }, words),
+  ];
 }
 
 function yourMark([x, y], label) {
@@ -152,7 +165,8 @@ class LabelPlacer {
 
   /** A text element. Without room it has the class `crowded`, and appears only on request. */
   label(words, point, radius) {
-    const boxes = this.boxesBeside(words, point, radius);
+    // Beside the player's picture, a name may need more distance from its point.
+    const boxes = [0, 7, 14].flatMap((more) => this.boxesBeside(words, point, radius + more));
     const free = boxes.find((box) => !this.taken.some((other) => boxesOverlap(box, other)));
     if (free) this.avoid(free);
 
@@ -175,6 +189,9 @@ class LabelPlacer {
       [x - gap - width, y - height / 2],
       [clamp(x - width / 2, left, right + rem - width), above],
       [clamp(x - width / 2, left, right + rem - width), y + gap],
+      [x, above],
+      [x - width, above],
+      [x - gap - width, y - height - 2],
     ];
     return corners
       .map(([boxLeft, top]) => ({

@@ -38,6 +38,17 @@ const SYSTEMS = Object.entries(SYSTEM_WORDS).map(([preset, words]) => ({
   ...STORED.systems[preset],
 }));
 
+/** On a narrow chart, only these have room for their names. */
+const FEW_SYSTEMS = [
+  "workers-kv",
+  "corrosion",
+  "etcd",
+  "turso-embedded",
+  "alibaba-esa",
+  "cockroachdb-follower",
+  "tao",
+];
+
 function yourStore(ttl) {
   return STORED.yours.find((store) => store.ttl === ttl);
 }

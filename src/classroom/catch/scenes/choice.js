@@ -119,5 +119,5 @@ function stateTheorem() {
     "Serve every request, or never give an old answer: no system can promise both. " +
       "That is the CAP theorem.",
   );
-  if (!byId("next")) byId("acts").append(nextButton("Mend it", "mend"));
+  if (!byId("next")) byId("acts").append(nextButton("Repair it", "mend"));
 }

@@ -64,8 +64,8 @@ function sayEffectOf(ttl) {
   let headline = `All see the dog after ${counted(ttl, "second")}.`;
   let price = `About 1 reader in ${readsPerFetch(ttl)} waits for Paris.`;
   if (ttl === 0) {
-    headline = "All see the dog at once.";
-    price = "Everybody waits for Paris.";
+    headline = "Nobody sees the cat.";
+    price = "Everybody waits for the dog from Paris.";
   }
   say(headline, glyph("wait"), ` ${price}`);
   describeChart(`${headline} ${price}`);

@@ -13,7 +13,7 @@ async function playRain(scene) {
   say("1,000 people look.");
   describeChart(
     "Result: half of the people see the dog after 30 seconds, all after 60. " +
-      "It is a straight line.",
+      "The share rises steadily.",
   );
 
   const rain = new Rain();
@@ -83,8 +83,10 @@ class Rain {
     chart.line(trueLine(MINUTE).slice(0, revealedSeconds + 1), TRUE_LINE_STYLE);
     if (friend) chart.line(friend, { colour: "soft", width: 4, dashes: [12, 9] });
     if (drawing) chart.line(drawing);
-    if (friend) nameLine(chart, friend, "friend", { from: 50, to: 100 });
-    if (drawing) nameLine(chart, drawing, "you", { from: 12, to: 50 });
+    if (revealedSeconds >= MINUTE)
+      chart.tag("truth", chart.x(54), chart.y(shareOfDogs(54, MINUTE)));
+    if (friend) nameLine(chart, friend, "friend", { from: 75, to: 100 });
+    if (drawing) nameLine(chart, drawing, "you", { from: 12, to: 40 });
   }
 }
 
@@ -102,18 +104,18 @@ function showPoints() {
   const { drawing, friend } = player;
   const next = nextButton("Make it faster", "keep");
   if (!drawing) {
-    say("A straight line!");
+    say("A steady rise for one minute!");
     offer(next);
     return;
   }
 
-  const truth = "The truth is a straight line!";
+  const truth = "The truth is a steady rise for one minute!";
   if (friend) say(`You ${pointsOf(drawing)}, your friend ${pointsOf(friend)}.`, truth);
   else say(`${pointsOf(drawing)} of 100 points`, truth);
   offer(next, quietButton("send", "Share", sendDrawing));
 }
 
-/** Writes a name where a drawing is farthest from the true line, on the side away from that. */
+/** Puts a name on a drawing, where that is farthest from the true line. */
 function nameLine(chart, drawing, name, { from, to }) {
   const errors = eachSecond((time) => drawing[time] - shareOfDogs(time, MINUTE));
   let farthest = from;
@@ -121,8 +123,5 @@ function nameLine(chart, drawing, name, { from, to }) {
     if (Math.abs(errors[time]) > Math.abs(errors[farthest])) farthest = time;
   }
 
-  const x = chart.x(farthest);
-  const y = chart.y(drawing[farthest]);
-  if (errors[farthest] < 0) chart.text(name, x + 10, Math.min(y + 18, chart.y(0)), "left", "ink");
-  else chart.text(name, x - 10, Math.max(y - 18, chart.y(1)), "right", "ink");
+  chart.tag(name, chart.x(farthest), chart.y(drawing[farthest]));
 }

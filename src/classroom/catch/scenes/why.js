@@ -71,7 +71,7 @@ async function explainCat(city, clock) {
 
   markCities("dim", []);
   for (const moment of story.querySelectorAll("button")) moment.disabled = false;
-  say(headline, "Every copy has another age. Its ring shows the time left.");
+  say(headline, "The copies have different ages. A ring shows the time left.");
   offer(nextButton("What if they always ask?", "cable"));
   lead(byId("next"));
 }

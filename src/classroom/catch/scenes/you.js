@@ -24,10 +24,10 @@ function playYou(scene) {
 }
 
 function describeYourStore(ttl) {
-  const cost = `With pictures that change often, ${costInWords(yourStore(ttl))}`;
+  const cost = `A harder test: 300 changing pictures, most of them rarely read.  ${costInWords(yourStore(ttl))}`;
   const like = systemLike(ttl);
   if (like) say(`You built something like ${like.name}.`, cost);
-  else say("No system here matches yours.", cost);
+  else say("Your store among real systems", cost);
 }
 
 function describeSystem(system) {

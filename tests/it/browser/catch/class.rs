@@ -49,7 +49,7 @@ fn sixty_links_make_one_picture() {
 
     // The drawings survive another scene, and a reload.
     page.browser.press(PAGE_DOWN);
-    page.says("A straight line!");
+    page.says("A steady rise for one minute!");
     page.browser.click("#dots [href='#class']");
     page.says("60 of 64 drawings");
     page.load(&page.value::<String>("location.hash"));

@@ -85,13 +85,13 @@ fn assert_says_cost(page: &Page, cost: Cost) {
 fn the_scales_give_the_published_figures_of_each_system() {
     let published = engine::published_costs();
 
-    for screen in [DESK, PHONE] {
+    for (screen, systems) in [(DESK, 15), (PHONE, 7)] {
         let page = Page::open("#you", screen);
         assert!(page.count("#ms-axis .tick") >= 4 && page.count("#stale-axis .tick") >= 4);
 
         let mut points: BTreeMap<String, Cost> = page.result(READ_THE_CHART);
         points.remove("yours");
-        assert_eq!(points.len(), 15);
+        assert_eq!(points.len(), systems);
         for (preset, point) in points {
             assert_same_point(point, published[&preset]);
             page.activate(&preset);
@@ -116,7 +116,7 @@ fn only_a_system_with_the_same_cache_is_like_yours() {
         assert_says_cost(&page, yours);
 
         if ttl != 60 {
-            page.says("No system here matches yours.");
+            page.says("Your store among real systems");
             page.shows("#goals", "Goal: match a real system");
             assert_eq!(page.count(".system.like"), 0);
             continue;
@@ -140,6 +140,9 @@ fn words_of_the_chart_are_on_the_screen_and_apart() {
         for ttl in TTLS {
             page.set_ttl(ttl);
             let boxes: Vec<TextBox> = page.result(TEXT_BOXES);
+            if screen.width == PHONE.width {
+                assert_eq!(page.count(".system .crowded"), 0, "no name at {ttl} s");
+            }
 
             for (index, text) in boxes.iter().enumerate() {
                 let context = format!("{} at {ttl} s on {screen:?}", text.words);
@@ -163,6 +166,7 @@ fn the_ending_names_edgelag_and_leads_to_the_lessons_about_caches() {
 
     let _served = page.serve("#end");
     assert_eq!(page.text("#without-playground"), "");
+    assert_eq!(page.count("#first-lesson[href$='#01-how-eventual']"), 1);
     let links: Vec<String> =
         page.value("[...document.querySelectorAll('#next-lessons a')].map((link) => link.hash)");
     assert_eq!(links, CACHE_LESSONS.map(|name| format!("#{name}")));

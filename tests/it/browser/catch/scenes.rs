@@ -24,7 +24,7 @@ fn guess_and_tune(player: &Player, skip: Skip) {
 
     player.step("next", "Draw how many");
     player.draw_the_true_line();
-    player.step_and_skip("next", skip, "a straight line!");
+    player.step_and_skip("next", skip, "a steady rise for one minute!");
     let points: u32 = page.value("parseInt(byId('say').textContent)");
     assert!(points >= POINTS_OF_A_GOOD_DRAWING, "{points}");
 
@@ -36,7 +36,7 @@ fn guess_and_tune(player: &Player, skip: Skip) {
 fn rewind_and_cut(player: &Player, skip: Skip) {
     let page = &player.page;
     player.step("next", "Tap any cat.");
-    player.step_and_skip("NRT", skip, "Why Tokyo? Every copy has another age.");
+    player.step_and_skip("NRT", skip, "Why Tokyo? The copies have different ages.");
     assert_eq!(page.count(".story li"), 3);
 
     player.step("next", "Swipe across a cable");
@@ -105,7 +105,7 @@ fn each_scene_has_an_address() {
         ("ask", "What does Tokyo see?"),
         ("draw", "Draw how many"),
         ("class", "your class"),
-        ("rain", "A straight line!"),
+        ("rain", "A steady rise for one minute!"),
         ("keep", "60 seconds"),
         ("why", "Tap any cat."),
         ("cable", "Swipe"),

@@ -132,7 +132,7 @@ fn the_readers_of_the_engine_fit_the_words_and_the_line() {
             10,
             "All see the dog after 10 seconds. About 1 reader in 11 waits",
         ),
-        (0, "All see the dog at once. Everybody waits"),
+        (0, "Nobody sees the cat. Everybody waits"),
     ];
     for (ttl, claim) in claims {
         page.set_ttl(ttl);
