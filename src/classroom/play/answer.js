@@ -19,16 +19,16 @@ function headlineOf(run) {
   return verdict.querySelector(".tile") ? null : verdict.querySelector("h1")?.textContent;
 }
 
-/** The settings of a run in which another one differs, in words; empty if no control differs. */
+/** The settings of a run in which another one differs, as a sentence each. */
 function differingSettings(run, other) {
   const words = [];
   for (const control of run.scenario.checked.controls) {
     const twin = other.scenario.checked.controls.find(({ path }) => path === control.path);
     if (twin && presentChoice(twin).value !== presentChoice(control).value) {
-      words.push(settingInWords(control));
+      words.push(`${nameOfControl(control, [])} was ${presentChoice(control).label}.`);
     }
   }
-  return words.join(", ");
+  return words;
 }
 
 /**
@@ -100,8 +100,8 @@ class AnswerView {
     }
 
     const settings = differingSettings(this.earlier, this.run);
-    const label = settings ? `Before (${settings}):` : "Before your edit:";
-    byId("before").replaceChildren(h("b", {}, label), ` ${headline}.`);
+    const sentences = [`${headline}.`, ...settings].join(" ");
+    byId("before").replaceChildren(h("b", {}, "Before your change:"), ` ${sentences}`);
   }
 
   setState(state, ...message) {

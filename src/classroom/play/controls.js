@@ -18,12 +18,6 @@ function nameOfControl(control, all) {
   return isSwitch(control) || isAmbiguous ? `${control.label} "${control.owner}"` : control.label;
 }
 
-/** Such as `Edge cache TTL: 10 s`. */
-function settingInWords(control) {
-  const name = nameOfControl(control, []);
-  return `${name}: ${presentChoice(control).label}`;
-}
-
 /**
  * Adds the choices of earlier texts to a control. Otherwise a value that is not among the usual
  * ones would disappear with the first move of its slider.

@@ -51,6 +51,23 @@ function lessonChart(drawing, { hasCaption = true } = {}) {
   return [figure];
 }
 
+/** Raises each `^(x)`. An exponent may contain one more level of brackets. */
+function withExponents(expression) {
+  const parts = expression.split(/\^\(((?:[^()]|\([^()]*\))*)\)/);
+  return parts.map((part, index) => (index % 2 === 1 ? h("sup", {}, part) : part));
+}
+
+function lessonFormula({ expression, legend }) {
+  const lines = legend.map((line) => h("li", {}, line));
+  return h(
+    "details",
+    { class: "formula" },
+    h("summary", {}, "The formula"),
+    h("p", {}, withExponents(expression)),
+    h("ul", {}, lines),
+  );
+}
+
 /** The page of the open lesson. It takes the place of the playground. */
 class Lessons {
   /** The open lesson, as src/playground/lessons/lesson.rs defines it; null if none is open. */
@@ -96,6 +113,11 @@ class Lessons {
     return this.lessons.indexOf(this.lesson) + 1;
   }
 
+  /** The names of the parts of the open lesson, in their order. */
+  get parts() {
+    return [...this.host.children].map((part) => part.dataset.part);
+  }
+
   /** Draws all parts at once. The style sheet hides those that would give the answer away. */
   draw() {
     const { lesson } = this;
@@ -113,9 +135,7 @@ class Lessons {
     });
     task.startOutcome.then((outcome) => {
       chart.append(...lessonChart(outcome?.chart));
-      if (!outcome?.formula) return;
-      const text = h("p", { class: "fine" }, outcome.formula);
-      formula.append(h("details", {}, h("summary", {}, "The formula"), text));
+      if (outcome?.formula) formula.append(lessonFormula(outcome.formula));
     });
 
     const finding = h("div", {}, h("h2", {}, "Why"), paragraphs(lesson.finding), formula);
@@ -124,7 +144,7 @@ class Lessons {
       lessonPart("question", h("h2", {}, lesson.question.trim()), this.form()),
       lessonPart("result", this.figure(), this.feedback),
       lessonPart("finding", finding, chart),
-      lessonPart("world", this.playback),
+      ...(lesson.moments ? [lessonPart("world", this.playback)] : []),
       task.element,
       this.summary(),
     );
@@ -174,7 +194,7 @@ class Lessons {
       "summary",
       h("h2", {}, "Summary"),
       paragraphs(summary),
-      h("p", {}, "Guarantee at stake: ", h("b", {}, guarantee)),
+      h("p", {}, "Guarantee in this lesson: ", h("b", {}, guarantee)),
       h("p", { class: "onward" }, buttons),
     );
   }
@@ -206,9 +226,11 @@ class Lessons {
     this.isRevealed = true;
     this.host.classList.add("revealed");
 
-    // Remedies would solve the task.
-    const ask = (request) => this.simulator.ask(request);
-    showPlayback(this.playback, { scenario: this.lesson }, ask, { hasRemedies: false });
+    if (this.lesson.moments) {
+      // Remedies would solve the task.
+      const ask = (request) => this.simulator.ask(request);
+      showPlayback(this.playback, { scenario: this.lesson }, ask, { hasRemedies: false });
+    }
     this.onReveal();
   }
 }

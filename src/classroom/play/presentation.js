@@ -1,9 +1,7 @@
 // A lesson for a projector: large type, and one of its parts at a time.
 
-/** The parts of a lesson, in their order. */
-const STEPS = ["story", "question", "result", "finding", "world", "task", "summary"];
-/** The first step that shows the answer. */
-const RESULT_STEP = STEPS.indexOf("result");
+/** The first step that shows the answer. It follows the story and the question. */
+const RESULT_STEP = 2;
 /** Marks a presentation in the address: `#05-what-a-ttl-costs&present=3`. */
 const PRESENT = "&present";
 
@@ -12,7 +10,7 @@ const PAGE_KEYS = { PageDown: 1, PageUp: -1 };
 const ARROW_KEYS = { ArrowRight: 1, ArrowLeft: -1 };
 
 class Presentation {
-  /** The position in `STEPS`; null outside a presentation. */
+  /** The position among the parts of the lesson; null outside a presentation. */
   step = null;
 
   /** Calls `onStep()` after each step and at the end. */
@@ -48,7 +46,7 @@ class Presentation {
   }
 
   go(step) {
-    this.step = Math.min(Math.max(Math.trunc(step), 0), STEPS.length - 1);
+    this.step = Math.min(Math.max(Math.trunc(step), 0), this.lessons.parts.length - 1);
     if (this.step >= RESULT_STEP) this.lessons.reveal();
     this.draw();
   }
@@ -64,7 +62,7 @@ class Presentation {
   }
 
   draw() {
-    const name = STEPS[this.step] ?? "";
+    const name = this.lessons.parts[this.step] ?? "";
     const root = document.documentElement;
     root.classList.toggle("presenting", this.isOn);
     root.dataset.step = name;
@@ -73,7 +71,7 @@ class Presentation {
     for (const part of host.children) part.classList.toggle("present", part.dataset.part === name);
     host.scrollTo(0, 0);
     byId("steps").hidden = !this.isOn;
-    byId("position").textContent = `${this.step + 1} / ${STEPS.length}`;
+    byId("position").textContent = `${this.step + 1} / ${this.lessons.parts.length}`;
 
     // Arrow keys must not reach a control that is no longer visible.
     document.activeElement?.blur();

@@ -64,11 +64,8 @@ function messageSign(message) {
   ];
 }
 
-function messageClasses(message, newestVersion, selectedRequest) {
-  const classes = ["flight", message.kind];
-  if (!carriesValue(message)) classes.push("plain");
-  else if (message.version < newestVersion) classes.push("outdated");
-  else classes.push("current");
+function messageClasses(message, look, selectedRequest) {
+  const classes = ["flight", message.kind, carriesValue(message) ? look : "plain"];
 
   if (message.is_lost) classes.push("lost");
   if (selectedRequest !== null && selectedRequest !== message.request) classes.push("quiet");
@@ -99,13 +96,13 @@ class Flights {
       this.flights.delete(message);
     }
 
-    const newestVersion = this.replay.newest(t).version;
     for (const message of underWay) {
       const path = this.map.flightPath(message.from, message.to);
       if (!path) continue;
 
       const flight = this.flights.get(message) ?? this.add(message, path);
-      flight.root.setAttribute("class", messageClasses(message, newestVersion, selectedRequest));
+      const look = this.replay.lookOf(message.version, t);
+      flight.root.setAttribute("class", messageClasses(message, look, selectedRequest));
       this.move(message, flight, t);
     }
   }

@@ -16,6 +16,8 @@ const STORE_SHAPES = {
 const MAP_EDGE = 10;
 /** With more locations, stores are drawn as small dots without versions. */
 const MOST_LARGE_PLACES = 40;
+/** Up to this many places leave room for a name between them. */
+const MOST_SPACIOUS_PLACES = 8;
 /** On a small map, places may never all fit. */
 const MOST_SEPARATION_ROUNDS = 200;
 
@@ -81,7 +83,7 @@ function heldText(group, { look, version, age, expiresIn, copies = 0 }) {
   if (group.members.length > 1) name = `${copies} of ${group.members.length} ${name}s`;
   if (look === "down" || look === "empty") return `${name}: ${look}`;
 
-  const remark = look === "outdated" ? " (outdated)" : "";
+  const remark = { outdated: " (outdated)", pending: " (not yet committed)" }[look] ?? "";
   const text = `${name}: ${versionName(version)}${remark}, for ${seconds(age)}`;
   if (expiresIn === Infinity) return text;
   if (expiresIn > 0) return `${text}, expires in ${seconds(expiresIn)}`;
@@ -144,7 +146,7 @@ class LiveMap extends WorldMap {
   }
 
   separate() {
-    const height = this.radius * 2 + 10;
+    const height = this.radius * 2 + (this.places.length <= MOST_SPACIOUS_PLACES ? 26 : 10);
     for (let round = 0; round < MOST_SEPARATION_ROUNDS; round += 1) {
       let hasMoved = false;
       for (const [index, a] of this.places.entries()) {
@@ -192,7 +194,7 @@ class LiveMap extends WorldMap {
     }
 
     if (place.groups.length === 0) element.append(s("circle", { class: "client", r: 2.5 }));
-    place.fault = s("circle", { class: "fault", r: place.reach + 7 });
+    place.fault = s("circle", { class: "fault", r: place.reach + 4 });
     element.append(place.fault);
 
     place.shapes = place.groups.map((group, index) => {
@@ -200,6 +202,7 @@ class LiveMap extends WorldMap {
       return this.storeShape(element, group, x);
     });
     element.append(target);
+    place.element = element;
     return element;
   }
 
@@ -219,12 +222,14 @@ class LiveMap extends WorldMap {
 
   /** Shows what all stores hold. */
   showStores(t) {
+    this.time = t;
+
     const faulty = new Set(this.replay.activeFaults(t).flatMap((fault) => fault.locations));
     for (const place of this.places) {
       place.fault?.setAttribute("class", faulty.has(place.index) ? "fault active" : "fault");
       for (const store of place.shapes ?? []) this.showStore(store, t);
+      place.element?.setAttribute("aria-label", this.describe(place));
     }
-    this.time = t;
   }
 
   showStore(store, t) {

@@ -255,8 +255,9 @@ class WorldMap {
 /** Where the name of a painted place may start, the best first: right, left, above and below. */
 function spotsAround({ place, r, rise }, text) {
   const width = textWidth(text, NAME_SIZE);
-  const reach = r + 4;
-  const gap = rise + 4;
+  // The rings of faults and notes lie between a place and its name.
+  const reach = r + 8;
+  const gap = rise + 8;
 
   const starts = [
     { x: place.x + reach, y: place.y + 4 },

@@ -39,9 +39,17 @@ function joined(names) {
   return `${unique.slice(0, -1).join(", ")} and ${unique.at(-1)}`;
 }
 
+/** Begins a sentence. A name that is no city may be any word, such as `fans`. */
+function clientName(replay, location) {
+  const { city, name } = replay.recording.locations[location];
+  return city ? `A client in ${city}` : `A client at “${name}”`;
+}
+
 /** What a client receives, and why it is stale. */
 function answerText(replay, read) {
-  const answer = `${replay.city(read.location)} reads ${versionName(read.version, read.is_absent)}`;
+  const reader =
+    replay.recording.locations[read.location].city ?? clientName(replay, read.location);
+  const answer = `${reader} reads ${versionName(read.version, read.is_absent)}`;
   if (read.earlier) {
     const ago = seconds(read.ended - read.earlier.ended);
     const before = `${ago} earlier it read version ${read.earlier.version}`;
@@ -51,7 +59,7 @@ function answerText(replay, read) {
 
   const missed = seconds(read.begun - read.missed);
   const reason = reasonText(replay, read);
-  return `${answer}, although a newer one committed ${missed} earlier: ${reason}.`;
+  return `${answer}, although a newer one committed ${missed} before the read began: ${reason}.`;
 }
 
 /** Why a read is stale. A lost message explains more than the store that it did not reach. */
@@ -72,10 +80,10 @@ function readLook(read) {
 /** The start of a write or a delete, and its commit. */
 function* writeMoments(replay, operation) {
   const { begun, committed, version, overwritten } = operation;
-  const city = replay.city(operation.location);
+  const client = clientName(replay, operation.location);
   const change = operation.kind === "delete" ? "deletes the key" : "changes the value";
   const created = version === null ? "" : `: ${versionName(version)}`;
-  yield { at: begun, text: `A client in ${city} ${change}${created}.`, operation, look: "write" };
+  yield { at: begun, text: `${client} ${change}${created}.`, operation, look: "write" };
   if (committed === null) return;
 
   let text = `Version ${version} has committed.`;
@@ -156,11 +164,11 @@ function* entryMoments(replay, group, entries) {
   const verb = isReplica ? "receives" : "stores";
 
   for (const [index, { version, from, until, expires }] of entries.entries()) {
-    // A replica has its first version from the start.
-    if (index > 0 || !isReplica) {
+    // A replica has its first version from the start, and receives nothing while it is down.
+    if (!isReplica || (index > 0 && !replay.isDown(group, from))) {
       const life = expires === Infinity ? "" : ` for ${seconds(expires - from)}`;
       const text = `The ${store} ${verb} ${versionName(version)}${life}.`;
-      yield { at: from, text, look: "store", location: group.location, version };
+      yield { at: from, text, look: "store", group, version };
     }
 
     const isReplaced = entries[index + 1]?.from === until;
@@ -193,40 +201,91 @@ function faultMoments(replay) {
   ]);
 }
 
-/** The old version is stored, a newer one commits, and a message is lost. Each may be undefined. */
-function causesOfStaleRead(replay, moments, read) {
-  const stored = moments.findLast(
-    ({ at, location, version }) =>
-      location === read.location && version === read.version && at <= read.ended,
+/** How a version came to a location: the stores on its way, and answers that were late. */
+function wayOfOldVersion(moments, read) {
+  const stores = moments.filter(({ version }) => version === read.version);
+  const stored = stores.findLast(
+    ({ group, at }) => group.location === read.location && at <= read.ended,
   );
+  if (!stored || stored.at <= read.missed) return [stored];
+
+  // A store that takes the old version after the commit needs a reason.
+  const fills = ({ to, version, end }) =>
+    to === read.location && version === read.version && end === stored.at;
+  const answer = moments.find(({ messages }) => messages?.some(fills));
+  if (!answer || answer.at <= read.missed) return [answer, stored];
+
+  const { from } = answer.messages[0];
+  const upper = stores.findLast(
+    ({ group, at }) => group.kind === "upper" && group.location === from && at <= answer.at,
+  );
+  return [upper, answer, stored];
+}
+
+/** The old version is stored, a newer one commits, and something fails. Each may be undefined. */
+function causesOfStaleRead(replay, moments, read) {
   const commit = moments.find(
     ({ operation, at }) => operation?.committed === at && at === read.missed,
   );
 
   const lostMessage = replay.lostMessageBefore(read);
   const loss = moments.find(({ messages }) => messages?.includes(lostMessage));
-  return [stored, commit, loss];
+
+  const faults = faultMoments(replay).filter(({ at }) => at >= replay.from && at <= read.ended);
+  return [...wayOfOldVersion(moments, read), commit, loss, ...faults.slice(-2)];
+}
+
+/** Each of the two updates gets the same version from the store, and writes. */
+function causesOfLostUpdate(moments, write) {
+  const answerTo = (read) =>
+    moments.findLast(({ messages }) =>
+      messages?.some(
+        ({ kind, to, end }) => kind === "answer" && to === read?.location && end === read.ended,
+      ),
+    );
+  return [
+    answerTo(write.overwritten.base),
+    answerTo(write.base) ?? endOf(moments, write.base),
+    endOf(moments, write.overwritten),
+  ];
+}
+
+/** The first store receives the newer version, and the earlier read returns it. */
+function causesOfGoingBack(moments, { earlier }) {
+  return [moments.find(({ version }) => version === earlier.version), endOf(moments, earlier)];
+}
+
+function endOf(moments, operation) {
+  return moments.findLast((moment) => moment.operation === operation);
 }
 
 /** The few events that explain the featured operation, in order of time. */
-function keyMoments(replay, moments) {
+function keyMoments(replay) {
   const { featured } = replay;
   if (!featured) return [];
 
-  const found = featured.behind > 0 ? causesOfStaleRead(replay, moments, featured) : [];
-  for (const operation of [featured.earlier, featured.base, featured.overwritten, featured]) {
-    if (operation) found.push(moments.findLast((moment) => moment.operation === operation));
-  }
+  const moments = allMoments(replay);
+  const found = [];
+  if (featured.behind > 0) found.push(...causesOfStaleRead(replay, moments, featured));
+  if (featured.earlier) found.push(...causesOfGoingBack(moments, featured));
+  if (featured.overwritten) found.push(...causesOfLostUpdate(moments, featured));
+  found.push(endOf(moments, featured));
+
   return found.filter(Boolean).sort((a, b) => a.at - b.at);
 }
 
 /** All events: `at`, `text`, `look`, and their `operation` or `messages` if they have any. */
-function momentsOf(replay) {
+function allMoments(replay) {
   const all = [
     ...operationMoments(replay),
     ...messageMoments(replay),
     ...storeMoments(replay),
     ...faultMoments(replay),
   ];
-  return all.filter(({ at }) => at >= replay.from && at < replay.until).sort((a, b) => a.at - b.at);
+  return all.sort((a, b) => a.at - b.at);
+}
+
+/** The events within the time of the recording. */
+function momentsOf(replay) {
+  return allMoments(replay).filter(({ at }) => at >= replay.from && at < replay.until);
 }

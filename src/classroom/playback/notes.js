@@ -120,6 +120,9 @@ class Notes {
       if (age < 0) break;
       if (age > NOTE_SECONDS[moment.look]) continue;
 
+      // A narrow map has room only for writes, and for what goes wrong.
+      if (moment.look === "fresh" && this.map.width < NARROW_WIDTH) continue;
+
       // A fresh read replaces the note of a bad one only when that could be read.
       const { location } = moment.operation;
       const other = latest.get(location);

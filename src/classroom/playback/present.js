@@ -63,7 +63,7 @@ class Present {
     this.list = h("ol", { class: "moments", "aria-label": "Latest events" });
     this.log = h("details", {}, h("summary", {}, "Latest events"), this.list);
 
-    const key = keyMoments(replay, moments).map((moment) => this.item(moment));
+    const key = keyMoments(replay).map((moment) => this.item(moment));
     this.story =
       key.length > 1 && h("ol", { class: "moments story", "aria-label": "Key events" }, key);
 
@@ -99,10 +99,9 @@ class Present {
   }
 
   showClock(t) {
-    const { version, since } = this.replay.newest(t);
+    const { version } = this.replay.newest(t);
     this.clock.textContent = `${t.toFixed(3)} s`;
-    const age = since === -Infinity ? "" : `, ${seconds(t - since)} old`;
-    this.newest.textContent = `newest: ${versionName(version)}${age}`;
+    this.newest.textContent = `last commit: ${versionName(version)}`;
 
     const faults = this.replay.activeFaults(t);
     this.faults.textContent = faults.map(({ label }) => label).join("; ");
@@ -128,7 +127,13 @@ class Present {
 
   item({ at, text, look }) {
     const onclick = () => this.seek(at);
-    const time = h("button", { type: "button", class: "as-link", onclick }, `${at.toFixed(3)} s`);
+    // A cause can be older than the recording.
+    const disabled = at < this.replay.from;
+    const time = h(
+      "button",
+      { type: "button", class: "as-link", disabled, onclick },
+      `${at.toFixed(3)} s`,
+    );
     return h("li", { class: look }, time, h("span", {}, text));
   }
 

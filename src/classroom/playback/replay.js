@@ -260,6 +260,18 @@ class Replay {
     return count === 0 ? { version: 0, since: -Infinity } : this.commits[count - 1];
   }
 
+  /** When this version or a newer one committed; infinite if none did. */
+  committedSince(version) {
+    return version === 0 ? -Infinity : this.outdatedSince(version - 1);
+  }
+
+  /** A version is `pending` until it commits, then `current`, and at last `outdated`. */
+  lookOf(version, t) {
+    const newest = this.newest(t).version;
+    if (version > newest) return "pending";
+    return version < newest ? "outdated" : "current";
+  }
+
   /** When a newer version than this one committed; infinite if none did. */
   outdatedSince(version) {
     return this.commits.find((commit) => commit.version > version)?.since ?? Infinity;
@@ -272,7 +284,7 @@ class Replay {
 
   /**
    * What a group of stores holds: the oldest version that one of them would serve. `look` is
-   * `current`, `outdated`, `expired`, `empty` or `down`.
+   * `pending`, `current`, `outdated`, `expired`, `empty` or `down`.
    */
   held(group, time) {
     const t = this.inside(time);
@@ -288,9 +300,7 @@ class Replay {
     entries.sort((a, b) => a.version - b.version);
     const { version, expires, from } = entries.find((entry) => t < entry.expires) ?? entries[0];
 
-    let look = "current";
-    if (expires <= t) look = "expired";
-    else if (version < this.newest(t).version) look = "outdated";
+    const look = expires <= t ? "expired" : this.lookOf(version, t);
 
     // The share of its time to live that the entry has left.
     const left = expires === Infinity ? null : Math.max((expires - t) / (expires - from), 0);
@@ -299,11 +309,16 @@ class Replay {
 
   /** Whether all stores of a group are down, or their whole location. */
   isDown(group, t) {
-    const isOut = ({ outages }) => outages.some(([from, until]) => from <= t && t < until);
-    if (group.members.every(isOut)) return true;
+    const isNow = ([from, until]) => from <= t && t < until;
+    return group.members.every((member) => this.downtimes(group, member).some(isNow));
+  }
 
-    const faults = this.activeFaults(t);
-    return faults.some((fault) => fault.is_outage && fault.locations.includes(group.location));
+  /** The periods in which one store of a group is down, alone or with its location. */
+  downtimes(group, member) {
+    const faults = this.faults.filter(
+      ({ is_outage, locations }) => is_outage && locations.includes(group.location),
+    );
+    return [...member.outages, ...faults.map(({ from, until }) => [from, until])];
   }
 
   /** The messages that have left and not arrived. */

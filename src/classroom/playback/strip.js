@@ -143,32 +143,42 @@ class Strip {
     this.add("path", { class: "row-track", d: `M${this.left} ${y + 8}H${this.width}` });
 
     const height = (ROW_HEIGHT - 4) / Math.max(row.members.length, 1);
-    for (const [index, { held }] of row.members.entries()) {
-      for (const entry of held) this.drawEntry(entry, y + 2 + index * height, height);
+    for (const [index, member] of row.members.entries()) {
+      const top = y + 2 + index * height;
+      for (const entry of member.held) this.drawEntry(entry, top, height);
+
+      // What a store holds while it is down reaches nobody, so this covers it.
+      for (const [start, end] of this.replay.downtimes(row, member)) {
+        this.drawBar({ look: "down", start, end }, "down", top, height);
+      }
     }
   }
 
-  /** An entry is first current, then outdated, and at last expired. */
+  /** An entry is first pending, then current, then outdated, and at last expired. */
   drawEntry({ version, from, until, expires }, y, height) {
     const outdated = Math.max(this.replay.outdatedSince(version), from);
+    const committed = Math.max(this.replay.committedSince(version), from);
     const periods = [
-      { look: "current", start: from, end: Math.min(outdated, until, expires) },
+      { look: "pending", start: from, end: Math.min(committed, until, expires) },
+      { look: "current", start: committed, end: Math.min(outdated, until, expires) },
       { look: "outdated", start: outdated, end: Math.min(until, expires) },
       { look: "expired", start: Math.max(expires, from), end: until },
     ];
 
-    for (const { look, start, end } of periods) {
-      if (end <= start || end <= this.replay.from) continue;
+    for (const period of periods) this.drawBar(period, `v${version}`, y, height);
+  }
 
-      const x = this.x(start);
-      const length = this.x(end) - x;
-      const width = Math.max(length - 0.6, 0.6);
-      this.add("rect", { class: `bar ${look}`, x, y, width, height: height - 0.5 });
+  drawBar({ look, start, end }, name, y, height) {
+    if (end <= start || end <= this.replay.from) return;
 
-      const hasRoom = height > 10 && length > 24;
-      if (hasRoom && look !== "expired") {
-        this.add("text", { class: `bar-name ${look}`, x: x + 5, y: y + 10 }, `v${version}`);
-      }
+    const x = this.x(start);
+    const length = this.x(end) - x;
+    const width = Math.max(length - 0.6, 0.6);
+    this.add("rect", { class: `bar ${look}`, x, y, width, height: height - 0.5 });
+
+    const hasRoom = height > 10 && length > 24;
+    if (hasRoom && look !== "expired") {
+      this.add("text", { class: `bar-name ${look}`, x: x + 5, y: y + 10 }, name);
     }
   }
 

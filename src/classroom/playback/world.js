@@ -224,10 +224,12 @@ class LiveWorld {
   legend() {
     const kinds = Object.keys(STORE_NAMES);
     const used = kinds.filter((kind) => this.replay.groups.some((group) => group.kind === kind));
+    const hasPending = this.replay.writes.some(({ begun, committed }) => begun < committed);
 
     return h("ul", { class: "steps", "aria-label": "Legend" }, [
       ...used.map((kind) => legendItem(kind, "", STORE_NAMES[kind])),
-      legendItem(used.at(-1) ?? "edge", "current", "newest version"),
+      hasPending && legendItem("replica", "pending", "not yet committed"),
+      legendItem(used.at(-1) ?? "edge", "current", "last commit"),
       legendItem(used.at(-1) ?? "edge", "outdated", "old version"),
     ]);
   }

@@ -24,7 +24,7 @@ pub(super) fn control(
             return switch;
         }
         Some(slider) => (slider.label, slider.owner),
-        None => (label(&setting.path), owner(&setting.path)),
+        None => (label(&setting.path, document), owner(&setting.path)),
     };
 
     let mut choices = Vec::new();
@@ -88,10 +88,16 @@ fn number(value: &Node) -> Option<f64> {
 }
 
 /// A label from the end of a path, such as "Read repair" for `read_repair`.
-fn label(path: &str) -> String {
+fn label(path: &str, document: &Document) -> String {
     let keys: Vec<&str> = path.split('.').collect();
     match keys[..] {
-        [.., "steps", step, "after"] => format!("Wait before step {step}"),
+        [.., "steps", step, "after"] => {
+            let read = format!("{}read", path.trim_end_matches("after"));
+            match document.get(&read) {
+                Some(_) => format!("Wait before the read (step {step})"),
+                None => format!("Wait before step {step}"),
+            }
+        }
         [.., "steps", _, "keep"] => "Old versions are kept for".to_owned(),
         [.., "lag"] => "Replica lag".to_owned(),
         [.., last] => capitalised(&last.replace('_', " ").replace("ttl", "TTL")),

@@ -13,7 +13,7 @@ use edgelag_report::{Chart, amount};
 /// A prediction within this factor of the figure is right: it may differ by rounding.
 const RIGHT_FACTOR: f64 = 1.03;
 /// A prediction within this factor of the figure is close.
-const CLOSE_FACTOR: f64 = 1.2;
+const CLOSE_FACTOR: f64 = 1.25;
 
 /// What a student predicts.
 #[derive(Debug, Deserialize)]

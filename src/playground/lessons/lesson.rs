@@ -48,8 +48,9 @@ pub struct Lesson {
     pub hint: String,
     /// What the student has learnt.
     pub summary: String,
-    /// For the teacher: the read on the map in three moments. Each begins with its time.
-    pub moments: String,
+    /// For the teacher: the read on the map in three moments. Each begins with its time. A lesson
+    /// without them has no map.
+    pub moments: Option<String>,
     /// For the teacher: background, and ideas for the discussion.
     pub teacher: String,
 }

@@ -28,7 +28,14 @@ pub(crate) struct Outcome {
     /// The first lines of `edgelag run`.
     verdict: Vec<String>,
     /// The closed form of the lesson's figure, if one is known.
-    formula: Option<String>,
+    formula: Option<FormulaText>,
+}
+
+#[derive(Debug, Serialize)]
+struct FormulaText {
+    expression: &'static str,
+    /// What the expression and its symbols mean, in lines.
+    legend: Vec<&'static str>,
 }
 
 /// A goal in the words of the story.
@@ -116,11 +123,14 @@ pub(super) fn run(lesson: &Lesson, settings: Vec<String>) -> Result<Results, edg
     edgelag_api::run(lesson.scenario, &options)
 }
 
-fn formula(lesson: &Lesson, results: &Results) -> Option<String> {
+fn formula(lesson: &Lesson, results: &Results) -> Option<FormulaText> {
     let mut rows = results.theory().iter();
     let known = rows.find(|row| lesson.figure.measures(row.simulated.measure()))?;
     let formula = known.formula;
-    Some(format!("{}; {}.", formula.expression, formula.symbols))
+    Some(FormulaText {
+        expression: formula.expression,
+        legend: formula.symbols.split("; ").collect(),
+    })
 }
 
 impl GoalLine {

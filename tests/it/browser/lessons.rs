@@ -23,7 +23,7 @@ const CAPTIONS: [(&str, &str); 6] = [
     ),
     (
         "07",
-        "Marseille reads version 7, although a newer one committed 114 s earlier",
+        "Marseille reads version 7, although a newer one committed 114 s before the read",
     ),
     ("09", "had read version 3, so it overwrites version 4"),
     ("10", "the purge from Toronto to Calgary was lost"),
@@ -33,6 +33,31 @@ const CAPTIONS: [(&str, &str); 6] = [
     ),
     ("13", "the write was lost when a backup became the primary"),
 ];
+
+/// What the key events must include. Expected: the findings.
+const CAUSES: [(&str, &str); 4] = [
+    ("04", "copy-3 receives version 18"),
+    ("05", "Oslo stores version 17"),
+    ("07", "upper cache in Madrid stores version 7"),
+    ("13", "Washington down"),
+];
+
+/// The stores on the map that disagree with the clock, with their spoken label, or with the strip.
+const CONTRADICTIONS: &str = r"
+    const committed = Number(document.querySelector('.newest').textContent.match(/\d+/) ?? 0);
+
+    function agrees(store) {
+      if (store.matches('.down')) return document.querySelector('.bar.down') !== null;
+      if (store.matches('.empty, .expired')) return true;
+
+      const version = Number(store.textContent);
+      const look = ['.outdated', '.current', '.pending'][1 + Math.sign(version - committed)];
+      const name = version === 0 ? 'the initial value' : `version ${version}`;
+      return store.matches(look) && store.closest('.place').ariaLabel.includes(name);
+    }
+
+    const stores = [...document.querySelectorAll('.map .store')];
+    return stores.filter((store) => !agrees(store)).map((store) => store.parentNode.outerHTML);";
 
 struct Student {
     browser: Browser,
@@ -114,9 +139,29 @@ impl Student {
 
         let has_chart = self.sees("[data-part=finding] svg");
         assert_eq!(has_chart, lesson.chart.is_some(), "{}", lesson.name);
+    }
+
+    fn checks_the_map(&self, lesson: &Lesson) {
+        if lesson.moments.is_none() {
+            assert!(!self.sees("[data-part=world]"), "{}", lesson.name);
+            return;
+        }
+
+        let story = self.reads("#lesson .story");
+        for (number, cause) in CAUSES {
+            assert!(
+                !lesson.name.starts_with(number) || story.contains(cause),
+                "{story}"
+            );
+        }
+        assert_eq!(
+            self.browser.eval(CONTRADICTIONS),
+            json!([]),
+            "{}",
+            lesson.name
+        );
 
         // The lost order of lesson 13 never leaves the primary, so it is not under way.
-        self.reads("#lesson .caption");
         assert!(!(lesson.name.starts_with("13") && self.sees("#lesson .flight.write")));
 
         let caption = self.reads("#lesson .caption");
@@ -177,6 +222,7 @@ fn solve_all(screen: Screen) {
         assert_eq!(student.reads("#lesson h1"), lesson.title);
         student.predicts(lesson);
         student.checks_the_result(lesson);
+        student.checks_the_map(lesson);
         student.solves_the_task(lesson);
         assert!(student.need_not_scroll_sideways(), "{}", lesson.name);
     }

@@ -25,6 +25,7 @@ fn close_means_close() {
         (8, 90.0, "Too high"),
         (8, 100.0, "Too high"),
         (9, 62.5, "Right"),
+        (9, 70.0, "Close"),
         // Two points are all of it.
         (10, 0.0, "Too low"),
         (10, 4.0, "Too high"),

@@ -9,7 +9,7 @@ use crate::edgelag::Folder;
 
 /// The times with which the moments of a lesson begin.
 fn moments(lesson: &Lesson) -> Vec<&str> {
-    let paragraphs = lesson.moments.split("\n\n");
+    let paragraphs = lesson.moments.as_ref().expect("it has a map").split("\n\n");
     paragraphs
         .filter_map(|moment| Some(moment.split_once(": ")?.0))
         .collect()
@@ -97,7 +97,7 @@ fn lesson_9_has_its_lost_like() {
 
 /// What `edgelag why` says about the read of each lesson that has a stale one. Each `@` stands for
 /// the time of the lesson's next moment.
-const EXPLAINED: [(usize, &[&str]); 11] = [
+const EXPLAINED: [(usize, &[&str]); 10] = [
     (
         1,
         &[
@@ -119,21 +119,21 @@ const EXPLAINED: [(usize, &[&str]); 11] = [
     (
         3,
         &[
-            "returned version 97 at @",
-            "wrote version 98",
+            "EZE stored version 74 at @",
+            "wrote version 75",
             "committed at @",
             "began at @",
-            "28 versions behind",
-            "by 60 s",
+            "15 versions behind",
+            "by 27.3 s",
         ],
     ),
     (
         5,
         &[
-            "KIX returned version 46 at @",
+            "OSL stored version 17 at @",
             "committed at @",
             "OSL began at @",
-            "5 versions behind",
+            "by 21.6 s",
         ],
     ),
     (
@@ -193,14 +193,6 @@ const EXPLAINED: [(usize, &[&str]); 11] = [
             "JFK began at @",
         ],
     ),
-    (
-        14,
-        &[
-            "SYD stored version 6 at @",
-            "committed at @",
-            "SYD began at @",
-        ],
-    ),
 ];
 
 #[test]
@@ -211,8 +203,6 @@ fn the_moments_are_those_of_why() {
         let folder = Folder::empty().file("lesson.toml", lesson.scenario);
         let selection = match lesson.explained_ns {
             Some(nanos) => format!("--at {nanos}ns"),
-            // Otherwise `why` explains a broken flow.
-            None if number == 14 => "--namespace pages".to_owned(),
             None => String::new(),
         };
         let command = format!("why lesson.toml {selection}");
@@ -231,8 +221,10 @@ fn the_moments_are_those_of_why() {
     }
 }
 
-/// The chart of the read that the map features; `None` if it is not stale.
+/// The chart of the read that the map features; `None` if it is not stale, or there is no map.
 fn diagram(lesson: &Lesson) -> Option<String> {
+    lesson.moments.as_ref()?;
+
     let request = json!({ "request": "record", "name": lesson.name, "text": lesson.scenario });
     let recording = ask(&request);
     let position = |number: &Value| usize::try_from(number.as_u64()?).ok();

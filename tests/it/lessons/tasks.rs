@@ -29,6 +29,12 @@ fn the_controls_reach_a_solution_and_do_not_start_at_one() {
         let solution = attempt(lesson, &labels(lesson, |control| &control.solution));
         assert_eq!(solution["is_solved"], true, "{}: {solution}", lesson.name);
 
+        // A chart that stays the same, or turns to another namespace, hides what the student did.
+        if has_chart {
+            assert_ne!(start["chart"], solution["chart"], "{}", lesson.name);
+            assert_eq!(lesson.figure.namespace, None, "{}", lesson.name);
+        }
+
         // Each goal is in the words of the story, and the first shows no second value of the figure.
         let goals = start["goals"].as_array().unwrap();
         assert_eq!(goals.len(), lesson.goals.len(), "{}", lesson.name);
@@ -111,7 +117,7 @@ fn shortcuts_miss_a_goal_and_second_ways_do_not() {
         (7, &["60 s", "5 s", "it got the article"], false),
         (7, &["30 s", "30 s", "it got the article"], false),
         (8, &["60 s", "yes"], true),
-        (9, &["the phone, again if the counter has changed"], false),
+        (9, &["the phone, with compare-and-set"], false),
         (10, &["20 s", "none"], false),
         (11, &["2", "yes"], false),
         (13, &["2 s", "20 ms", "at once"], false),
@@ -131,4 +137,13 @@ fn unknown_buttons_are_refused() {
         let request = json!({ "request": "try", "lesson": lesson(5).name, "choices": choices });
         assert_eq!(ask(&request)["failure"], "`TTL` has no such choice");
     }
+}
+
+#[test]
+fn the_chart_of_lesson_14_says_that_the_script_is_gone() {
+    let chart = attempt(lesson(14), &["10 min", "1 min"])["chart"].to_string();
+    assert!(
+        chart.contains("gone.") && chart.contains("nothing"),
+        "{chart}"
+    );
 }

@@ -17,13 +17,18 @@ pub(super) fn page() -> String {
 }
 
 fn section(number: usize, lesson: &Lesson) -> String {
+    let moments = match &lesson.moments {
+        Some(text) => format!("**On the map:**\n\n{}\n\n", text.trim()),
+        None => String::new(),
+    };
+
     format!(
         "\n## {number}. {title}\n\n\
-         {minutes} minutes. Guarantee at stake: {guarantee}.\n\n\
+         {minutes} minutes. Guarantee in this lesson: {guarantee}.\n\n\
          **Question:** {question}\n\n\
          **Answer:** {answer}\n\n\
          **Common wrong answers:**\n\n{mistakes}\n\
-         **On the map:**\n\n{moments}\n\n\
+         {moments}\
          **A solution of the task:**\n\n{solution}\n\
          **For the discussion:** {discussion}\n",
         title = lesson.title,
@@ -32,7 +37,6 @@ fn section(number: usize, lesson: &Lesson) -> String {
         question = lesson.question.trim(),
         answer = answer(lesson),
         mistakes = mistakes(&lesson.prediction),
-        moments = lesson.moments.trim(),
         solution = solution(lesson),
         discussion = lesson.teacher.trim(),
     )

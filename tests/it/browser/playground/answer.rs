@@ -113,7 +113,7 @@ fn each_setting_has_its_answer_and_its_address() {
     assert!(first.contains("up to 10 s") && second.contains("up to 20 s"));
     assert_eq!(
         page.text("#before"),
-        format!("Before (Edge cache TTL: 10 s): {first}.")
+        format!("Before your change: {first}. Edge cache TTL was 10 s.")
     );
 
     page.browser.wait_for("location.hash.includes('~')");
