@@ -27,7 +27,7 @@ pub use decision::choice::{Choice, Drawback, MAX_NAMED, Miss, Pick};
 pub use decision::compare::{Compared, Comparison, DifferenceVerdict, compare};
 pub use decision::conclusion::Decision;
 pub use decision::decisive_values::Assumption;
-pub use decision::differences::{Extremes, Trend, is_clearly_worse, unbeaten};
+pub use decision::differences::{Extremes, Trend, TrendStep, is_clearly_worse, unbeaten};
 pub use decision::figures::{FigureValue, Figures, Lack, Missing};
 pub use decision::findings::{CaseVerdict, Finding, NamespaceFinding};
 pub use decision::flow_advice::{Effect, FlowAdvice, FlowDoubt, StepBreaks};
@@ -52,7 +52,7 @@ pub use summary::{
 };
 pub use theory::{Formula, TheoryRow, beside_theory};
 pub use trials::{
-    CaseId, CaseTrials, MAX_ANALYSES, Plan, RunError, TrialId, decode, each_trial, encode,
-    matches_case,
+    CaseId, CaseTrials, DecodedTrial, MAX_ANALYSES, Plan, RunError, TrialId, decode, each_trial,
+    encode, matches_case,
 };
 pub use validation::{Conformity, Validated, Validation, predict};

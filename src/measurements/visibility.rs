@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use edgelag_core::observe::Fraction;
 use edgelag_core::stats::{CensoredDuration, Estimate, sampled_censored, sampled_share};
 
 use crate::history::History;
@@ -15,9 +16,9 @@ const MAX_FOLLOWED_WRITES: usize = 10_000_000;
 pub struct Visibility {
     /// Time of each read in seconds.
     latencies: Vec<f64>,
-    /// Stale reads and all reads, for each version that they returned. One late update causes all
+    /// The share of stale reads, for each version that they returned. One late update causes all
     /// stale reads of a version, so only versions are independent.
-    seen: Vec<(u64, u64)>,
+    seen: Vec<Fraction>,
     /// Writes that became visible by the same read are together, as they depend on each other.
     delays: Vec<Vec<Delay>>,
 }
@@ -114,7 +115,8 @@ fn seconds_between(earlier: i64, later: i64) -> f64 {
 impl Visibility {
     /// The share of stale reads: a newer version had committed before they began.
     pub fn stale(&self) -> Option<Estimate> {
-        sampled_share(&self.seen, self.seen.len() as u64).map(|share| share.estimate)
+        let counts: Vec<_> = self.seen.iter().map(|stale| stale.as_pair()).collect();
+        sampled_share(&counts, counts.len() as u64).map(|share| share.estimate)
     }
 
     /// The time in seconds in which a share of the reads ends.
@@ -160,16 +162,15 @@ impl Visibility {
     fn add_reads(&mut self, writes: &[Operation], reads: &[Operation]) {
         let mut uncommitted = writes.iter().peekable();
         let mut newest = 0;
-        let mut seen: BTreeMap<u64, (u64, u64)> = BTreeMap::new();
+        let mut seen: BTreeMap<u64, Fraction> = BTreeMap::new();
 
         for read in reads {
             while let Some(write) = uncommitted.next_if(|write| write.end <= read.start) {
                 newest = newest.max(write.version);
             }
 
-            let (stale, all) = seen.entry(read.version).or_default();
-            *stale += u64::from(read.version < newest);
-            *all += 1;
+            let stale = seen.entry(read.version).or_default();
+            stale.count(read.version < newest);
             self.latencies.push(seconds_between(read.start, read.end));
         }
         self.seen.extend(seen.into_values());

@@ -82,10 +82,10 @@ fn spread_by(found: &Finding, seconds: f64) -> Estimate {
         let mut reached = 0;
         let mut all = 0;
         for location in tally.locations.iter().flatten() {
-            for (time, count) in location.stale_times.sample.ended.buckets() {
-                all += count;
-                if time <= nanos {
-                    reached += count;
+            for bucket in location.stale_times.sample.ended.buckets() {
+                all += bucket.count;
+                if bucket.value <= nanos {
+                    reached += bucket.count;
                 }
             }
         }

@@ -274,7 +274,7 @@ impl CaseNeeds {
         let trials = f64::from(case.trials);
         let (saved, saving) = Cost::of(|| encode(CaseId::of(scenario.content, 0), 0, trial));
         let (read, reading) = Cost::of(|| decode(&saved));
-        let trial = read.as_ref().map_or(trial, |(_, _, trial)| trial);
+        let trial = read.as_ref().map_or(trial, |read| &read.observations);
 
         // Intervals cost the same for any number of trials, but need two. The rest grows with it.
         let cost_with = |count| cost_of_results(case, trial, count, scenario, plan);

@@ -95,26 +95,34 @@ impl LagCycles {
     /// For how long a high lag lasts: the mean time above a level, at the level where that is
     /// longest. Writes within this time are not independent tests of the tail.
     pub fn episode(lags: &Dist<Span>) -> Span {
-        /// Higher bands rest on too few draws.
-        const LEAST_SHARE: f64 = 0.001;
         /// Each trial has other bands, so this many are averaged.
         const SAMPLES: u32 = 8;
 
         if lags.as_constant().is_some() {
             return Span::ZERO;
         }
-        let longest = |sample: u32| {
-            let LagCycles { bands, middle } = LagCycles::new(lags, RngStream::of_trial(0, sample));
-            let levels = (0..=middle).filter(|&it| bands[it].cumulative_share >= LEAST_SHARE);
-
-            // Only the cycles that pass through a band get above it, so times are as the shares.
-            let time_above = |index: usize| {
-                let band = &bands[index];
-                (band.left - band.entered) * band.cumulative_share / share(&bands, index)
-            };
-            levels.map(time_above).fold(0.0, f64::max)
+        let longest = |sample| {
+            LagCycles::new(lags, RngStream::of_trial(0, sample)).longest_time_above_a_band()
         };
         Span::from_nanos_f64((0..SAMPLES).map(longest).sum::<f64>() / f64::from(SAMPLES))
+    }
+
+    /// In nanoseconds.
+    fn longest_time_above_a_band(&self) -> f64 {
+        /// Higher bands rest on too few draws.
+        const LEAST_SHARE: f64 = 0.001;
+
+        let mut longest = 0.0_f64;
+        for (index, band) in self.bands[..=self.middle].iter().enumerate() {
+            if band.cumulative_share >= LEAST_SHARE {
+                // Only the cycles that pass through a band get above it, so times are proportional
+                // to shares.
+                let time_above =
+                    (band.left - band.entered) * band.cumulative_share / share(&self.bands, index);
+                longest = longest.max(time_above);
+            }
+        }
+        longest
     }
 
     /// When the cycle of a slice, from 0 to 1, begins: at its peak.
@@ -242,14 +250,18 @@ impl Lag {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::dist::{DistSpec, Percentiles, WeightedSpec};
+    use crate::dist::{DistSpec, Percentiles, Quantile, WeightedSpec};
 
     fn millis(millis: f64) -> Span {
         Span::from_millis_f64(millis)
     }
 
     fn measured() -> Dist<Span> {
-        let given = vec![(0.5, 0.8e9), (0.95, 3.4e9), (0.99, 6.1e9)];
+        let given = vec![
+            Quantile::new(0.5, 0.8e9),
+            Quantile::new(0.95, 3.4e9),
+            Quantile::new(0.99, 6.1e9),
+        ];
         Dist::through(Percentiles::new(given, None).unwrap())
     }
 

@@ -46,13 +46,26 @@ impl PercentileKey {
     }
 }
 
+/// A share of the samples, with the value that they do not exceed.
+#[derive(Clone, Copy, PartialEq, Debug)]
+pub struct Quantile {
+    pub share: f64,
+    pub value: f64,
+}
+
+impl Quantile {
+    pub fn new(share: f64, value: f64) -> Quantile {
+        Quantile { share, value }
+    }
+}
+
 /// A distribution through given percentiles. In between, and beyond the outermost ones, the
 /// logarithm of the value is linear in the normal score. So two percentiles define a log-normal
 /// distribution.
 #[derive(Clone, Debug)]
 pub struct Percentiles {
-    /// Shares of samples, each with the value that they do not exceed; ascending.
-    given: Vec<(f64, f64)>,
+    /// In ascending order.
+    given: Vec<Quantile>,
     /// Normal scores, each with the logarithm of its value: the given percentiles, and before and
     /// after them a point at the outermost score.
     curve: Vec<(f64, f64)>,
@@ -70,20 +83,19 @@ pub struct MissingPercentile {
 }
 
 impl Percentiles {
-    /// A distribution through `given` pairs of a share of samples and its value. If its `mean` is
-    /// known, the value in the middle of the widest gap follows from it, and otherwise the tail
-    /// after the last percentile.
+    /// A distribution through the `given` quantiles. If its `mean` is known, the value in the
+    /// middle of the widest gap follows from it, and otherwise the tail after the last percentile.
     ///
     /// # Errors
     /// There are fewer than two percentiles, a value is 0 or less than a lower one, or the mean is
     /// too low.
-    pub fn new(mut given: Vec<(f64, f64)>, mean: Option<f64>) -> Result<Percentiles, Problem> {
-        given.sort_by(|(share, _), (other_share, _)| share.total_cmp(other_share));
+    pub fn new(mut given: Vec<Quantile>, mean: Option<f64>) -> Result<Percentiles, Problem> {
+        given.sort_by(|a, b| a.share.total_cmp(&b.share));
         check(&given)?;
 
         let mut curve: Vec<(f64, f64)> = given
             .iter()
-            .map(|&(share, value)| (normal_score(share), ln(value)))
+            .map(|&Quantile { share, value }| (normal_score(share), ln(value)))
             .collect();
         let lowest = interpolate(&curve, -OUTERMOST_SCORE);
         let highest = interpolate(&curve, OUTERMOST_SCORE);
@@ -178,8 +190,8 @@ impl Percentiles {
     /// the values beyond the last percentile.
     pub fn least_mean(&self) -> f64 {
         let mut mean = 0.0;
-        for (index, &(share, value)) in self.given.iter().enumerate() {
-            let next_share = self.given.get(index + 1).map_or(1.0, |&(share, _)| share);
+        for (index, &Quantile { share, value }) in self.given.iter().enumerate() {
+            let next_share = self.given.get(index + 1).map_or(1.0, |next| next.share);
             mean += (next_share - share) * value;
         }
         mean
@@ -191,29 +203,29 @@ impl Percentiles {
         const ROUNDING: f64 = 1e-12;
 
         let gap = self.widest_gap();
-        let (low_share, at_least) = self.given[gap];
-        let (high_share, at_most) = self.given[gap + 1];
+        let low = self.given[gap];
+        let high = self.given[gap + 1];
 
-        let middle = f64::midpoint(normal_score(low_share), normal_score(high_share));
+        let middle = f64::midpoint(normal_score(low.share), normal_score(high.share));
         let distance = |share: f64| (normal_score(share) - middle).abs();
         let nearest_usual = USUAL_SHARES
             .into_iter()
-            .filter(|&share| low_share + ROUNDING < share && share + ROUNDING < high_share)
+            .filter(|&share| low.share + ROUNDING < share && share + ROUNDING < high.share)
             .min_by(|&a, &b| distance(a).total_cmp(&distance(b)));
 
         MissingPercentile {
-            share: nearest_usual.unwrap_or(f64::midpoint(low_share, high_share)),
-            at_least,
-            at_most,
+            share: nearest_usual.unwrap_or(f64::midpoint(low.share, high.share)),
+            at_least: low.value,
+            at_most: high.value,
         }
     }
 
     /// The index of the given percentile after which the mean is least certain.
     fn widest_gap(&self) -> usize {
         let area = |gap: usize| {
-            let (low_share, low_value) = self.given[gap];
-            let (high_share, high_value) = self.given[gap + 1];
-            (high_share - low_share) * (high_value - low_value)
+            let low = self.given[gap];
+            let high = self.given[gap + 1];
+            (high.share - low.share) * (high.value - low.value)
         };
         (0..self.given.len() - 1)
             .max_by(|&a, &b| area(a).total_cmp(&area(b)))
@@ -221,19 +233,17 @@ impl Percentiles {
     }
 }
 
-/// Checks pairs of a share and a value, which are sorted by share.
-fn check(given: &[(f64, f64)]) -> Result<(), Problem> {
-    let [(_, lowest_value), _, ..] = *given else {
-        let has_tail = given.iter().any(|&(share, _)| share > 0.5);
+/// `given` must be sorted by share.
+fn check(given: &[Quantile]) -> Result<(), Problem> {
+    let [lowest, _, ..] = *given else {
+        let has_tail = given.iter().any(|quantile| quantile.share > 0.5);
         let missing = if has_tail { "p50" } else { "p99" };
         return Err(Problem::new("one percentile is not enough")
             .help(format!("add another, such as `{missing}`")));
     };
 
-    let is_increasing = given.is_sorted_by(|(share, value), (next_share, next_value)| {
-        share < next_share && value <= next_value
-    });
-    if lowest_value <= 0.0 || !is_increasing {
+    let is_increasing = given.is_sorted_by(|a, b| a.share < b.share && a.value <= b.value);
+    if lowest.value <= 0.0 || !is_increasing {
         return Err(Problem::new(
             "percentiles must be greater than 0, and a higher one cannot be less",
         ));

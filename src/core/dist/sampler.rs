@@ -315,10 +315,7 @@ impl Sampler {
     fn ends(&self) -> Ends {
         let ends = match &self.family {
             &Family::Constant(value) => Some(Ends::only(value)),
-            &Family::Uniform {
-                ends: (least, most),
-                ..
-            } => Some(Ends { least, most }),
+            &Family::Uniform { ends, .. } => Some(ends),
             Family::Mixture { parts, .. } => {
                 parts.iter().map(Sampler::ends).reduce(Ends::around_both)
             }
@@ -345,7 +342,7 @@ impl Sampler {
 }
 
 /// Two values outside of which a distribution has none.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Debug)]
 struct Ends {
     least: f64,
     /// Infinite if the tail has no end.
@@ -382,7 +379,7 @@ enum Family {
     Constant(f64),
     Uniform {
         uniform: Uniform<f64>,
-        ends: (f64, f64),
+        ends: Ends,
     },
     Exponential {
         mean: f64,
@@ -422,7 +419,10 @@ impl Family {
         }
         Ok(Family::Uniform {
             uniform: Uniform::new_inclusive(min, max).expect(CHECKED),
-            ends: (min, max),
+            ends: Ends {
+                least: min,
+                most: max,
+            },
         })
     }
 

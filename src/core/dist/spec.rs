@@ -9,7 +9,7 @@ use serde::Deserialize;
 use serde::de::value::{F64Deserializer, I64Deserializer, MapAccessDeserializer, StrDeserializer};
 use serde::de::{Deserializer, Error, MapAccess, Visitor};
 
-use super::percentiles::{PercentileKey, Percentiles};
+use super::percentiles::{PercentileKey, Percentiles, Quantile};
 use super::sampler::Dist;
 use crate::base::{Probability, Problem, Quantity};
 
@@ -160,7 +160,7 @@ where
 
         let value = map.next_value::<Q>()?.to_base();
         match key {
-            PercentileKey::At(share) => given.push((share, value)),
+            PercentileKey::At(share) => given.push(Quantile { share, value }),
             PercentileKey::Mean => mean = Some(value),
         }
     }

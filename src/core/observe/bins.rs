@@ -34,6 +34,11 @@ impl Fraction {
         self.hits += u64::from(hit) * times;
         self.of += times;
     }
+
+    /// Numerator and denominator, as [`share`](crate::stats::share) takes them for each trial.
+    pub fn as_pair(self) -> (u64, u64) {
+        (self.hits, self.of)
+    }
 }
 
 impl Divisible for Fraction {

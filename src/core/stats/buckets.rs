@@ -131,6 +131,13 @@ pub(super) struct BucketCount {
     pub(super) count: u64,
 }
 
+/// The values in one bucket of a histogram, represented by a single value.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct CountedValue {
+    pub value: u64,
+    pub count: u64,
+}
+
 impl Buckets {
     pub(super) fn new(resolution: Resolution) -> Buckets {
         Buckets {

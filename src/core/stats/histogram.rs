@@ -5,7 +5,7 @@ use std::ops::Range;
 use serde::{Deserialize, Serialize};
 
 use super::Portion;
-use super::buckets::{BucketCount, Buckets, Resolution};
+use super::buckets::{BucketCount, Buckets, CountedValue, Resolution};
 
 /// Greater values are recorded as this value: 2^62 ns, the longest span of simulated time.
 const HIGHEST: u64 = 1 << 62;
@@ -152,11 +152,12 @@ impl Histogram {
         self.buckets.count_up_to_each(thresholds)
     }
 
-    /// The non-empty buckets in ascending order, as pairs of middle value and count.
-    pub fn buckets(&self) -> impl Iterator<Item = (u64, u64)> + '_ {
-        self.buckets
-            .non_empty()
-            .map(|bucket| (self.middle_value(bucket), bucket.count))
+    /// The non-empty buckets in ascending order, each represented by its middle.
+    pub fn buckets(&self) -> impl Iterator<Item = CountedValue> + '_ {
+        self.buckets.non_empty().map(|bucket| CountedValue {
+            value: self.middle_value(bucket),
+            count: bucket.count,
+        })
     }
 
     /// The middle of a bucket, within the exact extremes. The first bucket counts as the minimum,

@@ -23,7 +23,7 @@ mod sampling_distributions;
 mod sparse;
 mod variation;
 
-pub use buckets::Resolution;
+pub use buckets::{CountedValue, Resolution};
 pub use censored::{CensoredDuration, CensoredQuantile, sampled_censored};
 pub use estimate::{Estimate, SampledEstimate, ratio, sampled_ratio, sampled_share, share};
 pub use hedge_delay::{HedgeAfter, LatencyQuantiles};

@@ -123,11 +123,11 @@ fn in_ascending_order(trials: &[&CensoredSample]) -> Vec<EqualDurations> {
     let mut groups = Vec::new();
     for (trial, sample) in trials.iter().enumerate() {
         for (histogram, is_censored) in [(&sample.ended, false), (&sample.censored, true)] {
-            groups.extend(histogram.buckets().map(|(nanos, count)| EqualDurations {
-                nanos,
+            groups.extend(histogram.buckets().map(|bucket| EqualDurations {
+                nanos: bucket.value,
                 is_censored,
                 trial,
-                count,
+                count: bucket.count,
             }));
         }
     }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::Resolution;
-use super::buckets::MAX_COUNT;
+use super::buckets::{CountedValue, MAX_COUNT};
 
 /// A histogram of nanoseconds with the buckets of [`Resolution::Fine`] that stores only those with
 /// values. Recording is slower than in a [`Histogram`](super::Histogram), but each of hundreds of
@@ -58,11 +58,14 @@ impl SparseHistogram {
         self.max
     }
 
-    /// The buckets in ascending order, as pairs of the mean of their values and their count.
-    pub fn buckets(&self) -> impl Iterator<Item = (u64, u64)> + '_ {
+    /// The buckets in ascending order, each represented by the mean of its values.
+    pub fn buckets(&self) -> impl Iterator<Item = CountedValue> + '_ {
         self.buckets.values().map(|bucket| {
             let mean = bucket.sum / u128::from(bucket.count);
-            (mean as u64, bucket.count)
+            CountedValue {
+                value: mean as u64,
+                count: bucket.count,
+            }
         })
     }
 

@@ -1,6 +1,7 @@
 //! The times at which cumulative distributions of durations have their points.
 
 use edgelag_core::base::math::{log10, pow};
+use edgelag_core::observe::Fraction;
 use edgelag_core::stats::{Histogram, Resolution};
 
 use crate::trials::per_trial;
@@ -39,7 +40,7 @@ pub(super) fn grid(trials: &[&Histogram]) -> Vec<u64> {
 fn smallest_positive(histogram: &Histogram) -> Option<u64> {
     histogram
         .buckets()
-        .map(|(value, _)| value)
+        .map(|bucket| bucket.value)
         .find(|&value| value >= MIN_NANOS)
 }
 
@@ -48,17 +49,26 @@ fn step_of(nanos: u64) -> f64 {
     log10(nanos.max(MIN_NANOS) as f64) * POINTS_PER_DECADE
 }
 
-/// Each time of the [`grid`], with each trial's number of values up to it and of all values.
-pub(super) fn counts_on_grid(trials: &[&Histogram]) -> Vec<(u64, Vec<(u64, u64)>)> {
+/// How many values are at most a time.
+pub(super) struct GridPoint {
+    pub(super) nanos: u64,
+    pub(super) by_trial: Vec<Fraction>,
+}
+
+/// A point for each time of the [`grid`].
+pub(super) fn counts_on_grid(trials: &[&Histogram]) -> Vec<GridPoint> {
     let times = grid(trials);
-    let by_trial = per_trial(trials, |trial| {
+    let cumulative = per_trial(trials, |trial| {
         (trial.count_up_to_each(&times), trial.count())
     });
 
     let mut points = Vec::with_capacity(times.len());
     for (index, nanos) in times.into_iter().enumerate() {
-        let counts = per_trial(&by_trial, |(up_to, all)| (up_to[index], *all));
-        points.push((nanos, counts));
+        let by_trial = per_trial(&cumulative, |(up_to, all)| Fraction {
+            hits: up_to[index],
+            of: *all,
+        });
+        points.push(GridPoint { nanos, by_trial });
     }
     points
 }

@@ -6,10 +6,10 @@ use std::iter::zip;
 
 use edgelag_core::case::MetricName;
 use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::{LocationTally, LogHistogram, NamespaceTally};
+use edgelag_core::observe::{Fraction, LocationTally, LogHistogram, NamespaceTally};
 
 use super::CurvePoint;
-use super::grid::counts_on_grid;
+use super::grid::{GridPoint, counts_on_grid};
 use crate::trials::{EffectiveSample, per_trial};
 
 /// The share of the reads at all locations that are overdue by at most some seconds.
@@ -19,14 +19,18 @@ pub(super) fn overdue_everywhere(
 ) -> Vec<CurvePoint> {
     let ages = per_trial(tallies, |tally| &tally.overdue);
     let mut by_age = counts_on_grid(&ages);
-    by_age.insert(0, (0, per_trial(&ages, |trial| (0, trial.count()))));
+    let by_trial = per_trial(&ages, |trial| Fraction {
+        hits: 0,
+        of: trial.count(),
+    });
+    by_age.insert(0, GridPoint { nanos: 0, by_trial });
 
     let mut points = Vec::new();
-    for (nanos, stale_counts) in by_age {
+    for GridPoint { nanos, by_trial } in by_age {
         let mut counts = Vec::with_capacity(tallies.len());
-        for (tally, (up_to, stale)) in zip(tallies, stale_counts) {
+        for (tally, stale) in zip(tallies, by_trial) {
             let reads = judged_reads(&tally.all);
-            let older = stale - up_to;
+            let older = stale.of - stale.hits;
             counts.push((reads - older, reads));
         }
         points.extend(point(nanos as f64 / 1e9, &counts, sample));
@@ -34,7 +38,7 @@ pub(super) fn overdue_everywhere(
     points
 }
 
-/// The same for one location, whose histogram has wider steps.
+/// Like [`overdue_everywhere`] for one location, whose histogram has wider steps.
 pub(super) fn overdue_of_location(
     tallies: &[&LocationTally],
     sample: &EffectiveSample,
@@ -75,7 +79,7 @@ pub(super) fn behind_everywhere(
         .collect()
 }
 
-/// The same for one location, at round numbers of versions and at the maximum.
+/// Like [`behind_everywhere`] for one location, at round numbers of versions and at the maximum.
 pub(super) fn behind_of_location(
     tallies: &[&LocationTally],
     sample: &EffectiveSample,

@@ -99,11 +99,11 @@ struct IntervalPoints<'a> {
 impl IntervalPoints<'_> {
     /// Adds the metrics that single locations have, too.
     fn add_reads(&mut self, reads: &[LocationSlice]) {
-        let stale = per_trial(reads, |slice| (slice.stale.hits, slice.stale.of));
+        let stale = per_trial(reads, |slice| slice.stale.as_pair());
         let stale_rate = self.sample.share(MetricName::StaleRate, &stale);
         self.add(TimelineMetric::StaleRate, stale_rate);
 
-        let hits = per_trial(reads, |slice| (slice.first.hits, slice.first.of));
+        let hits = per_trial(reads, |slice| slice.first.as_pair());
         let hit_ratio = self.sample.share(MetricName::HitRatio, &hits);
         self.add(TimelineMetric::HitRatio, hit_ratio);
 

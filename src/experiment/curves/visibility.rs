@@ -50,7 +50,7 @@ fn from_probes(
     ] {
         for (index, delay) in namespace.visibility.delays.iter().enumerate() {
             let probes = per_trial(tallies, |tally| match tally.probes.get(index) {
-                Some(by_origin) => counts(by_origin[origin as usize]),
+                Some(by_origin) => by_origin[origin as usize].as_pair(),
                 None => (0, 0),
             });
             let Some(fresh) = sample.of_probes().share(MetricName::FreshAtCommit, &probes) else {
@@ -80,7 +80,7 @@ fn from_reads(ages: &[Vec<(f64, Fraction)>], sample: &EffectiveSample) -> Vec<Vi
         let mut reads = Vec::new();
         for trial in ages {
             let (_, fresh_reads) = trial[bin];
-            reads.push(counts(fresh_reads));
+            reads.push(fresh_reads.as_pair());
         }
         let Some(fresh) = sample.share(MetricName::FreshAtCommit, &reads) else {
             continue;
@@ -131,12 +131,12 @@ fn fresh_by_delay(
     let mut by_delay = BTreeMap::new();
 
     let later = per_trial(thresholds, |trial| &trial.later);
-    for (nanos, mut counts) in counts_on_grid(&later) {
-        for ((fresh, all), trial) in counts.iter_mut().zip(thresholds) {
-            *fresh += trial.at_once;
-            *all += trial.at_once;
+    for point in counts_on_grid(&later) {
+        let mut counts = Vec::new();
+        for (fresh, trial) in point.by_trial.iter().zip(thresholds) {
+            counts.push((fresh.hits + trial.at_once, fresh.of + trial.at_once));
         }
-        by_delay.insert(nanos, counts);
+        by_delay.insert(point.nanos, counts);
     }
 
     // These counts are exact, so they replace those of the histogram.
@@ -156,8 +156,4 @@ fn fresh_by_delay(
 
 fn total(thresholds: &Thresholds) -> u64 {
     thresholds.at_once + thresholds.later.count()
-}
-
-fn counts(fraction: Fraction) -> (u64, u64) {
-    (fraction.hits, fraction.of)
 }

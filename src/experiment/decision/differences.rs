@@ -84,7 +84,14 @@ pub struct Trend {
     /// The last such case.
     pub last: usize,
     /// The neighbouring cases between which most of the change happens, if it is that uneven.
-    pub main_step: Option<(usize, usize)>,
+    pub main_step: Option<TrendStep>,
+}
+
+/// Two neighbouring cases of a trend.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct TrendStep {
+    pub from: usize,
+    pub to: usize,
 }
 
 /// The figures that differ between the first and the last allowed case, and lie between them in all
@@ -115,7 +122,7 @@ pub(super) fn trends(profiles: &[Profile], incidents: Incidents) -> Vec<Trend> {
 }
 
 /// Only the ends would let a reader expect an even slope. Three cases are too few to speak of one.
-fn main_step(profiles: &[Profile], cases: &[usize], figure: Figure) -> Option<(usize, usize)> {
+fn main_step(profiles: &[Profile], cases: &[usize], figure: Figure) -> Option<TrendStep> {
     const MOST: f64 = 2.0 / 3.0;
 
     let &[first, _, _, .., last] = cases else {
@@ -131,8 +138,8 @@ fn main_step(profiles: &[Profile], cases: &[usize], figure: Figure) -> Option<(u
     let whole = change(first, last)?;
     cases
         .array_windows()
-        .map(|&[from, to]| (from, to))
-        .find(|&(from, to)| change(from, to).is_some_and(|step| step / whole > MOST))
+        .map(|&[from, to]| TrendStep { from, to })
+        .find(|step| change(step.from, step.to).is_some_and(|part| part / whole > MOST))
 }
 
 /// Whether one of the cases is clearly better, or clearly worse, than both the first and the last.
@@ -298,21 +305,24 @@ fn subjects(profiles: &[Profile], incidents: Incidents) -> Vec<Subject> {
 }
 
 fn differing(profiles: &[Profile], among: &[usize], subjects: &[Subject]) -> Vec<Figure> {
-    let differs = |&figure: &Figure| {
-        let behind = Ranking::by(figure).behind(profiles, among);
-        let least = if figure == Figure::Stale {
-            RARELY_STALE
-        } else {
-            f64::NEG_INFINITY
-        };
-        behind
-            .iter()
-            .any(|&case| profiles[case].number(figure) > least)
-    };
+    let differs = |&figure: &Figure| is_any_behind(profiles, among, figure);
     subjects
         .iter()
         .filter_map(|subject| subject.iter().copied().find(differs))
         .collect()
+}
+
+/// A case with very few stale reads does not count as behind one with even fewer.
+fn is_any_behind(profiles: &[Profile], among: &[usize], figure: Figure) -> bool {
+    let behind = Ranking::by(figure).behind(profiles, among);
+    let least = if figure == Figure::Stale {
+        RARELY_STALE
+    } else {
+        f64::NEG_INFINITY
+    };
+    behind
+        .iter()
+        .any(|&case| profiles[case].number(figure) > least)
 }
 
 /// Whether `a` is worse than `b` by enough to say so, and not by chance.

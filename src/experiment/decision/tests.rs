@@ -9,7 +9,7 @@ use super::caveats::Caveat;
 use super::checks::{Check, Status};
 use super::choice::{Choice, Miss, Pick};
 use super::conclusion::Decision;
-use super::differences::Trend;
+use super::differences::{Trend, TrendStep};
 use super::figures::FigureValue;
 use super::profile::{Incidents, Profile, Reading};
 use super::rounding::round_up_time;
@@ -284,7 +284,10 @@ fn a_trend_says_where_it_is_steep_and_has_no_turn() {
     };
 
     assert_eq!(verdict(&[0.16, 0.11, 0.06, 0.01]), trend(None, 3));
-    assert_eq!(verdict(&[0.16, 0.16, 0.161, 0.01]), trend(Some((2, 3)), 3));
+    assert_eq!(
+        verdict(&[0.16, 0.16, 0.161, 0.01]),
+        trend(Some(TrendStep { from: 2, to: 3 }), 3)
+    );
     assert!(matches!(
         verdict(&[0.16, 0.5, 0.01]),
         Verdict::Differences(_)

@@ -67,7 +67,7 @@ pub(super) fn add_increments_kept(table: &mut ScopeTable, tallies: &[&NamespaceT
 
 /// Adds the share of writes that lost against an earlier one because of their timestamps.
 pub(super) fn add_outranked_writes(table: &mut ScopeTable, tallies: &[&NamespaceTally]) {
-    let outranked = per_trial(tallies, |tally| (tally.outranked.hits, tally.outranked.of));
+    let outranked = per_trial(tallies, |tally| tally.outranked.as_pair());
     table.add_share(
         Measure::rate(OpKind::Write, MetricName::OutrankedWrites),
         &outranked,

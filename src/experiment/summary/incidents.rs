@@ -121,7 +121,7 @@ fn add_operations(
     let throughput = per_second_of_phase(phases, |phase| phase.op(op).latency.count());
     table.add(Measure::rate(op, MetricName::Operations), throughput);
 
-    let stale = per_trial(&trials, |trial| (trial.stale.hits, trial.stale.of));
+    let stale = per_trial(&trials, |trial| trial.stale.as_pair());
     table.add_share(Measure::rate(op, MetricName::StaleRate), &stale);
 
     let latencies = per_trial(&trials, |trial| &trial.latency);
@@ -171,7 +171,7 @@ pub(super) fn add_failed_after(
     let counts: Vec<(u64, u64)> = incident_tallies(tallies)
         .iter()
         .filter(|tally| tally.failed_after.of > 0)
-        .map(|tally| (tally.failed_after.hits, tally.failed_after.of))
+        .map(|tally| tally.failed_after.as_pair())
         .collect();
     table.add_share(Measure::FAILED_AFTER, &counts);
 }

@@ -15,9 +15,7 @@ pub(super) fn add_routing(table: &mut ScopeTable, index: NamespaceIx, tallies: &
     let trials = per_trial(tallies, |tally| tally.routing);
 
     if case.namespaces[index].capabilities.leader.is_some() {
-        let at_primary = per_trial(&trials, |trial| {
-            (trial.at_primary.hits, trial.at_primary.of)
-        });
+        let at_primary = per_trial(&trials, |trial| trial.at_primary.as_pair());
         table.add_share(
             Measure::rate(OpKind::Read, MetricName::PrimaryReads),
             &at_primary,

@@ -14,9 +14,7 @@ use crate::trials::per_trial;
 pub(super) fn add_violations(table: &mut ScopeTable, tallies: &[&LocationTally]) {
     let sessions = per_trial(tallies, |tally| &tally.sessions);
 
-    let read_backs = per_trial(&sessions, |trial| {
-        (trial.read_backs.hits, trial.read_backs.of)
-    });
+    let read_backs = per_trial(&sessions, |trial| trial.read_backs.as_pair());
     table.add_share(
         Measure::rate(OpKind::Read, MetricName::StaleReadBacks),
         &read_backs,

@@ -49,7 +49,7 @@ pub(super) fn add_hot_keys(table: &mut ScopeTable, tallies: &[&NamespaceTally]) 
     for tally in tallies {
         let all = tally.all.op(OpKind::Read).judged;
         let hot = tally.answers.hot_keys;
-        hot_keys.push((hot.hits, hot.of));
+        hot_keys.push(hot.as_pair());
         other_keys.push((
             all.stale.saturating_sub(hot.hits),
             all.reads.saturating_sub(hot.of),

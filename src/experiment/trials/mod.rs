@@ -19,6 +19,6 @@ pub(crate) use longest_stale::LongestStale;
 pub(crate) use peaks::{peaks, unless_luck};
 pub use plan::{MAX_ANALYSES, Plan, TrialId};
 pub use running::{RunError, each_trial};
-pub use saved::{CaseId, decode, encode, matches_case};
+pub use saved::{CaseId, DecodedTrial, decode, encode, matches_case};
 pub(crate) use time_limits::{Enough, TimeLimit};
 pub(crate) use too_short::{has_unfinished_fault, staleness_by_ttl};

@@ -99,13 +99,26 @@ fn empty_trial(case: &Case) -> Observations {
 /// The size limit of an uncompressed trial in bytes.
 const MAX_BYTES: u64 = 1 << 30;
 
+/// What [`encode`] has saved.
+#[derive(Debug)]
+pub struct DecodedTrial {
+    pub case: CaseId,
+    /// The number of the trial within its case.
+    pub trial: u32,
+    pub observations: Observations,
+}
+
 /// Deserialises a trial with its case and number; `None` if the data is invalid.
-pub fn decode(bytes: &[u8]) -> Option<(CaseId, u32, Observations)> {
+pub fn decode(bytes: &[u8]) -> Option<DecodedTrial> {
     let record: SerializedTrial = postcard::from_bytes(bytes).ok()?;
 
     let limit = usize::try_from(record.length.min(MAX_BYTES)).ok()?;
     let uncompressed = decompress_to_vec_with_limit(record.packed, limit).ok()?;
     let observations = Observations::from_bytes(&uncompressed)?;
 
-    Some((record.case, record.trial, observations))
+    Some(DecodedTrial {
+        case: record.case,
+        trial: record.trial,
+        observations,
+    })
 }

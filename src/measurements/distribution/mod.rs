@@ -5,6 +5,7 @@ mod knots;
 mod statistics;
 mod text;
 
+pub(crate) use edgelag_core::dist::Quantile;
 pub(crate) use text::Unit;
 
 /// A quantile is only known if at least this many samples lie above it.
@@ -13,19 +14,6 @@ const MIN_SAMPLES_ABOVE: f64 = 10.0;
 const MIN_RATIO_OF_GAP: f64 = 2.0;
 /// Shares that differ by less are the same.
 const SHARE_PRECISION: f64 = 1e-9;
-
-/// A share of the samples, with the value that they do not exceed.
-#[derive(Clone, Copy, PartialEq, Debug)]
-pub(crate) struct Quantile {
-    pub(crate) share: f64,
-    pub(crate) value: f64,
-}
-
-impl Quantile {
-    pub(crate) fn new(share: f64, value: f64) -> Quantile {
-        Quantile { share, value }
-    }
-}
 
 /// A value and how often it occurs; in a histogram, the upper bound of a bucket and its count.
 #[derive(Clone, Copy, PartialEq, Debug)]
@@ -278,8 +266,8 @@ impl Distribution {
         matches!(self.bucket(share), Some(Bucket::Above(_)))
     }
 
-    /// The curve as `core` takes it: pairs of share and value.
-    fn pairs(&self) -> Vec<(f64, f64)> {
+    /// The curve as points (x, y) to interpolate between: the value by the share.
+    fn points(&self) -> Vec<(f64, f64)> {
         self.curve
             .iter()
             .map(|point| (point.share, point.value))

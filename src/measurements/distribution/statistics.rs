@@ -90,9 +90,9 @@ impl Distribution {
 
     fn shape(&self) -> Option<Shape> {
         match self.source {
-            Source::Samples | Source::Buckets => Some(Shape::Lines(self.pairs())),
-            Source::Percentiles => Percentiles::new(self.pairs(), self.mean)
-                .or_else(|_| Percentiles::new(self.pairs(), None))
+            Source::Samples | Source::Buckets => Some(Shape::Lines(self.points())),
+            Source::Percentiles => Percentiles::new(self.curve.clone(), self.mean)
+                .or_else(|_| Percentiles::new(self.curve.clone(), None))
                 .ok()
                 .map(Shape::Fitted),
             Source::Summary => None,

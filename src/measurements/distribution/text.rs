@@ -73,7 +73,7 @@ impl Distribution {
         }
         if self.source == Source::Percentiles
             && self.mean.is_none()
-            && let Ok(fitted) = Percentiles::new(self.pairs(), None)
+            && let Ok(fitted) = Percentiles::new(self.curve.clone(), None)
         {
             let least_mean = unit.format(fitted.least_mean());
             parts.push(format!(
@@ -128,7 +128,7 @@ impl Distribution {
         if let [only] = self.curve[..] {
             return (only.share == 0.5).then(|| format!("{key} = \"{}\"", unit.format(only.value)));
         }
-        Percentiles::new(self.pairs(), None).ok()?;
+        Percentiles::new(self.curve.clone(), None).ok()?;
 
         let mut entries = Vec::new();
         for point in &self.curve {
@@ -138,7 +138,7 @@ impl Distribution {
 
         let mut remark = "";
         if let Some(mean) = self.mean {
-            if Percentiles::new(self.pairs(), Some(mean)).is_ok() {
+            if Percentiles::new(self.curve.clone(), Some(mean)).is_ok() {
                 entries.push(format!("mean = \"{}\"", unit.format(mean)));
             } else {
                 remark = "    # without the mean, which does not fit these percentiles";

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use edgelag_core::model::network::parse_measured_pairs;
 
-use crate::distribution::{Distribution, Quantile};
+use crate::distribution::Distribution;
 use crate::error::Defect;
 use crate::measured::Measured;
 use crate::places::Ends;
@@ -70,11 +70,7 @@ fn read(input: &Input) -> Result<Reading, Defect> {
 
     let mut measured = Measured::default();
     for pair in pairs {
-        let percentiles = pair
-            .percentiles
-            .iter()
-            .map(|&(share, nanos)| Quantile::new(share, nanos));
-        let times = Distribution::of_percentiles(percentiles.collect(), None, None);
+        let times = Distribution::of_percentiles(pair.percentiles, None, None);
         let ends = Ends {
             from: pair.from,
             to: pair.to,

@@ -3,7 +3,7 @@
 use indexmap::IndexMap;
 
 use edgelag_core::case::{Figure, Selection};
-use edgelag_experiment::{Extremes, Incidents, Trend};
+use edgelag_experiment::{Extremes, Incidents, Trend, TrendStep};
 
 use super::statement::{Leaders, Statement};
 use super::wording::Wording;
@@ -42,7 +42,7 @@ pub(super) fn trends(wording: &Wording, trends: &[Trend]) -> Vec<Statement> {
         let period = wording.period(&figure.into());
         let period = period.map_or_else(String::new, |period| format!(" {period}"));
         let step = match main_step {
-            Some((from, to)) => {
+            Some(TrendStep { from, to }) => {
                 format!(
                     ", mostly between {} and {}",
                     names.called(from),

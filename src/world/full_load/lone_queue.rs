@@ -68,6 +68,13 @@ pub(super) fn simulate(queue: &Queue, intervals: &[Interval], effort: Effort, rn
     lone.course
 }
 
+/// Waiting requests whose service starts at the same time.
+struct ServiceStart {
+    /// On the clock of the queue, in seconds.
+    at: f64,
+    count: u64,
+}
+
 struct LoneQueue<'a> {
     queue: &'a Queue<'a>,
     rng: Rng,
@@ -76,8 +83,8 @@ struct LoneQueue<'a> {
     /// When each busy server has done all that it has accepted. The bits of positive floats sort as
     /// their values do.
     ends: BinaryHeap<Reverse<u64>>,
-    /// When waiting requests are served, and how many at that time.
-    starts: VecDeque<(f64, u64)>,
+    /// When waiting requests are served.
+    starts: VecDeque<ServiceStart>,
     waiting: u64,
     /// Of the latest interval that had requests, in seconds.
     mean_service: f64,
@@ -275,7 +282,10 @@ impl<'a> LoneQueue<'a> {
             if is_full {
                 return None;
             }
-            self.starts.push_back((self.now + wait, 1));
+            self.starts.push_back(ServiceStart {
+                at: self.now + wait,
+                count: 1,
+            });
             self.waiting = self.waiting.saturating_add(1);
         }
 
@@ -294,8 +304,8 @@ impl<'a> LoneQueue<'a> {
         {
             self.ends.pop();
         }
-        while let Some(&(starts, count)) = self.starts.front()
-            && starts <= self.now
+        while let Some(&ServiceStart { at, count }) = self.starts.front()
+            && at <= self.now
         {
             self.starts.pop_front();
             self.waiting = self.waiting.saturating_sub(count);
@@ -328,8 +338,8 @@ impl<'a> LoneQueue<'a> {
         let groups = self.waiting.min(BACKLOG_GROUPS);
         for group in 0..groups {
             let count = self.waiting / groups + u64::from(group < self.waiting % groups);
-            let starts = wait * (group + 1) as f64 / (groups + 1) as f64;
-            self.starts.push_back((starts, count));
+            let at = wait * (group + 1) as f64 / (groups + 1) as f64;
+            self.starts.push_back(ServiceStart { at, count });
         }
     }
 

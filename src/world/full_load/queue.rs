@@ -39,8 +39,16 @@ pub(super) enum QueueLimit {
 enum Service<'a> {
     Constant,
     Drawn(&'a Dist<Span>),
-    /// Each time in seconds follows the number of requests that take at most that long.
-    Counted(Vec<(u64, f64)>),
+    /// In ascending order.
+    Counted(Vec<CumulativeCount>),
+}
+
+/// How many requests take at most a time.
+#[derive(Clone, Copy, Debug)]
+struct CumulativeCount {
+    /// In seconds.
+    time: f64,
+    count: u64,
 }
 
 /// A time in which the load of a queue does not change.
@@ -99,17 +107,18 @@ impl<'a> Queue<'a> {
         let mut count = 0;
         let mut sum = 0.0;
         let mut squares = 0.0;
-        for (bits, values) in sizes.buckets() {
-            count += values;
-            sum += values as f64 * bits as f64;
-            squares += values as f64 * bits as f64 * bits as f64;
-            times.push((count, bits as f64));
+        for bucket in sizes.buckets() {
+            let bits = bucket.value as f64;
+            count += bucket.count;
+            sum += bucket.count as f64 * bits;
+            squares += bucket.count as f64 * bits * bits;
+            times.push(CumulativeCount { time: bits, count });
         }
 
         // The middles of the buckets must give the exact mean, or the load would be wrong.
         let exact = sizes.sum() as f64;
-        for (_, time) in &mut times {
-            *time *= exact / sum.max(1.0) / per_second;
+        for step in &mut times {
+            step.time *= exact / sum.max(1.0) / per_second;
         }
 
         let mut services = [const { None }; KINDS];
@@ -160,7 +169,8 @@ impl<'a> Queue<'a> {
         self.has_room_for(self.offered(interval))
     }
 
-    /// The same for a load that needs this many servers on average.
+    /// Whether the queue is [quiet](Self::is_quiet) under a load that needs this many servers on
+    /// average.
     pub(super) fn has_room_for(&self, offered: f64) -> bool {
         if offered == 0.0 {
             return true;
@@ -204,12 +214,11 @@ impl<'a> Queue<'a> {
             Some(Service::Constant) => self.means[kind],
             Some(Service::Drawn(times)) => times.sample(rng).as_secs_f64(),
             Some(Service::Counted(times)) => {
-                let Some(&(count, _)) = times.last() else {
+                let Some(last) = times.last() else {
                     return 0.0;
                 };
-                let rank = rng.random_range(0..count);
-                let (_, time) = times[times.partition_point(|&(count, _)| count <= rank)];
-                time
+                let rank = rng.random_range(0..last.count);
+                times[times.partition_point(|step| step.count <= rank)].time
             }
         }
     }

@@ -26,7 +26,7 @@ pub(crate) struct LostWrites {
     /// Versions that the ledger takes for discarded, but that replicas keep, because what outranks
     /// them is lost or of another term. By key and number: the weight of its commit, or 0 if no
     /// measured one has followed.
-    kept: BTreeMap<(u32, u32), u64>,
+    kept: BTreeMap<(KeyId, u32), u64>,
     /// Whether the count needs versions that the ledger may have freed.
     pub(super) needs_freed: bool,
 }
@@ -62,8 +62,8 @@ impl LostWrites {
         }
 
         // The walk above skips what the ledger takes for discarded.
-        let kept = self.kept.range((key.0, after + 1)..).map(|(&id, _)| id);
-        for (_, number) in kept.take_while(|&id| id <= (key.0, up_to)) {
+        let kept = self.kept.range((key, after + 1)..).map(|(&id, _)| id);
+        for (_, number) in kept.take_while(|&id| id <= (key, up_to)) {
             let lost = LostVersion {
                 previous: ledger.number_before(key, number).max(after),
                 newest: up_to,
@@ -122,7 +122,7 @@ impl LostWrites {
                 let version = Version::present(number);
                 count += ledger.count_commits(key, before, version, |at| weight(key, at));
                 count += lost.freed_commit.map_or(0, |at| weight(key, at));
-                count += self.kept.get(&(key.0, number)).unwrap_or(&0);
+                count += self.kept.get(&(key, number)).unwrap_or(&0);
             }
         }
         count
@@ -243,14 +243,14 @@ impl NamespaceState<'_> {
             None => self.replicas.join_of_all(key),
         };
         if held < new {
-            self.lost_writes.kept.insert((key.0, new.number()), 0);
+            self.lost_writes.kept.insert((key, new.number()), 0);
         }
     }
 
     /// Counts whether a wrong clock makes replicas discard a measured write that commits.
     pub(crate) fn count_outranked(&mut self, key: KeyId, version: Version, weight: u64) {
         let mut is_discarded = self.place(key, version).outranked_by().is_some();
-        if let Some(kept) = self.lost_writes.kept.get_mut(&(key.0, version.number())) {
+        if let Some(kept) = self.lost_writes.kept.get_mut(&(key, version.number())) {
             *kept = weight;
             is_discarded = false;
         }

@@ -95,7 +95,11 @@ fn invalid_clients() {
 /// Times as dashboards show them.
 #[test]
 fn mistakes_in_percentiles() {
-    let error = edgelag_core::dist::Percentiles::new(vec![(0.99, 1.0)], None).unwrap_err();
+    let error = edgelag_core::dist::Percentiles::new(
+        vec![edgelag_core::dist::Quantile::new(0.99, 1.0)],
+        None,
+    )
+    .unwrap_err();
     assert_text(
         error.to_string(),
         str![[r#"

@@ -6,7 +6,7 @@ use edgelag_command::JournalHeader;
 use edgelag_command::args::Shard;
 use edgelag_core::base::LocationIx;
 use edgelag_core::observe::Observations;
-use edgelag_experiment::{CaseId, decode, encode};
+use edgelag_experiment::{DecodedTrial, decode, encode};
 use sha2::{Digest, Sha256};
 use snapbox::str;
 
@@ -158,7 +158,11 @@ fn trials_with_invalid_dimensions_are_refused() {
     const NO_SLICES: &[u64] = &[];
 
     let shard = SavedShard::new();
-    let (case, number, honest): (CaseId, u32, Observations) = decode(&shard.entries[1]).unwrap();
+    let DecodedTrial {
+        case,
+        trial: number,
+        observations: honest,
+    } = decode(&shard.entries[1]).unwrap();
     let assert_refused = |what: &str, forge: fn(&mut Observations)| {
         let mut trial = honest.clone();
         forge(&mut trial);
@@ -205,7 +209,11 @@ fn trials_with_invalid_dimensions_are_refused() {
 #[test]
 fn copies_of_a_shard_must_agree_whatever_lies_between_them() {
     let SavedShard { folder, entries } = SavedShard::new();
-    let (case, trial, mut observations) = decode(&entries[1]).unwrap();
+    let DecodedTrial {
+        case,
+        trial,
+        mut observations,
+    } = decode(&entries[1]).unwrap();
     observations.fingerprint ^= 1;
     let changed = [entries[0].clone(), encode(case, trial, &observations)];
 

@@ -11,7 +11,7 @@ use std::sync::{Mutex, PoisonError};
 
 use edgelag_core::case::Case;
 use edgelag_core::observe::Observations;
-use edgelag_experiment::{TrialId, decode, encode, matches_case};
+use edgelag_experiment::{DecodedTrial, TrialId, decode, encode, matches_case};
 
 use crate::failure::CliError;
 use crate::folder::{Directory, IfMissing, JOURNAL, PlainFile, UNFINISHED_JOURNAL};
@@ -76,7 +76,6 @@ impl Journal {
         Journal::from_file(folder, folder.file_in_place(JOURNAL, IfMissing::Fail))
     }
 
-    /// Opens the journal with this name to read it.
     pub(super) fn open_to_read(folder: &Directory, name: &str) -> io::Result<OpenedJournal> {
         Journal::from_file(folder, folder.file(name))
     }
@@ -174,7 +173,8 @@ impl Journal {
     /// Reads a saved trial of this case.
     pub(super) fn read(&self, id: TrialId, case: &Case) -> Result<Observations, CliError> {
         let content = self.content_of(id)?;
-        let Some((_, _, observations)) = content.and_then(|content| decode(&content)) else {
+        let Some(DecodedTrial { observations, .. }) = content.and_then(|content| decode(&content))
+        else {
             let damage = io::Error::other("a saved trial is missing or damaged");
             return Err(self.read_error(damage));
         };
@@ -244,6 +244,6 @@ pub(super) fn trials_in(index: &TrialIndex, bytes: &[u8]) -> io::Result<Vec<(Tri
 
 /// The trial that the content of an entry is; `None` if the run has no such trial.
 fn identify(index: &TrialIndex, content: &[u8]) -> Option<TrialId> {
-    let (case, trial, _) = decode(content)?;
+    let DecodedTrial { case, trial, .. } = decode(content)?;
     index.find(case, trial)
 }

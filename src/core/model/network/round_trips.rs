@@ -6,7 +6,7 @@ use std::collections::btree_map::Entry;
 use csv::StringRecord;
 
 use crate::base::{Quantity, Span, parse_measured_nanos};
-use crate::dist::{Dist, PercentileKey, Percentiles};
+use crate::dist::{Dist, PercentileKey, Percentiles, Quantile};
 
 /// Round-trip times by the names of both locations.
 #[derive(Clone, Debug, Default)]
@@ -21,9 +21,8 @@ pub struct MeasuredPair {
     pub from: String,
     /// The location that answers.
     pub to: String,
-    /// Pairs of a quantile and its round-trip time in nanoseconds: `(0.99, 2e7)` is a p99 of 20 ms.
-    /// If the table gives a single value, that value counts as the median.
-    pub percentiles: Vec<(f64, f64)>,
+    /// Round-trip times in nanoseconds. If the table gives a single value, it counts as the median.
+    pub percentiles: Vec<Quantile>,
 }
 
 /// Why a table is invalid.
@@ -100,8 +99,8 @@ impl RoundTrips {
 impl MeasuredPair {
     /// A constant for a single value, else a distribution through the percentiles.
     fn distribution(&self) -> Result<Dist<Span>, MatrixError> {
-        if let [(_, nanos)] = self.percentiles[..] {
-            return Ok(Dist::constant(Span::from_base(nanos)));
+        if let [only] = self.percentiles[..] {
+            return Ok(Dist::constant(Span::from_base(only.value)));
         }
 
         let percentiles = Percentiles::new(self.percentiles.clone(), None).map_err(|reason| {
@@ -202,14 +201,15 @@ impl PairList {
         &mut self,
         from: &str,
         to: &str,
-        percentile: (f64, f64),
+        percentile: Quantile,
         line: u64,
     ) -> Result<(), MatrixError> {
         let known = self.find_or_add(from, to, line);
         let percentiles = &mut self.list[known.index].percentiles;
 
-        let (share, _) = percentile;
-        let is_repeated = percentiles.iter().any(|&(other, _)| other == share);
+        let is_repeated = percentiles
+            .iter()
+            .any(|other| other.share == percentile.share);
         if known.line != line || is_repeated {
             let reason = format!("duplicate pair: {from} to {to}");
             return Err(MatrixError::at_line(line, reason));
@@ -263,7 +263,7 @@ impl PairTable {
                 Some(to) => location_name(record, to, "to")?,
                 None => &self.headers[column.index],
             };
-            let percentile = (column.share, nanos);
+            let percentile = Quantile::new(column.share, nanos);
             self.pairs.add_percentile(from, to, percentile, line)?;
         }
         Ok(())
@@ -540,7 +540,11 @@ mod tests {
         ] {
             let table = format!("from,to,{title}\nFRA,IAD,{value}\n");
             let pairs = parse_measured_pairs(table.as_bytes()).unwrap();
-            assert_eq!(pairs[0].percentiles, [(MEDIAN, 80e6)], "{title}");
+            assert_eq!(
+                pairs[0].percentiles,
+                [Quantile::new(MEDIAN, 80e6)],
+                "{title}"
+            );
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Warns of distributions whose shape is uncertain, because only a few percentiles are given.
 
 use edgelag_core::base::{Quantity, Span};
-use edgelag_core::dist::{PercentileKey, Percentiles};
+use edgelag_core::dist::{PercentileKey, Percentiles, Quantile};
 
 use crate::text::{Node, Table, element_key};
 
@@ -68,7 +68,7 @@ impl PercentileTable {
                 continue;
             };
             match key {
-                PercentileKey::At(share) => points.push((share, time.to_base())),
+                PercentileKey::At(share) => points.push(Quantile::new(share, time.to_base())),
                 PercentileKey::Mean => mean = Some(time.to_base()),
             }
         }
