@@ -1,5 +1,7 @@
 //! The shares of reads and of writes in a few classes of latency, whose ends are round times.
 
+use std::ops::RangeInclusive;
+
 use edgelag_core::case::{MetricName, WRITE_KINDS};
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::LocationTally;
@@ -69,25 +71,31 @@ fn choose_ends(reads: &Cumulative, writes: &Cumulative, open: usize) -> Vec<usiz
     let lowest_median = reaching(0.5).min().unwrap_or(first);
     let longest = reaching(1.0).max().unwrap_or(last);
 
-    let in_steps_of = |step: usize| {
-        let from = first.next_multiple_of(step).min(open);
-        let to = last.next_multiple_of(step).min(open);
-        let mut ends: Vec<usize> = (from..=to).step_by(step).collect();
-        if ends.last().is_some_and(|&end| end < longest) {
-            ends.push(open);
-        }
-
-        // The lowest classes become one.
-        ends.drain(..ends.len().saturating_sub(MAX_CLASSES));
-        ends
-    };
-
     // Whole decades are coarse, but better than a first class that swallows a median.
-    let fine = in_steps_of(1);
+    let fine = ends_in_steps(1, first..=last, longest, open);
     if fine[0] <= lowest_median {
         return fine;
     }
-    in_steps_of(MULTIPLES.len())
+    ends_in_steps(MULTIPLES.len(), first..=last, longest, open)
+}
+
+/// Every `step`-th end across the `bulk` of the latencies, and `open` if `longest` is beyond it.
+fn ends_in_steps(
+    step: usize,
+    bulk: RangeInclusive<usize>,
+    longest: usize,
+    open: usize,
+) -> Vec<usize> {
+    let from = bulk.start().next_multiple_of(step).min(open);
+    let to = bulk.end().next_multiple_of(step).min(open);
+    let mut ends: Vec<usize> = (from..=to).step_by(step).collect();
+    if ends.last().is_some_and(|&end| end < longest) {
+        ends.push(open);
+    }
+
+    // The lowest classes become one.
+    ends.drain(..ends.len().saturating_sub(MAX_CLASSES));
+    ends
 }
 
 impl Cumulative {

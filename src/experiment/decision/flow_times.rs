@@ -5,7 +5,7 @@
 //! meets the goal.
 
 use edgelag_core::base::{FlowIx, Span};
-use edgelag_core::case::{Cities, Figure, FlowStep, Goal, Operator, Period, Selection};
+use edgelag_core::case::{Case, Cities, Figure, FlowStep, Goal, Operator, Period, Selection};
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::stats::additional_trials_needed;
 
@@ -126,7 +126,7 @@ pub(super) fn times_to_choose(
 
 /// The time that saves all flows of the run, less a `gap`; `None` if they needed none.
 fn longest_needed(needed: &NeededTimes, gap: Span) -> Option<Span> {
-    // A flow breaks unless the time is longer than the one that it needed.
+    // A flow breaks even if it gets exactly the time that it needed, so add 1 ns.
     let nanos = needed.longest_nanos()? + 1;
     Some(Span::from_nanos(nanos.saturating_sub(gap.as_nanos())))
 }
@@ -322,21 +322,23 @@ pub(super) fn goals_of_curve<'a>(counts: &FlowCounts<'a>) -> Vec<&'a Goal> {
             && client.is_none_or(|name| *name == counts.flow.name)
     });
 
-    let is_of_curve = |goal: &&Goal| {
-        let is_whole_run = match goal.selection.period {
-            Period::Usual => case.fixed_incidents().is_empty(),
-            ref period => *period == Period::WholeRun,
-        };
-        is_whole_run
-            && goal.selection.figure == Figure::Broken
-            && goal.selection.cities == Cities::Together
-            && goal.operator != Operator::Equal
-            && !goal.operator.sets_minimum()
-    };
-    if !goals.iter().all(is_of_curve) {
+    if !goals.iter().all(|goal| is_decided_by_curve(case, goal)) {
         goals.clear();
     }
     goals
+}
+
+/// The curve has the broken flows of the whole run and all cities, and decides only upper limits.
+fn is_decided_by_curve(case: &Case, goal: &Goal) -> bool {
+    let is_whole_run = match goal.selection.period {
+        Period::Usual => case.fixed_incidents().is_empty(),
+        ref period => *period == Period::WholeRun,
+    };
+    is_whole_run
+        && goal.selection.figure == Figure::Broken
+        && goal.selection.cities == Cities::Together
+        && goal.operator != Operator::Equal
+        && !goal.operator.sets_minimum()
 }
 
 /// What goals say about the values of one time.

@@ -1,6 +1,6 @@
 //! Simulates trials in parallel.
 
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use thiserror::Error;
 
@@ -40,40 +40,50 @@ pub fn each_trial(
     // trials share all threads.
     let (single_threaded, remaining) = jobs.split_at(jobs.len() - jobs.len() % threads.max(1));
 
-    // An overrun cancels only the trials after it, so that the reported one does not depend on the
-    // number of threads.
-    let first_overrun: Mutex<Option<(TrialId, Box<Overrun>)>> = Mutex::default();
-    let lock = || first_overrun.lock().unwrap_or_else(PoisonError::into_inner);
-
+    let first_overrun = FirstOverrun::default();
     for batch in [single_threaded, remaining] {
         let run = |&job: &TrialId| {
             let case = &plan.cases[job.case];
             let threads = threads_per_trial(case, threads, batch.len());
-            let on_progress = |done| on_progress(done) && precedes(job, lock().as_ref());
+            let on_progress = |done| on_progress(done) && !first_overrun.cancels(job);
 
             match run_job(case, job.trial, plan.execution, threads, &on_progress) {
                 Ok(observations) => on_finished(job, observations),
                 Err(TrialError::Cancelled) => {}
-                Err(TrialError::Overrun(overrun)) => {
-                    let mut first = lock();
-                    if precedes(job, first.as_ref()) {
-                        *first = Some((job, overrun));
-                    }
-                }
+                Err(TrialError::Overrun(overrun)) => first_overrun.record(job, overrun),
             }
         };
         pool.install(|| parallel::map(batch, run));
     }
 
-    match lock().take() {
+    match first_overrun.lock().take() {
         Some((_, overrun)) => Err(overrun.into()),
         None => Ok(()),
     }
 }
 
-/// Whether a trial comes before the one that has exceeded a limit, or none has.
-fn precedes(job: TrialId, overrun: Option<&(TrialId, Box<Overrun>)>) -> bool {
-    overrun.is_none_or(|(failed, _)| job < *failed)
+/// The first trial that has exceeded a limit. It cancels only the trials after it, so that the
+/// reported overrun does not depend on the number of threads.
+#[derive(Default)]
+struct FirstOverrun(Mutex<Option<(TrialId, Box<Overrun>)>>);
+
+impl FirstOverrun {
+    fn record(&self, job: TrialId, overrun: Box<Overrun>) {
+        let mut first = self.lock();
+        if first.as_ref().is_none_or(|(failed, _)| job < *failed) {
+            *first = Some((job, overrun));
+        }
+    }
+
+    fn cancels(&self, job: TrialId) -> bool {
+        self.lock()
+            .as_ref()
+            .is_some_and(|(failed, _)| *failed <= job)
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Option<(TrialId, Box<Overrun>)>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
 }
 
 /// The threads of each trial, if `trials` of them share `threads`.

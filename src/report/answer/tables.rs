@@ -67,20 +67,13 @@ fn of_cases(wording: &Wording, extent: Extent, max_rows: usize) -> Tables {
 
     let table = |columns: &[Selection]| {
         let mut table = table_of_cases(wording, cases, columns);
-        // The times stand beside the broken flows, unless a period covers the columns there.
-        let broken = columns.iter().rposition(|it| it.figure == Figure::Broken);
-        let position = match wording.decision.incidents {
-            Incidents::None => broken.map_or(0, |position| position + 1),
-            _ => columns.len(),
-        };
+        let position = position_of_times(wording, columns);
         for time in varying_times.iter().rev() {
-            table
-                .columns
-                .insert(position, TableColumn::titled(time.heading(&times)));
-            for (row, profile) in table.rows.iter_mut().zip(wording.profiles(cases)) {
-                row.cells
-                    .insert(position, TableCell::plain(time.text(profile)));
-            }
+            let texts = wording
+                .profiles(cases)
+                .into_iter()
+                .map(|profile| time.text(profile));
+            insert_column(&mut table, position, time.heading(&times), texts);
         }
         table
     };
@@ -125,6 +118,27 @@ fn of_cases(wording: &Wording, extent: Extent, max_rows: usize) -> Tables {
         blocks,
         hidden: shown.all_cases.len() - cases.len(),
         remarks,
+    }
+}
+
+/// The times stand beside the broken flows, unless a period covers the columns there.
+fn position_of_times(wording: &Wording, columns: &[Selection]) -> usize {
+    let broken = columns.iter().rposition(|it| it.figure == Figure::Broken);
+    match wording.decision.incidents {
+        Incidents::None => broken.map_or(0, |position| position + 1),
+        _ => columns.len(),
+    }
+}
+
+fn insert_column(
+    table: &mut Table,
+    position: usize,
+    heading: String,
+    texts: impl Iterator<Item = String>,
+) {
+    table.columns.insert(position, TableColumn::titled(heading));
+    for (row, text) in table.rows.iter_mut().zip(texts) {
+        row.cells.insert(position, TableCell::plain(text));
     }
 }
 
@@ -349,7 +363,7 @@ fn cell(wording: &Wording, profile: &Profile, selection: &Selection) -> TableCel
     }
 }
 
-/// The same for a table that shows no intervals.
+/// A [`cell`] for a table that shows no intervals.
 fn cell_without_interval(wording: &Wording, profile: &Profile, selection: &Selection) -> TableCell {
     let mut cell = cell(wording, profile, selection);
     let value = profile.value(selection);
@@ -459,7 +473,7 @@ fn table_of_phases(wording: &Wording, profile: &Profile, selections: &[Selection
     table
 }
 
-/// Of several clients with steps, it names the one that has the value.
+/// If several clients have steps, the label says which client the value belongs to.
 fn label_of_row(wording: &Wording, profile: &Profile, selection: &Selection) -> String {
     let client = profile.value(selection).and_then(|it| it.flow.as_deref());
     match client {

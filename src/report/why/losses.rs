@@ -162,17 +162,21 @@ pub(super) fn setback_sentences(context: &ReadContext) -> Vec<String> {
     setbacks.truncate(MAX_SETBACKS);
     setbacks.sort_by_key(|(_, setback)| setback.to.since);
 
-    let describe = |(holder, setback): (&ReplicaReceipt, Setback)| {
-        format!(
-            "The replica in {} had version {}, but went back to {} at {}{}.",
-            context.location_name(holder.at),
-            context.number(setback.from),
-            context.format_version(setback.to.version),
-            format_time(setback.to.since),
-            reason(context, holder.replica, setback)
-        )
-    };
-    setbacks.into_iter().map(describe).collect()
+    setbacks
+        .into_iter()
+        .map(|(holder, setback)| describe_setback(context, holder, setback))
+        .collect()
+}
+
+fn describe_setback(context: &ReadContext, holder: &ReplicaReceipt, setback: Setback) -> String {
+    format!(
+        "The replica in {} had version {}, but went back to {} at {}{}.",
+        context.location_name(holder.at),
+        context.number(setback.from),
+        context.format_version(setback.to.version),
+        format_time(setback.to.since),
+        reason(context, holder.replica, setback)
+    )
 }
 
 /// For a change that an older one replaced before any replica had stored it.
