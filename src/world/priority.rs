@@ -1,7 +1,8 @@
 //! The order of events at the same instant. Effects of writes come before effects of reads, so that
 //! all writes of a trial can be simulated before its reads. Observers come last.
 
-use edgelag_core::engine::Priority;
+use edgelag_core::base::ReplicaIx;
+use edgelag_core::engine::{EventRank, Priority};
 use edgelag_core::model::replication::ExchangeKind;
 
 /// Messages and effects of writes, faults, and changes of membership.
@@ -26,5 +27,21 @@ pub(crate) const fn of(kind: ExchangeKind) -> Priority {
     match kind {
         ExchangeKind::Read => READ_ANSWER,
         ExchangeKind::Write => WRITE,
+    }
+}
+
+/// The rank of the answer to a read. Answers come in the order of the numbers of their requests.
+pub(crate) const fn rank_of_answer(request: u32) -> EventRank {
+    EventRank {
+        number: request,
+        part: 0,
+    }
+}
+
+/// The rank of a voter's confirmation of the leader: after the answer to the same request.
+pub(crate) const fn rank_of_confirmation(request: u32, voter: ReplicaIx) -> EventRank {
+    EventRank {
+        number: request,
+        part: 1 + voter.0 as u8,
     }
 }

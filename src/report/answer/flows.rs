@@ -10,7 +10,7 @@ use edgelag_experiment::{
 use edgelag_scenario::text::escape;
 
 use super::names::{key_of_step, place, quoted};
-use super::text::list;
+use super::text::{counted, list};
 use super::wording::{Wording, spread_of_times};
 use crate::text::numbers::{exact_time, horizon_option, percent, with_separators};
 
@@ -398,6 +398,5 @@ fn rerun(trials: Option<u64>) -> String {
 }
 
 fn changes(count: u64) -> String {
-    let plural = if count == 1 { "" } else { "s" };
-    format!("{} change{plural}", with_separators(count as f64))
+    counted(&with_separators(count as f64), "change")
 }

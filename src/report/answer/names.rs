@@ -8,7 +8,7 @@ use edgelag_experiment::{Decision, MAX_NAMED};
 use edgelag_scenario::text::escape;
 use edgelag_scenario::{Scenario, preset_named};
 
-use super::text::list_with;
+use super::text::{counted, list_with};
 use crate::text::names::city;
 use crate::text::numbers::{number, range, with_separators};
 
@@ -179,8 +179,7 @@ impl Names {
 
     /// A number of cases, such as `7 systems`.
     pub(super) fn count(&self, count: usize) -> String {
-        let plural = if count == 1 { "" } else { "s" };
-        format!("{} {}{plural}", with_separators(count as f64), self.noun())
+        counted(&with_separators(count as f64), self.noun())
     }
 
     /// The start of a sentence about all cases, such as `All 7 systems`.
@@ -191,7 +190,7 @@ impl Names {
         }
     }
 
-    /// The same about none of them, such as `None of the 7 systems`.
+    /// The start of a sentence about no case, such as `None of the 7 systems`.
     pub(super) fn none(&self) -> String {
         match self.cases.len() {
             2 => format!("Neither {}", self.noun()),

@@ -25,13 +25,13 @@ use super::names::{
 };
 use super::sample::sample_of_run;
 use super::tables::Extent;
-use super::text::list;
+use super::text::{counted, list};
 use super::wording::Wording;
 use crate::text::numbers::{amount, exact_time, number, percent, range, with_separators};
 
-/// More cities of users are only counted.
+/// With more cities of users, the text gives their number instead of their names.
 const MAX_CITIES: usize = 2;
-/// More places of replicas or faults are only counted.
+/// With more places of replicas or faults, the text gives their number instead of their names.
 const MAX_PLACES: usize = 5;
 /// Further faults or peaks are only counted.
 const MAX_INCIDENTS: usize = 4;
@@ -223,8 +223,7 @@ fn rate(per_second: f64, noun: &str) -> Option<String> {
         ..LEAST_PER_SECOND => (number(per_second * 3_600.0), "h"),
         _ => (number(per_second), "s"),
     };
-    let plural = if count == "1" { "" } else { "s" };
-    Some(format!("{count} {noun}{plural}/{unit}"))
+    Some(format!("{}/{unit}", counted(&count, noun)))
 }
 
 /// Changes such as deployments are often rarer than one in an hour.
@@ -235,8 +234,7 @@ fn rate_of_flows(per_second: f64) -> Option<String> {
     }
 
     let count = number(per_hour * 24.0);
-    let plural = if count == "1" { "" } else { "s" };
-    Some(format!("{count} flow{plural}/day"))
+    Some(format!("{}/day", counted(&count, "flow")))
 }
 
 /// A line for each client with steps, with as many details as all cases share.
@@ -349,8 +347,7 @@ fn step_with_details(case: &Case, step: &FlowStep) -> String {
 
 fn keys(case: &Case) -> String {
     let count = case.declared_keys() as f64;
-    let plural = if count == 1.0 { "" } else { "s" };
-    format!("{} key{plural}", with_separators(count))
+    counted(&with_separators(count), "key")
 }
 
 /// Whether the cases have their replicas in different countries. Two providers in one country are

@@ -2,7 +2,6 @@
 //! majority decides anything, so only that one becomes an event.
 
 use edgelag_core::base::{ReplicaIx, Span};
-use edgelag_core::engine::EventRank;
 use edgelag_core::model::replication::{ExchangeKind, Message, Participant};
 
 use crate::World;
@@ -46,10 +45,8 @@ impl World<'_> {
         running.exchange.responses = needed as u16;
         running.pending += 1;
 
-        let rank = EventRank {
-            number: running.rank,
-            part: 1,
-        };
+        // The read has no other confirmation as an event, so it takes the first rank.
+        let rank = priority::rank_of_confirmation(running.rank, ReplicaIx(0));
         let event = Event::MessageAtMember(id, Participant::Coordinator, Message::LeaderConfirmed);
         self.context
             .pending

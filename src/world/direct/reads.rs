@@ -4,7 +4,6 @@
 //! from the recorded changes.
 
 use edgelag_core::base::{LocationIx, Span, Time, Version};
-use edgelag_core::engine::EventRank;
 use edgelag_core::model::cache::Snapshot;
 use edgelag_core::model::replication::{ExchangeKind, ReadPath};
 
@@ -47,10 +46,7 @@ impl World<'_> {
             Requester::Change(_) => {}
         }
 
-        let rank = EventRank {
-            number: self.exchanges.requests,
-            part: 0,
-        };
+        let rank = priority::rank_of_answer(self.exchanges.requests);
         let event = Event::ReadAnswered {
             requester,
             begun: now,

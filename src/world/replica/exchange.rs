@@ -3,7 +3,6 @@
 use edgelag_core::base::{
     Failure, LocationIx, NamespaceIx, PopulationIx, ReplicaIx, RngStream, Span, Time,
 };
-use edgelag_core::engine::EventRank;
 use edgelag_core::model::cache::Snapshot;
 use edgelag_core::model::network::Leg;
 use edgelag_core::model::replication::{
@@ -83,7 +82,7 @@ impl RunningExchange {
         }
     }
 
-    /// The request that has begun it.
+    /// The request that started this exchange.
     #[inline]
     pub(crate) fn request(&self) -> Request {
         Request::new(
@@ -486,10 +485,7 @@ impl World<'_> {
             // depend on when they are scheduled.
             ExchangeKind::Read => {
                 let at = self.context.now() + delay.unwrap_or_default();
-                let rank = EventRank {
-                    number: running.rank,
-                    part: 0,
-                };
+                let rank = priority::rank_of_answer(running.rank);
                 self.context
                     .pending
                     .schedule_ranked(at, priority::READ_ANSWER, rank, event);

@@ -1,7 +1,6 @@
 //! Messages between the participants of an exchange: its coordinator and the replicas.
 
 use edgelag_core::base::{NamespaceIx, Span, Time};
-use edgelag_core::engine::EventRank;
 use edgelag_core::model::replication::{Delivery, Message, Participant};
 
 use crate::event::{Event, ExchangeId};
@@ -158,10 +157,7 @@ impl World<'_> {
         {
             // The direct execution schedules these earlier, so their order must not depend on when
             // they are scheduled.
-            let rank = EventRank {
-                number: running.rank,
-                part: 1 + voter.0 as u8,
-            };
+            let rank = priority::rank_of_confirmation(running.rank, voter);
             self.context
                 .pending
                 .schedule_ranked(arrival, priority, rank, event);
