@@ -156,8 +156,8 @@ fn install_handlers() -> io::Result<()> {
         flag::register_usize(signal, Arc::clone(&RECEIVED), signal as usize)?;
     }
 
-    // Without this thread, a command still stops at the first request. One that needs threads
-    // reports their lack itself.
+    // Without this thread, a command still stops at the first request. If threads are unavailable,
+    // a command that needs them reports the error itself.
     let mut interrupts = signal_hook::iterator::Signals::new([SIGINT])?;
     let _ = thread::Builder::new().spawn(move || {
         for _ in &mut interrupts {

@@ -54,7 +54,7 @@ impl Scope {
         }
     }
 
-    /// The same at one location.
+    /// Narrows the scope to one location.
     #[must_use]
     pub fn at(self, location: &str) -> Scope {
         Scope {
@@ -63,8 +63,8 @@ impl Scope {
         }
     }
 
-    /// The same in one phase. [`Case::phase`](edgelag_core::case::Case::phase) finds the phases of
-    /// an incident by its name.
+    /// Narrows the scope to one phase. [`Case::phase`](edgelag_core::case::Case::phase) finds the
+    /// phases of an incident by its name.
     #[must_use]
     pub fn in_phase(self, phase: Phase) -> Scope {
         Scope {

@@ -26,11 +26,9 @@ pub(crate) struct CardWorkload {
     pub(crate) with: String,
     /// The workload as assignments for `--set`.
     pub(crate) settings: Vec<String>,
-    /// The figures.
     pub(crate) figures: Vec<PublishedFigure>,
 }
 
-/// A published figure.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct PublishedFigure {

@@ -84,7 +84,6 @@ impl Replacement<'_> {
     }
 }
 
-/// The final name for a temporary one.
 pub(super) fn final_name(temporary: &str) -> Option<&str> {
     let name = temporary.strip_prefix('.')?;
     name.strip_suffix(".tmp").or(name.strip_suffix(".old"))

@@ -100,7 +100,7 @@ impl Source {
         load_one(self, &edits.to_edits()).map(Loaded::with_remaining_warnings)
     }
 
-    /// The same for a scenario that edgelag has changed: its warnings say nothing to the user.
+    /// Loads a scenario that edgelag has changed: its warnings say nothing to the user.
     pub(crate) fn load_changed(&self, edits: &OverrideArgs) -> Result<Scenario, CliError> {
         load_quietly(self, &edits.to_edits())
     }
@@ -265,7 +265,7 @@ pub(crate) fn check_traces(scenario: &Scenario) -> Result<(), CliError> {
     scenario.cases.iter().try_for_each(check_traces_of)
 }
 
-/// The same for one case.
+/// Checks that no trace of one case has changed since it was loaded.
 pub(crate) fn check_traces_of(case: &Case) -> Result<(), CliError> {
     for population in &case.populations {
         if let Some(trace) = &population.trace

@@ -171,7 +171,6 @@ pub struct TraceCounts {
 }
 
 impl TraceCounts {
-    /// Counts a replayed row.
     #[inline]
     pub fn count_replayed_row(
         &mut self,

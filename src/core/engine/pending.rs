@@ -51,7 +51,7 @@ impl<E: Copy> Pending<E> {
         self.now = to;
     }
 
-    /// Schedules `event` after `delay`.
+    /// Schedules `event` at `delay` after [`Pending::now`].
     pub fn schedule_after(&mut self, delay: Span, priority: Priority, event: E) {
         self.schedule_at(self.now + delay, priority, event);
     }

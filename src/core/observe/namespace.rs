@@ -36,9 +36,7 @@ pub struct NamespaceTally {
     pub thresholds: Thresholds,
     /// A few of the followed writes.
     pub spread: SpreadSample,
-    /// The weights of the followed writes.
     pub followed_weights: WeightSums,
-    /// The weights of the probes.
     pub probe_weights: WeightSums,
     /// Reads and writes over time, including the warm-up.
     pub timeline: Timeline,

@@ -60,7 +60,7 @@ impl WriteOrder {
         !self.discarded.is_empty()
     }
 
-    /// The place of a version of a key.
+    /// Where a version stands in the order of its key. Only discarded versions need a record.
     #[inline]
     pub fn place(&self, key: KeyId, version: Version) -> Place {
         let discarded = self.discarded.get(&(key, version.number()));

@@ -42,7 +42,6 @@ pub struct FlowCurve {
     pub own_points: Vec<CurvePoint>,
 }
 
-/// The curves of all flows of a case.
 pub(crate) fn flow_curves(outcome: &CaseTrials) -> Vec<FlowCurve> {
     let mut curves = Vec::new();
     for counts in FlowCounts::all(outcome) {
@@ -144,7 +143,7 @@ impl<'a> FlowCounts<'a> {
         self.shares_beside(&others.collect::<Vec<u64>>(), needed, times)
     }
 
-    /// The same if this many `others` of each trial break whatever the time.
+    /// Like [`Self::shares_with`], if this many `others` of each trial break whatever the time.
     fn shares_beside(
         &self,
         others: &[u64],

@@ -22,7 +22,7 @@ pub(super) fn everywhere(
     by_operation(tallies, sample, pooling, POINTS_PER_NINE)
 }
 
-/// The same for one location, with fewer points.
+/// Like [`everywhere`] for one location, with fewer points.
 pub(super) fn of_location(
     tallies: &[&LocationTally],
     sample: &EffectiveSample,

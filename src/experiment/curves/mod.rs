@@ -65,7 +65,6 @@ impl Curves {
     }
 }
 
-/// One point of a curve.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct CurvePoint {
     /// The position on the horizontal axis.

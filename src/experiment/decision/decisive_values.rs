@@ -19,7 +19,8 @@ use super::profile::{CaseResults, Profile};
 /// A time that is a smaller share of a staleness or of an outage does not decide it. The same holds
 /// for an item of a bill.
 const LEAST_SHARE: f64 = 0.2;
-/// The same for a latency. Nearly all presets assume some service time, so it has to be most of it.
+/// [`LEAST_SHARE`] for a latency. Nearly all presets assume some service time, so it has to be most
+/// of it.
 const LEAST_SHARE_OF_LATENCY: f64 = 0.5;
 /// A time that exceeds a figure by more than this factor has been cut short, or is not on its way.
 const MOST_EXCESS: f64 = 2.0;
@@ -74,7 +75,7 @@ pub struct Assumption {
 #[derive(Clone, Copy)]
 pub(crate) struct Staleness {
     pub(crate) seconds: f64,
-    /// The quantile of a random delay that can be expected in so long a staleness.
+    /// The quantile of a random delay that corresponds to a staleness of this length.
     pub(crate) quantile: f64,
     /// Whether it may be much longer.
     pub(crate) is_at_least: bool,

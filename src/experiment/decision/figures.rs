@@ -21,7 +21,6 @@ const NOTABLE_SHARE: f64 = 0.2;
 /// Nor is it unless that is more than this many seconds: any traffic has short pauses.
 const NOTABLE_SECONDS: f64 = 1.0;
 
-/// The value of a figure.
 #[derive(Clone, PartialEq, Debug)]
 pub struct FigureValue {
     /// The value in the unit of the figure, with its interval. A maximum has none.

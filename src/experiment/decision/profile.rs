@@ -103,7 +103,6 @@ pub enum Incidents {
     FaultsAndPeaks,
 }
 
-/// The results of one case.
 #[derive(Clone, Copy)]
 pub(crate) struct CaseResults<'a> {
     /// The position of the case in the scenario.
@@ -261,7 +260,8 @@ impl Profile {
         }
     }
 
-    /// The same with what is shown only of a single case: phases, cities, flows and namespaces.
+    /// Like [`Profile::of_case`], with what is shown only of a single case: phases, cities, flows
+    /// and namespaces.
     pub(crate) fn of_only_case(results: CaseResults, further: &[Selection]) -> Profile {
         let mut selections = further.to_vec();
         selections.extend(phase_selections());

@@ -75,8 +75,8 @@ impl Ranking {
         entries.iter().map(|entry| entry.case).collect()
     }
 
-    /// The same for a choice. It has no use for cases that are near the best, if the trials show,
-    /// one by one, that they are worse.
+    /// The [best](Self::best) cases, without those that a paired comparison of trials shows to be
+    /// worse.
     pub(super) fn chosen(&self, profiles: &[Profile], among: &[usize]) -> Vec<usize> {
         let mut entries = self.entries(profiles, &self.best(profiles, among));
         if let Some(finalist) = self.finalist(&entries) {

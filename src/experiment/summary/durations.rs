@@ -94,7 +94,7 @@ pub(super) fn add_percentiles(
     );
 }
 
-/// The same for values that are not those of operations, with their typical `weight`.
+/// Adds the percentiles of values that are not those of operations, with their typical `weight`.
 pub(super) fn add_weighted_percentiles(
     table: &mut ScopeTable,
     op: OpLabel,

@@ -28,8 +28,8 @@ const PERIOD_SLICES: [usize; 3] = [10, 3, 1];
 /// one of the 170 shorter periods then wins in about 2 of 100 runs.
 const STANDARD_ERRORS: f64 = 5.0;
 
-/// The same for the time of an incident, which is not picked for its luck. The margin only keeps
-/// out incidents that last for a few requests.
+/// [`STANDARD_ERRORS`] for the time of an incident, which is fixed in advance, and not the busiest
+/// of many periods. The margin only keeps out incidents that last for a few requests.
 const STANDARD_ERRORS_OF_INCIDENTS: f64 = 2.0;
 
 /// The servers of a location in one trial.
@@ -52,7 +52,6 @@ pub(super) fn server_trials<'a>(outcome: &'a CaseTrials, location: usize) -> Vec
     trials
 }
 
-/// Adds the mean and the peak.
 pub(super) fn add_mean_and_peak(table: &mut ScopeTable, trials: &[ServerTrial]) {
     let case = table.case();
     table.add(

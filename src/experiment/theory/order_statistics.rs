@@ -91,7 +91,7 @@ pub(super) fn nudged(parameter: f64) -> f64 {
 
 /// The integral from 0 to `end`, by Simpson's rule.
 pub(super) fn integral(end: f64, function: impl Fn(f64) -> f64) -> f64 {
-    /// With so many, the error is far below that of any simulation.
+    /// With this many steps, the error is far below that of any simulation.
     const STEPS: u32 = 20_000;
 
     let width = end / f64::from(STEPS);

@@ -126,7 +126,7 @@ impl EffectiveSample {
         }
     }
 
-    /// The same for one location.
+    /// Narrows the sample to one location.
     pub(crate) fn at(self, tallies: &[&LocationTally]) -> EffectiveSample {
         EffectiveSample {
             fetches: count_fetches(tallies),
@@ -144,7 +144,7 @@ impl EffectiveSample {
         }
     }
 
-    /// The same for a fraction of the time.
+    /// Narrows the sample to a fraction of the time.
     pub(crate) fn during(self, fraction: f64) -> EffectiveSample {
         EffectiveSample {
             commits: self.commits * fraction,
@@ -155,7 +155,7 @@ impl EffectiveSample {
         }
     }
 
-    /// The same for the time of an incident, which a sample simulates without gaps.
+    /// The effective sample for the time of an incident, which a sample simulates without gaps.
     pub(crate) fn in_stage(self, stage: Stage) -> EffectiveSample {
         if stage != Stage::During {
             return self;
@@ -166,12 +166,12 @@ impl EffectiveSample {
         }
     }
 
-    /// The same for other operations than reads.
+    /// The effective sample of operations other than reads.
     pub(crate) fn of_op(self, op: OpLabel) -> EffectiveSample {
         EffectiveSample { op, ..self }
     }
 
-    /// The same for followed writes, and the thresholds that are drawn from them.
+    /// The effective sample of followed writes, and the thresholds that are drawn from them.
     pub(crate) fn of_followed(self) -> EffectiveSample {
         EffectiveSample {
             observed_weight: Some(self.followed_weight),
@@ -179,7 +179,6 @@ impl EffectiveSample {
         }
     }
 
-    /// The same for probes.
     pub(crate) fn of_probes(self) -> EffectiveSample {
         EffectiveSample {
             observed_weight: Some(self.probe_weight),
@@ -187,7 +186,7 @@ impl EffectiveSample {
         }
     }
 
-    /// The same for what a metric of these operations is counted from.
+    /// The effective sample of the observations behind a metric of these operations.
     pub(crate) fn of_metric(self, op: OpLabel, metric: MetricName) -> EffectiveSample {
         match metric {
             MetricName::StaleFor | MetricName::TVisibility | MetricName::FreshAtCommit => {

@@ -97,7 +97,8 @@ impl TimeLimit {
         })
     }
 
-    /// The same with the longest staleness that a run has measured in place of that of the scenario.
+    /// This limit with the longest staleness that a run has measured in place of that of the
+    /// scenario.
     pub(crate) fn with_measured(self, stale: Span) -> TimeLimit {
         TimeLimit {
             stale,

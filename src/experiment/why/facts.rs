@@ -20,11 +20,9 @@ use super::value_path::{ServedValue, ValuePath};
 pub struct ReadHistory {
     /// The read, or the get of an update.
     pub read: Record,
-    /// The name of its key.
     pub key_name: String,
     /// The trace id of the read.
     pub trace_id: RequestTrace,
-    /// The serving location.
     pub served: ServingLocation,
     /// The source of the answer: cache, fetch or coalesced fetch.
     pub source: AnswerSource,
@@ -102,7 +100,8 @@ impl ReadHistory {
         ReadHistory::of_missed(case, single_case, history, read, first_missed, steps)
     }
 
-    /// The same for any of the writes that the read missed, given by the time of its commit.
+    /// Reconstructs a stale read with respect to any of the writes that the read missed, given by
+    /// the time of its commit.
     pub(super) fn of_missed(
         case: &Case,
         single_case: &SingleCase,

@@ -20,7 +20,6 @@ pub struct MissedWrite {
     pub is_expiry: bool,
     /// The trace id of the write.
     pub trace_id: RequestTrace,
-    /// The location of the coordinator.
     pub coordinator: LocationIx,
     /// The time of commit, or of the expiry.
     pub committed: Time,

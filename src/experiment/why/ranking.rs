@@ -35,7 +35,7 @@ const MAX_TRIALS: u32 = 256;
 
 /// This many remedies are tested whatever the budget.
 const MIN_REMEDIES: usize = 5;
-/// The same for a flow: the changes of its steps, and the first ones of its namespaces.
+/// [`MIN_REMEDIES`] for a flow: the changes of its steps, and the first ones of its namespaces.
 const MIN_REMEDIES_FOR_FLOWS: usize = 12;
 
 /// A remedy can need a far larger sample than its case: with purges, each write of a hot key reaches
@@ -54,7 +54,7 @@ const NEARLY_NONE: f64 = 0.1;
 /// Remedies have about the same effect if what they leave of a figure differs by at most this part
 /// of its value without a remedy.
 const SAME_EFFECT: f64 = 0.05;
-/// The same for flows. A stale read is often harmless, but each broken flow is an error.
+/// [`SAME_EFFECT`] for flows. A stale read is often harmless, but each broken flow is an error.
 const SAME_EFFECT_ON_FLOWS: f64 = 0.01;
 
 /// What it costs to set up a trial and to keep its results, in events.

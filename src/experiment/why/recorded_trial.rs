@@ -51,7 +51,6 @@ pub enum Finding {
     Stale(Vec<SelectedRead>),
     /// The read at the requested time is fresh.
     Fresh {
-        /// That read.
         read: Record,
         /// The last read of the key that had returned a newer version before it began, if any.
         ahead: Option<Record>,

@@ -31,7 +31,6 @@ pub struct Redirection {
     pub why: RedirectionReason,
 }
 
-/// The reason for a redirection.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum RedirectionReason {
     /// The client sent a hedged copy because there was no answer yet.

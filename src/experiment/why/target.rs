@@ -17,7 +17,7 @@ const COSTS_FOR_READS: [Figure; 10] = [
     Figure::Origin,
 ];
 
-/// The same for broken flows.
+/// The figures that a remedy for broken flows may make worse, the gravest first.
 const COSTS_FOR_FLOWS: [Figure; 12] = [
     Figure::LostWrites,
     Figure::FailedReads,

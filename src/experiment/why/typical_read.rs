@@ -194,7 +194,7 @@ impl StaleKey {
         case.warmup + span
     }
 
-    /// The same for the case at a position, simulated only until a time.
+    /// Explains the read in the case at a position, simulated only until a time.
     fn explain_until(
         &self,
         scenario: &Scenario,

@@ -31,7 +31,6 @@ pub struct ValuePath {
     pub answers: Vec<ReplicaAnswer>,
 }
 
-/// An entry of a cache.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct CacheEntry {
     /// The location of the cache.

@@ -89,7 +89,7 @@ enum Role<'s> {
     /// The number of requests up to this bound.
     Bucket(f64),
     Sum,
-    /// The last bucket has it, too.
+    /// The number of all requests. It is not needed, because the last bucket has the same number.
     Count,
     Native(&'s NativeHistogram),
     Other,
@@ -286,7 +286,7 @@ impl Query {
     const INCREASE_WINDOW: f64 = 3600.0;
 
     fn guess(family: Option<&str>, all: &[&Series]) -> Query {
-        /// Requests in a second are few, and no whole numbers.
+        /// Values count as rates if all are below this, and some are not whole numbers.
         const MAX_RATE: f64 = 1000.0;
 
         let samples = all.iter().flat_map(|series| series.samples());

@@ -62,7 +62,7 @@ impl Record {
         self.kind != OpKind::Read
     }
 
-    /// Whether its client was told that it has succeeded.
+    /// Whether its client has received a successful response.
     pub fn has_succeeded(&self) -> bool {
         self.end != Record::NEVER
     }

@@ -12,8 +12,8 @@ pub fn sample_in_words(cases: &[&Case]) -> Option<String> {
     describe(cases, "case")
 }
 
-/// The same for the answer of a run, which calls a case a `noun`, and in which some case has as few
-/// as this many `trials`.
+/// Like [`sample_in_words`], for the answer of a run. `noun` is its word for a case, and `trials`
+/// is the lowest number of trials of any case.
 pub(super) fn sample_of_run(cases: &[&Case], noun: &str, trials: u32) -> Option<String> {
     let sample = describe(cases, noun)?;
     Some(match trials {

@@ -71,7 +71,8 @@ impl<'a> Wording<'a> {
         Some(format!("{stage} {}", self.incidents()))
     }
 
-    /// The same for a sentence, which names the whole run where readers would expect an incident.
+    /// [`Self::period`] for a sentence, which names the whole run where readers would expect an
+    /// incident.
     fn period_in_sentence(&self, selection: &Selection) -> Option<String> {
         let usual = selection.clone().in_period(Period::Usual);
         if selection.period == Period::WholeRun && self.period(&usual).is_some() {
@@ -86,7 +87,8 @@ impl<'a> Wording<'a> {
             .map_or_else(String::new, |period| format!("{period}, "))
     }
 
-    /// The same for the values of some cases. Of several incidents, it names the one they are from.
+    /// [`Self::when`] for the values of some cases. Of several incidents, it names the one they are
+    /// from.
     pub(super) fn when_taken(&self, profiles: &[&Profile], selection: &Selection) -> String {
         let incidents = profiles.iter().map(|case| self.incident(case, selection));
         match incidents.collect::<Option<Vec<_>>>() {
@@ -156,7 +158,7 @@ impl<'a> Wording<'a> {
         )
     }
 
-    /// The same as a clause, such as `during the fault, 11 % of reads fail`.
+    /// A figure with its values as a clause, such as `during the fault, 11 % of reads fail`.
     pub(super) fn clause(&self, profiles: &[&Profile], selection: &Selection) -> String {
         let when = self.when_taken(profiles, selection);
         format!("{when}{}", self.clause_without_period(profiles, selection))

@@ -99,7 +99,7 @@ impl Chart {
         document::file(self.heading(), &self.plot)
     }
 
-    /// The same as a PNG file, at twice the size; `None` without the feature `png`.
+    /// The chart as a PNG file, at twice the size; `None` without the feature `png`.
     pub fn to_png(&self) -> Option<Vec<u8>> {
         #[cfg(feature = "png")]
         return Some(raster::png(self.heading(), &self.plot));

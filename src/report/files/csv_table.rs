@@ -20,7 +20,7 @@ impl CsvTable {
         CsvTable::with_axes(name, &[])
     }
 
-    /// The same for a table with a column for each axis of a sweep.
+    /// Starts a table with a column for each axis of a sweep.
     pub(super) fn with_axes(name: &str, axes: &[SweepAxis]) -> CsvTable {
         let mut writer = csv::Writer::from_writer(Vec::new());
         writer.write_record(header(name, axes)).expect(CANNOT_FAIL);

@@ -59,7 +59,7 @@ fn which_read(case: &Case, pick: SelectedRead) -> String {
     }
 }
 
-/// The same in one word, for programs.
+/// Why the read was selected, in one word for programs.
 pub(super) fn pick_name(pick: SelectedRead) -> &'static str {
     match pick.reason {
         Reason::Worst => "worst",

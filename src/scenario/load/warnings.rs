@@ -39,8 +39,8 @@ impl Scenario {
         self.warnings_for(Occasion::Check)
     }
 
-    /// The same without what the answer of a run says better: overloaded servers, exceeded limits
-    /// of systems, and caches that a longer horizon would fill.
+    /// The warnings without what the answer of a run says better: overloaded servers, exceeded
+    /// limits of systems, and caches that a longer horizon would fill.
     pub fn warnings_besides_answer(&self) -> Vec<String> {
         self.warnings_for(Occasion::Run)
     }

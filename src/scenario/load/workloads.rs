@@ -42,7 +42,6 @@ pub(super) fn namespace_paths(document: &Document, keys: &[&str]) -> Vec<String>
     paths
 }
 
-/// Whether any namespace has this key.
 pub(super) fn any_namespace_has(document: &Document, key: &str) -> bool {
     let paths = namespace_paths(document, &[key]);
     paths.iter().any(|path| document.get(path).is_some())

@@ -13,7 +13,7 @@ const HEADER_PREFIX: &str = "mf-header-";
 pub(super) fn original<B>(mut request: Request<B>) -> Result<Request<B>, Rejection> {
     let query = request.uri().query().unwrap_or_default();
     if query.starts_with("MF-Binding=") {
-        // miniflare also offers a connection for remote procedure calls, and does without it.
+        // miniflare also asks for a connection for remote procedure calls, but works without one.
         return Err(Rejection::not_found("Not Found"));
     }
 

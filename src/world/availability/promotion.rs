@@ -40,7 +40,8 @@ impl NamespaceState<'_> {
         let is_alone = (0..locations)
             .map(LocationIx::from_position)
             .all(|other| other == own || !faults.are_connected(own, other));
-        // Of two locations, both are alone. The service is not with the one that the fault names.
+        // With only two locations, a cut leaves both alone. Then only the location that the fault
+        // names counts as cut off from the service.
         is_alone && (locations > 2 || faults.is_cut_at(own))
     }
 

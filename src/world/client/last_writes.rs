@@ -48,7 +48,6 @@ impl World<'_> {
         }
     }
 
-    /// Begins the last write with this index.
     pub(crate) fn begin_last_write(&mut self, index: u32) {
         self.enter(self.clients.last_writes[index as usize], None);
     }

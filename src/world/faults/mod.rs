@@ -300,7 +300,6 @@ impl<'a> Faults<'a> {
         self.sites[location].down > 0
     }
 
-    /// Whether the caches of a location are down.
     pub(crate) fn are_caches_down(&self, location: LocationIx) -> bool {
         let site = &self.sites[location];
         site.down + site.caches_down > 0

@@ -4,7 +4,7 @@
 //! passes. Each measures the weighted requests to every resource (`loads.rs`), from which follow
 //! their rates over time (`estimate.rs`). A resource that they can congest is then simulated alone
 //! (`lone_queue.rs`), and in the next pass each request draws its wait or refusal from that. The
-//! first pass has no waits. The last is the one that measures the load which it has assumed.
+//! first pass has no waits. Passes end when the measured load equals the assumed load.
 
 mod estimate;
 mod loads;

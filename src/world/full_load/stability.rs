@@ -11,8 +11,8 @@ use crate::trial::congestion::Resource;
 
 /// The standard errors by which the load of one segment may change. There can be thousands.
 const ERRORS_OF_A_SEGMENT: f64 = 4.0;
-/// The same for all load together. Passes share most random numbers, so they differ much less than
-/// independent samples would.
+/// The standard errors by which the total load may change. Passes share most random numbers, so
+/// they differ much less than independent samples would.
 const ERRORS_OF_ALL: f64 = 1.0;
 
 /// For each congested resource, the runs of bins that share their measurements.

@@ -295,7 +295,6 @@ impl<'a> NamespaceState<'a> {
         self.placement.leader.or(self.spec.capabilities.leader)
     }
 
-    /// Whether a replica may store a key.
     #[inline]
     pub(crate) fn may_store(&self, replica: ReplicaIx, key: KeyId) -> bool {
         self.spec.policy.may_store(replica, key, &self.placement)

@@ -43,7 +43,8 @@ struct Checkpoint {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct RetentionRules {
     freeing: Freeing,
-    /// For so long a fault can hold up a message, or keep a cache from renewing its values.
+    /// The longest time for which a fault can hold up a message, or keep a cache from renewing its
+    /// values.
     longest_fault: Span,
     loses_disks: bool,
     simulated_span: Span,

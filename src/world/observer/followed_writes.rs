@@ -68,8 +68,8 @@ pub(crate) struct FollowedWrite {
 pub(super) struct ReaderState {
     /// Since when it has returned no older version; [`Time::NEVER`] if it would return one now.
     pub(super) since: Time,
-    /// Whether all replicas have the write, and no cache on its way an older version. It is then no
-    /// longer checked.
+    /// Whether all replicas have the write, and no cache that the location reads through has an
+    /// older version. The location is then no longer checked.
     pub(super) settled: bool,
     /// Whether a check is scheduled for the current instant.
     pub(super) is_due: bool,

@@ -73,7 +73,8 @@ impl World<'_> {
 
         let now = self.context.now();
         while let Some(due) = self.namespaces[namespace].unapplied.pop_due(replica, now) {
-            // The exchange of an earlier term has no say any more, but its write is in the log.
+            // The exchange of an earlier term no longer takes part in the protocol, but its write
+            // is in the log.
             let term = self.namespaces[namespace].term_of(replica);
             if let Some(id) = due.exchange
                 && due.write.is_some()

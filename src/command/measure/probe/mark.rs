@@ -1,7 +1,7 @@
 //! Finds the processes of a command that have left its process group, as `timeout` and `setsid` do.
 //!
-//! They still inherit its environment, so a variable there marks them. To adopt them as a subreaper
-//! would not tell to which of the simultaneous commands they belong.
+//! They still inherit its environment, so a variable there marks them. A subreaper could adopt
+//! them, but would not know to which of the simultaneous commands they belong.
 
 use std::process::Command;
 
@@ -9,7 +9,7 @@ const VARIABLE: &str = "EDGELAG_PROBE";
 
 /// Identifies the processes of a probe, or those of one of its commands.
 pub(super) struct Mark {
-    /// It ends with a slash, so it begins no other marks than those of its parts.
+    /// Ends with a slash, so that the mark of part 1 is not a prefix of the mark of part 10.
     path: String,
 }
 

@@ -51,7 +51,6 @@ impl<'a> Measurement<'a> {
             .collect()
     }
 
-    /// The reads at a location.
     pub(super) fn reads_at(&self, location: &str) -> Vec<&TimedOperation<'a>> {
         self.operations
             .iter()

@@ -22,15 +22,10 @@ pub enum OpLabel {
 }
 
 impl OpLabel {
-    /// Reads.
     pub const READ: OpLabel = OpLabel::Op(OpKind::Read);
-    /// Writes.
     pub const WRITE: OpLabel = OpLabel::Op(OpKind::Write);
-    /// Updates.
     pub const UPDATE: OpLabel = OpLabel::Op(OpKind::Update);
-    /// Deletes.
     pub const DELETE: OpLabel = OpLabel::Op(OpKind::Delete);
-    /// Lists.
     pub const LIST: OpLabel = OpLabel::Op(OpKind::List);
 
     /// The name in files and goals; `*` for all.

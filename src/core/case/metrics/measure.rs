@@ -29,7 +29,7 @@ impl Measure {
     pub const CACHE_HITS: Measure = Measure::rate(OpKind::Read, MetricName::HitRatio);
     /// The share of the time that the servers of a location were busy.
     pub const UTILISATION: Measure = Measure::of_all_ops(MetricName::Utilisation, Stat::Rate);
-    /// The same in their busiest period.
+    /// The utilisation of the servers in their busiest period.
     pub const PEAK_UTILISATION: Measure = Measure::UTILISATION.with_stat(Stat::Max);
     /// The share of operations that still fail long after the last incident.
     pub const FAILED_AFTER: Measure = Measure::of_all_ops(MetricName::FailedAfter, Stat::Rate);
@@ -65,7 +65,6 @@ impl Measure {
         Measure::new(op, metric, Stat::Rate)
     }
 
-    /// The mean of a metric.
     pub const fn mean(op: OpKind, metric: MetricName) -> Measure {
         Measure::new(op, metric, Stat::Mean)
     }

@@ -76,7 +76,7 @@ impl TypicalWeights {
         count / (self.writes.of_simulated * self.time.of_simulated)
     }
 
-    /// The same within a time that is simulated in full.
+    /// The weights within a time that is simulated in full.
     #[must_use]
     pub fn without_gaps(self) -> TypicalWeights {
         TypicalWeights {

@@ -20,7 +20,7 @@ use crate::why::read_context::ReadContext;
 
 /// The most attempts at a step that are drawn: the first ones, and the last.
 const MAX_ATTEMPTS: usize = 5;
-/// Of a longer flow, only this many last steps are drawn, and the one that decides with them.
+/// Of a longer flow, the chart shows only this many last steps, and the decisive step.
 const MAX_STEPS: usize = 5;
 /// The most faults that get a lane.
 const MAX_FAULTS: usize = 3;

@@ -114,7 +114,7 @@ impl<'s> Simulation<'s> {
                 Err(RecvTimeoutError::Disconnected) => return Ok(()),
             }
 
-            // Before the answers, so that a client can ask why it got one.
+            // Record first: a client may ask for an explanation as soon as it has its answer.
             self.record();
             self.store_numbered_values();
             self.answer_ended()?;

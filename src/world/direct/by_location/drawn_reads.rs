@@ -96,7 +96,6 @@ impl KeyNumbering {
         self.first[event.namespace] + event.key.0
     }
 
-    /// The key with this number.
     #[inline]
     pub(super) fn key(&self, number: u32) -> KeyId {
         let namespace = self.first.partition_point(|&first| first <= number) - 1;

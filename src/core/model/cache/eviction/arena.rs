@@ -11,7 +11,6 @@ use crate::base::{KeyId, NamespaceIx};
 pub struct Object(u64);
 
 impl Object {
-    /// The object for a key of a namespace.
     pub const fn new(namespace: NamespaceIx, key: KeyId) -> Object {
         Object(((namespace.0 as u64) << 32) | key.0 as u64)
     }

@@ -98,7 +98,7 @@ impl CdnLog {
         }
     }
 
-    /// The earliest remaining request, or a line that is none; `None` at the end.
+    /// The earliest remaining request, or an invalid line; `None` at the end.
     ///
     /// # Errors
     /// The rest of the file cannot be read.
@@ -242,7 +242,7 @@ impl CloudflareLine<IgnoredAny> {
 }
 
 /// Parses a date, or an integer since 1970, as nanoseconds. The log does not name the unit of an
-/// integer, but only one unit makes it a date of our days.
+/// integer, but only one unit makes it a recent date.
 fn parse_timestamp(value: &Value) -> Option<u64> {
     /// In March 1973. Any later time is a thousand times too early in the next finer unit.
     const EARLIEST_NANOS: u64 = 100_000_000_000_000_000;
