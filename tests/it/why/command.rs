@@ -297,39 +297,47 @@ fn versions_with_time_stamps_are_counted() {
     );
 }
 
+/// A namespace with a cache, and a client that replays the file of the same name.
+fn namespace_with_trace(name: &str) -> String {
+    formatdoc! {r#"
+        [namespace.{name}]
+        replicas = ["FRA"]
+        replication.single = {{}}
+        cache.edge.ttl = "5s"
+        [client.{name}]
+        at = "FRA"
+        namespace = "{name}"
+        trace = {{ file = "{name}.csv", start = "0" }}
+    "#}
+}
+
+/// A trace with a stale read of this key, and one of the key `both`.
+fn trace_with_key(own_key: &str) -> String {
+    formatdoc! {"
+        time,key,op
+        1,{own_key},get
+        1,both,get
+        2,{own_key},set
+        2,both,set
+        3,{own_key},get
+        3,both,get
+    "}
+}
+
 /// Both namespaces have a key 0. The names say which one is meant.
 #[test]
 fn the_name_of_a_key_selects_its_namespace() {
-    let namespace = |name: &str| {
-        formatdoc! {r#"
-            [namespace.{name}]
-            replicas = ["FRA"]
-            replication.single = {{}}
-            cache.edge.ttl = "5s"
-            [client.{name}]
-            at = "FRA"
-            namespace = "{name}"
-            trace = {{ file = "{name}.csv", start = "0" }}
-        "#}
+    let text = formatdoc! {r#"
+        trials = 1
+        horizon = "9s"
+        {a}{b}"#,
+        a = namespace_with_trace("a"),
+        b = namespace_with_trace("b"),
     };
-
-    let trace = |own_key: &str| {
-        formatdoc! {"
-            time,key,op
-            1,{own_key},get
-            1,both,get
-            2,{own_key},set
-            2,both,set
-            3,{own_key},get
-            3,both,get
-        "}
-    };
-
-    let head = "trials = 1\nhorizon = \"9s\"\n".to_owned();
     let folder = Folder::empty()
-        .file("case.toml", head + &namespace("a") + &namespace("b"))
-        .file("a.csv", trace("x"))
-        .file("b.csv", trace("-y"));
+        .file("case.toml", text)
+        .file("a.csv", trace_with_key("x"))
+        .file("b.csv", trace_with_key("-y"));
 
     for (key, of) in [
         ("x", "key x of a"),

@@ -172,9 +172,12 @@ fn a_redirected_read_is_explained() {
     );
 
     let filled = operation(&folder, "reader/FRA/0").end;
-    let [since, until] = [filled, filled + 11_500 * MILLISECOND].map(instant);
-    let [begun, came, back, next] =
-        [0, 50, 100, 4_000].map(|later| instant(read + later * MILLISECOND));
+    let since = instant(filled);
+    let until = instant(filled + 11_500 * MILLISECOND);
+    let begun = instant(read);
+    let came = instant(read + 50 * MILLISECOND);
+    let back = instant(read + 100 * MILLISECOND);
+    let next = instant(read + 4 * SECOND);
 
     let explanation = Explanation::of(&folder, read);
     explanation.says(&format!(
@@ -211,8 +214,10 @@ fn a_hedged_read_is_explained() {
         operation(&folder, "reader/SIN/3"),
         Operation::taking(300, read, Some(0))
     );
-    let [begun, sent, came, back] =
-        [0, 200, 250, 300].map(|later| instant(read + later * MILLISECOND));
+    let begun = instant(read);
+    let sent = instant(read + 200 * MILLISECOND);
+    let came = instant(read + 250 * MILLISECOND);
+    let back = instant(read + 300 * MILLISECOND);
 
     let explanation = Explanation::of(&folder, read);
     explanation.says(&format!(

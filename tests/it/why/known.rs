@@ -106,11 +106,8 @@ fn the_explanation_matches_the_calculation_by_hand() {
     let first_read = begin(&folder, seed, READER);
 
     let table = explain(&folder, &format!("--seed {seed}"));
-    let rows: Vec<csv::StringRecord> = csv::Reader::from_reader(table.as_bytes())
-        .records()
-        .map(Result::unwrap)
-        .collect();
-    let sentences: Vec<&str> = rows.iter().map(|row| &row[5]).collect();
+    let rows = folder.table("results/hand/why.csv");
+    let sentences: Vec<&str> = rows.iter().map(|row| row["sentence"].as_str()).collect();
 
     let written = instant(write);
     let fetched = instant(first_read + 50 * MILLISECOND);
@@ -156,16 +153,31 @@ fn the_explanation_matches_the_calculation_by_hand() {
         "case,namespace,pick,number,kind,sentence,outcome,settings"
     );
 
-    let kinds: Vec<(&str, &str)> = rows.iter().map(|row| (&row[2], &row[4])).collect();
-    assert_eq!(
-        [kinds[0], kinds[1], kinds[8], kinds[9]],
-        [
-            ("worst", "heading"),
-            ("worst", "sentence"),
-            ("", "verdict"),
-            ("", "remedy")
-        ]
-    );
+    assert_eq!(rows[0]["pick"], "worst");
+    assert_eq!(rows[0]["kind"], "heading");
+    assert_eq!(rows[1]["pick"], "worst");
+    assert_eq!(rows[1]["kind"], "sentence");
+    assert_eq!(rows[8]["pick"], "");
+    assert_eq!(rows[8]["kind"], "verdict");
+    assert_eq!(rows[9]["pick"], "");
+    assert_eq!(rows[9]["kind"], "remedy");
+}
+
+fn seed_with_fra_stale_and_gru_fresh(folder: &Folder) -> u64 {
+    for seed in 1..100 {
+        let write = begin(folder, seed, WRITER);
+        let first_read = begin(folder, seed, READER);
+        let near_read = begin(folder, seed, "near/FRA/0");
+        let far_read = begin(folder, seed, "far/GRU/0");
+
+        let read_is_stale = first_read + 4 * SECOND < write && write < first_read + 8 * SECOND;
+        let near_is_stale = write > 5 * SECOND && first_read < near_read + 2 * SECOND;
+        let far_has_no_entry = far_read > first_read + 9 * SECOND;
+        if read_is_stale && near_is_stale && far_has_no_entry {
+            return seed;
+        }
+    }
+    panic!("one seed in fifteen fits");
 }
 
 /// Readers at two further locations: one in FRA (f), also every 4 s, and one in GRU (g), only once.
@@ -186,15 +198,7 @@ fn the_state_of_other_locations_matches_the_calculation_by_hand() {
     "#};
 
     let folder = Folder::empty().file("hand.toml", format!("{BY_HAND}{more}"));
-    let fits = |&seed: &u64| {
-        let [write, first_read, near_read, far_read] =
-            [WRITER, READER, "near/FRA/0", "far/GRU/0"].map(|client| begin(&folder, seed, client));
-        let read_is_stale = first_read + 4 * SECOND < write && write < first_read + 8 * SECOND;
-        let near_is_stale = write > 5 * SECOND && first_read < near_read + 2 * SECOND;
-        let far_has_no_entry = far_read > first_read + 9 * SECOND;
-        read_is_stale && near_is_stale && far_has_no_entry
-    };
-    let seed = (1..100).find(fits).expect("one in fifteen fits");
+    let seed = seed_with_fra_stale_and_gru_fresh(&folder);
     let at = begin(&folder, seed, READER) + 8 * SECOND;
 
     let table = explain(

@@ -2,18 +2,17 @@
 //! the whole trial.
 
 use edgelag_world::inspect::trace_trial;
-use edgelag_world::{Record, RequestTrace, Step, StepKind, trace_key};
+use edgelag_world::{Record, Step, StepKind, trace_key};
 
 use super::{popular_key, with_outages_and_caches};
 use crate::generator::{Feature, Sample, Scenarios};
 
-/// The reads of a key that ended, with and without success.
-fn ended_reads(steps: &[Step]) -> Vec<RequestTrace> {
-    let reads = steps.iter().filter_map(|step| match step.what {
-        StepKind::Answered { trace_id, .. } | StepKind::Failed { trace_id, .. } => Some(trace_id),
-        _ => None,
-    });
-    reads.collect()
+/// Whether a read ends in this step, with or without success.
+fn ends_a_read(step: &Step) -> bool {
+    matches!(
+        step.what,
+        StepKind::Answered { .. } | StepKind::Failed { .. }
+    )
 }
 
 /// What an operation has done.
@@ -56,7 +55,8 @@ fn assert_same_as_whole_trial(sample: &Sample) -> usize {
         .map(|namespace| namespace.catalogue.count())
         .sum();
     if case.keys_are_independent() && keys > 1 {
-        ended_reads(&whole.trace.steps).len()
+        let steps = &whole.trace.steps;
+        steps.iter().filter(|step| ends_a_read(step)).count()
     } else {
         0
     }

@@ -93,12 +93,8 @@ impl Story<'_> {
 
     /// Sentences count the versions that clocks order; the history has their time stamps.
     fn recorded_version(&self, text: &str) -> u64 {
-        u64::from(
-            self.explanation
-                .facts
-                .numbers
-                .in_history(number(text) as u32),
-        )
+        let numbers = &self.explanation.facts.numbers;
+        u64::from(numbers.in_history(number(text) as u32))
     }
 
     /// The read with the times, the version and the staleness that the sentences state.
@@ -227,17 +223,17 @@ fn check(why: &Why, history: &History) {
     let committed = rows(case, history, WriteEnd::Commit);
 
     for explanation in why.reads {
-        let told = why.story(explanation);
+        let written = why.story(explanation);
         let namespace = &case.namespaces[explanation.facts.read.namespace].name;
-        let key_number = between(&told.heading, ", key ", ":")
+        let key_number = between(&written.heading, ", key ", ":")
             .split(' ')
             .next()
             .unwrap();
         let key = format!("{namespace}/{}", number(key_number));
         let story = Story {
             explanation,
-            heading: told.heading,
-            sentences: told.sentences,
+            heading: written.heading,
+            sentences: written.sentences,
             answered: answered.iter().filter(|row| row.key == key).collect(),
             committed: committed.iter().filter(|row| row.key == key).collect(),
         };

@@ -44,8 +44,9 @@ fn failed_reads_are_explained() {
     }
 
     // Without a time, one of the failed reads is explained.
+    let said = explained(text, "");
     assert!(
-        explained(text, "").contains("reads failed. The read of key 0 in SIN"),
+        said.contains("reads failed. The read of key 0 in SIN"),
         "{said}"
     );
 }
@@ -111,15 +112,13 @@ fn older_changes_replace_newer_ones() {
         mix = { read = 1 }
     "};
 
-    let explanations = (3..20).map(|second| explained(text, &format!("--at {second}s --force")));
-    let replaced = explanations.filter(|said| {
-        let is_told = said.contains("because that older change arrived later");
-        assert_eq!(
-            is_told,
-            said.contains("(replaced by an older change)"),
-            "{said}"
-        );
-        is_told
-    });
-    assert!(replaced.count() > 0);
+    let mut replaced = 0;
+    for second in 3..20 {
+        let said = explained(text, &format!("--at {second}s --force"));
+        let has_reason = said.contains("because that older change arrived later");
+        let has_cause = said.contains("(replaced by an older change)");
+        assert_eq!(has_reason, has_cause, "{said}");
+        replaced += u32::from(has_reason);
+    }
+    assert!(replaced > 0);
 }

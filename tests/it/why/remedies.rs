@@ -6,7 +6,9 @@ use serde_json::Value;
 use crate::edgelag::Folder;
 
 /// What `why` says about remedies.
-struct Remedies(Value);
+struct Remedies {
+    json: Value,
+}
 
 impl Remedies {
     fn of(text: &str) -> Remedies {
@@ -20,17 +22,19 @@ impl Remedies {
     fn with_options(folder: &Folder, options: &str) -> Remedies {
         let command = format!("why s.toml --format json {options}");
         let ran = folder.edgelag(command.trim_end()).run().exits(0);
-        let json = ran.json();
-        Remedies(json["remedies"].clone())
+        let json = ran.json()["remedies"].clone();
+        Remedies { json }
     }
 
     fn tested(&self) -> &[Value] {
-        self.0["tested"].as_array().unwrap()
+        self.json["tested"].as_array().unwrap()
     }
 
     fn names(&self) -> Vec<&str> {
-        let tested = self.tested().iter();
-        tested.map(|one| one["remedy"].as_str().unwrap()).collect()
+        self.tested()
+            .iter()
+            .map(|one| one["remedy"].as_str().unwrap())
+            .collect()
     }
 
     #[track_caller]
@@ -42,14 +46,16 @@ impl Remedies {
     /// The share of stale reads with a remedy, relative to the share without it.
     #[track_caller]
     fn remaining(&self, name: &str) -> f64 {
-        let stale = &self.get(name)["stale"];
-        number(&stale["after"]["value"]) / number(&stale["before"]["value"])
+        remaining_share(&self.get(name)["stale"])
     }
 
     #[track_caller]
     fn costs(&self, name: &str) -> Vec<&str> {
-        let costs = self.get(name)["costs"].as_array().unwrap().iter();
-        costs.map(|cost| cost["figure"].as_str().unwrap()).collect()
+        let costs = self.get(name)["costs"].as_array().unwrap();
+        costs
+            .iter()
+            .map(|cost| cost["figure"].as_str().unwrap())
+            .collect()
     }
 
     #[track_caller]
@@ -58,12 +64,17 @@ impl Remedies {
     }
 
     fn verdict(&self) -> &str {
-        self.0["verdict"].as_str().unwrap()
+        self.json["verdict"].as_str().unwrap()
     }
 }
 
 fn number(value: &Value) -> f64 {
     value.as_f64().unwrap()
+}
+
+/// A figure with a remedy, relative to the figure without it.
+fn remaining_share(change: &Value) -> f64 {
+    number(&change["after"]["value"]) / number(&change["before"]["value"])
 }
 
 /// Asserts that an estimate is within twice its half-width, about four standard errors, of a value.
@@ -78,13 +89,37 @@ fn assert_agrees(estimate: &Value, expected: f64) {
 }
 
 /// One replica, readers and writers in one city.
-fn one_city(horizon: &str, namespace: &str, reads: &str, writes: &str) -> String {
+struct OneCity<'a> {
+    horizon: &'a str,
+    keys: u32,
+    caches: &'a str,
+    reads: &'a str,
+    writes: &'a str,
+}
+
+const FIVE_HOT_KEYS: OneCity = OneCity {
+    horizon: "60s",
+    keys: 5,
+    caches: "cache.edge.ttl = '5s'",
+    reads: "50/s",
+    writes: "1/s",
+};
+
+fn scenario(city: &OneCity) -> String {
+    let OneCity {
+        horizon,
+        keys,
+        caches,
+        reads,
+        writes,
+    } = city;
     formatdoc! {"
         horizon = '{horizon}'
         [namespace.kv]
         replicas = ['IAD']
         replication.single = {{}}
-        {namespace}
+        keys.count = {keys}
+        {caches}
         [client.readers]
         at = ['IAD']
         namespace = 'kv'
@@ -101,12 +136,13 @@ fn one_city(horizon: &str, namespace: &str, reads: &str, writes: &str) -> String
 /// those after the first write are stale: the share is λ(T − (1 − e^(−μT))/μ) / (1 + λT).
 #[test]
 fn the_effect_of_a_ttl_on_all_reads_matches_the_formula() {
-    let text = one_city(
-        "2h",
-        "keys.count = 10\ncache.edge.ttl = '300s'",
-        "5/s",
-        "10/h",
-    );
+    let text = scenario(&OneCity {
+        horizon: "2h",
+        keys: 10,
+        caches: "cache.edge.ttl = '300s'",
+        reads: "5/s",
+        writes: "10/h",
+    });
     let stale = |ttl: f64| {
         let reads = 0.5;
         let writes = 1.0 / 3_600.0;
@@ -123,7 +159,7 @@ fn the_effect_of_a_ttl_on_all_reads_matches_the_formula() {
             "TTL 2.5 min"
         ]
     );
-    assert_agrees(&remedies.0["stale"], stale(300.0));
+    assert_agrees(&remedies.json["stale"], stale(300.0));
     assert_agrees(&remedies.get("TTL 2.5 min")["stale"]["after"], stale(150.0));
     assert_agrees(&remedies.get("TTL 30 s")["stale"]["after"], stale(30.0));
     assert!(remedies.remaining("purge on each write") < 0.001);
@@ -138,8 +174,13 @@ fn the_effect_of_a_ttl_on_all_reads_matches_the_formula() {
 /// with them has the stale reads that `why` states.
 #[test]
 fn a_ttl_is_shortened_with_its_refresh() {
-    let cache = "keys.count = 500\ncache.edge = { ttl = '1h', refresh_ahead = '55min' }";
-    let text = one_city("12h", cache, "0.5/s", "500/d");
+    let text = scenario(&OneCity {
+        horizon: "12h",
+        keys: 500,
+        caches: "cache.edge = { ttl = '1h', refresh_ahead = '55min' }",
+        reads: "0.5/s",
+        writes: "500/d",
+    });
 
     let remedies = Remedies::of(&text);
     remedies.assert_helps("TTL 6 min");
@@ -163,10 +204,15 @@ fn a_ttl_is_shortened_with_its_refresh() {
 #[test]
 fn a_second_purge_comes_after_the_upper_cache_has_expired() {
     let caches = indoc! {"
-        keys.count = 20
         cache.upper = { ttl = '60s', at = ['IAD'] }
         cache.edge = { ttl = '1h', purge.by = 'key' }"};
-    let remedies = Remedies::of(&one_city("6h", caches, "2/s", "60/h"));
+    let remedies = Remedies::of(&scenario(&OneCity {
+        horizon: "6h",
+        keys: 20,
+        caches,
+        reads: "2/s",
+        writes: "60/h",
+    }));
 
     remedies.assert_helps("second purge after 61 s");
     assert!(remedies.remaining("second purge after 61 s") < 0.15);
@@ -245,20 +291,20 @@ fn missed_own_writes_are_the_problem_and_the_cheapest_cure_is_the_best() {
     );
 }
 
+fn remedies_for_goal(preset: &str, horizon: &str, goal: &str) -> Remedies {
+    Remedies::of(&formatdoc! {"
+        extends = 'preset:{preset}'
+        horizon = '{horizon}'
+        locations.edges = ['IAD', 'FRA']
+        require = ['{goal}']
+        namespace.kv.keys.count = 20
+        client.users.mix = {{ read = 0.95, update = 0.05 }}"})
+}
+
 /// A value stays in a cache for its TTL. Workers KV accepts no less than 30 s.
 #[test]
 fn the_verdict_says_first_that_no_setting_meets_the_goal() {
-    let with_goal = |goal: &str| {
-        Remedies::of(&formatdoc! {"
-            extends = 'preset:workers-kv'
-            horizon = '3min'
-            locations.edges = ['IAD', 'FRA']
-            require = ['{goal}']
-            namespace.kv.keys.count = 20
-            client.users.mix = {{ read = 0.95, update = 0.05 }}"})
-    };
-
-    let too_strict = with_goal("stale_for < 10s");
+    let too_strict = remedies_for_goal("workers-kv", "3min", "stale_for < 10s");
     let expected = "No tested setting meets `stale_for < 10s`. Compare other systems with \
                     `run --on`. Best remedy: TTL 30 s, which leaves max staleness 3";
     assert!(
@@ -267,7 +313,7 @@ fn the_verdict_says_first_that_no_setting_meets_the_goal() {
         too_strict.verdict()
     );
 
-    let within_reach = with_goal("stale_for < 50s");
+    let within_reach = remedies_for_goal("workers-kv", "3min", "stale_for < 50s");
     assert!(
         within_reach
             .verdict()
@@ -279,12 +325,10 @@ fn the_verdict_says_first_that_no_setting_meets_the_goal() {
 
 #[test]
 fn remedies_get_no_more_trials_than_the_run_had_or_the_user_allows() {
-    let text = one_city(
-        "20s",
-        "keys.count = 5\ncache.edge.ttl = '5s'",
-        "50/s",
-        "1/s",
-    );
+    let text = scenario(&OneCity {
+        horizon: "20s",
+        ..FIVE_HOT_KEYS
+    });
     let folder = Folder::empty().file("s.toml", text);
     folder.edgelag("run s.toml --trials 5 -q").run().exits(0);
 
@@ -327,12 +371,13 @@ fn a_remedy_with_which_operations_fail_is_not_advised() {
 /// at all. So trials differ too much to prove anything, although a purge leaves no stale read.
 #[test]
 fn a_large_effect_in_few_trials_is_not_called_none() {
-    let text = one_city(
-        "60s",
-        "keys.count = 1\ncache.local.sliding_ttl = '10s'",
-        "5/s",
-        "0.008/s",
-    );
+    let text = scenario(&OneCity {
+        horizon: "60s",
+        keys: 1,
+        caches: "cache.local.sliding_ttl = '10s'",
+        reads: "5/s",
+        writes: "0.008/s",
+    });
     let folder = Folder::empty().file("s.toml", text);
     let remedies = Remedies::with_options(&folder, "--trials 4");
 
@@ -343,13 +388,7 @@ fn a_large_effect_in_few_trials_is_not_called_none() {
 /// No writer is at the location of the cache, so write-through changes nothing.
 #[test]
 fn a_remedy_without_an_effect_is_not_advised() {
-    let text = one_city(
-        "60s",
-        "keys.count = 5\ncache.edge.ttl = '5s'",
-        "50/s",
-        "1/s",
-    );
-    let text = text.replace(
+    let text = scenario(&FIVE_HOT_KEYS).replace(
         "[client.readers]\nat = ['IAD']",
         "[client.readers]\nat = ['FRA']",
     );
@@ -359,29 +398,29 @@ fn a_remedy_without_an_effect_is_not_advised() {
     assert_eq!(remedies.names().last(), Some(&"write-through"));
 }
 
+fn remedies_of_preset(name: &str, more: &str) -> Remedies {
+    Remedies::of(&formatdoc! {"
+        extends = 'preset:{name}'
+        horizon = '2min'
+        locations.edges = ['IAD', 'FRA']
+        client.users.mix = {{ read = 0.95, update = 0.05 }}
+        {more}"})
+}
+
 /// Customers of Workers KV choose a TTL of at least 30 s. Those of Fastly's store choose nothing.
 #[test]
 fn customers_of_a_service_get_only_what_they_can_set() {
-    let of_preset = |name: &str, more: &str| {
-        Remedies::of(&formatdoc! {"
-            extends = 'preset:{name}'
-            horizon = '2min'
-            locations.edges = ['IAD', 'FRA']
-            client.users.mix = {{ read = 0.95, update = 0.05 }}
-            {more}"})
-    };
-
-    let workers = of_preset("workers-kv", "");
+    let workers = remedies_of_preset("workers-kv", "");
     assert_eq!(workers.names(), ["TTL 30 s"]);
-    assert!(number(&workers.0["not_allowed"]) > 0.0);
+    assert!(number(&workers.json["not_allowed"]) > 0.0);
 
-    let at_minimum = of_preset("workers-kv", "namespace.kv.cache.edge.ttl = '30s'");
-    for remedies in [at_minimum, of_preset("fastly-kv", "")] {
+    let at_minimum = remedies_of_preset("workers-kv", "namespace.kv.cache.edge.ttl = '30s'");
+    for remedies in [at_minimum, remedies_of_preset("fastly-kv", "")] {
         assert!(remedies.tested().is_empty());
         assert!(
             remedies.verdict().contains("can set nothing"),
             "{}",
-            remedies.0
+            remedies.json
         );
     }
 }
@@ -391,13 +430,7 @@ fn customers_of_a_service_get_only_what_they_can_set() {
 #[test]
 fn one_ttl_governs_both_tiers_of_a_service() {
     for preset in ["workers-kv", "dns"] {
-        let remedies = Remedies::of(&formatdoc! {"
-            extends = 'preset:{preset}'
-            horizon = '2min'
-            locations.edges = ['IAD', 'FRA']
-            require = ['stale_for < 10s']
-            namespace.kv.keys.count = 20
-            client.users.mix = {{ read = 0.95, update = 0.05 }}"});
+        let remedies = remedies_for_goal(preset, "2min", "stale_for < 10s");
         let names = remedies.names();
         assert!(
             names.iter().all(|name| name.starts_with("TTL")),
@@ -411,8 +444,7 @@ fn one_ttl_governs_both_tiers_of_a_service() {
             assert!(settings.contains(&setting.into()), "{settings:?}");
         }
         let longest = &shortest["asked"][0];
-        let remaining = number(&longest["after"]["value"]) / number(&longest["before"]["value"]);
-        assert!(remaining < 0.7, "{longest}");
+        assert!(remaining_share(longest) < 0.7, "{longest}");
     }
 }
 
@@ -431,8 +463,10 @@ fn no_read_is_stale_if_it_bypasses_the_caches() {
 
 #[test]
 fn the_verdict_begins_with_its_case() {
-    let cache = "keys.count = 5\ncache.edge.ttl = '5s'";
-    let text = one_city("20s", cache, "50/s", "1/s");
+    let text = scenario(&OneCity {
+        horizon: "20s",
+        ..FIVE_HOT_KEYS
+    });
     let sweep = "[sweep]\n'namespace.kv.cache.edge.ttl' = ['2s', '5s']";
 
     let answer = Folder::empty()
@@ -447,18 +481,15 @@ fn the_verdict_begins_with_its_case() {
 /// An old value stays in a cache for at most the TTL, so half the TTL halves the longest staleness.
 #[test]
 fn remedies_are_judged_by_the_figure_of_the_goal() {
-    let text = one_city(
-        "60s",
-        "keys.count = 5\ncache.edge.ttl = '4s'",
-        "50/s",
-        "1/s",
-    );
+    let text = scenario(&OneCity {
+        caches: "cache.edge.ttl = '4s'",
+        ..FIVE_HOT_KEYS
+    });
     let remedies = Remedies::of(&format!("require = ['stale_for < 1s']\n{text}"));
 
     let change = &remedies.get("TTL 2 s")["asked"][0];
     assert_eq!(change["figure"], "stale_for");
-    let remaining = number(&change["after"]["value"]) / number(&change["before"]["value"]);
-    assert!((remaining - 0.5).abs() < 0.05, "{change}");
+    assert!((remaining_share(change) - 0.5).abs() < 0.05, "{change}");
 }
 
 /// A token is invalid with quorums. It is named instead of being dropped.
@@ -469,7 +500,7 @@ fn a_remedy_that_conflicts_with_the_scenario_is_named() {
 
     let remedies = Remedies::of(&text);
     assert_eq!(
-        remedies.0["invalid"],
+        remedies.json["invalid"],
         serde_json::json!(["session token that waits"])
     );
     assert!(remedies.remaining("R = 3") == 0.0 && remedies.remaining("W = 3") == 0.0);
@@ -515,8 +546,42 @@ fn fed(source: &str) -> String {
 }
 
 #[test]
-fn each_mechanism_has_its_remedy() {
+fn each_weakness_of_purges_has_its_remedy() {
     let soft = "cache.edge = { ttl = '1d', stale_while_revalidate = '1d', purge.soft = true }";
+    Remedies::of(&(without_delays(soft) + WRITER)).assert_helps("hard purges");
+
+    let purged = without_delays("cache.edge = { ttl = '1d', purge = {} }");
+    let slow_answers = purged.replace(
+        "network.rtt.constant = '0s'",
+        "network = { rtt.constant = '0s', legs.response.exponential.mean = '200ms' }",
+    );
+    Remedies::of(&(slow_answers + WRITER)).assert_helps("purges cancel fetches");
+
+    let batched = without_delays("cache.edge = { ttl = '1d', purge.batch = '6s' }");
+    Remedies::of(&(batched + WRITER)).assert_helps("send purges every 600 ms");
+}
+
+#[test]
+fn each_weakness_of_a_stream_of_changes_has_its_remedy() {
+    let paused = indoc! {"
+        [fault.consumer]
+        what.changes-paused.namespaces = ['kv']
+        at = '20s'
+        for = '25s'
+    "};
+    Remedies::of(&(fed("batch = '0s'") + paused)).assert_helps("no fault `consumer`");
+
+    Remedies::of(&fed("batch = '6s'")).assert_helps("send changes every 600 ms");
+
+    let overtaking = fed("lag.exponential.mean = '3s', unordered = true, overwrites = true");
+    let remedies = Remedies::of(&overtaking);
+    remedies.assert_helps("compare versions");
+    remedies.assert_helps("no lag of changes");
+}
+
+/// Without the old values, reads fail during the outage.
+#[test]
+fn turning_stale_if_error_off_does_not_help() {
     let if_error = "cache.edge = { ttl = '2s', stale_if_error = '1d' }";
     let outage = indoc! {"
         [fault.outage]
@@ -525,33 +590,6 @@ fn each_mechanism_has_its_remedy() {
         for = '20s'
         noticed_after = '0s'
     "};
-
-    let paused = indoc! {"
-        [fault.consumer]
-        what.changes-paused.namespaces = ['kv']
-        at = '20s'
-        for = '25s'
-    "};
-    let overtaking = "lag.exponential.mean = '3s', unordered = true, overwrites = true";
-    let batched = "cache.edge = { ttl = '1d', purge.batch = '6s' }";
-    let race = "cache.edge = { ttl = '1d', purge = {} }";
-    let slow_answers =
-        "network = { rtt.constant = '0s', legs.response.exponential.mean = '200ms' }";
-    let race = without_delays(race).replace("network.rtt.constant = '0s'", slow_answers);
-
-    for (text, remedy) in [
-        (without_delays(soft) + WRITER, "hard purges"),
-        (race + WRITER, "purges cancel fetches"),
-        (without_delays(batched) + WRITER, "send purges every 600 ms"),
-        (fed("batch = '0s'") + paused, "no fault `consumer`"),
-        (fed("batch = '6s'"), "send changes every 600 ms"),
-        (fed(overtaking), "compare versions"),
-        (fed(overtaking), "no lag of changes"),
-    ] {
-        Remedies::of(&text).assert_helps(remedy);
-    }
-
-    // Without the old values, reads fail during the outage.
     let remedies = Remedies::of(&(without_delays(if_error) + WRITER + outage));
     assert_ne!(remedies.get("no stale-if-error")["effect"], "helps");
 }
@@ -600,17 +638,12 @@ fn a_lasting_tombstone_keeps_deleted_values_away() {
 fn the_library_ranks_as_the_command_does() {
     use edgelag::{Error, Options, WhyError, WhyQuery};
 
-    let text = one_city(
-        "60s",
-        "keys.count = 5\ncache.edge.ttl = '5s'",
-        "50/s",
-        "1/s",
-    );
+    let text = scenario(&FIVE_HOT_KEYS);
     let options = Options::new().threads(1);
     let diagnosis = edgelag::why(&text, &WhyQuery::default(), &options).unwrap();
 
     let json: Value = serde_json::from_str(diagnosis.json()).unwrap();
-    assert_eq!(json["remedies"], Remedies::of(&text).0);
+    assert_eq!(json["remedies"], Remedies::of(&text).json);
     assert_eq!(
         json["remedies"]["tested"][0]["remedy"],
         diagnosis.best().unwrap().name

@@ -17,118 +17,185 @@ use serde_json::Value;
 use crate::generator::part::fields;
 use crate::generator::{Feature, READS_AND_WRITES, Sample, Scenarios, policy};
 
-/// A form of sentences, with `{}` for what varies, and the test of what varies.
-type Claim = (&'static str, fn(&Witness, &[&str]) -> bool);
+/// A form of sentences, and the test of whether such a sentence is true.
+struct Claim {
+    /// `{name}` stands for a part that is tested, and `{}` for any other text.
+    form: &'static str,
+    holds: fn(&Witness, &Parts) -> bool,
+}
+
+/// The parts of a sentence, by the names that they have in its form.
+type Parts<'a> = BTreeMap<&'static str, &'a str>;
 
 /// The first form that fits a sentence counts.
 const CLAIMS: &[Claim] = &[
-    (
-        "Version {} had arrived from the source, but an older change, version {}, replaced it \
-         at {}.",
-        |w, f| w.overwrote(w.version(f[0]), w.version(f[1]), f[2]),
-    ),
-    (
-        "The replica in {} received version {} at {}, but {}.",
-        |w, f| w.applied_late(f),
-    ),
-    ("{} wrote version {} of key {} at {}.", |w, f| {
-        w.wrote(f[1], f[3])
-    }),
-    ("It committed at {}, when {}", |w, f| {
-        w.committed(w.missed).map(instant).as_deref() == Some(f[0])
-    }),
-    (
-        "Version {} had committed before this write began, but {} So replicas discard version {}.",
-        |w, f| w.outranks(w.version(f[0]), w.version(f[2])),
-    ),
-    ("Replicas stored version {} or newer: {}.", |w, f| {
-        w.version(f[0]) == w.missed && items(f[1]).all(|item| w.first_stored(item))
-    }),
-    (
-        "The backup in {} was promoted at {}, in place of the primary in {}.",
-        |w, f| {
-            w.promotions()
-                .any(|(at, new, old)| [new, &instant(at), old] == f)
+    Claim {
+        form: "Version {newer} had arrived from the source, but an older change, version {older}, \
+               replaced it at {time}.",
+        holds: |witness, said| {
+            witness.overwrote(
+                number_in(said["newer"]),
+                number_in(said["older"]),
+                said["time"],
+            )
         },
-    ),
-    (
-        "The write was sent to the old primary in {}, which still accepted it.",
-        |w, f| {
-            w.issued()
-                .is_some_and(|(at, place)| place == f[0] && w.was_replaced(place, at))
+    },
+    Claim {
+        form: "The replica in {place} received version {version} at {time}, but {end}.",
+        holds: |witness, said| witness.applied_late(said),
+    },
+    Claim {
+        form: "{} wrote version {version} of key {} at {time}.",
+        holds: |witness, said| witness.wrote(said["version"], said["time"]),
+    },
+    Claim {
+        form: "It committed at {time}, when {}",
+        holds: |witness, said| {
+            let committed = witness.committed(witness.missed);
+            committed.is_some_and(|at| instant(at) == said["time"])
         },
-    ),
-    ("The read was sent to the old primary in {}.", |w, f| {
-        w.read_at(f[0]).is_some_and(|at| w.was_replaced(f[0], at))
-    }),
-    (
-        "The replica in {} had version {}, but went back to {} at {}, because {}.",
-        |w, f| w.went_back(f),
-    ),
-    (
-        "The replica in {} had version {}, but went back to {} at {}.",
-        |w, f| w.went_back(f),
-    ),
-    (
-        "The replica in {} never had version {}. A later write, version {}, reached {} {} later.",
-        |w, f| w.never_had(f[0], f[1]) && w.version(f[2]) > w.missed && w.reached(f[2], f[3], f[4]),
-    ),
-    ("The replica in {} never had version {}.", |w, f| {
-        w.never_had(f[0], f[1])
-    }),
-    ("A later write, version {}, reached {} {} later.", |w, f| {
-        w.version(f[0]) > w.missed && w.reached(f[0], f[1], f[2])
-    }),
-    ("Version {} reached {} {} later.", |w, f| {
-        w.reached(f[0], f[1], f[2])
-    }),
-    ("The replica in {} returned {} at {}, {}", |w, f| {
-        w.replied(f[0], f[1], f[2])
-    }),
-    (
-        "The coordinator in {} returned {} at {}, after the answers from {}.",
-        |w, f| {
-            let has_answered =
-                |item| parse("{} ({} at {})", item).is_some_and(|f| w.answered(f[0], f[1], f[2]));
-            w.replied(f[0], f[1], f[2]) && items(f[3]).all(has_answered)
+    },
+    Claim {
+        form: "Version {older} had committed before this write began, but {} So replicas discard \
+               version {newer}.",
+        holds: |witness, said| witness.outranks(number_in(said["older"]), number_in(said["newer"])),
+    },
+    Claim {
+        form: "Replicas stored version {version} or newer: {replicas}.",
+        holds: |witness, said| {
+            number_in(said["version"]) == witness.missed
+                && items(said["replicas"]).all(|item| witness.first_stored(item))
         },
-    ),
-    ("{} was read from the replica in {} at {}, {}", |w, f| {
-        w.answered(f[1], f[0], f[2])
-    }),
-    ("{} cache in {} stored {} at {} s{}", |w, f| {
-        w.cached(f[1], f[2], &format!("{} s", f[3]))
-    }),
-    ("It returned {}: {} version{}", |w, f| {
-        w.version(f[0]) == w.number(w.read.version)
-            && w.missed_count().contains(&f[1].parse().unwrap())
-    }),
-    (
-        "The first later read of the key in {} that returned {} or newer began at {}, {}",
-        |w, f| w.next_new_read(f[0], f[1]).map(instant).as_deref() == Some(f[2]),
-    ),
-    (
-        "No later read of the key in {} returned {} or newer {}",
-        |w, f| w.next_new_read(f[0], f[1]).is_none(),
-    ),
+    },
+    Claim {
+        form: "The backup in {new} was promoted at {time}, in place of the primary in {old}.",
+        holds: |witness, said| witness.promoted(said),
+    },
+    Claim {
+        form: "The write was sent to the old primary in {place}, which still accepted it.",
+        holds: |witness, said| witness.issued_at_old_primary(said["place"]),
+    },
+    Claim {
+        form: "The read was sent to the old primary in {place}.",
+        holds: |witness, said| {
+            let read_at = witness.read_at(said["place"]);
+            read_at.is_some_and(|at| witness.was_replaced(said["place"], at))
+        },
+    },
+    Claim {
+        form: "The replica in {place} had version {from}, but went back to {to} at {time}, \
+               because {reason}.",
+        holds: |witness, said| witness.went_back(said),
+    },
+    Claim {
+        form: "The replica in {place} had version {from}, but went back to {to} at {time}.",
+        holds: |witness, said| witness.went_back(said),
+    },
+    Claim {
+        form: "The replica in {replica} never had version {skipped}. A later write, version \
+               {version}, reached {place} {delay} later.",
+        holds: |witness, said| {
+            witness.never_had(said["replica"], said["skipped"])
+                && number_in(said["version"]) > witness.missed
+                && witness.reached(said)
+        },
+    },
+    Claim {
+        form: "The replica in {place} never had version {version}.",
+        holds: |witness, said| witness.never_had(said["place"], said["version"]),
+    },
+    Claim {
+        form: "A later write, version {version}, reached {place} {delay} later.",
+        holds: |witness, said| number_in(said["version"]) > witness.missed && witness.reached(said),
+    },
+    Claim {
+        form: "Version {version} reached {place} {delay} later.",
+        holds: |witness, said| witness.reached(said),
+    },
+    Claim {
+        form: "The replica in {place} returned {version} at {time}, {}",
+        holds: |witness, said| witness.replied(&Event::stated(said)),
+    },
+    Claim {
+        form: "The coordinator in {place} returned {version} at {time}, after the answers from \
+               {answers}.",
+        holds: |witness, said| {
+            witness.replied(&Event::stated(said)) && witness.all_answered(said["answers"])
+        },
+    },
+    Claim {
+        form: "{version} was read from the replica in {place} at {time}, {}",
+        holds: |witness, said| witness.answered(&Event::stated(said)),
+    },
+    Claim {
+        form: "{} cache in {place} stored {version} at {seconds} s{}",
+        holds: |witness, said| {
+            witness.cached(&Event {
+                place: said["place"],
+                number: number_in(said["version"]),
+                time: format!("{} s", said["seconds"]),
+            })
+        },
+    },
+    Claim {
+        form: "It returned {version}: {behind} version{}",
+        holds: |witness, said| {
+            let behind = said["behind"].parse().unwrap();
+            number_in(said["version"]) == witness.number(witness.read.version)
+                && witness.missed_count().contains(&behind)
+        },
+    },
+    Claim {
+        form: "The first later read of the key in {place} that returned {version} or newer began \
+               at {time}, {}",
+        holds: |witness, said| {
+            let begun = witness.next_new_read(said["place"], said["version"]);
+            begun.is_some_and(|at| instant(at) == said["time"])
+        },
+    },
+    Claim {
+        form: "No later read of the key in {place} returned {version} or newer {}",
+        holds: |witness, said| {
+            witness
+                .next_new_read(said["place"], said["version"])
+                .is_none()
+        },
+    },
 ];
 
-/// The parts of a sentence that stand for the `{}` of a form; `None` if it has another form.
-fn parse<'a>(form: &str, sentence: &'a str) -> Option<Vec<&'a str>> {
-    let literals: Vec<&str> = form.split("{}").collect();
-    let [first, middle @ .., last] = &literals[..] else {
+/// The parts of a sentence; `None` if it has another form.
+fn parse<'a>(form: &'static str, sentence: &'a str) -> Option<Parts<'a>> {
+    // Literal text and names alternate.
+    let pieces: Vec<&str> = form.split(['{', '}']).collect();
+    let [start, middle @ .., last_name, end] = &pieces[..] else {
         return None;
     };
 
-    let mut rest = sentence.strip_prefix(first)?.strip_suffix(last)?;
-    let mut parts = Vec::new();
-    for literal in middle {
+    let mut rest = sentence.strip_prefix(start)?.strip_suffix(end)?;
+    let mut parts = Parts::new();
+    let (pairs, _) = middle.as_chunks();
+    for &[name, literal] in pairs {
         let (part, after) = rest.split_once(literal)?;
-        parts.push(part);
+        parts.insert(name, part);
         rest = after;
     }
-    parts.push(rest);
+    parts.insert(last_name, rest);
     Some(parts)
+}
+
+fn claim_of(sentence: &str) -> Option<(&'static Claim, Parts<'_>)> {
+    for claim in CLAIMS {
+        if let Some(parts) = parse(claim.form, sentence) {
+            return Some((claim, parts));
+        }
+    }
+    None
+}
+
+/// The number in `3`, `Version 3`, `version 3 ("not found")` or `"not found"`.
+fn number_in(version: &str) -> u32 {
+    let number = version.split(' ').find_map(|word| word.parse().ok());
+    number.unwrap_or(0)
 }
 
 /// The items of `a, b and c`.
@@ -149,15 +216,40 @@ fn instant(time: Time) -> String {
 /// Whether a duration with three digits is that many nanoseconds.
 fn is_length(text: &str, nanos: u64) -> bool {
     let (number, unit) = text.split_once(' ').unwrap();
-    let units = [
-        ("min", 60e9),
-        ("s", 1e9),
-        ("ms", 1e6),
-        ("µs", 1e3),
-        ("ns", 1.0),
-    ];
-    let (_, size) = units.into_iter().find(|&(name, _)| name == unit).unwrap();
-    (number.parse::<f64>().unwrap() * size - nanos as f64).abs() <= 0.0051 * nanos as f64 + 1.0
+    let unit_nanos = match unit {
+        "min" => 60e9,
+        "s" => 1e9,
+        "ms" => 1e6,
+        "µs" => 1e3,
+        "ns" => 1.0,
+        other => panic!("`{other}` is no unit"),
+    };
+    let stated = number.parse::<f64>().unwrap() * unit_nanos;
+    (stated - nanos as f64).abs() <= 0.0051 * nanos as f64 + 1.0
+}
+
+/// Where and when something happened to a version, as a sentence writes it.
+#[derive(PartialEq)]
+struct Event<'a> {
+    place: &'a str,
+    number: u32,
+    time: String,
+}
+
+impl<'a> Event<'a> {
+    fn stated(said: &Parts<'a>) -> Event<'a> {
+        Event {
+            place: said["place"],
+            number: number_in(said["version"]),
+            time: said["time"].to_owned(),
+        }
+    }
+}
+
+struct Promotion<'a> {
+    at: Time,
+    new_primary: &'a str,
+    old_primary: &'a str,
 }
 
 /// A replica stores a version, by its number in the story.
@@ -187,11 +279,12 @@ impl Witness<'_> {
         self.explained.facts.numbers.of(version)
     }
 
-    /// The number in `3`, `Version 3`, `version 3 ("not found")` or `"not found"`.
-    #[expect(clippy::unused_self, reason = "the claims have only the witness")]
-    fn version(&self, text: &str) -> u32 {
-        let mut numbers = text.split(' ').filter_map(|word| word.parse().ok());
-        numbers.next().unwrap_or(0)
+    fn event(&self, location: LocationIx, version: Version, at: Time) -> Event<'_> {
+        Event {
+            place: self.name(location),
+            number: self.number(version),
+            time: instant(at),
+        }
     }
 
     fn name(&self, location: LocationIx) -> &str {
@@ -218,7 +311,7 @@ impl Witness<'_> {
     }
 
     fn wrote(&self, version: &str, time: &str) -> bool {
-        let write = self.write(self.version(version));
+        let write = self.write(number_in(version));
         write.is_some_and(|write| instant(write.begun) == time)
             && self.missed > self.number(self.read.version)
             && self
@@ -226,13 +319,15 @@ impl Witness<'_> {
                 .is_some_and(|at| at <= self.read.begun)
     }
 
-    fn issued(&self) -> Option<(Time, &str)> {
-        self.steps.iter().find_map(|step| match step.what {
-            StepKind::Issued { at, version, .. } if self.number(version) == self.missed => {
-                Some((step.at, self.name(at)))
+    fn issued_at_old_primary(&self, place: &str) -> bool {
+        for step in &self.steps {
+            if let StepKind::Issued { at, version, .. } = step.what
+                && self.number(version) == self.missed
+            {
+                return self.name(at) == place && self.was_replaced(place, step.at);
             }
-            _ => None,
-        })
+        }
+        false
     }
 
     fn overwrote(&self, newer: u32, older: u32, time: &str) -> bool {
@@ -263,31 +358,30 @@ impl Witness<'_> {
         }
 
         let before = commits.iter().filter(|&&at| at < self.read.begun).count();
-        before..=commits.iter().filter(|&&at| at <= self.read.begun).count()
+        let until = commits.iter().filter(|&&at| at <= self.read.begun).count();
+        before..=until
     }
 
     fn next_new_read(&self, place: &str, version: &str) -> Option<Time> {
-        let reads = self
-            .records
+        self.records
             .iter()
-            .filter(|read| !read.writes() && read.failure.is_none());
-        reads
+            .filter(|read| !read.writes() && read.failure.is_none())
             .filter(|read| self.name(read.location) == place && read.begun > self.read.begun)
-            .filter(|read| self.number(read.version) >= self.version(version))
+            .filter(|read| self.number(read.version) >= number_in(version))
             .map(|read| read.begun)
             .min()
     }
 
-    fn replied(&self, place: &str, version: &str, time: &str) -> bool {
+    fn replied(&self, stated: &Event) -> bool {
         self.steps.iter().any(|step| match step.what {
             StepKind::Replied { at, snapshot, .. } => {
-                self.is_event((at, snapshot.version, step.at), [place, version, time])
+                self.event(at, snapshot.version, step.at) == *stated
             }
             _ => false,
         })
     }
 
-    fn answered(&self, place: &str, stated: &str, time: &str) -> bool {
+    fn answered(&self, stated: &Event) -> bool {
         self.steps.iter().any(|step| match step.what {
             StepKind::Sent {
                 from,
@@ -296,37 +390,40 @@ impl Witness<'_> {
                         version, read_at, ..
                     }),
                 ..
-            } => self.is_event((from, version, read_at), [place, stated, time]),
+            } => self.event(from, version, read_at) == *stated,
             _ => false,
         })
     }
 
-    fn cached(&self, place: &str, stated: &str, time: &str) -> bool {
+    fn all_answered(&self, answers: &str) -> bool {
+        items(answers).all(
+            |answer| match parse("{place} ({version} at {time})", answer) {
+                Some(said) => self.answered(&Event::stated(&said)),
+                None => false,
+            },
+        )
+    }
+
+    fn cached(&self, stated: &Event) -> bool {
         self.steps.iter().any(|step| match step.what {
             StepKind::Filled { at, snapshot, .. } => {
-                self.is_event((at, snapshot.version, step.at), [place, stated, time])
+                self.event(at, snapshot.version, step.at) == *stated
             }
             _ => false,
         })
     }
 
-    fn is_event(&self, event: (LocationIx, Version, Time), stated: [&str; 3]) -> bool {
-        let (location, version, at) = event;
-        self.name(location) == stated[0]
-            && self.number(version) == self.version(stated[1])
-            && instant(at) == stated[2]
-    }
-
     /// When the replica at a place was read for the stale value.
     fn read_at(&self, place: &str) -> Option<Time> {
         let path = &self.explained.facts.value_path;
-        let mut answers = path
-            .answers
-            .iter()
-            .map(|answer| (answer.at, answer.read_at));
-        let answer = answers.find(|&(at, _)| self.name(at) == place);
-        let (at, time) = answer.or(path.replied.map(|reply| (reply.at, reply.sent)))?;
-        (self.name(at) == place).then_some(time)
+        for answer in &path.answers {
+            if self.name(answer.at) == place {
+                return Some(answer.read_at);
+            }
+        }
+
+        let reply = path.replied?;
+        (self.name(reply.at) == place).then_some(reply.sent)
     }
 }
 
@@ -368,17 +465,17 @@ impl Witness<'_> {
 
     fn first_stored(&self, item: &str) -> bool {
         let (place, stated) = item.split_once(' ').unwrap();
-        stated
-            == match self.first_new(place) {
-                None => "never".to_owned(),
-                Some(first) if first.number == self.missed => format!("at {}", instant(first.at)),
-                Some(first) => format!("at {} (version {})", instant(first.at), first.number),
-            }
+        let expected = match self.first_new(place) {
+            None => "never".to_owned(),
+            Some(first) if first.number == self.missed => format!("at {}", instant(first.at)),
+            Some(first) => format!("at {} (version {})", instant(first.at), first.number),
+        };
+        stated == expected
     }
 
     /// Also in the answers of the replica, in case the trace lacks a way on which versions arrive.
     fn never_had(&self, place: &str, version: &str) -> bool {
-        let number = self.version(version);
+        let number = number_in(version);
         let has_answered = self.steps.iter().any(|step| match step.what {
             StepKind::Sent {
                 from,
@@ -390,8 +487,9 @@ impl Witness<'_> {
         !has_answered && self.stored(place).iter().all(|one| one.number != number)
     }
 
-    fn reached(&self, version: &str, place: &str, delay: &str) -> bool {
-        let number = self.version(version);
+    fn reached(&self, said: &Parts) -> bool {
+        let place = said["place"];
+        let number = number_in(said["version"]);
         let arrival = self
             .stored(place)
             .into_iter()
@@ -399,38 +497,37 @@ impl Witness<'_> {
         let (Some(arrival), Some(read_at)) = (arrival, self.read_at(place)) else {
             return false;
         };
-        arrival.at >= read_at && is_length(delay, arrival.at.since(read_at).as_nanos())
+        arrival.at >= read_at && is_length(said["delay"], arrival.at.since(read_at).as_nanos())
     }
 
-    fn applied_late(&self, stated: &[&str]) -> bool {
-        let number = self.version(stated[1]);
+    fn applied_late(&self, said: &Parts) -> bool {
+        let stated = Event::stated(said);
         let has_received = self.steps.iter().any(|step| match step.what {
             StepKind::Received { replica, version } => {
-                let event = (self.replicas()[replica.index()], version, step.at);
-                self.is_event(event, [stated[0], stated[1], stated[2]])
+                self.event(self.replicas()[replica.index()], version, step.at) == stated
             }
             _ => false,
         });
 
-        let stored = self.stored(stated[0]);
-        let end = match stored.iter().find(|one| one.number == number) {
+        let stored = self.stored(said["place"]);
+        let end = match stored.iter().find(|one| one.number == stated.number) {
             Some(applied) => format!("applied it only at {}", instant(applied.at)),
             None => "never applied it".to_owned(),
         };
-        has_received && stated[3] == end
+        has_received && said["end"] == end
     }
 
-    fn went_back(&self, stated: &[&str]) -> bool {
-        let from = self.version(stated[1]);
-        let to = self.version(stated[2]);
-        let stored = self.stored(stated[0]);
+    fn went_back(&self, said: &Parts) -> bool {
+        let from = number_in(said["from"]);
+        let to = number_in(said["to"]);
+        let stored = self.stored(said["place"]);
         let Some([before, after]) = stored.array_windows().find(|[before, after]| {
-            (before.number, after.number) == (from, to) && instant(after.at) == stated[3]
+            before.number == from && after.number == to && instant(after.at) == said["time"]
         }) else {
             return false;
         };
 
-        let has_reason = match stated.get(4).copied() {
+        let has_reason = match said.get("reason").copied() {
             Some("of the promotion" | "a new leader was elected") => {
                 after.loss == Some(Loss::Promotion)
             }
@@ -445,27 +542,35 @@ impl Witness<'_> {
         has_reason && to < self.missed && self.missed <= from
     }
 
-    /// The time, the new primary and the old one.
-    fn promotions(&self) -> impl Iterator<Item = (Time, &str, &str)> {
+    fn promotions(&self) -> impl Iterator<Item = Promotion<'_>> {
         self.steps.iter().filter_map(|step| match step.what {
             StepKind::Promoted {
                 replica,
                 instead_of,
-            } => Some((
-                step.at,
-                self.name(self.replicas()[replica.index()]),
-                self.name(self.replicas()[instead_of.index()]),
-            )),
+            } => Some(Promotion {
+                at: step.at,
+                new_primary: self.name(self.replicas()[replica.index()]),
+                old_primary: self.name(self.replicas()[instead_of.index()]),
+            }),
             _ => None,
         })
     }
 
+    fn promoted(&self, said: &Parts) -> bool {
+        self.promotions().any(|promotion| {
+            promotion.new_primary == said["new"]
+                && promotion.old_primary == said["old"]
+                && instant(promotion.at) == said["time"]
+        })
+    }
+
     fn was_replaced(&self, place: &str, time: Time) -> bool {
-        let earlier = self.promotions().filter(|&(at, ..)| at <= time);
-        let last = earlier
-            .filter(|&(_, new, old)| new == place || old == place)
+        let last = self
+            .promotions()
+            .filter(|promotion| promotion.at <= time)
+            .filter(|promotion| promotion.new_primary == place || promotion.old_primary == place)
             .last();
-        last.is_some_and(|(.., old)| old == place)
+        last.is_some_and(|promotion| promotion.old_primary == place)
     }
 
     fn assert_json_holds(&self, entry: &Value) {
@@ -499,32 +604,33 @@ fn assert_story_holds(why: &Why, explained: &Explanation, counts: &mut Counts) {
     let read = &explained.facts.read;
     let traced = trace_trial(case, 0, read.namespace, read.key).expect("it has finished before");
     let mut records = traced.history.records;
-    records.retain(|record| (record.namespace, record.key) == (read.namespace, read.key));
+    records.retain(|record| record.namespace == read.namespace && record.key == read.key);
 
     let sentences = why.story(explained).sentences;
     let story = sentences.join("\n");
-    let missed = parse("{} wrote version {} of key {}", &sentences[0]).unwrap()[1];
+    let missed = parse("{} wrote version {version} of key {}", &sentences[0]).unwrap();
     let witness = Witness {
         case,
         explained,
         read,
         records,
         steps: traced.trace.steps,
-        missed: missed.parse().unwrap(),
+        missed: missed["version"].parse().unwrap(),
     };
 
     for sentence in &sentences {
-        let mut forms = CLAIMS.iter();
-        let found = forms.find_map(|&(form, holds)| Some((form, holds, parse(form, sentence)?)));
-        let Some((form, holds, parts)) = found else {
+        let Some((claim, parts)) = claim_of(sentence) else {
             assert!(
                 !sentence.to_lowercase().contains("version"),
                 "unchecked: {sentence}"
             );
             continue;
         };
-        assert!(holds(&witness, &parts), "not true: {sentence}\n\n{story}");
-        *counts.entry(form).or_default() += 1;
+        assert!(
+            (claim.holds)(&witness, &parts),
+            "not true: {sentence}\n\n{story}"
+        );
+        *counts.entry(claim.form).or_default() += 1;
     }
 
     let cause = explained.facts.cause;

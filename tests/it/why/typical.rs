@@ -41,57 +41,58 @@ fn a_run_explains_a_stale_read_under_any_policy() {
     assert!(explained > 30, "{explained}");
 }
 
+/// Whether the page in `results` shows a stale read. Asserts that the files there agree.
+fn shows_a_stale_read(folder: &Folder, results: &str) -> bool {
+    let names = folder.names(results);
+    assert!(
+        !names.iter().any(|name| name.starts_with("why")),
+        "{names:?}"
+    );
+
+    let page = folder.text(&format!("{results}/report.html"));
+    let has_file = names.contains(&"story.svg".to_owned());
+    assert_eq!(page.contains("One typical stale read"), has_file);
+    has_file
+}
+
 /// A run writes the chart of its page, and nothing else about the read.
 #[test]
 fn the_page_of_a_single_case_shows_a_stale_read() {
     let folder = Folder::with_small();
-    let explains = |name: &str| {
-        let names = folder.names(name);
-        assert!(
-            !names.iter().any(|name| name.starts_with("why")),
-            "{names:?}"
-        );
-
-        let page = folder.text(&format!("{name}/report.html"));
-        let has_file = names.contains(&"story.svg".to_owned());
-        assert_eq!(page.contains("One typical stale read"), has_file);
-        has_file
-    };
-
     folder.edgelag("run small.toml -q -o one").run().exits(0);
-    assert!(explains("one"));
+    assert!(shows_a_stale_read(&folder, "one"));
 
     let several = folder.edgelag("run small.toml -q -o several --vary ttl=1s,2s");
     several.run().exits(0);
-    assert!(!explains("several"));
+    assert!(!shows_a_stale_read(&folder, "several"));
 
-    let strict = folder
+    folder
         .edgelag("run small.toml -q -o strict")
-        .set("namespace.kv.cache={}");
-    strict
+        .set("namespace.kv.cache={}")
         .set("namespace.kv.replication.quorum.r=2")
         .run()
         .exits(0);
-    assert!(!explains("strict"));
+    assert!(!shows_a_stale_read(&folder, "strict"));
+}
+
+fn manifest_after_why(folder: &Folder) -> Value {
+    folder.edgelag("why out -q --at 10s").run().exits(0);
+    folder.json("out/run.json")
 }
 
 #[test]
 fn why_draws_no_read_that_the_page_already_shows() {
     let folder = Folder::with_small();
-    let explained_manifest = || -> Value {
-        folder.edgelag("why out -q --at 10s").run().exits(0);
-        serde_json::from_slice(&folder.bytes("out/run.json")).unwrap()
-    };
     folder.edgelag("run small.toml -q -o out").run().exits(0);
 
     // Makes the explained read that of the run.
-    let mut manifest = explained_manifest();
+    let mut manifest = manifest_after_why(&folder);
     let chart = manifest["parts"][1]["chart"].clone();
     assert!(chart.is_object());
     manifest["illustrations"]["charts"][1] = chart;
     fs::write(folder.at("out/run.json"), manifest.to_string()).unwrap();
 
-    let part = &explained_manifest()["parts"][1];
+    let part = &manifest_after_why(&folder)["parts"][1];
     assert!(
         part["lines"].is_array() && part["chart"].is_null(),
         "{part}"
