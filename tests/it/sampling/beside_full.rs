@@ -2,6 +2,7 @@
 //! with a tenth of their work. The scenarios are in `beside_full.toml`.
 
 use std::fmt;
+use std::ops::RangeInclusive;
 
 use edgelag_core::base::{KeyId, Time};
 use edgelag_core::case::{Case, Cities, Figure, Period, Sample, Selection, Stat};
@@ -18,9 +19,9 @@ const SAMPLED_TRIALS: u32 = 20;
 const SAMPLED_SHARE: f64 = 0.1;
 /// A plan adds up to half of its size to the coarsest sample, for the rarely used keys.
 const MOST_EXCESS: f64 = 1.5;
-/// A difference of so many joint margins is no chance: it has over five standard errors.
+/// A difference of this many joint margins is no chance: it has over five standard errors.
 const GROSS: f64 = 2.5;
-/// About so many figures miss together, such as the hits of a run, of a phase and of a city.
+/// About this many figures miss together, such as the hits of a run, of a phase and of a city.
 const RELATED_FIGURES: f64 = 3.0;
 /// A maximum that is not shown as "at least" may be too low by this share.
 const SLACK_OF_MAXIMA: f64 = 0.2;
@@ -45,8 +46,8 @@ impl Pair {
         if difference <= RESOLUTION * higher.value() {
             return 0.0;
         }
-        let above = range(lower).1 - lower.value();
-        let below = higher.value() - range(higher).0;
+        let above = range(lower).end() - lower.value();
+        let below = higher.value() - range(higher).start();
         difference / above.hypot(below)
     }
 }
@@ -55,7 +56,7 @@ impl fmt::Display for Pair {
     fn fmt(&self, f: &mut fmt::Formatter) -> fmt::Result {
         write!(f, "{}: distance {:.2}", self.name, self.distance())?;
         for (run, value) in [("full", &self.full), ("sampled", &self.sampled)] {
-            let (low, high) = range(value);
+            let (low, high) = range(value).into_inner();
             write!(f, ", {run} {:.5} ({low:.5} to {high:.5})", value.value())?;
         }
         Ok(())
@@ -63,12 +64,11 @@ impl fmt::Display for Pair {
 }
 
 /// What the answer claims about the truth: an interval, or for a maximum what it leaves open.
-fn range(value: &FigureValue) -> (f64, f64) {
-    if let Some(interval) = value.estimate.interval {
-        return interval;
+fn range(value: &FigureValue) -> RangeInclusive<f64> {
+    match value.estimate.interval {
+        Some((low, high)) => low..=high,
+        None => value.value()..=value.highest_possible() * (1.0 + SLACK_OF_MAXIMA),
     }
-    let highest = value.highest_possible();
-    (value.value(), highest * (1.0 + SLACK_OF_MAXIMA))
 }
 
 /// Each figure for the whole run, for each phase, and for the last city of the first clients.
@@ -98,8 +98,10 @@ fn selections(case: &Case) -> Vec<(String, Selection)> {
 
 /// What a sample does not reduce, of `"keys"`, `"time"` and `"reads"`.
 fn kept_by(sample: &Sample, case: &Case) -> Vec<&'static str> {
-    let mut items = sample.items.iter();
-    let samples_keys = items.all(|it| 2 * it.drawn_count() <= u64::from(it.count));
+    let samples_keys = sample
+        .items
+        .iter()
+        .all(|it| 2 * it.drawn_count() <= u64::from(it.count));
     let samples_time = sample.periods.iter().any(|period| period.weight > 1);
     let thins_reads = case.populations.iter().any(|clients| {
         let popularity = case.namespaces[clients.namespace].catalogue.popularity();
@@ -108,14 +110,17 @@ fn kept_by(sample: &Sample, case: &Case) -> Vec<&'static str> {
         case.may_thin_reads_of(clients) && hottest >= 2.0 * thinned
     });
 
-    let ways = [
-        ("keys", samples_keys),
-        ("time", samples_time),
-        ("reads", thins_reads),
-    ];
-    ways.into_iter()
-        .filter_map(|(way, is_used)| (!is_used).then_some(way))
-        .collect()
+    let mut kept = Vec::new();
+    if !samples_keys {
+        kept.push("keys");
+    }
+    if !samples_time {
+        kept.push("time");
+    }
+    if !thins_reads {
+        kept.push("reads");
+    }
+    kept
 }
 
 fn case_of(text: &str, trials: u32, sample: &str) -> Case {
@@ -171,9 +176,10 @@ impl Findings {
             ));
         }
 
-        let summaries = [&full, &sampled].map(summary_of);
-        let of_full = Figures::new(&full, &summaries[0].cases()[0]);
-        let of_sample = Figures::new(&sampled, &summaries[1].cases()[0]);
+        let full_summary = summary_of(&full);
+        let sampled_summary = summary_of(&sampled);
+        let of_full = Figures::new(&full, &full_summary.cases()[0]);
+        let of_sample = Figures::new(&sampled, &sampled_summary.cases()[0]);
         for (figure, selection) in selections(&full) {
             let name = format!("{name}, {figure}");
             self.add(name, of_full.get(&selection), of_sample.get(&selection));
@@ -196,7 +202,8 @@ impl Findings {
             }),
             (Err(_), Err(_)) => {}
             (full, sampled) => {
-                let [full, sampled] = [full, sampled].map(|found| found.map(|it| it.value()));
+                let full = full.map(|figure| figure.value());
+                let sampled = sampled.map(|figure| figure.value());
                 self.faults
                     .push(format!("{name}: full {full:?}, sampled {sampled:?}"));
             }

@@ -117,15 +117,15 @@ fn why_leaves_out_a_remedy_that_needs_a_far_larger_sample() {
     assert!(untested.contains("purge on each write"), "{text}");
 }
 
+fn ask(request: &Value) -> Value {
+    let answer = edgelag_playground::answer(request.to_string().as_bytes());
+    serde_json::from_slice(&answer).expect("answers are JSON")
+}
+
 /// The moving world shows a measured time, in which caches are as in a long run. The only stretch of
 /// this sample lasts less than a minute.
 #[test]
 fn the_playground_shows_and_explains_a_stale_read() {
-    let ask = |request: &Value| -> Value {
-        let answer = edgelag_playground::answer(request.to_string().as_bytes());
-        serde_json::from_slice(&answer).expect("answers are JSON")
-    };
-
     let results = ask(&json!({ "request": "run", "name": "s", "text": CACHED }));
     assert!(results["report"]["verdict"].is_string(), "{results}");
 
@@ -135,7 +135,8 @@ fn the_playground_shows_and_explains_a_stale_read() {
 
     let featured = recording["featured"].as_u64().expect("a read is stale");
     let read = &recording["operations"][featured as usize];
-    let location = &recording["locations"][read["location"].as_u64().expect("a position") as usize];
+    let position = read["location"].as_u64().expect("it is a position");
+    let location = &recording["locations"][position as usize];
     let mut request = json!({
         "request": "explain", "name": "s", "text": CACHED,
         "location": location["name"], "begun_ns": read["begun_ns"], "with_remedies": true,

@@ -2,6 +2,7 @@
 
 use edgelag_core::base::{RngStream, Span};
 use edgelag_core::dist::{Dist, DistSpec, Stragglers};
+use indoc::formatdoc;
 
 use super::comparison::Comparison;
 use crate::lab::{load, try_load};
@@ -171,13 +172,18 @@ writes = "1000/s"
 const QUORUM: &str = "replication.quorum = { r = 1, w = 2 }";
 const LEADER: &str = r#"replication.consensus = { leader = "FRA", reads = "local" }"#;
 const ETCD: &str = r#"replication.consensus = { leader = "FRA", reads = "read-index" }"#;
-const ASKED: &str = "horizon = \"1h\"\nsample = 100_000";
+const SAMPLED_MINUTE: &str = "horizon = \"1min\"\nsample = 100_000";
+const SAMPLED_HOUR: &str = "horizon = \"1h\"\nsample = 100_000";
 
 #[track_caller]
 fn assert_has(text: &str, parts: &[&str]) {
     for part in parts {
         assert!(text.contains(part), "{part}\n{text}");
     }
+}
+
+fn warnings_of(text: &str) -> String {
+    load(text).warnings().join("\n")
 }
 
 fn error_of(text: &str) -> String {
@@ -187,7 +193,7 @@ fn error_of(text: &str) -> String {
 #[test]
 fn a_sample_with_an_obstacle_is_refused_with_its_place_and_a_remedy() {
     assert_has(
-        &error_of(&large(ASKED, ETCD, "")),
+        &error_of(&large(SAMPLED_HOUR, ETCD, "")),
         &[
             "cannot be sampled: namespace `kv` lets the reads of all keys share confirmations",
             "------------ the obstacle",
@@ -196,57 +202,58 @@ fn a_sample_with_an_obstacle_is_refused_with_its_place_and_a_remedy() {
     );
 }
 
+/// Asserts that the scenario with the value `allowed` is sampled, and that with `refused` is not.
+#[track_caller]
+fn assert_obstacle(scenario: fn(&str) -> String, allowed: &str, refused: &str, reason: &str) {
+    let allowed = scenario(allowed);
+    assert!(load(&allowed).cases[0].sample.is_some(), "{allowed}");
+    assert_has(&error_of(&scenario(refused)), &[reason, "the obstacle"]);
+}
+
+fn past_reads(age: &str) -> String {
+    let policy = format!("replication.consensus = {{ leader = 'FRA', reads.past = '{age}' }}");
+    large(SAMPLED_MINUTE, &policy, "")
+}
+
+fn hybrid_clocks(skew: &str) -> String {
+    let namespace = formatdoc! {"
+        {QUORUM}
+        conflicts.hybrid-clock.skew.normal = '{skew}'"};
+    large(SAMPLED_MINUTE, &namespace, "")
+}
+
+fn purges(by: &str) -> String {
+    let namespace = formatdoc! {"
+        {QUORUM}
+        cache.edge = {{ ttl = '1s', purge.by = {by} }}"};
+    large(SAMPLED_MINUTE, &namespace, "")
+}
+
+fn tokens(covers: &str) -> String {
+    let clients = formatdoc! {"
+        sessions.users = 9
+        token = {{ when_behind = 'wait', covers = '{covers}' }}"};
+    large(SAMPLED_MINUTE, LEADER, &clients)
+}
+
+fn moving_users(sticky: &str) -> String {
+    let clients = format!("sessions = {{ users = 9, route_change = 0.1, sticky = {sticky} }}");
+    large(SAMPLED_MINUTE, LEADER, &clients)
+}
+
 /// Each pair differs only in what makes the feature depend on other keys.
 #[test]
 fn only_features_that_matter_are_obstacles() {
-    let past =
-        |age| format!(r#"replication.consensus = {{ leader = "FRA", reads.past = "{age}" }}"#);
-    let hybrid = |skew| format!("{QUORUM}\nconflicts.hybrid-clock.skew.normal = \"{skew}\"");
-    let purge = |by| format!("{QUORUM}\ncache.edge = {{ ttl = \"1s\", purge.by = {by} }}");
-    let token = |covers| {
-        format!("sessions.users = 9\ntoken = {{ when_behind = \"wait\", covers = \"{covers}\" }}")
-    };
-    let moving =
-        |sticky| format!("sessions = {{ users = 9, route_change = 0.1, sticky = {sticky} }}");
-
-    let top = "horizon = \"1min\"\nsample = 100_000";
-    let namespace = |lines: String| large(top, &lines, "");
-    let clients = |lines: String| large(top, LEADER, &lines);
-    for (allowed, refused, reason) in [
-        (
-            namespace(past("5s")),
-            namespace(past("5ms")),
-            "how far a replica is behind",
-        ),
-        (
-            namespace(hybrid("0.1ms")),
-            namespace(hybrid("50ms")),
-            "hybrid clocks",
-        ),
-        (
-            namespace(purge("\"key\"")),
-            namespace(purge("{ tags = 9 }")),
-            "purges by tags",
-        ),
-        (
-            clients(token("key")),
-            clients(token("log")),
-            "position in the log",
-        ),
-        (
-            clients(moving(false)),
-            clients(moving(true)),
-            "users who stay",
-        ),
-    ] {
-        assert!(load(&allowed).cases[0].sample.is_some(), "{allowed}");
-        assert_has(&error_of(&refused), &[reason, "the obstacle"]);
-    }
+    assert_obstacle(past_reads, "5s", "5ms", "how far a replica is behind");
+    assert_obstacle(hybrid_clocks, "0.1ms", "50ms", "hybrid clocks");
+    assert_obstacle(purges, "'key'", "{ tags = 9 }", "purges by tags");
+    assert_obstacle(tokens, "key", "log", "position in the log");
+    assert_obstacle(moving_users, "false", "true", "users who stay");
 }
 
 #[test]
 fn a_long_run_says_why_it_is_not_sampled() {
-    let warnings = |top| load(&large(top, ETCD, "")).warnings().join("\n");
+    let warnings = |top| warnings_of(&large(top, ETCD, ""));
     assert_has(
         &warnings(r#"horizon = "10min""#),
         &[
@@ -275,23 +282,21 @@ fn a_long_run_says_why_it_is_not_sampled() {
 
 #[test]
 fn a_sample_that_is_far_too_large_says_why() {
-    let small_cache = format!("{QUORUM}\ncache.local = {{ ttl = \"1s\", entries = 100 }}");
-    for (namespace, clients, reason) in [
-        (
-            QUORUM,
-            "sessions.users = 9",
-            "needs the whole horizon: client `users` has sessions",
-        ),
-        (
-            small_cache.as_str(),
-            "",
-            "so small that one key can stand for at most 1 ",
-        ),
-    ] {
-        let warnings = load(&large(ASKED, namespace, clients)).warnings();
-        assert_has(&warnings.join("\n"), &[reason]);
-    }
+    let sessions = warnings_of(&large(SAMPLED_HOUR, QUORUM, "sessions.users = 9"));
+    assert_has(
+        &sessions,
+        &["needs the whole horizon: client `users` has sessions"],
+    );
 
-    let plain = load(&large(ASKED, QUORUM, "")).warnings();
-    assert!(!plain.join("\n").contains("each trial simulates"));
+    let namespace = formatdoc! {"
+        {QUORUM}
+        cache.local = {{ ttl = '1s', entries = 100 }}"};
+    let small_cache = warnings_of(&large(SAMPLED_HOUR, &namespace, ""));
+    assert_has(
+        &small_cache,
+        &["so small that one key can stand for at most 1 "],
+    );
+
+    let plain = warnings_of(&large(SAMPLED_HOUR, QUORUM, ""));
+    assert!(!plain.contains("each trial simulates"));
 }

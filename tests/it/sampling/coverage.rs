@@ -20,6 +20,7 @@ fn figures_of(case: &Case) -> [Estimate; 3] {
     FIGURES.map(|figure| figures.get(figure).expect("it is measured").estimate)
 }
 
+/// `truth` has the order of [`FIGURES`].
 #[track_caller]
 fn assert_covered(text: &str, sample: u32, truth: [f64; 3]) {
     let settings = ["trials=5".to_owned(), format!("sample={sample}")];
@@ -38,8 +39,11 @@ fn assert_covered(text: &str, sample: u32, truth: [f64; 3]) {
         case.seed = u64::from(seed);
         for (at, estimate) in figures_of(&case).iter().enumerate() {
             // A run without an interval counts as a miss.
-            let holds = |(low, high)| low <= truth[at] && truth[at] <= high;
-            held[at] += u32::from(estimate.interval.is_some_and(holds));
+            if let Some((low, high)) = estimate.interval
+                && (low..=high).contains(&truth[at])
+            {
+                held[at] += 1;
+            }
             sums[at] += estimate.value;
         }
     }

@@ -116,21 +116,21 @@ fn a_range_of_samples_is_said_to_be_over_the_cases() {
 /// all writes takes far longer than any in the sample. Neither has to do with the end of the run.
 #[test]
 fn the_legend_explains_the_bounds_of_a_sample() {
-    let legend = |from: &str, to: &str| answer_to(&CACHED.replace(from, to), "", 0).symbols;
-
-    let with_clocks = "replication.single = {}\nconflicts.clock.skew.normal = '1ms'";
+    let with_clocks = CACHED.replace(
+        "replication.single = {}",
+        "replication.single = {}\nconflicts.clock.skew.normal = '1ms'",
+    );
     assert_eq!(
-        legend("replication.single = {}", with_clocks),
+        answer_to(&with_clocks, "", 0).symbols,
         ["≥ at least (a sample can miss longer times)"]
     );
 
-    let with_lag = "replicas = ['IAD', 'FRA']\n\
-                    replication.primary-backup = { primary = 'IAD', lag.exponential.mean = '1s' }";
+    let backup = "primary-backup = { primary = 'IAD', lag.exponential.mean = '1s' }";
+    let with_lag = CACHED
+        .replace(r#"["IAD"]"#, "['IAD', 'FRA']")
+        .replace("single = {}", backup);
     assert_eq!(
-        legend(
-            "replicas = [\"IAD\"]\n    replication.single = {}",
-            with_lag
-        ),
+        answer_to(&with_lag, "", 0).symbols,
         ["x–y longest time seen, and longest possible"]
     );
 }
@@ -235,12 +235,12 @@ fn a_backlog_beyond_the_margin_makes_figures_rough() {
     let site = "site.db = { at = 'IAD', servers = 1, service.replica_read = '1ms' }";
     let folder = Folder::empty().file("s.toml", format!("{site}\n{CACHED}"));
 
-    let printed = |options: &str| {
-        let ran = folder
-            .edgelag(&format!("run s.toml -o out {options}"))
-            .run();
-        ran.stdout()
-    };
-    assert!(printed("").contains("the backlog outlasts the sample"));
-    assert!(!printed("--set site.db.servers=8").contains("backlog"));
+    let overloaded = folder.edgelag("run s.toml -o out").run().stdout();
+    assert!(overloaded.contains("the backlog outlasts the sample"));
+
+    let ample = folder
+        .edgelag("run s.toml -o out --set site.db.servers=8")
+        .run()
+        .stdout();
+    assert!(!ample.contains("backlog"));
 }

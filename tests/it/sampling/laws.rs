@@ -1,5 +1,7 @@
 //! Laws of samples, over random scenarios.
 
+use std::collections::BTreeMap;
+
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::{NamespaceTally, Observations};
 
@@ -21,6 +23,17 @@ fn totals(tally: &NamespaceTally) -> [(&'static str, f64); 10] {
         ("not found", tally.answers.not_found as f64),
         ("commits", tally.commits as f64),
     ]
+}
+
+/// The values of each count in all trials.
+fn totals_by_name(trials: &[Observations]) -> BTreeMap<&'static str, Vec<f64>> {
+    let mut values: BTreeMap<_, Vec<f64>> = BTreeMap::new();
+    for trial in trials {
+        for (name, total) in totals(&trial.namespaces[0]) {
+            values.entry(name).or_default().push(total);
+        }
+    }
+    values
 }
 
 /// The mean of some values, with its variance.
@@ -57,16 +70,10 @@ fn weighted_counts_have_the_expectation_of_full_counts() {
         let full = full.with(&format!("trials = 16, {unobserved}")).trials();
         let sampled = sampled.with(&format!("trials = 64, {unobserved}")).trials();
 
-        for (position, (name, _)) in totals(&full[0].namespaces[0]).into_iter().enumerate() {
-            let mean_of = |trials: &[Observations]| {
-                let totals = trials.iter().map(|trial| totals(&trial.namespaces[0]));
-                Mean::of(
-                    &totals
-                        .map(|totals| totals[position].1)
-                        .collect::<Vec<f64>>(),
-                )
-            };
-            let [expected, found] = [mean_of(&full), mean_of(&sampled)];
+        let sampled_totals = totals_by_name(&sampled);
+        for (name, full_totals) in totals_by_name(&full) {
+            let expected = Mean::of(&full_totals);
+            let found = Mean::of(&sampled_totals[name]);
 
             // The mean of a rare event is far from normal.
             if expected.share_above_zero < 0.75 || expected.value < 200.0 {

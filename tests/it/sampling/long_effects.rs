@@ -47,14 +47,13 @@ fn the_margin_covers_retries() {
 #[test]
 #[ignore = "slow: full runs"]
 fn the_margin_covers_purges_and_expired_entries() {
-    let traffic = "client.users.reads = '70/s'\nclient.users.writes = '10/s'\n";
+    let traffic = "client.users.reads = '70/s'
+        client.users.writes = '10/s'\n";
     for purge in ["repeat_after = '2min'", "delay.constant = '2min'"] {
-        let cache = format!("namespace.kv.cache.edge = {{ ttl = '10s', purge.{purge} }}");
-        compare(
-            "1h",
-            &format!("{traffic}namespace.kv.keys.count = 100\n{cache}"),
-        )
-        .assert_alike(purge, 0.0, |it| it.read("hit_ratio", "rate"));
+        let rest = formatdoc! {"
+            {traffic}namespace.kv.keys.count = 100
+            namespace.kv.cache.edge = {{ ttl = '10s', purge.{purge} }}"};
+        compare("1h", &rest).assert_alike(purge, 0.0, |it| it.read("hit_ratio", "rate"));
     }
 
     let errors = "namespace.kv.keys.count = 2000
@@ -86,8 +85,15 @@ fn the_margin_covers_repairs_and_wrong_clocks() {
         horizon = '1h'
         namespace.kv.keys.count = 50
         namespace.kv.replicas = ['IAD', 'FRA', 'SIN']
-        namespace.kv.replication.stores = { ack = 'first', read = 'nearest', repair = { missed = 0.3, after = '60s' } }
-        client.users = { namespace = 'kv', at = ['SJC', 'FRA'], reads = '70/s', writes = '10/s' }";
+        [namespace.kv.replication.stores]
+        ack = 'first'
+        read = 'nearest'
+        repair = { missed = 0.3, after = '60s' }
+        [client.users]
+        namespace = 'kv'
+        at = ['SJC', 'FRA']
+        reads = '70/s'
+        writes = '10/s'";
     Comparison::run(repairs, 20_000)
         .assert_alike("visibility", 0.01, |it| it.read("t_visibility", "p99"));
 
@@ -98,7 +104,12 @@ fn the_margin_covers_repairs_and_wrong_clocks() {
         namespace.kv.replication.multi-primary = {}
         namespace.kv.conflicts.clock.skew.normal = '60s'
         namespace.kv.visibility.writes = 0
-        client.users = { namespace = 'kv', at = ['IAD', 'SIN'], weights.each = { IAD = 30, SIN = 1 }, reads = '1/s', writes = '10/s' }";
+        [client.users]
+        namespace = 'kv'
+        at = ['IAD', 'SIN']
+        weights.each = { IAD = 30, SIN = 1 }
+        reads = '1/s'
+        writes = '10/s'";
     Comparison::run(clocks, 2_000).assert_alike("stale", 0.0, |it| it.read("stale_rate", "rate"));
 }
 
@@ -107,7 +118,9 @@ fn the_margin_covers_repairs_and_wrong_clocks() {
 fn keys_enter_a_stretch_with_the_values_of_a_long_run() {
     let later_step = "namespace.kv.keys = { count = 1000, existing = 0 }
         client.users.reads = '40/s'
-        client.editors = { at = 'FRA', arrivals.poisson = '1/s', steps = [{ read = 'kv' }, { write = 'kv' }] }";
+        client.editors.at = 'FRA'
+        client.editors.arrivals.poisson = '1/s'
+        client.editors.steps = [{ read = 'kv' }, { write = 'kv' }]";
     let daily_expiry = "namespace.kv.keys = { count = 2000, existing = 0 }
         client.users.reads = '3/s'
         client.users.writes = '0.5/s'
@@ -133,27 +146,33 @@ fn keys_enter_a_stretch_with_the_values_of_a_long_run() {
 #[test]
 #[ignore = "slow: full runs"]
 fn the_aftermath_of_a_fault_is_simulated_in_full() {
-    let primary = "namespace.kv.replication.primary-backup = { primary = 'IAD', fan_out = 'log' }";
-    for rest in [
-        "namespace.kv.replication.multi-primary = {}
+    let wrong_clock = "namespace.kv.replication.multi-primary = {}
         namespace.kv.conflicts.clock.skew.normal = '1ms'
-        fault.ahead = { what.clock = { at = 'FRA', ahead = '3min' }, at = '5min', for = '30s' }",
-        &format!(
-            "{primary}
-            namespace.kv.catch_up.rate = '2/s'
-            namespace.kv.outages = [{{ replicas = ['FRA'], at = '10min', for = '1min' }}]"
-        ),
-        &format!(
-            "{primary}
-            fault.slow = {{ what.link-slow = {{ to = 'FRA', added = '2min' }}, at = '10min', for = '30s' }}"
-        ),
-    ] {
+        [fault.ahead]
+        what.clock = { at = 'FRA', ahead = '3min' }
+        at = '5min'
+        for = '30s'";
+    let slow_catch_up = "namespace.kv.replication.primary-backup.primary = 'IAD'
+        namespace.kv.replication.primary-backup.fan_out = 'log'
+        namespace.kv.catch_up.rate = '2/s'
+        namespace.kv.outages = [{ replicas = ['FRA'], at = '10min', for = '1min' }]";
+    let slow_link = "namespace.kv.replication.primary-backup.primary = 'IAD'
+        namespace.kv.replication.primary-backup.fan_out = 'log'
+        [fault.slow]
+        what.link-slow = { to = 'FRA', added = '2min' }
+        at = '10min'
+        for = '30s'";
+
+    for rest in [wrong_clock, slow_catch_up, slow_link] {
         let text = format!(
             "trials = 20
             horizon = '1h'
             namespace.kv.keys.count = 20
             namespace.kv.replicas = ['IAD', 'FRA', 'SIN']
-            client.users = {{ namespace = 'kv', at = ['SJC', 'FRA'], reads = '35/s', writes = '10/s' }}
+            client.users.namespace = 'kv'
+            client.users.at = ['SJC', 'FRA']
+            client.users.reads = '35/s'
+            client.users.writes = '10/s'
             {rest}"
         );
         Comparison::run(&text, 20_000).assert_alike(rest, 0.0, |it| it.read("stale_rate", "rate"));
@@ -187,26 +206,31 @@ fn stretches_are_no_shorter_than_saves_work() {
     assert!((reads.value / 10_000.0 - 1.0).abs() < 0.05, "{reads:?}");
 }
 
+/// Runs a trial in which the servers are nine times as slow for 10 s.
+fn run_with_slowdown(site: &str, impatience: &str) -> Result<(), String> {
+    let rest = formatdoc! {"
+        sample = 20_000
+        network.rtt.constant = '1ms'
+        namespace.kv.keys.count = 1000
+        site.db = {{ at = 'IAD', service.replica_read = '20ms', {site} }}
+        client.users.reads = '600/s'
+        fault.slow = {{ what.site-slow = {{ at = 'IAD', factor = 9 }}, at = '30s', for = '10s' }}
+        {impatience}"};
+    let case = load(&scenario("10min", &rest)).cases.remove(0);
+    match run_trial(&case, 0, Execution::Direct, 1, &|_| true) {
+        Ok(_) => Ok(()),
+        Err(error) => Err(error.to_string()),
+    }
+}
+
 /// 600 reads a second keep 12 of 20 servers busy. Retries can ask for 60, and hedges for 24.
 #[test]
 fn a_storm_is_never_shown_as_recovered() {
-    let outcome = |site: &str, impatience: &str| {
-        let rest = format!(
-            "sample = 20_000
-            network.rtt.constant = '1ms'
-            namespace.kv.keys.count = 1000
-            site.db = {{ at = 'IAD', service.replica_read = '20ms', {site} }}
-            client.users.reads = '600/s'
-            fault.slow = {{ what.site-slow = {{ at = 'IAD', factor = 9 }}, at = '30s', for = '10s' }}
-            {impatience}"
-        );
-        let case = load(&scenario("10min", &rest)).cases.remove(0);
-        run_trial(&case, 0, Execution::Direct, 1, &|_| true).map(|_| ())
-    };
-
-    let retries = "client.users.timeout = '200ms'\nclient.users.retries.retries = 4";
+    let retries = "client.users.timeout = '200ms'
+        client.users.retries.retries = 4";
     let hedges = "client.users.hedge.after = '200ms'";
-    let caches = "namespace.kv.timeout = '200ms'\nnamespace.kv.cache.edge.ttl = '2s'";
+    let caches = "namespace.kv.timeout = '200ms'
+        namespace.kv.cache.edge.ttl = '2s'";
 
     for (site, impatience) in [
         ("servers = 20", retries),
@@ -214,11 +238,14 @@ fn a_storm_is_never_shown_as_recovered() {
         ("servers = 20, queue = 400", hedges),
         ("servers = 11, queue = 400", caches),
     ] {
-        let error = outcome(site, impatience).unwrap_err().to_string();
+        let error = run_with_slowdown(site, impatience).unwrap_err();
         assert!(error.contains("as in a storm of retries"), "{error}");
     }
-    assert_eq!(outcome("servers = 80", retries), Ok(()));
-    assert_eq!(outcome("servers = 20, queue = 400", caches), Ok(()));
+    assert_eq!(run_with_slowdown("servers = 80", retries), Ok(()));
+    assert_eq!(
+        run_with_slowdown("servers = 20, queue = 400", caches),
+        Ok(())
+    );
 }
 
 #[test]

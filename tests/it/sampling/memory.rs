@@ -101,6 +101,10 @@ fn bytes_of(mut observations: Observations) -> Vec<u8> {
     observations.to_bytes()
 }
 
+fn usual_trial(case: &Case) -> Observations {
+    run_trial(case, 0, Execution::Direct, 1, &|_| true).expect("it exceeds no limit")
+}
+
 fn without_freeing(case: &Case) -> Vec<u8> {
     let kept = run_with_freeing(case, 0, Execution::General, Freeing::Never);
     bytes_of(kept.expect("it exceeds no limit"))
@@ -121,8 +125,7 @@ fn old_commits_are_freed() {
         let freed = freed_commits(case, Freeing::WhenLarge).expect("it exceeds no limit");
         assert!(freed > Some(137_000), "{freed:?} with {setting}");
 
-        let usual = run_trial(case, 0, Execution::Direct, 1, &|_| true);
-        assert!(bytes_of(usual.expect("it exceeds no limit")) == without_freeing(case));
+        assert!(bytes_of(usual_trial(case)) == without_freeing(case));
     }
 }
 
@@ -142,7 +145,7 @@ fn old_commits_are_freed_after_a_fault() {
     let freed = freed_commits(case, Freeing::WhenLarge).expect("it exceeds no limit");
     assert!(freed > Some(129_000), "{freed:?}");
 
-    let usual = run_trial(case, 0, Execution::Direct, 1, &|_| true).expect("it exceeds no limit");
+    let usual = usual_trial(case);
     assert!(usual.namespaces[0].lost_writes > 0);
     assert!(bytes_of(usual) == without_freeing(case));
 }
@@ -173,15 +176,12 @@ fn the_read_that_a_run_explains_needs_little_memory() {
 #[ignore = "slow: 3 s"]
 fn a_trial_that_has_freed_too_early_is_repeated() {
     let slow_clients = "access.uniform = { min = '0s', max = '30s' }";
-    let scenario = load(&format!(
-        "{}{slow_clients}",
-        MANY_WRITES.replace("300s", "150s")
-    ));
+    let text = MANY_WRITES.replace("300s", "150s") + slow_clients;
+    let scenario = load(&text);
     let case = &scenario.cases[0];
     assert_eq!(freed_commits(case, Freeing::WhenLarge), Ok(None));
 
-    let usual = run_trial(case, 0, Execution::Direct, 1, &|_| true);
-    assert!(bytes_of(usual.expect("it exceeds no limit")) == without_freeing(case));
+    assert!(bytes_of(usual_trial(case)) == without_freeing(case));
 }
 
 /// The reference is a trial that frees nothing. Without a margin for messages, some trials free too

@@ -1,6 +1,6 @@
 //! Followed writes, probes and the waits of flows estimate the same in a sample as in a full run.
 
-use edgelag_experiment::{Doubt, Lack, Missing, Status};
+use edgelag_experiment::{Check, Doubt, Lack, Missing, Status};
 
 use super::comparison::Comparison;
 use crate::flows::figures::check;
@@ -96,10 +96,15 @@ steps = [{ write = "db" }, { read = "db", at = "b", after = "500ms" }]
     assert!((87_000..113_000).contains(&flows.count()), "{flows:?}");
     assert_eq!(step.wait_needed.count(), flows.count());
     let two_seconds = Some(2_000_000_000);
-    assert_eq!(
-        (step.wait_needed.min(), step.wait_needed.max()),
-        (two_seconds, two_seconds)
-    );
+    assert_eq!(step.wait_needed.min(), two_seconds);
+    assert_eq!(step.wait_needed.max(), two_seconds);
+}
+
+/// Checks a goal in two sampled trials, with edge caches in front of the store.
+fn check_in_sample(goal: &str, store: &str) -> Check {
+    let store = format!("{store}\ncache.edge.ttl = '2s'");
+    let text = scenario(&store).replace("trials = 20", "trials = 2");
+    check(goal, &format!("sample = {SAMPLE}\n{text}"))
 }
 
 /// By hand: a store misses one write in a million, and gets it within a minute. The 20,000 writes
@@ -107,19 +112,23 @@ steps = [{ write = "db" }, { read = "db", at = "b", after = "500ms" }]
 /// of 2 s and delays of less than a second keep any old value below 5 s.
 #[test]
 fn a_sample_proves_only_maxima_that_hold_for_all_traffic() {
-    let of = |goal: &str, store: &str| {
-        let store = format!("{store}\ncache.edge.ttl = '2s'");
-        let text = scenario(&store).replace("trials = 20", "trials = 2");
-        check(goal, &format!("sample = {SAMPLE}\n{text}"))
-    };
     let missing = "replication.stores = { ack = 'first', read = 'nearest', \
                    repair = { missed = 1e-6, crawler = '1min' } }";
 
-    assert_eq!(of("stale_for < 5s", QUORUM).status, Status::Meets);
-    assert_eq!(of("stale_for < 1s", missing).status, Status::Misses);
-    assert_eq!(of("stale_for < 65s", missing).status, Status::Meets);
+    assert_eq!(
+        check_in_sample("stale_for < 5s", QUORUM).status,
+        Status::Meets
+    );
+    assert_eq!(
+        check_in_sample("stale_for < 1s", missing).status,
+        Status::Misses
+    );
+    assert_eq!(
+        check_in_sample("stale_for < 65s", missing).status,
+        Status::Meets
+    );
 
-    let open = of("stale_for < 5s", missing);
+    let open = check_in_sample("stale_for < 5s", missing);
     assert_eq!(
         open.doubt,
         Some(Doubt::NoValue(Missing::Untested(Lack::RareWrites)))

@@ -67,7 +67,11 @@ fn agrees(what: &str, estimate: Estimate, expected: f64, precision: f64) {
 
 /// Erlang B: the share of requests that find all servers busy, without a queue.
 fn erlang_b(servers: u32, offered: f64) -> f64 {
-    (1..=servers).fold(1.0, |b, k| offered * b / (f64::from(k) + offered * b))
+    let mut blocked = 1.0;
+    for server in 1..=servers {
+        blocked = offered * blocked / (f64::from(server) + offered * blocked);
+    }
+    blocked
 }
 
 /// In M/M/c with the load ρ, the share C = B / (1 − ρ (1 − B)) waits, for C S / (c (1 − ρ)) on
@@ -210,33 +214,30 @@ fn each_partition_of_a_quota_has_its_own_load() {
     }
 }
 
-/// Servers refuse a third of the attempts, and clients try again, so the trial needs many passes.
+/// Servers refuse a third of the attempts, and clients try once more.
+fn overloaded_with_retries() -> String {
+    let retries = "retries = { retries = 1, backoff = '50ms' }";
+    with_servers(20, "30us", "queue = 100").replace("mix =", &format!("{retries}\nmix ="))
+}
+
+/// Retries change the load, so the trial needs many passes.
 #[test]
 fn executions_and_recordings_see_the_same_waits() {
-    let text = with_servers(20, "30us", "queue = 100")
-        .replace("sample = 100_000", "sample = 20_000")
-        .replace(
-            "mix =",
-            "retries = { retries = 1, backoff = '50ms' }\nmix =",
-        );
+    let text = overloaded_with_retries().replace("sample = 100_000", "sample = 20_000");
     let case = &load(&text).cases[0];
 
-    let by = |execution, threads| run_trial(case, 0, execution, threads, &|_| true).unwrap();
-    let general = by(Execution::General, 1).to_bytes();
-    assert!(by(Execution::Direct, 2).to_bytes() == general);
-    assert!(record_trial(case, 0).unwrap().0.to_bytes() == general);
+    let general = run_trial(case, 0, Execution::General, 1, &|_| true).unwrap();
+    let direct = run_trial(case, 0, Execution::Direct, 2, &|_| true).unwrap();
+    let (recorded, _history) = record_trial(case, 0).unwrap();
+    assert!(direct.to_bytes() == general.to_bytes());
+    assert!(recorded.to_bytes() == general.to_bytes());
 }
 
 /// With one retry, λ (1 + p) attempts arrive and the capacity λ / 1.5 accepts the share 1 − p. So
 /// p² = 1 / 3 of the reads fail, as without retries, but the servers refuse p = 0.577.
 #[test]
 fn retries_add_to_the_load() {
-    let text = with_servers(20, "30us", "queue = 100")
-        .replace("trials = 8", "trials = 4")
-        .replace(
-            "mix =",
-            "retries = { retries = 1, backoff = '50ms' }\nmix =",
-        );
+    let text = overloaded_with_retries().replace("trials = 8", "trials = 4");
     let found = run(&text);
     let refused = (1.0_f64 / 3.0).sqrt();
     agrees(
@@ -248,35 +249,44 @@ fn retries_add_to_the_load() {
     agrees("failed", found.read("overloaded", "rate"), 1.0 / 3.0, 0.05);
 }
 
+fn error_of(text: &str) -> String {
+    let result = run_trial(&load(text).cases[0], 0, Execution::Direct, 1, &|_| true);
+    result.expect_err("it is refused").to_string()
+}
+
 #[test]
 fn what_a_sample_cannot_tell_is_refused() {
-    let error_of = |text: &str| {
-        let result = run_trial(&load(text).cases[0], 0, Execution::Direct, 1, &|_| true);
-        result.expect_err("it is refused").to_string()
-    };
-
     let two_limits = million_reads("quota = { requests = '500000/s', reads = '600000/s' }");
     assert!(error_of(&two_limits).starts_with(
         "trial 0 was stopped: the quota of kv rejects requests both by `requests` and by `reads`"
     ));
 
     // Each of 100 cities has 200 operations of the sample, which give its load to 7 %.
-    let cities = with_servers(10, "950us", "[locations]\nedges = { top = 100 }")
-        .replace("sample = 100_000", "sample = 20_000")
-        .replace(
-            r#"network.rtt.constant = "1ms""#,
-            "network.rtt.geo.profile = 'backbone'",
-        )
-        .replace(r#"at = ["FRA"]"#, "at = 'edges'")
-        .replace("1000000/s", "10000/s")
-        .replace("at = 'replicas'", "at = 'edges'")
-        .replace("replica_read", "hit")
-        .replace(
-            "replication.single",
-            "cache.edge.ttl = '1s'\nreplication.single",
-        )
-        .replace("count = 1_000_000", "count = 10");
-    assert!(error_of(&cities).contains("the sample is too small to tell whether the load on"));
+    let cities = indoc! {"
+        seed = 1
+        trials = 8
+        horizon = '10min'
+        warmup = '0s'
+        sample = 20_000
+        network.rtt.geo.profile = 'backbone'
+        [client.users]
+        at = 'edges'
+        namespace = 'kv'
+        arrivals.poisson = '10000/s'
+        mix = { read = 1 }
+        [namespace.kv]
+        keys = { count = 10, popularity.zipf = 1 }
+        replicas = ['FRA']
+        cache.edge.ttl = '1s'
+        replication.single = {}
+        [site.store]
+        at = 'edges'
+        servers = 10
+        service.hit.exponential.mean = '950us'
+        [locations]
+        edges = { top = 100 }
+    "};
+    assert!(error_of(cities).contains("the sample is too small to tell whether the load on"));
 }
 
 /// 4,000 reads a second through two caches with a TTL of 5 s, whose misses keep the origin busy.
@@ -311,26 +321,38 @@ fn behind_caches(sample: &str, servers: u32, rest: &str) -> Finding {
     ))
 }
 
-/// Asserts that the figures of a sample lie within twice the joint margin of those of a full run.
-fn compare_with_full_run(servers: u32, rest: &str) {
-    let [sampled, full] = ["150_000", "'off'"].map(|sample| behind_caches(sample, servers, rest));
-    let figures = |found: &Finding| {
-        [
-            ("utilisation", found.site("FRA", "utilisation", "rate")),
-            ("wait", found.site("FRA", "queue_wait", "mean")),
-            ("queue", found.site("FRA", "queue_length", "mean")),
-            ("latency", found.read("latency", "mean")),
-            ("p99", found.read("latency", "p99")),
-        ]
-    };
+/// Asserts that a figure of a sample lies within twice the joint margin of that of a full run.
+#[track_caller]
+fn assert_alike(what: &str, sampled: Estimate, full: Estimate) {
+    let joint = margin(sampled).hypot(margin(full));
+    let comparison = format!("{what}: {} for {} ± {joint}", sampled.value, full.value);
+    println!("{comparison}");
+    assert!(
+        (sampled.value - full.value).abs() <= 2.0 * joint,
+        "{comparison}"
+    );
+}
 
-    for ((what, sampled), (_, full)) in figures(&sampled).into_iter().zip(figures(&full)) {
-        let joint = margin(sampled).hypot(margin(full));
-        let comparison = format!("{what}: {} for {} ± {joint}", sampled.value, full.value);
-        println!("{comparison}");
-        assert!(
-            (sampled.value - full.value).abs() <= 2.0 * joint,
-            "{comparison}"
+fn compare_with_full_run(servers: u32, rest: &str) {
+    let sampled = behind_caches("150_000", servers, rest);
+    let full = behind_caches("'off'", servers, rest);
+
+    for (metric, stat) in [
+        ("utilisation", "rate"),
+        ("queue_wait", "mean"),
+        ("queue_length", "mean"),
+    ] {
+        assert_alike(
+            metric,
+            sampled.site("FRA", metric, stat),
+            full.site("FRA", metric, stat),
+        );
+    }
+    for stat in ["mean", "p99"] {
+        assert_alike(
+            &format!("{stat} latency"),
+            sampled.read("latency", stat),
+            full.read("latency", stat),
         );
     }
 }

@@ -57,9 +57,14 @@ fn assert_same(found: &Observations, expected: &Observations, what: &str) {
         return;
     }
 
-    let [found, expected] = [found, expected].map(|counts| format!("{counts:#?}"));
-    let pairs = found.lines().zip(expected.lines());
-    let differing: Vec<_> = pairs.filter(|(one, other)| one != other).take(5).collect();
+    let found = format!("{found:#?}");
+    let expected = format!("{expected:#?}");
+    let differing: Vec<_> = found
+        .lines()
+        .zip(expected.lines())
+        .filter(|(one, other)| one != other)
+        .take(5)
+        .collect();
     panic!("{what}: {differing:#?}");
 }
 
@@ -78,10 +83,15 @@ fn assert_weights_repeat_counts(sample: &Sample, seen: &mut BTreeSet<&'static st
 
         merged.add_part(&never);
         assert_same(&thrice, &merged, "weight 0");
-        never.namespaces.iter().for_each(assert_no_maximum);
+        for tally in &never.namespaces {
+            assert_no_maximum(tally);
+        }
 
-        let rare = rare_counts(&once).into_iter();
-        seen.extend(rare.filter_map(|(name, occurs)| occurs.then_some(name)));
+        for (name, occurs) in rare_counts(&once) {
+            if occurs {
+                seen.insert(name);
+            }
+        }
     }
 }
 
@@ -250,52 +260,38 @@ const STEADY: &str = r#"
     mix = { read = 0.95, write = 0.05 }
 "#;
 
+#[track_caller]
+fn assert_sixtieths(what: &str, slices: &[u64], total: u64) {
+    assert!(total > 0, "{what}");
+    assert_eq!(slices.iter().sum::<u64>(), total, "{what}");
+    for count in slices {
+        assert!(count.abs_diff(total / 60) <= 1, "{what}");
+    }
+}
+
 /// Each slice of steady traffic has a sixtieth of all counts, and the shares and percentiles of the
 /// whole. Without a warm-up, the slices add up to the totals.
 #[test]
 fn a_stretch_is_spread_over_the_slices_of_its_period() {
     let scenario = load(STEADY);
-    let periods = &scenario.cases[0]
-        .sample
-        .as_ref()
-        .expect("it is sampled")
-        .periods;
+    let sample = scenario.cases[0].sample.as_ref().expect("it is sampled");
+    let periods = &sample.periods;
     assert!(periods.len() == 1 && periods[0].weight > 60, "{periods:?}");
 
     let kv = &trial(STEADY).namespaces[0];
     let reads = kv.all.op(OpKind::Read);
-    let assert_sixtieths = |what: &str, slices: Vec<u64>, total: u64| {
-        assert!(total > 0 && slices.iter().sum::<u64>() == total, "{what}");
-        assert!(
-            slices.iter().all(|count| count.abs_diff(total / 60) <= 1),
-            "{what}"
-        );
-    };
 
-    for tally in kv
-        .locations
-        .iter()
-        .flatten()
-        .map(Box::as_ref)
-        .chain([&kv.all])
-    {
+    let locations = kv.locations.iter().flatten().map(Box::as_ref);
+    for tally in locations.chain([&kv.all]) {
         let judged = tally.op(OpKind::Read).judged;
         let slices = &tally.timeline;
-        assert_sixtieths("reads", slices.map(|it| it.stale.of).into(), judged.reads);
-        assert_sixtieths("stale", slices.map(|it| it.stale.hits).into(), judged.stale);
-        assert_sixtieths(
-            "hits",
-            slices.map(|it| it.first.hits).into(),
-            tally.first.hits,
-        );
+        assert_sixtieths("reads", &slices.map(|it| it.stale.of), judged.reads);
+        assert_sixtieths("stale", &slices.map(|it| it.stale.hits), judged.stale);
+        assert_sixtieths("hits", &slices.map(|it| it.first.hits), tally.first.hits);
     }
 
-    let writes = kv.timeline.iter().map(|slice| slice.counts.writes);
-    assert_sixtieths(
-        "writes",
-        writes.collect(),
-        kv.all.op(OpKind::Write).started(),
-    );
+    let writes: Vec<u64> = kv.timeline.iter().map(|it| it.counts.writes).collect();
+    assert_sixtieths("writes", &writes, kv.all.op(OpKind::Write).started());
 
     // The histograms of slices resolve 1 %.
     let p99 = reads.latency.quantile(0.99).expect("there are reads");
@@ -303,25 +299,25 @@ fn a_stretch_is_spread_over_the_slices_of_its_period() {
     for (slice, reads) in kv.timeline.iter().zip(&kv.all.timeline) {
         let latency = &slice.counts.latency;
         assert_eq!(latency.count(), reads.stale.of);
-        assert!(
-            latency
-                .quantile(0.99)
-                .expect("there are reads")
-                .abs_diff(p99)
-                <= p99 / 100
-        );
+        let p99_of_slice = latency.quantile(0.99).expect("there are reads");
+        assert!(p99_of_slice.abs_diff(p99) <= p99 / 100);
         waited += latency.sum();
     }
 
     assert_eq!(waited, reads.latency.sum());
 }
 
+/// [`HOT_KEY`] with 10,000 million reads a second.
+fn huge_traffic(horizon: &str) -> String {
+    HOT_KEY
+        .replace("100000/s", "10000000000/s")
+        .replace("60s", horizon)
+}
+
 /// 10,000 million reads a second for a day are 8.64e14. A journal accepts such counts.
 #[test]
 fn counts_hold_a_thousand_million_million_operations() {
-    let text = HOT_KEY
-        .replace("100000/s", "10000000000/s")
-        .replace("60s", "24h");
+    let text = huge_traffic("24h");
     let found = trial(&text);
 
     assert_near(
@@ -336,10 +332,7 @@ fn counts_hold_a_thousand_million_million_operations() {
 /// Each read keeps a server busy for 1 ns.
 #[test]
 fn servers_get_the_whole_weight_of_the_heaviest_read() {
-    let huge = HOT_KEY
-        .replace("100000/s", "10000000000/s")
-        .replace("60s", "24h")
-        .replace("20_000", "1_000");
+    let huge = huge_traffic("24h").replace("20_000", "1_000");
     let found = trial(&formatdoc! {"
         {huge}[peak.all]
         at = '1s'
@@ -356,22 +349,19 @@ fn servers_get_the_whole_weight_of_the_heaviest_read() {
     assert_near("busy nanoseconds", busy as u64, reads as f64);
 }
 
+fn refusal_of(text: &str) -> String {
+    try_load(text, "").expect_err("it is too much")
+}
+
 #[test]
 fn more_operations_than_counts_hold_are_refused() {
-    let huge = HOT_KEY.replace("100000/s", "10000000000/s");
-    let refusal = |text: &str| try_load(text, "").map(drop).expect_err("it is too much");
-
-    let long = refusal(&huge.replace("60s", "48h"));
+    let long = refusal_of(&huge_traffic("48h"));
     assert!(
         long.contains("a trial would stand for 1.7e15 operations; at most 1e15 can be counted"),
         "{long}"
     );
 
-    let many = refusal(
-        &huge
-            .replace("60s", "24h")
-            .replace("trials = 1", "trials = 2_000"),
-    );
+    let many = refusal_of(&huge_traffic("24h").replace("trials = 1", "trials = 2_000"));
     assert!(
         many.contains(
             "the trials of a case would stand for 1.7e18 operations; at most 1e18 can be counted"
