@@ -45,29 +45,25 @@ fn a_change_is_visible_elsewhere_when_the_cache_entry_ends() {
     let server = Server::start(MANUAL);
     server.put("CDG", "user123", "light");
     let first = server.get("NRT", "user123");
-    assert_eq!(
-        (first.as_str().unwrap(), first.header("EL-Latency-Ms")),
-        ("light", Some("100"))
-    );
+    assert_eq!(first.as_str().unwrap(), "light");
+    assert_eq!(first.header("EL-Latency-Ms"), Some("100"));
 
     server.put("CDG", "user123", "dark");
     let stale = server.get("NRT", "user123");
+    assert_eq!(stale.as_str().unwrap(), "light");
+    assert_eq!(stale.header("EL-Latency-Ms"), Some("0"));
+    assert_eq!(stale.header("EL-Stale"), Some("edge-cache"));
+    assert_eq!(stale.header("EL-Version"), Some("1"));
+
+    assert_eq!(first.header("CF-Cache-Status"), Some("MISS"));
     assert_eq!(
-        (stale.as_str().unwrap(), stale.header("EL-Latency-Ms")),
-        ("light", Some("0"))
-    );
-    assert_eq!(
-        (stale.header("EL-Stale"), stale.header("EL-Version")),
-        (Some("edge-cache"), Some("1"))
+        stale.header("CF-Cache-Status"),
+        Some("HIT; stale=edge-cache")
     );
 
-    let statuses = [&first, &stale].map(|answer| answer.header("CF-Cache-Status"));
-    assert_eq!(statuses, [Some("MISS"), Some("HIT; stale=edge-cache")]);
     let fresh = server.get("CDG", "user123");
-    assert_eq!(
-        (fresh.as_str().unwrap(), fresh.header("EL-Stale")),
-        ("dark", None)
-    );
+    assert_eq!(fresh.as_str().unwrap(), "dark");
+    assert_eq!(fresh.header("EL-Stale"), None);
 
     server.advance(59.0);
     assert_eq!(server.get("NRT", "user123").as_str().unwrap(), "light");
@@ -105,10 +101,8 @@ fn not_found_is_cached() {
     assert_eq!(server.get("NRT", "new").status_code, 404);
     server.put("CDG", "new", "here");
     let stale = server.get("NRT", "new");
-    assert_eq!(
-        (stale.status_code, stale.header("EL-Stale")),
-        (404, Some("negative-entry"))
-    );
+    assert_eq!(stale.status_code, 404);
+    assert_eq!(stale.header("EL-Stale"), Some("negative-entry"));
     server.advance(61.0);
     assert_eq!(server.get("NRT", "new").status_code, 200);
 }
@@ -141,44 +135,37 @@ fn the_log_judges_each_read() {
 
     let log = json(&server.call("GET", "/edgelag/log?since=4"));
     let read = &log[0];
-    assert_eq!(
-        (&read["operation"], &read["location"], &read["key"]),
-        (&"get".into(), &"NRT".into(), &"k".into())
-    );
-    assert_eq!(
-        (&read["version"], &read["newest"], &read["behind"]),
-        (&1.into(), &3.into(), &2.into())
-    );
-    assert_eq!(
-        (&read["stale"], &read["cause"]),
-        (&true.into(), &"edge-cache".into())
-    );
+    assert_eq!(read["operation"], "get");
+    assert_eq!(read["location"], "NRT");
+    assert_eq!(read["key"], "k");
+    assert_eq!(read["version"], 1);
+    assert_eq!(read["newest"], 3);
+    assert_eq!(read["behind"], 2);
+    assert_eq!(read["stale"], true);
+    assert_eq!(read["cause"], "edge-cache");
 
     let overdue = read["overdue"].as_f64().unwrap();
     assert!((overdue - 30.0).abs() < 1e-6, "{overdue}");
 }
 
+fn log_of_a_manual_session() -> Vec<u8> {
+    let server = Server::start("--clock manual");
+    for round in 0..20 {
+        let writer = if round % 3 == 0 { "CDG" } else { "NRT" };
+        server.put(writer, "k", &round.to_string());
+        server.get("NRT", "k");
+        server.get("CDG", "k");
+        server.advance(7.0);
+    }
+
+    server.call("GET", "/edgelag/log").into_bytes()
+}
+
 /// With a manual clock, nothing depends on real time: two sessions return the same bytes.
 #[test]
 fn two_manual_sessions_are_identical() {
-    let session = || {
-        let server = Server::start("--clock manual");
-        for round in 0..20 {
-            server.put(
-                if round % 3 == 0 { "CDG" } else { "NRT" },
-                "k",
-                &round.to_string(),
-            );
-            server.get("NRT", "k");
-            server.get("CDG", "k");
-            server.advance(7.0);
-        }
-
-        server.call("GET", "/edgelag/log").into_bytes()
-    };
-
-    let log = session();
-    assert_eq!(log, session());
+    let log = log_of_a_manual_session();
+    assert_eq!(log, log_of_a_manual_session());
     assert!(
         String::from_utf8(log).unwrap().contains("\"stale\":true"),
         "the session has stale reads"

@@ -1,11 +1,10 @@
-//! What pages in the user's browser, and very long requests, must not do to `serve` and `play`.
+//! What pages in the user's browser, or a kill, must not do to `serve` and `play`.
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
 
-use super::SCENARIO;
-use super::server::{Server, json};
-use crate::edgelag::{Folder, until};
+use super::server::Server;
+use crate::edgelag::Folder;
 
 /// Sends a request with exactly these headers. Returns the whole answer.
 fn send(address: &str, request: &str, headers: &str) -> String {
@@ -20,53 +19,53 @@ fn send(address: &str, request: &str, headers: &str) -> String {
     answer
 }
 
-/// Headers as browsers send them (Fetch Metadata Request Headers, W3C), and whether they are
-/// refused.
-const HEADERS: [(&str, bool); 13] = [
-    ("Host: 127.0.0.1:9", false),
-    ("Host: [::1]:9", false),
-    (
-        "Host: LocalHost:9\r\nOrigin: http://localhost:9\r\nSec-Fetch-Site: same-origin",
-        false,
-    ),
-    ("Host: localhost:9\r\nSec-Fetch-Site: none", false),
-    ("Host: allowed.example:9", false),
+// Headers as browsers send them (Fetch Metadata Request Headers, W3C).
+const ALLOWED: [&str; 5] = [
+    "Host: 127.0.0.1:9",
+    "Host: [::1]:9",
+    "Host: LocalHost:9\r\nOrigin: http://localhost:9\r\nSec-Fetch-Site: same-origin",
+    "Host: localhost:9\r\nSec-Fetch-Site: none",
+    "Host: allowed.example:9",
+];
+const REFUSED: [&str; 8] = [
     // After DNS rebinding, the page and the server have the same origin.
-    (
-        "Host: evil.example:9\r\nOrigin: http://evil.example:9\r\nSec-Fetch-Site: same-origin",
-        true,
-    ),
-    ("Host: localhost.evil.example", true),
+    "Host: evil.example:9\r\nOrigin: http://evil.example:9\r\nSec-Fetch-Site: same-origin",
+    "Host: localhost.evil.example",
     // They reach this machine, too, but without `Sec-Fetch-Site`.
-    ("Host: 0.0.0.0:9", true),
-    ("Host: [::ffff:7f00:1]:9", true),
+    "Host: 0.0.0.0:9",
+    "Host: [::ffff:7f00:1]:9",
     // Pictures have no `Origin`.
-    (
-        "Host: 127.0.0.1:9\r\nSec-Fetch-Site: cross-site\r\nSec-Fetch-Dest: image",
-        true,
-    ),
-    (
-        "Host: 127.0.0.1:9\r\nSec-Fetch-Site: same-site\r\nSec-Fetch-Dest: iframe",
-        true,
-    ),
-    ("Host: 127.0.0.1:9\r\nOrigin: http://127.0.0.1:10", true),
-    ("Host: 127.0.0.1:9\r\nOrigin: null", true),
+    "Host: 127.0.0.1:9\r\nSec-Fetch-Site: cross-site\r\nSec-Fetch-Dest: image",
+    "Host: 127.0.0.1:9\r\nSec-Fetch-Site: same-site\r\nSec-Fetch-Dest: iframe",
+    "Host: 127.0.0.1:9\r\nOrigin: http://127.0.0.1:10",
+    "Host: 127.0.0.1:9\r\nOrigin: null",
 ];
 const LINK: &str = "Host: 127.0.0.1:9\r\nSec-Fetch-Site: cross-site\r\nSec-Fetch-Dest: document";
 
+fn is_refused(address: &str, request: &str, headers: &str) -> bool {
+    send(address, request, headers).starts_with("HTTP/1.1 403")
+}
+
 /// Links of other sites may lead to the page, if there is one, but to nothing else.
 fn assert_closed(address: &str, page: Option<&str>, others: &[&str]) {
-    let is_refused =
-        |request: &str, headers: &str| send(address, request, headers).starts_with("HTTP/1.1 403");
-    for request in others.iter().chain(&page) {
-        for (headers, refused) in HEADERS.into_iter().chain([(LINK, Some(*request) != page)]) {
-            assert_eq!(
-                is_refused(request, headers),
-                refused,
+    for &request in others.iter().chain(&page) {
+        for headers in ALLOWED {
+            assert!(
+                !is_refused(address, request, headers),
                 "{request}\n{headers}"
             );
         }
+        for headers in REFUSED {
+            assert!(
+                is_refused(address, request, headers),
+                "{request}\n{headers}"
+            );
+        }
+
+        let is_page = Some(request) == page;
+        assert_eq!(is_refused(address, request, LINK), !is_page, "{request}");
     }
+
     assert!(send(address, others[0], "Host: evil.example:9").contains("--allow-host evil.example"));
 }
 
@@ -102,7 +101,8 @@ fn other_sites_cannot_use_the_playground() {
             &["POST /answer"],
         );
     });
-    play.kill().and_then(|()| play.wait()).unwrap();
+    play.kill().unwrap();
+    play.wait().unwrap();
     checked.unwrap();
 }
 
@@ -125,31 +125,6 @@ fn a_browser_does_not_run_a_value() {
             "{answer}"
         );
     }
-}
-
-/// A day with 20,000 reads a second takes many minutes.
-#[test]
-fn a_long_advance_blocks_neither_requests_nor_the_end() {
-    let server = Server::of(
-        &SCENARIO.replace("\"1/s\"", "\"10000/s\""),
-        "--clock manual",
-    );
-    server.put("CDG", "k", "value");
-
-    let mut advance = TcpStream::connect(server.address.trim_start_matches("http://")).unwrap();
-    advance
-        .write_all(b"POST /edgelag/advance?seconds=80000 HTTP/1.1\r\n\r\n")
-        .unwrap();
-    let now = || {
-        json(&server.call("GET", "/edgelag/clock"))["now"]
-            .as_f64()
-            .unwrap()
-    };
-    until("time advances", || now() > 1.0);
-
-    assert_eq!(server.get("NRT", "k").as_str().unwrap(), "value");
-    assert!(now() < 40_000.0);
-    server.stop();
 }
 
 /// By hand: of two reads in Tokyo, the second is stale.

@@ -32,7 +32,8 @@ fn a_value_has_metadata_and_expires() {
     assert_eq!(put.with_body("value").send().unwrap().status_code, 200);
 
     let found = server.get("CDG", "a%20b%2Fc");
-    assert_eq!((found.status_code, found.as_str().unwrap()), (200, "value"));
+    assert_eq!(found.status_code, 200);
+    assert_eq!(found.as_str().unwrap(), "value");
     assert_eq!(found.header("CF-KV-Metadata"), Some(r#"{"name":"Zoë"}"#));
 
     server.advance(59.0);
@@ -137,25 +138,35 @@ fn a_list_lacks_new_keys_that_can_be_read() {
     assert_eq!(listed_at(&server, "NRT"), 2);
 }
 
+fn put_with_metadata(
+    server: &Server,
+    query: &str,
+    value_bytes: usize,
+    metadata_bytes: usize,
+) -> minreq::Response {
+    let quoted = format!("\"{}\"", "m".repeat(metadata_bytes - 2));
+    server
+        .request_from("CDG", "PUT", &format!("/k?{query}"))
+        .with_header("CF-KV-Metadata", quoted)
+        .with_body(vec![b'x'; value_bytes])
+        .send()
+        .unwrap()
+}
+
 /// The published limits.
 #[test]
 fn limits_are_those_of_workers_kv() {
     let server = Server::start(MANUAL);
-    let put = |query: &str, size: usize, metadata: usize| {
-        let quoted = format!("\"{}\"", "m".repeat(metadata - 2));
-        server
-            .request_from("CDG", "PUT", &format!("/k?{query}"))
-            .with_header("CF-KV-Metadata", quoted)
-            .with_body(vec![b'x'; size])
-            .send()
-            .unwrap()
-    };
+    assert_eq!(
+        put_with_metadata(&server, "", 25 << 20, 1_024).status_code,
+        200
+    );
+    let large_value = put_with_metadata(&server, "", (25 << 20) + 1, 1_024);
+    assert_eq!(large_value.status_code, 413);
+    let large_metadata = put_with_metadata(&server, "", 1, 1_025);
+    assert_eq!(large_metadata.status_code, 413);
 
-    assert_eq!(put("", 25 << 20, 1_024).status_code, 200);
-    assert_eq!(put("", (25 << 20) + 1, 1_024).status_code, 413);
-    assert_eq!(put("", 1, 1_025).status_code, 413);
-
-    let short = put("expiration_ttl=5", 1, 2);
+    let short = put_with_metadata(&server, "expiration_ttl=5", 1, 2);
     let reason = "Invalid expiration_ttl of 5. Expiration TTL must be at least 60.";
     assert_eq!(status_line(&short), (400, reason));
 
@@ -236,27 +247,26 @@ fn a_full_namespace_rejects_further_keys() {
     server.put("CDG", "c", "x");
 }
 
+/// The size of the value of `a` for a read that allows a cache to keep it for an hour.
+fn size_in_tokyo(server: &Server) -> usize {
+    let answer = server.call_from("NRT", "GET", "/a?cache_ttl=3600");
+    answer.as_bytes().len()
+}
+
 /// KV Instant has no caches, whatever `cacheTtl` says. A namespace takes one write a second, and
 /// 1 MB in all (blog.cloudflare.com/workers-kv-instant, 2026-10-01).
 #[test]
 fn kv_instant_is_fresh_soon_and_has_its_own_limits() {
     let server = Server::of("extends = 'preset:workers-kv-instant'", MANUAL);
     let put = |key: &str, bytes: usize| put_bytes(&server, "FRA", key, bytes);
-    let size_in_tokyo = || {
-        server
-            .call_from("NRT", "GET", "/a?cache_ttl=3600")
-            .as_bytes()
-            .len()
-    };
-
     assert_eq!(put("a", 1), 200);
     assert_eq!(put("b", 1), 429);
     server.advance(2.0);
-    assert_eq!(size_in_tokyo(), 1);
+    assert_eq!(size_in_tokyo(&server), 1);
 
     assert_eq!(put("a", 600_000), 200);
     server.advance(2.0);
-    assert_eq!(size_in_tokyo(), 600_000);
+    assert_eq!(size_in_tokyo(&server), 600_000);
 
     assert_eq!(put("a", 1_000_001), 413);
     assert_eq!(put("b", 400_001), 507);

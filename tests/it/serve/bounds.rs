@@ -7,6 +7,9 @@ use super::SCENARIO;
 use super::server::{MANUAL, Server, json};
 use crate::edgelag::until;
 
+const MIB: usize = 1 << 20;
+const MAIN_SESSION: &str = "";
+
 /// Sends a request or its beginning. Dropping the connection abandons it.
 fn begin(server: &Server, request: &str) -> TcpStream {
     let mut stream = TcpStream::connect(server.address.trim_start_matches("http://")).unwrap();
@@ -34,14 +37,29 @@ fn server_with_memory(limit: &str) -> Server {
 
 /// Puts a value into a session. Returns the status.
 fn put(server: &Server, session: &str, key: &str, bytes: usize) -> u16 {
-    let request = server
+    server
         .at("CDG", "PUT", key)
-        .with_header("EL-Session", session);
-    request
+        .with_header("EL-Session", session)
         .with_body(vec![b'x'; bytes])
         .send()
         .unwrap()
         .status_code
+}
+
+/// Puts each value into a session of its own. The session `further` then finds no room.
+#[track_caller]
+fn assert_room_for_exactly(server: &Server, values: usize, bytes: usize) {
+    for session in 0..values {
+        assert_eq!(put(server, &session.to_string(), "k", bytes), 200);
+    }
+    assert_eq!(put(server, "further", "k", bytes), 507);
+}
+
+#[track_caller]
+fn assert_refused_for_memory(response: &minreq::Response) {
+    let reason = &response.reason_phrase;
+    assert_eq!(response.status_code, 503, "{reason}");
+    assert!(reason.contains("limits.memory"), "{reason}");
 }
 
 fn reset(server: &Server, session: &str) {
@@ -62,15 +80,30 @@ fn explain_stale_read_after(server: &Server, seconds: f64) -> minreq::Response {
     server.call("GET", &path)
 }
 
+/// Asks to advance by 80,000 s, and waits until the first second has passed.
+fn begin_long_advance(server: &Server) -> TcpStream {
+    let request = "POST /edgelag/advance?seconds=80000 HTTP/1.1\r\n\r\n";
+    let advance = begin(server, request);
+    until("time advances", || now(server) > 1.0);
+    advance
+}
+
+#[test]
+fn a_long_advance_blocks_neither_requests_nor_the_end() {
+    let server = busy_server();
+    server.put("CDG", "k", "value");
+    let _advance = begin_long_advance(&server);
+
+    assert_eq!(server.get("NRT", "k").as_str().unwrap(), "value");
+    assert!(now(&server) < 40_000.0);
+    server.stop();
+}
+
 #[test]
 fn an_abandoned_advance_stops_and_its_remaining_time_never_passes() {
     let server = busy_server();
     server.put("CDG", "k", "value");
-    let advance = begin(
-        &server,
-        "POST /edgelag/advance?seconds=80000 HTTP/1.1\r\n\r\n",
-    );
-    until("time advances", || now(&server) > 1.0);
+    let advance = begin_long_advance(&server);
     drop(advance);
 
     until("time stops", || {
@@ -109,7 +142,7 @@ fn stalled_uploads_delay_no_other_put() {
         // The server has seen the uploads when it answers a later request.
         now(&server);
 
-        assert_eq!(put(&server, "", "k", 2 << 20), 200);
+        assert_eq!(put(&server, MAIN_SESSION, "k", 2 * MIB), 200);
         for stream in stalled {
             stream.set_nonblocking(true).unwrap();
             assert!(
@@ -124,14 +157,11 @@ fn stalled_uploads_delay_no_other_put() {
 #[test]
 fn all_sessions_share_the_room_for_values() {
     let server = server_with_memory("100MiB");
-    for session in 0..12 {
-        assert_eq!(put(&server, &session.to_string(), "k", 4 << 20), 200);
-    }
-    assert_eq!(put(&server, "further", "k", 4 << 20), 507);
+    assert_room_for_exactly(&server, 12, 4 * MIB);
     assert_eq!(put(&server, "further", "small", 1), 200);
 
     reset(&server, "0");
-    until("room", || put(&server, "further", "k", 4 << 20) == 200);
+    until("room", || put(&server, "further", "k", 4 * MIB) == 200);
 }
 
 /// 40 values of 25 MiB fit into 1 GiB.
@@ -139,45 +169,38 @@ fn all_sessions_share_the_room_for_values() {
 #[ignore = "slow: 5 s"]
 fn the_values_of_all_sessions_have_at_most_1_gib() {
     let server = Server::start(MANUAL);
-    for session in 0..40 {
-        assert_eq!(put(&server, &session.to_string(), "k", 25 << 20), 200);
-    }
-    assert_eq!(put(&server, "further", "k", 25 << 20), 507);
+    assert_room_for_exactly(&server, 40, 25 * MIB);
+}
+
+/// Reads 100 keys of about 500 bytes in the session `reads`. Each round has other keys.
+fn read_long_keys(server: &Server, round: usize) -> minreq::Response {
+    let keys: Vec<String> = (0..100).map(|key| format!("{round}-{key:0>500}")).collect();
+    server
+        .request_from("CDG", "POST", "/bulk/get?session=reads")
+        .with_body(serde_json::json!({ "keys": keys }).to_string())
+        .send()
+        .unwrap()
 }
 
 /// Reads store no value, but their keys stay in logs and recordings.
 #[test]
 fn reads_cannot_fill_the_memory() {
     let server = server_with_memory("20MiB");
-    let read = |round: usize| {
-        let keys: Vec<String> = (0..100).map(|key| format!("{round}-{key:0>500}")).collect();
-        server
-            .request_from("CDG", "POST", "/bulk/get?session=reads")
-            .with_body(serde_json::json!({ "keys": keys }).to_string())
-            .send()
-            .unwrap()
-    };
-
-    let mut answers = (0..400).map(read);
-    let refused = answers
+    let refused = (0..400)
+        .map(|round| read_long_keys(&server, round))
         .find(|answer| answer.status_code != 200)
         .expect("the limit holds");
-    assert_eq!(refused.status_code, 503);
-    assert!(
-        refused.reason_phrase.contains("limits.memory"),
-        "{}",
-        refused.reason_phrase
-    );
+    assert_refused_for_memory(&refused);
 
     reset(&server, "reads");
-    until("room", || put(&server, "", "k", 1) == 200);
+    until("room", || put(&server, MAIN_SESSION, "k", 1) == 200);
 }
 
 /// Each request has 100 bytes, and its response 5 MB, which the client never reads.
 #[test]
 fn unread_responses_cannot_fill_the_memory() {
     let server = server_with_memory("60MiB");
-    assert_eq!(put(&server, "", "k", 5_000_000), 200);
+    assert_eq!(put(&server, MAIN_SESSION, "k", 5_000_000), 200);
 
     let request = "POST /bulk/get HTTP/1.1\r\nEL-Location: CDG\r\nContent-Length: 14\r\n\r\n\
                    {\"keys\":[\"k\"]}";
@@ -193,7 +216,7 @@ fn unread_responses_cannot_fill_the_memory() {
     assert!(is_refused);
 
     drop(unread);
-    until("room", || put(&server, "", "small", 1) == 200);
+    until("room", || put(&server, MAIN_SESSION, "small", 1) == 200);
 }
 
 /// The session does not record closed loops, so it stays small. Its replay records their 300,000
@@ -210,10 +233,9 @@ fn an_explanation_cannot_fill_the_memory() {
     );
 
     let refused = explain_stale_read_after(&server, 30.0);
-    assert_eq!(refused.status_code, 503, "{}", refused.reason_phrase);
-    assert!(refused.reason_phrase.contains("limits.memory"));
+    assert_refused_for_memory(&refused);
 
-    assert_eq!(put(&server, "", "1", 1), 200);
+    assert_eq!(put(&server, MAIN_SESSION, "1", 1), 200);
 }
 
 /// All 100 keys exist, so 11 s have about 220,000 reads.
@@ -221,16 +243,8 @@ fn an_explanation_cannot_fill_the_memory() {
 #[ignore = "slow: 5 s"]
 fn a_read_of_a_long_session_is_explained_without_remedies() {
     let why = json(&explain_stale_read_after(&busy_server(), 11.0));
-    assert!(
-        why["heading"]
-            .to_string()
-            .contains("version 1 instead of version 2"),
-        "{why}"
-    );
-    assert!(
-        why["changes"]
-            .to_string()
-            .contains("No other settings were tested"),
-        "{why}"
-    );
+    let heading = why["heading"].to_string();
+    assert!(heading.contains("version 1 instead of version 2"), "{why}");
+    let changes = why["changes"].to_string();
+    assert!(changes.contains("No other settings were tested"), "{why}");
 }

@@ -102,8 +102,6 @@ fn a_form_contains_value_and_metadata() {
         .with_header("EL-Namespace", id)
         .send()
         .unwrap();
-    assert_eq!(
-        (found.as_str().unwrap(), found.header("CF-KV-Metadata")),
-        ("light", Some(r#"{"v":2}"#))
-    );
+    assert_eq!(found.as_str().unwrap(), "light");
+    assert_eq!(found.header("CF-KV-Metadata"), Some(r#"{"v":2}"#));
 }
