@@ -2,7 +2,7 @@
 
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use edgelag::{Error, Metric, Op, Options, Results, Stage, Stat, Status, run};
+use edgelag::{Error, Estimate, Metric, Op, Options, Results, Stage, Stat, Status, run};
 use indoc::{formatdoc, indoc};
 use snapbox::str;
 
@@ -51,15 +51,9 @@ fn same_as_command(text: &str) {
 
     let mut names: Vec<&str> = results.files().map(|(name, _)| name).collect();
     names.sort_unstable();
-    let kept = |name: &String| !name.starts_with('.') && !name.ends_with(".trials");
-    assert_eq!(
-        names,
-        folder
-            .names("out")
-            .into_iter()
-            .filter(kept)
-            .collect::<Vec<_>>()
-    );
+    let mut written = folder.names("out");
+    written.retain(|name| !name.starts_with('.') && !name.ends_with(".trials"));
+    assert_eq!(names, written);
 
     for (name, content) in results.files() {
         assert!(
@@ -92,6 +86,11 @@ fn files_are_those_of_the_command() {
     "#});
 }
 
+#[track_caller]
+fn error_of(estimate: Result<Estimate, Error>) -> String {
+    estimate.unwrap_err().to_string()
+}
+
 #[test]
 fn a_query_selects_one_estimate_or_says_why_not() {
     let results = results(&Options::new().threads(1));
@@ -106,49 +105,48 @@ fn a_query_selects_one_estimate_or_says_why_not() {
         .estimate()
         .unwrap();
 
-    assert_eq!(
-        (everywhere.location.as_str(), in_singapore.location.as_str()),
-        ("*", "SIN")
-    );
-    assert!(
-        in_singapore
-            .interval()
-            .is_some_and(|(lo, hi)| lo < in_singapore.value && in_singapore.value < hi)
-    );
+    assert_eq!(everywhere.location.as_str(), "*");
+    assert_eq!(in_singapore.location.as_str(), "SIN");
+    let (low, high) = in_singapore.interval().unwrap();
+    assert!(low < in_singapore.value && in_singapore.value < high);
     assert!(in_singapore.to_string().contains(" ± "), "{in_singapore}");
 
-    let why = |error: Result<_, Error>| {
-        error
-            .map(|_: edgelag::Estimate| ())
-            .unwrap_err()
-            .to_string()
-    };
     let none = "the results have no estimate of `stale_rate` for the location `FRB`";
-    assert_eq!(why(stale.at("FRB").estimate()), none);
+    assert_eq!(error_of(stale.at("FRB").estimate()), none);
 
     let latency = results.metric(Metric::Latency).stat(Stat::P99);
     assert_eq!(latency.estimates().len(), 2);
     assert_eq!(
-        why(latency.estimate()),
+        error_of(latency.estimate()),
         "2 estimates of `latency` match; select one with `op`"
     );
     assert_eq!(
-        why(results.metric(Metric::Cost).estimate()),
+        error_of(results.metric(Metric::Cost).estimate()),
         "the results have no estimate of `cost`"
     );
+}
+
+fn fault(name: &str, at: &str) -> String {
+    formatdoc! {r#"
+        [fault.{name}]
+        what.cut-off.at = ["SIN"]
+        at = "{at}"
+        for = "10s"
+    "#}
+}
+
+/// Finds the estimate in the list of all, without a query.
+fn listed_read_p99(results: &Results, phase: &str) -> Estimate {
+    results
+        .estimates()
+        .filter(|row| row.phase == phase && row.location == "*")
+        .find(|row| row.metric == "latency" && row.op == "read" && row.stat == "p99")
+        .unwrap()
 }
 
 /// The expected estimates are the rows of `summary.csv` with that phase.
 #[test]
 fn a_query_selects_a_phase() {
-    let fault = |name: &str, at: &str| {
-        formatdoc! {r#"
-            [fault.{name}]
-            what.cut-off.at = ["SIN"]
-            at = "{at}"
-            for = "10s"
-        "#}
-    };
     let one_fault = format!("{SCENARIO}{}", fault("first", "40s"));
     let two_faults = format!("{one_fault}{}", fault("second", "70s"));
 
@@ -163,25 +161,20 @@ fn a_query_selects_a_phase() {
         let whole_run = latency.estimate().unwrap();
         assert_eq!(whole_run.phase, "*");
 
-        let listed = |phase: &str| {
-            let is_wanted = |row: &edgelag::Estimate| {
-                row.phase == phase
-                    && row.metric == "latency"
-                    && row.location == "*"
-                    && row.op == "read"
-                    && row.stat == "p99"
-            };
-            results.estimates().find(is_wanted).unwrap()
-        };
-
         let before = latency.clone().phase(Stage::Before);
-        assert_eq!(before.estimate().unwrap(), listed("before"));
+        assert_eq!(
+            before.estimate().unwrap(),
+            listed_read_p99(&results, "before")
+        );
         let during = latency.clone().phase_of(Stage::During, incident);
-        assert_eq!(during.estimate().unwrap(), listed(column));
+        assert_eq!(
+            during.estimate().unwrap(),
+            listed_read_p99(&results, column)
+        );
 
         let unknown = latency.phase_of(Stage::After, "third").estimate();
         assert_eq!(
-            unknown.unwrap_err().to_string(),
+            error_of(unknown),
             "the results have no estimate of `latency` for the phase `after:third`"
         );
     }

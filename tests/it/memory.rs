@@ -4,7 +4,9 @@ use std::fs;
 use std::io::Write;
 use std::time::Duration;
 
-use crate::edgelag::{Edgelag, Folder};
+use indoc::formatdoc;
+
+use crate::edgelag::{Edgelag, Folder, SMALL};
 
 /// Lower limit of the estimate, relative to the measured peak.
 const LEAST: f64 = 0.5;
@@ -75,6 +77,25 @@ fn cpu_seconds(process: u32) -> Option<f64> {
     Some(ticks? / TICKS_PER_SECOND)
 }
 
+/// The most memory that a process of edgelag has had so far, with [`PROGRAM`] for its code.
+fn peak_bytes(process: u32) -> Option<f64> {
+    let status = fs::read_to_string(format!("/proc/{process}/status")).ok()?;
+    // At first, the process is the shell that starts the program.
+    if !status.starts_with("Name:\tedgelag\n") {
+        return None;
+    }
+
+    let all = bytes_in_status(&status, "VmHWM:")?;
+    let files = bytes_in_status(&status, "RssFile:")?;
+    Some(all - files + PROGRAM)
+}
+
+fn bytes_in_status(status: &str, field: &str) -> Option<f64> {
+    let line = status.lines().find_map(|line| line.strip_prefix(field))?;
+    let kibibytes: f64 = line.split_whitespace().next()?.parse().ok()?;
+    Some(1024.0 * kibibytes)
+}
+
 /// What a run needs.
 #[derive(Clone, Copy, Debug, Default)]
 struct Needs {
@@ -100,11 +121,11 @@ impl Run<'_> {
             threads,
         } = self;
         let args = format!("{command} --threads {threads} --execution {execution}");
-        settings
-            .iter()
-            .fold(folder.edgelag(&args), |command, setting| {
-                command.set(setting)
-            })
+        let mut edgelag = folder.edgelag(&args);
+        for setting in *settings {
+            edgelag = edgelag.set(setting);
+        }
+        edgelag
     }
 
     /// The estimate of `check`, which people wait for.
@@ -133,34 +154,17 @@ impl Run<'_> {
         let (reader, writer) = std::io::pipe().expect("there are pipes");
         let mut filler = writer.try_clone().expect("a pipe can be shared");
         let filling = std::thread::spawn(move || while filler.write_all(&[0; 4096]).is_ok() {});
-        let run = format!(
-            "run scenario.toml --force --out out-{}-{}",
-            self.execution, self.threads
-        );
-        let done = self
-            .folder
-            .at(&format!("out-{}-{}/run.json", self.execution, self.threads));
+        let out = format!("out-{}-{}", self.execution, self.threads);
+        let run = format!("run scenario.toml --force --out {out}");
+        let done = self.folder.at(&format!("{out}/run.json"));
 
         let mut child = self.edgelag(&run).stdout_to(writer).start();
         let mut taken = Needs::default();
         let mut is_done = false;
         while child.try_wait().expect("it was started").is_none() && !is_done {
             is_done = done.exists();
-            let status =
-                fs::read_to_string(format!("/proc/{}/status", child.id())).unwrap_or_default();
-
-            // At first, the process is the shell that starts the program.
-            let own_status = status
-                .starts_with("Name:\tedgelag\n")
-                .then_some(status.as_str());
-            let bytes = |name: &str| {
-                let line = own_status?
-                    .lines()
-                    .find_map(|line| line.strip_prefix(name))?;
-                Some(1024.0 * line.split_whitespace().next()?.parse::<f64>().ok()?)
-            };
-            if let (Some(all), Some(files)) = (bytes("VmHWM:"), bytes("RssFile:")) {
-                taken.bytes = taken.bytes.max(all - files + PROGRAM);
+            if let Some(peak) = peak_bytes(child.id()) {
+                taken.bytes = taken.bytes.max(peak);
             }
             taken.seconds = cpu_seconds(child.id()).unwrap_or(taken.seconds);
             std::thread::sleep(Duration::from_millis(1));
@@ -171,48 +175,26 @@ impl Run<'_> {
         assert!(child.wait().expect("it ends").success());
         taken
     }
-
-    /// The ratio of estimated to used memory, and a line with both.
-    fn compare(&self) -> (f64, String) {
-        let estimated = self.estimated().bytes / 1_048_576.0;
-        let peak = self.taken().bytes / 1_048_576.0;
-        let Run {
-            settings,
-            execution,
-            threads,
-            ..
-        } = self;
-        let ratio = estimated / peak;
-        let figures = format!("{estimated:.0} MiB estimated, {peak:.0} MiB taken, {ratio:.2}");
-        (
-            ratio,
-            format!("{execution} on {threads} threads, {settings:?}: {figures}"),
-        )
-    }
 }
 
 /// The code of edgelag in memory if everything is optimised. The tested program has more.
 const PROGRAM: f64 = 12e6;
 
 #[track_caller]
-fn assert_known(scenario: &str, settings: &[&str], executions: &[(&str, usize)]) {
-    let folder = &Folder::empty().file("scenario.toml", scenario);
-    let mut wrong = Vec::new();
-    for &(execution, threads) in executions {
-        let (ratio, line) = Run {
-            folder,
-            settings,
-            execution,
-            threads,
-        }
-        .compare();
-        println!("{line}");
-        if !(LEAST..=MOST).contains(&ratio) {
-            wrong.push(line);
-        }
-    }
+fn assert_known(scenario: &str, settings: &[&str], execution: &str, threads: usize) {
+    let run = Run {
+        folder: &Folder::empty().file("scenario.toml", scenario),
+        settings,
+        execution,
+        threads,
+    };
+    let estimated = run.estimated().bytes / 1_048_576.0;
+    let peak = run.taken().bytes / 1_048_576.0;
+    let ratio = estimated / peak;
 
-    assert!(wrong.is_empty(), "\n{}", wrong.join("\n"));
+    let figures = format!("{estimated:.0} MiB estimated, {peak:.0} MiB taken, {ratio:.2}");
+    println!("{execution} on {threads} threads, {settings:?}: {figures}");
+    assert!((LEAST..=MOST).contains(&ratio), "{settings:?}: {figures}");
 }
 
 /// Large caches, some trials at once, slow answers, sessions, merging replicas, observers, limited
@@ -221,44 +203,39 @@ fn assert_known(scenario: &str, settings: &[&str], executions: &[(&str, usize)])
 #[ignore = "slow: 30 s"]
 #[cfg_attr(not(target_os = "linux"), ignore = "only Linux reports the peak")]
 fn the_estimated_memory_is_within_a_factor_of_two() {
-    let general: &[_] = &[("general", 1)];
-    assert_known(BENCH, LARGE_CACHES, general);
-    assert_known(
-        BENCH,
-        &[
-            r#"locations.edges=["FRA", "SIN"]"#,
-            "horizon=5s",
-            "trials=8",
-        ],
-        &[("direct", 4)],
-    );
-    assert_known(ONE_READER, &["client.users.access.constant=1s"], general);
-    assert_known(
-        ONE_READER,
-        &["client.users.sessions={ users = 100000 }"],
-        general,
-    );
+    assert_known(BENCH, LARGE_CACHES, "general", 1);
+
+    let many_trials = [
+        r#"locations.edges=["FRA", "SIN"]"#,
+        "horizon=5s",
+        "trials=8",
+    ];
+    assert_known(BENCH, &many_trials, "direct", 4);
+
+    let slow_answers = ["client.users.access.constant=1s"];
+    assert_known(ONE_READER, &slow_answers, "general", 1);
+
+    let sessions = ["client.users.sessions={ users = 100000 }"];
+    assert_known(ONE_READER, &sessions, "general", 1);
 
     let merging = [
         "namespace.kv.replication={ multi-primary = {} }",
         "namespace.kv.conflicts=siblings",
         "client.users.mix={ read = 0.5, update = 0.5 }",
     ];
-    assert_known(ONE_READER, &merging, general);
+    assert_known(ONE_READER, &merging, "general", 1);
 
     let watched = [
         "namespace.kv.visibility.writes=1",
         "client.users.mix={ read = 0.5, write = 0.5 }",
     ];
-    assert_known(ONE_READER, &watched, &[("direct", 1)]);
+    assert_known(ONE_READER, &watched, "direct", 1);
 
     let limited = [r#"site.edge={ at="edges", cache={ entries=50000, eviction="lfu" } }"#];
-    assert_known(ONE_READER, &limited, general);
-    assert_known(
-        ONE_READER,
-        &[r#"site.busy={ at="FRA", servers=1, service.hit="1ms" }"#],
-        general,
-    );
+    assert_known(ONE_READER, &limited, "general", 1);
+
+    let long_queue = [r#"site.busy={ at="FRA", servers=1, service.hit="1ms" }"#];
+    assert_known(ONE_READER, &long_queue, "general", 1);
 }
 
 /// Three samples of a day, of which one takes several passes; and a run that holds two million reads.
@@ -296,23 +273,26 @@ fn the_estimates_of_large_runs_are_within_a_factor_of_three() {
     }
 }
 
+fn estimated_bytes(folder: &Folder, arguments: &str) -> f64 {
+    let command = format!("check {arguments} --threads 1");
+    let text = folder.edgelag(&command).run().exits(0).stdout();
+    let (_, estimates) = text.split_once("to run it").expect("there is an estimate");
+    let (_, memory) = estimates.split_once(" and ").expect("it has two parts");
+    bytes(memory)
+}
+
 /// A run keeps the trials of one case for each thread, and the results of all. So 100 cases of 200
 /// trials need far less than one case of 20,000.
 #[test]
 fn the_trials_of_many_cases_are_not_kept_together() {
-    let sweep = "\n[sweep]\n\"client.users.arrivals.poisson\" = { from = \"1/s\", to = \"2/s\", \
-                 steps = 100 }\n";
-    let folder =
-        Folder::with_small().file("sweep.toml", format!("{}{sweep}", crate::edgelag::SMALL));
-    let estimate = |arguments: &str| {
-        let command = format!("check {arguments} --threads 1");
-        let text = folder.edgelag(&command).run().exits(0).stdout();
-        let (_, estimates) = text.split_once("to run it").expect("there is an estimate");
-        let (_, memory) = estimates.split_once(" and ").expect("it has two parts");
-        bytes(memory)
-    };
+    let sweep = formatdoc! {r#"
+        {SMALL}
+        [sweep]
+        "client.users.arrivals.poisson" = {{ from = "1/s", to = "2/s", steps = 100 }}
+    "#};
+    let folder = Folder::with_small().file("sweep.toml", sweep);
 
-    let one_case = estimate("small.toml --trials 20000");
-    let many_cases = estimate("sweep.toml --trials 200");
+    let one_case = estimated_bytes(&folder, "small.toml --trials 20000");
+    let many_cases = estimated_bytes(&folder, "sweep.toml --trials 200");
     assert!(one_case > 10.0 * many_cases, "{one_case} and {many_cases}");
 }

@@ -289,12 +289,13 @@ error: a token names the newest version that a user has seen, but with `conflict
 #[test]
 fn features_that_need_a_total_order_are_refused() {
     let folder = Folder::empty().file("s.toml", small("set", MULTI_PRIMARY, "", MIX));
-    let refused = |command: &str| {
-        let ran = folder.edgelag(command).run().exits(2).prints_nothing();
-        ran.stderr().clone()
-    };
+    let refused = folder
+        .edgelag("history export s.toml")
+        .run()
+        .exits(2)
+        .prints_nothing();
     assert_eq!(
-        refused("history export s.toml"),
+        refused.stderr(),
         "error: a history needs a total order of the versions of a key, but the replicas of namespace \
          `kv` merge concurrent versions\n  = help: set `conflicts = \"arrival\"` or a clock for this \
          namespace\n"

@@ -11,7 +11,7 @@ mod example;
 use std::sync::Arc;
 use std::time::Duration;
 
-use edgelag::{Metric, Op, Operation, Options, ReplicationPolicy, Stat, run};
+use edgelag::{Metric, Op, Operation, Options, ReplicationPolicy, Results, Stat, run};
 use edgelag_core::model::replication::CustomPolicies;
 use edgelag_world::{Execution, run_trial};
 use indoc::formatdoc;
@@ -47,21 +47,14 @@ struct AnyLiving;
 
 impl ReplicationPolicy for AnyLiving {
     fn read(&self, read: &Operation) -> (Vec<u16>, u16) {
-        let living: Vec<u16> = read
-            .nearest
-            .iter()
-            .copied()
-            .filter(|&replica| !read.is_down(replica))
-            .collect();
-        (
-            vec![
-                living
-                    .get(read.random as usize % living.len().max(1))
-                    .copied()
-                    .unwrap_or(0),
-            ],
-            1,
-        )
+        let mut living = read.nearest.to_vec();
+        living.retain(|&replica| !read.is_down(replica));
+        if living.is_empty() {
+            return (vec![0], 1);
+        }
+
+        let chosen = living[read.random as usize % living.len()];
+        (vec![chosen], 1)
     }
 
     fn commits(&self, _: &Operation, _: &[u16]) -> bool {
@@ -88,42 +81,34 @@ fn scenario(network: &str, namespace: &str) -> String {
 
 const OWN: &str = r#"replication.custom = "own""#;
 
-/// The mean latencies of reads and writes in milliseconds, and the share of stale reads, if each
-/// message takes 10 ms.
-fn with_constant_delays(policy: impl ReplicationPolicy + 'static) -> [f64; 3] {
+fn mean_millis(results: &Results, op: Op) -> f64 {
+    let mean = results.metric(Metric::Latency).op(op).stat(Stat::Mean);
+    (mean.estimate().unwrap().value * 1e3).round()
+}
+
+fn stale_share(results: &Results) -> f64 {
+    let stale = results.metric(Metric::StaleRate).op(Op::Read);
+    stale.estimate().unwrap().value
+}
+
+/// Each message takes 10 ms.
+fn with_constant_delays(policy: impl ReplicationPolicy + 'static) -> Results {
     let text = scenario(r#"network.rtt.constant = "20ms""#, OWN);
     let results =
         run(&text, &Options::new().policy("own", policy)).unwrap_or_else(|error| panic!("{error}"));
     assert!(results.file("report.html").is_some());
 
-    let mean = |op| {
-        results
-            .metric(Metric::Latency)
-            .op(op)
-            .stat(Stat::Mean)
-            .estimate()
-            .unwrap()
-            .value
-    };
-
-    let stale = results
-        .metric(Metric::StaleRate)
-        .op(Op::Read)
-        .estimate()
-        .unwrap()
-        .value;
-    [
-        (mean(Op::Read) * 1e3).round(),
-        (mean(Op::Write) * 1e3).round(),
-        stale,
-    ]
+    results
 }
 
 /// By hand: a write goes to the head, over two links to the tail, and back: four messages. The tail
 /// has all committed writes.
 #[test]
 fn the_chain_of_the_example_is_never_stale() {
-    assert_eq!(with_constant_delays(example::Chain), [20.0, 40.0, 0.0]);
+    let results = with_constant_delays(example::Chain);
+    assert_eq!(mean_millis(&results, Op::Read), 20.0);
+    assert_eq!(mean_millis(&results, Op::Write), 40.0);
+    assert_eq!(stale_share(&results), 0.0);
 }
 
 /// By hand: the last replica gets a write 2 × 100 ms late.
@@ -134,7 +119,10 @@ fn writes_wait_for_their_lag() {
         w: 3,
         lag: Duration::from_millis(100),
     };
-    assert_eq!(with_constant_delays(policy), [20.0, 220.0, 0.0]);
+    let results = with_constant_delays(policy);
+    assert_eq!(mean_millis(&results, Op::Read), 20.0);
+    assert_eq!(mean_millis(&results, Op::Write), 220.0);
+    assert_eq!(stale_share(&results), 0.0);
 }
 
 /// The times and versions of all answers in the first trial.
@@ -158,16 +146,16 @@ fn fingerprint(text: &str, policy: &Arc<dyn ReplicationPolicy>, execution: Execu
 #[test]
 fn a_quorum_of_ones_own_gives_the_answers_of_the_built_in_one() {
     for (r, w) in [(1, 1), (2, 1), (2, 2), (1, 3)] {
-        let own: Arc<dyn ReplicationPolicy> = Arc::new(Quorum {
+        let policy: Arc<dyn ReplicationPolicy> = Arc::new(Quorum {
             r,
             w,
             lag: Duration::ZERO,
         });
-        let [own, built_in] = [
-            OWN,
-            &format!(r#"replication.quorum = {{ r = {r}, w = {w}, coordinator = "local" }}"#),
-        ]
-        .map(|policy| fingerprint(&scenario("", policy), &own, Execution::General));
+        let quorum =
+            format!(r#"replication.quorum = {{ r = {r}, w = {w}, coordinator = "local" }}"#);
+
+        let own = fingerprint(&scenario("", OWN), &policy, Execution::General);
+        let built_in = fingerprint(&scenario("", &quorum), &policy, Execution::General);
         assert_eq!(own, built_in, "r = {r}, w = {w}");
     }
 }
@@ -188,8 +176,8 @@ fn both_executions_agree_also_with_caches_and_faults() {
     for policy in &policies {
         for more in ["", r#"cache.edge.ttl = "1s""#, outage] {
             let text = scenario("", &format!("{OWN}\n{more}"));
-            let [direct, general] =
-                [Execution::Direct, Execution::General].map(|it| fingerprint(&text, policy, it));
+            let direct = fingerprint(&text, policy, Execution::Direct);
+            let general = fingerprint(&text, policy, Execution::General);
             assert_eq!(direct, general, "{policy:?} {more}");
         }
     }

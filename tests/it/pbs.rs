@@ -5,6 +5,8 @@
 //! sampling error of them. For YMMR this needs the shape 3.5 instead of the 3.35 in the paper's
 //! Table 3: see the scenario. Times are in milliseconds.
 
+use std::collections::BTreeMap;
+
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::stats::Estimate;
 
@@ -110,35 +112,53 @@ const EXPONENTIAL: [(&str, Table); 3] = [
     ("10ms", "3,1,1,P_consistent_t0,0.41947\n3,1,1,t_p99.9,63.34"),
 ];
 
-/// Share of reads within k versions of the newest, with random quorums: R, W, k and the value.
-const WITHIN_VERSIONS: [(u32, u32, usize, f64); 10] = [
-    (1, 1, 2, 0.555_555_6),
-    (1, 1, 3, 0.703_703_7),
-    (1, 1, 5, 0.868_312_8),
-    (1, 1, 10, 0.982_658_5),
-    (1, 2, 1, 0.666_666_7),
-    (1, 2, 2, 0.888_888_9),
-    (1, 2, 5, 0.995_884_8),
-    (2, 1, 1, 0.666_666_7),
-    (2, 1, 2, 0.888_888_9),
-    (2, 1, 5, 0.995_884_8),
-];
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Quorum {
+    n: u32,
+    r: u32,
+    w: u32,
+}
+
+/// The rest of a row of a [`Table`].
+struct Expected {
+    metric: &'static str,
+    value: f64,
+}
+
+fn rows_by_quorum(table: Table) -> BTreeMap<Quorum, Vec<Expected>> {
+    let mut rows: BTreeMap<Quorum, Vec<Expected>> = BTreeMap::new();
+    for line in table.lines() {
+        let cells: Vec<&str> = line.trim().split(',').collect();
+        let [n, r, w, metric, value] = cells[..] else {
+            panic!("a row has five cells: {line}");
+        };
+
+        let quorum = Quorum {
+            n: n.parse().unwrap(),
+            r: r.parse().unwrap(),
+            w: w.parse().unwrap(),
+        };
+        let value = value.parse().unwrap();
+        rows.entry(quorum)
+            .or_default()
+            .push(Expected { metric, value });
+    }
+    rows
+}
 
 /// The scenario at one point of its sweep, with this number of isolated writes and half as many
 /// probed ones; one operation per 10 s.
-fn at(places: &str, (n, r, w): (usize, u32, u32), writes: f64, more: &[&str]) -> Finding {
+fn run_point(places: &str, quorum: Quorum, writes: f64, more: &[&str]) -> Finding {
+    let Quorum { n, r, w } = quorum;
     let replicas: Vec<String> = (1..=n).map(|replica| format!("\"r{replica}\"")).collect();
     let begin_at = places.split(',').count() as f64;
+    let horizon = (writes * 10.0 / f64::from(TRIALS) / begin_at) as u64;
+    let writes_per_trial = (writes / f64::from(TRIALS)) as u64;
+
     let mut settings = vec![
         format!(r#"sweep."client.pbs.at"=[[{places}]]"#),
-        format!(
-            r#"horizon="{}s""#,
-            (writes * 10.0 / f64::from(TRIALS) / begin_at) as u64
-        ),
-        format!(
-            "namespace.pbs.visibility.isolated_writes={}",
-            (writes / f64::from(TRIALS)) as u64
-        ),
+        format!(r#"horizon="{horizon}s""#),
+        format!("namespace.pbs.visibility.isolated_writes={writes_per_trial}"),
         format!("namespace.pbs.replicas=[{}]", replicas.join(",")),
         format!(r#"sweep."namespace.pbs.replication.quorum.r"=[{r}]"#),
         format!(r#"sweep."namespace.pbs.replication.quorum.w"=[{w}]"#),
@@ -151,28 +171,14 @@ fn at(places: &str, (n, r, w): (usize, u32, u32), writes: f64, more: &[&str]) ->
 
 /// Runs each point of a table once and compares it with its rows.
 fn holds(places: &str, table: Table, writes: f64, more: &[&str]) {
-    let rows: Vec<Vec<&str>> = table
-        .lines()
-        .map(|line| line.trim().split(',').collect())
-        .collect();
-
-    let mut points: Vec<[&str; 3]> = rows.iter().map(|row| [row[0], row[1], row[2]]).collect();
-    points.sort_unstable();
-    points.dedup();
-    for point in points {
-        let [n, r, w] = point.map(|number| number.parse().expect("a number"));
-        let found = at(places, (n as usize, r, w), writes, more);
-        for row in rows.iter().filter(|row| row[..3] == point) {
-            let value: f64 = row[4].parse().expect("a number");
-            check(
-                &format!("{places} N={n} R={r} W={w} {}", row[3]),
-                &found,
-                row[3],
-                value,
-            );
+    for (quorum, rows) in rows_by_quorum(table) {
+        let found = run_point(places, quorum, writes, more);
+        for Expected { metric, value } in rows {
+            let what = format!("{places} {quorum:?} {metric}");
+            check(&what, &found, metric, value);
         }
 
-        if r + w > n {
+        if quorum.r + quorum.w > quorum.n {
             never_stale(&found);
         }
     }
@@ -258,12 +264,12 @@ fn exponential_legs() {
     for (mean, table) in EXPONENTIAL {
         let write_request =
             format!(r#"network.legs.write_request={{ exponential.mean = "{mean}" }}"#);
-        let others = ["write_ack", "read_request", "read_response"]
-            .map(|leg| format!(r#"network.legs.{leg}={{ exponential.mean = "1ms" }}"#));
-        let settings: Vec<&str> = std::iter::once(&write_request)
-            .chain(&others)
-            .map(String::as_str)
-            .collect();
+        let settings = [
+            &write_request,
+            r#"network.legs.write_ack={ exponential.mean = "1ms" }"#,
+            r#"network.legs.read_request={ exponential.mean = "1ms" }"#,
+            r#"network.legs.read_response={ exponential.mean = "1ms" }"#,
+        ];
         holds("\"lnkd-ssd\"", table, 1e6, &settings);
     }
 }
@@ -275,28 +281,32 @@ const RANDOM: [&str; 4] = [
     "namespace.pbs.visibility.isolated_writes=0",
 ];
 
+/// Asserts for each k the share of reads within k versions of the newest, with random quorums.
+fn assert_within_versions(quorum: Quorum, shares: &[(usize, f64)]) {
+    let mut settings = RANDOM.to_vec();
+    settings.push(r#"warmup="10000s""#);
+    let found = run_point("\"lnkd-ssd\"", quorum, 1e6, &settings);
+
+    for &(k, share) in shares {
+        let within = complement(found.behind_by(k));
+        agrees(&format!("{quorum:?} within {k}"), within, share);
+    }
+}
+
 /// A read misses each of the last k writes independently, with probability C(N − W, R)/C(N, R).
 #[test]
 fn versions_behind_random_quorums() {
-    for (r, w) in [(1, 1), (1, 2), (2, 1)] {
-        let found = at(
-            "\"lnkd-ssd\"",
-            (3, r, w),
-            1e6,
-            &[&RANDOM[..], &[r#"warmup="10000s""#]].concat(),
-        );
+    let of_single_replicas = [
+        (2, 0.555_555_6),
+        (3, 0.703_703_7),
+        (5, 0.868_312_8),
+        (10, 0.982_658_5),
+    ];
+    assert_within_versions(Quorum { n: 3, r: 1, w: 1 }, &of_single_replicas);
 
-        for (_, _, k, value) in WITHIN_VERSIONS
-            .iter()
-            .filter(|row| (row.0, row.1) == (r, w))
-        {
-            agrees(
-                &format!("R={r} W={w} within {k}"),
-                complement(found.behind_by(*k)),
-                *value,
-            );
-        }
-    }
+    let with_a_pair = [(1, 0.666_666_7), (2, 0.888_888_9), (5, 0.995_884_8)];
+    assert_within_versions(Quorum { n: 3, r: 1, w: 2 }, &with_a_pair);
+    assert_within_versions(Quorum { n: 3, r: 2, w: 1 }, &with_a_pair);
 }
 
 /// Two quorums of 30 among 100 are disjoint with probability 1.884349e-6. Among 400,000 reads this
@@ -304,18 +314,21 @@ fn versions_behind_random_quorums() {
 #[test]
 #[ignore = "slow: 4 s"]
 fn large_random_quorums_intersect() {
-    let mix = ["client.pbs.mix={ read = 99, write = 1 }"];
-    let found = at(
-        "\"lnkd-ssd\"",
-        (100, 30, 30),
-        400_000.0,
-        &[&RANDOM[..], &mix].concat(),
-    );
-    let judged: Vec<_> = found
-        .each(|tally| tally.all.op(OpKind::Read).judged)
-        .collect();
-    let count =
-        |of: fn(&edgelag_core::observe::VerdictTally) -> u64| judged.iter().map(of).sum::<u64>();
-    assert!(count(|judged| judged.reads) > 390_000);
-    assert!(count(|judged| judged.stale) <= 6, "{judged:?}");
+    let mut settings = RANDOM.to_vec();
+    settings.push("client.pbs.mix={ read = 99, write = 1 }");
+    let quorum = Quorum {
+        n: 100,
+        r: 30,
+        w: 30,
+    };
+    let found = run_point("\"lnkd-ssd\"", quorum, 400_000.0, &settings);
+
+    let mut all = 0;
+    let mut stale = 0;
+    for judged in found.each(|tally| tally.all.op(OpKind::Read).judged) {
+        all += judged.reads;
+        stale += judged.stale;
+    }
+    assert!(all > 390_000);
+    assert!(stale <= 6, "{stale} of {all}");
 }

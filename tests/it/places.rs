@@ -39,13 +39,12 @@ fn is_step(seconds: f64) -> bool {
     (0..70).any(|step| LogHistogram::upper_bound(step).as_secs_f64() == seconds)
 }
 
-/// The value of a step curve at `at`; 0 before its first point.
-fn count_at(points: &[&Row], at: &str, value: &str, where_: f64) -> (f64, f64) {
+/// The value at `here` of a step curve with the columns `at` and `value`; 0 before its first point.
+fn share_at(points: &[&Row], at: &str, value: &str, here: f64) -> f64 {
     let last = points
         .iter()
-        .rfind(|row| row.number(at) <= where_ * (1.0 + 1e-6));
-    let n = points[0].number("n");
-    (last.map_or(0.0, |row| row.number(value) * n), n)
+        .rfind(|row| row.number(at) <= here * (1.0 + 1e-6));
+    last.map_or(0.0, |row| row.number(value))
 }
 
 /// Shares of locations have six digits.
@@ -77,10 +76,13 @@ fn distributions_add_up(rows: &[Row], keys: &[&str], at: &str, value: &str) -> u
             .expect("there are rows of all locations");
         for row in all.into_iter().filter(|row| is_step(row.number(at))) {
             let here = row.number(at);
-            let counts = by_location
-                .values()
-                .map(|points| count_at(points, at, value, here));
-            let (sum, n) = counts.fold((0.0, 0.0), |(sum, of), (count, n)| (sum + count, of + n));
+            let mut sum = 0.0;
+            let mut n = 0.0;
+            for points in by_location.values() {
+                let count = points[0].number("n");
+                sum += share_at(points, at, value, here) * count;
+                n += count;
+            }
             assert_eq!(n, row.number("n"), "{key:?}");
             assert_adds_up(sum, row.number(value) * n, n, &format!("{key:?} at {here}"));
             tried += 1;
@@ -96,21 +98,24 @@ fn distributions_add_up(rows: &[Row], keys: &[&str], at: &str, value: &str) -> u
 #[ignore = "slow: 4 s"]
 fn locations_add_up_to_the_total() {
     let mut stale = 0.0;
-    let mut tried = [0; 5];
+    let mut tried_overdue = 0;
+    let mut tried_behind = 0;
+    let mut tried_spread = 0;
+    let mut tried_visibility = 0;
+    let mut tried_timelines = 0;
     Scenarios::simultaneous_events().check(120, |sample| {
         let tables = Tables::of(&sample.text());
-        for (cause, all, places) in
-            tables.sums("causes.csv", "cause", |row| [row.number("stale_reads")])
-        {
-            assert_eq!(all, places, "{cause}");
-            stale += all[0];
+        for (cause, sums) in tables.sums("causes.csv", "cause", |row| row.number("stale_reads")) {
+            assert_eq!(sums.total, sums.locations, "{cause}");
+            stale += sums.total;
         }
 
         let overdue = tables.rows("staleness.csv", "measure", "overdue_s");
-        tried[0] += distributions_add_up(&overdue, &["namespace"], "at_most", "share_of_reads");
+        tried_overdue +=
+            distributions_add_up(&overdue, &["namespace"], "at_most", "share_of_reads");
 
         let behind = tables.rows("staleness.csv", "at_most", "0");
-        tried[1] += distributions_add_up(
+        tried_behind += distributions_add_up(
             &behind,
             &["namespace", "measure"],
             "at_most",
@@ -118,26 +123,33 @@ fn locations_add_up_to_the_total() {
         );
 
         let spread = tables.rows("visibility.csv", "source", "locations");
-        tried[2] += distributions_add_up(&spread, &["namespace"], "t_s", "p_fresh");
+        tried_spread += distributions_add_up(&spread, &["namespace"], "t_s", "p_fresh");
 
-        tried[3] += visibility_adds_up(&tables);
-        tried[4] += timelines_add_up(&tables);
+        tried_visibility += visibility_adds_up(&tables);
+        tried_timelines += timelines_add_up(&tables);
     });
 
-    assert!(
-        stale > 10_000.0 && tried.iter().all(|&tried| tried > 100),
-        "{stale} stale reads, {tried:?}"
-    );
+    assert!(stale > 10_000.0, "{stale} stale reads");
+    assert!(tried_overdue > 100, "{tried_overdue}");
+    assert!(tried_behind > 100, "{tried_behind}");
+    assert!(tried_spread > 100, "{tried_spread}");
+    assert!(tried_visibility > 100, "{tried_visibility}");
+    assert!(tried_timelines > 100, "{tried_timelines}");
 }
 
 /// Returns the number of comparisons.
 fn visibility_adds_up(tables: &Tables) -> usize {
-    let fresh_and_all = |row: &Row| [row.number("p_fresh") * row.number("n"), row.number("n")];
+    let counts = tables.sums("visibility.csv", "source", |row| row.number("n"));
+    let fresh_counts = tables.sums("visibility.csv", "source", |row| {
+        row.number("p_fresh") * row.number("n")
+    });
+
     let mut tried = 0;
-    for (source, all, places) in tables.sums("visibility.csv", "source", fresh_and_all) {
+    for (source, count) in counts {
         if source == "reads" || source == "probe" {
-            assert_eq!(all[1], places[1], "{source}");
-            assert_adds_up(places[0], all[0], all[1], &source);
+            let fresh = &fresh_counts[&source];
+            assert_eq!(count.total, count.locations, "{source}");
+            assert_adds_up(fresh.locations, fresh.total, count.total, &source);
             tried += 1;
         }
     }
@@ -146,13 +158,18 @@ fn visibility_adds_up(tables: &Tables) -> usize {
 
 /// Returns the number of comparisons.
 fn timelines_add_up(tables: &Tables) -> usize {
-    let sum_and_count = |row: &Row| [row.number("value") * row.number("n"), row.number("n")];
+    let counts = tables.sums("timeline.csv", "metric", |row| row.number("n"));
+    let sums = tables.sums("timeline.csv", "metric", |row| {
+        row.number("value") * row.number("n")
+    });
+
     let mut tried = 0;
-    for (metric, all, places) in tables.sums("timeline.csv", "metric", sum_and_count) {
+    for (metric, count) in counts {
         if ["stale_rate", "hit_ratio", "read_latency_mean"].contains(&metric.as_str()) {
-            assert_eq!(all[1], places[1], "{metric}");
+            let sum = &sums[&metric];
+            assert_eq!(count.total, count.locations, "{metric}");
             assert!(
-                (places[0] / all[0] - 1.0).abs() < 1e-5 || all[0] == places[0],
+                (sum.locations / sum.total - 1.0).abs() < 1e-5 || sum.total == sum.locations,
                 "{metric}"
             );
             tried += 1;
@@ -248,7 +265,8 @@ const TIERS: &str = r#"
 seed = 1
 trials = 1
 horizon = "10s"
-locations.own = { "=cell()" = { latitude = 10, longitude = 20 }, nowhere = { latitude = -1.5, longitude = 0 } }
+locations.own."=cell()" = { latitude = 10, longitude = 20 }
+locations.own.nowhere = { latitude = -1.5, longitude = 0 }
 network.rtt.geo = { profile = "backbone" }
 [namespace.kv]
 keys.count = 10
@@ -288,11 +306,14 @@ fn outages_are_listed_and_tables_without_rows_are_not_written() {
     assert!(without_outage.has("summary.csv") && !without_outage.has("faults.csv"));
 
     let tables = Tables::of(TIERS);
-    let outage = |row: &Row| {
-        ["trial", "location", "kind", "from_s", "to_s"].map(|name| row.text(name).to_owned())
+    let [outage] = &tables.all("faults.csv")[..] else {
+        panic!("there is one fault");
     };
-    let faults: Vec<[String; 5]> = tables.all("faults.csv").iter().map(outage).collect();
-    assert_eq!(faults, [["*", "nowhere", "outage", "2", "5.5"]]);
+    assert_eq!(outage.text("trial"), "*");
+    assert_eq!(outage.text("location"), "nowhere");
+    assert_eq!(outage.text("kind"), "outage");
+    assert_eq!(outage.text("from_s"), "2");
+    assert_eq!(outage.text("to_s"), "5.5");
 }
 
 /// The model of the guide, page Network: 0.75 ms + 2.05 ms per 100 km up to 1,000 km, in Europe
@@ -300,12 +321,12 @@ fn outages_are_listed_and_tables_without_rows_are_not_written() {
 #[test]
 fn links_have_the_delay_of_the_geographic_model() {
     let case = &load(TIERS).cases[0];
-    let radians = |name: &str| {
-        let place = case.locations[location(case, name)].coordinates.unwrap();
-        [place.latitude_deg(), place.longitude_deg()].map(f64::to_radians)
-    };
-    let [lat_a, lon_a] = radians("LHR");
-    let [lat_b, lon_b] = radians("FRA");
+    let london = case.locations[location(case, "LHR")].coordinates.unwrap();
+    let frankfurt = case.locations[location(case, "FRA")].coordinates.unwrap();
+    let lat_a = london.latitude_deg().to_radians();
+    let lon_a = london.longitude_deg().to_radians();
+    let lat_b = frankfurt.latitude_deg().to_radians();
+    let lon_b = frankfurt.longitude_deg().to_radians();
     let cosine = lat_a.sin() * lat_b.sin() + lat_a.cos() * lat_b.cos() * (lon_a - lon_b).cos();
     let hundreds_of_km = 63.71 * cosine.acos();
 
@@ -321,12 +342,23 @@ fn links_have_the_delay_of_the_geographic_model() {
 /// Legs with separate delays: 10 ms there and 30 ms back.
 #[test]
 fn links_have_the_delays_of_their_legs() {
-    let text = TIERS.replace(r#"network.rtt.geo = { profile = "backbone" }"#, "network.legs = { request.constant = \"10ms\", response.constant = \"30ms\", write_request.constant = \"5ms\" }");
+    let legs = indoc! {"
+        network.legs.request.constant = '10ms'
+        network.legs.response.constant = '30ms'
+        network.legs.write_request.constant = '5ms'"};
+    let text = TIERS.replace(r#"network.rtt.geo = { profile = "backbone" }"#, legs);
     let case = &load(&text).cases[0];
 
     assert_eq!(round_trip(case, REQUEST, "LHR", "FRA"), 0.04);
     let replication = [Leg::WriteRequest, Leg::WriteAck];
     assert_eq!(round_trip(case, replication, "FRA", "nowhere"), 0.005);
+}
+
+/// The mean latency of reads in seconds, with this matrix of round trips.
+fn mean_latency(text: &str, matrix: &str) -> f64 {
+    let latency = Tables::with_file(text, matrix).rows("summary.csv", "metric", "latency");
+    let mean = latency.iter().find(|row| row.text("stat") == "mean");
+    mean.expect("reads have a latency").number("value")
 }
 
 /// The round trip between London and Frankfurt is 10 ms measured in London and 30 ms measured in
@@ -360,13 +392,8 @@ fn links_of_an_asymmetric_matrix_match_read_latencies() {
     let case = &load_with_file(text, matrix).cases[0];
     assert_eq!(round_trip(case, REQUEST, "LHR", "FRA"), 0.02);
 
-    let tables = Tables::with_file(text, matrix);
-    let latency = tables.rows("summary.csv", "metric", "latency");
-    let mean = latency
-        .iter()
-        .find(|row| row.text("stat") == "mean")
-        .expect("reads have a latency");
-    assert!((mean.number("value") - 0.02).abs() < 1e-9);
+    let mean = mean_latency(text, matrix);
+    assert!((mean - 0.02).abs() < 1e-9);
 }
 
 /// Matrices as clouds publish them, with 82 ms between both locations: with the locations in the
@@ -402,16 +429,7 @@ fn published_matrices_are_read() {
         "Region A,Region B,Latency\nEast US,West Europe,82 ms\n",
         "from,to,p50_us\nEast US,West Europe,82000\n",
     ] {
-        let tables = Tables::with_file(text, matrix);
-        let latency = tables.rows("summary.csv", "metric", "latency");
-        let mean = latency
-            .iter()
-            .find(|row| row.text("stat") == "mean")
-            .expect("reads have a latency");
-        assert!(
-            (mean.number("value") - 0.082).abs() < 1e-5,
-            "{} s\n{matrix}",
-            mean.number("value")
-        );
+        let mean = mean_latency(text, matrix);
+        assert!((mean - 0.082).abs() < 1e-5, "{mean} s\n{matrix}");
     }
 }

@@ -62,12 +62,8 @@ fn each_has_one_namespace_and_one_population() {
                 .map(|clients| &*clients.name)
                 .collect();
 
-            assert_eq!(
-                (&namespaces[..], &populations[..]),
-                (&["kv"][..], &["users"][..]),
-                "{}",
-                preset.name
-            );
+            assert_eq!(namespaces, ["kv"], "{}", preset.name);
+            assert_eq!(populations, ["users"], "{}", preset.name);
         }
     }
 }
@@ -120,19 +116,14 @@ fn another_distribution_replaces_that_of_the_preset() {
 /// wait, so they do not count.
 #[test]
 fn most_compute_their_reads_at_once() {
-    let has_obstacles = |preset: &&Preset| {
-        let cases = load(preset, &[]).cases;
-        cases
-            .iter()
-            .filter(|case| !case.namespaces[0].pays_for_servers())
-            .any(|case| !Obstacle::of_case(case).is_empty())
-    };
-
-    let coupled: Vec<&str> = scenario::presets()
-        .iter()
-        .filter(has_obstacles)
-        .map(|preset| preset.name)
-        .collect();
+    let mut coupled = Vec::new();
+    for preset in scenario::presets() {
+        let mut cases = load(preset, &[]).cases;
+        cases.retain(|case| !case.namespaces[0].pays_for_servers());
+        if cases.iter().any(|case| !Obstacle::of_case(case).is_empty()) {
+            coupled.push(preset.name);
+        }
+    }
     assert!(coupled.len() <= 15, "{}: {coupled:?}", coupled.len());
 }
 
@@ -215,9 +206,10 @@ fn every_system_has_a_preset() {
     for (system, presets) in SYSTEMS {
         assert!(!presets.is_empty(), "{system}");
         for name in *presets {
-            *uses
-                .get_mut(name)
-                .unwrap_or_else(|| panic!("{system}: no preset `{name}`")) += 1;
+            let Some(count) = uses.get_mut(name) else {
+                panic!("{system}: no preset `{name}`");
+            };
+            *count += 1;
         }
     }
 
@@ -355,20 +347,18 @@ fn read_latencies_match_published_limits() {
     }
 }
 
+fn stale_share(name: &str, settings: &[&str]) -> f64 {
+    show(name, settings).read("stale_rate", "rate").value
+}
+
 /// Soft purges behind a shield: the shield must not serve what it renews, as Fastly advises. Hard
 /// purges leave fewest reads stale.
 #[test]
 fn a_shield_that_revalidates_keeps_old_content_alive() {
-    let stale = |name: &str, settings: &[&str]| {
-        let settings = [&["trials=1"], settings].concat();
-        show(name, &settings).read("stale_rate", "rate").value
-    };
-    let both = stale("cdn-shield-fastly", &[]);
-    let advised = stale(
-        "cdn-shield-fastly",
-        &["namespace.kv.cache.upper.stale_while_revalidate='off'"],
-    );
-    let hard = stale("cdn-purge-fastly", &[]);
+    let not_at_shield = "namespace.kv.cache.upper.stale_while_revalidate='off'";
+    let both = stale_share("cdn-shield-fastly", &["trials=1"]);
+    let advised = stale_share("cdn-shield-fastly", &["trials=1", not_at_shield]);
+    let hard = stale_share("cdn-purge-fastly", &["trials=1"]);
 
     assert!(
         both > 2.0 * advised && advised > 5.0 * hard,
@@ -381,15 +371,12 @@ fn a_shield_that_revalidates_keeps_old_content_alive() {
 #[test]
 #[ignore = "slow: 6 s"]
 fn purge_times_match_published_figures() {
-    let median = 1e3
-        * show("cdn-purge", &["trials=20"])
-            .read("stale_for", "p50")
-            .value;
+    let cloudflare = show("cdn-purge", &["trials=20"]);
+    let median = 1e3 * cloudflare.read("stale_for", "p50").value;
     assert!((100.0..150.0).contains(&median), "{median} ms");
-    let mean = 1e3
-        * show("cdn-purge-fastly", &["trials=20"])
-            .read("stale_for", "mean")
-            .value;
+
+    let fastly = show("cdn-purge-fastly", &["trials=20"]);
+    let mean = 1e3 * fastly.read("stale_for", "mean").value;
     assert!((140.0..160.0).contains(&mean), "{mean} ms");
 }
 

@@ -181,30 +181,33 @@ fn slow_reads_do_not_delay_the_next_ones() {
     );
 }
 
+fn probe_with_slow_puts(folder: &Folder, out: &str) -> Ran {
+    let probe = folder.edgelag(&format!(
+        "probe --writes 30 --write-every 10ms --read-every 1s -o {out} --put"
+    ));
+    probe
+        .arg("sh slow {key} {value}")
+        .arg("--get")
+        .arg("sh get {key}")
+        .run()
+}
+
 #[test]
 fn an_existing_file_is_kept_and_missing_writes_are_reported() {
     let folder = lagging_store()
         .file("slow", "sh put $1 $2; sleep 0.3")
         .file("a.toml", "precious");
-    let probe = |out: &str| {
-        let probe = folder.edgelag(&format!(
-            "probe --writes 30 --write-every 10ms --read-every 1s -o {out} --put"
-        ));
-        probe
-            .arg("sh slow {key} {value}")
-            .arg("--get")
-            .arg("sh get {key}")
-            .run()
-    };
 
-    probe("a.toml").exits(2).stderr_eq(str![[r#"
+    probe_with_slow_puts(&folder, "a.toml")
+        .exits(2)
+        .stderr_eq(str![[r#"
 error: a.toml already exists
   = help: write to another place, move the file, or replace it with --force
 
 "#]]);
     assert_eq!(folder.text("a.toml"), "precious");
     assert_text_like(
-        probe("b.csv").exits(0).stderr(),
+        probe_with_slow_puts(&folder, "b.csv").exits(0).stderr(),
         str![[r#"
 measuring for 300ms; Ctrl-C ends it earlier
 created b.csv; edgelag-probe-[..] remains in the store

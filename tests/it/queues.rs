@@ -178,6 +178,28 @@ fn a_hint_is_not_sent_while_the_write_waits() {
     assert_eq!(served, ended(&found).iter().sum::<u64>());
 }
 
+fn availability_with_retries(budget: &str, is_down: bool) -> f64 {
+    const OUTAGE: &str = "outages = [{ replicas = ['here'], at = '10s', for = '3s' }]";
+    let retries = format!("retries = {{ retries = 4, backoff = '10ms'{budget} }}");
+    let text = scenario()
+        .trials(2)
+        .times("50s", "60s")
+        .keys("count = 10")
+        .replicas("here", "single = {}")
+        .clients(
+            "users",
+            "here",
+            &format!("arrivals.poisson = '600/s', timeout = '50ms', {retries}"),
+        )
+        .table("site.store", "at = 'here', service.replica_read = '1ms'");
+    let text = if is_down { text.with(OUTAGE) } else { text };
+    let rows = rows(&text.text());
+    let at_location = rows
+        .iter()
+        .find(|row| row.location().is_some() && row.metric() == metric_named("availability"));
+    at_location.expect("reads may fail").estimate.value
+}
+
 /// 600 requests a second for a server that handles 1,000. During an outage of 3 s requests
 /// accumulate. With a timeout of 50 ms and four retries, clients send 3,000 requests a second as
 /// long as answers are late. This exceeds the capacity, so the overload persists (a metastable
@@ -185,31 +207,9 @@ fn a_hint_is_not_sent_while_the_write_waits() {
 /// shrinks by 340 a second.
 #[test]
 fn retries_without_a_budget_sustain_an_overload() {
-    const OUTAGE: &str = "outages = [{ replicas = ['here'], at = '10s', for = '3s' }]";
-    let availability = |budget: &str, is_down: bool| {
-        let retries = format!("retries = {{ retries = 4, backoff = '10ms'{budget} }}");
-        let text = scenario()
-            .trials(2)
-            .times("50s", "60s")
-            .keys("count = 10")
-            .replicas("here", "single = {}")
-            .clients(
-                "users",
-                "here",
-                &format!("arrivals.poisson = '600/s', timeout = '50ms', {retries}"),
-            )
-            .table("site.store", "at = 'here', service.replica_read = '1ms'");
-        let text = if is_down { text.with(OUTAGE) } else { text };
-        let rows = rows(&text.text());
-        let at_location = rows
-            .iter()
-            .find(|row| row.location().is_some() && row.metric() == metric_named("availability"));
-        at_location.expect("reads may fail").estimate.value
-    };
-
-    assert!(availability("", false) > 0.9999);
-    assert!(availability("", true) < 0.05);
-    assert!(availability(", budget = '10%'", true) > 0.9999);
+    assert!(availability_with_retries("", false) > 0.9999);
+    assert!(availability_with_retries("", true) < 0.05);
+    assert!(availability_with_retries(", budget = '10%'", true) > 0.9999);
 }
 
 /// A queue that grows without bound stops the run at the limit, and the message names the location.

@@ -146,7 +146,8 @@ fn a_recording_matches_the_calculation_by_hand() {
     );
 
     let replica = contents(&recording, StoreKind::Replica);
-    assert_eq!((replica[0].version, replica[0].until), (0, 12_050));
+    assert_eq!(replica[0].version, 0);
+    assert_eq!(replica[0].until, 12_050);
     let written = Content {
         version: 1,
         from: 12_050,

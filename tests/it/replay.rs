@@ -204,7 +204,8 @@ fn missing_columns_are_sampled() {
     let text = world("trace.file = \"t.csv\"\nweights.each = { FRA = 3, SIN = 1, SJC = 0 }");
     let scenario = load_with_file(&text, &trace);
     let all = begun(&scenario);
-    assert_eq!((all.len(), all[0].nanos), (8_000, 0));
+    assert_eq!(all.len(), 8_000);
+    assert_eq!(all[0].nanos, 0);
     assert!(
         all.iter()
             .all(|row| row.op == "read" && row.location != "SJC")
@@ -290,10 +291,8 @@ warning: clients `users` replay 3 of the 9 rows of `t.csv`: 6 cannot be replayed
 
     let manifest = folder.json("out/run.json");
     let trace = &manifest["cases"][0]["traces"][0];
-    assert_eq!(
-        (trace["rows"].as_u64(), trace["rows_skipped"].as_u64()),
-        (Some(3), Some(6))
-    );
+    assert_eq!(trace["rows"].as_u64(), Some(3));
+    assert_eq!(trace["rows_skipped"].as_u64(), Some(6));
     assert!(
         manifest["command"]
             .as_str()

@@ -42,19 +42,22 @@ pub(crate) fn undisturbed(text: &str) -> Vec<(String, Vec<u8>)> {
     folder.results("results/s")
 }
 
+fn saved_bytes(folder: &Folder) -> u64 {
+    let journal = std::fs::metadata(folder.at("results/s/trials.edgelag"));
+    journal.map_or(0, |file| file.len())
+}
+
 /// Ends a command by SIGKILL six times, each time after it has saved up to this number of further
 /// bytes. Then it finishes.
 #[track_caller]
 pub(crate) fn finish_after_kills(folder: &Folder, command: impl Fn() -> Edgelag, bytes: u64) {
-    let length =
-        || std::fs::metadata(folder.at("results/s/trials.edgelag")).map_or(0, |file| file.len());
     let mut rng = RngStream::of_trial(20, 0).rng();
     let mut resumed = 0;
     for _ in 0..6 {
-        let enough = length() + rng.random_range(0..bytes);
+        let enough = saved_bytes(folder) + rng.random_range(0..bytes);
         let mut child = command().start();
         until("further trials", || {
-            length() > enough || child.try_wait().unwrap().is_some()
+            saved_bytes(folder) > enough || child.try_wait().unwrap().is_some()
         });
         child.kill().unwrap();
         resumed += u32::from(Ran::of(child).stderr().starts_with("resuming: "));

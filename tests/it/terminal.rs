@@ -5,7 +5,7 @@ mod formats;
 mod visibility;
 mod width;
 
-use indoc::indoc;
+use indoc::{formatdoc, indoc};
 use unicode_width::UnicodeWidthStr;
 
 use crate::edgelag::{Folder, SMALL};
@@ -45,24 +45,23 @@ fn the_answer_comes_first() {
 /// Seventeen systems with long names: the command once printed 353 lines.
 #[test]
 fn a_comparison_of_many_systems_fits_a_screen() {
-    let variant = |at: u32| {
-        format!(
-            "[variant.system-with-a-long-name-{at}]\n\"namespace.kv.cache.edge.ttl\" = \"{}ms\"\n",
-            10 + 300 * at
-        )
-    };
-    let text = format!("{SMALL}{}", (0..17).map(variant).collect::<String>());
+    let mut text = SMALL.to_owned();
+    for number in 0..17 {
+        let ttl = 10 + 300 * number;
+        text += &formatdoc! {r#"
+            [variant.system-with-a-long-name-{number}]
+            "namespace.kv.cache.edge.ttl" = "{ttl}ms"
+        "#};
+    }
     let folder = Folder::empty().file("s.toml", text);
     let text = folder.edgelag("run s.toml").run().exits(0).stdout();
     assert_narrow(&text);
     assert!(text.lines().count() <= 35, "{text}");
 
     // The shortest TTL has the fewest stale reads.
-    let mut rows = text.lines().filter(|line| line.starts_with("system-with"));
+    let first = text.lines().find(|line| line.starts_with("system-with"));
     assert!(
-        rows.next()
-            .unwrap()
-            .starts_with("system-with-a-long-name-0 "),
+        first.unwrap().starts_with("system-with-a-long-name-0 "),
         "{text}"
     );
     assert_text(text, stored("terminal/many_variants"));
@@ -96,37 +95,37 @@ fn failures_come_before_stale_reads() {
     assert_text(text, stored("terminal/two_variants"));
 }
 
+/// Runs a scenario. Returns the rest of each row of its summary that begins with `start`.
+fn summary_rows(folder: &Folder, args: &str, start: &str) -> Vec<String> {
+    folder
+        .edgelag(&format!("run {args} -o out -q"))
+        .run()
+        .exits(0);
+    let summary = folder.text("out/summary.csv");
+    summary
+        .lines()
+        .filter_map(|line| Some(line.strip_prefix(start)?.to_owned()))
+        .collect()
+}
+
 /// The value `"off"` removes an optional table, also one that `--set` or a sweep replaces.
 #[test]
 fn off_removes_a_table() {
     let purged = SMALL.replace(r#"{ ttl = "2s" }"#, r#"{ ttl = "2s", purge = {} }"#);
+    let sweep = formatdoc! {r#"
+        {purged}[sweep]
+        "namespace.kv.cache.edge.purge" = ["off", {{ loss = "10%" }}]
+    "#};
     let folder = Folder::with_small()
-        .file("purged.toml", purged.clone())
-        .file(
-            "sweep.toml",
-            format!(
-                "{purged}[sweep]\n\"namespace.kv.cache.edge.purge\" = [\"off\", {{ loss = \
-                 \"10%\" }}]\n"
-            ),
-        );
+        .file("purged.toml", purged)
+        .file("sweep.toml", sweep);
 
-    let rows = |args: &str, start: &str| -> Vec<String> {
-        folder
-            .edgelag(&format!("run {args} -o out -q"))
-            .run()
-            .exits(0);
-        let summary = folder.text("out/summary.csv");
-        summary
-            .lines()
-            .filter_map(|line| Some(line.strip_prefix(start)?.to_owned()))
-            .collect()
-    };
-
-    let without = rows("small.toml", "small,,");
+    let without = summary_rows(&folder, "small.toml", "small,,");
     assert!(!without.is_empty());
-    assert_ne!(rows("purged.toml", "purged,,"), without);
+    assert_ne!(summary_rows(&folder, "purged.toml", "purged,,"), without);
     assert_eq!(
-        rows(
+        summary_rows(
+            &folder,
             "purged.toml --set namespace.kv.cache.edge.purge=off",
             "purged,,"
         ),
@@ -135,5 +134,8 @@ fn off_removes_a_table() {
 
     // A sweep adds a column with the value of its key.
     let with_column: Vec<String> = without.iter().map(|row| format!("{row},off")).collect();
-    assert_eq!(rows("sweep.toml", "sweep,purge=off,"), with_column);
+    assert_eq!(
+        summary_rows(&folder, "sweep.toml", "sweep,purge=off,"),
+        with_column
+    );
 }

@@ -160,38 +160,55 @@ fn own_writes_behind_a_ttl() {
 /// All messages have exponential delays: requests to write with the given mean, others with 1 ms.
 #[test]
 fn partial_quorums() {
-    let assert_quorum = |r, w, write_mean: &str, stale_at_commit: f64, visible_p999: f64| {
-        let others = "write_ack.exponential.mean = '1ms', read_request.exponential.mean = '1ms', \
-                      read_response.exponential.mean = '1ms'";
-        let legs =
-            format!("legs = {{ write_request.exponential.mean = '{write_mean}', {others} }}");
-        let rows = theory(&quorum(r, w, &legs));
-        assert_formula(&rows, "read fresh_at_commit rate", 1.0 - stale_at_commit);
-        assert_formula(&rows, "read t_visibility p99.9", visible_p999);
-    };
+    struct Point {
+        r: u16,
+        w: u16,
+        write_mean: &'static str,
+        stale_at_commit: f64,
+        visible_p999: f64,
+    }
+    let points = [
+        Point {
+            r: 1,
+            w: 1,
+            write_mean: "10ms",
+            stale_at_commit: 0.580_440_955_983_159_4,
+            visible_p999: 0.063_637_880_836_189_15,
+        },
+        Point {
+            r: 1,
+            w: 1,
+            write_mean: "250us",
+            stale_at_commit: 0.057_053_273_984_490_93,
+            visible_p999: 0.001_010_996_365_661_380_7,
+        },
+        Point {
+            r: 2,
+            w: 1,
+            write_mean: "10ms",
+            stale_at_commit: 0.242_697_560_293_628_3,
+            visible_p999: 0.027_459_080_301_639,
+        },
+        Point {
+            r: 1,
+            w: 2,
+            write_mean: "10ms",
+            stale_at_commit: 0.286_779_128_450_177_56,
+            visible_p999: 0.056_587_123_321_936_964,
+        },
+    ];
+    let others = "write_ack.exponential.mean = '1ms', read_request.exponential.mean = '1ms', \
+                  read_response.exponential.mean = '1ms'";
 
-    assert_quorum(
-        1,
-        1,
-        "10ms",
-        0.580_440_955_983_159_4,
-        0.063_637_880_836_189_15,
-    );
-    assert_quorum(
-        1,
-        1,
-        "250us",
-        0.057_053_273_984_490_93,
-        0.001_010_996_365_661_380_7,
-    );
-    assert_quorum(2, 1, "10ms", 0.242_697_560_293_628_3, 0.027_459_080_301_639);
-    assert_quorum(
-        1,
-        2,
-        "10ms",
-        0.286_779_128_450_177_56,
-        0.056_587_123_321_936_964,
-    );
+    for point in points {
+        let mean = point.write_mean;
+        let legs = format!("legs = {{ write_request.exponential.mean = '{mean}', {others} }}");
+        let rows = theory(&quorum(point.r, point.w, &legs));
+
+        let fresh_at_commit = 1.0 - point.stale_at_commit;
+        assert_formula(&rows, "read fresh_at_commit rate", fresh_at_commit);
+        assert_formula(&rows, "read t_visibility p99.9", point.visible_p999);
+    }
 }
 
 /// The second of three round trips with legs of rates 0.2 and 0.1 per millisecond.

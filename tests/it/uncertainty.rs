@@ -2,6 +2,7 @@
 
 use edgelag_core::case::MetricName;
 use edgelag_experiment as experiment;
+use edgelag_scenario::Scenario;
 use edgelag_world::Execution;
 use snapbox::str;
 
@@ -151,6 +152,15 @@ fn values_come_from_equal_parts_of_the_law() {
     }
 }
 
+fn fingerprints(scenario: &Scenario, execution: Execution, threads: usize) -> Vec<u64> {
+    let outcomes = experiment::run(&scenario.cases, threads, execution, &|_| true).unwrap();
+    outcomes[0]
+        .trials
+        .iter()
+        .map(|trial| trial.fingerprint)
+        .collect()
+}
+
 /// Each trial is that of a scenario in which its values are certain, in both executions and for any
 /// number of threads.
 #[test]
@@ -159,17 +169,9 @@ fn a_future_is_a_scenario_with_certain_numbers() {
     let [case] = &scenario.cases[..] else {
         panic!("one case")
     };
-    let fingerprints = |execution, threads| -> Vec<u64> {
-        let outcomes = experiment::run(&scenario.cases, threads, execution, &|_| true).unwrap();
-        outcomes[0]
-            .trials
-            .iter()
-            .map(|trial| trial.fingerprint)
-            .collect()
-    };
 
-    let uncertain = fingerprints(Execution::Direct, 2);
-    assert_eq!(uncertain, fingerprints(Execution::General, 1));
+    let uncertain = fingerprints(&scenario, Execution::Direct, 2);
+    assert_eq!(uncertain, fingerprints(&scenario, Execution::General, 1));
     for (trial, fingerprint) in (0..case.trials).zip(uncertain) {
         let certain = scenario
             .single_case(0, trial)

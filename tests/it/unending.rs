@@ -2,6 +2,7 @@
 
 use std::sync::atomic::{AtomicU32, Ordering};
 
+use edgelag_core::case::Case;
 use edgelag_core::model::workload::OpKind;
 use edgelag_experiment as experiment;
 use edgelag_world::{Execution, TrialError, record_trial, record_trial_while, run_trial};
@@ -194,6 +195,13 @@ fn every_repeating_timer_is_limited() {
     assert_stopped_with("shorten the faults", quorum, &(cut_off + LOST_DISK));
 }
 
+/// Whether the first trial finishes within this limit of timers.
+fn finishes(case: &Case, limit: u64, execution: Execution, threads: usize) -> bool {
+    let mut case = case.clone();
+    case.limits.timers = Some(limit);
+    run_trial(&case, 0, execution, threads, &|_| true).is_ok()
+}
+
 /// The least limit that lets the general execution finish is also the least for the direct one,
 /// whether its threads share locations or, with faults, keys. Every group of keys simulates the
 /// same rebuild, which must count once.
@@ -221,20 +229,18 @@ fn the_limit_of_timers_holds_for_a_trial_on_any_number_of_threads() {
             keys.count = 8
             replicas = ['FRA', 'IAD', 'SIN']
             {system}"});
-        let finishes = |limit: u64, execution: Execution, threads: usize| {
-            let mut case = scenario.cases[0].clone();
-            case.limits.timers = Some(limit);
-            run_trial(&case, 0, execution, threads, &|_| true).is_ok()
-        };
 
+        let case = &scenario.cases[0];
         let limits: Vec<u64> = (0..1 << 14).collect();
-        let least = limits.partition_point(|&limit| !finishes(limit, Execution::General, 1));
+        let least = limits.partition_point(|&limit| !finishes(case, limit, Execution::General, 1));
         assert!((1..limits.len()).contains(&least), "{system}: {least}");
 
         for threads in [1, 2, 4] {
-            let outcomes =
-                [least - 1, least].map(|at| finishes(limits[at], Execution::Direct, threads));
-            assert_eq!(outcomes, [false, true], "{system}: {threads} threads");
+            let below = finishes(case, limits[least - 1], Execution::Direct, threads);
+            assert!(!below, "{system}: {threads} threads");
+
+            let at_least = finishes(case, limits[least], Execution::Direct, threads);
+            assert!(at_least, "{system}: {threads} threads");
         }
     }
 }
@@ -308,30 +314,30 @@ trial 0 was stopped at 0 s of simulated time: closed loops began more than 10000
     );
 }
 
+fn with_arrivals(arrivals: &str) -> String {
+    formatdoc! {"
+        horizon = '5s'
+        trials = 3
+        namespace.a = {{ keys.count = 5, replicas = ['FRA'], replication.single = {{}} }}
+        [client.u]
+        at = 'SIN'
+        namespace = 'a'
+        arrivals.{arrivals}
+    "}
+}
+
 /// With three trials, the rates are those at the probabilities 1/6, 1/2 and 5/6: 1.17, 2 and 8,334
 /// a second, for 5 s. An interval has its work at the low end.
 #[test]
 fn limits_and_checks_see_every_future() {
-    let text = |arrivals: &str| {
-        formatdoc! {"
-            horizon = '5s'
-            trials = 3
-            namespace.a = {{ keys.count = 5, replicas = ['FRA'], replication.single = {{}} }}
-            [client.u]
-            at = 'SIN'
-            namespace = 'a'
-            arrivals.{arrivals}
-        "}
-    };
-
     let folder = Folder::empty()
         .file(
             "rate.toml",
-            text("poisson = { low = '1/s', mid = '2/s', high = '10000/s' }"),
+            with_arrivals("poisson = { low = '1/s', mid = '2/s', high = '10000/s' }"),
         )
         .file(
             "interval.toml",
-            text("every = { low = '1ms', mid = '1s', high = '2s' }"),
+            with_arrivals("every = { low = '1ms', mid = '1s', high = '2s' }"),
         );
 
     for command in ["check rate.toml", "run rate.toml"] {

@@ -531,27 +531,32 @@ fn a_simulation_can_be_nearer_than_the_store() {
     }
 }
 
+/// Validates a table with one row that fits. The arguments continue its header and its row.
+fn validate_fitting_row_with(columns: &str, rows: &str) -> Ran {
+    let fitting = "SIN,read,9000,86.9";
+    Folder::empty()
+        .file("s.toml", SCENARIO)
+        .file(
+            "m.csv",
+            format!("location,operation,count,p50_ms{columns}\n{fitting}{rows}\n"),
+        )
+        .edgelag("validate s.toml m.csv")
+        .run()
+}
+
 /// The latency of reads in Singapore fits in each file. What else was measured must count, too.
 #[test]
 fn nothing_fits_beside_a_value_that_is_not_predicted() {
-    let fitting = "SIN,read,9000,86.9";
-    let validate = |columns: &str, rows: &str| {
-        Folder::empty()
-            .file("s.toml", SCENARIO)
-            .file(
-                "m.csv",
-                format!("location,operation,count,p50_ms{columns}\n{fitting}{rows}\n"),
-            )
-            .edgelag("validate s.toml m.csv")
-            .run()
-    };
-
     // Without caches, the scenario predicts no hits.
-    validate(",hit_ratio", ",0").exits(0);
-    let output = validate(",hit_ratio", ",0.5").exits(1).stdout();
+    validate_fitting_row_with(",hit_ratio", ",0").exits(0);
+    let output = validate_fitting_row_with(",hit_ratio", ",0.5")
+        .exits(1)
+        .stdout();
     assert!(output.contains("not fit: SIN hit ratio."), "{output}");
 
-    let output = validate("", "\nSIN,delete,9000,5000").exits(3).stdout();
+    let output = validate_fitting_row_with("", "\nSIN,delete,9000,5000")
+        .exits(3)
+        .stdout();
     assert!(output.contains("does not predict SIN"), "{output}");
 }
 
@@ -600,37 +605,34 @@ fn a_place_that_names_nothing_gets_a_note() {
     assert!(notes.contains("no place `fra.csv`"), "{notes}");
 }
 
+fn with_margin(millis: f64, margin: f64) -> Estimate {
+    Estimate {
+        value: millis / 1e3,
+        interval: Some(((millis - margin) / 1e3, (millis + margin) / 1e3)),
+        trials: 1,
+        n: 0,
+    }
+}
+
+/// The verdict on a measured latency if 182 ± 5 ms are predicted.
+fn verdict_beside_182_ms(millis: f64, margin: f64) -> Conformity {
+    let measured = Observation {
+        location: "IAD".to_owned(),
+        operation: "write",
+        metric: "latency",
+        stat: "p99".to_owned(),
+        estimate: with_margin(millis, margin),
+    };
+    Validated::new(measured, with_margin(182.0, 5.0)).verdict
+}
+
 /// A difference that chance may explain is no agreement if the intervals are apart.
 #[test]
 fn values_agree_if_they_are_close_or_their_intervals_overlap() {
-    let cases = [
-        (277.0, 42.0, Conformity::Inconclusive),
-        (210.0, 25.0, Conformity::Pass),
-        (277.0, 10.0, Conformity::Fail),
-        (190.0, 1.0, Conformity::Pass),
-    ];
-
-    for (value, half, verdict) in cases {
-        let estimate = |value: f64, half: f64| Estimate {
-            value: value / 1e3,
-            interval: Some(((value - half) / 1e3, (value + half) / 1e3)),
-            trials: 1,
-            n: 0,
-        };
-        let measured = Observation {
-            location: "IAD".to_owned(),
-            operation: "write",
-            metric: "latency",
-            stat: "p99".to_owned(),
-            estimate: estimate(value, half),
-        };
-
-        assert_eq!(
-            Validated::new(measured, estimate(182.0, 5.0)).verdict,
-            verdict,
-            "{value} ± {half}"
-        );
-    }
+    assert_eq!(verdict_beside_182_ms(277.0, 42.0), Conformity::Inconclusive);
+    assert_eq!(verdict_beside_182_ms(210.0, 25.0), Conformity::Pass);
+    assert_eq!(verdict_beside_182_ms(277.0, 10.0), Conformity::Fail);
+    assert_eq!(verdict_beside_182_ms(190.0, 1.0), Conformity::Pass);
 }
 
 /// For 10,000 samples of a log-normal distribution, the textbook formulas give the 95 % intervals:

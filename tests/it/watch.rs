@@ -82,18 +82,20 @@ fn the_table_during_a_run_has_intervals_and_fits() {
     );
 }
 
+/// Writes the results to `out`, and returns the message about the trials.
+fn run_until_precise(folder: &Folder, threads: u32) -> String {
+    let until = r#"stale_rate{op="read"}+-3%"#;
+    let command = format!("run small.toml -o out --force --threads {threads} --until {until}");
+    folder.edgelag(&command).run().exits(0).stderr()
+}
+
 /// Four trials know the stale rate within some percent; the run doubles them until one point is
 /// enough. The number of threads changes nothing, and the message names the trials.
 #[test]
 fn trials_are_added_until_the_precision_is_reached() {
     let folder = Folder::with_small();
-    let run = |threads: u32| {
-        let until = r#"stale_rate{op="read"}+-3%"#;
-        let command = format!("run small.toml -o out --force --threads {threads} --until {until}");
-        let output = folder.edgelag(&command).run().exits(0);
-        (output.stderr(), folder.results("out"))
-    };
-    let (message, results) = run(1);
+    let message = run_until_precise(&folder, 1);
+    let results = folder.results("out");
     let trials: u32 = message
         .split(' ')
         .next()
@@ -105,7 +107,8 @@ fn trials_are_added_until_the_precision_is_reached() {
         "{message}"
     );
     assert!(trials > 4 && trials.is_power_of_two(), "{message}");
-    assert!(run(2) == (message, results));
+    assert_eq!(run_until_precise(&folder, 2), message);
+    assert!(folder.results("out") == results);
 }
 
 /// Each point of a sweep gets as many trials as it needs.
@@ -132,7 +135,8 @@ fn trials_are_added_to_the_points_of_a_sweep() {
     );
 
     let cases = &folder.json("out/run.json")["cases"];
-    let [short, long] = [0, 1].map(|case| cases[case]["trials"].as_u64().unwrap());
+    let short = cases[0]["trials"].as_u64().unwrap();
+    let long = cases[1]["trials"].as_u64().unwrap();
     assert_ne!(short, long);
     assert!(
         short.is_power_of_two() && long.is_power_of_two(),

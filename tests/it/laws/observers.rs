@@ -178,13 +178,13 @@ fn probes_do_not_trigger_read_repair() {
     assert!((rate - 0.151).abs() < 0.015, "{rate}");
 }
 
+fn fingerprints_with_repair(policy: &str) -> Vec<u64> {
+    let trials = trials(&REPAIRED.replace("POLICY", policy));
+    trials.iter().map(|trial| trial.fingerprint).collect()
+}
+
 #[test]
 fn probes_change_no_answer_under_any_kind_of_repair() {
-    let fingerprints = |policy: &str| -> Vec<_> {
-        let trials = trials(&REPAIRED.replace("POLICY", policy));
-        trials.iter().map(|trial| trial.fingerprint).collect()
-    };
-
     for policy in [
         READ_REPAIR,
         "quorum = { r = 2, w = 1, coordinator = 'local', read_repair = 'blocking' }",
@@ -192,7 +192,11 @@ fn probes_change_no_answer_under_any_kind_of_repair() {
          by_reads = true } }",
     ] {
         let unprobed = format!("{policy}\nvisibility.writes = 0");
-        assert_eq!(fingerprints(policy), fingerprints(&unprobed), "{policy}");
+        assert_eq!(
+            fingerprints_with_repair(policy),
+            fingerprints_with_repair(&unprobed),
+            "{policy}"
+        );
     }
 }
 

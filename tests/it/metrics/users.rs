@@ -147,5 +147,6 @@ fn a_lost_disk_loses_committed_writes() {
         for = "1s"
         "#);
     let lost = found.write("lost_writes", "rate");
-    assert_eq!((lost.value, lost.n), (50.0 / 99.0, 2 * 99));
+    assert_eq!(lost.value, 50.0 / 99.0);
+    assert_eq!(lost.n, 2 * 99);
 }

@@ -14,16 +14,14 @@ const EDGES: &str = r#"edges = ["FRA", "SIN"]"#;
 fn locations_and_rates(settings: &[&str]) -> (Vec<String>, Vec<f64>) {
     let settings: Vec<String> = settings.iter().map(|&setting| setting.to_owned()).collect();
     let case = load_with(SMALL, &settings).cases.remove(0);
-    case.populations[0]
-        .streams
-        .iter()
-        .map(|stream| {
-            (
-                case.locations[stream.location].name.clone(),
-                stream.per_second,
-            )
-        })
-        .unzip()
+
+    let mut locations = Vec::new();
+    let mut rates = Vec::new();
+    for stream in &case.populations[0].streams {
+        locations.push(case.locations[stream.location].name.clone());
+        rates.push(stream.per_second);
+    }
+    (locations, rates)
 }
 
 /// A city, the code of a metropolitan area and another airport stand for their locations, wherever
@@ -66,14 +64,15 @@ fn edges_can_be_the_largest_cities() {
     assert_eq!(locations, ["NRT", "DEL", "PVG", "GRU", "MEX"]);
 }
 
+fn errors_with_edges(edges: &str) -> String {
+    let folder = Folder::empty().file("s.toml", SMALL.replace(EDGES, edges));
+    folder.edgelag("check s.toml").run().exits(2).stderr()
+}
+
 #[test]
 fn invalid_cities_are_reported() {
-    let errors = |from: &str, to: &str| {
-        let folder = Folder::empty().file("s.toml", SMALL.replace(from, to));
-        folder.edgelag("check s.toml").run().exits(2).stderr()
-    };
     assert_text(
-        errors(EDGES, "edges = { top = 0 }"),
+        errors_with_edges("edges = { top = 0 }"),
         str![[r#"
 error: `top` is 0; it must be from 1 to 340
  --> s.toml:6:9
@@ -84,7 +83,7 @@ error: `top` is 0; it must be from 1 to 340
 "#]],
     );
     assert_text(
-        errors(EDGES, "edges = { tops = 4 }"),
+        errors_with_edges("edges = { tops = 4 }"),
         str![[r#"
 error: unknown key `tops`
  --> s.toml:6:11
@@ -162,20 +161,24 @@ error: no built-in location matches `atlantis`
 "#]]);
 }
 
+fn explained_at(folder: &Folder, location: &str) -> String {
+    folder
+        .edgelag("why small.toml --format json --location")
+        .arg(location)
+        .run()
+        .exits(0)
+        .stdout()
+}
+
 /// `--location` accepts the same names as a scenario.
 #[test]
 fn explanations_accept_cities() {
     let folder = Folder::with_small();
-    let explained = |location: &str| {
-        folder
-            .edgelag("why small.toml --format json --location")
-            .arg(location)
-            .run()
-            .exits(0)
-            .stdout()
-    };
 
-    assert_eq!(explained("frankfurt"), explained("FRA"));
+    assert_eq!(
+        explained_at(&folder, "frankfurt"),
+        explained_at(&folder, "FRA")
+    );
     folder
         .edgelag("why small.toml --location London")
         .run()
@@ -187,22 +190,23 @@ error: unknown location `London`
 "#]]);
 }
 
+fn history_of_trace(rows: &str) -> String {
+    let poisson = "arrivals.poisson = \"20/s\"\nmix = { read = 0.9, write = 0.1 }";
+    let text = SMALL.replace(poisson, r#"trace.file = "t.csv""#);
+    let folder = Folder::empty()
+        .file("s.toml", text)
+        .file("t.csv", format!("time,location,key\n{rows}"));
+    folder
+        .edgelag("history export s.toml")
+        .run()
+        .exits(0)
+        .stdout()
+}
+
 #[test]
 fn traces_accept_cities() {
-    let traffic = |rows: &str| {
-        let poisson = "arrivals.poisson = \"20/s\"\nmix = { read = 0.9, write = 0.1 }";
-        let text = SMALL.replace(poisson, r#"trace.file = "t.csv""#);
-        let folder = Folder::empty()
-            .file("s.toml", text)
-            .file("t.csv", format!("time,location,key\n{rows}"));
-        folder
-            .edgelag("history export s.toml")
-            .run()
-            .exits(0)
-            .stdout()
-    };
     assert_eq!(
-        traffic("6,Frankfurt,a\n7,singapore,b\n8,fra,a\n"),
-        traffic("6,FRA,a\n7,SIN,b\n8,FRA,a\n")
+        history_of_trace("6,Frankfurt,a\n7,singapore,b\n8,fra,a\n"),
+        history_of_trace("6,FRA,a\n7,SIN,b\n8,FRA,a\n")
     );
 }

@@ -26,6 +26,13 @@ impl Row {
     }
 }
 
+/// The sum over the rows of the total, and that over the rows of single locations.
+#[derive(Default)]
+pub(super) struct Sums {
+    pub(super) total: f64,
+    pub(super) locations: f64,
+}
+
 /// The tables of a run by name.
 pub(crate) struct Tables(BTreeMap<String, Vec<u8>>);
 
@@ -59,11 +66,10 @@ impl Tables {
         assert!(TABLES.iter().any(|table| table.name == name), "{name}");
         let content = self.0.get(name).map_or(&[][..], Vec::as_slice);
 
-        let mut reader = csv::Reader::from_reader(content);
-        let rows = reader
+        csv::Reader::from_reader(content)
             .deserialize()
-            .map(|row| Row(row.expect("it is written as CSV")));
-        rows.collect()
+            .map(|row| Row(row.expect("it is written as CSV")))
+            .collect()
     }
 
     /// The rows with this value in a column.
@@ -73,26 +79,22 @@ impl Tables {
         rows
     }
 
-    /// By key: the sum over the rows of the total, and the sum over the rows of single locations.
-    pub(crate) fn sums<const K: usize>(
+    /// Adds up a number of each row, separately for each text in the column `key`.
+    pub(super) fn sums(
         &self,
         name: &str,
         key: &str,
-        of: impl Fn(&Row) -> [f64; K],
-    ) -> Vec<(String, [f64; K], [f64; K])> {
-        let mut sums: BTreeMap<String, [[f64; K]; 2]> = BTreeMap::new();
+        of: impl Fn(&Row) -> f64,
+    ) -> BTreeMap<String, Sums> {
+        let mut by_key: BTreeMap<String, Sums> = BTreeMap::new();
         for row in self.all(name) {
-            let sum = sums
-                .entry(row.text(key).to_owned())
-                .or_insert([[0.0; K]; 2]);
-            let place = usize::from(row.text("location") != "*");
-            for (sum, value) in sum[place].iter_mut().zip(of(&row)) {
-                *sum += value;
+            let sums = by_key.entry(row.text(key).to_owned()).or_default();
+            if row.text("location") == "*" {
+                sums.total += of(&row);
+            } else {
+                sums.locations += of(&row);
             }
         }
-
-        sums.into_iter()
-            .map(|(key, [all, places])| (key, all, places))
-            .collect()
+        by_key
     }
 }

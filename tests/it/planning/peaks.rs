@@ -102,7 +102,8 @@ fn a_peak_can_start_within_a_burst() {
         factor = 3"});
     let expected = 400.0 * (24.0 + 2.0 * 8.0);
     assert_close(case.operations(), expected);
-    assert_poisson(record_trial(&case, 0).unwrap().1.records.len(), expected);
+    let (_, history) = record_trial(&case, 0).unwrap();
+    assert_poisson(history.records.len(), expected);
 }
 
 /// The horizon cuts the peak halfway up its ramp, where the factor is 3.
@@ -115,15 +116,15 @@ fn the_horizon_cuts_a_peak() {
     assert_close(case.operations(), 100.0 * (55.0 + 2.0 * 5.0));
 }
 
+fn starts_of_reads(peak: &str) -> Vec<Time> {
+    let history = first_history(&case_with(&format!("reads = '20/s'{peak}")));
+    history.records.iter().map(|record| record.begun).collect()
+}
+
 #[test]
 fn a_peak_keeps_the_usual_operations() {
-    let starts = |peak: &str| -> Vec<Time> {
-        let history = first_history(&case_with(&format!("reads = '20/s'{peak}")));
-        history.records.iter().map(|record| record.begun).collect()
-    };
-
-    let with_peak = starts(SALE);
-    for start in starts("") {
+    let with_peak = starts_of_reads(SALE);
+    for start in starts_of_reads("") {
         assert!(with_peak.binary_search(&start).is_ok());
     }
 }

@@ -11,13 +11,17 @@ use crate::snapshot::{Transcript, stored};
 const TOTALS: &str = "reads = '300/s'\nwrites = '100/s'\n";
 const ARRIVALS: &str = "arrivals.poisson = '10/s'\nmix = { read = 0.5, update = 0.5 }\n";
 
-/// Asserts the total rates of reads, writes, updates, deletes and lists.
+/// Asserts the total rate of each kind of operations. Those that are not listed must have none.
 #[track_caller]
-fn assert_rates(case: &Case, expected: [f64; 5]) {
-    for (kind, expected) in OpKind::ALL.into_iter().zip(expected) {
-        let streams = case.populations[0].streams.iter();
-        let rate = streams.map(|stream| stream.per_second * stream.mix.share(kind));
-        assert_close(rate.sum(), expected);
+fn assert_rates(case: &Case, expected: &[(OpKind, f64)]) {
+    for kind in OpKind::ALL {
+        let mut total = 0.0;
+        for stream in &case.populations[0].streams {
+            total += stream.per_second * stream.mix.share(kind);
+        }
+
+        let listed = expected.iter().find(|(other, _)| *other == kind);
+        assert_close(total, listed.map_or(0.0, |&(_, rate)| rate));
     }
 }
 
@@ -27,7 +31,14 @@ fn each_kind_has_its_rate() {
         {FOUR_CITIES}{TOTALS}updates = '60/min'
         deletes = '2/s'
         lists = '3/s'"};
-    assert_rates(&load(&text).cases[0], [300.0, 100.0, 1.0, 2.0, 3.0]);
+    let expected = [
+        (OpKind::Read, 300.0),
+        (OpKind::Write, 100.0),
+        (OpKind::Update, 1.0),
+        (OpKind::Delete, 2.0),
+        (OpKind::List, 3.0),
+    ];
+    assert_rates(&load(&text).cases[0], &expected);
 }
 
 #[test]
@@ -88,14 +99,14 @@ fn overridden(base: &str, keys: &[(&str, &str)]) -> Vec<Case> {
 fn totals_replace_arrivals_and_their_mix() {
     let base = format!("{FOUR_CITIES}{ARRIVALS}");
     for case in overridden(&base, &[("reads", "70/s"), ("writes", "7/s")]) {
-        assert_rates(&case, [70.0, 7.0, 0.0, 0.0, 0.0]);
+        assert_rates(&case, &[(OpKind::Read, 70.0), (OpKind::Write, 7.0)]);
     }
 }
 
 #[test]
 fn a_total_keeps_the_other_totals() {
     for case in overridden(&format!("{FOUR_CITIES}{TOTALS}"), &[("reads", "70/s")]) {
-        assert_rates(&case, [70.0, 100.0, 0.0, 0.0, 0.0]);
+        assert_rates(&case, &[(OpKind::Read, 70.0), (OpKind::Write, 100.0)]);
     }
 }
 
@@ -104,7 +115,7 @@ fn a_total_keeps_the_other_totals() {
 fn arrivals_replace_totals_but_keep_their_shares() {
     let base = format!("{FOUR_CITIES}{TOTALS}");
     for case in overridden(&base, &[("arrivals.poisson", "10/s")]) {
-        assert_rates(&case, [30.0, 10.0, 0.0, 0.0, 0.0]);
+        assert_rates(&case, &[(OpKind::Read, 30.0), (OpKind::Write, 10.0)]);
     }
 }
 
@@ -130,8 +141,9 @@ fn a_total_can_be_uncertain() {
     let reads = "reads = { low = '120/s', mid = '200/s', high = '360/s' }\nwrites = '1/s'";
     let scenario = load(&format!("{FOUR_CITIES}{reads}"));
 
-    let futures = scenario.cases[0].uncertainty.realisations.iter();
+    let futures = &scenario.cases[0].uncertainty.realisations;
     let mut rates: Vec<f64> = futures
+        .iter()
         .map(|case| case.populations[0].reads_per_second())
         .collect();
     rates.sort_by(f64::total_cmp);

@@ -103,53 +103,65 @@ fn exceeded(scenario: &scenario::Scenario) -> Vec<String> {
     texts
 }
 
+fn exceeded_by_expiry(expires: &str) -> Vec<String> {
+    exceeded(&load(&formatdoc! {"
+        extends = 'preset:workers-kv'
+        [client.users]
+        mix = {{ read = 0.99, write = 0.01, update = 0, delete = 0 }}
+        expires = {expires}
+    "}))
+}
+
 /// Workers KV rejects an `expirationTtl` below 60 s
 /// (developers.cloudflare.com/kv/api/write-key-value-pairs).
 #[test]
 fn an_expiry_below_the_minimum_is_warned_of() {
-    let with = |expires: &str| {
-        exceeded(&load(&formatdoc! {"
-            extends = 'preset:workers-kv'
-            [client.users]
-            mix = {{ read = 0.99, write = 0.01, update = 0, delete = 0 }}
-            expires = {expires}
-        "}))
-    };
-
-    assert_eq!(with("'10s'"), ["an expiry of 10s; the minimum is 1m"]);
-    assert_eq!(with("'59s'"), ["an expiry of 59s; the minimum is 1m"]);
-    assert!(with("'60s'").is_empty());
+    assert_eq!(
+        exceeded_by_expiry("'10s'"),
+        ["an expiry of 10s; the minimum is 1m"]
+    );
+    assert_eq!(
+        exceeded_by_expiry("'59s'"),
+        ["an expiry of 59s; the minimum is 1m"]
+    );
+    assert!(exceeded_by_expiry("'60s'").is_empty());
 
     assert_eq!(
-        with("{ uniform = { min = '1s', max = '50s' } }"),
+        exceeded_by_expiry("{ uniform = { min = '1s', max = '50s' } }"),
         ["too short an expiry in 100 % of the writes; the minimum is 1m"]
     );
-    assert!(with("{ uniform = { min = '60s', max = '1h' } }").is_empty());
+    assert!(exceeded_by_expiry("{ uniform = { min = '60s', max = '1h' } }").is_empty());
     // Shorter than 60 s are 1 - exp(-0.1) = 9.5 % with a mean of 10 min, and 0.07 % with one day.
-    assert_eq!(with("{ exponential.mean = '10min' }").len(), 1);
-    assert!(with("{ exponential.mean = '1d' }").is_empty());
+    assert_eq!(
+        exceeded_by_expiry("{ exponential.mean = '10min' }").len(),
+        1
+    );
+    assert!(exceeded_by_expiry("{ exponential.mean = '1d' }").is_empty());
+}
+
+fn exceeded_by_trace(ttl: u32, expires: u32) -> Vec<String> {
+    let text = "extends = 'preset:workers-kv'\nclient.users.trace.file = 'trace.csv'\n";
+    let rows = formatdoc! {"
+        time,key,operation,ttl,expires
+        1,a,write,,3600
+        2,a,read,300,
+        3,a,write,,{expires}
+        4,a,read,{ttl},
+        5,a,read,,
+    "};
+    exceeded(&load_with_file(text, &rows))
 }
 
 /// A single row with a TTL or an expiry that the service would reject is enough.
 #[test]
 fn the_rows_of_a_trace_are_held_against_the_minimums() {
-    let with = |ttl: u32, expires: u32| {
-        let text = "extends = 'preset:workers-kv'\nclient.users.trace.file = 'trace.csv'\n";
-        let rows = formatdoc! {"
-            time,key,operation,ttl,expires
-            1,a,write,,3600
-            2,a,read,300,
-            3,a,write,,{expires}
-            4,a,read,{ttl},
-            5,a,read,,
-        "};
-        exceeded(&load_with_file(text, &rows))
-    };
-
-    assert!(with(30, 60).is_empty());
-    assert_eq!(with(5, 60), ["a TTL of 5s in a trace; the minimum is 30s"]);
+    assert!(exceeded_by_trace(30, 60).is_empty());
     assert_eq!(
-        with(0, 10),
+        exceeded_by_trace(5, 60),
+        ["a TTL of 5s in a trace; the minimum is 30s"]
+    );
+    assert_eq!(
+        exceeded_by_trace(0, 10),
         ["an expiry of 10s in a trace; the minimum is 1m"]
     );
 }

@@ -23,25 +23,26 @@ fn a_durable_object_lives_near_its_user() {
     assert_eq!(found.read("stale_rate", "rate").value, 0.0);
 }
 
+fn share_answered_by_objects(count: u32) -> f64 {
+    let settings = [
+        "trials=2",
+        "warmup=2s",
+        "horizon=7s",
+        "client.users={ at = 'IAD', namespace = 'kv', reads = '4000/s' }",
+        &format!("namespace.kv.keys={{ count = {count}, popularity = 'uniform' }}"),
+    ];
+    let found = show("durable-objects", &settings);
+    found.read("availability", "rate").value
+}
+
 /// Cloudflare, limits: each object serves about 1,000 requests a second, and a namespace can have
 /// any number of objects. Of 40,000 reads, the share that one object answers has a standard
 /// deviation of 0.25 × 0.5 %.
 #[test]
 fn the_limit_of_durable_objects_holds_for_each_object() {
-    let answered = |keys: u32| {
-        let settings = [
-            "trials=2",
-            "warmup=2s",
-            "horizon=7s",
-            "client.users={ at = 'IAD', namespace = 'kv', reads = '4000/s' }",
-            &format!("namespace.kv.keys={{ count = {keys}, popularity = 'uniform' }}"),
-        ];
-        let found = show("durable-objects", &settings);
-        found.read("availability", "rate").value
-    };
-
-    assert!((answered(1) - 0.25).abs() < 0.005, "{}", answered(1));
-    assert_eq!(answered(100), 1.0);
+    let of_one = share_answered_by_objects(1);
+    assert!((of_one - 0.25).abs() < 0.005, "{of_one}");
+    assert_eq!(share_answered_by_objects(100), 1.0);
 }
 
 /// Cloudflare, SQLite in Durable Objects: three of five followers have each acknowledged write.
@@ -51,13 +52,13 @@ fn a_durable_object_loses_no_write_with_its_disk() {
         "namespace.kv.outages=[{ replicas = ['IAD'], at = '20s', for = '5s', disk = 'lost' }]",
         "fault.fire={ what.site-down = { at = 'IAD', disk = 'lost' }, at = '20s', for = '5s' }",
     ] {
-        let settings = ["trials=2", "horizon=40s", fault];
+        let mut settings = vec!["trials=2", "horizon=40s", fault];
         let found = show("durable-objects", &settings);
         assert_eq!(found.write("lost_writes", "rate").value, 0.0, "{fault}");
         assert_eq!(found.read("stale_rate", "rate").value, 0.0, "{fault}");
 
-        let only_copy = ["namespace.kv.replication.single.durable=false"];
-        let found = show("durable-objects", &[&settings[..], &only_copy].concat());
+        settings.push("namespace.kv.replication.single.durable=false");
+        let found = show("durable-objects", &settings);
         assert!(found.write("lost_writes", "rate").value > 0.0, "{fault}");
     }
 }

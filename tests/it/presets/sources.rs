@@ -52,20 +52,22 @@ fn citations(text: &str) -> Vec<String> {
     cited
 }
 
+fn lists_source(preset: &Preset, source: &str) -> bool {
+    preset
+        .text
+        .lines()
+        .take_while(|line| line.starts_with('#'))
+        .map(|line| line.trim_start_matches("# Numbers:"))
+        .any(|line| line.trim_start_matches(['#', ' ']).starts_with(source))
+}
+
 /// In the list, a source begins its line.
 #[test]
 fn each_cited_source_is_listed() {
     let mut unlisted = Vec::new();
     for preset in all_presets() {
-        let is_listed = |source: &str| {
-            let mut head = preset.text.lines().take_while(|line| line.starts_with('#'));
-            head.any(|line| {
-                let line = line.trim_start_matches("# Numbers:");
-                line.trim_start_matches(['#', ' ']).starts_with(source)
-            })
-        };
         for source in citations(preset.text) {
-            if !is_listed(&source) {
+            if !lists_source(preset, &source) {
                 unlisted.push(format!("{}: {source}", preset.name));
             }
         }

@@ -184,21 +184,21 @@ pub(super) fn metrics() -> String {
     page
 }
 
+fn listed(stats: &[Stat]) -> String {
+    stats
+        .iter()
+        .map(|stat| format!("`{stat}`"))
+        .collect::<Vec<_>>()
+        .join(", ")
+}
+
 /// The statistics of a metric, and those at single locations if they differ.
 fn stats(metric: &Metric) -> String {
-    let list = |stats: &[Stat]| {
-        stats
-            .iter()
-            .map(|stat| format!("`{stat}`"))
-            .collect::<Vec<_>>()
-            .join(", ")
-    };
-
     match (metric.stats, metric.at_locations) {
-        (all, at) if all == at => list(all),
-        (all, []) => format!("{}; not by location", list(all)),
-        ([], at) => format!("{}; only by location", list(at)),
-        (all, at) => format!("{}; by location: {}", list(all), list(at)),
+        (all, at) if all == at => listed(all),
+        (all, []) => format!("{}; not by location", listed(all)),
+        ([], at) => format!("{}; only by location", listed(at)),
+        (all, at) => format!("{}; by location: {}", listed(all), listed(at)),
     }
 }
 

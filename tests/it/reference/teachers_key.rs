@@ -57,19 +57,19 @@ fn answer(lesson: &Lesson) -> String {
     }
 }
 
-fn mistakes(prediction: &Prediction) -> String {
-    let item = |answer: &str, reason: &str| {
-        format!("- *{answer}*: {}\n", reason.trim().replace('\n', " "))
-    };
+fn wrong_answer(answer: &str, reason: &str) -> String {
+    format!("- *{answer}*: {}\n", reason.trim().replace('\n', " "))
+}
 
+fn mistakes(prediction: &Prediction) -> String {
     match prediction {
         Prediction::Number { mistakes } => mistakes
             .iter()
-            .map(|mistake| item(&mistake.answer, &mistake.because))
+            .map(|mistake| wrong_answer(&mistake.answer, &mistake.because))
             .collect(),
         Prediction::Choice(options) => options
             .iter()
-            .filter_map(|option| Some(item(&option.text, option.wrong_because.as_ref()?)))
+            .filter_map(|option| Some(wrong_answer(&option.text, option.wrong_because.as_ref()?)))
             .collect(),
     }
 }

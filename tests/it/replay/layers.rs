@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use edgelag_core::base::SourceFile;
+use edgelag_core::case::Case;
 use edgelag_scenario::{self as scenario, Scenario};
 use indoc::{formatdoc, indoc};
 use snapbox::str;
@@ -32,14 +33,23 @@ const NAMESPACE: &str = indoc! {r#"
 const REPLAYED: &str = "trace = { file = \"t.csv\", start = \"0\" }\n";
 
 fn load(text: &str, base: &str) -> Result<Scenario, String> {
-    let files = |name: &str| {
-        Ok(if name == "t.csv" {
-            TRACE.into()
-        } else {
-            base.into()
-        })
+    let files = |name: &str| match name {
+        "t.csv" => Ok(TRACE.into()),
+        _ => Ok(base.into()),
     };
     scenario::load("case", text.as_bytes(), &[], &files).map_err(|failure| failure.to_string())
+}
+
+fn with_trace() -> String {
+    formatdoc! {r#"
+        {NAMESPACE}[client.users]
+        at = ["FRA", "SIN"]
+        namespace = "kv"
+        {REPLAYED}"#}
+}
+
+fn has_trace(case: &Case) -> bool {
+    case.populations[0].trace.is_some()
 }
 
 /// The extending file determines how operations begin: a trace replaces arrivals, mix and day, and
@@ -47,25 +57,19 @@ fn load(text: &str, base: &str) -> Result<Scenario, String> {
 #[test]
 fn a_trace_replaces_inherited_arrivals() {
     let base = format!("{NAMESPACE}{ARRIVALS}");
-    let replays = |scenario: Scenario| scenario.cases[0].populations[0].trace.is_some();
     let over = format!("extends = \"base.toml\"\nclient.users.{REPLAYED}");
-    assert!(load(&over, &base).is_ok_and(replays));
+    assert!(has_trace(&load(&over, &base).unwrap().cases[0]));
 
-    let variant = format!("{base}[variant.as-it-is]\n[variant.recorded.client.users]\n{REPLAYED}");
+    let variant = formatdoc! {"
+        {base}[variant.as-it-is]
+        [variant.recorded.client.users]
+        {REPLAYED}"};
     let variants = load(&variant, "").expect("it is right").cases;
-    assert!(
-        variants
-            .iter()
-            .any(|case| case.populations[0].trace.is_some())
-    );
+    assert!(variants.iter().any(has_trace));
 
-    let base = formatdoc! {r#"
-        {NAMESPACE}[client.users]
-        at = ["FRA", "SIN"]
-        namespace = "kv"
-        {REPLAYED}"#};
+    let base = with_trace();
     let over = "extends = \"base.toml\"\nclient.users.arrivals.poisson = \"7/s\"\n";
-    assert!(load(over, &base).is_ok_and(|scenario| !replays(scenario)));
+    assert!(!has_trace(&load(over, &base).unwrap().cases[0]));
 
     let both = formatdoc! {r#"
         extends = "base.toml"
@@ -156,11 +160,7 @@ error: cannot read t.csv: No such file or directory (os error 2)
 /// here the horizon.
 #[test]
 fn a_sweep_reads_its_trace_once() {
-    let text = formatdoc! {r#"
-        {NAMESPACE}[client.users]
-        at = ["FRA", "SIN"]
-        namespace = "kv"
-        {REPLAYED}"#};
+    let text = with_trace();
     let opened = Arc::new(AtomicUsize::new(0));
     let files = |_: &str| {
         let opened = opened.clone();

@@ -80,6 +80,14 @@ fn entries_expire_by_the_ttl_of_their_row() {
     }
 }
 
+/// All counts of the first trial, which must have stale reads.
+fn observed(text: &str, trace: &str) -> String {
+    let scenario = load_with_file(text, trace);
+    let (observations, history) = record_trial(&scenario.cases[0], 0).expect("nothing waits");
+    assert!(super::stale_reads(&history) > 100);
+    serde_json::to_string(&observations).expect("JSON")
+}
+
 /// If all rows have the TTL of the cache tiers, only the fingerprint of the trace changes.
 #[test]
 fn rows_with_the_ttl_of_the_namespace_change_nothing() {
@@ -97,16 +105,9 @@ fn rows_with_the_ttl_of_the_namespace_change_nothing() {
         without += &format!("{at},k{key},{op}\n");
     }
 
-    let observed = |trace: &str| {
-        let (observations, history) =
-            record_trial(&load_with_file(&text, trace).cases[0], 0).expect("nothing waits");
-        assert!(super::stale_reads(&history) > 100);
-        serde_json::to_string(&observations).expect("JSON")
-    };
-
-    assert_eq!(observed(&with), observed(&without));
+    assert_eq!(observed(&text, &with), observed(&text, &without));
     let shorter = with.replace(",7\n", ",3\n");
-    assert_ne!(observed(&shorter), observed(&without));
+    assert_ne!(observed(&text, &shorter), observed(&text, &without));
 }
 
 const NEGATIVE_TTL: &str = indoc! {"

@@ -266,19 +266,13 @@ fn a_forged_manifest_puts_no_markup_into_the_page() {
 #[test]
 fn the_page_allows_no_external_content() {
     let page = small().text("out/report.html");
-    let hash = |text: &str| {
-        format!(
-            "'sha256-{}'",
-            BASE64_STANDARD.encode(Sha256::digest(text.as_bytes()))
-        )
-    };
     let [style] = between(&page, "<style>", "</style>")[..] else {
         panic!("there is one style")
     };
+    let hash = BASE64_STANDARD.encode(Sha256::digest(style.as_bytes()));
     let policy = format!(
-        "default-src 'none'; style-src {}; img-src data:; base-uri 'none'; \
-         form-action 'none'",
-        hash(style)
+        "default-src 'none'; style-src 'sha256-{hash}'; img-src data:; base-uri 'none'; \
+         form-action 'none'"
     );
     let [written] = between(&page, r#"Content-Security-Policy" content=""#, "\"")[..] else {
         panic!("there is one policy")

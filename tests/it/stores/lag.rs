@@ -307,28 +307,29 @@ fn a_catch_up_does_not_skip_the_replay_lag() {
     agrees_within(0.03, "stale", stale, written, 0.0);
 }
 
+/// Also asserts that no read is stale.
+fn reads_ahead_with_cut_off_leader(warmup: &str, horizon: &str) -> f64 {
+    let policy = "consensus = { leader = 'a', reads = 'local', uncommitted_reads = true }";
+    let text = scenario()
+        .times(warmup, horizon)
+        .keys("count = 20")
+        .replicas("a b c", policy)
+        .with("timeout = '100ms'")
+        .writers("a", "100/s")
+        .readers("a b", "100/s")
+        .table("fault.cut", "what.cut-off.at = 'a', at = '2s', for = '1h'");
+    let found = run(&text.text());
+    assert!(stale_reads(&found) <= 0.0);
+    found.read("ahead_rate", "rate").value
+}
+
 /// The leader `a` is cut off at 2 s with the only writers. It serves their writes, which never
 /// commit, until another leader is elected by 4.1 s. Afterwards no member returns one of them.
 #[test]
 fn writes_that_never_commit_are_rolled_back() {
-    let policy = "consensus = { leader = 'a', reads = 'local', uncommitted_reads = true }";
-    let reads_ahead = |warmup: &str, horizon: &str| {
-        let text = scenario()
-            .times(warmup, horizon)
-            .keys("count = 20")
-            .replicas("a b c", policy)
-            .with("timeout = '100ms'")
-            .writers("a", "100/s")
-            .readers("a b", "100/s")
-            .table("fault.cut", "what.cut-off.at = 'a', at = '2s', for = '1h'");
-        let found = run(&text.text());
-        assert!(stale_reads(&found) <= 0.0);
-        found.read("ahead_rate", "rate").value
-    };
-
     // Half of the reads are at `a`, where more than 1 − e⁻²·⁵ of the keys have been written.
-    assert!(reads_ahead("2500ms", "3s") > 0.4);
-    assert!(reads_ahead("5s", "8s") <= 0.0);
+    assert!(reads_ahead_with_cut_off_leader("2500ms", "3s") > 0.4);
+    assert!(reads_ahead_with_cut_off_leader("5s", "8s") <= 0.0);
 }
 
 #[test]
@@ -413,14 +414,7 @@ fn lags_move_with_their_replicas() {
 #[test]
 fn few_percentiles_warn_of_what_they_decide() {
     let few = "{ p50 = '12ms', p99 = '800ms' }";
-    let warnings = |text: ScenarioText| {
-        let warnings = load(&text.text()).warnings();
-        warnings
-            .iter()
-            .map(ToString::to_string)
-            .collect::<Vec<_>>()
-            .join("\n")
-    };
+    let warnings = |text: ScenarioText| load(&text.text()).warnings().join("\n");
 
     let policy = format!("primary-backup = {{ primary = 'a', lag = {few} }}");
     let of_lag = warnings(regular_writes(&policy, "b"));

@@ -1,6 +1,6 @@
 //! One copy of each key, at the replica near its users (`single.per_key`).
 
-use indoc::formatdoc;
+use indoc::{formatdoc, indoc};
 
 use crate::lab::{self, TRIALS, agrees_within};
 
@@ -36,9 +36,9 @@ fn users(settings: &str) -> String {
 #[test]
 fn a_key_lives_at_its_home() {
     for at_home in [0.0, 0.8] {
-        let clients = users(&format!(
-            "keys.at_home = {at_home:?}\nmix = {{ read = 0.5, write = 0.5 }}"
-        ));
+        let clients = users(&formatdoc! {"
+            keys.at_home = {at_home:?}
+            mix = {{ read = 0.5, write = 0.5 }}"});
         let found = lab::run(&two_places(&clients, ""));
 
         let expected = (1.0 - at_home) / 2.0 * 0.1;
@@ -83,7 +83,9 @@ fn the_owner_of_each_key_loses_no_update() {
 #[test]
 fn an_outage_fails_only_the_keys_of_its_replica() {
     let clients = users("keys.at_home = 0.5\nmix = { read = 1 }");
-    let outage = "outages = [{ replicas = ['b'], at = '1s', for = '1h' }]\ntimeout = '200ms'";
+    let outage = indoc! {"
+        outages = [{ replicas = ['b'], at = '1s', for = '1h' }]
+        timeout = '200ms'"};
     let found = lab::run(&two_places(&clients, outage));
 
     agrees_within(

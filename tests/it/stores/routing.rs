@@ -257,38 +257,38 @@ fn follower_reads_wait() {
     agrees_within(0.01, "wait", found.read("read_wait", "mean"), 0.9, 0.002);
 }
 
+#[track_caller]
+fn assert_primary_after_write_is_refused(replication: &str, clients: &str, reason: &str) {
+    let text = application(ORDERS[0], replication).replace(
+        "mix = { write = 0.1, read = 0.9 }",
+        &format!("{clients}\nprimary_after_write = '2s'"),
+    );
+    let error = lab::try_load(&text, "").unwrap_err();
+    let expected = format!("`primary_after_write` {reason}");
+    assert!(error.contains(&expected), "{error}");
+}
+
 #[test]
 fn the_primary_after_a_write_needs_users_who_write_and_a_primary() {
-    let refusal = |replication: &str, clients: &str| {
-        let text = application(ORDERS[0], replication).replace(
-            "mix = { write = 0.1, read = 0.9 }",
-            &format!("{clients}\nprimary_after_write = '2s'"),
-        );
-        lab::try_load(&text, "").err().unwrap_or_default()
-    };
     let writers = "mix.write = 1\nsessions.users = 1";
     let past = "consensus = { leader = 'primary', reads.past = '5s' }";
 
-    for (message, expected) in [
-        (
-            refusal(&backups("nearest"), "mix.write = 1"),
-            "needs `sessions`, but these clients have none",
-        ),
-        (
-            refusal(&backups("nearest"), "sessions.users = 1"),
-            "has no effect: these clients have no writes",
-        ),
-        (
-            refusal("multi-primary = {}", writers),
-            "needs a policy with a primary or a leader",
-        ),
-        (refusal(past, writers), "does not help with `reads.past`"),
-    ] {
-        assert!(
-            message.contains(&format!("`primary_after_write` {expected}")),
-            "{message}"
-        );
-    }
+    assert_primary_after_write_is_refused(
+        &backups("nearest"),
+        "mix.write = 1",
+        "needs `sessions`, but these clients have none",
+    );
+    assert_primary_after_write_is_refused(
+        &backups("nearest"),
+        "sessions.users = 1",
+        "has no effect: these clients have no writes",
+    );
+    assert_primary_after_write_is_refused(
+        "multi-primary = {}",
+        writers,
+        "needs a policy with a primary or a leader",
+    );
+    assert_primary_after_write_is_refused(past, writers, "does not help with `reads.past`");
 }
 
 /// The same scenario with its replicas in the opposite order; `None` if the order has a meaning:

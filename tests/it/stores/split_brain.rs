@@ -61,7 +61,10 @@ fn split(seconds: u32) -> String {
 #[test]
 fn a_token_holds_on_the_old_side() {
     let users = client("users", "'b'", "write = 0.5, read = 0.5")
-        + "sessions = { users = 10, read_back.after = '10ms' }\ntoken.when_behind = 'wait'\n";
+        + indoc! {"
+            sessions = { users = 10, read_back.after = '10ms' }
+            token.when_behind = 'wait'
+        "};
 
     for other_side in [String::new(), client("others", "'c'", "write = 1")] {
         let rest = format!("{users}{other_side}{}", split(1000));
@@ -79,10 +82,9 @@ fn a_token_holds_on_the_old_side() {
 fn no_token_waits_for_a_lost_write() {
     for covers in ["log", "key"] {
         let rest = client("users", "'b'", "write = 0.02, read = 0.98")
-            + &format!(
-                "sessions.users = 1\ntoken = {{ when_behind = 'wait', covers = '{covers}' }}\n"
-            )
-            + indoc! {"
+            + &formatdoc! {"
+                sessions.users = 1
+                token = {{ when_behind = 'wait', covers = '{covers}' }}
                 [fault.down]
                 what.site-down.at = ['a']
                 at = '30s'
@@ -135,8 +137,9 @@ fn throttled_writers_do_not_wait_for_the_former_primary() {
 fn lost_writes_outrank_nothing() {
     let rest = client("users", "['a', 'c']", "write = 1")
         + &split(60)
-        + "[namespace.db.conflicts]\nclock = { skew.normal = '1ms' }\n"
         + indoc! {"
+            [namespace.db.conflicts]
+            clock = { skew.normal = '1ms' }
             [fault.clock]
             what.clock = { at = ['a'], ahead = '5s' }
             at = '0s'

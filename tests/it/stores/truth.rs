@@ -36,23 +36,32 @@ fn assert_says(text: &str, words: &str) {
 /// The tested remedy whose name begins with these words.
 #[track_caller]
 fn remedy<'a>(answer: &'a Value, name: &str) -> &'a Value {
-    let mut tested = answer["remedies"]["tested"].as_array().unwrap().iter();
-    let found = tested.find(|one| one["remedy"].as_str().unwrap().starts_with(name));
+    let tested = answer["remedies"]["tested"].as_array().unwrap();
+    let found = tested
+        .iter()
+        .find(|one| one["remedy"].as_str().unwrap().starts_with(name));
     found.unwrap_or_else(|| panic!("no `{name}` in {}", answer["remedies"]))
 }
 
 /// The part of a figure that remains with a remedy.
 #[track_caller]
 fn remaining(remedy: &Value, figure: &str) -> f64 {
-    let asked = remedy["asked"].as_array().unwrap().iter();
-    let mut changes = asked.chain([&remedy["stale"]]);
-    let change = changes.find(|change| change["figure"] == figure);
-    let change = change.unwrap_or_else(|| panic!("no `{figure}` in {remedy}"));
+    let asked = remedy["asked"].as_array().unwrap();
+    let change = asked
+        .iter()
+        .chain([&remedy["stale"]])
+        .find(|change| change["figure"] == figure)
+        .unwrap_or_else(|| panic!("no `{figure}` in {remedy}"));
     change["after"]["value"].as_f64().unwrap() / change["before"]["value"].as_f64().unwrap()
 }
 
 fn verdict(answer: &Value) -> &str {
     answer["remedies"]["verdict"].as_str().unwrap()
+}
+
+fn stale_reads(tally: &NamespaceTally) -> u64 {
+    let (_, stale) = count_stale(tally);
+    stale
 }
 
 fn with_cause(tally: &NamespaceTally, cause: Cause) -> u64 {
@@ -104,7 +113,7 @@ fn writes_that_a_wrong_clock_discards_are_lost_and_missed() {
             agrees_within(0.08, what, share, expected, 0.001);
         }
         let mut others =
-            found.each(|tally| count_stale(tally).1 - with_cause(tally, Cause::WrongClock));
+            found.each(|tally| stale_reads(tally) - with_cause(tally, Cause::WrongClock));
         assert!(others.all(|count| count == 0));
     }
 }
@@ -128,17 +137,22 @@ fn concurrent_writes_of_which_one_wins_are_no_loss() {
     let tally = &trial(&text).namespaces[0];
 
     assert!(tally.commits > 1_500);
-    assert_eq!((tally.lost_writes, count_stale(tally).1), (0, 0));
+    assert_eq!(tally.lost_writes, 0);
+    assert_eq!(stale_reads(tally), 0);
 }
 
 /// The writes of an exported history that began after one with a later time stamp had committed.
 fn outranked(writes: &[&Row]) -> Vec<Row> {
-    let is_outranked = |write: &Row| {
-        let mut earlier = writes.iter().filter(|other| other.end < Some(write.start));
-        earlier.any(|other| other.version > write.version)
-    };
-    let all = writes.iter().filter(|write| is_outranked(write));
-    all.map(|&write| write.clone()).collect()
+    let mut found = Vec::new();
+    for &write in writes {
+        let is_outranked = writes
+            .iter()
+            .any(|other| other.end < Some(write.start) && other.version > write.version);
+        if is_outranked {
+            found.push(write.clone());
+        }
+    }
+    found
 }
 
 /// Counts in the exported history, by the definitions. A read is surely stale if a write began
@@ -238,8 +252,8 @@ fn reads_of_the_past_are_a_cause_of_their_own() {
 
     for (age, rtt) in [("10s", "10ms"), ("500ms", "400ms")] {
         let tally = &trial(&reads_of_the_past(age, rtt)).namespaces[0];
-        assert!(count_stale(tally).1 > 0);
-        assert_eq!(with_cause(tally, Cause::PastRead), count_stale(tally).1);
+        assert!(stale_reads(tally) > 0);
+        assert_eq!(with_cause(tally, Cause::PastRead), stale_reads(tally));
     }
 }
 
@@ -473,12 +487,8 @@ fn a_write_that_is_received_but_not_applied() {
     assert_says(&story, "The replica in s received version");
     assert_says(&story, "but applied it only at");
     assert_says(&story, "Reads go to a random backup.");
-    assert!(
-        remaining(
-            remedy(&answer, "wait until all replicas have applied"),
-            "stale"
-        ) == 0.0
-    );
+    let waiting = remedy(&answer, "wait until all replicas have applied");
+    assert!(remaining(waiting, "stale") == 0.0);
 }
 
 /// The primary p is cut off from 20 to 60 s, and replaced after 10 s. It loses all that it accepts

@@ -30,13 +30,10 @@ fn damaged_trials_are_run_again() {
     let expected = undisturbed(FOUR);
     let whole = killed();
     let bytes = whole.bytes(JOURNAL);
-    let second = bytes
-        .windows(8)
-        .enumerate()
-        .filter(|(_, window)| window == b"edgelag1")
+    let second = (0..bytes.len())
+        .filter(|&at| bytes[at..].starts_with(b"edgelag1"))
         .nth(1)
-        .unwrap()
-        .0;
+        .expect("the journal has a second record");
 
     let cut = bytes[..bytes.len() - 7].to_vec();
     let changed = |at: usize| {

@@ -181,6 +181,15 @@ fn invalid_numbers_of_shards_are_refused() {
     messages.assert_eq(stored("sweep/shards/invalid_numbers_of_shards_are_refused"));
 }
 
+fn latencies_of_one_point(folder: &Folder, name: &str) -> Vec<String> {
+    folder
+        .text(name)
+        .lines()
+        .filter(|line| line.starts_with("s,w=1 poisson=20/s,") && line.contains(",latency,"))
+        .map(str::to_owned)
+        .collect()
+}
+
 /// Shards 4 to 6 of 12 are the three trials of the second point. Its rows must be those of the
 /// whole sweep, and must not get the values of the first point.
 #[test]
@@ -206,18 +215,11 @@ warning: the results are partial: 3 of 12 trials
 
 "#]]);
 
-    let rows = |name: &str| {
-        let is_wanted =
-            |line: &&str| line.starts_with("s,w=1 poisson=20/s,") && line.contains(",latency,");
-        folder
-            .text(name)
-            .lines()
-            .filter(is_wanted)
-            .map(str::to_owned)
-            .collect::<Vec<_>>()
-    };
-    assert!(!rows("whole/summary.csv").is_empty());
-    assert_eq!(rows("results/s/summary.csv"), rows("whole/summary.csv"));
+    assert!(!latencies_of_one_point(&folder, "whole/summary.csv").is_empty());
+    assert_eq!(
+        latencies_of_one_point(&folder, "results/s/summary.csv"),
+        latencies_of_one_point(&folder, "whole/summary.csv")
+    );
 }
 
 /// The variables and their first values are from the manuals of the schedulers: Kubernetes and AWS
@@ -286,33 +288,35 @@ For more information, try '--help'.
 "#]]);
 }
 
-/// One of two shards has half of the twelve trials.
-#[test]
-fn each_format_says_that_results_are_partial() {
-    let folder = Folder::empty().file("s.toml", FOUR);
-    folder.edgelag("run s.toml --shard 1/2").run().exits(0);
-    let merged = |format: &str| {
-        let ran = folder
-            .edgelag(&format!("report results/s-shards --format {format}"))
-            .run();
-        ran.exits(5)
-            .stderr_eq(str![[r#"
+/// Merges the results while the second of two shards is missing.
+fn report_of_half(folder: &Folder, format: &str) -> String {
+    let ran = folder
+        .edgelag(&format!("report results/s-shards --format {format}"))
+        .run();
+    ran.exits(5)
+        .stderr_eq(str![[r#"
 warning: the results are partial: 6 of 12 trials
   = note: 1 shard missing or incomplete: 2 of 2
   = help: run these shards again with --shard I/2, or in a job array with --shard auto/2
   = help: or add their folders to the command
 
 "#]])
-            .stdout()
-    };
+        .stdout()
+}
+
+/// One of two shards has half of the twelve trials.
+#[test]
+fn each_format_says_that_results_are_partial() {
+    let folder = Folder::empty().file("s.toml", FOUR);
+    folder.edgelag("run s.toml --shard 1/2").run().exits(0);
 
     let notice = "Partial results: only 6 of 12 trials have finished";
-    assert!(merged("human").starts_with(notice));
-    assert!(merged("markdown").contains(&format!("\n\n- {notice}")));
+    assert!(report_of_half(&folder, "human").starts_with(notice));
+    assert!(report_of_half(&folder, "markdown").contains(&format!("\n\n- {notice}")));
 
-    let json: serde_json::Value = serde_json::from_str(&merged("json")).unwrap();
+    let json: serde_json::Value = serde_json::from_str(&report_of_half(&folder, "json")).unwrap();
     assert!(json["partial"] == true && json["verdict"][0] == format!("{notice}."));
-    let junit = merged("junit");
+    let junit = report_of_half(&folder, "junit");
     assert!(
         junit.contains(r#"errors="1""#) && junit.contains(&format!("message=\"{notice}")),
         "{junit}"

@@ -96,31 +96,32 @@ fn every_command_fits_80_columns() {
     }
 }
 
+fn widest_line(folder: &Folder, args: &str, columns: Option<&str>) -> usize {
+    let mut command = folder.edgelag(args);
+    if let Some(columns) = columns {
+        command = command.env("COLUMNS", columns);
+    }
+    command
+        .run()
+        .exits(0)
+        .stdout()
+        .lines()
+        .map(width)
+        .max()
+        .unwrap()
+}
+
 /// Tables use the width of the terminal. Without one, lists keep whole lines, which other programs
 /// can search.
 #[test]
 fn other_widths_are_used() {
     let folder = Folder::with_small();
-    let widest = |args: &str, columns: Option<&str>| {
-        let mut command = folder.edgelag(args);
-        if let Some(columns) = columns {
-            command = command.env("COLUMNS", columns);
-        }
-        command
-            .run()
-            .exits(0)
-            .stdout()
-            .lines()
-            .map(width)
-            .max()
-            .unwrap()
-    };
 
-    assert!(widest("list metrics", None) > 120);
-    assert!((100..=120).contains(&widest("list metrics", Some("120"))));
-    assert!(widest("list metrics", Some("60")) <= 60);
-    assert!(widest("run small.toml -v", None) <= 80);
-    assert!(widest("run small.toml -v", Some("50")) <= 50);
+    assert!(widest_line(&folder, "list metrics", None) > 120);
+    assert!((100..=120).contains(&widest_line(&folder, "list metrics", Some("120"))));
+    assert!(widest_line(&folder, "list metrics", Some("60")) <= 60);
+    assert!(widest_line(&folder, "run small.toml -v", None) <= 80);
+    assert!(widest_line(&folder, "run small.toml -v", Some("50")) <= 50);
 }
 
 /// A title that changes its own direction and hides a letter. The loader refuses control
