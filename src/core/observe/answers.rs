@@ -69,9 +69,16 @@ impl SiblingTally {
 
 impl Merge for SiblingTally {
     fn merge(&mut self, other: &SiblingTally) {
-        self.reads += other.reads;
-        self.several += other.several;
-        self.returned += other.returned;
-        self.most = self.most.max(other.most);
+        let SiblingTally {
+            reads,
+            several,
+            returned,
+            most,
+        } = other;
+
+        self.reads += reads;
+        self.several += several;
+        self.returned += returned;
+        self.most = self.most.max(*most);
     }
 }

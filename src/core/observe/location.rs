@@ -195,28 +195,57 @@ impl LocationTally {
     /// Adds the counts of another tally, but not its latencies and its stale times. This builds the
     /// totals over all locations, which record those two separately.
     pub fn add_counts(&mut self, other: &LocationTally) {
-        for (op, other) in self.ops.iter_mut().zip(&other.ops) {
-            op.judged.merge(&other.judged);
-            op.retries += other.retries;
-            op.hedges += other.hedges;
-            op.failed.merge(&other.failed);
+        // Without `..`, a new count does not compile until it is added here.
+        let LocationTally {
+            ops,
+            first,
+            later_edge,
+            upper,
+            updates,
+            lists,
+            origin_requests,
+            origin_bytes,
+            routing,
+            sessions,
+            causes,
+            by_missed_versions,
+            overdue,
+            by_age,
+            probes,
+            timeline,
+            stale_times: _,
+        } = other;
+
+        for (op, other) in self.ops.iter_mut().zip(ops) {
+            let OpTally {
+                judged,
+                retries,
+                hedges,
+                failed,
+                latency: _,
+                immediate: _,
+            } = other;
+            op.judged.merge(judged);
+            op.retries += retries;
+            op.hedges += hedges;
+            op.failed.merge(failed);
         }
 
-        self.later_edge.merge(&other.later_edge);
-        self.first.merge(&other.first);
-        self.upper.merge(&other.upper);
-        self.updates.merge(&other.updates);
-        self.lists.merge(&other.lists);
-        self.origin_requests += other.origin_requests;
-        self.origin_bytes += other.origin_bytes;
-        self.routing.merge(&other.routing);
-        self.sessions.merge(&other.sessions);
-        self.causes.merge(&other.causes);
-        self.by_missed_versions.merge(&other.by_missed_versions);
-        self.overdue.merge(&other.overdue);
-        self.by_age.merge(&other.by_age);
-        self.probes.merge(&other.probes);
-        self.timeline.merge(&other.timeline);
+        self.later_edge.merge(later_edge);
+        self.first.merge(first);
+        self.upper.merge(upper);
+        self.updates.merge(updates);
+        self.lists.merge(lists);
+        self.origin_requests += origin_requests;
+        self.origin_bytes += origin_bytes;
+        self.routing.merge(routing);
+        self.sessions.merge(sessions);
+        self.causes.merge(causes);
+        self.by_missed_versions.merge(by_missed_versions);
+        self.overdue.merge(overdue);
+        self.by_age.merge(by_age);
+        self.probes.merge(probes);
+        self.timeline.merge(timeline);
     }
 
     /// Whether the dimensions are valid for latencies of this resolution.
@@ -322,12 +351,21 @@ pub struct VerdictTally {
 
 impl Merge for VerdictTally {
     fn merge(&mut self, other: &VerdictTally) {
-        self.reads += other.reads;
-        self.stale += other.stale;
-        self.ahead += other.ahead;
-        self.behind += other.behind;
-        self.overdue += other.overdue;
-        self.max_overdue = self.max_overdue.max(other.max_overdue);
+        let VerdictTally {
+            reads,
+            stale,
+            ahead,
+            behind,
+            overdue,
+            max_overdue,
+        } = other;
+
+        self.reads += reads;
+        self.stale += stale;
+        self.ahead += ahead;
+        self.behind += behind;
+        self.overdue += overdue;
+        self.max_overdue = self.max_overdue.max(*max_overdue);
     }
 }
 

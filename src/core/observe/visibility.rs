@@ -99,10 +99,16 @@ impl StaleTimes {
 
 impl Merge for StaleTimes {
     fn merge(&mut self, other: &StaleTimes) {
-        self.sample.ended.merge(&other.sample.ended);
-        self.sample.censored.merge(&other.sample.censored);
-        self.oldest_at_horizon = self.oldest_at_horizon.max(other.oldest_at_horizon);
-        self.projected = self.projected.max(other.projected);
+        let StaleTimes {
+            sample,
+            oldest_at_horizon,
+            projected,
+        } = other;
+
+        self.sample.ended.merge(&sample.ended);
+        self.sample.censored.merge(&sample.censored);
+        self.oldest_at_horizon = self.oldest_at_horizon.max(*oldest_at_horizon);
+        self.projected = self.projected.max(*projected);
     }
 }
 

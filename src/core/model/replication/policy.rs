@@ -422,7 +422,9 @@ impl Policy {
             Policy::MultiPrimary(policy) => policy.typical_lag(max),
             Policy::Consensus(policy) => policy.lags().typical(max),
             Policy::Gossip(gossip) => gossip.typical_lag(replica_count),
-            _ => Span::ZERO,
+            Policy::Quorum(_) | Policy::Single(_) | Policy::Stores(_) | Policy::Custom(_) => {
+                Span::ZERO
+            }
         }
     }
 
@@ -447,7 +449,9 @@ impl Policy {
             Policy::MultiPrimary(policy) => policy.longest_lag(longest),
             Policy::Consensus(policy) => policy.lags().longest(longest),
             Policy::Single(_) => Span::ZERO,
-            _ => Span::MAX,
+            Policy::Quorum(_) | Policy::Gossip(_) | Policy::Stores(_) | Policy::Custom(_) => {
+                Span::MAX
+            }
         }
     }
 
