@@ -157,6 +157,23 @@ fn a_guarantee_that_nobody_tests_is_not_said_to_hold() {
     assert!(verdict(&answer)[2].contains("untested"), "{answer:#?}");
 }
 
+/// The greatest p99 of reads in the first table, in milliseconds.
+fn slowest_reads(answer: &Answer) -> f64 {
+    let table = &answer.tables[0];
+    let p99 = table
+        .columns
+        .iter()
+        .position(|column| column.heading == "read p99")
+        .unwrap();
+
+    let mut slowest: f64 = 0.0;
+    for row in &table.rows {
+        let text = row.cells[p99].text.trim_start_matches('~');
+        slowest = slowest.max(number_after(text, ""));
+    }
+    slowest
+}
+
 /// Reads from Tokyo cross an ocean only with Cassandra. In the same regions they do with neither.
 #[test]
 fn systems_in_different_regions_are_said_to_be_so() {
@@ -168,15 +185,6 @@ fn systems_in_different_regions_are_said_to_be_so() {
         .find(|fact| fact.label == "Store")
         .unwrap();
     assert!(store.text.starts_with("the regions differ"), "{store:?}");
-
-    let slowest_reads = |answer: &Answer| {
-        let table = &answer.tables[0];
-        let mut headings = table.columns.iter().map(|column| &column.heading);
-        let p99 = headings.position(|heading| heading == "read p99").unwrap();
-        let values = table.rows.iter().map(|row| &row.cells[p99].text);
-        let milliseconds = values.map(|text| number_after(text.trim_start_matches('~'), ""));
-        milliseconds.fold(0.0, f64::max)
-    };
     assert!(slowest_reads(&answer) > 100.0, "{answer:#?}");
 
     let answer = answer_to(scenario, "--regions IAD,FRA,NRT", 0);
@@ -222,9 +230,9 @@ fn the_closest_placement_is_judged_by_its_worst_city() {
         number_after(&lines[1], " with read p99 ") > 170.0,
         "{lines:#?}"
     );
+    assert!(lines[1].starts_with("Closest: Paris"), "{lines:#?}");
     assert!(
-        lines[1].starts_with("Closest: Paris")
-            && lines[1].contains(" ms in the worst city, Sydney"),
+        lines[1].contains(" ms in the worst city, Sydney"),
         "{lines:#?}"
     );
 }

@@ -193,51 +193,62 @@ fn without_rows(table: &str, texts: &[&str]) -> String {
         .collect()
 }
 
-/// Settings without effect on the rate do not change any byte of the results: a day without a
-/// night, and equal weights with twice the rate for two locations. A flash crowd with factor 1 adds
-/// the rows that each incident has, and nothing else.
-#[test]
-fn settings_without_effect_on_rates_do_not_change_results() {
-    let files = |clients: &str| {
-        let text = three(&format!("{clients}\nmix = {{ read = 0.9, write = 0.1 }}"))
-            .replace("48h", "1000s");
-        let text = text.replace(r#"["FRA", "SIN", "SJC"]"#, r#"["FRA", "SIN"]"#);
+/// The CSV files of a run that depend on arrivals.
+#[derive(PartialEq)]
+struct Tables {
+    summary: String,
+    timeline: String,
+    latency: String,
+}
+
+impl Tables {
+    /// Runs clients in two locations with this Poisson rate and a further setting.
+    fn of(rate: &str, setting: &str) -> Tables {
+        let clients = formatdoc! {r#"
+            arrivals.poisson = "{rate}"
+            {setting}
+            mix = {{ read = 0.9, write = 0.1 }}"#};
+        let text = three(&clients)
+            .replace("48h", "1000s")
+            .replace(r#"["FRA", "SIN", "SJC"]"#, r#"["FRA", "SIN"]"#);
+
         let folder = Folder::empty().file("case.toml", text);
         folder
             .edgelag("run case.toml --quiet --out out")
             .run()
             .exits(0);
-        ["summary.csv", "timeline.csv", "latency.csv"]
-            .map(|name| folder.text(&format!("out/{name}")))
-    };
+        Tables {
+            summary: folder.text("out/summary.csv"),
+            timeline: folder.text("out/timeline.csv"),
+            latency: folder.text("out/latency.csv"),
+        }
+    }
+}
 
-    let plain = files(r#"arrivals.poisson = "3/s""#);
-    for same in [
-        "arrivals.poisson = \"3/s\"\nday.sine = { peak = \"20h\", night = 1 }",
-        "arrivals.poisson = \"3/s\"\nday.hourly.weights = \
-         [2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2]",
-        "arrivals.poisson = \"6/s\"\nweights.each = { SIN = 5, FRA = 5 }",
+/// Settings without effect on the rate do not change any byte of the results: a day without a
+/// night, and equal weights with twice the rate for two locations. A flash crowd with factor 1 adds
+/// the rows that each incident has, and nothing else.
+#[test]
+fn settings_without_effect_on_rates_do_not_change_results() {
+    let plain = Tables::of("3/s", "");
+    let equal_hours = "day.hourly.weights = [2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2]";
+    for (rate, setting) in [
+        ("3/s", "day.sine = { peak = '20h', night = 1 }"),
+        ("3/s", equal_hours),
+        ("6/s", "weights.each = { SIN = 5, FRA = 5 }"),
     ] {
-        assert!(files(same) == plain, "{same}");
+        assert!(Tables::of(rate, setting) == plain, "{setting}");
     }
 
-    let [summary, timeline, latency] = files(
-        "arrivals.poisson = '3/s'\nflash.none = { key = 1, at = '5s', for = '90s', factor = 1 }",
-    );
+    let no_crowd = "flash.none = { key = 1, at = '5s', for = '90s', factor = 1 }";
     let of_incidents = [",before\n", ",during\n", ",after\n", ",unanswered_for,"];
-    let remainder = [
-        without_rows(&summary, &of_incidents),
-        without_rows(&timeline, &[",origin_requests,"]),
-        latency,
-    ];
-    assert!(remainder == plain);
+    let mut tables = Tables::of("3/s", no_crowd);
+    tables.summary = without_rows(&tables.summary, &of_incidents);
+    tables.timeline = without_rows(&tables.timeline, &[",origin_requests,"]);
+    assert!(tables == plain);
 
-    assert!(
-        files(
-            "arrivals.poisson = \"3/s\"\n\
-             flash.some = { key = 1, at = \"5s\", for = \"90s\", factor = 2 }"
-        ) != plain
-    );
+    let crowd = "flash.some = { key = 1, at = '5s', for = '90s', factor = 2 }";
+    assert!(Tables::of("3/s", crowd) != plain);
 }
 
 /// Reads outside a flash crowd keep their keys and times.
@@ -385,26 +396,27 @@ error: `day` needs the longitude of `moon`
     );
 }
 
+fn expected_operations(text: &str) -> f64 {
+    load(text).cases[0].operations()
+}
+
 /// The expected number of operations follows the mean rate over the horizon.
 #[test]
 fn expected_operations_follow_the_mean_rate() {
-    let expected = |text: &str| load(text).cases[0].operations();
-    let operations = |clients: &str| expected(&three(clients));
-    let plain = operations(r#"arrivals.poisson = "11.2/s""#);
-    let same = [
-        "arrivals.poisson = \"11.2/s\"\nday.sine = { peak = \"20h\", night = 0.1 }",
-        r#"arrivals.bursts = { at = ["0s"], for = "1h", every = "2h", rate = "22.4/s" }"#,
-    ];
+    let plain = expected_operations(&three(r#"arrivals.poisson = "11.2/s""#));
+    let daily = indoc! {r#"
+        arrivals.poisson = "11.2/s"
+        day.sine = { peak = "20h", night = 0.1 }"#};
+    let bursts = r#"arrivals.bursts = { at = ["0s"], for = "1h", every = "2h", rate = "22.4/s" }"#;
 
-    for clients in same {
-        assert!(
-            (operations(clients) / plain - 1.0).abs() < 1e-9,
-            "{clients}"
-        );
+    for clients in [daily, bursts] {
+        let operations = expected_operations(&three(clients));
+        assert!((operations / plain - 1.0).abs() < 1e-9, "{clients}");
     }
 
-    let weighted =
-        operations("arrivals.poisson = \"33.6/s\"\nweights.each = { FRA = 2, SIN = 1, SJC = 7 }");
+    let weighted = indoc! {r#"
+        arrivals.poisson = "33.6/s"
+        weights.each = { FRA = 2, SIN = 1, SJC = 7 }"#};
     let own = indoc! {r#"
         arrivals.poisson = "6.72/s"
         [client.b]
@@ -416,7 +428,8 @@ fn expected_operations_follow_the_mean_rate() {
         namespace = "kv"
         arrivals.poisson = "23.52/s""#};
 
-    let own = expected(&three(own).replace(r#"at = "edges""#, r#"at = "FRA""#));
+    let weighted = expected_operations(&three(weighted));
+    let own = expected_operations(&three(own).replace(r#"at = "edges""#, r#"at = "FRA""#));
     assert!(
         (weighted / own - 1.0).abs() < 1e-9,
         "{weighted} with weights, {own} with a rate each"

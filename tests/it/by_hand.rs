@@ -27,46 +27,108 @@ fn world(rtt: &str, replicas: &str, more: &str) -> String {
     "}
 }
 
-/// All measurements of a trial with these operations (seconds, location, `get` or `set`, key), and
-/// its records in order of time.
+/// A row of a trace.
+#[derive(Clone, Copy)]
+struct Operation {
+    seconds: f64,
+    location: &'static str,
+    kind: &'static str,
+    key: &'static str,
+}
+
+fn get(seconds: f64, location: &'static str, key: &'static str) -> Operation {
+    Operation {
+        seconds,
+        location,
+        kind: "get",
+        key,
+    }
+}
+
+fn set(seconds: f64, location: &'static str, key: &'static str) -> Operation {
+    Operation {
+        seconds,
+        location,
+        kind: "set",
+        key,
+    }
+}
+
+fn delete(seconds: f64, location: &'static str, key: &'static str) -> Operation {
+    Operation {
+        seconds,
+        location,
+        kind: "delete",
+        key,
+    }
+}
+
+/// The results of a trial.
+struct Replayed {
+    trial: Observations,
+    /// In order of time.
+    records: Vec<Record>,
+}
+
 #[track_caller]
-fn replay(text: &str, trace: &[(f64, &str, &str, &str)]) -> (Observations, Vec<Record>) {
-    let rows = trace
-        .iter()
-        .map(|(at, place, op, key)| format!("{at},{place},{op},{key}\n"));
-    let trace = format!("time,location,op,key\n{}", rows.collect::<String>());
-    let (observations, history) =
-        record_trial(&load_with_file(text, &trace).cases[0], 0).expect("nothing waits");
-    (observations, history.records)
+fn replay(text: &str, operations: &[Operation]) -> Replayed {
+    let mut trace = "time,location,op,key\n".to_owned();
+    for op in operations {
+        trace += &format!("{},{},{},{}\n", op.seconds, op.location, op.kind, op.key);
+    }
+
+    let scenario = load_with_file(text, &trace);
+    let (trial, history) = record_trial(&scenario.cases[0], 0).expect("nothing waits");
+    Replayed {
+        trial,
+        records: history.records,
+    }
+}
+
+fn latency(record: &Record) -> Span {
+    record.ended.since(record.begun)
+}
+
+/// Rounded down.
+fn latency_in_millis(record: &Record) -> u64 {
+    latency(record).as_nanos() / 1_000_000
+}
+
+fn write_retries(trial: &Observations) -> u64 {
+    trial.namespaces[0].all.op(OpKind::Write).retries
 }
 
 /// The number of versions that each read missed.
 fn behind(records: &[Record]) -> Vec<u32> {
-    let missed = |record: &Record| match record.outcome {
-        Outcome::Read { behind, .. } => Some(behind),
-        Outcome::Write { .. } => None,
-    };
-    records.iter().filter_map(missed).collect()
+    let mut missed = Vec::new();
+    for record in records {
+        if let Outcome::Read { behind, .. } = record.outcome {
+            missed.push(behind);
+        }
+    }
+    missed
 }
 
 /// The replica in b is down until 17.5 s. A writer in a misses its answer after 1 s and then
 /// retries every 4 s: at 15 s and 19 s for the write at 10 s, and at 18 s for the write at 13 s.
 #[test]
 fn a_hint_is_delivered_at_the_first_retry_after_recovery() {
-    let hints = "replication.quorum = { r = 1, w = 1, reads_to = 'nearest', hints = { after = \
-                 '1s', retry = '4s' } }\noutages = [{ replicas = ['b'], at = '5s', for = \
-                 '12500ms' }]";
-    let (_, records) = replay(
-        &world("0s", "['a', 'b']", hints),
-        &[
-            (10.0, "a", "set", "x"),
-            (13.0, "a", "set", "y"),
-            (17.9, "b", "get", "y"),
-            (18.1, "b", "get", "y"),
-            (18.9, "b", "get", "x"),
-            (19.1, "b", "get", "x"),
-        ],
-    );
+    let hints = indoc! {"
+        replication.quorum.r = 1
+        replication.quorum.w = 1
+        replication.quorum.reads_to = 'nearest'
+        replication.quorum.hints = { after = '1s', retry = '4s' }
+        outages = [{ replicas = ['b'], at = '5s', for = '12500ms' }]"};
+    let operations = [
+        set(10.0, "a", "x"),
+        set(13.0, "a", "y"),
+        get(17.9, "b", "y"),
+        get(18.1, "b", "y"),
+        get(18.9, "b", "x"),
+        get(19.1, "b", "x"),
+    ];
+
+    let records = replay(&world("0s", "['a', 'b']", hints), &operations).records;
     assert_eq!(behind(&records), [1, 0, 1, 0]);
 }
 
@@ -75,18 +137,18 @@ fn a_hint_is_delivered_at_the_first_retry_after_recovery() {
 /// stays outdated in b until it is read.
 #[test]
 fn a_late_outdated_answer_triggers_read_repair() {
-    let repair = "replication.quorum = { r = 1, w = 1, read_repair = 'asynchronous' }\n\
-                  outages = [{ replicas = ['b'], at = '5s', for = '10s' }]";
-    let (_, records) = replay(
-        &world("10ms", "['a', 'b']", repair),
-        &[
-            (10.0, "a", "set", "x"),
-            (10.0, "a", "set", "y"),
-            (20.0, "a", "get", "x"),
-            (21.0, "b", "get", "x"),
-            (22.0, "b", "get", "y"),
-        ],
-    );
+    let repair = indoc! {"
+        replication.quorum = { r = 1, w = 1, read_repair = 'asynchronous' }
+        outages = [{ replicas = ['b'], at = '5s', for = '10s' }]"};
+    let operations = [
+        set(10.0, "a", "x"),
+        set(10.0, "a", "y"),
+        get(20.0, "a", "x"),
+        get(21.0, "b", "x"),
+        get(22.0, "b", "y"),
+    ];
+
+    let records = replay(&world("10ms", "['a', 'b']", repair), &operations).records;
     assert_eq!(behind(&records), [0, 0, 1]);
 }
 
@@ -100,16 +162,16 @@ fn an_entry_of_a_log_waits_for_those_before_it() {
         at = '10s'
         for = '1s'"};
     let operations = [
-        (10.5, "a", "set", "x"),
-        (12.0, "a", "set", "y"),
-        (14.0, "b", "get", "y"),
-        (15.4, "b", "get", "y"),
-        (15.6, "b", "get", "y"),
+        set(10.5, "a", "x"),
+        set(12.0, "a", "y"),
+        get(14.0, "b", "y"),
+        get(15.4, "b", "y"),
+        get(15.6, "b", "y"),
     ];
 
     for (fan_out, expected) in [("log", [1, 1, 0]), ("per-key", [0, 0, 0])] {
         let policy = format!("replication.multi-primary = {{ fan_out = '{fan_out}' }}\n{slow}");
-        let (_, records) = replay(&world("0s", "['a', 'b']", &policy), &operations);
+        let records = replay(&world("0s", "['a', 'b']", &policy), &operations).records;
         assert_eq!(behind(&records), expected, "{fan_out}");
     }
 }
@@ -128,20 +190,17 @@ fn connections_resume_at_their_first_retry_after_a_link_failure() {
             at = '10s'
             for = '{seconds}s'"};
         let operations = [
-            (11.0, "a", "set", "x"),
-            (10.1 + seconds, "b", "set", "y"),
-            (resume + 0.04, "b", "get", "y"),
-            (resume + 0.06, "b", "get", "y"),
-            (resume + 0.09, "b", "get", "x"),
-            (resume + 0.11, "b", "get", "x"),
+            set(11.0, "a", "x"),
+            set(10.1 + seconds, "b", "y"),
+            get(resume + 0.04, "b", "y"),
+            get(resume + 0.06, "b", "y"),
+            get(resume + 0.09, "b", "x"),
+            get(resume + 0.11, "b", "x"),
         ];
 
-        let (_, records) = replay(&world("100ms", "['a', 'b']", &policy), &operations);
+        let records = replay(&world("100ms", "['a', 'b']", &policy), &operations).records;
         assert_eq!(behind(&records), [1, 0, 1, 0], "{seconds} s");
-        assert_eq!(
-            records[1].ended.since(records[1].begun),
-            Span::from_nanos(100_000_000)
-        );
+        assert_eq!(latency(&records[1]), Span::from_nanos(100_000_000));
     }
 }
 
@@ -157,15 +216,13 @@ fn requests_during_a_short_link_failure_are_answered_late() {
         at = '10s'
         for = '1s'"};
     let operations = [
-        (9.98, "b", "get", "x"),
-        (10.3, "b", "set", "x"),
-        (10.9, "b", "get", "x"),
+        get(9.98, "b", "x"),
+        set(10.3, "b", "x"),
+        get(10.9, "b", "x"),
     ];
-    let (_, records) = replay(&world("100ms", "['a']", policy), &operations);
-    let latencies = records
-        .iter()
-        .map(|record| record.ended.since(record.begun).as_nanos() / 1_000_000);
-    assert_eq!(latencies.collect::<Vec<_>>(), [1_500, 1_500, 300]);
+    let records = replay(&world("100ms", "['a']", policy), &operations).records;
+    let latencies: Vec<u64> = records.iter().map(latency_in_millis).collect();
+    assert_eq!(latencies, [1_500, 1_500, 300]);
 }
 
 /// The same failure delays a write at 10.3 s that needs answers of other replicas. Messages of a
@@ -190,12 +247,10 @@ fn writes_during_a_short_link_failure_are_acknowledged_late() {
             what.link-down = {{}}
             at = '10s'
             for = '1s'"};
-        let (_, records) = replay(
-            &world("100ms", "['a', 'b', 'c']", &policy),
-            &[(10.3, "a", "set", "x")],
-        );
-        let latency = records[0].ended.since(records[0].begun).as_nanos() / 1_000_000;
-        assert_eq!(latency, millis, "{replication}");
+        let operations = [set(10.3, "a", "x")];
+
+        let records = replay(&world("100ms", "['a', 'b', 'c']", &policy), &operations).records;
+        assert_eq!(latency_in_millis(&records[0]), millis, "{replication}");
     }
 }
 
@@ -205,22 +260,21 @@ fn writes_during_a_short_link_failure_are_acknowledged_late() {
 /// 100 ms.
 #[test]
 fn a_restarted_replica_catches_up_over_a_new_connection() {
-    for (serves, expected, latency) in [(true, 1, 0), (false, 0, 100_000_000)] {
+    for (serves, missed, nanos) in [(true, 1, 0), (false, 0, 100_000_000)] {
         let policy = formatdoc! {"
             replication.primary-backup = {{ primary = 'a', fan_out = 'log' }}
             catch_up.serves = {serves}
             outages = [{{ replicas = ['b'], at = '10s', for = '10s' }}]"};
         let operations = [
-            (11.0, "a", "set", "x"),
-            (20.49, "b", "get", "x"),
-            (20.51, "b", "get", "x"),
+            set(11.0, "a", "x"),
+            get(20.49, "b", "x"),
+            get(20.51, "b", "x"),
         ];
-        let (_, records) = replay(&world("100ms", "['a', 'b', 'c']", &policy), &operations);
+        let records = replay(&world("100ms", "['a', 'b', 'c']", &policy), &operations).records;
 
-        assert_eq!(behind(&records), [expected, 0]);
-        let latencies =
-            [&records[1], &records[2]].map(|record| record.ended.since(record.begun).as_nanos());
-        assert_eq!(latencies, [latency, 0]);
+        assert_eq!(behind(&records), [missed, 0]);
+        assert_eq!(latency(&records[1]), Span::from_nanos(nanos));
+        assert_eq!(latency(&records[2]), Span::ZERO);
     }
 }
 
@@ -236,11 +290,11 @@ fn members_of_a_consensus_group_catch_up_at_once() {
         at = '10s'
         for = '10s'"};
     let operations = [
-        (11.0, "a", "set", "x"),
-        (20.09, "b", "get", "x"),
-        (20.11, "b", "get", "x"),
+        set(11.0, "a", "x"),
+        get(20.09, "b", "x"),
+        get(20.11, "b", "x"),
     ];
-    let (_, records) = replay(&world("100ms", "['a', 'b', 'c']", policy), &operations);
+    let records = replay(&world("100ms", "['a', 'b', 'c']", policy), &operations).records;
     assert_eq!(behind(&records), [1, 0]);
 }
 
@@ -258,15 +312,15 @@ fn a_write_in_a_chain_of_replicas_waits_for_those_before_it() {
     let text =
         world("0s", "['a', 'b', 'c']", chain).replace("at = ['a', 'b']", "at = ['a', 'b', 'c']");
     let operations = [
-        (10.5, "a", "set", "x"),
-        (12.0, "a", "set", "y"),
-        (14.0, "b", "get", "y"),
-        (14.0, "c", "get", "y"),
-        (15.4, "c", "get", "y"),
-        (15.6, "c", "get", "y"),
-        (15.6, "c", "get", "x"),
+        set(10.5, "a", "x"),
+        set(12.0, "a", "y"),
+        get(14.0, "b", "y"),
+        get(14.0, "c", "y"),
+        get(15.4, "c", "y"),
+        get(15.6, "c", "y"),
+        get(15.6, "c", "x"),
     ];
-    let (_, records) = replay(&text, &operations);
+    let records = replay(&text, &operations).records;
     assert_eq!(behind(&records), [0, 1, 1, 0, 0]);
 }
 
@@ -279,8 +333,8 @@ fn stale_if_error_counts_from_the_expiry() {
         timeout = '100ms'
         cache.edge = { ttl = '10s', stale_if_error = '20s' }
         outages = [{ replicas = ['c'], at = '105s', for = '1h' }]"};
-    let reads = [100.0, 109.0, 111.0, 121.0, 129.0, 131.0].map(|at| (at, "a", "get", "x"));
-    let (_, records) = replay(&world("0s", "['c']", cache), &reads);
+    let reads = [100.0, 109.0, 111.0, 121.0, 129.0, 131.0].map(|at| get(at, "a", "x"));
+    let records = replay(&world("0s", "['c']", cache), &reads).records;
     let failed: Vec<bool> = records
         .iter()
         .map(|record| record.failure.is_some())
@@ -301,23 +355,29 @@ fn a_fast_clock_gives_newer_timestamps() {
         at = '10s'
         for = '100s'"};
 
-    let (trial, records) = replay(
-        &world("0s", "['a', 'b']", clock),
-        &[
-            (30.0, "a", "set", "x"),
-            (31.0, "b", "set", "x"),
-            (32.0, "b", "get", "x"),
-            (33.0, "b", "set", "x"),
-            (34.0, "b", "get", "x"),
-        ],
-    );
+    let operations = [
+        set(30.0, "a", "x"),
+        set(31.0, "b", "x"),
+        get(32.0, "b", "x"),
+        set(33.0, "b", "x"),
+        get(34.0, "b", "x"),
+    ];
+
+    let Replayed { trial, records } = replay(&world("0s", "['a', 'b']", clock), &operations);
 
     let outranked = trial.namespaces[0].outranked;
-    assert_eq!((outranked.hits, outranked.of), (1, 3));
-    assert_eq!(
-        [records[2].version, records[4].version],
-        [records[0].version, records[3].version]
-    );
+    assert_eq!(outranked.hits, 1);
+    assert_eq!(outranked.of, 3);
+    assert_eq!(records[2].version, records[0].version);
+    assert_eq!(records[4].version, records[3].version);
+}
+
+/// One replica that accepts writes of a key at this rate, and clients with these `retries`.
+fn throttled(rate: &str, retries: &str) -> String {
+    let quota = formatdoc! {"
+        replication.single = {{}}
+        quota.writes_per_key = '{rate}'"};
+    world("0s", "['a']", &quota) + &format!("retries = {{ {retries} }}\n")
 }
 
 /// A second write of a key within an hour is rejected immediately, and so are its 100 retries. Each
@@ -325,11 +385,13 @@ fn a_fast_clock_gives_newer_timestamps() {
 /// total.
 #[test]
 fn no_retry_waits_longer_than_twice_the_longest_mean() {
-    let quota = "replication.single = {}\nquota.writes_per_key = '0.0002/s'";
-    let retries = "retries = { retries = 100, backoff = '10ms', longest = '10ms' }\n";
-    let text = world("0s", "['a']", quota) + retries;
-    let (trial, records) = replay(&text, &[(10.0, "a", "set", "x"), (11.0, "a", "set", "x")]);
-    assert_eq!(trial.namespaces[0].all.op(OpKind::Write).retries, 100);
+    let text = throttled(
+        "0.0002/s",
+        "retries = 100, backoff = '10ms', longest = '10ms'",
+    );
+    let Replayed { trial, records } = replay(&text, &[set(10.0, "a", "x"), set(11.0, "a", "x")]);
+    assert_eq!(write_retries(&trial), 100);
+
     let last = records.last().expect("there are operations");
     assert_eq!(last.failure, Some(Failure::Throttled));
     let seconds = last.ended.as_nanos() as f64 / 1e9 - 11.0;
@@ -340,16 +402,13 @@ fn no_retry_waits_longer_than_twice_the_longest_mean() {
 /// them succeeds each time.
 #[test]
 fn retries_without_jitter_stay_in_step() {
-    let quota = "replication.single = {}\nquota.writes_per_key = '1/s'";
-    let text =
-        world("0s", "['a']", quota) + "retries = { retries = 4, backoff = '1s', jitter = false }\n";
-    let (_, records) = replay(&text, &[(10.0, "a", "set", "x"); 20]);
-    let answered = records
+    let text = throttled("1/s", "retries = 4, backoff = '1s', jitter = false");
+    let records = replay(&text, &[set(10.0, "a", "x"); 20]).records;
+
+    let seconds: Vec<f64> = records
         .iter()
         .filter(|record| record.failure.is_none())
-        .map(|record| record.ended);
-    let seconds: Vec<f64> = answered
-        .map(edgelag_core::base::Time::as_secs_f64)
+        .map(|record| record.ended.as_secs_f64())
         .collect();
     assert_eq!(seconds, [10.0, 11.0, 13.0, 17.0, 25.0]);
 }
@@ -358,16 +417,16 @@ fn retries_without_jitter_stay_in_step() {
 /// 1 + 1 s, or 1 + 2 + 2 s if none is longer than 2 s.
 #[test]
 fn waits_between_attempts_grow_as_specified() {
-    let quota = "replication.single = {}\nquota.writes_per_key = '0.0002/s'";
     for (more, seconds) in [
         ("", 7.0),
         (", growth = 'linear'", 6.0),
         (", growth = 'constant'", 3.0),
         (", longest = '2s'", 5.0),
     ] {
-        let retries = format!("retries = {{ backoff = '1s', jitter = false{more} }}\n");
-        let operations = [(10.0, "a", "set", "x"), (11.0, "a", "set", "x")];
-        let (_, records) = replay(&(world("0s", "['a']", quota) + &retries), &operations);
+        let text = throttled("0.0002/s", &format!("backoff = '1s', jitter = false{more}"));
+        let operations = [set(10.0, "a", "x"), set(11.0, "a", "x")];
+        let records = replay(&text, &operations).records;
+
         let last = records.last().expect("there are operations");
         assert_eq!(last.ended.as_secs_f64() - 11.0, seconds, "{more}");
     }
@@ -378,24 +437,20 @@ fn waits_between_attempts_grow_as_specified() {
 /// than ten, which the next write uses.
 #[test]
 fn a_retry_budget_saves_ten() {
-    let quota = "replication.single = {}\nquota.writes_per_key = '0.0002/s'";
-    let text =
-        world("0s", "['a']", quota) + "retries = { retries = 100, backoff = '0s', budget = 0.5 }\n";
-    let write = |at: u32| (f64::from(at), "a", "set", "x");
-    let mut operations: Vec<_> = (10..32).map(write).collect();
-    operations.extend((40..80).map(|at| (f64::from(at), "a", "get", "x")));
+    let text = throttled("0.0002/s", "retries = 100, backoff = '0s', budget = 0.5");
+    let mut operations = vec![set(10.0, "a", "x"), set(11.0, "a", "x")];
+    assert_eq!(write_retries(&replay(&text, &operations).trial), 10);
 
-    let retries = |operations: &[_]| {
-        replay(&text, operations).0.namespaces[0]
-            .all
-            .op(OpKind::Write)
-            .retries
-    };
-    assert_eq!(retries(&operations[..2]), 10);
-    assert_eq!(retries(&operations[..22]), 20);
+    for second in 12..32 {
+        operations.push(set(f64::from(second), "a", "x"));
+    }
+    assert_eq!(write_retries(&replay(&text, &operations).trial), 20);
 
-    operations.push(write(90));
-    assert_eq!(retries(&operations), 30);
+    for second in 40..80 {
+        operations.push(get(f64::from(second), "a", "x"));
+    }
+    operations.push(set(90.0, "a", "x"));
+    assert_eq!(write_retries(&replay(&text, &operations).trial), 30);
 }
 
 /// The way from a to the replica in c takes one second longer. After 200 ms a client in a hedges
@@ -411,11 +466,8 @@ fn a_hedge_goes_to_another_location() {
         for = '100s'"};
 
     let text = world("100ms", "['c']", slow) + "hedge.after = '200ms'\n";
-    let (_, records) = replay(&text, &[(50.0, "a", "get", "x")]);
-    assert_eq!(
-        records[0].ended.since(records[0].begun),
-        Span::from_nanos(400_000_000)
-    );
+    let records = replay(&text, &[get(50.0, "a", "x")]).records;
+    assert_eq!(latency(&records[0]), Span::from_nanos(400_000_000));
 }
 
 /// Answers to reads take 70 ms from c to a, and no time to b.
@@ -427,12 +479,9 @@ fn a_link_has_its_own_delay_for_answers() {
         to = 'c'
         legs.response = '70ms'"};
     let text = world("0s", "['c']", &format!("replication.single = {{}}\n{link}"));
-    let (_, records) = replay(&text, &[(1.0, "a", "get", "x"), (2.0, "b", "get", "x")]);
-    let durations: Vec<u64> = records
-        .iter()
-        .map(|read| read.ended.since(read.begun).as_nanos())
-        .collect();
-    assert_eq!(durations, [70_000_000, 0]);
+    let records = replay(&text, &[get(1.0, "a", "x"), get(2.0, "b", "x")]).records;
+    let latencies: Vec<Span> = records.iter().map(latency).collect();
+    assert_eq!(latencies, [Span::from_nanos(70_000_000), Span::ZERO]);
 }
 
 /// Three of four voters are a majority: a write in a waits for c or d, to which requests take
@@ -446,11 +495,8 @@ fn half_of_the_voters_are_no_majority() {
     let consensus = format!("replication.consensus = {{ leader = 'a' }}\n{far}");
     let text =
         world("0s", "['a', 'b', 'c', 'd']", &consensus).replace("c = {} }", "c = {}, d = {} }");
-    let (_, records) = replay(&text, &[(10.0, "a", "set", "x")]);
-    assert_eq!(
-        records[0].ended.since(records[0].begun),
-        Span::from_nanos(100_000_000)
-    );
+    let records = replay(&text, &[set(10.0, "a", "x")]).records;
+    assert_eq!(latency(&records[0]), Span::from_nanos(100_000_000));
 }
 
 /// The upper cache got the value at 1 s, so the edge cache in b, which gets it at 6 s, keeps it
@@ -462,12 +508,12 @@ fn a_ttl_from_the_origin_includes_the_time_in_the_upper_cache() {
         cache.upper = { at = ['c'], ttl = '10s' }
         cache.edge = { ttl = '10s', ttl_from = 'origin' }"};
     let operations = [
-        (1.0, "a", "get", "x"),
-        (6.0, "b", "get", "x"),
-        (7.0, "a", "set", "x"),
-        (12.0, "b", "get", "x"),
+        get(1.0, "a", "x"),
+        get(6.0, "b", "x"),
+        set(7.0, "a", "x"),
+        get(12.0, "b", "x"),
     ];
-    let (_, records) = replay(&world("0s", "['c']", caches), &operations);
+    let records = replay(&world("0s", "['c']", caches), &operations).records;
     assert_eq!(behind(&records), [0, 0, 0]);
 }
 
@@ -477,19 +523,22 @@ fn a_ttl_from_the_origin_includes_the_time_in_the_upper_cache() {
 #[test]
 fn a_deleted_value_returns_if_its_tombstone_expires_before_the_repair() {
     for (tombstones, expected) in [("150s", [0, 0, 0]), ("120s", [0, 1, 1])] {
-        let policy = format!(
-            "replication.quorum = {{ r = 3, w = 1, anti_entropy = {{ every = '100s', fan_out = \
-             2, timing = 'in-step', tombstones = '{tombstones}' }} }}\n\
-             outages = [{{ replicas = ['c'], at = '50s', for = '60s' }}]"
-        );
+        let policy = formatdoc! {"
+            replication.quorum.r = 3
+            replication.quorum.w = 1
+            replication.quorum.anti_entropy.every = '100s'
+            replication.quorum.anti_entropy.fan_out = 2
+            replication.quorum.anti_entropy.timing = 'in-step'
+            replication.quorum.anti_entropy.tombstones = '{tombstones}'
+            outages = [{{ replicas = ['c'], at = '50s', for = '60s' }}]"};
         let operations = [
-            (10.0, "a", "set", "x"),
-            (60.0, "a", "delete", "x"),
-            (199.0, "a", "get", "x"),
-            (201.0, "a", "get", "x"),
-            (399.0, "b", "get", "x"),
+            set(10.0, "a", "x"),
+            delete(60.0, "a", "x"),
+            get(199.0, "a", "x"),
+            get(201.0, "a", "x"),
+            get(399.0, "b", "x"),
         ];
-        let (_, records) = replay(&world("10ms", "['a', 'b', 'c']", &policy), &operations);
+        let records = replay(&world("10ms", "['a', 'b', 'c']", &policy), &operations).records;
         assert_eq!(behind(&records), expected, "{tombstones}");
     }
 }
@@ -501,12 +550,11 @@ fn a_write_commits_at_its_commit_time_wherever_the_replicas_are() {
     let policy =
         "replication.primary-backup = { primary = 'a', mode = 'synchronous', lead_time = '800ms' }";
     for (rtt, expected) in [("20ms", 800), ("500ms", 800), ("900ms", 900)] {
-        let (_, records) = replay(
-            &world(rtt, "['a', 'b']", policy),
-            &[(10.0, "a", "set", "x")],
-        );
+        let operations = [set(10.0, "a", "x")];
+
+        let records = replay(&world(rtt, "['a', 'b']", policy), &operations).records;
         assert_eq!(
-            records[0].ended.since(records[0].begun),
+            latency(&records[0]),
             Span::from_nanos(expected * 1_000_000),
             "{rtt}"
         );

@@ -180,10 +180,8 @@ fn control_characters_in_arguments_are_escaped() {
             .arg("\u{1b}]0;pwn\u{7}/x")
             .arg("--color=always")
             .run();
-        assert!(
-            !ran.stderr().contains('\u{7}') && !ran.stdout().contains('\u{7}'),
-            "{args}: {ran:?}"
-        );
+        assert!(!ran.stderr().contains('\u{7}'), "{args}: {ran:?}");
+        assert!(!ran.stdout().contains('\u{7}'), "{args}: {ran:?}");
     }
 }
 
@@ -370,25 +368,29 @@ fn assert_same(a: &[(String, Vec<u8>)], b: &[(String, Vec<u8>)]) {
     assert_eq!(a.len(), b.len());
 }
 
+fn summary_with(folder: &Folder, seed: &str) -> String {
+    folder
+        .edgelag(&format!("run small.toml -q -o out {seed}"))
+        .run()
+        .exits(0)
+        .prints_nothing();
+    folder.text("out/summary.csv")
+}
+
 #[test]
 fn results_depend_on_the_seed() {
     let folder = Folder::with_small();
-    let summary = |seed: &str| {
-        folder
-            .edgelag(&format!("run small.toml -q -o out {seed}"))
-            .run()
-            .exits(0)
-            .prints_nothing();
-        folder.text("out/summary.csv")
-    };
-
-    let seventh = summary("--seed 7");
-    assert_eq!(seventh, summary(""), "7 is the seed of the file");
-    assert_eq!(seventh, summary("--set seed=7"));
-    assert_ne!(seventh, summary("--seed 8"));
+    let seventh = summary_with(&folder, "--seed 7");
+    assert_eq!(
+        seventh,
+        summary_with(&folder, ""),
+        "7 is the seed of the file"
+    );
+    assert_eq!(seventh, summary_with(&folder, "--set seed=7"));
+    assert_ne!(seventh, summary_with(&folder, "--seed 8"));
 
     let greatest = "--seed 9223372036854775807";
-    assert_ne!(seventh, summary(greatest));
+    assert_ne!(seventh, summary_with(&folder, greatest));
 }
 
 /// `check` prints the seed. A run records it in the command that repeats it.

@@ -147,6 +147,15 @@ fn variants_have_the_same_arrivals() {
     }
 }
 
+/// The sum of the latencies of all writes, for each trial.
+fn write_times(outcome: &CaseTrials) -> Vec<u128> {
+    outcome
+        .trials
+        .iter()
+        .map(|trial| trial.namespaces[0].all.op(OpKind::Write).latency.sum())
+        .collect()
+}
+
 /// Writes do not pass caches, so over the same links they take the same time with and without one.
 #[test]
 fn variants_have_the_same_links() {
@@ -157,16 +166,17 @@ fn variants_have_the_same_links() {
         "namespace.kv.replication.quorum.w" = 2
         "namespace.kv.cache" = {}
     "#});
-    let write_times = |outcome: &CaseTrials| -> Vec<u128> {
-        outcome
-            .trials
-            .iter()
-            .map(|trial| trial.namespaces[0].all.op(OpKind::Write).latency.sum())
-            .collect()
-    };
-
     let outcomes = outcomes(&scenario);
     assert_eq!(write_times(&outcomes[0]), write_times(&outcomes[1]));
+}
+
+/// The row of a comparison in JSON that is about the reads of all locations.
+#[track_caller]
+fn row_of_reads<'a>(rows: &'a [Value], metric: &str, stat: &str) -> &'a Value {
+    rows.iter()
+        .filter(|row| row["location"] == "*" && row["op"] == "read")
+        .find(|row| row["metric"] == metric && row["stat"] == stat)
+        .unwrap_or_else(|| panic!("no {metric}"))
 }
 
 #[test]
@@ -194,31 +204,28 @@ fn verdicts_appear_in_text_tables_and_json() {
         .says_nothing()
         .stdout();
     let all: Value = serde_json::from_str(&json).expect("it is JSON");
-    assert_eq!((&all["seed"], &all["trials"]), (&7.into(), &4.into()));
+    assert_eq!(all["seed"], 7);
+    assert_eq!(all["trials"], 4);
     assert_eq!(all["variants"], serde_json::json!(["weak", "strict"]));
 
     let rows = all["comparison"].as_array().unwrap();
     let table = comparison(&folder, "results/q");
     assert_eq!(rows.len(), table.len());
 
-    let of = |metric: &str, stat: &str| {
-        rows.iter()
-            .filter(|row| row["location"] == "*" && row["op"] == "read")
-            .find(|row| row["metric"] == metric && row["stat"] == stat)
-            .unwrap_or_else(|| panic!("no {metric}"))
-    };
-    let number = |row: &Value, key: &str| row[key].as_f64().unwrap();
-    let stale = of("stale_rate", "rate");
+    let stale = row_of_reads(rows, "stale_rate", "rate");
+    let number = |key: &str| stale[key].as_f64().unwrap();
     assert_eq!(stale["verdict"], "b lower");
+    assert_eq!(number("difference"), number("value_b") - number("value_a"));
+    assert!(number("ci_lo") < number("difference"));
+    assert!(number("ci_hi") < 0.0);
+
+    assert_eq!(row_of_reads(rows, "latency", "p50")["verdict"], "b higher");
     assert_eq!(
-        number(stale, "difference"),
-        number(stale, "value_b") - number(stale, "value_a")
+        row_of_reads(rows, "fresh_at_commit", "rate")["verdict"],
+        "b higher"
     );
-    assert!(number(stale, "ci_lo") < number(stale, "difference") && number(stale, "ci_hi") < 0.0);
-    assert_eq!(of("latency", "p50")["verdict"], "b higher");
-    assert_eq!(of("fresh_at_commit", "rate")["verdict"], "b higher");
     assert_eq!(
-        of("operations", "rate")["verdict"],
+        row_of_reads(rows, "operations", "rate")["verdict"],
         "identical",
         "they are the same operations"
     );
@@ -290,6 +297,24 @@ fn comparisons_do_not_depend_on_threads() {
     assert_eq!(one.len(), two.len());
 }
 
+/// The text under `key` in each entry of a list.
+fn texts_at<'a>(list: &'a Value, key: &str) -> Vec<&'a str> {
+    let entries = list.as_array().unwrap();
+    entries
+        .iter()
+        .map(|entry| entry[key].as_str().unwrap())
+        .collect()
+}
+
+/// The rest of each row that begins with `start`.
+fn rows_after(start: &str, table: &str) -> Vec<String> {
+    table
+        .lines()
+        .filter_map(|row| row.strip_prefix(start))
+        .map(str::to_owned)
+        .collect()
+}
+
 /// Each variant can be rerun alone with the settings in `run.json`.
 #[test]
 fn the_manifest_lists_each_variant() {
@@ -306,21 +331,15 @@ fn the_manifest_lists_each_variant() {
         .exits(0);
 
     let manifest = folder.json("results/s/run.json");
-    let names = |list: &str, key: &str| -> Vec<&str> {
-        let entries = manifest[list].as_array().unwrap();
-        entries
-            .iter()
-            .map(|entry| entry[key].as_str().unwrap())
-            .collect()
-    };
-    assert_eq!(names("cases", "case"), names("variants", "name"));
+    assert_eq!(
+        texts_at(&manifest["cases"], "case"),
+        texts_at(&manifest["variants"], "name")
+    );
 
     let resolved = manifest["variants"][1]["resolved"].as_str().unwrap();
     // The weights of the scenario replace those of the preset completely.
-    assert!(
-        resolved.contains("read = 0.9\nwrite = 0.1\n") && !resolved.contains("delete"),
-        "{resolved}"
-    );
+    assert!(resolved.contains("read = 0.9\nwrite = 0.1\n"), "{resolved}");
+    assert!(!resolved.contains("delete"), "{resolved}");
     assert!(
         resolved.contains("[namespace.kv.cache.upper]"),
         "{resolved}"
@@ -329,19 +348,11 @@ fn the_manifest_lists_each_variant() {
     let again = Folder::empty().file("preset.toml", resolved);
     // Its TTL is below the minimum of the service.
     again.edgelag("run preset.toml").run().exits(1);
-    let rows = |text: String, begin: &str| -> Vec<String> {
-        let rows = text
-            .lines()
-            .filter_map(|row| row.strip_prefix(begin).map(str::to_owned));
-        rows.collect()
-    };
-    let alone = rows(again.text("results/preset/summary.csv"), "preset,,");
 
+    let alone = rows_after("preset,,", &again.text("results/preset/summary.csv"));
+    let as_variant = rows_after("s,preset,", &folder.text("results/s/summary.csv"));
     assert!(!alone.is_empty());
-    assert_eq!(
-        rows(folder.text("results/s/summary.csv"), "s,preset,"),
-        alone
-    );
+    assert_eq!(as_variant, alone);
 }
 
 /// A folder with `small.toml` and `other.toml`, which differ in seed, trials and TTL.
@@ -553,10 +564,8 @@ fn variants_are_cases_of_a_run() {
         .exits(0)
         .says_nothing()
         .stdout();
-    assert!(
-        checked.contains("2 cases · 8 trials") && checked.ends_with("  weak\n  strict\n"),
-        "{checked}"
-    );
+    assert!(checked.contains("2 cases · 8 trials"), "{checked}");
+    assert!(checked.ends_with("  weak\n  strict\n"), "{checked}");
 
     // A setting may apply to a single variant.
     folder

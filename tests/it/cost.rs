@@ -35,19 +35,19 @@ fn cost(summary: &Summary, namespace: &str, part: &str) -> f64 {
         .value
 }
 
+fn regular_clients(name: &str, namespace: &str, every: &str, op: &str) -> String {
+    formatdoc! {"
+        [client.{name}]
+        at = 'here'
+        namespace = '{namespace}'
+        arrivals.every = '{every}'
+        mix = {{ {op} = 1 }}
+    "}
+}
+
 /// Operations at regular intervals: ten reads and one write per second, and a deletion every ten
 /// seconds, measured for 1,000 s.
 fn in_step(namespaces: &str) -> String {
-    let clients = |name: &str, namespace: &str, every: &str, op: &str| {
-        formatdoc! {"
-            [client.{name}]
-            at = 'here'
-            namespace = '{namespace}'
-            arrivals.every = '{every}'
-            mix = {{ {op} = 1 }}
-        "}
-    };
-
     let mut text = formatdoc! {"
         trials = 3
         warmup = '10s'
@@ -58,13 +58,13 @@ fn in_step(namespaces: &str) -> String {
 
     for namespace in ["listed", "own"] {
         if text.contains(&format!("[namespace.{namespace}]")) {
-            text += &clients(&format!("{namespace}-readers"), namespace, "100ms", "read");
-            text += &clients(&format!("{namespace}-writers"), namespace, "1s", "write");
+            text += &regular_clients(&format!("{namespace}-readers"), namespace, "100ms", "read");
+            text += &regular_clients(&format!("{namespace}-writers"), namespace, "1s", "write");
         }
     }
 
     if text.contains("[namespace.listed]") {
-        text += &clients("deleters", "listed", "10s", "delete");
+        text += &regular_clients("deleters", "listed", "10s", "delete");
     }
     text
 }
@@ -138,25 +138,26 @@ fn costs_match_a_calculation_by_hand() {
     }
 }
 
+/// The results for values of this size behind a cache of 1 MB.
+fn with_sizes(size: &str) -> Summary {
+    let own = OWN
+        .replace("size.constant = '1MB'", size)
+        .replace("visibility =", "cache.edge.ttl = '10s'\nvisibility =");
+    let site = indoc! {"
+        [site.all]
+        at = 'here'
+        service.replica_read = '1ms'
+        cache.bytes = '1MB'
+    "};
+    let scenario = load(&in_step(&format!("{own}{site}")));
+    summary(&scenario, Execution::General)
+}
+
 /// By hand: a value of 10^9 GB never fits into the cache, so the 10,000 reads of a trial fetch
 /// 10^13 GB, and a month has 2,592 times as much. Three replicas store 3,000 such values each. Of
 /// the Pareto sizes, one in 42 has the greatest size, which is 1.8 · 10^10 GB.
 #[test]
 fn sums_of_huge_sizes_do_not_overflow() {
-    let with_sizes = |size: &str| {
-        let own = OWN
-            .replace("size.constant = '1MB'", size)
-            .replace("visibility =", "cache.edge.ttl = '10s'\nvisibility =");
-        let site = indoc! {"
-            [site.all]
-            at = 'here'
-            service.replica_read = '1ms'
-            cache.bytes = '1MB'
-        "};
-        let scenario = load(&in_step(&format!("{own}{site}")));
-        summary(&scenario, Execution::General)
-    };
-
     let constant = with_sizes("size.constant = '1000000000GB'");
     for (part, expected) in [
         ("origin_bytes", 2_592e13 * 0.01),

@@ -36,12 +36,12 @@ fn says(text: &str, expected: impl IntoData) {
 /// The small scenario with text replacements.
 #[track_caller]
 fn small(replacements: &[(&str, &str)]) -> String {
-    replacements
-        .iter()
-        .fold(SMALL.to_owned(), |text, (from, to)| {
-            assert!(text.contains(from), "{from} is not in the small scenario");
-            text.replace(from, to)
-        })
+    let mut text = SMALL.to_owned();
+    for (from, to) in replacements {
+        assert!(text.contains(from), "{from} is not in the small scenario");
+        text = text.replace(from, to);
+    }
+    text
 }
 
 #[test]

@@ -83,9 +83,8 @@ fn repeated_trials(servers: u32) -> usize {
 
     let mut repeated = 0;
     for trial in 0..8 {
-        let [general, direct] = [Execution::General, Execution::Direct].map(|execution| {
-            run_trial(case, trial, execution, 1, &|_| true).expect("it exceeds no limit")
-        });
+        let general = run_trial(case, trial, Execution::General, 1, &|_| true).unwrap();
+        let direct = run_trial(case, trial, Execution::Direct, 1, &|_| true).unwrap();
         let what = format!("{servers} servers, trial {trial}");
         assert_eq!(without_events(&general), without_events(&direct), "{what}");
 
@@ -111,10 +110,9 @@ fn repeated_trials(servers: u32) -> usize {
 #[test]
 fn trials_with_waiting_requests_are_repeated() {
     let repeated = [80, 36, 32, 28, 24].map(repeated_trials);
-    assert!(
-        repeated.is_sorted() && repeated[0] == 0 && repeated[4] == 8,
-        "{repeated:?}"
-    );
+    assert!(repeated.is_sorted(), "{repeated:?}");
+    assert_eq!(repeated[0], 0, "{repeated:?}");
+    assert_eq!(repeated[4], 8, "{repeated:?}");
 }
 
 /// Each of two crowds needs about 24 of the 44 servers. Only together they make requests wait,
@@ -228,24 +226,25 @@ fn results_do_not_depend_on_threads_within_a_trial() {
         });
 }
 
+/// What the manifest says about the case of the small scenario.
+fn case_in_manifest(options: &str) -> Value {
+    let folder = Folder::with_small();
+    let command = format!("run small.toml --quiet --out out {options}");
+    folder.edgelag(&command).run().exits(0);
+    folder.json("out/run.json")["cases"][0].clone()
+}
+
 /// The manifest states the execution of each case, and which reads it simulated message by message.
 #[test]
 fn the_manifest_names_the_execution() {
-    let case = |options: &str| -> Value {
-        let folder = Folder::with_small();
-        folder
-            .edgelag(&format!("run small.toml --quiet --out out {options}"))
-            .run()
-            .exits(0);
-        folder.json("out/run.json")["cases"][0].clone()
-    };
-
-    let usual = case("");
+    let usual = case_in_manifest("");
     assert_eq!(usual["execution"], "direct");
     assert_eq!(usual["message_by_message"], Value::Null);
-    assert_eq!(case("--execution general")["execution"], "general");
 
-    let quota = case("--set namespace.kv.quota.requests=1000/s");
+    let general = case_in_manifest("--execution general");
+    assert_eq!(general["execution"], "general");
+
+    let quota = case_in_manifest("--set namespace.kv.quota.requests=1000/s");
     assert_eq!(
         quota["message_by_message"][0],
         "namespace `kv` has a quota for reads"
@@ -303,10 +302,12 @@ fn groups_have_the_same_results_by_key_and_in_order_of_time() {
             return;
         }
 
-        let [in_time_order, by_key] = [false, true].map(|by_key| {
-            without_events(&run_by_location(sample.case(), 0, by_key).expect("it exceeds no limit"))
-        });
-        assert!(in_time_order == by_key, "the counts differ");
+        let in_time_order = run_by_location(sample.case(), 0, false).expect("it exceeds no limit");
+        let by_key = run_by_location(sample.case(), 0, true).expect("it exceeds no limit");
+        assert!(
+            without_events(&in_time_order) == without_events(&by_key),
+            "the counts differ"
+        );
         compared += 1;
     });
 

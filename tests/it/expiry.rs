@@ -140,19 +140,20 @@ fn no_policy_returns_an_expired_value() {
     );
 }
 
+/// The error for these further fields of the clients and of the namespace.
+fn error_with(clients: &str, more: &str) -> String {
+    let text = formatdoc! {"
+        horizon = '10s'
+        namespace.kv = {{ keys.count = 1, replicas = ['FRA'], \
+        replication.multi-primary = {{}}{more} }}
+        client.users = {{ at = 'FRA', namespace = 'kv', arrivals.poisson = '1/s', {clients} }}
+    "};
+    try_load(&text, "").expect_err("it is invalid")
+}
+
 #[test]
 fn times_to_live_without_effect_are_refused() {
-    let failed = |clients: &str, more: &str| {
-        let text = formatdoc! {"
-            horizon = '10s'
-            namespace.kv = {{ keys.count = 1, replicas = ['FRA'], \
-            replication.multi-primary = {{}}{more} }}
-            client.users = {{ at = 'FRA', namespace = 'kv', arrivals.poisson = '1/s', {clients} }}
-        "};
-        try_load(&text, "").expect_err("it is invalid")
-    };
-
-    let no_writes = failed("mix = { read = 0.9, delete = 0.1 }, expires = '60s'", "");
+    let no_writes = error_with("mix = { read = 0.9, delete = 0.1 }, expires = '60s'", "");
     assert_text(
         no_writes,
         str![[r#"
@@ -167,7 +168,7 @@ error: `expires` has no effect: these clients write no values
 "#]],
     );
 
-    let zero = failed("mix.write = 1, expires = '0s'", "");
+    let zero = error_with("mix.write = 1, expires = '0s'", "");
     assert_text(
         zero,
         str![[r#"
@@ -182,7 +183,7 @@ error: `expires` must be longer than 0s
 "#]],
     );
 
-    let merged = failed("mix.write = 1, expires = '60s'", ", conflicts = 'siblings'");
+    let merged = error_with("mix.write = 1, expires = '60s'", ", conflicts = 'siblings'");
     assert_text(
         merged,
         str![[r#"

@@ -14,7 +14,7 @@ use std::collections::BTreeSet;
 use edgelag_core::case::METRICS;
 use snapbox::{IntoData, str};
 
-use crate::edgelag::{Folder, SMALL};
+use crate::edgelag::{Folder, SMALL, TableRow};
 use crate::snapshot::{Transcript, assert_text, stored};
 
 /// The error message of `check` for a goal in single quotes.
@@ -288,6 +288,22 @@ fn goals_on_quantities_without_results() {
     messages.assert_eq(stored("goals/goals_on_quantities_without_results"));
 }
 
+/// Whether the table of metrics has the metric, unit, statistic and operation of a row.
+fn is_in_table_of_metrics(row: &TableRow) -> bool {
+    let Some(metric) = METRICS.iter().find(|metric| metric.name == row["metric"]) else {
+        return false;
+    };
+    let stats = if row["location"] == "*" {
+        metric.stats
+    } else {
+        metric.at_locations
+    };
+
+    metric.unit.name() == row["unit"]
+        && stats.iter().any(|stat| stat.name() == row["stat"])
+        && metric.ops.iter().any(|op| op.name() == row["op"])
+}
+
 /// A goal can name every row of every published summary, with its unit.
 #[test]
 fn goals_can_name_every_row_of_a_summary() {
@@ -295,26 +311,13 @@ fn goals_can_name_every_row_of_a_summary() {
     for folder in std::fs::read_dir(crate::repository::root().join("results/published")).unwrap() {
         let summary = folder.unwrap().path().join("summary.csv");
         let mut table = csv::Reader::from_path(summary).unwrap();
-        let column =
-            |header: &csv::StringRecord, name| header.iter().position(|cell| cell == name).unwrap();
-        let header = table.headers().unwrap().clone();
-        for row in table.records() {
-            let row = row.unwrap();
-            let cell = |name| &row[column(&header, name)];
-            let known = METRICS.iter().find(|metric| metric.name == cell("metric"));
-            let is_told = known.is_some_and(|metric| {
-                let stats = if cell("location") == "*" {
-                    metric.stats
-                } else {
-                    metric.at_locations
-                };
-                metric.unit.name() == cell("unit")
-                    && stats.iter().any(|stat| stat.name() == cell("stat"))
-                    && metric.ops.iter().any(|op| op.name() == cell("op"))
-            });
-
-            if !is_told {
-                wrong.insert(["metric", "op", "stat", "unit"].map(cell).join(" "));
+        for row in table.deserialize() {
+            let row: TableRow = row.unwrap();
+            if !is_in_table_of_metrics(&row) {
+                wrong.insert(format!(
+                    "{} {} {} {}",
+                    row["metric"], row["op"], row["stat"], row["unit"]
+                ));
             }
         }
     }
@@ -322,6 +325,6 @@ fn goals_can_name_every_row_of_a_summary() {
     assert_eq!(
         wrong,
         BTreeSet::new(),
-        "scenario/case/metrics/table.rs does not list these"
+        "src/core/case/metrics/table.rs does not list these"
     );
 }

@@ -215,6 +215,17 @@ fn a_strict_quorum_is_never_stale_and_not_linearizable() {
     );
 }
 
+/// Asserts that a binomial count lies within five standard deviations of its mean.
+#[track_caller]
+fn assert_share(count: u32, all: u32, share: f64) {
+    let expected = f64::from(all) * share;
+    let sigma = (expected * (1.0 - share)).sqrt();
+    assert!(
+        (f64::from(count) - expected).abs() < 5.0 * sigma,
+        "{count} for {expected}"
+    );
+}
+
 /// With three locations, one in five operations of a user goes to one of the two others. Users who
 /// return are found at each other location in one of ten operations. Users who stay there are
 /// equally likely at all locations. Each user has the same share of operations.
@@ -251,23 +262,14 @@ fn users_move_with_the_configured_probability() {
             *of_user.entry(record.client).or_insert(0u32) += 1;
         }
 
-        let all = f64::from(moves.iter().sum::<u32>());
-        let near = |count: u32, share: f64| {
-            let sigma = (all * share * (1.0 - share)).sqrt();
-            assert!(
-                (f64::from(count) - all * share).abs() < 5.0 * sigma,
-                "{count} for {}",
-                all * share
-            );
-        };
+        let all: u32 = moves.iter().sum();
+        assert_share(moves[0], all, 0.8);
+        assert_share(moves[1], all, 0.1);
+        assert_share(moves[2], all, 0.1);
 
-        for (count, share) in moves.into_iter().zip([0.8, 0.1, 0.1]) {
-            near(count, share);
-        }
         assert_eq!(of_user.len(), 12);
-
         for count in of_user.into_values() {
-            near(count, 1.0 / 12.0);
+            assert_share(count, all, 1.0 / 12.0);
         }
     }
 }

@@ -147,31 +147,31 @@ fn a_plain_run_says_that_the_time_of_writes_is_assumed() {
     );
 }
 
+fn why_in_one_line(folder: &Folder, arguments: &str) -> String {
+    let text = folder
+        .edgelag(&format!("why {arguments}"))
+        .run()
+        .exits(0)
+        .stdout();
+    text.split_whitespace().collect::<Vec<_>>().join(" ")
+}
+
 /// The text that a results folder stores has no comments, and no longer names the preset.
 #[test]
 fn why_names_the_assumptions_and_advises_no_change_of_the_service() {
     let folder = Folder::empty().file("s.toml", READ_BACK);
     folder.edgelag("run s.toml -q -o out").run().exits(0);
-    let why = |arguments: &str| {
-        let text = folder
-            .edgelag(&format!("why {arguments}"))
-            .run()
-            .exits(0)
-            .stdout();
-        text.split_whitespace().collect::<Vec<_>>().join(" ")
-    };
-
     for source in ["s.toml -o other", "out"] {
-        let text = why(source);
+        let text = why_in_one_line(&folder, source);
         let sentence = PURGE_DELAY.replace("staleness", "Staleness");
         assert!(text.contains(&sentence), "{text}");
         assert!(!text.contains("--set"), "{text}");
     }
 
     let delay = "--set namespace.kv.cache.edge.purge.delay";
-    let text = why(&format!("out -o part {delay}.lognormal.sigma=0.6"));
+    let text = why_in_one_line(&folder, &format!("out -o part {delay}.lognormal.sigma=0.6"));
     assert!(text.contains("the preset assumes"), "{text}");
-    let text = why(&format!("out -o whole {delay}.constant=4s"));
+    let text = why_in_one_line(&folder, &format!("out -o whole {delay}.constant=4s"));
     assert!(!text.contains("assume"), "{text}");
 }
 

@@ -4,7 +4,7 @@
 use std::io::{BufRead, BufReader, Write};
 use std::process::{Command, Stdio};
 
-use super::traces::{LARGE, Trace, traces};
+use super::traces::{LARGE, Request, Trace, traces};
 use super::{ask, room};
 use crate::repository::root;
 
@@ -45,7 +45,7 @@ fn hits_are_those_of_an_independent_program() {
     let mut differ = Vec::new();
     for trace in traces() {
         let mut text = "trace\n".to_owned();
-        for (key, size) in &trace.requests {
+        for Request { key, size } in &trace.requests {
             text += &format!("{key} {size}\n");
         }
         asked.write_all(text.as_bytes()).expect("it reads");

@@ -6,7 +6,7 @@ use edgelag_core::base::{Bytes, Probability, RngStream};
 use edgelag_core::model::cache::{AdmissionSpec, BoundedCache, Capacity, Limit, Object};
 use rand::RngExt;
 
-use super::traces::{Trace, traces};
+use super::traces::{Request, Trace, traces};
 use super::{POLICIES, ask, eviction, object, room};
 
 const ADMISSIONS: [Option<AdmissionSpec>; 2] =
@@ -16,7 +16,7 @@ const ADMISSIONS: [Option<AdmissionSpec>; 2] =
 fn traces_of_one_size() -> impl Iterator<Item = Trace> {
     traces()
         .into_iter()
-        .filter(|trace| trace.requests.iter().all(|&(_, size)| size == 1))
+        .filter(|trace| trace.requests.iter().all(|request| request.size == 1))
 }
 
 /// The number of hits of a policy in a cache of this size.
@@ -59,7 +59,7 @@ fn follows_its_own_account(
     let mut evicted = Vec::new();
     let name = |object: Object| u64::from(object.key().0);
 
-    for &(key, size) in trace.requests.iter().take(2_000) {
+    for &Request { key, size } in trace.requests.iter().take(2_000) {
         let asked = object(key);
         let is_held = room.contains(asked);
         assert_eq!(is_held, held.contains_key(&name(asked)), "{policy}");
@@ -86,11 +86,8 @@ fn follows_its_own_account(
             Limit::Bytes(_) => held.values().sum::<u64>(),
             Limit::Entries(_) => held.len() as u64,
         };
-        assert_eq!(
-            (room.used(), room.objects().count()),
-            (counted, held.len()),
-            "{policy}"
-        );
+        assert_eq!(room.used(), counted, "{policy}");
+        assert_eq!(room.objects().count(), held.len(), "{policy}");
         assert!(counted <= limit.amount(), "{policy} holds {counted}");
     }
 
@@ -100,7 +97,8 @@ fn follows_its_own_account(
     );
 
     room.clear();
-    assert_eq!((room.used(), room.objects().count()), (0, 0));
+    assert_eq!(room.used(), 0);
+    assert_eq!(room.objects().count(), 0);
 }
 
 /// The stack property (R. L. Mattson and others, Evaluation techniques for storage hierarchies, IBM
@@ -140,14 +138,14 @@ fn no_policy_has_more_hits_than_belady() {
 fn hits_of_min(trace: &Trace, limit: usize) -> usize {
     let mut next = vec![usize::MAX; trace.requests.len()];
     let mut seen: BTreeMap<u32, usize> = BTreeMap::new();
-    for (at, (key, _)) in trace.requests.iter().enumerate().rev() {
+    for (at, Request { key, .. }) in trace.requests.iter().enumerate().rev() {
         next[at] = seen.insert(*key, at).unwrap_or(usize::MAX);
     }
 
     // Sorted by the time of the next request. Objects without one have unique values.
     let mut held: BTreeSet<(usize, u32)> = BTreeSet::new();
     let mut hits = 0;
-    for (at, &(key, _)) in trace.requests.iter().enumerate() {
+    for (at, &Request { key, .. }) in trace.requests.iter().enumerate() {
         hits += usize::from(held.remove(&(at, key)));
         held.insert((next[at], key));
         if held.len() > limit {
@@ -162,7 +160,7 @@ fn hits_of_min(trace: &Trace, limit: usize) -> usize {
 #[test]
 fn a_cache_that_fits_everything_misses_each_object_once() {
     for trace in traces() {
-        let different: BTreeSet<u32> = trace.requests.iter().map(|&(key, _)| key).collect();
+        let different: BTreeSet<u32> = trace.requests.iter().map(|request| request.key).collect();
         let repeated = trace.requests.len() - different.len();
         for policy in POLICIES {
             assert_eq!(hits(&trace, policy, 1 << 40), repeated, "{policy}");
@@ -180,9 +178,11 @@ fn objects_larger_than_the_cache_evict_nothing() {
             assert!(room.store(object(key), Bytes::new(1), 1, 0, &mut evicted));
         }
         assert!(!room.store(object(11), Bytes::new(11), 1, 0, &mut evicted));
-        assert!(evicted.is_empty() && room.objects().count() == 10);
+        assert!(evicted.is_empty());
+        assert_eq!(room.objects().count(), 10);
         assert!(room.store(object(12), Bytes::new(10), 1, 0, &mut evicted));
-        assert_eq!((evicted.len(), room.used()), (10, 10), "{policy}");
+        assert_eq!(evicted.len(), 10, "{policy}");
+        assert_eq!(room.used(), 10, "{policy}");
     }
 }
 

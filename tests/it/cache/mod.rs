@@ -19,6 +19,8 @@ mod traces;
 use edgelag_core::base::{Bytes, KeyId, NamespaceIx};
 use edgelag_core::model::cache::{BoundedCache, Capacity, EvictionSpec, Limit, Object};
 
+use self::traces::Request;
+
 /// Parses a policy in the syntax of scenarios.
 fn eviction(text: &str) -> EvictionSpec {
     #[derive(serde::Deserialize)]
@@ -44,13 +46,13 @@ fn object(key: u32) -> Object {
 }
 
 /// Requests an object and stores it after a miss. Returns whether it was a hit.
-fn ask(room: &mut BoundedCache, (key, size): (u32, u64)) -> bool {
-    let object = object(key);
+fn ask(room: &mut BoundedCache, request: Request) -> bool {
+    let object = object(request.key);
     let hit = room.contains(object);
     if hit {
         room.record_use(object);
     } else {
-        room.store(object, Bytes::new(size), 1, 0, &mut Vec::new());
+        room.store(object, Bytes::new(request.size), 1, 0, &mut Vec::new());
     }
     hit
 }

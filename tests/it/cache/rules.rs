@@ -1,13 +1,14 @@
 //! Rules of caches in every tier: no TTL, a sliding TTL, a capped TTL and timers; and the cause of
 //! stale reads. Messages take no time. A key is read λ times a second, and written μ times.
 
-use super::naive::{self, Rules};
-use crate::lab::{Finding, agrees, agrees_within, load, rows, run, run_by, try_load};
-use crate::scenario_text::{ScenarioText, scenario};
 use edgelag_core::case::MetricName;
 use edgelag_core::stats::Estimate;
 use edgelag_core::truth::Cause;
 use edgelag_world::Execution;
+
+use super::naive::{self, Rules};
+use crate::lab::{Finding, agrees, agrees_within, load, rows, run, run_by, try_load};
+use crate::scenario_text::{ScenarioText, scenario};
 
 /// Each rule alone in each tier. The upper cache stands behind an edge that passes all reads on.
 fn in_each_tier(rules: &str) -> [String; 3] {
@@ -49,14 +50,45 @@ fn has_cause(found: &Finding, cause: Cause) -> bool {
     points.any(|point| point.cause == cause && point.of_reads.value > 0.0)
 }
 
+/// The longest time for which a value was still read after it had been replaced.
+fn most_overdue_seconds(found: &Finding) -> f64 {
+    let nanos = found.each(|tally| tally.overdue.max()).max().flatten();
+    nanos.expect("reads are stale") as f64 / 1e9
+}
+
 /// A read misses if the gap before it is longer than T, with probability e^(−λT). It is fresh if it
 /// misses, or if the previous read was fresh and no write lies in a shorter gap. So the fresh share
 /// is f = e^(−λT) + f λ/(λ + μ) (1 − e^(−(λ+μ)T)). The first setting gives 97.8 % stale reads,
 /// where a fixed TTL gives 2.2 %.
 #[test]
 fn each_hit_restarts_a_sliding_ttl() {
-    for (reads, writes, ttl, seconds) in
-        [(0.05, 1.0 / 3600.0, 180.0, 43_200), (0.5, 0.1, 4.0, 1_000)]
+    struct Example {
+        reads: f64,
+        writes: f64,
+        ttl: f64,
+        seconds: u32,
+    }
+    let examples = [
+        Example {
+            reads: 0.05,
+            writes: 1.0 / 3600.0,
+            ttl: 180.0,
+            seconds: 43_200,
+        },
+        Example {
+            reads: 0.5,
+            writes: 0.1,
+            ttl: 4.0,
+            seconds: 1_000,
+        },
+    ];
+
+    for Example {
+        reads,
+        writes,
+        ttl,
+        seconds,
+    } in examples
     {
         let misses = f64::exp(-reads * ttl);
         let stays_fresh = reads / (reads + writes) * (1.0 - f64::exp(-(reads + writes) * ttl));
@@ -79,13 +111,14 @@ fn only_purges_end_entries_without_a_ttl() {
         let found = run(&twenty_keys(&caches, reads, writes, 1_000).text());
         let misses = writes / (reads + writes);
         agrees_within(0.02, &caches, found.origin_fraction(), misses, 0.0);
-        assert!(!has_cause(&found, Cause::EdgeCache) && stale(&found).value <= 0.0);
+        assert!(!has_cause(&found, Cause::EdgeCache));
+        assert!(stale(&found).value <= 0.0);
     }
 }
 
 /// An entry that is filled at the start is stale from the first write on. Over a time H, that is a
-/// share of 1 − (1 − e^(−μH)) / (μH). The first read comes 0.2 s late, which changes less than 0.1
-/// %.
+/// share of 1 − (1 − e^(−μH)) / (μH). The first read comes 0.2 s late, which changes less than
+/// 0.1 %.
 #[test]
 fn without_ttl_or_purge_a_written_key_stays_stale() {
     let text = twenty_keys("cache.local.ttl = 'never'", 5.0, 0.01, 300).top_level("start = 'cold'");
@@ -128,18 +161,24 @@ fn polls_of_local_caches_are_billed_and_their_hits_are_not() {
     assert!((cost - 5.256).abs() < 0.1, "{cost}");
 }
 
+fn sliding(sliding_ttl: f64, rules: Rules) -> Rules {
+    Rules {
+        sliding_ttl,
+        ..rules
+    }
+}
+
+fn capped(ttl: f64) -> Rules {
+    Rules {
+        is_capped: true,
+        ..Rules::ttl(ttl)
+    }
+}
+
 /// Combinations without a closed form. The naive simulation has a standard error of up to 0.2
 /// percentage points, which is the slack.
 #[test]
 fn combined_rules_agree_with_a_naive_simulation() {
-    let sliding = |sliding_ttl, rules: Rules| Rules {
-        sliding_ttl,
-        ..rules
-    };
-    let capped = |ttl| Rules {
-        is_capped: true,
-        ..Rules::ttl(ttl)
-    };
     let refreshed_on_read = Rules {
         stale_while_revalidate: 100.0,
         ..Rules::ttl(10.0)
@@ -195,26 +234,28 @@ fn arrangements(tiers: &[Rules]) -> Vec<String> {
     arrangements
 }
 
+fn run_node_and_resolver(ttl_capped: bool) -> Finding {
+    let node = format!("cache.edge = {{ ttl = '5s', ttl_capped = {ttl_capped} }}");
+    let resolver = "cache.upper = { ttl = '30s', at = ['origin'] }";
+    run(&twenty_keys(&format!("{node}, {resolver}"), 5.0, 0.2, 120).text())
+}
+
 /// A node keeps an answer for 5 s, but no longer than the 30 s of its resolver. A cycle of the
 /// resolver has six misses of the node, among 5 × 30 + 1 reads: 96.0 % hits. No value is served
 /// later than 30 s after it was fetched; without the cap, it could be 35 s.
 #[test]
 fn a_capped_ttl_ends_with_the_entry_upstream() {
-    let oldest_and_hits = |is_capped: bool| {
-        let caches = format!(
-            "cache.edge = {{ ttl = '5s', ttl_capped = {is_capped} }}, \
-             cache.upper = {{ ttl = '30s', at = ['origin'] }}"
-        );
-        let found = run(&twenty_keys(&caches, 5.0, 0.2, 120).text());
-        let oldest = found.each(|tally| tally.overdue.max()).max().flatten();
-        let seconds = oldest.expect("reads are stale") as f64 / 1e9;
-        (seconds, found.read("hit_ratio", "rate"))
-    };
-
-    let (oldest, hits) = oldest_and_hits(true);
+    let with_cap = run_node_and_resolver(true);
+    let oldest = most_overdue_seconds(&with_cap);
     assert!((29.0..=30.03).contains(&oldest), "{oldest}");
-    agrees("hits", hits, 1.0 - 6.0 / 151.0);
-    assert!(oldest_and_hits(false).0 > 30.5);
+    agrees(
+        "hits",
+        with_cap.read("hit_ratio", "rate"),
+        1.0 - 6.0 / 151.0,
+    );
+
+    let without_cap = run_node_and_resolver(false);
+    assert!(most_overdue_seconds(&without_cap) > 30.5);
 }
 
 /// The first cache is purged, and refills from a second that keeps the old value for up to 60 s.
@@ -275,7 +316,17 @@ fn the_cause_leaves_a_replica_that_has_caught_up() {
     }
 }
 
-/// Without servers and faults, nothing but their names tells a local cache from an edge cache.
+/// Runs one tier of caches, through which some clients also write.
+fn run_tier_with_editors(tier: &str, rules: &str) -> Finding {
+    let text = twenty_keys(&format!("cache.{tier} = {{ {rules} }}"), 1.0, 0.1, 50)
+        .top_level("start = 'cold'")
+        .network("rtt.constant = '200ms'")
+        .clients("editors", "app", "arrivals.poisson = '2/s', mix.write = 1")
+        .text();
+    run(&text)
+}
+
+/// Without servers and faults, a local cache and an edge cache differ only in their names.
 #[test]
 fn a_local_cache_alone_behaves_as_an_edge_cache() {
     for rules in [
@@ -284,29 +335,35 @@ fn a_local_cache_alone_behaves_as_an_edge_cache() {
         "ttl = '0s', coalesce = false",
         "ttl = 'never', sliding_ttl = '2s', purge = { lease = true }",
     ] {
-        let counts = |tier: &str| {
-            let text = twenty_keys(&format!("cache.{tier} = {{ {rules} }}"), 1.0, 0.1, 50)
-                .top_level("start = 'cold'")
-                .network("rtt.constant = '200ms'")
-                .clients("editors", "app", "arrivals.poisson = '2/s', mix.write = 1")
-                .text();
-            let found = run(&text);
-            let counts = found.each(|tally| (tally.all.first, tally.all.origin_requests));
-            (counts.collect::<Vec<_>>(), stale(&found).value.to_bits())
-        };
-        assert_eq!(counts("local"), counts("edge"), "{rules}");
+        let local = run_tier_with_editors("local", rules);
+        let edge = run_tier_with_editors("edge", rules);
+
+        let local_lookups: Vec<_> = local.each(|tally| tally.all.first).collect();
+        let edge_lookups: Vec<_> = edge.each(|tally| tally.all.first).collect();
+        assert_eq!(local_lookups, edge_lookups, "{rules}");
+
+        let local_fetches: Vec<_> = local.each(|tally| tally.all.origin_requests).collect();
+        let edge_fetches: Vec<_> = edge.each(|tally| tally.all.origin_requests).collect();
+        assert_eq!(local_fetches, edge_fetches, "{rules}");
+
+        assert_eq!(
+            stale(&local).value.to_bits(),
+            stale(&edge).value.to_bits(),
+            "{rules}"
+        );
     }
 }
 
-/// Whether a result depends on how long the caches have run is said, and only then.
+/// The warnings about a local cache with these rules, whose keys are written once an hour.
+fn warnings(rules: &str, seconds: u32) -> String {
+    let caches = format!("cache.local = {{ {rules} }}");
+    let text = twenty_keys(&caches, 0.05, 1.0 / 3600.0, seconds).text();
+    load(&text).warnings().join("\n")
+}
+
+/// There is a warning if, and only if, a result depends on how long the caches have run.
 #[test]
 fn caches_that_never_settle_are_reported() {
-    let warnings = |rules: &str, seconds: u32| {
-        let caches = format!("cache.local = {{ {rules} }}");
-        let text = twenty_keys(&caches, 0.05, 1.0 / 3600.0, seconds).text();
-        load(&text).warnings().join("\n")
-    };
-
     let endless = "can keep an old value without end";
     assert!(warnings("ttl = 'never'", 43_200).contains(endless));
     assert!(warnings("sliding_ttl = '3min'", 600).contains(endless));
@@ -351,7 +408,8 @@ fn timers_and_caps_bound_the_staleness() {
         ),
     ] {
         let text = twenty_keys(caches, 2.0, 0.1, 100).visibility("delays = [], writes = 1");
-        assert_eq!(load(&text.text()).warnings(), [""; 0], "{caches}");
+        let warnings = load(&text.text()).warnings();
+        assert!(warnings.is_empty(), "{caches}: {warnings:?}");
 
         let longest = run(&text.text()).read("stale_for", "max");
         assert!(longest.value <= bound * 1.01, "{caches}: {longest:?}");
@@ -371,9 +429,7 @@ fn a_cap_also_ends_values_that_bypass_the_next_tier() {
         .clients("editors", "app", "arrivals.poisson = '1/s', mix.write = 1")
         .top_level("locations.own.middle = {}")
         .table("fault.down", down);
-    let found = run(&text.text());
-    let oldest = found.each(|tally| tally.overdue.max()).max().flatten();
-    let seconds = oldest.expect("reads are stale") as f64 / 1e9;
+    let seconds = most_overdue_seconds(&run(&text.text()));
     assert!((1.9..=2.01).contains(&seconds), "{seconds}");
 }
 

@@ -1,6 +1,7 @@
 //! Caches of limited capacity in whole scenarios.
 
 use edgelag_core::case::MetricName;
+use edgelag_core::observe::Observations;
 use edgelag_experiment::{self as experiment, CaseTrials, Row};
 use edgelag_world::Execution;
 
@@ -8,17 +9,25 @@ use crate::generator::part::{all, fields, one_of, set};
 use crate::generator::{Feature, Scenarios};
 use crate::lab::{self, all_rows, load, metric_named};
 
-fn run(text: &str) -> (Vec<Row>, Vec<(u64, u64)>) {
+/// The results of a scenario, and what identifies the course of each trial.
+#[derive(PartialEq)]
+struct Run {
+    rows: Vec<Row>,
+    fingerprints: Vec<u64>,
+    events: Vec<u64>,
+}
+
+fn run(text: &str) -> Run {
     let scenario = load(text);
-    let general = Execution::General;
     let outcomes: Vec<CaseTrials> =
-        experiment::run(&scenario.cases, 2, general, &|_| true).expect("it applies");
-    let prints = outcomes[0]
-        .trials
-        .iter()
-        .map(|trial| (trial.fingerprint, trial.events))
-        .collect();
-    (all_rows(&outcomes), prints)
+        experiment::run(&scenario.cases, 2, Execution::General, &|_| true).expect("it applies");
+
+    let trials = &outcomes[0].trials;
+    Run {
+        rows: all_rows(&outcomes),
+        fingerprints: trials.iter().map(|trial| trial.fingerprint).collect(),
+        events: trials.iter().map(|trial| trial.events).collect(),
+    }
 }
 
 const OF_CAPACITY: [&str; 8] = [
@@ -47,25 +56,24 @@ fn a_capacity_that_holds_everything_is_none() {
         .replace("site.all", site);
 
     let mut limited = 0;
-    scenarios.check(60, |bounded| {
-        let (mut rows, fingerprints) = run(&bounded.text());
-        for row in rows
-            .iter()
-            .filter(|row| row.metric().name().ends_with("evictions"))
-        {
-            assert_eq!(row.estimate.value, 0.0);
+    scenarios.check(60, |sample| {
+        let mut bounded = run(&sample.text());
+        let rows = &mut bounded.rows;
+        for row in rows.iter() {
+            if row.metric().name().ends_with("evictions") {
+                assert_eq!(row.estimate.value, 0.0);
+            }
         }
-        limited += usize::from(
-            rows.iter()
-                .any(|row| row.metric() == MetricName::CacheEntries),
-        );
+        if rows
+            .iter()
+            .any(|row| row.metric() == MetricName::CacheEntries)
+        {
+            limited += 1;
+        }
 
         rows.retain(|row| !OF_CAPACITY.contains(&row.metric().name()));
-        let unbounded = run(&bounded.without("site").text());
-        assert!(
-            (rows, fingerprints) == unbounded,
-            "the capacity changes the results"
-        );
+        let unbounded = run(&sample.without("site").text());
+        assert!(bounded == unbounded, "the capacity changes the results");
     });
     assert!(limited > 20, "{limited}");
 }
@@ -107,6 +115,17 @@ const SHARED: &str = r#"
     cache = { bytes = "40kB", eviction = POLICY }
 "#;
 
+/// The bytes that all namespaces hold in one cache.
+fn cached_bytes(trial: &Observations, tier: usize, location: usize) -> u128 {
+    let mut bytes = 0;
+    for namespace in &trial.namespaces {
+        if let Some(cache) = namespace.bounded_caches[tier].get(location) {
+            bytes += cache.bytes;
+        }
+    }
+    bytes
+}
+
 /// Together they never exceed the shared capacity, and leave less than one object of it unused.
 #[test]
 #[ignore = "slow: 3 s"]
@@ -116,16 +135,8 @@ fn namespaces_share_the_capacity_of_a_location() {
         let outcomes = lab::outcomes(&scenario);
         for trial in &outcomes[0].trials {
             for (tier, locations) in [(0, 3), (1, 1)] {
-                let bytes = |at: usize| -> Vec<u128> {
-                    let rooms = trial
-                        .namespaces
-                        .iter()
-                        .filter_map(|space| space.bounded_caches[tier].get(at));
-                    rooms.map(|room| room.bytes).collect()
-                };
-
                 let full: Vec<u128> = (0..outcomes[0].case.locations.len())
-                    .map(|at| bytes(at).iter().sum())
+                    .map(|location| cached_bytes(trial, tier, location))
                     .filter(|&bytes| bytes > 0)
                     .collect();
                 assert_eq!(full.len(), locations, "{policy}");
@@ -135,18 +146,11 @@ fn namespaces_share_the_capacity_of_a_location() {
                 );
             }
 
-            let evicted = |space: &edgelag_core::observe::NamespaceTally| -> u64 {
-                space
-                    .bounded_caches
-                    .iter()
-                    .flatten()
-                    .map(|room| room.evictions)
-                    .sum()
-            };
-            assert!(
-                trial.namespaces.iter().all(|space| evicted(space) > 100),
-                "{policy}"
-            );
+            for namespace in &trial.namespaces {
+                let caches = namespace.bounded_caches.iter().flatten();
+                let evictions: u64 = caches.map(|cache| cache.evictions).sum();
+                assert!(evictions > 100, "{policy}");
+            }
         }
     }
 }
@@ -155,22 +159,14 @@ fn namespaces_share_the_capacity_of_a_location() {
 /// coalesced is fetched.
 #[test]
 fn a_cache_smaller_than_any_object_stays_empty() {
-    let text = draw_small().replace("CAPACITY", r#"bytes = "500B""#);
-    let (rows, _) = run(&text);
-    let value = |metric: &str| {
-        rows.iter()
-            .find(|row| row.metric() == metric_named(metric))
-            .map(|row| row.estimate.value)
-    };
-    assert_eq!(value("hit_ratio"), Some(0.0));
-    assert_eq!(
-        (value("byte_hit_ratio"), value("cache_entries")),
-        (Some(0.0), Some(0.0))
-    );
+    let rows = run(TINY_CACHE).rows;
+    for metric in ["hit_ratio", "byte_hit_ratio", "cache_entries"] {
+        let row = rows.iter().find(|row| row.metric() == metric_named(metric));
+        assert_eq!(row.expect(metric).estimate.value, 0.0, "{metric}");
+    }
 }
 
-fn draw_small() -> String {
-    r#"
+const TINY_CACHE: &str = r#"
     horizon = "100s"
     trials = 2
     [namespace.kv]
@@ -184,7 +180,5 @@ fn draw_small() -> String {
     arrivals.poisson = "20/s"
     [site.edge]
     at = "SIN"
-    cache = { CAPACITY }
-    "#
-    .to_owned()
-}
+    cache = { bytes = "500B" }
+"#;

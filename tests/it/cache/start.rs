@@ -205,10 +205,8 @@ fn a_warm_up_that_is_too_short_is_reported() {
     );
 
     let long_ttl = warnings(&one_tier(3_600).times("0s", "60s"));
-    assert!(
-        long_ttl.contains("need 3600 s") && long_ttl.contains("only 120 s"),
-        "{long_ttl}"
-    );
+    assert!(long_ttl.contains("need 3600 s"), "{long_ttl}");
+    assert!(long_ttl.contains("only 120 s"), "{long_ttl}");
     assert_text(
         long_ttl,
         str![[

@@ -5,11 +5,17 @@ use std::collections::BTreeMap;
 use edgelag_core::base::{Rng, RngStream};
 use rand::RngExt;
 
+/// A request for an object. Keys are numbered from 1, and sizes are in bytes.
+#[derive(Clone, Copy)]
+pub(super) struct Request {
+    pub(super) key: u32,
+    pub(super) size: u64,
+}
+
 /// Requests for objects with sizes, and the cache limits to test.
 pub(super) struct Trace {
     pub(super) name: &'static str,
-    /// Objects, numbered from 1, with their sizes.
-    pub(super) requests: Vec<(u32, u64)>,
+    pub(super) requests: Vec<Request>,
     pub(super) limits: [u64; 5],
 }
 
@@ -21,15 +27,6 @@ pub(super) const LARGE: &str = "large objects";
 
 /// All traces.
 pub(super) fn traces() -> Vec<Trace> {
-    let drawn = |name, draw: fn(&mut Rng) -> Vec<u32>| {
-        let keys = draw(&mut rng(name));
-        Trace {
-            name,
-            requests: keys.into_iter().map(|key| (key, 1)).collect(),
-            limits: OBJECTS,
-        }
-    };
-
     vec![
         drawn("zipf 0.6", |rng| zipf(rng, 0.6)),
         drawn("zipf 1.0", |rng| zipf(rng, 1.0)),
@@ -48,6 +45,20 @@ pub(super) fn traces() -> Vec<Trace> {
             limits: [6_000, 20_000, 70_000, 200_000, 777_777],
         },
     ]
+}
+
+/// A trace whose objects all have the size 1.
+fn drawn(name: &'static str, draw: fn(&mut Rng) -> Vec<u32>) -> Trace {
+    let keys = draw(&mut rng(name));
+    let requests = keys
+        .into_iter()
+        .map(|key| Request { key, size: 1 })
+        .collect();
+    Trace {
+        name,
+        requests,
+        limits: OBJECTS,
+    }
 }
 
 fn rng(name: &str) -> Rng {
@@ -108,7 +119,7 @@ fn shifting(rng: &mut Rng) -> Vec<u32> {
 }
 
 /// Objects of 1 to 1,000 bytes, and a few of up to `most` bytes.
-fn of_sizes(most: u64) -> Vec<(u32, u64)> {
+fn of_sizes(most: u64) -> Vec<Request> {
     let mut rng = rng("sizes");
     let draw = zipf_draw(0.9);
     let mut sizes: BTreeMap<u32, u64> = BTreeMap::new();
@@ -121,7 +132,7 @@ fn of_sizes(most: u64) -> Vec<(u32, u64)> {
                 0 => rng.random_range(900..=most),
                 _ => rng.random_range(1..=1_000),
             });
-        requests.push((key, size));
+        requests.push(Request { key, size });
     }
 
     requests

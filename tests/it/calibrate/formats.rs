@@ -171,10 +171,8 @@ fn samples_have_their_quantiles() {
             !name.contains("ping") || text.contains("b.example"),
             "{name}\n{text}"
         );
-        assert!(
-            text.contains("100 samples") && text.contains("too few samples for p95"),
-            "{name}\n{text}"
-        );
+        assert!(text.contains("100 samples"), "{name}\n{text}");
+        assert!(text.contains("too few samples for p95"), "{name}\n{text}");
         fragments.add(name, text);
     }
 

@@ -29,22 +29,30 @@ fn line_ends_and_a_truncated_end_change_nothing() {
     }
 }
 
+#[track_caller]
+fn fragment_or_error(name: &str, bytes: &[u8]) -> String {
+    let file = MeasurementFile::read(name, bytes, Purpose::Calibration).expect(name);
+    match fragment(vec![file], &Places::new()) {
+        Ok(fragment) => fragment.text,
+        Err(error) => error.to_string(),
+    }
+}
+
 /// PowerShell writes UTF-16, and Excel a byte order mark.
 #[test]
 fn the_encoding_changes_nothing() {
     for (name, text) in specimens() {
-        let result = |bytes: &[u8]| {
-            let file = MeasurementFile::read(name, bytes, Purpose::Calibration).expect(name);
-            let result = fragment(vec![file], &Places::new());
-            result.map_or_else(|error| error.to_string(), |fragment| fragment.text)
-        };
-        let expected = result(text.as_bytes());
+        let expected = fragment_or_error(name, text.as_bytes());
 
         let marked = format!("\u{feff}{}", text.replace('\n', "\r\n"));
-        assert_eq!(result(marked.as_bytes()), expected, "{name}");
+        assert_eq!(
+            fragment_or_error(name, marked.as_bytes()),
+            expected,
+            "{name}"
+        );
         for to_bytes in [u16::to_le_bytes, u16::to_be_bytes] {
             let bytes: Vec<u8> = marked.encode_utf16().flat_map(to_bytes).collect();
-            assert_eq!(result(&bytes), expected, "{name}");
+            assert_eq!(fragment_or_error(name, &bytes), expected, "{name}");
         }
     }
 }
@@ -102,8 +110,9 @@ fn a_warm_up_is_left_out() {
         text.contains("were slower than the rest (warm-up)"),
         "{text}"
     );
+    assert!(!text.contains("60ms"), "{text}");
     assert!(
-        !text.contains("60ms") && text.contains("arrivals.poisson = \"10.1/s\"    # 200 requests"),
+        text.contains("arrivals.poisson = \"10.1/s\"    # 200 requests"),
         "{text}"
     );
     assert_text(text, stored("calibrate/a_warm_up_is_left_out"));
@@ -193,48 +202,46 @@ fn text_in_a_file_adds_no_settings() {
 
     for text in [&query, matrix] {
         let text = calibrated("file\n[limits]\nmemory = \"1kB\"", text);
-        assert!(
-            !text.contains("\n[limits]") && text.contains("\\u{a}[limits]"),
-            "{text}"
-        );
+        assert!(!text.contains("\n[limits]"), "{text}");
+        assert!(text.contains("\\u{a}[limits]"), "{text}");
     }
 }
 
 /// Two hosts in Frankfurt, and a place that edgelag does not know.
 #[test]
 fn sites_are_unique_and_have_known_locations() {
-    let places =
-        ["fra.a", "fra.b", "dc-one"].map(|place| format!(r#""le":"0.1","region":"{place}""#));
-    let last_buckets = places
-        .each_ref()
-        .map(|labels| labels.replace("0.1", "+Inf"));
-    let series: Vec<(&str, &str)> = places
-        .iter()
-        .chain(&last_buckets)
-        .map(|labels| (&labels[..], "9"))
-        .collect();
+    let series = [
+        (r#""le":"0.1","region":"fra.a""#, "9"),
+        (r#""le":"0.1","region":"fra.b""#, "9"),
+        (r#""le":"0.1","region":"dc-one""#, "9"),
+        (r#""le":"+Inf","region":"fra.a""#, "9"),
+        (r#""le":"+Inf","region":"fra.b""#, "9"),
+        (r#""le":"+Inf","region":"dc-one""#, "9"),
+    ];
     let text = calibrated("file", &prometheus(&series));
 
-    assert!(
-        text.matches("[site.FRA]").count() == 1 && text.contains("own.dc-one = {}"),
-        "{text}"
-    );
+    assert_eq!(text.matches("[site.FRA]").count(), 1, "{text}");
+    assert!(text.contains("own.dc-one = {}"), "{text}");
     assert_text(
         text,
         stored("calibrate/sites_are_unique_and_have_known_locations"),
     );
 }
 
+/// A histogram of 10,000 times, of which 1,000 are below the bound `low`.
+fn two_buckets(name: &str, low: &str, high: &str, below_high: &str) -> String {
+    let low = format!(r#"{name}"le":"{low}""#);
+    let high = format!(r#"{name}"le":"{high}""#);
+    let all = format!(r#"{name}"le":"+Inf""#);
+    prometheus(&[(&low, "1000"), (&high, below_high), (&all, "10000")])
+}
+
 /// 20 % are below 100 ms, the highest bound; then 99 %.
 #[test]
 fn times_above_all_buckets_have_no_percentiles() {
-    let text = |name: &str, [low, high]: [&str; 2], below: &str| {
-        let [low, high, all] = [low, high, "+Inf"].map(|bound| format!("{name}\"le\":\"{bound}\""));
-        prometheus(&[(&low, "1000"), (&high, below), (&all, "10000")])
-    };
     let name = r#""__name__":"http_request_duration_milliseconds_bucket","#;
     assert_text(
-        refused(&text(name, ["10", "100"], "2000")),
+        refused(&two_buckets(name, "10", "100", "2000")),
         str![[r#"
 cannot read file: no usable times or requests (format: Prometheus query)
   = note: counters at one instant have no duration, so there is no rate; query increase(…[1h])
@@ -242,13 +249,11 @@ cannot read file: no usable times or requests (format: Prometheus query)
 "#]],
     );
 
-    let most_above = calibrated("file", &text("", ["0.01", "0.1"], "2000"));
-    assert!(
-        most_above.contains("p50 above 100ms") && !most_above.contains("replica_read"),
-        "{most_above}"
-    );
+    let most_above = calibrated("file", &two_buckets("", "0.01", "0.1", "2000"));
+    assert!(most_above.contains("p50 above 100ms"), "{most_above}");
+    assert!(!most_above.contains("replica_read"), "{most_above}");
 
-    let few_above = calibrated("file", &text(name, ["10", "100"], "9900"));
+    let few_above = calibrated("file", &two_buckets(name, "10", "100", "9900"));
     assert!(
         few_above.contains("p99 100ms (bucket 10ms to 100ms), p99.9 above 100ms"),
         "{few_above}"
@@ -265,10 +270,8 @@ fn the_status_tells_which_requests_of_k6_failed() {
         http_req_duration,3,0,GET,0
     "};
     let text = calibrated("file", text);
-    assert!(
-        text.contains("2 of 3 requests failed") && text.contains(r#"replica_read = "221.9ms""#),
-        "{text}"
-    );
+    assert!(text.contains("2 of 3 requests failed"), "{text}");
+    assert!(text.contains(r#"replica_read = "221.9ms""#), "{text}");
     assert_text(
         text,
         stored("calibrate/the_status_tells_which_requests_of_k6_failed"),
@@ -288,10 +291,8 @@ fn a_client_time_is_reduced_by_the_round_trip() {
     );
 
     let text = calibrated("k6", &text);
-    assert!(
-        text.contains("p50 24ms") && text.contains(r#"service.replica_read = "20ms""#),
-        "{text}"
-    );
+    assert!(text.contains("p50 24ms"), "{text}");
+    assert!(text.contains(r#"service.replica_read = "20ms""#), "{text}");
     assert!(text.contains("100 of 200 requests failed"), "{text}");
     assert_text(
         text,

@@ -133,28 +133,28 @@ fn a_later_write_may_have_an_earlier_timestamp() {
     assert_later_loses("{ normal = '5ms' }", exponential, 0.114_826_726_134_501_57);
 }
 
+fn outranked_writes(rule: &str, rtt: &str) -> u64 {
+    let text = scenario()
+        .times("0s", "100s")
+        .network(&format!("rtt.constant = '{rtt}'"))
+        .replicas("a b c", "multi-primary = {}")
+        .with(&format!("conflicts.{rule}.skew.uniform = '50ms'"))
+        .visibility("")
+        .clients(
+            "users",
+            "a b c",
+            "arrivals.poisson = '3/s', mix = { read = 1, write = 1 }",
+        );
+    let found = run(&text.text());
+    found.each(|tally| tally.outranked.hits).sum::<u64>()
+}
+
 /// Ten writes of one key per second at all locations, with clock offsets of up to 50 ms. With
 /// physical clocks some writes are outranked when issued. Hybrid clocks continue from the
 /// timestamps they have received, so no write is outranked by one that its node had seen.
 #[test]
 fn hybrid_clocks_put_a_write_after_what_it_has_seen() {
-    let outranked = |rule: &str, rtt: &str| {
-        let text = scenario()
-            .times("0s", "100s")
-            .network(&format!("rtt.constant = '{rtt}'"))
-            .replicas("a b c", "multi-primary = {}")
-            .with(&format!("conflicts.{rule}.skew.uniform = '50ms'"))
-            .visibility("")
-            .clients(
-                "users",
-                "a b c",
-                "arrivals.poisson = '3/s', mix = { read = 1, write = 1 }",
-            );
-        let found = run(&text.text());
-        found.each(|tally| tally.outranked.hits).sum::<u64>()
-    };
-
-    assert!(outranked("clock", "0s") > 0);
-    assert_eq!(outranked("hybrid-clock", "0s"), 0);
-    assert!(outranked("hybrid-clock", "100ms") > 0);
+    assert!(outranked_writes("clock", "0s") > 0);
+    assert_eq!(outranked_writes("hybrid-clock", "0s"), 0);
+    assert!(outranked_writes("hybrid-clock", "100ms") > 0);
 }

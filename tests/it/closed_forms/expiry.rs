@@ -3,10 +3,11 @@
 use std::fmt::Write;
 
 use edgelag_core::truth::Cause;
+use edgelag_scenario::Scenario;
 use edgelag_world::Execution;
 
 use crate::lab::{Finding, agrees_within, load_with_file, reads, run_all, run_by};
-use crate::scenario_text::{ScenarioText, scenario};
+use crate::scenario_text::scenario;
 
 /// 100 keys, each written at μ = 0.02/s. A read without caches finds a value if the last write is
 /// not older than its time to live.
@@ -44,7 +45,7 @@ fn random_times_to_live_follow_their_distribution() {
 
 /// 1,000 keys that are written once, at 50 s, and expire at L = 100 s later, in a trial of H =
 /// 250 s. Each is read at λ = 0.2/s through a cache with T = 10 s.
-fn written_once(cache: &str) -> (ScenarioText, String) {
+fn written_once(cache: &str) -> Scenario {
     let mut trace = "time,key,op,expires\n".to_owned();
     for key in 0..1_000 {
         writeln!(trace, "50,k{key},set,100").expect("a text");
@@ -62,7 +63,7 @@ fn written_once(cache: &str) -> (ScenarioText, String) {
             "origin",
             "trace = { file = 't.csv', start = '0' }",
         );
-    (text, trace)
+    load_with_file(&text.text(), &trace)
 }
 
 /// A cache holds an entry of the key for λT/(1 + λT) of the time, so also at the instant when the
@@ -75,10 +76,8 @@ fn caches_serve_an_expired_value_until_their_entries_end() {
         (true, 0.013_333_333_333_333_334, 0.6),
         (false, 0.0, 0.613_333_333_333_333_3),
     ] {
-        let (text, trace) = written_once(&format!(
-            "cache = {{ edge.ttl = '10s', serves_expired = {serves_expired} }}"
-        ));
-        let found = run_all(&load_with_file(&text.text(), &trace)).remove(0);
+        let cache = format!("cache = {{ edge.ttl = '10s', serves_expired = {serves_expired} }}");
+        let found = run_all(&written_once(&cache)).remove(0);
         found.assert_reads("hit_ratio", "rate", 2.0 / 3.0);
         found.assert_reads("not_found", "rate", not_found);
 

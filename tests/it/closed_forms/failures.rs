@@ -72,14 +72,13 @@ fn retries_that_never_occurred_have_an_upper_bound() {
         .remove(0)
         .checks;
     let retries = goals[0].value.as_ref().unwrap().estimate;
-    assert_eq!((retries.value, retries.n), (0.0, 1000));
+    assert_eq!(retries.value, 0.0);
+    assert_eq!(retries.n, 1000);
 
     let (_, bound) = retries.interval.unwrap();
     assert!((bound - (1.0 - 0.05f64.powf(1e-3))).abs() < 1e-9, "{bound}");
-    assert_eq!(
-        [Status::Meets, Status::Undecided],
-        [goals[0].status, goals[1].status]
-    );
+    assert_eq!(Status::Meets, goals[0].status);
+    assert_eq!(Status::Undecided, goals[1].status);
 }
 
 /// The quota allows one write per key and second. For Poisson writes with rate μ = 2, each accepted
@@ -172,7 +171,8 @@ fn hedging_after_a_quantile_repeats_one_read_in_twenty() {
     let noise = (0.05f64 * 0.95 / 25_000.0).sqrt();
     agrees_within(0.01, "hedged", found.read("hedges", "mean"), 0.05, noise);
 
-    let [wait, last] = [20.0f64, 100.0].map(|odds| 10.0 * odds.ln());
+    let wait = 10.0 * f64::ln(20.0);
+    let last = 10.0 * f64::ln(100.0);
     let expected = f64::midpoint(wait, last);
     let slack = RESOLUTION * expected + 10.0 * noise / 0.05 / 2.0;
     agrees_within(

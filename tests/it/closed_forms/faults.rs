@@ -153,7 +153,8 @@ fn a_link_with_slow_requests_and_lossy_answers() {
         .each(|tally| tally.all.op(OpKind::Read).latency.min())
         .flatten()
         .min();
-    assert_eq!((fastest, slowest), (Some(45_000_000), Some(45_000_000)));
+    assert_eq!(fastest, Some(45_000_000));
+    assert_eq!(slowest, Some(45_000_000));
 }
 
 /// Reads of ten thousand keys through a cache, which is down from 147 s to 150 s and then empty.
@@ -251,22 +252,16 @@ fn a_goal_on_recovery_is_missed_without_recovery() {
     let scenario = load(&text.text());
     let outcomes = lab::outcomes(&scenario);
     let results = experiment::Results::of(&outcomes);
-    let find = |metric, stat| {
-        results
-            .summary
-            .find("store", "*", metric, stat)
-            .expect("there is a fault")
-    };
+    let summary = &results.summary;
+    let recovered = summary.find("store", "*", "recovered", "rate").unwrap();
+    let median = summary.find("store", "*", "recovery", "p50").unwrap();
 
-    assert_eq!(find("recovered", "rate").value, 0.0);
-    assert_eq!(find("recovery", "p50").value, f64::INFINITY);
+    assert_eq!(recovered.value, 0.0);
+    assert_eq!(median.value, f64::INFINITY);
 
     // Measured from 25 s on. The last short slice ends at 59.9 s, and recovery needs one second of
     // fresh reads.
-    assert_eq!(
-        find("recovery", "p50").interval,
-        Some((33.9, f64::INFINITY))
-    );
+    assert_eq!(median.interval, Some((33.9, f64::INFINITY)));
 
     let verdicts: Vec<Status> = results.checks().map(|(_, check)| check.status).collect();
     assert_eq!(verdicts, [Status::Misses; 3]);
@@ -313,23 +308,27 @@ fn expired_entries_are_served_at_once_while_the_origin_is_known_to_be_down() {
     }
 }
 
+/// The stale share at an edge with these rules, whose links to two of three replicas fail.
+fn stale_share_with_links_down(rules: &str) -> f64 {
+    let cut = "what.link-down = { from = 'edge', to = ['b', 'c'] }, at = '10s', for = '40s'";
+    let text = scenario()
+        .seed(3)
+        .times("0s", "60s")
+        .keys("count = 5")
+        .network("rtt.constant = '10ms'")
+        .replicas("a b c", "quorum = { r = 2, w = 2, coordinator.at = 'a' }")
+        .with(&format!("cache.edge = {{ {rules} }}"))
+        .table("fault.link", cut)
+        .readers("edge", "20/s")
+        .writers("a", "5/s");
+    run(&text.text()).read("stale_rate", "rate").value
+}
+
 /// The edge loses two of three replicas, but the coordinator in `a` reaches them. So reads succeed,
 /// and hardly any is answered from an expired entry.
 #[test]
 fn an_outage_that_the_coordinator_does_not_see_is_none() {
-    let cut = "what.link-down = { from = 'edge', to = ['b', 'c'] }, at = '10s', for = '40s'";
-    let [plain, with_fallback] = ["ttl = '1s'", "ttl = '1s', stale_if_error = '1h'"].map(|rules| {
-        let text = scenario()
-            .seed(3)
-            .times("0s", "60s")
-            .keys("count = 5")
-            .network("rtt.constant = '10ms'")
-            .replicas("a b c", "quorum = { r = 2, w = 2, coordinator.at = 'a' }")
-            .with(&format!("cache.edge = {{ {rules} }}"))
-            .table("fault.link", cut)
-            .readers("edge", "20/s")
-            .writers("a", "5/s");
-        run(&text.text()).read("stale_rate", "rate").value
-    });
+    let plain = stale_share_with_links_down("ttl = '1s'");
+    let with_fallback = stale_share_with_links_down("ttl = '1s', stale_if_error = '1h'");
     assert!((with_fallback - plain).abs() < 0.01);
 }

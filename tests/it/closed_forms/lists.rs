@@ -40,7 +40,8 @@ fn a_list_is_newer_than_cached_values() {
         );
     let [stale, newer, older] = shares(&run(&text.text()));
     agrees_within(0.01, "newer", newer, 0.5 * 0.213_061_319_425_266_85, 0.0);
-    assert_eq!((stale.value, older.value), (0.0, 0.0));
+    assert_eq!(stale.value, 0.0);
+    assert_eq!(older.value, 0.0);
 }
 
 /// A location keeps each list for T = 10 s, and there is no other cache. Each of the ten lists is
@@ -55,7 +56,8 @@ fn a_kept_list_misses_later_writes() {
     );
     let [stale, newer, older] = shares(&run(&text.text()));
     agrees_within(0.02, "stale", stale, 0.5 * 0.213_061_319_425_266_85, 0.0);
-    assert_eq!((newer.value, older.value), (0.0, stale.value));
+    assert_eq!(newer.value, 0.0);
+    assert_eq!(older.value, stale.value);
 }
 
 /// By hand: x and y are written at 22 s. The edge cache has held x since 10 s, and keeps it until
@@ -93,11 +95,11 @@ fn each_listed_key_is_judged_by_itself() {
         experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true).expect("a thread starts");
     let all = &outcomes[0].trials[0].namespaces[0].all;
     let judged = all.op(OpKind::List).judged;
-    assert_eq!(
-        (judged.reads, judged.stale, judged.behind),
-        (40 * 3, 3 * 2, 3 * 2)
-    );
-    assert_eq!((all.lists.newer, all.lists.older), (5, 3));
+    assert_eq!(judged.reads, 40 * 3);
+    assert_eq!(judged.stale, 3 * 2);
+    assert_eq!(judged.behind, 3 * 2);
+    assert_eq!(all.lists.newer, 5);
+    assert_eq!(all.lists.older, 3);
 }
 
 /// By hand: a list every 100 ms, measured for 1,000 s, is 25.92 million lists in a month of

@@ -49,8 +49,8 @@ fn a_failover_loses_the_writes_of_the_lag() {
 
     // The server alone may fail, too.
     let by_outage = run(&text.with(OUTAGE).text());
-    let [of_site, of_outage] =
-        [by_site, by_outage].map(|found| found.each(|tally| tally.lost_writes).collect::<Vec<_>>());
+    let of_site: Vec<_> = by_site.each(|tally| tally.lost_writes).collect();
+    let of_outage: Vec<_> = by_outage.each(|tally| tally.lost_writes).collect();
     assert_eq!(of_site, of_outage);
 }
 
@@ -96,12 +96,14 @@ fn writes_that_were_not_sent_wait_until_their_replica_is_up() {
 
     let meanwhile = versions(at(2_200), at(5_000));
     let later = versions(at(5_200), at(5_600));
+    assert!(meanwhile.len() > 200, "{meanwhile:?}");
     assert!(
-        meanwhile.len() > 200 && meanwhile.iter().all(|&version| version == meanwhile[0]),
+        meanwhile.iter().all(|&version| version == meanwhile[0]),
         "{meanwhile:?}"
     );
+    assert!(!later.is_empty(), "{later:?}");
     assert!(
-        !later.is_empty() && later.iter().all(|&version| version > meanwhile[0] + 20),
+        later.iter().all(|&version| version > meanwhile[0] + 20),
         "{later:?}"
     );
 }

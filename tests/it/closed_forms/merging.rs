@@ -43,7 +43,8 @@ fn assert_late_but_complete(found: &Finding) {
         assert_eq!(overwritten, 0);
     }
     for (kept, all) in found.each(|tally| tally.updates_kept.as_fraction()) {
-        assert!(kept == all && all > 10_000, "{kept} of {all}");
+        assert_eq!(kept, all, "{kept} of {all}");
+        assert!(all > 10_000, "{kept} of {all}");
     }
 }
 
@@ -124,8 +125,8 @@ fn additions_win_over_concurrent_removals() {
         }
     }
 
-    let [left, right] =
-        counts.map(|counts| stats::share(&counts, u64::MAX).expect("some are counted"));
+    let left = stats::share(&counts[0], u64::MAX).expect("some are counted");
+    let right = stats::share(&counts[1], u64::MAX).expect("some are counted");
     agrees("left", left, 0.5);
     agrees("right", right, 0.816_060_279_414_278_8);
 }

@@ -284,13 +284,8 @@ fn operations_take_the_round_trip_of_a_single_replica() {
         .clients("others", "r2 r4 r5", "arrivals.poisson = '0/s'");
 
     let found = run(&text.text());
-    assert_eq!(
-        (
-            found.read("latency", "max").value,
-            found.write("latency", "max").value
-        ),
-        (0.069, 0.069)
-    );
+    assert_eq!(found.read("latency", "max").value, 0.069);
+    assert_eq!(found.write("latency", "max").value, 0.069);
 }
 
 /// A write passes four replicas, each 10 ms apart, in 30 ms.

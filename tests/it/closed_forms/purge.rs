@@ -98,6 +98,11 @@ fn a_write_has_spread_when_the_next_purge_arrives() {
     found.assert_reads("stale_for", "mean", 0.823_951_122_372_809_9);
 }
 
+/// The rules of a cache whose entries end only by purges.
+fn purged_tier(soft: bool, revalidation: &str) -> String {
+    format!("ttl = '1000d', stale_while_revalidate = '{revalidation}', purge = {{ soft = {soft} }}")
+}
+
 /// Soft purges at n = 4 edges and their upper cache, with λ = 1 and μ = 0.1 for each edge and key.
 /// Nothing expires, and purges and fetches are instant. After a write, the first read at each edge
 /// gets the old value and refreshes the entry. An edge is read before the next write with
@@ -114,19 +119,16 @@ fn a_softly_purged_upper_cache_passes_old_values_on() {
     const WRITES: f64 = 0.1;
     let is_read = READS / (READS + WRITES);
     let passed_on = N * READS / (N * READS + WRITES) * (1.0 + READS / WRITES + (N - 1.0) * is_read);
-    for (soft, at_edges, at_upper, stale) in [
-        (true, "1000d", "1000d", passed_on),
-        (true, "1000d", "0s", N * is_read),
-        (false, "1000d", "1000d", 0.0),
+
+    for (soft, at_upper, stale) in [
+        (true, "1000d", passed_on),
+        (true, "0s", N * is_read),
+        (false, "1000d", 0.0),
     ] {
-        let tier = |late: &str| {
-            format!("ttl = '1000d', stale_while_revalidate = '{late}', purge = {{ soft = {soft} }}")
-        };
-        let text = edge_and_origin("3000s", &tier(at_edges))
-            .with(&format!(
-                "cache.upper = {{ {}, at = ['origin'] }}",
-                tier(at_upper)
-            ))
+        let edge = purged_tier(soft, "1000d");
+        let upper = purged_tier(soft, at_upper);
+        let text = edge_and_origin("3000s", &edge)
+            .with(&format!("cache.upper = {{ {upper}, at = ['origin'] }}"))
             .readers("a b c d", &format!("{READS}/s"))
             .writers("origin", &format!("{WRITES}/s"));
 

@@ -89,7 +89,8 @@ fn a_second_request_after_a_percentile_shortens_the_tail() {
         )
         .readers("hub", "100/s");
 
-    let [wait, last] = [20.0f64, 100.0].map(|odds| 10.0 * odds.ln());
+    let wait = 10.0 * f64::ln(20.0);
+    let last = 10.0 * f64::ln(100.0);
     let expected = f64::midpoint(wait, last);
 
     // The standard deviation of the quantile after 2,000 reads.

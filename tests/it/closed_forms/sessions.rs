@@ -43,11 +43,42 @@ fn a_user_misses_its_own_write_behind_a_ttl() {
 
 /// A user reads after its own write and g further writes. It misses all of them with probability
 /// (C(N−W, R)/C(N, R))^(1+g) (PBS, k-staleness of non-expanding quorums, k = 1 + g). Other clients
-/// write once a second, the user once a minute.
+/// write once a second, the user every 4 s.
 #[test]
 #[ignore = "slow: 8 s"]
 fn a_user_misses_its_own_write_at_random_quorums() {
-    for (n, r, w, further, expected) in [(3, 1, 1, 2, 0.296_296_296_296_296_3), (5, 2, 2, 0, 0.3)] {
+    struct Example {
+        n: usize,
+        r: usize,
+        w: usize,
+        further: u32,
+        expected: f64,
+    }
+    let examples = [
+        Example {
+            n: 3,
+            r: 1,
+            w: 1,
+            further: 2,
+            expected: 0.296_296_296_296_296_3,
+        },
+        Example {
+            n: 5,
+            r: 2,
+            w: 2,
+            further: 0,
+            expected: 0.3,
+        },
+    ];
+
+    for Example {
+        n,
+        r,
+        w,
+        further,
+        expected,
+    } in examples
+    {
         let sessions =
             format!("users = 1, read_back = {{ at = 'hub', after.constant = '{further}s' }}");
         let text = random_quorums(n, r, w)
@@ -94,20 +125,27 @@ fn went_back(scenario: &Scenario, trial: u32) -> (u64, u64) {
     let (_, history) = record_trial(&scenario.cases[0], trial).expect("nothing waits");
     let broken = history.violations();
     let History { records, .. } = history;
+
     let mut newest = 0;
-    let mut knows = false;
-    let mut counts = (0, 0);
+    let mut knows_newest = false;
+    let mut older = 0;
+    let mut all = 0;
     for (record, broken) in records.iter().zip(broken) {
         if record.writes() {
             newest = record.version.number();
-        } else {
-            counts.0 += u64::from(knows && broken.contains(Guarantee::MonotonicReads));
-            counts.1 += u64::from(knows);
-            knows = record.version.number() == newest && newest > 0;
+            continue;
         }
+
+        if knows_newest {
+            all += 1;
+            if broken.contains(Guarantee::MonotonicReads) {
+                older += 1;
+            }
+        }
+        knows_newest = record.version.number() == newest && newest > 0;
     }
 
-    counts
+    (older, all)
 }
 
 /// Without writes no entry is older than a session token, so the cache hits as without tokens:

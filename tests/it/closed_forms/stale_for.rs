@@ -120,10 +120,8 @@ fn percentiles_do_not_depend_on_the_horizon() {
             let (short_low, short_high) = short.overall(stat).interval.unwrap();
             let (long_low, long_high) = long.overall(stat).interval.unwrap();
 
-            assert!(
-                short_high.is_finite() && long_high.is_finite(),
-                "{edge}: {stat}"
-            );
+            assert!(short_high.is_finite(), "{edge}: {stat}");
+            assert!(long_high.is_finite(), "{edge}: {stat}");
             assert!(
                 short_low <= long_high && long_low <= short_high,
                 "{edge}: {stat} is {short_low} to {short_high}, or {long_low} to {long_high}"

@@ -3,6 +3,7 @@
 //! This is a renewal process with 1 + λ(D + T) reads per cycle (J. Jung, A. Berger, H.
 //! Balakrishnan, Modeling TTL-based Internet caches, INFOCOM 2003).
 
+use edgelag_core::stats::Estimate;
 use edgelag_world::Execution;
 use indoc::formatdoc;
 
@@ -128,6 +129,28 @@ fn random_times_to_live_spread_the_load_of_the_origin() {
     agrees_within(0.05, "fetched keys", fetched, 0.19835, 0.0);
 }
 
+/// The highest rate of requests to the origin after a cold start.
+fn origin_peak(ttl: &str) -> Estimate {
+    let text = formatdoc! {"
+        trials = 20
+        start = 'cold'
+        warmup = '1s'
+        horizon = '60s'
+        locations.own.a = {{}}
+        network.rtt.constant = '0s'
+        [namespace.kv]
+        keys = {{ count = 1_000, popularity = 'uniform' }}
+        replicas = ['a']
+        replication.single = {{}}
+        cache.edge.{ttl}
+        [client.users]
+        at = 'a'
+        namespace = 'kv'
+        arrivals.poisson = '2000/s'
+    "};
+    run(&text).read("origin_peak", "rate")
+}
+
 /// 1,000 keys, each read twice a second, in empty caches with a TTL of 10 s. A key is fetched at
 /// its first read, and again at the first read after 10 s. Both waits are exponential with mean
 /// 1/2 s, and their sum is below 1 s with probability 1 − 3e⁻². So many keys are fetched between 10
@@ -135,28 +158,7 @@ fn random_times_to_live_spread_the_load_of_the_origin() {
 /// spread over the next seconds.
 #[test]
 fn entries_that_expire_together_load_the_origin() {
-    let peak = |ttl: &str| {
-        let text = formatdoc! {"
-            trials = 20
-            start = 'cold'
-            warmup = '1s'
-            horizon = '60s'
-            locations.own.a = {{}}
-            network.rtt.constant = '0s'
-            [namespace.kv]
-            keys = {{ count = 1_000, popularity = 'uniform' }}
-            replicas = ['a']
-            replication.single = {{}}
-            cache.edge.{ttl}
-            [client.users]
-            at = 'a'
-            namespace = 'kv'
-            arrivals.poisson = '2000/s'
-        "};
-        run(&text).read("origin_peak", "rate")
-    };
-
     let expected = 1_000.0 * (1.0 - 3.0 * (-2.0_f64).exp());
-    agrees_within(0.02, "peak", peak("ttl = '10s'"), expected, 0.0);
-    assert!(peak("ttl.uniform = { min = '10s', max = '15s' }").value < 300.0);
+    agrees_within(0.02, "peak", origin_peak("ttl = '10s'"), expected, 0.0);
+    assert!(origin_peak("ttl.uniform = { min = '10s', max = '15s' }").value < 300.0);
 }

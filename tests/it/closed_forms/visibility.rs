@@ -86,13 +86,22 @@ fn wars_both_ways(r: u32, w: u32, mean_of_write_leg: &str) -> [Finding; 2] {
     ]
 }
 
-/// Pairs of t and P(stale t ms after the commit).
-type Stale = [(f64, f64); 5];
+/// The probability that a read is stale some time after the commit.
+struct Stale {
+    millis: f64,
+    share: f64,
+}
+
+fn stale_after(millis: f64, share: f64) -> Stale {
+    Stale { millis, share }
+}
 
 /// WARS (Bailis et al., PVLDB 5(8), 2012, §5.1) with exponential legs in closed form: exp(−R w t) ·
 /// E exp(−R w c) · E exp(−w Σ of the read legs out of the R fastest), where c is the commit time.
-fn holds(found: &Finding, decay_per_milli: f64, known: &Stale, t_of_999_permille: f64) {
-    for &(t, share) in known {
+///
+/// `known` begins with the points for 0 ms and 1 ms.
+fn holds(found: &Finding, decay_per_milli: f64, known: &[Stale], t_of_999_permille: f64) {
+    for &Stale { millis: t, share } in known {
         // The point lies in a bucket 0.1 % wide, over which the share decays.
         let slack = RESOLUTION * t * decay_per_milli * share;
         agrees_but_for(
@@ -104,24 +113,15 @@ fn holds(found: &Finding, decay_per_milli: f64, known: &Stale, t_of_999_permille
     }
 
     // These values are points of the plotted curve and a row of the summary.
-    agrees(
-        "at once",
-        complement(found.fresh_at("threshold", "*", 0.0)),
-        known[0].1,
-    );
-    agrees(
-        "at once",
-        complement(found.read("fresh_at_commit", "rate")),
-        known[0].1,
-    );
+    let in_curve = complement(found.fresh_at("threshold", "*", 0.0));
+    agrees("at once", in_curve, known[0].share);
+    let in_summary = complement(found.read("fresh_at_commit", "rate"));
+    agrees("at once", in_summary, known[0].share);
 
-    let slack = RESOLUTION * decay_per_milli * known[1].1;
-    agrees_but_for(
-        "1 ms",
-        complement(found.fresh_at("threshold", "*", 0.001)),
-        known[1].1,
-        slack,
-    );
+    let after_1_ms = complement(found.fresh_at("threshold", "*", 0.001));
+    let slack = RESOLUTION * decay_per_milli * known[1].share;
+    agrees_but_for("1 ms", after_1_ms, known[1].share, slack);
+
     agrees_in_resolution(
         "t at 99.9 %",
         millis(found.read("t_visibility", "p99.9")),
@@ -133,11 +133,11 @@ fn holds(found: &Finding, decay_per_milli: f64, known: &Stale, t_of_999_permille
 #[ignore = "slow: 10 s"]
 fn slow_writes_to_one_of_three() {
     let known = [
-        (0.0, 0.580_440_955_983_159_4),
-        (1.0, 0.525_204_695_934_126),
-        (5.0, 0.352_055_235_956_697_24),
-        (10.0, 0.213_532_294_520_102_42),
-        (20.0, 0.078_554_141_180_111_11),
+        stale_after(0.0, 0.580_440_955_983_159_4),
+        stale_after(1.0, 0.525_204_695_934_126),
+        stale_after(5.0, 0.352_055_235_956_697_24),
+        stale_after(10.0, 0.213_532_294_520_102_42),
+        stale_after(20.0, 0.078_554_141_180_111_11),
     ];
     for found in wars_both_ways(1, 1, "10ms") {
         holds(&found, 0.1, &known, 63.637_880_836_189_154);
@@ -148,11 +148,11 @@ fn slow_writes_to_one_of_three() {
 #[ignore = "slow: 9 s"]
 fn fast_writes_to_one_of_three() {
     let known = [
-        (0.0, 0.057_053_273_984_490_93),
-        (1.0, 0.001_044_967_163_719_948_1),
-        (5.0, 1.175_955_623_451_13e-10),
-        (10.0, 2.423_825_193_103_289_6e-19),
-        (20.0, 1.029_726_807_320_331_7e-36),
+        stale_after(0.0, 0.057_053_273_984_490_93),
+        stale_after(1.0, 0.001_044_967_163_719_948_1),
+        stale_after(5.0, 1.175_955_623_451_13e-10),
+        stale_after(10.0, 2.423_825_193_103_289_6e-19),
+        stale_after(20.0, 1.029_726_807_320_331_7e-36),
     ];
     for found in wars_both_ways(1, 1, "250us") {
         holds(&found, 4.0, &known, 1.010_996_365_661_380_7);
@@ -163,11 +163,11 @@ fn fast_writes_to_one_of_three() {
 #[ignore = "slow: 12 s"]
 fn reads_of_two_of_three() {
     let known = [
-        (0.0, 0.242_697_560_293_628_3),
-        (1.0, 0.198_703_956_309_391_2),
-        (5.0, 0.089_283_442_854_492_41),
-        (10.0, 0.032_845_543_063_173_076),
-        (20.0, 0.004_445_160_873_514_886),
+        stale_after(0.0, 0.242_697_560_293_628_3),
+        stale_after(1.0, 0.198_703_956_309_391_2),
+        stale_after(5.0, 0.089_283_442_854_492_41),
+        stale_after(10.0, 0.032_845_543_063_173_076),
+        stale_after(20.0, 0.004_445_160_873_514_886),
     ];
     for found in wars_both_ways(2, 1, "10ms") {
         holds(&found, 0.2, &known, 27.459_080_301_639);
@@ -178,11 +178,11 @@ fn reads_of_two_of_three() {
 #[ignore = "slow: 6 s"]
 fn writes_to_two_of_three() {
     let known = [
-        (0.0, 0.286_779_128_450_177_56),
-        (1.0, 0.259_488_486_133_461_4),
-        (5.0, 0.173_940_333_970_700_24),
-        (10.0, 0.105_500_145_513_884_6),
-        (20.0, 0.038_811_334_575_153_71),
+        stale_after(0.0, 0.286_779_128_450_177_56),
+        stale_after(1.0, 0.259_488_486_133_461_4),
+        stale_after(5.0, 0.173_940_333_970_700_24),
+        stale_after(10.0, 0.105_500_145_513_884_6),
+        stale_after(20.0, 0.038_811_334_575_153_71),
     ];
     for found in wars_both_ways(1, 2, "10ms") {
         holds(&found, 0.1, &known, 56.587_123_321_936_964);

@@ -31,6 +31,10 @@ pub(super) fn regions(places: &str) -> Setting {
     Setting::regions(&[places.to_owned()])
 }
 
+fn on_workers_kv_and_etcd() -> Setting {
+    Setting::from_set(r#"compare.systems=["workers-kv", "etcd"]"#)
+}
+
 #[test]
 fn varied_values_give_the_results_of_a_sweep() {
     let cached = formatdoc! {r#"
@@ -105,56 +109,62 @@ fn a_new_key_is_found_by_its_table() {
 
 #[test]
 fn values_can_be_lists_tables_and_ranges() {
-    let cases = |values: &str| {
+    for (values, expected) in [
+        (
+            r#"replicas=["FRA"],["FRA","IAD"]"#,
+            "replicas=[FRA] replicas=[FRA,IAD]",
+        ),
+        (
+            r#"purge=off,{ by = "key", delay = "1s" }"#,
+            "purge=off purge={by:key,delay:1s}",
+        ),
+        (
+            r#"ttl={ from = "1s", to = "3s", steps = 3 }"#,
+            "ttl=1s ttl=2s ttl=3s",
+        ),
+    ] {
         let scenario = on_preset("cdn-purge", &[Setting::vary(values)]);
-        labels(&scenario).join(" ")
-    };
-    assert_eq!(
-        cases(r#"replicas=["FRA"],["FRA","IAD"]"#),
-        "replicas=[FRA] replicas=[FRA,IAD]"
-    );
-    assert_eq!(
-        cases(r#"purge=off,{ by = "key", delay = "1s" }"#),
-        "purge=off purge={by:key,delay:1s}"
-    );
-    assert_eq!(
-        cases(r#"ttl={ from = "1s", to = "3s", steps = 3 }"#),
-        "ttl=1s ttl=2s ttl=3s"
-    );
+        assert_eq!(labels(&scenario).join(" "), expected);
+    }
 }
 
 #[test]
 fn varied_values_replace_those_of_the_file() {
     for axis in [
-        "\"namespace.kv.cache.edge.ttl\" = [\"1s\", \"2s\"]",
+        r#""namespace.kv.cache.edge.ttl" = ["1s", "2s"]"#,
         r#"namespace.kv.cache.edge.ttl = ["1s", "2s"]"#,
         r#"ttl = { keys = ["namespace.kv.cache.edge.ttl"], values = ["1s", "2s"] }"#,
     ] {
-        let text = format!("extends = \"preset:cdn-purge\"\n[sweep]\n{axis}");
+        let text = formatdoc! {r#"
+            extends = "preset:cdn-purge"
+            [sweep]
+            {axis}"#};
         let scenario = loaded(&text, &[Setting::vary("ttl=7s,8s,9s")]).unwrap();
         assert_eq!(labels(&scenario), ["ttl=7s", "ttl=8s", "ttl=9s"], "{axis}");
     }
 }
 
+#[track_caller]
+fn assert_is_varied_twice(settings: &[Setting]) {
+    let error = loaded("extends = 'preset:workers-kv'", settings).unwrap_err();
+    assert!(error.contains("is varied twice"), "{error}");
+    assert!(error.contains("=30s,60s` varies it already"), "{error}");
+}
+
 #[test]
 fn a_key_cannot_be_varied_twice_however_it_is_written() {
-    let text = "extends = 'preset:workers-kv'";
-    let on = Setting::from_set(r#"compare.systems=["workers-kv", "etcd"]"#);
     let spellings = ["ttl", "edge.ttl", r#"namespace."kv".cache.edge.ttl"#];
 
     for first in spellings {
         for second in spellings {
-            let first = format!("{first}=30s,60s");
-            let settings = [
-                Setting::vary(&first),
+            let mut settings = vec![
+                Setting::vary(format!("{first}=30s,60s")),
                 Setting::vary(format!("{second}=90s,2min")),
-                on.clone(),
             ];
-            for settings in [&settings[..2], &settings[..]] {
-                let error = loaded(text, settings).unwrap_err();
-                assert!(error.contains("is varied twice"), "{error}");
-                assert!(error.contains("=30s,60s` varies it already"), "{error}");
-            }
+            assert_is_varied_twice(&settings);
+
+            settings.push(on_workers_kv_and_etcd());
+            assert_is_varied_twice(&settings);
         }
     }
 
@@ -180,21 +190,22 @@ fn a_ttl_below_the_minimum_is_a_row_that_is_not_allowed() {
     assert!(forbidden[0].starts_with("! TTL 5 s"), "{answer}");
 }
 
+fn allows_ttl(preset: &str, ttl: &str) -> bool {
+    let scenario = on_preset(preset, &[Setting::from_set(format!("ttl={ttl}"))]);
+    !scenario.warnings().join("\n").contains("beyond a limit")
+}
+
 /// Vercel Blob has a minimum TTL of 60 s, but its reads can bypass the cache.
 #[test]
 fn a_bypass_is_no_ttl_below_the_minimum() {
-    let is_allowed = |preset: &str, ttl: &str| {
-        let warnings = on_preset(preset, &[Setting::from_set(format!("ttl={ttl}"))]).warnings();
-        !warnings.join("\n").contains("beyond a limit")
-    };
-    assert!(is_allowed("vercel-blob", "0s"));
-    assert!(!is_allowed("vercel-blob", "1s"));
-    assert!(!is_allowed("workers-kv", "0s"));
+    assert!(allows_ttl("vercel-blob", "0s"));
+    assert!(!allows_ttl("vercel-blob", "1s"));
+    assert!(!allows_ttl("workers-kv", "0s"));
 }
 
 #[test]
 fn a_system_without_the_varied_key_runs_once() {
-    let on = Setting::from_set(r#"compare.systems=["workers-kv", "etcd"]"#);
+    let on = on_workers_kv_and_etcd();
     let scenario = on_preset("cdn-purge", &[Setting::vary("ttl=30s,60s"), on]);
     assert_eq!(
         labels(&scenario),
@@ -206,7 +217,7 @@ fn a_system_without_the_varied_key_runs_once() {
 
 #[test]
 fn a_key_that_no_system_has_is_an_error() {
-    let on = Setting::from_set(r#"compare.systems=["workers-kv", "etcd"]"#);
+    let on = on_workers_kv_and_etcd();
     for setting in [Setting::vary("tll=1s,2s"), Setting::from_set("tll=1s")] {
         let error = loaded(r#"extends = "preset:etcd""#, &[setting, on.clone()]).unwrap_err();
         assert!(error.contains("`tll`"), "{error}");
@@ -215,25 +226,27 @@ fn a_key_that_no_system_has_is_an_error() {
 
 #[test]
 fn likely_mistakes_in_options_lead_to_the_right_form() {
-    let error =
-        |settings: &[Setting]| loaded(r#"extends = "preset:workers-kv""#, settings).unwrap_err();
+    let text = r#"extends = "preset:workers-kv""#;
 
-    let new_key = error(&[Setting::from_set("timeout=1s")]);
+    let new_key = loaded(text, &[Setting::from_set("timeout=1s")]).unwrap_err();
     assert!(new_key.contains("`client.users.timeout`"), "{new_key}");
 
-    let varied_key = error(&[Setting::vary("ttl=30s,60s"), Setting::minimise("ttl")]);
+    let settings = [Setting::vary("ttl=30s,60s"), Setting::minimise("ttl")];
+    let varied_key = loaded(text, &settings).unwrap_err();
     assert!(varied_key.contains("`stale_for`"), "{varied_key}");
 }
 
 #[test]
 fn notes_name_what_the_user_wrote_and_what_a_vendor_decides() {
-    let on = Setting::from_set(r#"compare.systems=["workers-kv", "etcd"]"#);
+    let on = on_workers_kv_and_etcd();
     let scenario = on_preset("postgres-async", &[on.clone(), regions("SYD,GRU,JNB")]);
     let notes = scenario.notes.join("\n");
     assert!(!notes.contains("replaces"), "{notes}");
     assert_eq!(notes.matches("hypothetical").count(), 1, "{notes}");
 
-    let text = "extends = 'preset:workers-kv'\nnamespace.kv.cache.edge.ttl = '90s'";
+    let text = indoc! {"
+        extends = 'preset:workers-kv'
+        namespace.kv.cache.edge.ttl = '90s'"};
     let notes = loaded(text, &[on]).unwrap().notes;
     let note = "each system replaces the store: cache".to_owned();
     assert!(notes.contains(&note), "{notes:?}");
@@ -249,6 +262,21 @@ fn nobody_is_told_that_systems_replace_a_preset() {
         let messages = folder.edgelag(&command).run().exits(0).stderr();
         assert!(!messages.contains("replaces"), "{messages}");
     }
+}
+
+/// Whether each place has a replica, and each replica is in a place or in one of its zones.
+fn replicas_fit(replicas: &[String], places: &[&str]) -> bool {
+    for place in places {
+        if !replicas.iter().any(|replica| replica == place) {
+            return false;
+        }
+    }
+    for replica in replicas {
+        if !places.iter().any(|place| replica.starts_with(place)) {
+            return false;
+        }
+    }
+    true
 }
 
 /// The law of `--regions`, for every preset and for one to five places: the result is valid, and
@@ -276,10 +304,7 @@ fn every_system_moves_to_the_regions_or_says_why_not() {
             let replicas: Vec<String> = case.read("namespace.kv.replicas").unwrap();
             assert_eq!(replicas[0], places[0], "{}", preset.name);
 
-            let is_in_a_place =
-                |replica: &String| places.iter().any(|place| replica.starts_with(place));
-            let has_replica = |place: &&str| replicas.iter().any(|replica| replica == place);
-            let fits = replicas.iter().all(is_in_a_place) && places.iter().all(has_replica);
+            let fits = replicas_fit(&replicas, places);
             let has_note = scenario.notes.iter().any(|note| note.starts_with("`kv`"));
             assert_eq!(fits, !has_note, "{}: {replicas:?}", preset.name);
         }
@@ -290,28 +315,34 @@ fn every_system_moves_to_the_regions_or_says_why_not() {
     assert!(refused.is_empty(), "{refused:#?}");
 }
 
+/// A setting of the replication policy in the first case, as TOML.
+fn replication(scenario: &Scenario, key: &str) -> String {
+    value(scenario, 0, &format!("namespace.kv.replication.{key}"))
+}
+
 #[test]
 fn leaders_zones_and_quorums_move_with_the_replicas() {
     let five = regions("SYD,GRU,JNB,BOM,MAD");
-    let at = |scenario: &Scenario, key: &str| value(scenario, 0, &format!("namespace.kv.{key}"));
 
     let etcd = on_preset("etcd", std::slice::from_ref(&five));
-    assert_eq!(at(&etcd, "replication.consensus.leader"), "\"SYD\"");
+    assert_eq!(replication(&etcd, "consensus.leader"), "\"SYD\"");
 
     // Two of three is a majority, so it becomes three of five.
     let dynamo = on_preset("dynamo-quorum", &[five]);
-    assert_eq!(at(&dynamo, "replication.quorum.n"), "5");
-    assert_eq!(at(&dynamo, "replication.quorum.w"), "3");
+    assert_eq!(replication(&dynamo, "quorum.n"), "5");
+    assert_eq!(replication(&dynamo, "quorum.w"), "3");
 
     let cassandra = on_preset("cassandra-local-quorum", &[regions("Sydney,gru,JNB")]);
-    assert_eq!(at(&cassandra, "replication.quorum.w"), "2");
+    assert_eq!(replication(&cassandra, "quorum.w"), "2");
     assert_eq!(
-        at(&cassandra, "replication.quorum.regions"),
+        replication(&cassandra, "quorum.regions"),
         r#"[["SYD", "SYD-2", "SYD-3"], ["GRU", "GRU-2", "GRU-3"], ["JNB", "JNB-2", "JNB-3"]]"#
     );
 
     // Service times that are given by place.
-    let by_place = "extends = 'preset:postgres-async'\nsite.store.at = ['IAD', 'FRA', 'SIN']";
+    let by_place = indoc! {"
+        extends = 'preset:postgres-async'
+        site.store.at = ['IAD', 'FRA', 'SIN']"};
     let postgres = loaded(by_place, &[regions("SYD,GRU")]).unwrap();
     assert_eq!(value(&postgres, 0, "site.store.at"), r#"["SYD", "GRU"]"#);
 }
@@ -363,11 +394,11 @@ fn the_help_lists_thirteen_commands_in_groups() {
         .stdout();
 
     let mut commands = Vec::new();
-    for line in completions
-        .lines()
-        .filter(|line| line.contains("needs_command\" -f -a "))
-    {
-        commands.extend(line.split('"').nth(3));
+    for line in completions.lines() {
+        if line.contains(r#"needs_command" -f -a "#) {
+            // The name is the second text in quotes.
+            commands.extend(line.split('"').nth(3));
+        }
     }
     commands.retain(|name| !["help", "worker"].contains(name));
 
@@ -384,11 +415,10 @@ fn the_help_lists_thirteen_commands_in_groups() {
 fn no_progress_prints_no_progress() {
     for command in ["run", "why"] {
         let folder = Folder::with_small();
-        let messages = |options: &str| {
-            let command = folder.edgelag(&format!("{command} small.toml {options}"));
-            command.env("EDGELAG_PROGRESS_MS", "0").run().stderr()
-        };
-        assert!(messages("").contains("progress: "));
-        assert!(!messages("--no-progress").contains("progress: "));
+        for (option, has_progress) in [("", true), ("--no-progress", false)] {
+            let command = folder.edgelag(&format!("{command} small.toml {option}"));
+            let messages = command.env("EDGELAG_PROGRESS_MS", "0").run().stderr();
+            assert_eq!(messages.contains("progress: "), has_progress, "{messages}");
+        }
     }
 }

@@ -32,10 +32,8 @@ fn a_run_leaves_what_its_manifest_lists() {
     assert_eq!(manifest["cases"][0]["trials"], 4);
 
     let names = folder.names("results/small");
-    assert!(
-        names.contains(&"summary.csv".to_owned())
-            && names.iter().all(|name| !has_extension(name, "png"))
-    );
+    assert!(names.contains(&"summary.csv".to_owned()));
+    assert!(names.iter().all(|name| !has_extension(name, "png")));
 
     // The stored scenario gives the same bytes when run again.
     let again = Folder::empty().file("small.toml", manifest["resolved"].as_str().unwrap());

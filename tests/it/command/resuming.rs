@@ -63,6 +63,15 @@ fn another_scenario_sets_saved_trials_aside_until_they_are_resumed() {
     assert!(resumed.contains("resuming: "), "{resumed}");
 }
 
+/// Starts a long run, interrupts it, and returns its messages.
+fn interrupt_run(folder: &Folder, seed: u32) -> String {
+    let run =
+        format!("run small.toml -o out --trials 4000 --horizon 1000s --threads 1 --seed {seed}");
+    interrupted(|| folder.edgelag(&run), "-INT", RESUME)
+        .exits(130)
+        .stderr()
+}
+
 /// Resuming a run that was set aside takes three renames if another run has left trials, too. The
 /// folder is put into the state after each of them, and both runs must find their trials.
 #[test]
@@ -73,16 +82,8 @@ fn a_crash_while_saved_trials_change_places_loses_none() {
     const RENAMES: [(&str, &str); 3] = [(EARLIER, SWAPPED), (CURRENT, EARLIER), (SWAPPED, CURRENT)];
 
     let folder = Folder::with_small();
-    let interrupt = |seed: u32| {
-        let run = format!(
-            "run small.toml -o out --trials 4000 --horizon 1000s --threads 1 --seed {seed}"
-        );
-        interrupted(|| folder.edgelag(&run), "-INT", RESUME)
-            .exits(130)
-            .stderr()
-    };
-    interrupt(1);
-    interrupt(2);
+    interrupt_run(&folder, 1);
+    interrupt_run(&folder, 2);
 
     for steps in 1..=RENAMES.len() {
         for (from, to) in &RENAMES[..steps] {
@@ -90,7 +91,7 @@ fn a_crash_while_saved_trials_change_places_loses_none() {
         }
 
         for seed in [1, 2] {
-            let message = interrupt(seed);
+            let message = interrupt_run(&folder, seed);
             assert!(
                 message.contains("resuming: "),
                 "after {steps} renames: {message}"

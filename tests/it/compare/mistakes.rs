@@ -318,10 +318,8 @@ fn an_interrupted_comparison_pairs_completed_trials() {
         .iter()
         .map(|case| case["trials"].as_u64().unwrap())
         .collect();
-    assert!(
-        trials.len() == 3 && (1..1000).contains(&trials[0]),
-        "{trials:?}"
-    );
+    assert_eq!(trials.len(), 3, "{trials:?}");
+    assert!((1..1000).contains(&trials[0]), "{trials:?}");
     assert!(trials.iter().all(|&count| count == trials[0]), "{trials:?}");
 
     let rows = folder.text("out/comparison.csv");

@@ -70,7 +70,8 @@ fn systems_share_the_workload_and_keep_their_storage() {
         assert_eq!(namespace.catalogue.count(), 5);
 
         let clients = &case.populations[0];
-        assert_eq!((clients.name.as_str(), clients.at.len()), ("people", 2));
+        assert_eq!(clients.name.as_str(), "people");
+        assert_eq!(clients.at.len(), 2);
         assert_eq!(clients.mix.share(OpKind::Read), 0.9);
 
         // The session token belongs to the client library of the system.
@@ -144,13 +145,11 @@ fn systems_can_be_named_on_the_command_line_and_in_the_scenario() {
         .exits(0)
         .says_nothing();
 
-    let [by_option, by_key] = ["a/summary.csv", "b/summary.csv"].map(|name| {
-        let mut rows = folder.table(name);
-        for row in &mut rows {
-            row.remove("scenario");
-        }
-        rows
-    });
+    let mut by_option = folder.table("a/summary.csv");
+    let mut by_key = folder.table("b/summary.csv");
+    for row in by_option.iter_mut().chain(&mut by_key) {
+        row.remove("scenario");
+    }
     assert_eq!(by_option, by_key);
 
     let manifest = folder.json("a/run.json");
@@ -180,14 +179,14 @@ fn check_refuses_the_systems_that_run_refuses() {
         format!("{WORKLOAD}[fault.cut]\nwhat.cut-off.at = \"SIN\"\n"),
     );
     for systems in ["etcd", "etcd,small", "etcd,small.toml"] {
-        let [check, compare] = ["check", "run"].map(|command| {
-            folder
-                .edgelag(&format!("{command} app.toml --on {systems}"))
-                .run()
-                .exits(2)
-                .stderr()
-        });
-        assert_eq!(check, compare);
+        let on = format!("app.toml --on {systems}");
+        let check = folder
+            .edgelag(&format!("check {on}"))
+            .run()
+            .exits(2)
+            .stderr();
+        let run = folder.edgelag(&format!("run {on}")).run().exits(2).stderr();
+        assert_eq!(check, run);
         assert!(check.starts_with("error: "), "{check}");
     }
 }
@@ -197,8 +196,8 @@ fn check_refuses_the_systems_that_run_refuses() {
 fn check_accepts_systems() {
     let folder = Folder::with_small().file("app.toml", WORKLOAD);
     let on = "app.toml --on etcd,small.toml --set horizon=3s";
-    let [check, compare] =
-        ["check", "run"].map(|command| folder.edgelag(&format!("{command} {on}")).run().exits(0));
+    let check = folder.edgelag(&format!("check {on}")).run().exits(0);
+    let compare = folder.edgelag(&format!("run {on}")).run().exits(0);
     assert_eq!(check.stderr(), compare.stderr());
     assert!(
         check.stdout().contains(" · 2 cases · "),
@@ -224,6 +223,19 @@ fn check_accepts_systems() {
     assert!(resolved.contains("# small.toml, line "), "{resolved}");
 }
 
+/// The cases that `check` lists for these systems.
+fn case_names(folder: &Folder, systems: &str) -> Vec<String> {
+    let checked = folder
+        .edgelag(&format!("check app.toml --on {systems}"))
+        .run()
+        .exits(0)
+        .stdout();
+    checked
+        .lines()
+        .filter_map(|line| Some(line.strip_prefix("  ")?.to_owned()))
+        .collect()
+}
+
 /// Files of the same name are called by their paths.
 #[test]
 fn systems_of_the_same_name_have_different_names() {
@@ -232,21 +244,12 @@ fn systems_of_the_same_name_have_different_names() {
         .file("etcd.toml", SMALL);
     std::fs::create_dir(folder.at("old")).unwrap();
     let folder = folder.file("old/small.toml", SMALL);
-    let names = |systems: &str| -> Vec<String> {
-        let checked = folder
-            .edgelag(&format!("check app.toml --on {systems}"))
-            .run()
-            .exits(0)
-            .stdout();
-        checked
-            .lines()
-            .filter_map(|line| Some(line.strip_prefix("  ")?.to_owned()))
-            .collect()
-    };
-
-    assert_eq!(names("old/small.toml,small.toml"), ["old/small", "small"]);
     assert_eq!(
-        names("etcd,./small.toml,old/../etcd.toml"),
+        case_names(&folder, "old/small.toml,small.toml"),
+        ["old/small", "small"]
+    );
+    assert_eq!(
+        case_names(&folder, "etcd,./small.toml,old/../etcd.toml"),
         ["etcd", "small", "…/etcd"]
     );
 
@@ -331,6 +334,16 @@ the variants `current` and `same` are equal
     );
 }
 
+/// The comment on the line that begins with `start`.
+#[track_caller]
+fn source_of<'a>(start: &str, text: &'a str) -> &'a str {
+    let Some(line) = text.lines().find(|line| line.starts_with(start)) else {
+        panic!("{start}:\n{text}");
+    };
+    let (_, comment) = line.rsplit_once("# ").unwrap();
+    comment
+}
+
 /// `check --resolved` names the file and line, or the option, behind each value.
 #[test]
 fn the_merged_scenario_names_its_sources() {
@@ -341,17 +354,10 @@ fn the_merged_scenario_names_its_sources() {
         .exits(0)
         .says_nothing();
     let text = ran.stdout();
-    let source = |start: &str| {
-        let line = text
-            .lines()
-            .find(|line| line.starts_with(start))
-            .unwrap_or_else(|| panic!("{start}:\n{text}"));
-        line.rsplit_once("# ").unwrap().1.to_owned()
-    };
 
-    assert_eq!(source("seed = 9 "), "app.toml, line 2");
-    assert_eq!(source("trials = 3 "), "--set");
-    assert!(source("namespace.kv.replicas = ").starts_with("preset:etcd, line "));
+    assert_eq!(source_of("seed = 9 ", &text), "app.toml, line 2");
+    assert_eq!(source_of("trials = 3 ", &text), "--set");
+    assert!(source_of("namespace.kv.replicas = ", &text).starts_with("preset:etcd, line "));
 
     let merged: toml::Table = text.parse().unwrap();
     assert_eq!(merged["seed"].as_integer(), Some(9));
@@ -368,42 +374,42 @@ fn wrong_systems_are_reported() {
     messages.assert_eq(stored("compare/systems/wrong_systems_are_reported"));
 }
 
+/// The complete text of each variant.
+fn merged_variants(text: &str, settings: &[&str]) -> Vec<String> {
+    let variants = load(text, settings).unwrap().variants;
+    variants
+        .into_iter()
+        .map(|variant| variant.merged_toml)
+        .collect()
+}
+
 /// A law: a variant that extends a preset is the scenario on this system. The presets have clients
 /// `users` with writes and sessions, skewed keys in `kv`, a network and a warm-up; none of them may
 /// reach a scenario with the same names.
 #[test]
 fn a_variant_that_extends_a_preset_equals_the_scenario_on_it() {
     let only_reads = &WORKLOAD[..WORKLOAD.find("mix =").unwrap()];
-    let systems = ["redis-replicas", "workers-kv", "cosmos-session"];
-    let variants = systems
-        .map(|name| format!("[variant.{name}]\nextends = \"preset:{name}\"\n"))
-        .concat();
-    let merged = |text: &str, settings: &[&str]| -> Vec<String> {
-        load(text, settings)
-            .unwrap()
-            .variants
-            .into_iter()
-            .map(|variant| variant.merged_toml)
-            .collect()
-    };
+    let with_names_of_presets = only_reads
+        .replace("preferences", "kv")
+        .replace("people", "users");
 
-    for workload in [
-        only_reads
-            .replace("preferences", "kv")
-            .replace("people", "users"),
-        WORKLOAD.to_owned(),
-    ] {
-        let extended = merged(&format!("{workload}{variants}"), &[]);
-        assert_eq!(
-            extended,
-            merged(&workload, &[&format!("compare.systems={systems:?}")])
-        );
-        assert!(
-            extended
-                .iter()
-                .all(|text| text.contains(".mix]") == workload.contains("mix")),
-            "{extended:?}"
-        );
+    let systems = ["redis-replicas", "workers-kv", "cosmos-session"];
+    let mut variants = String::new();
+    for name in systems {
+        variants += &formatdoc! {r#"
+            [variant.{name}]
+            extends = "preset:{name}"
+        "#};
+    }
+
+    for workload in [with_names_of_presets.as_str(), WORKLOAD] {
+        let extended = merged_variants(&format!("{workload}{variants}"), &[]);
+        let on_systems = merged_variants(workload, &[&format!("compare.systems={systems:?}")]);
+        assert_eq!(extended, on_systems);
+
+        for text in extended {
+            assert_eq!(text.contains(".mix]"), workload.contains("mix"), "{text}");
+        }
     }
 }
 

@@ -122,20 +122,16 @@ fn each_is_listed_and_shown_with_its_source() {
     let folder = Folder::empty();
     let listed = folder.edgelag("list prices").run().exits(0).stdout();
     for (name, list) in price_lists() {
-        assert!(
-            listed.contains(name.as_str()) && listed.contains(&list.about),
-            "{name}: {listed}"
-        );
+        assert!(listed.contains(name.as_str()), "{name}: {listed}");
+        assert!(listed.contains(&list.about), "{name}: {listed}");
 
         let shown = folder
             .edgelag(&format!("list prices {name}"))
             .run()
             .exits(0)
             .stdout();
-        assert!(
-            shown.contains(&list.source) && shown.contains(&list.date),
-            "{name}: {shown}"
-        );
+        assert!(shown.contains(&list.source), "{name}: {shown}");
+        assert!(shown.contains(&list.date), "{name}: {shown}");
     }
 }
 

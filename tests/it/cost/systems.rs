@@ -10,22 +10,20 @@ use crate::lab::{self, load_with};
 /// every ten seconds, measured for 1,000 s. A month is 2,592 times as long: 25.92 million reads,
 /// 2.592 million writes, 259,200 deletions.
 #[track_caller]
-fn assert_costs((preset, location): (&str, &str), keys: &str, expected: &[(&str, f64)]) {
-    let client = |name: &str, every: &str, op: &str| {
-        formatdoc! {"
-            [client.{name}]
-            at = '{location}'
-            namespace = 'kv'
-            arrivals.every = '{every}'
-            mix = {{ {op} = 1 }}
-        "}
-    };
-
-    let text = format!(
-        "extends = 'preset:{preset}'\n{}{}",
-        client("writers", "1s", "write"),
-        client("deleters", "10s", "delete")
-    );
+fn assert_costs(preset: &str, location: &str, keys: &str, expected: &[(&str, f64)]) {
+    let text = formatdoc! {"
+        extends = 'preset:{preset}'
+        [client.writers]
+        at = '{location}'
+        namespace = 'kv'
+        arrivals.every = '1s'
+        mix = {{ write = 1 }}
+        [client.deleters]
+        at = '{location}'
+        namespace = 'kv'
+        arrivals.every = '10s'
+        mix = {{ delete = 1 }}
+    "};
     let settings = [
         "trials=1",
         "warmup=10s",
@@ -68,7 +66,7 @@ fn replicated_writes_of_dynamodb_are_billed_in_each_region() {
         ("*", 7.554),
     ];
     let keys = "namespace.kv.keys={ count = 1000, size.constant = '1kB' }";
-    assert_costs(("dynamodb-mrec", "aws:us-east-1"), keys, &expected);
+    assert_costs("dynamodb-mrec", "aws:us-east-1", keys, &expected);
 }
 
 /// A reader in Tokyo pays the price of its own region: 25.92 × 0.5 × 0.125 × 0.715 / 0.625 = 1.853.
@@ -76,7 +74,7 @@ fn replicated_writes_of_dynamodb_are_billed_in_each_region() {
 fn reads_of_dynamodb_are_billed_where_they_happen() {
     let keys = "namespace.kv.keys={ count = 1000, size.constant = '1kB' }";
     let expected = [("origin_requests", 1.853), ("writes", 5.301)];
-    assert_costs(("dynamodb-mrec", "aws:ap-northeast-1"), keys, &expected);
+    assert_costs("dynamodb-mrec", "aws:ap-northeast-1", keys, &expected);
 }
 
 /// In São Paulo, a million write units cost 0.9375 USD and a million read units 0.1875: 2.592 ×
@@ -86,7 +84,7 @@ fn a_table_of_dynamodb_has_the_prices_of_its_region() {
     let namespace = "namespace.kv={ keys = { count = 1000, size.constant = '1kB' }, \
                      replicas = ['GRU'], replication.single = {}, price.list = 'dynamodb' }";
     let expected = [("origin_requests", 2.43), ("writes", 2.43)];
-    assert_costs(("dynamodb-mrec", "GRU"), namespace, &expected);
+    assert_costs("dynamodb-mrec", "GRU", namespace, &expected);
 }
 
 /// Six nodes stand in two regions, so each value crosses once: 2.592 million × 100 kB × 0.02 USD
@@ -95,7 +93,8 @@ fn a_table_of_dynamodb_has_the_prices_of_its_region() {
 fn transfer_is_billed_for_regions_and_not_for_zones() {
     let keys = "namespace.kv.keys={ count = 1000, size.constant = '100kB' }";
     assert_costs(
-        ("cassandra-local-quorum", "IAD"),
+        "cassandra-local-quorum",
+        "IAD",
         keys,
         &[("transfer", 5.184)],
     );
@@ -111,7 +110,7 @@ fn large_values_of_dynamodb_are_several_units() {
         ("deletes", 1.060),
         ("transfer", 0.207),
     ];
-    assert_costs(("dynamodb-mrec", "aws:us-east-1"), keys, &expected);
+    assert_costs("dynamodb-mrec", "aws:us-east-1", keys, &expected);
 }
 
 /// 250,000 values of 400 KB are 100 GB in each of three regions, at the factors of the
@@ -120,7 +119,8 @@ fn large_values_of_dynamodb_are_several_units() {
 fn storage_of_dynamodb_is_billed_in_each_region() {
     let keys = "namespace.kv.keys={ count = 250000, size.constant = '400kB' }";
     assert_costs(
-        ("dynamodb-mrec", "aws:us-east-1"),
+        "dynamodb-mrec",
+        "aws:us-east-1",
         keys,
         &[("storage", 61.35)],
     );
@@ -134,12 +134,14 @@ fn storage_of_dynamodb_is_billed_in_each_region() {
 fn the_bill_of_cosmos_db_follows_the_load() {
     let keys = "namespace.kv.keys={ count = 1000, size.constant = '1kB' }";
     assert_costs(
-        ("cosmos-eventual", "azure:eastus"),
+        "cosmos-eventual",
+        "azure:eastus",
         keys,
         &[("origin_requests", 0.863), ("writes", 0.950)],
     );
     assert_costs(
-        ("cosmos-bounded", "azure:eastus"),
+        "cosmos-bounded",
+        "azure:eastus",
         keys,
         &[("origin_requests", 1.729), ("writes", 2.851)],
     );
@@ -149,9 +151,5 @@ fn the_bill_of_cosmos_db_follows_the_load() {
 #[test]
 fn storage_of_cosmos_db_is_billed_in_each_region() {
     let keys = "namespace.kv.keys={ count = 1000, size.constant = '1MB' }";
-    assert_costs(
-        ("cosmos-bounded", "azure:eastus"),
-        keys,
-        &[("storage", 0.75)],
-    );
+    assert_costs("cosmos-bounded", "azure:eastus", keys, &[("storage", 0.75)]);
 }

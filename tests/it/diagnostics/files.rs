@@ -195,7 +195,8 @@ fn names_are_escaped_for_each_file_format() {
             }
         }
         if has_extension(&name, "svg") {
-            assert!(!text.contains("<script") && !text.contains("<b>"), "{name}");
+            assert!(!text.contains("<script"), "{name}");
+            assert!(!text.contains("<b>"), "{name}");
         }
     }
 

@@ -101,23 +101,24 @@ fn flows_without_bounds() {
     .assert_eq(stored("diagnostics/flows/flows_without_bounds"));
 }
 
+/// The site with further flows of 20 steps each.
+fn with_flows(count: usize) -> String {
+    let steps = "{ read = 'pages' },".repeat(20);
+    let mut text = format!("{SITE}steps = [{{ read = 'pages' }}]\n");
+    for number in 0..count {
+        text += &formatdoc! {"
+            [client.c{number}]
+            at = 'FRA'
+            arrivals.every = '1s'
+            steps = [{steps}]
+        "};
+    }
+    text
+}
+
 /// With the two steps of the deployment and that of the visitors, the 100th flow exceeds the limit.
 #[test]
 fn all_steps_together_are_limited() {
-    let steps = "{ read = 'pages' },".repeat(20);
-    let with_flows = |count: usize| {
-        let mut text = format!("{SITE}steps = [{{ read = 'pages' }}]\n");
-        for number in 0..count {
-            text += &formatdoc! {"
-                [client.c{number}]
-                at = 'FRA'
-                arrivals.every = '1s'
-            "};
-            text += &format!("steps = [{steps}]\n");
-        }
-        text
-    };
-
     crate::lab::load(&with_flows(99));
     let message = only_error(&with_flows(100));
     assert!(message.starts_with("error: the steps of all clients exceed the limit of 2000"));

@@ -4,7 +4,7 @@ use indoc::{formatdoc, indoc};
 use snapbox::str;
 
 use super::{refused, small};
-use crate::edgelag::{Folder, SMALL};
+use crate::edgelag::{Folder, Ran, SMALL};
 use crate::snapshot::{Transcript, stored};
 
 /// An edit of the small scenario that must be refused: its name, and the texts to replace.
@@ -404,7 +404,8 @@ warning: one trial gives no confidence intervals; set `trials` to 2 or more
     for row in folder.table("out/summary.csv") {
         // Events that never occurred have an upper bound even with one trial.
         if row["value"] != "0" {
-            assert_eq!([&row["ci_lo"], &row["ci_hi"]], ["", ""], "{row:?}");
+            assert_eq!(&row["ci_lo"], "", "{row:?}");
+            assert_eq!(&row["ci_hi"], "", "{row:?}");
         }
     }
 }
@@ -429,14 +430,17 @@ error: byte 0xFF at offset 10 is not valid UTF-8
 "#]]);
 }
 
+#[track_caller]
+fn refused_quickly(text: String) -> Ran {
+    let folder = Folder::empty().file("s.toml", text);
+    folder.edgelag("check s.toml").cpu_limit(20).run().exits(2)
+}
+
 /// Inputs that aim to exhaust time or memory are refused within seconds.
 #[test]
 fn hostile_sizes_are_refused_quickly() {
-    let refused = |text: String| {
-        let folder = Folder::empty().file("s.toml", text);
-        folder.edgelag("check s.toml").cpu_limit(20).run().exits(2)
-    };
-    refused(format!("title = \"{}\"\n", "x".repeat(50_000_000))).stderr_eq(str![[r#"
+    let long = format!("title = \"{}\"\n", "x".repeat(50_000_000));
+    refused_quickly(long).stderr_eq(str![[r#"
 error: cannot read the scenario s.toml: it is larger than the limit of 4 MiB
 
 "#]]);
@@ -449,7 +453,7 @@ error: cannot read the scenario s.toml: it is larger than the limit of 4 MiB
         format!("a = {}\n", "{b=".repeat(200_000)),
     ] {
         let start = format!("{}…", &deep[..10]);
-        refused(deep).add_stderr_to(&mut messages, start);
+        refused_quickly(deep).add_stderr_to(&mut messages, start);
     }
 
     messages.assert_eq(stored(
@@ -457,12 +461,8 @@ error: cannot read the scenario s.toml: it is larger than the limit of 4 MiB
     ));
 
     let many: String = (0..20_000).map(|i| format!("bad{i} = 1\n")).collect();
-    let ran = refused(many + SMALL);
-    assert!(
-        ran.stderr().len() < 100_000,
-        "{} bytes of messages",
-        ran.stderr().len()
-    );
+    let bytes = refused_quickly(many + SMALL).stderr().len();
+    assert!(bytes < 100_000, "{bytes} bytes of messages");
 }
 
 /// The number of points is refused before any allocation.

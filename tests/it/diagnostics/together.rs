@@ -1,6 +1,6 @@
 //! All errors are reported at once, and misspelt names get the nearest one.
 
-use indoc::{formatdoc, indoc};
+use indoc::indoc;
 use snapbox::str;
 
 use super::small;
@@ -36,21 +36,17 @@ fn errors_of_all_kinds_are_reported_at_once() {
 /// Two choices at once, a choice without its value, and values of the wrong type.
 #[test]
 fn invalid_choices_are_reported_together() {
-    let namespace = |name, fields| {
-        formatdoc! {r#"
-            [namespace.{name}]
-            replicas = ["FRA"]
-            {fields}
-        "#}
-    };
-
-    let text = small(&[])
-        + &namespace(
-            "c",
-            "replication = { gossip = {}, quorum = { r = 1, w = 1 } }\n\
-             keys.popularity.zipf = \"0.99\"",
-        )
-        + &namespace("d", "replication = \"quorum\"\nkeys.popularity = 3");
+    let namespaces = indoc! {r#"
+        [namespace.c]
+        replicas = ["FRA"]
+        replication = { gossip = {}, quorum = { r = 1, w = 1 } }
+        keys.popularity.zipf = "0.99"
+        [namespace.d]
+        replicas = ["FRA"]
+        replication = "quorum"
+        keys.popularity = 3
+    "#};
+    let text = small(&[]) + namespaces;
 
     let errors = Folder::empty()
         .file("s.toml", text)

@@ -20,32 +20,28 @@ fn warns(text: &ScenarioText, words: &str) -> bool {
     warnings(text).contains(words)
 }
 
+fn slow_store_behind_ttl(ttl: &str) -> ScenarioText {
+    scenario()
+        .times("0s", "100s")
+        .keys("count = 100")
+        .replicas("origin", "single = {}")
+        .with(&format!("cache.edge.ttl = '{ttl}'"))
+        .clients("users", "edge", "arrivals.poisson = '200/s'")
+        .table("site.store", "at = 'origin', service.replica_read = '30ms'")
+}
+
 /// Each of 100 keys is read twice a second through a TTL of 1 s, so one in three reads misses:
 /// 200/3 reads of 30 ms in a second are a load of 2.0.
 #[test]
 fn misses_of_caches_can_overload_servers() {
-    let text = |ttl: &str| {
-        scenario()
-            .times("0s", "100s")
-            .keys("count = 100")
-            .replicas("origin", "single = {}")
-            .with(&format!("cache.edge.ttl = '{ttl}'"))
-            .clients("users", "edge", "arrivals.poisson = '200/s'")
-            .table("site.store", "at = 'origin', service.replica_read = '30ms'")
-    };
-
-    assert!(warns(
-        &text("1s"),
-        "the load on the servers of origin is about 2.0, because caches miss too often"
-    ));
     assert_text(
-        warnings(&text("1s")),
+        warnings(&slow_store_behind_ttl("1s")),
         str![[r#"
 offered load exceeds capacity: the load on the servers of origin is about 2.0, because caches miss too often; the queue grows without bound
 
 "#]],
     );
-    assert!(!warns(&text("10s"), "offered load"));
+    assert!(!warns(&slow_store_behind_ttl("10s"), "offered load"));
 }
 
 /// Two `[site]` tables, the first of which names the only edge.
@@ -96,89 +92,85 @@ fn a_group_that_replaces_servers_is_reported_before_a_run() {
     assert!(!warns(&by_name, "replaces"));
 }
 
+fn random_fault(rate: &str) -> ScenarioText {
+    scenario()
+        .trials(4)
+        .times("0s", "600s")
+        .keys("count = 100")
+        .replicas("origin", "single = {}")
+        .clients("users", "edge", "arrivals.poisson = '2/s'")
+        .table(
+            "fault.rare",
+            &format!("what.site-down.at = 'origin', rate = '{rate}', for = '10s'"),
+        )
+}
+
 /// A trial of 10 minutes has 0.07 faults at a rate of ten a day, and four trials have 0.3.
 #[test]
 fn faults_that_hardly_occur_are_reported() {
-    let text = |rate: &str| {
-        scenario()
-            .trials(4)
-            .times("0s", "600s")
-            .keys("count = 100")
-            .replicas("origin", "single = {}")
-            .clients("users", "edge", "arrivals.poisson = '2/s'")
-            .table(
-                "fault.rare",
-                &format!("what.site-down.at = 'origin', rate = '{rate}', for = '10s'"),
-            )
-    };
-
-    assert!(warns(
-        &text("10/d"),
-        "fault `rare` occurs about 0.3 times in all trials together"
-    ));
     assert_text(
-        warnings(&text("10/d")),
+        warnings(&random_fault("10/d")),
         str![[r#"
 fault `rare` occurs about 0.3 times in all trials together, so the results hardly show it; set a longer horizon, more trials, or a fixed time with `at`
 
 "#]],
     );
-    assert!(!warns(&text("10/h"), "fault `rare`"));
+    assert!(!warns(&random_fault("10/h"), "fault `rare`"));
+}
+
+fn clients_with_timeout(timeout: &str) -> ScenarioText {
+    scenario()
+        .times("0s", "100s")
+        .keys("count = 100")
+        .replicas("origin", "single = {}")
+        .with("timeout = '1s', cache.edge = { ttl = '10s', stale_if_error = '1h' }")
+        .clients(
+            "users",
+            "edge",
+            &format!("arrivals.poisson = '2/s', timeout = '{timeout}'"),
+        )
 }
 
 /// A cache serves the expired entry when its fetch has timed out.
 #[test]
 fn clients_that_give_up_before_caches_do_are_reported() {
-    let text = |timeout: &str| {
-        scenario()
-            .times("0s", "100s")
-            .keys("count = 100")
-            .replicas("origin", "single = {}")
-            .with("timeout = '1s', cache.edge = { ttl = '10s', stale_if_error = '1h' }")
-            .clients(
-                "users",
-                "edge",
-                &format!("arrivals.poisson = '2/s', timeout = '{timeout}'"),
-            )
-    };
-
     assert_text(
-        warnings(&text("500ms")),
+        warnings(&clients_with_timeout("500ms")),
         str![[r#"
 clients `users` give up after 500ms, before caches serve expired entries (`stale_if_error`): until an outage is noticed, these wait 1s for the replicas; make the timeout of namespace `store` shorter
 
 "#]],
     );
-    assert!(!warns(&text("2s"), "give up"));
+    assert!(!warns(&clients_with_timeout("2s"), "give up"));
+}
+
+fn daily_traffic(horizon: &str) -> ScenarioText {
+    scenario()
+        .times("0s", horizon)
+        .keys("count = 100")
+        .network("")
+        .replicas("FRA", "single = {}")
+        .with("price.reads = { each_million = 1 }")
+        .clients(
+            "users",
+            "SIN",
+            "arrivals.poisson = '1/s', day.sine = { peak = '20h', night = 0.1 }",
+        )
 }
 
 #[test]
 fn monthly_costs_of_partial_days_are_reported() {
-    let text = |horizon: &str| {
-        scenario()
-            .times("0s", horizon)
-            .keys("count = 100")
-            .network("")
-            .replicas("FRA", "single = {}")
-            .with("price.reads = { each_million = 1 }")
-            .clients(
-                "users",
-                "SIN",
-                "arrivals.poisson = '1/s', day.sine = { peak = '20h', night = 0.1 }",
-            )
-    };
-
     assert_text(
-        warnings(&text("1h")),
+        warnings(&daily_traffic("1h")),
         str![[r#"
 monthly costs are calculated from 1h, but the traffic of clients `users` follows the time of day; measure whole days
 
 "#]],
     );
-    assert!(!warns(&text("48h"), "follows the time of day"));
+    assert!(!warns(&daily_traffic("48h"), "follows the time of day"));
 }
 
-/// Who gets only the results must know of the warnings, too.
+/// A reader who gets only the results must see the warnings, too.
 #[test]
 fn results_contain_the_warnings() {
     let folder = Folder::empty().file("s.toml", SMALL);
@@ -210,33 +202,29 @@ fn results_contain_the_warnings() {
     assert!(manifest.get("warnings").is_none());
 }
 
+fn limited_link(bandwidth: &str) -> ScenarioText {
+    scenario()
+        .times("0s", "100s")
+        .keys("count = 100, size = '1kB'")
+        .replicas("origin", "single = {}")
+        .clients("users", "edge", "arrivals.poisson = '100/s'")
+        .table(
+            "site.edge",
+            &format!("at = 'edge', bandwidth = '{bandwidth}'"),
+        )
+}
+
 /// 100 values of 1 kB a second are 0.8 Mbit/s.
 #[test]
 fn an_overloaded_link_is_reported() {
-    let text = |bandwidth: &str| {
-        scenario()
-            .times("0s", "100s")
-            .keys("count = 100, size = '1kB'")
-            .replicas("origin", "single = {}")
-            .clients("users", "edge", "arrivals.poisson = '100/s'")
-            .table(
-                "site.edge",
-                &format!("at = 'edge', bandwidth = '{bandwidth}'"),
-            )
-    };
-
-    assert!(warns(
-        &text("400kbit/s"),
-        "the load on the link of edge is 2.00"
-    ));
     assert_text(
-        warnings(&text("400kbit/s")),
+        warnings(&limited_link("400kbit/s")),
         str![[r#"
 offered load exceeds capacity: the load on the link of edge is 2.00; its queue grows without bound
 
 "#]],
     );
-    assert!(!warns(&text("1Mbit/s"), "the load on the link"));
+    assert!(!warns(&limited_link("1Mbit/s"), "the load on the link"));
 }
 
 /// 20 reads a second of one key, whose fetches take 100 ms. The namespace has these caches.
@@ -321,38 +309,32 @@ reads of the same key of `store` wait for one another in edge: the upper cache d
     assert!(!warns(&upper("1s"), "wait for one another"));
 }
 
+fn service_time(time: &str) -> ScenarioText {
+    scenario()
+        .times("0s", "100s")
+        .replicas("origin", "single = {}")
+        .readers("edge", "2/s")
+        .table(
+            "site.store",
+            &format!("at = 'origin', service.replica_read = {{ {time} }}"),
+        )
+}
+
 /// p50 and p99 allow each mean above 0.49 · 12 + 0.01 · 80 ms. That of the log-normal distribution
 /// through both is 17 ms. With a p90 of 500 ms, it is 12 · exp(σ² / 2) = 830 ms for σ = ln(500
 /// / 12) / 1.2816, and nothing limits the tail.
 #[test]
 fn few_percentiles_say_little_about_the_mean() {
-    let text = |time: &str| {
-        scenario()
-            .times("0s", "100s")
-            .replicas("origin", "single = {}")
-            .readers("edge", "2/s")
-            .table(
-                "site.store",
-                &format!("at = 'origin', service.replica_read = {{ {time} }}"),
-            )
-    };
-
-    let words = "any mean above 6.7ms; edgelag assumes 17ms";
-    assert!(warns(&text("p50 = '12ms', p99 = '80ms'"), words));
     assert_text(
-        warnings(&text("p50 = '12ms', p99 = '80ms'")),
+        warnings(&service_time("p50 = '12ms', p99 = '80ms'")),
         str![[r#"
 `site.store.service.replica_read`: these percentiles allow any mean above 6.7ms; edgelag assumes 17ms. The mean decides how busy servers are: add `mean`, or else `p90`
 
 "#]],
     );
 
-    assert!(warns(
-        &text("p50 = '12ms', p90 = '500ms'"),
-        "any mean above 55ms; edgelag assumes 830ms"
-    ));
     assert_text(
-        warnings(&text("p50 = '12ms', p90 = '500ms'")),
+        warnings(&service_time("p50 = '12ms', p90 = '500ms'")),
         str![[r#"
 `site.store.service.replica_read`: these percentiles allow any mean above 55ms; edgelag assumes 830ms. The mean decides how busy servers are: add `mean`, or else `p75`
 offered load exceeds capacity: the load on the servers of origin is 1.03; the queue grows without bound
@@ -360,12 +342,8 @@ offered load exceeds capacity: the load on the servers of origin is 1.03; the qu
 "#]],
     );
 
-    assert!(warns(
-        &text("p50 = '12ms', p99 = '80ms', mean = '20ms'"),
-        "p90 may be anything from 12ms to 80ms"
-    ));
     assert_text(
-        warnings(&text("p50 = '12ms', p99 = '80ms', mean = '20ms'")),
+        warnings(&service_time("p50 = '12ms', p99 = '80ms', mean = '20ms'")),
         str![[r#"
 `site.store.service.replica_read`: p90 may be anything from 12ms to 80ms; add it if the shape matters
 
@@ -373,7 +351,7 @@ offered load exceeds capacity: the load on the servers of origin is 1.03; the qu
     );
 
     assert!(!warns(
-        &text("p50 = '13ms', p90 = '20ms', p99 = '30ms'"),
+        &service_time("p50 = '13ms', p90 = '20ms', p99 = '30ms'"),
         "replica_read"
     ));
 }

@@ -19,6 +19,23 @@ fn agree(text: &str, trace: &str) {
     );
 }
 
+fn with_probes(policy: &str, delays: &str) -> String {
+    formatdoc! {r#"
+        trials = 1
+        horizon = "10s"
+        [namespace.kv]
+        keys.count = 5
+        replicas = ["FRA", "SIN", "SJC"]
+        replication.{policy}
+        visibility.delays = {delays}
+        [client.users]
+        at = ["LHR", "NRT"]
+        namespace = "kv"
+        arrivals.poisson = "10/s"
+        mix = {{ read = 0.5, write = 0.5 }}
+    "#}
+}
+
 /// Probes cause no events if the policy guarantees their answer. The general execution simulates
 /// them, and finds the same.
 #[test]
@@ -36,25 +53,11 @@ fn only_probes_with_a_certain_answer_are_skipped() {
         (r#"consensus = { leader = "FRA" }"#, true),
         (r#"consensus = { leader = "FRA", reads = "local" }"#, false),
     ] {
-        let [with, without] = ["\"0s\"", ""].map(|delays| {
-            formatdoc! {r#"
-                trials = 1
-                horizon = "10s"
-                [namespace.kv]
-                keys.count = 5
-                replicas = ["FRA", "SIN", "SJC"]
-                replication.{policy}
-                visibility.delays = [{delays}]
-                [client.users]
-                at = ["LHR", "NRT"]
-                namespace = "kv"
-                arrivals.poisson = "10/s"
-                mix = {{ read = 0.5, write = 0.5 }}
-            "#}
-        });
+        let with = with_probes(policy, "['0s']");
+        let without = with_probes(policy, "[]");
 
-        let [direct, unprobed] =
-            [&with, &without].map(|text| run(&load(text), Execution::Direct, 1));
+        let direct = run(&load(&with), Execution::Direct, 1);
+        let unprobed = run(&load(&without), Execution::Direct, 1);
         assert_eq!(direct.events == unprobed.events, is_certain, "{policy}");
         assert_same(&run(&load(&with), Execution::General, 1), &direct, &with);
     }
@@ -176,14 +179,8 @@ fn a_read_does_not_miss_the_write_in_the_next_row() {
             let trial = run_trial(&scenario.cases[0], 0, execution, 1, &|_| true)
                 .expect("it exceeds no limit");
             let tally = &trial.namespaces[0];
-            assert_eq!(
-                (
-                    tally.all.op(OpKind::Read).judged.stale,
-                    tally.answers.not_found
-                ),
-                (0, 0),
-                "{text}"
-            );
+            assert_eq!(tally.all.op(OpKind::Read).judged.stale, 0, "{text}");
+            assert_eq!(tally.answers.not_found, 0, "{text}");
         }
     }
 }
@@ -234,10 +231,8 @@ fn only_independent_keys_are_divided() {
     let groups = |more: &str| {
         load(&format!("extends = \"preset:workers-kv\"\n{more}")).cases[0].key_groups(4)
     };
-    assert_eq!(
-        [groups(""), groups("namespace.kv.keys.count = 2_000_000")],
-        [4, 4]
-    );
+    assert_eq!(groups(""), 4);
+    assert_eq!(groups("namespace.kv.keys.count = 2_000_000"), 4);
 
     for joins in [
         r#"namespace.kv.replication.quorum = { r = 1, w = 1, hints.rate = "100/s" }"#,

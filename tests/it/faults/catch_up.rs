@@ -62,38 +62,42 @@ fn a_store_that_returns_catches_up() {
     }
 }
 
+/// Whether a warning says that reads stay stale after a site was down.
+fn warns_of_gap(quorum: &str, fault: &str) -> bool {
+    let text = formatdoc! {"
+        trials = 2
+        horizon = '9s'
+        [namespace.kv]
+        keys.count = 1
+        replicas = ['FRA', 'IAD', 'SIN']
+        replication.quorum = {{ {quorum} }}
+        cache.edge.ttl = '1s'
+        [client.c]
+        at = 'FRA'
+        namespace = 'kv'
+        arrivals.poisson = '9/s'
+        [fault.f]
+        at = '1s'
+        for = '1s'
+        what.site-down = {{ {fault} }}
+    "};
+    load(&text)
+        .warnings()
+        .iter()
+        .any(|warning| warning.contains("reads stay stale after it"))
+}
+
 /// Quorums without any repair have the same gap, unless each read asks a replica that has the
 /// write. Faults of caches and clocks make no replica miss a write.
 #[test]
 fn quorums_without_repair_are_warned_of() {
-    let warns = |quorum: &str, fault: &str| {
-        let text = formatdoc! {"
-            trials = 2
-            horizon = '9s'
-            [namespace.kv]
-            keys.count = 1
-            replicas = ['FRA', 'IAD', 'SIN']
-            replication.quorum = {{ {quorum} }}
-            cache.edge.ttl = '1s'
-            [client.c]
-            at = 'FRA'
-            namespace = 'kv'
-            arrivals.poisson = '9/s'
-            [fault.f]
-            at = '1s'
-            for = '1s'
-            what.site-down = {{ {fault} }}
-        "};
-        load(&text)
-            .warnings()
-            .iter()
-            .any(|warning| warning.contains("reads stay stale after it"))
-    };
-
-    assert!(warns("r = 1, w = 2", "at = 'FRA'"));
-    assert!(!warns("r = 2, w = 2", "at = 'FRA'"));
-    assert!(!warns("r = 1, w = 2, hints = {}", "at = 'FRA'"));
-    assert!(!warns("r = 1, w = 2", "at = 'FRA', caches_only = true"));
+    assert!(warns_of_gap("r = 1, w = 2", "at = 'FRA'"));
+    assert!(!warns_of_gap("r = 2, w = 2", "at = 'FRA'"));
+    assert!(!warns_of_gap("r = 1, w = 2, hints = {}", "at = 'FRA'"));
+    assert!(!warns_of_gap(
+        "r = 1, w = 2",
+        "at = 'FRA', caches_only = true"
+    ));
 }
 
 /// The milliseconds at which reads begin that miss the whole outage of their follower. Asserts that

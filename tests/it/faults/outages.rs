@@ -198,38 +198,34 @@ fn a_part_of_the_keys_fails_if_there_are_more_nodes_than_copies() {
 /// `n1`, too, and then `n3`: 50 ms, and 10 ms between nodes. The others ask `n3` at once.
 #[test]
 fn hedged_reads_of_a_quorum_avoid_a_failed_replica() {
+    let random = "r = 1, w = 1, coordinator = 'local', reads_to = 'random'";
+    assert_mean_of_hedged_reads("n1 n2 n3", "dc", random, 10.0 + 50.0 / 3.0);
+
     let regions = "scope = 'local', regions = [['n1', 'n2', 'n3'], ['m1', 'm2', 'm3']]";
+    let nearest = format!("r = 2, w = 2, reads_to = 'nearest', {regions}");
+    assert_mean_of_hedged_reads("n1 n2 n3 m1 m2 m3", "n2", &nearest, 10.0 + 50.0 / 2.0);
+}
+
+/// Asserts that all reads succeed while `n1` is down, in `expected` milliseconds on average.
+#[track_caller]
+fn assert_mean_of_hedged_reads(replicas: &str, client: &str, settings: &str, expected: f64) {
     let unnoticed =
         "outages = [{ replicas = ['n1'], at = '0s', for = '100s', noticed_after = '100s' }]";
-    for (replicas, client, settings, expected) in [
-        (
-            "n1 n2 n3",
-            "dc",
-            "r = 1, w = 1, coordinator = 'local', reads_to = 'random'",
-            10.0 + 50.0 / 3.0,
-        ),
-        (
-            "n1 n2 n3 m1 m2 m3",
-            "n2",
-            &format!("r = 2, w = 2, reads_to = 'nearest', {regions}"),
-            10.0 + 50.0 / 2.0,
-        ),
-    ] {
-        let text = scenario()
-            .seed(3)
-            .times("0s", "100s")
-            .network("rtt.constant = '10ms'")
-            .replicas(
-                replicas,
-                &format!("quorum = {{ {settings}, hedge = '50ms' }}"),
-            )
-            .with(unnoticed)
-            .with("timeout = '1s'")
-            .readers(client, "50/s");
-        let found = run(&text.text());
-        assert_eq!(found.read("availability", "rate").value, 1.0, "{settings}");
-        agrees(settings, millis(found.read("latency", "mean")), expected);
-    }
+    let text = scenario()
+        .seed(3)
+        .times("0s", "100s")
+        .network("rtt.constant = '10ms'")
+        .replicas(
+            replicas,
+            &format!("quorum = {{ {settings}, hedge = '50ms' }}"),
+        )
+        .with(unnoticed)
+        .with("timeout = '1s'")
+        .readers(client, "50/s");
+
+    let found = run(&text.text());
+    assert_eq!(found.read("availability", "rate").value, 1.0, "{settings}");
+    agrees(settings, millis(found.read("latency", "mean")), expected);
 }
 
 /// One of three nodes of a remote region is down for 100 of 150 s, which the others notice after

@@ -111,6 +111,13 @@ fn old_versions_are_to_be_kept_for_the_ttl_of_the_page() {
     );
 }
 
+fn meets_goal_with_keep(folder: &Folder, goal: &str, seconds: f64) -> bool {
+    let keep = format!("--set client.visitors.steps.2.keep={seconds}s");
+    let command = format!("run s.toml -o out -q {goal} {keep}");
+    folder.edgelag(&command).run();
+    folder.text("out/goals.csv").contains(",meets,")
+}
+
 /// The formula gives 2 % at R = 304 s, and the interval asks for a little more. `keep` changes no
 /// random number, so a run with the recommended time meets the goal, and one with less does not.
 #[test]
@@ -123,14 +130,8 @@ fn the_time_for_a_goal_is_the_shortest_that_meets_it() {
     assert!((270.0..=370.0).contains(&kept), "{said:?}");
 
     let folder = Folder::empty().file("s.toml", DEPLOYMENT);
-    let status = |seconds: f64| {
-        let keep = format!("--set client.visitors.steps.2.keep={seconds}s");
-        let command = format!("run s.toml -o out -q {goal} {keep}");
-        let _ = folder.edgelag(&command).run();
-        folder.text("out/goals.csv").contains(",meets,")
-    };
-    assert!(status(kept));
-    assert!(!status(kept - 10.0));
+    assert!(meets_goal_with_keep(&folder, goal, kept));
+    assert!(!meets_goal_with_keep(&folder, goal, kept - 10.0));
 }
 
 /// The trials are the independent part, so the tolerance is twice the interval: about four standard
@@ -147,7 +148,11 @@ fn the_curve_follows_the_formula_and_is_the_first_chart() {
     for line in table.lines().skip(1) {
         let cells: Vec<&str> = line.split(',').collect();
         assert_eq!(cells[2..5], ["visitors", "2", "keep"]);
-        let [kept, share, low, high] = [5, 6, 7, 8].map(|it| cells[it].parse::<f64>().unwrap());
+
+        let kept: f64 = cells[5].parse().unwrap();
+        let share: f64 = cells[6].parse().unwrap();
+        let low: f64 = cells[7].parse().unwrap();
+        let high: f64 = cells[8].parse().unwrap();
         if kept < 500.0 {
             let expected = 2.277e-7 * (600.0 - kept).powi(2);
             assert!((share - expected).abs() < high - low, "{line}: {expected}");
@@ -301,10 +306,8 @@ fn untested_flows_have_not_passed() {
     for (scenario, reason) in [(nothing, "no read requires"), (never, "none changes")] {
         let answer = answer_to(&scenario, "--trials 2", 0);
         let said = verdict(&answer).join(" ");
-        assert!(
-            !said.contains("breaks") && !said.contains("deploy"),
-            "{said}"
-        );
+        assert!(!said.contains("breaks"), "{said}");
+        assert!(!said.contains("deploy"), "{said}");
         assert_warns(&answer, &format!("is untested: {reason}"));
     }
 }
@@ -397,12 +400,15 @@ fn flows_in_one_episode_of_lag_are_not_independent() {
 #[test]
 #[ignore = "slow: ten runs of 150 trials"]
 fn a_time_that_is_promised_for_a_goal_meets_it() {
-    let is_too_short = |seed: &u32| {
+    let mut too_short = 0;
+    for seed in 1..=10 {
         let said = verdict(&answer_to(LOG, &format!("--seed {seed} --trials 150"), 1));
         assert!(said[2].ends_with("would meet the goal."), "{said:?}");
-        number_after(&said[2], "With a wait of ") < 5.35
-    };
-    assert!((1..=10).filter(is_too_short).count() < 3);
+        if number_after(&said[2], "With a wait of ") < 5.35 {
+            too_short += 1;
+        }
+    }
+    assert!(too_short < 3);
 }
 
 /// A key set is cached for 60 min, and a token is used for up to 30 min. So the new key must be
@@ -442,10 +448,8 @@ fn the_limits_of_the_scenario_are_named_instead_of_samples_below_them() {
 
     let facts: Vec<&str> = answer.simulated.iter().map(|it| it.text.as_str()).collect();
     let facts = facts.join(" ");
-    assert!(
-        facts.contains("(1 flow/day)") && facts.contains("after 0 s to 30 min"),
-        "{facts}"
-    );
+    assert!(facts.contains("(1 flow/day)"), "{facts}");
+    assert!(facts.contains("after 0 s to 30 min"), "{facts}");
 
     // A wait that the writer has already does not count twice.
     let said = lines(ROTATION, "--set client.rotate.steps.2.after=10min");
@@ -556,8 +560,11 @@ fn several_times_name_their_steps_and_several_clients_are_not_lost() {
     assert!(said[1].contains(r#""assets" for step 2 kept"#), "{said:?}");
 
     let (_, client) = SIGNUP.split_once("[client.signup]").unwrap();
-    let more = ["b", "c", "d", "e"].map(|name| format!("[client.{name}]{client}"));
-    let said = lines(&format!("{SIGNUP}{}", more.concat()), "");
+    let mut scenario = SIGNUP.to_owned();
+    for name in ["b", "c", "d", "e"] {
+        scenario += &format!("[client.{name}]{client}");
+    }
+    let said = lines(&scenario, "");
     assert!(said.last().unwrap().ends_with("break, too."), "{said:?}");
 }
 
@@ -570,8 +577,6 @@ fn a_run_that_ends_before_keep_ranks_nothing() {
     let ran = folder.edgelag(&command).run();
 
     let text = ran.stdout();
-    assert!(
-        text.contains("broken flows") && !text.contains(" tie"),
-        "{text}"
-    );
+    assert!(text.contains("broken flows"), "{text}");
+    assert!(!text.contains(" tie"), "{text}");
 }

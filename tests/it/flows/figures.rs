@@ -10,7 +10,7 @@ use edgelag_scenario::{Scenario, why_no_value};
 use edgelag_world::Execution;
 use indoc::{formatdoc, indoc};
 
-use crate::edgelag::Folder;
+use crate::edgelag::{Folder, SMALL};
 use crate::lab;
 
 /// Users at `a` and `b` write where they are, and read at `b` after 0.2 s, 1.2 s, 2.2 s and 3.2 s.
@@ -129,7 +129,8 @@ fn broken_flows_count_by_cause_and_where_their_users_are() {
 
     assert_eq!(run.number(Figure::Broken), 0.5);
     assert_eq!(run.number(by_cause(Break::OwnMissed)), 0.5);
-    assert_eq!([run.number(at("a")), run.number(at("b"))], [1.0, 0.0]);
+    assert_eq!(run.number(at("a")), 1.0);
+    assert_eq!(run.number(at("b")), 0.0);
     assert_near(run.number(Figure::FLOW_P99), 0.2);
 
     let impossible = Err(Missing::Untested(Lack::Provocation));
@@ -152,10 +153,8 @@ fn the_bound_for_no_broken_flow_follows_from_the_number_of_changes() {
     for (text, changes) in [(SITE, 20.0), (SIGNUP, 800.0)] {
         let broken = Run::of(text).get(Figure::Broken).unwrap().estimate;
         assert_eq!(broken.value, 0.0);
-        assert_near(
-            broken.interval.unwrap().1,
-            1.0 - 0.05_f64.powf(1.0 / changes),
-        );
+        let (_, bound) = broken.interval.unwrap();
+        assert_near(bound, 1.0 - 0.05_f64.powf(1.0 / changes));
     }
 
     assert_eq!(check("broken < 20%", SITE).status, Status::Meets);
@@ -257,10 +256,8 @@ fn a_deployment_counts_only_if_it_is_named_or_breaks() {
         .get(Figure::Broken)
         .unwrap();
 
-    assert_eq!(
-        (broken.value(), broken.flow.as_deref()),
-        (1.0, Some("deploy"))
-    );
+    assert_eq!(broken.value(), 1.0);
+    assert_eq!(broken.flow.as_deref(), Some("deploy"));
 }
 
 /// The users' own site is down for 20 of 100 s, so their first step fails at once.
@@ -290,10 +287,9 @@ for = "20s"
 
     assert_eq!(run.number(Figure::Broken), 1.0);
     assert_eq!(run.number(by_cause(Break::Failed)), 1.0);
-    assert_eq!(
-        [Period::Before, Period::After, Period::WholeRun].map(in_period),
-        [0.0, 0.0, 0.2]
-    );
+    assert_eq!(in_period(Period::Before), 0.0);
+    assert_eq!(in_period(Period::After), 0.0);
+    assert_eq!(in_period(Period::WholeRun), 0.2);
 
     assert_eq!(check("broken < 50%", text).status, Status::Misses);
     assert_eq!(
@@ -329,45 +325,38 @@ fn wrong_labels_are_refused() {
     }
 }
 
+#[track_caller]
+fn why_no_result(goal: &str, text: &str) -> String {
+    let scenario = lab::load(&format!("require = ['{goal}']\n{text}"));
+    let case = &scenario.cases[0];
+    why_no_value(case, &case.goals[0].selection).expect("there is a reason")
+}
+
 #[test]
 fn goals_without_a_result_say_why() {
-    let without_flows = crate::edgelag::SMALL;
-    for (goal, text, reason) in [
-        (
-            "broken < 1%",
-            without_flows,
-            "no client has `steps`, so there are no flows",
-        ),
-        (
-            "flow.p99 < 1s",
-            without_flows,
-            "no client has `steps`, so there are no flows",
-        ),
-        ("flow_retries < 1", SITE, "no step has `retries`"),
-        (
-            "broken_own_missed == 0",
-            SITE,
-            "no step can break for this cause",
-        ),
-        (
-            "broken{client=visitors, location=a} == 0",
-            SITE,
-            "no flow of `visitors` begins at a",
-        ),
-        (
-            "broken{client=deploy} == 0",
-            SITE,
-            "no step of `deploy` can fail, or requires a version that changes",
-        ),
-    ] {
-        let case = lab::load(&format!("require = ['{goal}']\n{text}"))
-            .cases
-            .remove(0);
+    for goal in ["broken < 1%", "flow.p99 < 1s"] {
         assert_eq!(
-            why_no_value(&case, &case.goals[0].selection).as_deref(),
-            Some(reason)
+            why_no_result(goal, SMALL),
+            "no client has `steps`, so there are no flows"
         );
     }
+
+    assert_eq!(
+        why_no_result("flow_retries < 1", SITE),
+        "no step has `retries`"
+    );
+    assert_eq!(
+        why_no_result("broken_own_missed == 0", SITE),
+        "no step can break for this cause"
+    );
+    assert_eq!(
+        why_no_result("broken{client=visitors, location=a} == 0", SITE),
+        "no flow of `visitors` begins at a"
+    );
+    assert_eq!(
+        why_no_result("broken{client=deploy} == 0", SITE),
+        "no step of `deploy` can fail, or requires a version that changes"
+    );
 }
 
 /// Two retries are the faster choice only because the slow flows break.

@@ -44,15 +44,15 @@ fn clients(name: &str, at: &str, arrivals: &str, steps: &str) -> String {
     "}
 }
 
-/// 20 trials, which last so many seconds.
+/// 20 trials. The times are in seconds.
 fn scenario(warmup: u32, horizon: u32, tables: &[String]) -> String {
+    let tables = tables.concat();
     formatdoc! {"
         trials = 20
         warmup = '{warmup}s'
         horizon = '{horizon}s'
         network.rtt.constant = '10ms'
-        {}",
-    tables.concat()}
+        {tables}"}
 }
 
 /// The number of changes, if they are the first flow.
@@ -83,7 +83,34 @@ fn two_keys(first: &str, second: &str, rate: f64, read: &str) -> Vec<Observation
 /// An old page from a cache names a file that is kept for R. One run gives the number for any R.
 #[test]
 fn a_deleted_file_breaks_the_views_of_old_pages() {
-    for (rate, ttl, keep, other_keep) in [(2.0, 10.0, 4.0, 1), (0.5, 15.0, 0.0, 6)] {
+    struct Example {
+        rate: f64,
+        ttl: f64,
+        keep: f64,
+        other_keep: u64,
+    }
+    let examples = [
+        Example {
+            rate: 2.0,
+            ttl: 10.0,
+            keep: 4.0,
+            other_keep: 1,
+        },
+        Example {
+            rate: 0.5,
+            ttl: 15.0,
+            keep: 0.0,
+            other_keep: 6,
+        },
+    ];
+
+    for Example {
+        rate,
+        ttl,
+        keep,
+        other_keep,
+    } in examples
+    {
         let cache = format!("cache.edge.ttl = '{ttl}s'");
         let trials = two_keys("", &cache, rate, &format!("keep = '{keep}s'"));
 
@@ -109,9 +136,7 @@ fn a_rotated_key_is_missed_unless_it_is_named() {
         let cache = format!("cache.edge.ttl = '{ttl}s'");
         let trials = two_keys(&cache, "", rate, "requires = 'at-least'");
 
-        assert_ratio("too old", &trials, late_reads(rate, ttl, 0.0), |trial| {
-            (broken(trial, Break::TooOld), changes(trial))
-        });
+        assert_too_old_per_change(&trials, late_reads(rate, ttl, 0.0));
         assert_ratio("mean wait", &trials, ttl / 3.0 * 1e9, |trial| {
             let step = last_step(trial);
             (step.wait_needed.sum() as u64, all_broken(trial))
@@ -127,24 +152,27 @@ fn a_rotated_key_is_missed_unless_it_is_named() {
 fn pages(m: f64, views: u32, others: &[String]) -> String {
     let change = "{ write = 'data' }, { write = 'page' }";
     let view = "{ read = 'page' }, { read = 'data' }";
+    let change_arrivals = format!("poisson = '{}/s'", 100.0 * m);
+    let view_arrivals = format!("poisson = '{}/s'", 100 * views);
+
     let tables = [
         store("page", 100, "cache.edge.ttl = '1s'"),
         store("data", 100, "cache.edge.ttl = '1s'"),
         others.concat(),
-        clients(
-            "deploy",
-            "IAD",
-            &format!("poisson = '{}/s'", 100.0 * m),
-            change,
-        ),
-        clients(
-            "visitors",
-            "IAD",
-            &format!("poisson = '{}/s'", 100 * views),
-            view,
-        ),
+        clients("deploy", "IAD", &change_arrivals, change),
+        clients("visitors", "IAD", &view_arrivals, view),
     ];
     scenario(2, 8, &tables)
+}
+
+/// Clients who read only this namespace.
+fn readers_of(name: &str) -> String {
+    formatdoc! {"
+        [client.{name}]
+        at = 'IAD'
+        namespace = '{name}'
+        arrivals.poisson = '2000/s'
+    "}
 }
 
 /// A page is mixed if it changed between the fills of its keys. If their ages are independent and
@@ -153,22 +181,13 @@ fn pages(m: f64, views: u32, others: &[String]) -> String {
 /// 1 - (1 - e^-m) / m.
 #[test]
 fn keys_with_independent_phases_mix() {
-    let alone = |name: &str| {
-        formatdoc! {"
-            [client.{name}]
-            at = 'IAD'
-            namespace = '{name}'
-            arrivals.poisson = '2000/s'
-        "}
-    };
-
     for m in [0.3_f64, 2.0] {
         let both_cached = 1.0 - 2.0 * (m - 1.0 + (-m).exp()) / (m * m);
         let one_cached = 1.0 - (1.0 - (-m).exp()) / m;
         let q = 1.0 / 22.0;
         let expected = (1.0 - q) * (1.0 - q) * both_cached + 2.0 * q * (1.0 - q) * one_cached;
 
-        let trials = trials(&pages(m, 1, &[alone("page"), alone("data")]));
+        let trials = trials(&pages(m, 1, &[readers_of("page"), readers_of("data")]));
         assert_ratio("mixed", &trials, expected, |trial| {
             (all_broken(trial), begun(trial))
         });
@@ -188,12 +207,15 @@ fn keys_that_are_only_read_together_never_mix() {
     }
 
     // The same within one namespace, whose keys differ in popularity.
-    let [write, read] = ["write", "read"]
-        .map(|op| format!("{{ {op} = 'kv', key = 'a' }}, {{ {op} = 'kv', key = 'b' }}"));
+    let write = "{ write = 'kv', key = 'a' }, { write = 'kv', key = 'b' }";
+    let read = "{ read = 'kv', key = 'a' }, { read = 'kv', key = 'b' }";
+    let settings = indoc! {"
+        cache.edge.ttl = '1s'
+        keys.popularity.zipf = 1"};
     let tables = [
-        store("kv", 20, "cache.edge.ttl = '1s'\nkeys.popularity.zipf = 1"),
-        clients("deploy", "IAD", "poisson = '10/s'", &write),
-        clients("visitors", "IAD", "poisson = '100/s'", &read),
+        store("kv", 20, settings),
+        clients("deploy", "IAD", "poisson = '10/s'", write),
+        clients("visitors", "IAD", "poisson = '100/s'", read),
     ];
     let trials = trials(&scenario(2, 8, &tables));
     assert_eq!(pooled_last_step(&trials).broken, [0; 4]);
@@ -202,7 +224,7 @@ fn keys_that_are_only_read_together_never_mix() {
 /// So many keys that a flow hardly ever meets another.
 const MANY: u32 = 500_000;
 
-/// The probability that a write has not reached NRT after so many milliseconds, if the lag is
+/// The probability that a write has not reached NRT after this time, if the lag is
 /// exponential with a mean of 1 s.
 fn lags_beyond(millis: u32) -> f64 {
     (-f64::from(millis - 5) / 1_000.0).exp()
@@ -280,47 +302,48 @@ fn parallel_reads_need_all_their_keys() {
     }
 }
 
+/// A change writes two keys, `gap` seconds apart. Visitors in NRT read them in the other order.
+fn visits(stores: String, first: &str, second: &str, gap: f64) -> Vec<Observations> {
+    let change = format!("{{ write = {first} }}, {{ write = {second}, after = '{gap}s' }}");
+    let visit = format!("{{ read = {second} }}, {{ read = {first}, requires = 'at-least' }}");
+    let tables = [
+        stores,
+        clients("deploy", "IAD", "every = '15s'", &change),
+        clients("visitors", "NRT", "poisson = '1/s'", &visit),
+    ];
+    trials(&scenario(0, 6_000, &tables))
+}
+
+#[track_caller]
+fn assert_too_old_per_change(trials: &[Observations], expected: f64) {
+    assert_ratio("too old", trials, expected, |trial| {
+        (broken(trial, Break::TooOld), changes(trial))
+    });
+}
+
 /// Two writes g apart have independent exponential lags with mean L. The second overtakes the first
 /// by L/2 e^(-g/L) on average, and λ times as many visitors see it alone. Only one log prevents
 /// that, which needs one namespace.
 #[test]
 fn a_later_write_overtakes_an_earlier_one_without_a_common_log() {
     let lag = "lag.exponential.mean = '1s'";
-    let visits = |stores: String, [first, second]: [&str; 2], gap: f64| {
-        let change = format!("{{ write = {first} }}, {{ write = {second}, after = '{gap}s' }}");
-        let visit = format!("{{ read = {second} }}, {{ read = {first}, requires = 'at-least' }}");
-        let tables = [
-            stores,
-            clients("deploy", "IAD", "every = '15s'", &change),
-            clients("visitors", "NRT", "poisson = '1/s'", &visit),
-        ];
-        trials(&scenario(0, 6_000, &tables))
-    };
-    let named = ["'db', key = 'archive'", "'db', key = 'index'"];
+    let archive = "'db', key = 'archive'";
+    let index = "'db', key = 'index'";
+
+    let one_item = visits(lagging_store("db", 2, lag), archive, index, 0.0);
+    assert_too_old_per_change(&one_item, 0.5);
+
+    // A visitor draws one of three items, each of which has two keys.
+    let gap = 0.5;
+    let three_items = visits(lagging_store("db", 6, lag), archive, index, gap);
+    assert_too_old_per_change(&three_items, 0.5 * f64::exp(-gap) / 3.0);
+
     let in_log = format!("{lag}, fan_out = 'log'");
+    let stores = lagging_store("a", 1, &in_log) + &lagging_store("b", 1, &in_log);
+    let two_logs = visits(stores, "'a'", "'b'", 0.0);
+    assert_too_old_per_change(&two_logs, 0.5);
 
-    for (stores, keys, gap) in [
-        (lagging_store("db", 2, lag), named, 0.0_f64),
-        (lagging_store("db", 6, lag), named, 0.5),
-        (
-            lagging_store("a", 1, &in_log) + &lagging_store("b", 1, &in_log),
-            ["'a'", "'b'"],
-            0.0,
-        ),
-    ] {
-        // A visitor draws one of the items.
-        let items = if stores.contains("count = 6") {
-            3.0
-        } else {
-            1.0
-        };
-        let expected = 0.5 * (-gap).exp() / items;
-        assert_ratio("too old", &visits(stores, keys, gap), expected, |trial| {
-            (broken(trial, Break::TooOld), changes(trial))
-        });
-    }
-
-    let one_log = visits(lagging_store("db", 2, &in_log), named, 0.0);
+    let one_log = visits(lagging_store("db", 2, &in_log), archive, index, 0.0);
     assert_eq!(pooled_last_step(&one_log).broken, [0; 4]);
 }
 
@@ -382,26 +405,23 @@ fn a_flow_ends_at_its_first_failed_step() {
 #[test]
 fn flows_are_followed_past_the_horizon() {
     let steps = "{ write = 'db' }, { read = 'db', after = '6s' }, { update = 'db', after = '6s' }";
+    let peak = indoc! {"
+        [peak.sale]
+        at = '15s'
+        for = '5s'
+        factor = 3
+    "};
+    let fault = indoc! {"
+        [fault.slow]
+        what.site-slow = { at = 'IAD', added = '1s' }
+        at = '16s'
+        for = '3s'
+    "};
+
     for (arrivals, incident) in [
         ("every = '100ms'", ""),
-        (
-            "poisson = '10/s'",
-            indoc! {"
-                [peak.sale]
-                at = '15s'
-                for = '5s'
-                factor = 3
-            "},
-        ),
-        (
-            "poisson = '10/s'",
-            indoc! {"
-                [fault.slow]
-                what.site-slow = { at = 'IAD', added = '1s' }
-                at = '16s'
-                for = '3s'
-            "},
-        ),
+        ("poisson = '10/s'", peak),
+        ("poisson = '10/s'", fault),
     ] {
         let tables = [
             store("db", 10, ""),
@@ -414,11 +434,8 @@ fn flows_are_followed_past_the_horizon() {
         let flows = last_flow(&trial);
         let writes = trial.namespaces[0].all.op(OpKind::Write).started();
         assert!(writes > 130, "{text}");
-        assert_eq!(
-            (begun(&trial), flows.time.count()),
-            (writes, writes),
-            "{text}"
-        );
+        assert_eq!(begun(&trial), writes, "{text}");
+        assert_eq!(flows.time.count(), writes, "{text}");
         assert!(
             flows.time.sum() >= u128::from(writes * 12_000 * MS),
             "{text}"
@@ -445,8 +462,8 @@ fn each_operation_of_a_later_step_counts_once() {
         let outcomes = outcomes.expect("it exceeds no limit");
 
         let all = &outcomes[0].trials[0].namespaces[0].all;
-        let started = [OpKind::Write, OpKind::Read].map(|kind| all.op(kind).started());
-        assert_eq!(started, [1_000, 1_000 * u64::from(keys)]);
+        assert_eq!(all.op(OpKind::Write).started(), 1_000);
+        assert_eq!(all.op(OpKind::Read).started(), 1_000 * u64::from(keys));
 
         let summary = summarise(&outcomes);
         for (part, expected) in [("writes", 51.84), ("reads", 25.92 * f64::from(keys))] {

@@ -64,16 +64,24 @@ fn every_kind_of_path_reaches_a_step() {
         "keep",
     ] {
         let case = with_settings(SITE, &[&format!("{path}=7s")]);
-        assert_eq!([keep(&case)], [7.0], "{path}");
+        assert_eq!(keep(&case), 7.0, "{path}");
     }
 
     for path in [
         "'client.visitors.steps.2.keep'",
         "client.visitors.steps.2.keep",
     ] {
-        let sweep = format!("{SITE}[sweep]\n{path} = ['2s', '3s']");
+        let sweep = formatdoc! {"
+            {SITE}
+            [sweep]
+            {path} = ['2s', '3s']"};
         assert_eq!(keeps(&sweep), [2.0, 3.0]);
-        let variants = format!("{SITE}[variant.a]\n[variant.b]\n{path} = '3s'");
+
+        let variants = formatdoc! {"
+            {SITE}
+            [variant.a]
+            [variant.b]
+            {path} = '3s'"};
         assert_eq!(keeps(&variants), [1.0, 3.0]);
     }
 
@@ -81,7 +89,7 @@ fn every_kind_of_path_reaches_a_step() {
         extends = 'site.toml'
         [client.visitors]
         steps.2.keep = '4s'"};
-    assert_eq!([keep(&load_with_file(extending, SITE).cases[0])], [4.0]);
+    assert_eq!(keep(&load_with_file(extending, SITE).cases[0]), 4.0);
 }
 
 /// Two trials get the quantiles 0.25 and 0.75, which lie 5/8 of the way from `mid` to either end.
@@ -116,18 +124,18 @@ fn steps_replace_the_operations_of_every_preset() {
     for preset in presets() {
         let base = load(preset.text).cases.remove(0);
         let namespace = &base.namespaces[base.populations[0].namespace].name;
-        let case = &load(&format!(
-            "extends = 'preset:{}'\n\
-             client.users.steps = [{{ write = '{namespace}' }}, {{ read = '{namespace}' }}]",
-            preset.name
-        ))
-        .cases[0];
+        let name = preset.name;
+        let text = formatdoc! {"
+            extends = 'preset:{name}'
+            client.users.steps = [{{ write = '{namespace}' }}, {{ read = '{namespace}' }}]"};
+        let case = &load(&text).cases[0];
 
         let steps = &case.flows[0].steps;
-        let [write, read] = [0, 1].map(|index| &case.populations[steps[index].population]);
-        assert!(write.reads_per_second() == 0.0, "{}", preset.name);
-        assert!(read.writes_per_second() == 0.0, "{}", preset.name);
-        assert!(read.reads_per_second() > 0.0, "{}", preset.name);
+        let write = &case.populations[steps[0].population];
+        let read = &case.populations[steps[1].population];
+        assert_eq!(write.reads_per_second(), 0.0, "{name}");
+        assert_eq!(read.writes_per_second(), 0.0, "{name}");
+        assert!(read.reads_per_second() > 0.0, "{name}");
     }
 }
 
@@ -139,14 +147,14 @@ fn steps_and_single_operations_replace_each_other() {
     ];
     let case = with_settings(SITE, &single);
     assert_eq!(case.flows.len(), 1);
-    assert_eq!([case.populations[1].reads_per_second()], [7.0]);
+    assert_eq!(case.populations[1].reads_per_second(), 7.0);
 
     let arrivals = "client.visitors.arrivals.poisson=3/s";
     let steps = "client.visitors.steps=[{ write = 'pages' }]";
     for flow in [[arrivals, steps], [steps, arrivals]] {
         let case = with_settings(SITE, &[single, flow].concat());
         assert!(case.populations[1].reads_per_second() == 0.0);
-        assert_eq!([case.populations[1].writes_per_second()], [3.0]);
+        assert_eq!(case.populations[1].writes_per_second(), 3.0);
     }
 }
 
@@ -154,7 +162,8 @@ fn steps_and_single_operations_replace_each_other() {
 fn flows_run_on_other_systems() {
     let systems = ["compare.systems=['workers-kv', 'dynamodb', 'etcd']".to_owned()];
     for case in load_with(SITE, &systems).cases {
-        assert_eq!((case.namespaces.len(), case.flows.len()), (2, 2));
+        assert_eq!(case.namespaces.len(), 2);
+        assert_eq!(case.flows.len(), 2);
     }
 }
 

@@ -1,6 +1,7 @@
 //! Laws of flows, over random scenarios.
 
 use edgelag_core::observe::{Break, FlowTally, Observations};
+use edgelag_core::stats::Histogram;
 
 use super::counts::{MS, all_broken, begun, broken, count_above, last_flow, last_step};
 use crate::generator::part::{Part, fields, set};
@@ -30,14 +31,20 @@ fn troubled() -> Scenarios {
         .with_impatient_clients()
 }
 
-/// Asserts that the same operations got the same answers at the same times.
-#[track_caller]
-fn assert_same_operations(one: &Sample, other: &Sample) {
-    let [one, other] = [one, other].map(|sample| Observations {
+/// A trial without the counts that depend on how its operations are grouped into flows.
+fn operations_of(sample: &Sample) -> Observations {
+    Observations {
         flows: Vec::new(),
         events: 0,
         ..sample.trial()
-    });
+    }
+}
+
+/// Asserts that the same operations got the same answers at the same times.
+#[track_caller]
+fn assert_same_operations(one: &Sample, other: &Sample) {
+    let one = operations_of(one);
+    let other = operations_of(other);
     assert_eq!(one.fingerprint, other.fingerprint);
     assert!(one.to_bytes() == other.to_bytes(), "the counts differ");
 }
@@ -71,11 +78,8 @@ fn in_one_log_a_later_write_never_appears_without_an_earlier_one() {
              {{ read = 'kv', key = 'a', requires = 'at-least' }}]",
             sample.locations("namespace.kv.replicas")
         );
-        let sample = with_clients(
-            &with_clients(sample, "deploy", writer),
-            "visitors",
-            &readers,
-        );
+        let sample = with_clients(sample, "deploy", writer);
+        let sample = with_clients(&sample, "visitors", &readers);
         assert_eq!(broken(&sample.trial(), Break::TooOld), 0);
 
         let fan_out = "namespace.kv.replication.primary-backup.fan_out";
@@ -86,39 +90,42 @@ fn in_one_log_a_later_write_never_appears_without_an_earlier_one() {
     assert!(broken_without_log > 100, "only {broken_without_log} broke");
 }
 
+/// The times of flows that read this number of keys at once.
+fn times_to_read(sample: &Sample, keys: i32) -> Histogram {
+    let steps = format!("steps = [{{ read = 'kv', keys = {keys} }}]");
+    let settings = format!("at = 'FRA', arrivals.every = '5ms', {steps}");
+    let trial = with_clients(sample, "visitors", &settings).trial();
+    last_flow(&trial).time.clone()
+}
+
 /// Reads that do not affect one another take independent times, and a step takes the longest. So if
 /// one read ends by t with probability p, then n do with p^n. Both shares are estimated from 2,000
 /// flows, and may differ by five standard errors.
 #[test]
 fn parallel_reads_multiply_their_distribution_functions() {
     let mut with_random_times = 0;
-    Scenarios::simple()
-        .trials(1..=1)
-        .rates(1..=2)
-        .check(30, |sample| {
-            let keys = sample.pick(&[2, 3, 5]);
-            let [one, several] = [1, keys].map(|keys| {
-                let steps = format!("steps = [{{ read = 'kv', keys = {keys} }}]");
-                let settings = format!("at = 'FRA', arrivals.every = '5ms', {steps}");
-                last_flow(&with_clients(sample, "visitors", &settings).trial())
-                    .time
-                    .clone()
-            });
+    let scenarios = Scenarios::simple().trials(1..=1).rates(1..=2);
 
-            let t = one.quantile(0.75).expect("flows have ended");
-            let [p, found] = [&one, &several].map(|times| times.count_up_to(t) as f64 / 2_000.0);
-            let expected = p.powi(keys);
-            let slope = f64::from(keys) * p.powi(keys - 1);
-            let variance = (expected * (1.0 - expected) + slope * slope * p * (1.0 - p)) / 2_000.0;
+    scenarios.check(30, |sample| {
+        let keys = sample.pick(&[2, 3, 5]);
+        let one = times_to_read(sample, 1);
+        let several = times_to_read(sample, keys);
 
-            // The last term allows for times that are too rare to occur among the single reads.
-            let tolerance = 5.0 * variance.sqrt() + 10.0 * f64::from(keys) / 2_000.0;
-            assert!(
-                (found - expected).abs() <= tolerance,
-                "{found} for {expected}"
-            );
-            with_random_times += usize::from(p < 0.9);
-        });
+        let t = one.quantile(0.75).expect("flows have ended");
+        let p = one.count_up_to(t) as f64 / 2_000.0;
+        let found = several.count_up_to(t) as f64 / 2_000.0;
+        let expected = p.powi(keys);
+        let slope = f64::from(keys) * p.powi(keys - 1);
+        let variance = (expected * (1.0 - expected) + slope * slope * p * (1.0 - p)) / 2_000.0;
+
+        // The last term allows for times that are too rare to occur among the single reads.
+        let tolerance = 5.0 * variance.sqrt() + 10.0 * f64::from(keys) / 2_000.0;
+        assert!(
+            (found - expected).abs() <= tolerance,
+            "{found} for {expected}"
+        );
+        with_random_times += usize::from(p < 0.9);
+    });
     assert!(with_random_times >= 8, "only {with_random_times}");
 }
 
@@ -202,10 +209,16 @@ fn read_back_is_a_write_and_a_read() {
         let short = format!("namespace = 'kv', mix.write = 1, sessions.read_back = {{ {later} }}");
         let long = format!("steps = [{{ write = 'kv' }}, {{ read = 'kv', {later} }}]");
 
-        let [short, long] =
-            [short, long].map(|form| with_clients(sample, "visitors", &format!("{users}, {form}")));
+        let short = with_clients(sample, "visitors", &format!("{users}, {short}"));
+        let long = with_clients(sample, "visitors", &format!("{users}, {long}"));
         assert_same_operations(&short, &long);
     });
+}
+
+/// A trial with flows that read a key again after 1 s.
+fn read_twice(sample: &Sample, keep_millis: u64) -> Observations {
+    let second = format!("{{ read = 'kv', after = '1s', keep = '{keep_millis}ms' }}");
+    with_flow(sample, &format!("{{ read = 'kv' }}, {second}")).trial()
 }
 
 /// `keep` of the last step changes no operation. So the flows that break are those that needed more
@@ -215,15 +228,13 @@ fn a_longer_keep_saves_the_flows_that_needed_less() {
     let mut saved = 0;
     troubled().check(30, |sample| {
         let keep = sample.pick(&[30, 200, 1_000]);
-        let [short, long] = [0, keep].map(|keep| {
-            let second = format!("{{ read = 'kv', after = '1s', keep = '{keep}ms' }}");
-            with_flow(sample, &format!("{{ read = 'kv' }}, {second}")).trial()
-        });
+        let short = read_twice(sample, 0);
+        let long = read_twice(sample, keep);
         assert_eq!(short.fingerprint, long.fingerprint);
 
         let needed = &last_step(&short).keep_needed;
-        let [least, most] =
-            [1_002, 998].map(|share| count_above(needed, keep * MS * share / 1_000));
+        let least = count_above(needed, keep * MS * 1_002 / 1_000);
+        let most = count_above(needed, keep * MS * 998 / 1_000);
         let too_new = broken(&long, Break::TooNew);
         assert!(
             (least..=most).contains(&too_new),
@@ -259,6 +270,15 @@ fn stores_with_fresh_reads_never_miss_an_own_write() {
     assert!(intact > 5_000, "only {intact} were intact");
 }
 
+/// Adds flows that write some keys, wait, and read them at any edge.
+fn with_read_back(sample: &Sample, keys: u32, wait_nanos: u64) -> Sample {
+    let write = format!("{{ write = 'kv', keys = {keys} }}");
+    let read = format!("{{ read = 'kv', keys = {keys}, at = 'edges', after = '{wait_nanos}ns' }}");
+
+    // With a warm start, a long wait starts the flows earlier, and they are no longer the same.
+    with_flow(sample, &format!("{write}, {read}")).with("start = 'cold'")
+}
+
 /// Without caches and repairs, reads change nothing. So the same flows read later what they missed.
 #[test]
 fn waiting_as_long_as_needed_breaks_no_flow() {
@@ -269,21 +289,12 @@ fn waiting_as_long_as_needed_breaks_no_flow() {
 
     scenarios.check(80, |sample| {
         let keys = sample.pick(&[1, 1, 3]);
-        let waiting = |nanos: u64| {
-            let read = format!("read = 'kv', keys = {keys}, at = 'edges', after = '{nanos}ns'");
-            with_flow(
-                sample,
-                &format!("{{ write = 'kv', keys = {keys} }}, {{ {read} }}"),
-            )
-            // Otherwise a long wait starts the flows earlier, and they are no longer the same.
-            .with("start = 'cold'")
-        };
-        let hasty = waiting(0).trial();
+        let hasty = with_read_back(sample, keys, 0).trial();
         let step = last_step(&hasty);
 
         // The histogram rounds by 0.1 %. A flow cannot be longer than the trial.
         let longest = step.wait_needed.max().unwrap_or(0);
-        let patient = waiting(longest + longest / 1_000);
+        let patient = with_read_back(sample, keys, longest + longest / 1_000);
         if patient.is_valid() {
             let still_missed = broken(&patient.trial(), Break::OwnMissed);
             assert!(

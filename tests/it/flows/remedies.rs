@@ -1,7 +1,8 @@
 //! `why` tests the usual remedies for a broken flow. Each helps where theory says so, and is
 //! reported as useless elsewhere.
 
-use edgelag_core::case::Figure;
+use edgelag_core::base::FlowIx;
+use edgelag_core::case::{Case, Figure};
 use edgelag_experiment::why::{Budget, Effect, Ranking, RemedyPlan, TestedRemedy, TrialContext};
 use edgelag_report::why::remedy_label;
 use edgelag_world::record_trial;
@@ -10,7 +11,9 @@ use indoc::{formatdoc, indoc};
 use crate::edgelag::Folder;
 
 /// The remedies for the flows of `users`.
-struct Remedies(Ranking);
+struct Remedies {
+    ranking: Ranking,
+}
 
 impl Remedies {
     fn of(text: &str) -> Remedies {
@@ -32,28 +35,20 @@ impl Remedies {
         let ranking = plan.rank(&|_| true).unwrap();
         assert_eq!(ranking.invalid, []);
 
-        // Every remedy is accepted, and leaves what the reads require as it is.
-        let required = |case: &edgelag_core::case::Case| -> Vec<_> {
-            let steps = case.flows[flow].steps.iter();
-            steps
-                .map(|step| step.requirement.map(|it| (it.step, it.keep.is_some())))
-                .collect()
-        };
-
         for tested in &ranking.tested {
             let changed = context
                 .single_case
                 .load_with(&tested.settings, &files)
                 .unwrap();
-            assert_eq!(required(&changed), required(case), "{:?}", tested.settings);
+            assert_same_requirements(case, &changed, flow, &tested.settings);
         }
-        Remedies(ranking)
+        Remedies { ranking }
     }
 
     /// The remedies, the best first, whose label is this one, with `#` for each number.
     #[track_caller]
     fn all(&self, pattern: &str) -> Vec<&TestedRemedy> {
-        let tested = self.0.tested.iter();
+        let tested = self.ranking.tested.iter();
         let found: Vec<_> = tested.filter(|one| pattern_of(one) == pattern).collect();
         assert!(
             !found.is_empty(),
@@ -69,14 +64,18 @@ impl Remedies {
     }
 
     fn patterns(&self) -> Vec<String> {
-        self.0.tested.iter().map(pattern_of).collect()
+        self.ranking.tested.iter().map(pattern_of).collect()
+    }
+
+    fn any_mentions(&self, words: &str) -> bool {
+        self.patterns().iter().any(|name| name.contains(words))
     }
 
     /// Asserts that the broken share is within twice its half-width, about four standard errors,
     /// of a value.
     #[track_caller]
     fn assert_share(&self, expected: f64) {
-        let share = self.0.share.unwrap();
+        let share = self.ranking.share.unwrap();
         let (low, high) = share.interval.unwrap();
         assert!((share.value - expected).abs() <= high - low, "{share:?}");
     }
@@ -84,10 +83,8 @@ impl Remedies {
     #[track_caller]
     fn assert_removes_all(&self, pattern: &str) {
         let tested = self.get(pattern);
-        assert!(
-            tested.is_recommended() && remaining(tested) == 0.0,
-            "{tested:#?}"
-        );
+        assert!(tested.is_recommended(), "{tested:#?}");
+        assert_eq!(remaining(tested), 0.0, "{tested:#?}");
     }
 
     #[track_caller]
@@ -96,16 +93,33 @@ impl Remedies {
     }
 }
 
+/// A remedy must not help by making the reads of the flow require less.
+fn assert_same_requirements(case: &Case, changed: &Case, flow: FlowIx, settings: &[String]) {
+    let steps = &case.flows[flow].steps;
+    let changed_steps = &changed.flows[flow].steps;
+    assert_eq!(steps.len(), changed_steps.len(), "{settings:?}");
+
+    for (step, changed_step) in steps.iter().zip(changed_steps) {
+        match (step.requirement, changed_step.requirement) {
+            (None, None) => {}
+            (Some(before), Some(after)) => {
+                assert_eq!(before.step, after.step, "{settings:?}");
+                assert_eq!(before.keep.is_some(), after.keep.is_some(), "{settings:?}");
+            }
+            _ => panic!("{settings:?} adds or removes a requirement"),
+        }
+    }
+}
+
+/// The label of a remedy, with `#` for each number.
 fn pattern_of(tested: &TestedRemedy) -> String {
     let label = remedy_label(&tested.remedy);
-    let words = label.split(' ').map(|word| {
-        if word.parse::<f64>().is_ok() {
-            "#"
-        } else {
-            word
-        }
-    });
-    words.collect::<Vec<_>>().join(" ")
+    let mut words = Vec::new();
+    for word in label.split(' ') {
+        let is_number = word.parse::<f64>().is_ok();
+        words.push(if is_number { "#" } else { word });
+    }
+    words.join(" ")
 }
 
 /// The broken share with a remedy, relative to that without it.
@@ -148,18 +162,17 @@ fn site(pages: &str, assets: &str, deploy: &str, second_read: &str) -> String {
     "}
 }
 
+const ASSET_FIRST: &str = indoc! {"
+    arrivals.poisson = '2/min'
+    steps = [{ write = 'assets' }, { write = 'pages' }]"};
+
 /// A visit breaks if its page is stale. With Poisson reads (λ = 2/s) and deployments (μ = 1/30 s),
 /// and T = 10 s, that share is λ(T − (1 − e^(−μT))/μ) / (1 + λT) = 0.1425. No page is older than T.
 /// The asset is too new, so nothing helps that waits for a newer one.
 #[test]
 fn a_deleted_asset_must_be_kept_for_the_ttl_of_the_page() {
-    let deploy = "arrivals.poisson = '2/min'\nsteps = [{ write = 'assets' }, { write = 'pages' }]";
-    let remedies = Remedies::of(&site(
-        "cache.edge.ttl = '10s'",
-        "",
-        deploy,
-        "read = 'assets'",
-    ));
+    let text = site("cache.edge.ttl = '10s'", "", ASSET_FIRST, "read = 'assets'");
+    let remedies = Remedies::of(&text);
     remedies.assert_share(0.1425);
 
     remedies.assert_removes_all("keep old versions for # s");
@@ -184,18 +197,17 @@ fn a_deleted_asset_must_be_kept_for_the_ttl_of_the_page() {
 /// remedy and none with it, the remedy helps.
 #[test]
 fn a_remedy_that_removes_all_breaks_is_advised_after_few_changes() {
-    let deploy = "arrivals.every = '5min'\nsteps = [{ write = 'assets' }, { write = 'pages' }]";
-    let remedies = Remedies::of(&site(
-        "cache.edge.ttl = '30s'",
-        "",
-        deploy,
-        "read = 'assets'",
-    ));
+    let deploy = indoc! {"
+        arrivals.every = '5min'
+        steps = [{ write = 'assets' }, { write = 'pages' }]"};
+    let text = site("cache.edge.ttl = '30s'", "", deploy, "read = 'assets'");
+    let remedies = Remedies::of(&text);
     remedies.assert_removes_all("purge on each write for pages");
 }
 
-const PAGE_FIRST: &str =
-    "arrivals.every = '20s'\nsteps = [{ write = 'pages' }, { write = 'assets', after = '2s' }]";
+const PAGE_FIRST: &str = indoc! {"
+    arrivals.every = '20s'
+    steps = [{ write = 'pages' }, { write = 'assets', after = '2s' }]"};
 const AT_LEAST: &str = "read = 'assets', requires = 'at-least'";
 
 /// For 2 s of every 20 s, the page names an asset that does not exist yet. The other order, and any
@@ -208,7 +220,7 @@ fn the_key_that_another_refers_to_is_written_first() {
     assert_eq!(remedies.patterns()[0], "write assets before pages");
     remedies.assert_removes_all("write assets before pages");
     assert_eq!(
-        remedies.0.tested[0].settings,
+        remedies.ranking.tested[0].settings,
         [r#"client.deploy.steps=[{ write = "assets" }, { write = "pages", after = "2s" }]"#]
     );
 
@@ -218,7 +230,7 @@ fn the_key_that_another_refers_to_is_written_first() {
     }
     remedies.assert_effect("wait # s between the writes", Effect::Harms);
     remedies.assert_effect("version in the key", Effect::Unclear);
-    assert!(!remedies.patterns().iter().any(|name| name.contains("keep")));
+    assert!(!remedies.any_mentions("keep"));
 }
 
 /// Other clients read the keys in the opposite order, so they would break instead.
@@ -243,8 +255,7 @@ fn an_order_that_breaks_another_flow_is_not_advised() {
 /// appears 10 s after the asset.
 #[test]
 fn a_cached_asset_needs_its_version_in_the_key_or_a_delay() {
-    let deploy = "arrivals.poisson = '2/min'\nsteps = [{ write = 'assets' }, { write = 'pages' }]";
-    let remedies = Remedies::of(&site("", "cache.edge.ttl = '10s'", deploy, AT_LEAST));
+    let remedies = Remedies::of(&site("", "cache.edge.ttl = '10s'", ASSET_FIRST, AT_LEAST));
     remedies.assert_share(0.1425);
 
     remedies.assert_removes_all("version in the key");
@@ -291,16 +302,17 @@ fn lagging(name: &str, keys: u32, lag: &str) -> String {
 
 /// A job in FRA reads a row 200 ms after it was written in IAD.
 fn job(cache: &str) -> String {
+    let db = lagging("db", 20_000, "2s");
     formatdoc! {"
         horizon = '5min'
         network.rtt.constant = '80ms'
-        {}{cache}
+        {db}
+        {cache}
         [client.users]
         at = 'IAD'
         arrivals.poisson = '1/s'
         steps = [{{ write = 'db' }}, {{ read = 'db', at = 'FRA', after = '200ms' }}]
-    ",
-    lagging("db", 20_000, "2s")}
+    "}
 }
 
 /// The row arrives after 2 s and a part of a round trip, so every job misses it. About 300 jobs of
@@ -308,7 +320,7 @@ fn job(cache: &str) -> String {
 #[test]
 fn a_job_waits_or_retries_for_the_lag_or_reads_at_the_primary() {
     let remedies = Remedies::of(&job(""));
-    assert!(remedies.0.share.unwrap().value == 1.0);
+    assert_eq!(remedies.ranking.share.unwrap().value, 1.0);
 
     for remedy in [
         "wait # s before the read",
@@ -345,6 +357,12 @@ fn costs_are_found_although_every_flow_breaks() {
     ));
 }
 
+/// The column in which these words first appear.
+fn column_of(words: &str, text: &str) -> Option<usize> {
+    let (before, _) = text.lines().find_map(|line| line.split_once(words))?;
+    Some(before.chars().count())
+}
+
 /// One of these remedies has a name of 44 columns, and another a caveat of 34. A read with a token
 /// that waits takes as long as the lag, whose p99 of 2 s a few trials hardly know.
 #[test]
@@ -370,12 +388,9 @@ fn an_uncertain_tail_is_a_cost_and_costs_stay_in_their_column() {
     let (costs, _) = rest.split_once("--set").unwrap();
     assert!(costs.contains("flow p99"), "{text}");
 
-    let column_of = |words: &str| {
-        let mut starts = text.lines().filter_map(|line| line.split_once(words));
-        starts.next().map(|(start, _)| start.chars().count())
-    };
+    let heading = column_of("side effects", &text);
     for note in ["flow p50", "write p99", "some operations wait"] {
-        assert_eq!(column_of(note), column_of("side effects"), "{text}");
+        assert_eq!(column_of(note, &text), heading, "{text}");
     }
 }
 
@@ -406,10 +421,8 @@ fn a_partial_remedy_is_not_called_the_best_while_a_better_one_is_uncertain() {
         let text = folder.edgelag(command).run().exits(0).stdout();
         let (_, named) = text.split_once(verdict).expect(&text);
         let (remedy, _) = named.split_once(". ").unwrap();
-        assert!(
-            remedy.contains("keep old") && remedy.contains('+'),
-            "{text}"
-        );
+        assert!(remedy.contains("keep old"), "{text}");
+        assert!(remedy.contains('+'), "{text}");
     }
 }
 
@@ -437,10 +450,14 @@ fn behind_a_cache_a_short_wait_helps_and_short_retries_do_not() {
 /// write never appears without the earlier one.
 #[test]
 fn one_log_keeps_the_order_of_two_keys() {
+    let index = lagging("index", 1, "1s");
+    let archive = lagging("archive", 1, "3s");
     let remedies = Remedies::of(&formatdoc! {"
         horizon = '10min'
         network.rtt.constant = '80ms'
-        {}{}[client.publish]
+        {index}
+        {archive}
+        [client.publish]
         at = 'IAD'
         arrivals.every = '20s'
         steps = [{{ write = 'archive' }}, {{ write = 'index' }}]
@@ -448,9 +465,7 @@ fn one_log_keeps_the_order_of_two_keys() {
         at = 'FRA'
         arrivals.poisson = '2/s'
         steps = [{{ read = 'index' }}, {{ read = 'archive', requires = 'at-least' }}]
-    ",
-    lagging("index", 1, "1s"),
-    lagging("archive", 1, "3s")});
+    "});
     remedies.assert_share(0.1);
 
     remedies.assert_removes_all("both keys in namespace index");
@@ -470,11 +485,7 @@ fn a_key_is_not_moved_away_from_its_fault() {
             at = '2min'
             for = '5s'"};
         let remedies = Remedies::of(&(site("", "", PAGE_FIRST, AT_LEAST) + &fault));
-        let has_it = remedies
-            .patterns()
-            .iter()
-            .any(|name| name.contains("both keys"));
-        assert_eq!(has_it, is_offered);
+        assert_eq!(remedies.any_mentions("both keys"), is_offered);
     }
 }
 
@@ -497,12 +508,7 @@ fn steps_that_fail_get_retries_and_nothing_about_versions() {
 
     assert_eq!(remedies.patterns()[0], "# retries within # s");
     remedies.assert_removes_all("# retries within # s");
-    assert!(
-        !remedies
-            .patterns()
-            .iter()
-            .any(|name| name.contains("version"))
-    );
+    assert!(!remedies.any_mentions("version"));
 }
 
 /// The story ends with the remedies, and no flow breaks with the settings of the best one, also if
@@ -511,20 +517,17 @@ fn steps_that_fail_get_retries_and_nothing_about_versions() {
 fn the_command_prints_settings_that_can_be_pasted() {
     let cache = "cache.edge.ttl = '4s'";
     let mixed = site(cache, cache, PAGE_FIRST, "read = 'assets'");
-    for variants in [
-        "",
-        indoc! {"
-            [variant.a]
-            [variant.b]
-            client.users.steps.2.keep = '1s'"},
-    ] {
+    let two_variants = indoc! {"
+        [variant.a]
+        [variant.b]
+        client.users.steps.2.keep = '1s'"};
+
+    for variants in ["", two_variants] {
         let folder = Folder::empty().file("s.toml", format!("trials = 4\n{mixed}{variants}"));
         let text = folder.edgelag("why s.toml").run().exits(0).stdout();
         let (story, remedies) = text.split_once("Remedies, the best first").unwrap();
-        assert!(
-            story.contains("\n1. ") && remedies.contains("  + keep old"),
-            "{text}"
-        );
+        assert!(story.contains("\n1. "), "{text}");
+        assert!(remedies.contains("  + keep old"), "{text}");
         assert!(remedies.contains("before pages alone"), "{text}");
 
         let ran = folder.edgelag("why s.toml --format json").run().exits(0);
@@ -533,8 +536,7 @@ fn the_command_prints_settings_that_can_be_pasted() {
         assert_eq!(json["remedies"]["client"], "users");
         assert_eq!(best["broken"]["after"]["value"], 0.0);
 
-        let settings = best["settings"].as_array().unwrap().iter();
-        let settings: Vec<String> = settings.map(|it| it.as_str().unwrap().to_owned()).collect();
+        let settings: Vec<String> = serde_json::from_value(best["settings"].clone()).unwrap();
         let scenario = crate::lab::load_with(&folder.text("s.toml"), &settings);
         let (_, history) = record_trial(&scenario.cases[0], 7).unwrap();
         assert!(history.broken_flows.is_empty(), "{settings:?}");

@@ -36,10 +36,9 @@ fn assert_all_need(trial: &Observations, millis: u64) {
     let step = last_step(trial);
     let waits = &step.wait_needed;
 
-    assert_eq!(
-        (all_broken(trial), waits.count(), step.wait_unknown),
-        (100, 100, 0)
-    );
+    assert_eq!(all_broken(trial), 100);
+    assert_eq!(waits.count(), 100);
+    assert_eq!(step.wait_unknown, 0);
     assert_eq!(waits.sum(), u128::from(100 * millis * MS));
     assert_eq!(waits.min(), waits.max());
 }
@@ -111,6 +110,8 @@ fn several_keys_wait_for_the_last() {
 
 /// A page and its file change every 10 s, and are read every 10 ms in NRT, where files lag.
 fn deployments(lag: u64, steps: &str) -> Observations {
+    let prompt = lagging("'0s'");
+    let late = lagging(&format!("'{lag}ms'"));
     trial(&formatdoc! {"
         trials = 1
         warmup = '0s'
@@ -119,11 +120,11 @@ fn deployments(lag: u64, steps: &str) -> Observations {
         [namespace.pages]
         keys.count = 1
         replicas = ['IAD', 'NRT']
-        {}
+        {prompt}
         [namespace.files]
         keys.count = 1
         replicas = ['IAD', 'NRT']
-        {}
+        {late}
         [client.deploy]
         at = 'IAD'
         arrivals.every = '10s'
@@ -132,9 +133,13 @@ fn deployments(lag: u64, steps: &str) -> Observations {
         at = 'NRT'
         arrivals.every = '10ms'
         steps = [{{ read = 'pages' }}, {{ read = 'files', requires = 'at-least' }}]
-    ",
-    lagging("'0s'"),
-    lagging(&format!("'{lag}ms'"))})
+    "})
+}
+
+/// Deployments that write the page `after` milliseconds later than its file.
+fn file_first(lag: u64, after: u64) -> Observations {
+    let steps = format!("{{ write = 'files' }}, {{ write = 'pages', after = '{after}ms' }}");
+    deployments(lag, &steps)
 }
 
 /// Asserts the longest wait. The first visitor comes up to 10 ms after the new page.
@@ -152,15 +157,9 @@ fn assert_longest_is_about(step: &StepTally, millis: u64) {
 #[test]
 fn the_longest_wait_belongs_between_the_writes_of_a_change() {
     for (lag, after) in [(3_000, 1_000), (500, 0)] {
-        let waiting = |after: u64| {
-            let steps =
-                format!("{{ write = 'files' }}, {{ write = 'pages', after = '{after}ms' }}");
-            deployments(lag, &steps)
-        };
-
-        assert_longest_is_about(last_step(&waiting(after)), lag - after);
-        assert_eq!(all_broken(&waiting(lag)), 0);
-        assert!(broken(&waiting(lag - 20), Break::TooOld) > 0);
+        assert_longest_is_about(last_step(&file_first(lag, after)), lag - after);
+        assert_eq!(all_broken(&file_first(lag, lag)), 0);
+        assert!(broken(&file_first(lag, lag - 20), Break::TooOld) > 0);
     }
 }
 
@@ -178,12 +177,12 @@ fn the_version_may_be_written_after_it_was_missed() {
 /// at all of them after each write would take many minutes.
 #[test]
 fn the_wait_for_a_version_that_never_comes_is_unknown() {
+    let replication = lagging("'0s'");
     for cache in ["ttl = 'never'", "ttl = 'never', sliding_ttl = '1s'"] {
         let db = formatdoc! {"
-            {}
+            {replication}
             visibility.writes = 0
-            cache.edge = {{ {cache} }}",
-        lagging("'0s'")};
+            cache.edge = {{ {cache} }}"};
         let text = own_write(&db, "after = '20ms'")
             .replace("100_000", "1")
             .replace("'100ms'", "'100us'");
@@ -193,33 +192,32 @@ fn the_wait_for_a_version_that_never_comes_is_unknown() {
         let step = last_step(&trial);
         assert_eq!(begun(&trial), 100_000);
         assert_eq!(all_broken(&trial), 100_000 - 151);
-        assert_eq!(
-            (step.wait_needed.count(), step.wait_unknown),
-            (0, all_broken(&trial))
-        );
+        assert_eq!(step.wait_needed.count(), 0);
+        assert_eq!(step.wait_unknown, all_broken(&trial));
     }
 }
 
-/// NRT is cut off from 2 s to 6 s, but goes on answering. So a write of the first 100 ms of that
+fn cut_off_with_wait(nanos: u64) -> Observations {
+    let text = own_write(&lagging("'0s'"), &format!("after = '{nanos}ns'"));
+    let fault = indoc! {"
+        [fault.cut]
+        what.cut-off.at = ['NRT']
+        at = '2s'
+        for = '4s'
+    "};
+    trial(&format!("{text}{fault}"))
+}
+
+/// NRT is cut off from 2 s to 6 s, but keeps answering. So a write of the first 100 ms of that
 /// time needs at least 3.9 s, and more until its connection tries again.
 #[test]
 fn a_fault_is_waited_out() {
-    let waiting = |nanos: u64| {
-        let text = own_write(&lagging("'0s'"), &format!("after = '{nanos}ns'"));
-        let fault = indoc! {"
-            [fault.cut]
-            what.cut-off.at = ['NRT']
-            at = '2s'
-            for = '4s'
-        "};
-        trial(&format!("{text}{fault}"))
-    };
-    let hasty = waiting(0);
+    let hasty = cut_off_with_wait(0);
     let longest = last_step(&hasty).wait_needed.max().expect("a flow broke");
 
     assert!(longest > 3_900 * MS, "{longest} ns");
-    assert_eq!(all_broken(&waiting(longest)), 0);
-    assert!(all_broken(&waiting(longest - MS)) > 0);
+    assert_eq!(all_broken(&cut_off_with_wait(longest)), 0);
+    assert!(all_broken(&cut_off_with_wait(longest - MS)) > 0);
 }
 
 /// A fetch begins every 130 ms, and its answer travels for 1 s. So old values go on arriving for
@@ -247,7 +245,8 @@ fn the_wait_lasts_until_no_old_value_returns() {
     "});
 
     let waits = &last_step(&trial).wait_needed;
-    assert!(waits.count() > 10 && waits.count() == all_broken(&trial));
+    assert!(waits.count() > 10);
+    assert_eq!(waits.count(), all_broken(&trial));
     assert!(
         waits.min() > Some(780 * MS) && waits.max() <= Some(1_050 * MS),
         "{waits:?}"

@@ -1,14 +1,13 @@
 //! Caches start as a long run would have left them, also for keys that are only read together.
 
-use indoc::indoc;
+use indoc::{formatdoc, indoc};
 
 use crate::lab;
 
 /// The share of broken visits over short trials, in which the start decides.
-fn broken_share(start: &str, namespaces: &str, steps: [&str; 2], more: &str) -> f64 {
-    let [first, second] = steps;
-    let text = format!(
-        "horizon = '3min'
+fn broken_share(start: &str, namespaces: &str, first: &str, second: &str, more: &str) -> f64 {
+    let text = formatdoc! {"
+        horizon = '3min'
         start = '{start}'
         {namespaces}
         [client.editors]
@@ -19,8 +18,7 @@ fn broken_share(start: &str, namespaces: &str, steps: [&str; 2], more: &str) -> 
         at = 'IAD'
         arrivals.poisson = '100/s'
         steps = [{{ read = {first} }}, {{ read = {second} }}]
-        {more}"
-    );
+        {more}"};
 
     let outcomes = lab::trial(&text).flows[1].outcomes();
     outcomes.all_broken() as f64 / outcomes.count() as f64
@@ -41,8 +39,8 @@ fn keys_that_are_only_read_together_never_mix() {
     let one = namespace("a", 100);
 
     for start in ["stationary", "cold"] {
-        assert!(broken_share(start, &two, ["'a'", "'b'"], "") <= 0.0);
-        assert!(broken_share(start, &one, ["'a', key = 'x'", "'a', key = 'y'"], "") <= 0.0);
+        assert!(broken_share(start, &two, "'a'", "'b'", "") <= 0.0);
+        assert!(broken_share(start, &one, "'a', key = 'x'", "'a', key = 'y'", "") <= 0.0);
     }
 }
 
@@ -57,6 +55,6 @@ fn keys_that_are_also_read_alone_have_independent_ages() {
         namespace = 'a'
         reads = '100/s'"};
 
-    let share = broken_share("stationary", &two, ["'a'", "'b'"], alone);
+    let share = broken_share("stationary", &two, "'a'", "'b'", alone);
     assert!((share - 0.304).abs() < 0.1, "{share}");
 }

@@ -211,8 +211,8 @@ fn writes_in_one_instant_keep_the_order_of_their_steps() {
     }
 }
 
-/// The visit reads the assets 30 s after the page. At one read per key and second, nearly all get them from
-/// an entry that an earlier visit has fetched.
+/// The visit reads the assets 30 s after the page. At one read per key and second, nearly all get
+/// them from an entry that an earlier visit has fetched.
 #[test]
 fn the_cache_that_fetched_too_new_a_version_is_named_and_drawn() {
     let settings = [
@@ -297,7 +297,8 @@ fn two_keys_of_one_namespace_are_called_by_their_names() {
     let explained = explain(ONE_NAMESPACE, &[], &query);
 
     let causes: Vec<Break> = explained.iter().map(|one| one.flow.flow().cause).collect();
-    assert!(causes.contains(&Break::TooNew) && causes.contains(&Break::TooOld));
+    assert!(causes.contains(&Break::TooNew));
+    assert!(causes.contains(&Break::TooOld));
     assert!(explained[0].flow.pick.among >= explained[1].flow.pick.among);
     for Explained { flow, chart, .. } in explained {
         assert_ne!(flow.flow().first().key, flow.flow().last().key);
@@ -312,8 +313,20 @@ fn a_failed_step_names_the_fault() {
     assert_says(&chart, &["Fault: ", "fails after"]);
 }
 
+/// A scenario and the settings that change it.
+struct Variant {
+    text: &'static str,
+    settings: Vec<&'static str>,
+}
+
+impl Variant {
+    fn of(text: &'static str, settings: Vec<&'static str>) -> Variant {
+        Variant { text, settings }
+    }
+}
+
 /// Scenarios of all causes, also with several keys in a step, changes that overlap, and sessions.
-fn variants() -> Vec<(&'static str, Vec<&'static str>)> {
+fn variants() -> Vec<Variant> {
     let several_keys = vec![
         "client.visitors.steps.1.keys=2",
         "client.visitors.steps.2.keys=3",
@@ -326,25 +339,24 @@ fn variants() -> Vec<(&'static str, Vec<&'static str>)> {
         r#"client.visitors.steps.1={ read = "assets" }"#,
         "client.visitors.steps.2.after=30s",
     ];
+    let outage = vec![OUTAGE[0], "client.visitors.steps.2.keys=3"];
+
     vec![
-        (DEPLOYMENT, vec![]),
-        (DEPLOYMENT, several_keys),
-        (DEPLOYMENT, overlapping),
-        (DEPLOYMENT, same_key),
-        (DEPLOYMENT, WRONG_ORDER.to_vec()),
-        (
-            DEPLOYMENT,
-            vec![OUTAGE[0], "client.visitors.steps.2.keys=3"],
-        ),
-        (SIGNUP, vec!["client.signup.sessions.users=5"]),
-        (ONE_NAMESPACE, vec![]),
+        Variant::of(DEPLOYMENT, vec![]),
+        Variant::of(DEPLOYMENT, several_keys),
+        Variant::of(DEPLOYMENT, overlapping),
+        Variant::of(DEPLOYMENT, same_key),
+        Variant::of(DEPLOYMENT, WRONG_ORDER.to_vec()),
+        Variant::of(DEPLOYMENT, outage),
+        Variant::of(SIGNUP, vec!["client.signup.sessions.users=5"]),
+        Variant::of(ONE_NAMESPACE, vec![]),
     ]
 }
 
 /// The recorded flows are those that the tallies count, by step and cause.
 #[test]
 fn each_counted_break_is_recorded() {
-    for (text, settings) in variants() {
+    for Variant { text, settings } in variants() {
         let scenario = load_with(text, &strings(&settings));
         let (observations, history) = record_trial(&scenario.cases[0], 0).unwrap();
         assert!(!history.broken_flows.is_empty(), "{settings:?}");
@@ -361,7 +373,7 @@ fn each_counted_break_is_recorded() {
 /// Of the two steps, one has seen the decisive write and the other has not, unless changes overlap.
 #[test]
 fn the_decisive_write_separates_the_two_steps() {
-    for (text, settings) in variants() {
+    for Variant { text, settings } in variants() {
         let case = &load_with(text, &strings(&settings)).cases[0];
         for (_, client) in case.reported_flows() {
             for at in [None, Some("40s"), Some("110s"), Some("400s"), Some("1100s")] {
@@ -437,7 +449,9 @@ fn assert_is_consistent(Explained { flow, text, .. }: &Explained) {
         "{text}"
     );
 
-    if let Some(age) = flow.flow().keep_needed.filter(|&age| age > Span::ZERO) {
+    if let Some(age) = flow.flow().keep_needed
+        && age > Span::ZERO
+    {
         assert!(
             newer.write.unwrap().committed + age <= newer.operation.ended,
             "{text}"
@@ -451,18 +465,16 @@ fn assert_is_consistent(Explained { flow, text, .. }: &Explained) {
 /// Of several cases, the first with broken flows is explained, or else the first with stale reads.
 #[test]
 fn broken_flows_come_before_stale_reads_of_an_earlier_case() {
-    let position_with = |keep: &str| {
+    for (keep, explained_case) in [("10s", 1), ("2h", 0)] {
         let variants = formatdoc! {r#"
             [variant.a]
             client.visitors.steps.2.keep = "1h"
             [variant.b]
             client.visitors.steps.2.keep = "{keep}""#};
         let scenario = load(&format!("{DEPLOYMENT}\n{variants}"));
-        let trial = RecordedTrial::find(&scenario, &WhyQuery::default());
-        trial.unwrap().position
-    };
-    assert_eq!(position_with("10s"), 1);
-    assert_eq!(position_with("2h"), 0);
+        let trial = RecordedTrial::find(&scenario, &WhyQuery::default()).unwrap();
+        assert_eq!(trial.position, explained_case, "{keep}");
+    }
 }
 
 #[test]
@@ -491,10 +503,8 @@ fn the_command_explains_a_flow_unless_an_option_selects_reads() {
     assert_eq!(json["reads"], Value::Array(Vec::new()));
 
     let text = why("-o read --namespace pages").exits(0).stdout();
-    assert!(
-        text.contains("1. The most overdue") && !text.contains("flow of"),
-        "{text}"
-    );
+    assert!(text.contains("1. The most overdue"), "{text}");
+    assert!(!text.contains("flow of"), "{text}");
 
     let text = why("-o kept --set client.visitors.steps.2.keep=1h")
         .exits(0)

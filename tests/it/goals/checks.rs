@@ -255,7 +255,8 @@ arrivals.poisson = "100/s"
     let saturated = text.replace("100/s", "190/s");
 
     let assessment = assess(&["read.p50 < 1s"], text);
-    assert!(assessment.is_load_checked() && assessment.status() == Status::Meets);
+    assert!(assessment.is_load_checked());
+    assert_eq!(assessment.status(), Status::Meets);
 
     let assessment = assess(&["read.p50 < 1s"], &saturated);
     assert_eq!(assessment.status(), Status::Misses);
@@ -289,7 +290,8 @@ values = ["4s", "30s"]
     assert_eq!(short.exceeded_limits[0].key, "min_ttl");
     assert_ne!(short.checks[0].status, Status::Misses);
     assert_eq!(short.status(), Status::Misses);
-    assert!(!long.is_forbidden() && long.status() == Status::Misses);
+    assert!(!long.is_forbidden());
+    assert_eq!(long.status(), Status::Misses);
 }
 
 /// Workers KV keeps old values for its TTL of 60 s, and DynamoDB replicates within a second or two

@@ -1,22 +1,18 @@
 //! The checks of goals in `goals.csv`, `run.json` and the exit code.
 
-use std::collections::BTreeMap;
-
 use serde_json::json;
 
 use super::assessed::{EXACT, requiring};
 use crate::edgelag::Folder;
 
-/// Runs a scenario that must end with this exit code, and returns its folder and the rows of
-/// `goals.csv`.
+const GOALS: &str = "results/s/goals.csv";
+
+/// Runs a scenario that must end with this exit code.
 #[track_caller]
-fn run(text: String, code: i32) -> (Folder, Vec<BTreeMap<String, String>>) {
+fn run(text: String, code: i32) -> Folder {
     let folder = Folder::empty().file("s.toml", text);
     folder.edgelag("run s.toml").run().exits(code);
-
-    let mut table = csv::Reader::from_path(folder.at("results/s/goals.csv")).unwrap();
-    let rows = table.deserialize().map(Result::unwrap).collect();
-    (folder, rows)
+    folder
 }
 
 /// By hand: reads take 80 ms, and nobody reads back.
@@ -27,15 +23,16 @@ fn the_exit_code_is_that_of_the_worst_status() {
         ("read.p99 < 79ms", 1, "misses", ""),
         ("own_missed == 0", 3, "undecided", "untested"),
     ] {
-        let (_, rows) = run(requiring(&[goal, "stale == 0"], EXACT), code);
-        assert_eq!([&rows[0]["status"], &rows[0]["reason"]], [status, reason]);
+        let rows = run(requiring(&[goal, "stale == 0"], EXACT), code).table(GOALS);
+        assert_eq!(&rows[0]["status"], status);
+        assert_eq!(&rows[0]["reason"], reason);
     }
 }
 
 #[test]
 fn the_objective_has_a_row_with_the_status_of_the_case() {
     let text = format!("minimise = 'write.mean'\n{EXACT}");
-    let (_, rows) = run(requiring(&["read.max < 79ms"], &text), 1);
+    let rows = run(requiring(&["read.max < 79ms"], &text), 1).table(GOALS);
 
     let cells = ["kind", "figure", "value", "unit", "limit", "status"];
     assert_eq!(
@@ -55,12 +52,11 @@ fn names_with_special_characters_are_escaped() {
         .replace("namespace.kv", r#"namespace."=<b>\"q\"</b>""#)
         .replace(r#"namespace = "kv""#, r#"namespace = '=<b>"q"</b>'"#);
     let goal = r#"read{namespace="=<b>\"q\"</b>"}.p99 < 50ms"#;
-    let (folder, rows) = run(requiring(&[goal], &text), 1);
+    let folder = run(requiring(&[goal], &text), 1);
+    let rows = folder.table(GOALS);
 
-    assert_eq!(
-        [&rows[0]["goal"], &rows[0]["namespace"]],
-        [goal, r#"'=<b>"q"</b>"#]
-    );
+    assert_eq!(&rows[0]["goal"], goal);
+    assert_eq!(&rows[0]["namespace"], r#"'=<b>"q"</b>"#);
     assert!(
         !folder
             .text("results/s/report.html")

@@ -95,7 +95,8 @@ fn the_interval_for_two_interim_analyses() {
         .estimate
         .interval
         .unwrap();
-    assert!(lo == 0.0 && (hi - 5.195_94).abs() < 1e-4, "{lo} to {hi}");
+    assert_eq!(lo, 0.0, "{lo} to {hi}");
+    assert!((hi - 5.195_94).abs() < 1e-4, "{lo} to {hi}");
     assert_eq!(
         once.clone().with_interim_interval(InterimAnalyses::ONE),
         once

@@ -110,7 +110,8 @@ fn one_of_several_kinds_of_writes_keeps_its_own_goal() {
         .try_into()
         .unwrap();
     assert_eq!(goal.selection.figure, Figure::Other(of_updates));
-    assert_eq!((goal.operator, goal.limit), (Operator::Greater, 0.99));
+    assert_eq!(goal.operator, Operator::Greater);
+    assert_eq!(goal.limit, 0.99);
 }
 
 #[test]
@@ -119,7 +120,8 @@ fn an_availability_limits_the_failures() {
         .try_into()
         .unwrap();
     assert_eq!(goal.selection.figure, Figure::FailedReads);
-    assert_eq!((goal.operator, goal.limit), (Operator::LessOrEqual, 0.001));
+    assert_eq!(goal.operator, Operator::LessOrEqual);
+    assert_eq!(goal.limit, 0.001);
 
     let scenario = lab::load(&format!("maximise = 'availability{{op=read}}'\n{EXACT}"));
     assert!(scenario.cases[0].objective.as_ref().unwrap().minimise);
@@ -163,15 +165,14 @@ fn options_replace_the_goals_and_the_objective() {
 
     let scenario = load_with(&text, Setting::minimise("stale")).unwrap();
     let objective = scenario.cases[0].objective.as_ref().unwrap();
-    assert!(objective.minimise && objective.selection.figure == Figure::Stale);
+    assert!(objective.minimise);
+    assert_eq!(objective.selection.figure, Figure::Stale);
 
     // The marker is below the name, although the goal has quotes.
     let wrong = Setting::require(&[r#"stale{location="SNI"} < 1%"#.to_owned()]);
     let said = load_with(&text, wrong).unwrap_err();
-    assert!(
-        said.contains("--require:1:26") && said.contains(" ^^^^^\n"),
-        "{said}"
-    );
+    assert!(said.contains("--require:1:26"), "{said}");
+    assert!(said.contains(" ^^^^^\n"), "{said}");
 }
 
 #[test]

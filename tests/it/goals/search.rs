@@ -236,17 +236,19 @@ hub = ["DXB"]
 east = ["SIN"]
 "#;
 
+/// The value of the objective in each case, in whole milliseconds.
+fn milliseconds(cases: &[Assessment]) -> Vec<f64> {
+    cases
+        .iter()
+        .map(|case| case.objective_value().unwrap().value())
+        .map(|seconds| (seconds * 1e3).round())
+        .collect()
+}
+
 /// By hand: the slower city waits 100, 60 and 100 ms; the faster one 0, 50 and 0 ms; the mean
 /// reader 10, 51 and 90 ms.
 #[test]
 fn the_worst_city_is_the_objective() {
-    let milliseconds = |cases: &[Assessment]| -> Vec<f64> {
-        let values = cases
-            .iter()
-            .map(|case| case.objective_value().unwrap().value());
-        values.map(|seconds| (seconds * 1e3).round()).collect()
-    };
-
     let lowest = search(&[], HUB);
     assert_eq!(milliseconds(&lowest), [100.0, 60.0, 100.0]);
     assert_eq!(trials(&lowest), [4, 8, 4]);

@@ -184,7 +184,8 @@ fn a_time_without_answers_is_the_longest_whatever_the_limit() {
         &rare.replace("0.999, write = 0.001", "1"),
         0,
     );
-    assert!(said.contains('–') && !said.contains('≥'), "{said}");
+    assert!(said.contains('–'), "{said}");
+    assert!(!said.contains('≥'), "{said}");
 }
 
 /// By hand: 36 reads a second of 50 ms each are 1.8 times what the server can do, and those of 5 ms

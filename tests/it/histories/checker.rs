@@ -2,6 +2,7 @@
 //! directly and compares each operation with all others, in quadratic time.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 
 /// A row of an exported history.
 #[derive(Clone, Debug)]
@@ -264,22 +265,46 @@ fn is_key_linearizable(ops: &[&Op]) -> bool {
     true
 }
 
-/// Histories written by hand: `r` or `w`, value, start, end.
-fn by_hand(history: &[(char, u32, u64, u64)]) -> Vec<Op> {
+/// An operation of a history that is written by hand.
+#[derive(Debug)]
+struct Access {
+    writes: bool,
+    version: u32,
+    during: Range<u64>,
+}
+
+fn read_of(version: u32, during: Range<u64>) -> Access {
+    Access {
+        writes: false,
+        version,
+        during,
+    }
+}
+
+fn write_of(version: u32, during: Range<u64>) -> Access {
+    Access {
+        writes: true,
+        version,
+        during,
+    }
+}
+
+/// A history of one key, in which each operation has its own client.
+fn by_hand(history: &[Access]) -> Vec<Op> {
     let mut ops = Vec::new();
-    for &(what, version, start, end) in history {
-        let value = match version {
+    for access in history {
+        let value = match access.version {
             0 => String::new(),
-            _ => version.to_string(),
+            version => version.to_string(),
         };
         ops.push(Op {
             client: ops.len().to_string(),
-            writes: what == 'w',
+            writes: access.writes,
             key: "k".to_owned(),
             value,
-            start,
-            end,
-            version,
+            start: access.during.start,
+            end: access.during.end,
+            version: access.version,
             reported: Reported::default(),
         });
     }
@@ -291,29 +316,29 @@ fn by_hand(history: &[(char, u32, u64, u64)]) -> Vec<Op> {
 fn linearizable_histories_are_accepted() {
     let histories: [&[_]; 5] = [
         &[
-            ('w', 1, 0, 10),
-            ('r', 1, 11, 12),
-            ('w', 2, 20, 30),
-            ('r', 2, 31, 32),
+            write_of(1, 0..10),
+            read_of(1, 11..12),
+            write_of(2, 20..30),
+            read_of(2, 31..32),
         ],
-        &[('r', 0, 0, 5), ('w', 1, 3, 10), ('r', 0, 4, 9)],
+        &[read_of(0, 0..5), write_of(1, 3..10), read_of(0, 4..9)],
         &[
-            ('w', 1, 0, 100),
-            ('r', 0, 10, 20),
-            ('r', 1, 21, 30),
-            ('r', 1, 90, 200),
-        ],
-        &[
-            ('w', 1, 0, 100),
-            ('w', 2, 0, 100),
-            ('r', 2, 10, 20),
-            ('r', 1, 30, 40),
+            write_of(1, 0..100),
+            read_of(0, 10..20),
+            read_of(1, 21..30),
+            read_of(1, 90..200),
         ],
         &[
-            ('w', 1, 0, 10),
-            ('w', 2, 5, 15),
-            ('r', 1, 6, 30),
-            ('r', 2, 31, 40),
+            write_of(1, 0..100),
+            write_of(2, 0..100),
+            read_of(2, 10..20),
+            read_of(1, 30..40),
+        ],
+        &[
+            write_of(1, 0..10),
+            write_of(2, 5..15),
+            read_of(1, 6..30),
+            read_of(2, 31..40),
         ],
     ];
     for history in histories {
@@ -327,21 +352,21 @@ fn linearizable_histories_are_accepted() {
 fn other_histories_are_rejected() {
     let histories: [&[_]; 5] = [
         &[
-            ('w', 1, 0, 10),
-            ('w', 2, 20, 90),
-            ('r', 2, 30, 40),
-            ('r', 1, 50, 60),
+            write_of(1, 0..10),
+            write_of(2, 20..90),
+            read_of(2, 30..40),
+            read_of(1, 50..60),
         ],
-        &[('w', 1, 0, 10), ('r', 0, 11, 12)],
-        &[('r', 1, 0, 5), ('w', 1, 6, 10)],
+        &[write_of(1, 0..10), read_of(0, 11..12)],
+        &[read_of(1, 0..5), write_of(1, 6..10)],
         &[
-            ('w', 1, 0, 10),
-            ('w', 2, 0, 10),
-            ('r', 1, 11, 12),
-            ('r', 2, 13, 14),
-            ('r', 1, 15, 16),
+            write_of(1, 0..10),
+            write_of(2, 0..10),
+            read_of(1, 11..12),
+            read_of(2, 13..14),
+            read_of(1, 15..16),
         ],
-        &[('w', 1, 0, 10), ('r', 1, 30, 40), ('w', 2, 12, 14)],
+        &[write_of(1, 0..10), read_of(1, 30..40), write_of(2, 12..14)],
     ];
     for history in histories {
         assert!(!is_linearizable(&by_hand(history)), "{history:?}");
@@ -353,10 +378,10 @@ fn other_histories_are_rejected() {
 #[test]
 fn missed_versions_are_counted() {
     let ops = by_hand(&[
-        ('w', 2, 0, 30),
-        ('w', 3, 5, 20),
-        ('w', 4, 5, 31),
-        ('r', 1, 30, 40),
+        write_of(2, 0..30),
+        write_of(3, 5..20),
+        write_of(4, 5..31),
+        read_of(1, 30..40),
     ]);
     assert_eq!(missed(&ops, 3), (2, 10));
 }

@@ -50,6 +50,10 @@ fn a_history_goes_to_standard_output_or_a_file() {
 /// client.
 #[test]
 fn without_sessions_each_operation_is_a_client() {
+    const OP: usize = 1;
+    const START: usize = 4;
+    const END: usize = 5;
+
     let folder = Folder::with_small();
     let updates = "client.users.mix={ update = 1 }";
     let printed = folder
@@ -58,21 +62,19 @@ fn without_sessions_each_operation_is_a_client() {
         .run()
         .exits(0)
         .stdout();
-    let of_first: Vec<&str> = printed
+    let of_first: Vec<Vec<&str>> = printed
         .lines()
         .filter(|line| line.starts_with("users/FRA/0,"))
-        .collect();
-    let ops: Vec<&str> = of_first
-        .iter()
-        .filter_map(|line| line.split(',').nth(1))
+        .map(|line| line.split(',').collect())
         .collect();
 
-    assert_eq!(ops, ["read", "write"]);
-    let end = |line: &str| line.split(',').nth(5).map(str::to_owned);
-    let start = |line: &str| line.split(',').nth(4).map(str::to_owned);
+    let [read, write] = &of_first[..] else {
+        panic!("not two operations: {of_first:?}");
+    };
+    assert_eq!(read[OP], "read");
+    assert_eq!(write[OP], "write");
     assert_eq!(
-        end(of_first[0]),
-        start(of_first[1]),
+        read[END], write[START],
         "the put begins when the get has its answer"
     );
 }
@@ -102,15 +104,14 @@ fn invalid_exports_are_refused() {
         .edgelag("history export small.toml --case r=2")
         .run()
         .exits(0);
-    let large = [
-        "client.users.arrivals.poisson=20000/s",
-        "limits.memory=200MiB",
-    ];
-    let run = large.iter().fold(
-        folder.edgelag("history export small.toml --case r=1"),
-        |run, set| run.set(set),
-    );
-    let refused = run.run().exits(2).prints_nothing();
+
+    let refused = folder
+        .edgelag("history export small.toml --case r=1")
+        .set("client.users.arrivals.poisson=20000/s")
+        .set("limits.memory=200MiB")
+        .run()
+        .exits(2)
+        .prints_nothing();
 
     assert_text_like(
         refused.stderr(),

@@ -60,18 +60,26 @@ fn precedes(a: &SessionOp, b: &SessionOp) -> bool {
     a.client == b.client && a.ended <= b.begun
 }
 
-/// The guarantees that an operation violates, by comparing it with all others. The second value
-/// says whether a rule with another client applies.
-fn by_definition(history: &[SessionOp], op: &SessionOp) -> (ViolatedGuarantees, bool) {
-    let is_returned = |write: &SessionOp| {
-        let returns = |read: &SessionOp| (read.key, read.rank) == (write.key, write.rank);
-        history
-            .iter()
-            .any(|read| !read.writes && precedes(read, op) && returns(read))
-    };
+/// Whether a read that precedes `op` has returned the value of `write`.
+fn was_read_before(history: &[SessionOp], write: &SessionOp, op: &SessionOp) -> bool {
+    history
+        .iter()
+        .filter(|read| !read.writes && precedes(read, op))
+        .any(|read| read.key == write.key && read.rank == write.rank)
+}
+
+struct Verdict {
+    violated: ViolatedGuarantees,
+    /// Whether a rule with another client applies.
+    has_other_client: bool,
+}
+
+/// The guarantees that an operation violates, by comparing it with all others.
+fn by_definition(history: &[SessionOp], op: &SessionOp) -> Verdict {
     let seen: Vec<&SessionOp> = history
         .iter()
-        .filter(|write| write.writes && write.client != op.client && is_returned(write))
+        .filter(|write| write.writes && write.client != op.client)
+        .filter(|write| was_read_before(history, write, op))
         .collect();
 
     let mut violated = Vec::new();
@@ -94,7 +102,10 @@ fn by_definition(history: &[SessionOp], op: &SessionOp) -> (ViolatedGuarantees, 
         }
     }
 
-    (violated.into_iter().collect(), has_other_client)
+    Verdict {
+        violated: violated.into_iter().collect(),
+        has_other_client,
+    }
 }
 
 #[test]
@@ -111,9 +122,12 @@ fn the_search_finds_what_the_definition_says() {
         let history = random_history(shape, seed as u64);
 
         for (op, found) in history.iter().zip(find_violations(&history)) {
-            let (expected, has_other_client) = by_definition(&history, op);
-            assert_eq!(found, expected, "{op:?} with seed {seed}, {shape:?}");
-            with_other_client += usize::from(has_other_client);
+            let expected = by_definition(&history, op);
+            assert_eq!(
+                found, expected.violated,
+                "{op:?} with seed {seed}, {shape:?}"
+            );
+            with_other_client += usize::from(expected.has_other_client);
         }
     }
 

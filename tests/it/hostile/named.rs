@@ -22,7 +22,8 @@ fn an_export_replaces_regular_files_only() {
     forced("h.csv").exits(0);
     symlink("target.csv", folder.at("link.csv")).unwrap();
     forced("link.csv").exits(0);
-    assert!(folder.at("link.csv").is_symlink() && folder.text("target.csv") == history);
+    assert!(folder.at("link.csv").is_symlink());
+    assert!(folder.text("target.csv") == history);
 
     folder.make_pipe("pipe");
     let reader = Command::new("cat")
@@ -156,6 +157,22 @@ fn an_export_to_a_closed_pipe_is_no_error() {
         .says_nothing();
 }
 
+/// Runs a command under `ulimit`, asserts that its exit code is 4, and returns its messages.
+#[track_caller]
+fn failure_under_limit(folder: &Folder, limit: &str, command: &str) -> String {
+    let program = env!("CARGO_BIN_EXE_edgelag");
+    let ran = Command::new("sh")
+        .arg("-c")
+        .arg(format!("ulimit {limit}; exec {program} {command}"))
+        .current_dir(folder.at("."))
+        .output()
+        .unwrap();
+
+    let said = String::from_utf8(ran.stderr).unwrap();
+    assert_eq!(ran.status.code(), Some(4), "{said}");
+    said
+}
+
 /// System limits set by `ulimit` cause a message and exit code 4, and earlier results remain
 /// unchanged.
 #[test]
@@ -163,40 +180,22 @@ fn system_limits_are_failures() {
     let folder = Folder::with_small();
     folder.edgelag("run small.toml -q -o out").run().exits(0);
     let before = folder.results("out");
-    let limited = |limit: &str, command: &str| {
-        let script = format!(
-            "ulimit {limit}; exec {} {command}",
-            env!("CARGO_BIN_EXE_edgelag")
-        );
-        let ran = Command::new("sh")
-            .arg("-c")
-            .arg(script)
-            .current_dir(folder.at("."))
-            .output()
-            .unwrap();
-        (ran.status.code(), String::from_utf8(ran.stderr).unwrap())
-    };
 
-    let (code, said) = limited("-f 8", "run small.toml -q -o out --seed 8");
-    assert!(
-        code == Some(4) && said.contains("File too large"),
-        "{code:?}: {said}"
-    );
+    let said = failure_under_limit(&folder, "-f 8", "run small.toml -q -o out --seed 8");
+    assert!(said.contains("File too large"), "{said}");
 
     // Trials that were saved before the failure stay.
     let _ = fs::remove_file(folder.at("out/trials.edgelag"));
     assert!(folder.results("out") == before, "{:?}", folder.names("out"));
 
-    let (code, said) = limited(
+    let said = failure_under_limit(
+        &folder,
         "-v 400000",
         // Each key that is written needs memory.
         "run small.toml -q -o out --set namespace.kv.keys.count=90000000 --set sample=off \
          --set namespace.kv.keys.popularity=uniform --set client.users.arrivals.poisson=1000000/s",
     );
-    assert!(
-        code == Some(4) && said.contains("memory allocation"),
-        "{code:?}: {said}"
-    );
+    assert!(said.contains("memory allocation"), "{said}");
 
     // Rust aborts the program in this case. The lock file remains but is not locked.
     assert_eq!(folder.bytes("out/.edgelag.lock"), b"");

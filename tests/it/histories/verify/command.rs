@@ -1,6 +1,6 @@
 //! The command `edgelag history verify`. Expected texts are written by hand.
 
-use serde_json::{Value, json};
+use serde_json::Value;
 use snapbox::str;
 
 use super::csv;
@@ -58,10 +58,8 @@ Violation of linearizability: The last read returns a value that had been replac
         .exits(1)
         .stdout();
     let json: Value = serde_json::from_str(&json).unwrap();
-    assert_eq!(
-        (&json["verdict"], &json["guarantees"][1]["verdict"]),
-        (&json!("fail"), &json!("pass"))
-    );
+    assert_eq!(json["verdict"], "fail");
+    assert_eq!(json["guarantees"][1]["verdict"], "pass");
     assert_eq!(json["guarantees"][0]["witness"][2]["start_ns"], 4_000_000);
 }
 
@@ -219,10 +217,8 @@ fn line_ends_and_quotes_hide_no_operation() {
     let stale = "a,write,k,1,0,10,ok / a,write,k,2,20,30,ok / b,read,k,1,40,50,ok";
     for line_end in ["\n", "\r\n", "\r"] {
         let text = verify_rows(stale, line_end, "").exits(1).stdout();
-        assert!(
-            text.contains("Checked 3 operations.") && text.contains("(key k, line 4)"),
-            "{text}"
-        );
+        assert!(text.contains("Checked 3 operations."), "{text}");
+        assert!(text.contains("(key k, line 4)"), "{text}");
         assert!(text.contains("3. 0.000000040 s to 0.000000050 s"), "{text}");
     }
 
