@@ -95,7 +95,7 @@ fn shares(source: &Source, cases: &[usize]) -> Option<Chart> {
         (false, false) => return None,
     };
 
-    let values = format!(" The values are those {}.", source.wording.during());
+    let values = format!(" Numbers are means {}.", source.wording.during());
     Some(Chart {
         name: FAILURES.to_owned(),
         title: title.to_owned(),
