@@ -28,8 +28,8 @@ pub struct Trace {
     pub ignored_columns: Vec<String>,
     /// Its replayed rows; `None` if there are too many to keep them in memory.
     pub rows: Option<Arc<CompactRows>>,
-    /// The resolution of the file's times in seconds, if the scenario sets none and the rows were
-    /// spread because their times look rounded.
+    /// The resolution of the file's times in seconds, if the scenario sets none and they look
+    /// rounded. Rows in memory are then spread over it.
     pub coarse_seconds: Option<u64>,
     /// The file itself. Each trial reads it again, to check or to replay it.
     pub source: SourceFile,

@@ -35,7 +35,7 @@ impl Fraction {
         self.of += times;
     }
 
-    /// Numerator and denominator, as [`share`](crate::stats::share) takes them for each trial.
+    /// The hits and the total, in the order in which estimates of shares take them.
     pub fn as_pair(self) -> (u64, u64) {
         (self.hits, self.of)
     }
