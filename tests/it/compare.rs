@@ -484,10 +484,36 @@ fn a_setting_replaces_the_axis_of_its_key() {
         "namespace.kv.cache.edge.ttl",
     ] {
         let both = format!("{seeds}{key} = ['1s', '2s']\n");
-        for setting in ["ttl=3s", "namespace.kv.cache.edge={ ttl = '3s' }"] {
+        for setting in [
+            "ttl=3s",
+            "namespace.kv.cache.edge={ ttl = '3s' }",
+            "namespace.kv.cache.edge=off",
+        ] {
             assert_eq!(cases_of(&both, setting), cases_of(&seeds, setting));
         }
     }
+}
+
+#[test]
+fn a_setting_leaves_the_other_keys_of_a_joint_axis() {
+    for name in ["x", "x.y", "'x.y'"] {
+        let axis = "{ keys = ['seed', 'trials'], values = [3, 4] }";
+        let text = with(&format!("[sweep]\n{name} = {axis}\n"));
+        let cases = crate::lab::load_with(&text, &["trials=9".to_owned()]).cases;
+
+        let values: Vec<_> = cases.iter().map(|case| (case.seed, case.trials)).collect();
+        assert_eq!(values, [(3, 9), (4, 9)]);
+    }
+}
+
+#[test]
+fn a_setting_inside_a_swept_table_is_reported() {
+    let text = with("[sweep]\nnamespace.kv.cache.edge = [{ ttl = '1s' }, { ttl = '2s' }]\n");
+    assert_eq!(
+        crate::lab::load_with(&text, &["ttl=3s".to_owned()]).warnings()[0],
+        "the value of `namespace.kv.cache.edge.ttl` has no effect, because the sweep replaces all \
+         of `namespace.kv.cache.edge`"
+    );
 }
 
 #[test]

@@ -5,8 +5,8 @@ use edgelag_core::base::Problem;
 use super::base::{CHOICES, remove_switched_off_cases};
 use super::goal_keys::{MAXIMISE, MINIMISE, REQUIRE, remove_replaced_objective};
 use super::misspelt_tables::TableNames;
-use super::short_keys::{full_paths, path_of_missing_key};
-use super::sweep::is_swept;
+use super::short_keys::{full_paths, path_of_missing_key, to_path};
+use super::sweep::{swept_paths, unquoted_keys};
 use super::traffic_forms::remove_traffic_replaced_by;
 use super::{COMPARE, VARIANTS, regions, vary};
 use crate::text::{Diagnostic, Diagnostics, Document, LoadError, escape, split_assignment};
@@ -235,25 +235,32 @@ fn assign(
     for path in paths {
         document.apply_assignment(path, value, origin, CHOICES)?;
         remove_traffic_replaced_by(document, path);
-        vary::remove_axes_fixed_by(path, varied, document);
+        vary::remove_swept_keys_fixed_by(path, varied, document)?;
     }
     Ok(())
 }
 
-/// Warnings about settings whose key another setting varies.
+/// Warnings about settings whose key another setting varies, or is inside a swept table.
 pub(super) fn ignored_setting_warnings(document: &Document, settings: &[Setting]) -> Vec<String> {
     let assignments = settings
         .iter()
         .filter(|setting| setting.kind == SettingKind::Value)
         .flat_map(|setting| setting.with_full_paths(document));
 
+    let swept = swept_paths(document);
     let mut warnings = Vec::new();
     for Setting { assignment, .. } in assignments {
         if let Some((path, _)) = split_assignment(&assignment)
-            && is_swept(document, path)
+            && let Some(keys) = unquoted_keys(path)
+            && let Some(replaced) = swept.iter().find(|swept| keys.starts_with(swept))
         {
+            let reason = if *replaced == keys {
+                "another option varies it".to_owned()
+            } else {
+                format!("the sweep replaces all of `{}`", escape(&to_path(replaced)))
+            };
             warnings.push(format!(
-                "the value of `{}` has no effect, because another option varies it",
+                "the value of `{}` has no effect, because {reason}",
                 escape(path.trim())
             ));
         }

@@ -172,7 +172,7 @@ fn alternatives<'a>(root: &'a Json, schema: &'a Json) -> Vec<&'a Json> {
     all
 }
 
-fn to_path(keys: &[String]) -> String {
+pub(super) fn to_path(keys: &[String]) -> String {
     keys.iter().map(|key| quoted(key)).join(".")
 }
 

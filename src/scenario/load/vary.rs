@@ -4,7 +4,8 @@ use edgelag_core::base::Problem;
 
 use super::SWEEP;
 use super::base::CHOICES;
-use super::sweep::{WrittenAxis, read_axes, unquoted_keys};
+use super::short_keys::to_path;
+use super::sweep::{SweptKey, WrittenAxis, read_axes, unquoted_keys};
 use crate::text::{Diagnostics, Document, Entry, Node, SourceRange, Table, Value, escape, quoted};
 
 /// The keys that the options `--vary` have varied so far.
@@ -49,25 +50,63 @@ impl<'s> VariedKeys<'s> {
     }
 }
 
-/// Removes the axes of the scenario's sweep that would overwrite the value just assigned to `path`,
-/// or a value inside it. The axes of the options `--vary` stay.
-pub(super) fn remove_axes_fixed_by(path: &str, varied: &VariedKeys, document: &mut Document) {
+/// Removes the keys from the scenario's sweep that would overwrite the value just assigned to
+/// `path`, or a value inside it. An axis goes with its last key. The options `--vary` stay.
+pub(super) fn remove_swept_keys_fixed_by(
+    path: &str,
+    varied: &VariedKeys,
+    document: &mut Document,
+) -> Result<(), Diagnostics> {
     let Some(assigned) = unquoted_keys(path) else {
-        return;
+        return Ok(());
     };
 
     for axis in axes_of(document) {
+        let mut remaining = Vec::new();
         for key in &axis.keys {
-            if let Some(swept) = unquoted_keys(&key.path)
-                && swept.starts_with(&assigned)
-                && document.get(&key.path).is_some()
-                && !varied.contains(&swept)
-            {
-                remove_axis(&axis.path, document);
-                break;
+            let swept = unquoted_keys(&key.path).unwrap_or_default();
+            let is_fixed = swept.starts_with(&assigned) && is_set_or_off(&swept, document);
+            if !is_fixed || varied.contains(&swept) {
+                remaining.push(key);
             }
         }
+
+        if remaining.is_empty() {
+            remove_axis(&axis.path, document);
+        } else if remaining.len() < axis.keys.len() {
+            set_joint_keys(&axis.path, &remaining, document)?;
+        }
     }
+    Ok(())
+}
+
+/// Whether the path has a value, or leads into a table that is switched off.
+fn is_set_or_off(path: &[String], document: &Document) -> bool {
+    let mut parents = (1..path.len()).filter_map(|length| document.get(&to_path(&path[..length])));
+    document.get(&to_path(path)).is_some() || parents.any(Node::is_off)
+}
+
+/// Replaces the `keys` of an axis whose name is written as one quoted key, or as nested tables.
+fn set_joint_keys(
+    name: &str,
+    keys: &[&SweptKey],
+    document: &mut Document,
+) -> Result<(), Diagnostics> {
+    let mut path = format!("{SWEEP}.{}.keys", quoted(name));
+    if document.get(&path).is_none() {
+        path = format!("{SWEEP}.{name}.keys");
+    }
+
+    let items = keys.iter().map(|key| Node {
+        place: key.place.clone(),
+        value: Value::String(key.path.clone()),
+    });
+    let place = document.place_of(&path);
+    let list = Node {
+        place: place.clone(),
+        value: Value::Array(items.collect()),
+    };
+    document.set_value(&path, &place, list, &[])
 }
 
 /// The keys that the sweep of the scenario changes together under the name `written`, if it has
