@@ -254,13 +254,10 @@ pub(crate) fn limiting_upper_ttls(
 
     let mut warnings = Vec::new();
     for (name, ttls) in by_namespace {
+        let cache = format!("namespace.{name}.cache");
         let (upper_ttl, advice) = if let Some(&ttl) = left_by_preset.get(name) {
-            (
-                ttl,
-                format!("shorten it too; in options, `{name}.ttl` changes equal TTLs together"),
-            )
+            (ttl, format!("shorten `{cache}.upper.ttl` too"))
         } else if let Some(ttl) = fixed_upper_ttl(&ttls) {
-            let cache = format!("namespace.{name}.cache");
             let keys = format!(r#"["{cache}.edge.ttl", "{cache}.upper.ttl"]"#);
             (
                 ttl,
