@@ -12,15 +12,14 @@ use edgelag_core::model::replication::CustomPolicies;
 use super::base::{Chain, PRESET_PREFIX, is_scenario_file, keys_not_merged, read_base};
 use super::comparison::{VariantDraft, resolve_variants};
 use super::settings::{MissingKey, Setting, SettingKind, apply_settings_with};
-use super::sweep::unquoted_keys;
+use super::sweep::Sweep;
 use super::system_parts::{extract_system, remove_system};
 use super::varied_variants::{apply_fixed_settings, vary_variants};
-use super::workloads::any_namespace_has;
-use super::{COMPARE, Scenario, VARIANTS};
+use super::workloads::{any_namespace_has, quoted_keys};
+use super::{COMPARE, SWEEP, Scenario, VARIANTS, read_limits};
 use crate::spec::clients::TOTAL_RATE_KEYS;
 use crate::text::{
     Diagnostic, Diagnostics, Document, Entry, Files, LoadError, Node, Value, check_name, quoted,
-    split_assignment,
 };
 
 /// The systems to compare.
@@ -126,10 +125,10 @@ fn combine_with_each_system<'f>(
             if let Some(problem) = policy_replacement_problem(&setting, &document, &name) {
                 return Err(fail(problem));
             }
-            if let Some(note) = added_cache_note(&setting, &document, &name)
-                && !notes.contains(&note)
-            {
-                notes.push(note);
+            for note in added_cache_notes(&setting, &document, &name) {
+                if !notes.contains(&note) {
+                    notes.push(note);
+                }
             }
         }
         drafts.push(VariantDraft {
@@ -286,26 +285,39 @@ fn policy_replacement_problem(setting: &Setting, system: &Document, name: &str) 
     Some(Problem::new(message).help("to replace it, set the whole policy: replication={ … }"))
 }
 
-/// A note that a setting gives a system a tier of caches that it does not have. The setting may be
-/// meant for another system only.
-fn added_cache_note(setting: &Setting, system: &Document, name: &str) -> Option<String> {
-    let (path, value) = split_assignment(&setting.assignment)?;
-    let keys = unquoted_keys(path)?;
-    let [top, namespace, cache, tier, ..] = &keys[..] else {
-        return None;
-    };
-    if top != "namespace" || cache != "cache" || value.trim() == "off" {
-        return None;
+/// A note on each tier of caches that a setting adds to a system. The setting may be meant for
+/// another system only.
+fn added_cache_notes(setting: &Setting, system: &Document, name: &str) -> Vec<String> {
+    let mut notes = Vec::new();
+    for changed in preview_cases(setting, system).into_iter().flatten() {
+        for namespace in quoted_keys(system, "namespace") {
+            for tier in ["edge", "upper"] {
+                let path = format!("namespace.{namespace}.cache.{tier}");
+                if system.table(&path).is_none() && changed.table(&path).is_some() {
+                    notes.push(format!(
+                        "`{name}` has no {tier} cache; {} adds one, whose cost is not included",
+                        setting.origin
+                    ));
+                }
+            }
+        }
     }
+    notes
+}
 
-    let tier_path = format!("namespace.{}.cache.{}", quoted(namespace), quoted(tier));
-    if system.table(&tier_path).is_some() {
-        return None;
-    }
-    Some(format!(
-        "`{name}` has no {tier} cache; {} adds one, whose cost is not included",
-        setting.origin
-    ))
+/// The system with each value of a setting. Errors are reported when the setting is really applied.
+fn preview_cases(setting: &Setting, system: &Document) -> Option<impl Iterator<Item = Document>> {
+    let mut preview = system.clone();
+    // What the scenario's own sweep changes is not due to the setting.
+    preview.take(SWEEP);
+    apply_settings_with(&mut preview, slice::from_ref(setting), MissingKey::Skip).ok()?;
+
+    let sweep = match preview.take(SWEEP) {
+        Some(table) => Sweep::read(&table, read_limits(&preview).ok()?.cases).ok()?,
+        None => Sweep::single_point(),
+    };
+    let points = sweep.points.into_iter();
+    Some(points.filter_map(move |point| point.apply_to(&preview).ok()))
 }
 
 fn is_rate_of_client(path: &str) -> bool {
