@@ -30,10 +30,11 @@ impl Preset {
 
 /// The services that place their replicas themselves. Customers can at most give a hint or a
 /// jurisdiction.
-pub(crate) const PLACED_BY_VENDOR: [&str; 10] = [
+pub(crate) const PLACED_BY_VENDOR: [&str; 11] = [
     "alibaba-esa",
     "cloudfront-kvs",
     "d1-replicas",
+    "deno-kv",
     "durable-objects",
     "fastly-kv",
     "gcore-fastedge",
