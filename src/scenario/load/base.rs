@@ -115,7 +115,7 @@ fn resolve_extends(
         return Ok(document);
     };
     let mut base = read_base(&extends, &document, files, chain)?;
-    if base_name(&extends).is_ok_and(|name| name.starts_with(PRESET_PREFIX)) {
+    if base.has_preset() {
         share_store_of_preset(&mut base, &document);
     }
 

@@ -4,6 +4,7 @@ use edgelag_scenario::{Scenario, Setting, presets};
 
 use super::options::{labels, loaded, regions, value};
 use crate::edgelag::Folder;
+use crate::lab::load_with_file;
 
 /// A workload without a store. The text ends in the table of a client.
 const SHOP: &str = r#"
@@ -62,6 +63,49 @@ fn own_namespaces_get_the_store_of_a_preset_without_its_example() {
 
     let elsewhere = loaded(&extending("workers-kv"), &[on(&["etcd"])]).unwrap();
     assert_eq!(clients(&elsewhere), ["storefront", "shoppers"]);
+}
+
+#[test]
+fn an_own_namespace_can_change_one_key_of_the_policy() {
+    let text = extending("workers-kv") + "[namespace.flags.replication.stores]\nack = 'all'";
+    let scenario = loaded(&text, &[]).unwrap();
+
+    for (key, expected) in [("ack", "\"all\""), ("read", "\"race\"")] {
+        let path = format!("namespace.flags.replication.stores.{key}");
+        assert_eq!(value(&scenario, 0, &path), expected);
+    }
+}
+
+#[test]
+fn a_file_passes_on_the_store_of_its_preset_and_keeps_its_own_clients() {
+    let text = format!("extends = 'base.toml'{SHOP}");
+    let base = "extends = 'preset:workers-kv'\nnamespace.kv.cache.edge.ttl = '90s'\n";
+
+    let scenario = load_with_file(&text, base);
+    assert_eq!(clients(&scenario), ["storefront", "shoppers"]);
+    assert_eq!(
+        value(&scenario, 0, "namespace.flags.cache.edge.ttl"),
+        "\"90s\""
+    );
+
+    let scenario = load_with_file(&text, &format!("{base}client.users.at = 'FRA'"));
+    assert_eq!(clients(&scenario), ["users", "storefront", "shoppers"]);
+}
+
+#[test]
+fn a_title_does_not_keep_the_example() {
+    let text = format!("title = 'kv'\n{}", extending("workers-kv"));
+    assert_eq!(
+        clients(&loaded(&text, &[]).unwrap()),
+        ["storefront", "shoppers"]
+    );
+}
+
+#[test]
+fn a_misspelt_namespace_gets_no_store() {
+    let text = extending("workers-kv") + "[namespace.flgs]\nkeys.count = 3";
+    let error = loaded(&text, &[]).unwrap_err();
+    assert!(error.contains("required in `namespace.flgs`"), "{error}");
 }
 
 #[test]
@@ -147,6 +191,36 @@ fn an_edge_ttl_says_which_cache_it_adds_and_which_it_leaves() {
             1,
             "{warnings}"
         );
+    }
+}
+
+#[test]
+fn a_cache_inside_an_assigned_table_is_announced() {
+    let setting = Setting::from_set("namespace.flags.cache={ edge.ttl = '30s' }");
+    let scenario = loaded(SHOP, &[setting, on(&["etcd", "workers-kv"])]).unwrap();
+    assert_eq!(
+        scenario.notes,
+        ["`etcd` has no edge cache; --set adds one, whose cost is not included"]
+    );
+}
+
+#[test]
+fn the_advice_on_the_upper_ttl_removes_the_warning() {
+    const KEY: &str = "namespace.flags.cache.upper.ttl";
+    let text = extending("workers-kv") + "[namespace.flags.cache.edge]\nttl = '30s'";
+
+    let before = loaded(&text, &[]).unwrap();
+    assert!(before.warnings().concat().contains(KEY));
+
+    let after = loaded(&text, &[Setting::from_set(format!("{KEY}=30s"))]).unwrap();
+    assert!(!after.warnings().concat().contains("upper tier's TTL"));
+}
+
+#[test]
+fn the_regions_of_deno_kv_are_hypothetical() {
+    for preset in ["deno-kv", "deno-kv-strong"] {
+        let scenario = loaded(&extending(preset), &[regions("FRA,NRT,IAD")]).unwrap();
+        assert!(scenario.notes.concat().contains("hypothetical"), "{preset}");
     }
 }
 
