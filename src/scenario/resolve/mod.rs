@@ -58,7 +58,7 @@ use crate::resolve::namespaces::{NamespaceContext, NamespaceLocations};
 use crate::resolve::networks::NetworkCache;
 use crate::resolve::outages::resolve_outages;
 use crate::resolve::peaks::resolve_peaks;
-use crate::resolve::sites::{Sites, check_services};
+use crate::resolve::sites::{Sites, check_services, record_dropped_services};
 use crate::resolve::traces::CaseTraces;
 use crate::spec::file::ScenarioFile;
 use crate::start::set_start;
@@ -102,6 +102,7 @@ pub(crate) fn resolve(
 
     let mut case = draft.into_case(label, common.policies)?;
     set_start(&mut case, file.start);
+    record_dropped_services(&mut case, &file.site, &site_locations, document);
 
     let mut errors = Vec::new();
     for (site, locations) in file.site.values().zip(&site_locations) {

@@ -3,7 +3,7 @@
 use indexmap::IndexMap;
 
 use edgelag_core::base::{LocationIx, Span, Spanned};
-use edgelag_core::case::{Case, ReplacedTable, Site};
+use edgelag_core::case::{Case, ReplacedTable, Site, SitePart};
 use edgelag_core::model::cache::Capacity;
 use edgelag_core::model::site::{ServiceKind, StationSpec};
 
@@ -13,7 +13,7 @@ use crate::resolve::capacity::resolve_capacity;
 use crate::resolve::locations::LocationTable;
 use crate::spec::OptionalValue;
 use crate::spec::sites::SiteSpec;
-use crate::text::{Diagnostic, Document};
+use crate::text::{Diagnostic, Document, Node, quoted};
 
 /// Maximum number of servers of a location.
 const MAX_SERVERS: u32 = 1_000_000;
@@ -262,27 +262,75 @@ pub(super) fn check_services(
         return;
     }
 
-    let any_cache = locations.iter().any(|&at| has_cache(case, at));
-    let any_replica = case
-        .namespaces
-        .iter()
-        .any(|namespace| has_replica_at(namespace, locations));
-
     for kind in ServiceKind::ALL {
-        if service.get_ref().of(kind).is_none() {
+        if service.get_ref().of(kind).is_none()
+            || locations.iter().any(|&at| occurs_at(case, kind, at))
+        {
             continue;
         }
-        // What the locations lack for this kind of request to occur, if anything.
+
         let missing = match kind {
-            ServiceKind::Hit | ServiceKind::Fill if !any_cache => "cache",
-            ServiceKind::ReplicaRead | ServiceKind::ReplicaWrite if !any_replica => "replica",
-            _ => continue,
+            ServiceKind::Hit | ServiceKind::Fill => "cache",
+            ServiceKind::ReplicaRead | ServiceKind::ReplicaWrite => "replica",
         };
         let message = format!(
             "`service.{}` has no effect: these locations have no {missing}",
             kind.name()
         );
         errors.push(Diagnostic::unlabelled(message, service.span()));
+    }
+}
+
+/// Records for a warning where a table of the user drops a service time of an earlier table, so
+/// that requests which occur there no longer take time.
+pub(super) fn record_dropped_services(
+    case: &mut Case,
+    specs: &IndexMap<Spanned<String>, SiteSpec>,
+    locations_by_table: &[Vec<LocationIx>],
+    document: &Document,
+) {
+    let mut last_tables = IndexMap::new();
+    for ((name, spec), locations) in specs.iter().zip(locations_by_table) {
+        let Some(service) = spec.service.value() else {
+            continue;
+        };
+        let name = name.get_ref();
+        let is_own = !is_table_of_preset(name, document);
+
+        for &at in locations {
+            let Some((earlier_name, earlier)) = last_tables.insert(at, (name, service)) else {
+                continue;
+            };
+            let mut dropped = ServiceKind::ALL
+                .into_iter()
+                .filter(|&kind| earlier.of(kind).is_some() && service.of(kind).is_none());
+
+            if is_own && dropped.any(|kind| occurs_at(case, kind, at)) {
+                case.replaced_tables.push(ReplacedTable {
+                    at,
+                    part: SitePart::Servers,
+                    name: earlier_name.clone(),
+                    by: name.clone(),
+                });
+            }
+        }
+    }
+}
+
+/// Whether a preset defines `[site.NAME]`, even if the user has changed some of its values.
+fn is_table_of_preset(name: &str, document: &Document) -> bool {
+    let table = document.get(&format!("site.{}", quoted(name)));
+    let mut places = table.into_iter().flat_map(Node::places);
+    places.any(|place| document.is_in_preset(place))
+}
+
+fn occurs_at(case: &Case, kind: ServiceKind, location: LocationIx) -> bool {
+    match kind {
+        ServiceKind::Hit | ServiceKind::Fill => has_cache(case, location),
+        ServiceKind::ReplicaRead | ServiceKind::ReplicaWrite => case
+            .namespaces
+            .iter()
+            .any(|namespace| has_replica_at(namespace, &[location])),
     }
 }
 

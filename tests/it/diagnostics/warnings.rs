@@ -105,6 +105,22 @@ fn random_fault(rate: &str) -> ScenarioText {
         )
 }
 
+/// The preset has caches at both locations, but a replica only at FRA.
+#[test]
+fn a_dropped_service_time_is_reported_where_it_occurs() {
+    for (at, expected) in [("FRA", true), ("NRT", false)] {
+        let site = format!("at = '{at}'\nservice = {{ hit = '1ms', fill = '1ms' }}");
+        let text = format!("extends = 'preset:workers-kv'\n[site.mine]\n{site}");
+
+        let warnings = load(&text).warnings().join("\n");
+        assert_eq!(
+            warnings.contains("[site.mine] replaces the servers"),
+            expected,
+            "{warnings}"
+        );
+    }
+}
+
 /// A trial of 10 minutes has 0.07 faults at a rate of ten a day, and four trials have 0.3.
 #[test]
 fn faults_that_hardly_occur_are_reported() {

@@ -1,7 +1,7 @@
 //! Warns of servers and links whose offered load exceeds their capacity, of servers that are
 //! billed without a capacity, and of `[site]` tables without effect.
 
-use indexmap::IndexMap;
+use indexmap::{IndexMap, IndexSet};
 
 use edgelag_core::base::LocationIx;
 use edgelag_core::case::{Case, ReplacedTable, SitePart};
@@ -199,10 +199,10 @@ fn slow_server_warning(
 
 /// Warns of `[site]` tables of which a later table replaces a part.
 pub(crate) fn replaced_table_warnings(case: &Case) -> Vec<String> {
-    let mut locations_by_tables: IndexMap<_, Vec<&str>> = IndexMap::new();
+    let mut locations_by_tables: IndexMap<_, IndexSet<&str>> = IndexMap::new();
     for ReplacedTable { at, part, name, by } in &case.replaced_tables {
         let locations = locations_by_tables.entry((name, by, part)).or_default();
-        locations.push(&case.locations[*at].name);
+        locations.insert(&case.locations[*at].name);
     }
 
     let mut warnings = Vec::new();
