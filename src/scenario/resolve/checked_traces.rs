@@ -393,9 +393,10 @@ fn finish_rows(
     sha256: [u8; 32],
     request: &TraceRequest,
 ) -> Result<Option<Arc<CompactRows>>, Problem> {
-    let Some(resolution) = request.reader.resolution() else {
+    let resolution = request.reader.resolution().unwrap_or(Span::ZERO);
+    if resolution == Span::ZERO {
         return Ok(replayed.finish(count, sha256));
-    };
+    }
 
     replayed.spread(resolution, request.horizon);
     let Some(rows) = replayed.finish(count, sha256) else {
