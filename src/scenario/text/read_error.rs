@@ -170,15 +170,7 @@ impl ReadError {
                 Diagnostic::new_with_help(format!("unknown choice `{name}`"), place, help)
                     .with_label(format!("not a choice for {node}"))
             }
-            ReadErrorKind::MissingKey(key) => {
-                let label = format!("`{key}` is required in {node}");
-                let diagnostic = Diagnostic::new(format!("missing key `{key}`"), place, label);
-                match *key {
-"replication" => diagnostic.with_help("for one replica, write replication.single = {}"),
-"replicas" if is_namespace(node) => diagnostic.with_help(
-"write replicas = [\"Frankfurt\"], or take the store of a preset: --on NAME"),
-_ => diagnostic, }
-            }
+            ReadErrorKind::MissingKey(key) => missing_key_error(key, node, place),
             ReadErrorKind::Mismatch { expected, found } => {
                 let message = format!("expected {expected}, found {found}");
                 let mut diagnostic = Diagnostic::new(message, place, subject);
@@ -201,6 +193,20 @@ _ => diagnostic, }
             }
         }
     }
+}
+
+fn missing_key_error(key: &str, node: &str, place: SourceRange) -> Diagnostic {
+    let label = format!("`{key}` is required in {node}");
+    let diagnostic = Diagnostic::new(format!("missing key `{key}`"), place, label);
+
+    let help = match key {
+        "replication" => "for one replica, write replication.single = {}",
+        "replicas" if is_namespace(node) => {
+            "write replicas = [\"Frankfurt\"], or take the store of a preset: --on NAME"
+        }
+        _ => return diagnostic,
+    };
+    diagnostic.with_help(help)
 }
 
 /// Whether messages have this name for a table `[namespace.NAME]`.
