@@ -30,8 +30,8 @@ pub(super) struct Spot {
     pub(super) right: i32,
     /// Pixels down, to the middle of the label.
     pub(super) down: i32,
-    /// Pixels by which a centred label is moved to the right. It must still reach over its mark.
-    shift: i32,
+    /// For a label on an upright line from its mark: the pixels from that line to its centre.
+    shift: Option<i32>,
 }
 
 /// What a picture already has.
@@ -99,9 +99,6 @@ impl Frame {
 impl Spot {
     pub(super) const HERE: Spot = Spot::new(0, 0);
 
-    /// From this many pixels above or below its mark, a label needs a line to it.
-    pub(super) const FAR_DOWN: i32 = 45;
-
     /// Around a dot on a curve, the best first.
     pub(super) const AROUND: [Spot; 13] = [
         Spot::new(0, -17),
@@ -123,16 +120,16 @@ impl Spot {
         Spot {
             right,
             down,
-            shift: 0,
+            shift: None,
         }
     }
 
-    /// Straight above or below the mark, but not centred on it.
+    /// Above or below the mark, with an upright line to it.
     pub(super) const fn shifted(shift: i32, down: i32) -> Spot {
         Spot {
             right: 0,
             down,
-            shift,
+            shift: Some(shift),
         }
     }
 
@@ -142,7 +139,10 @@ impl Spot {
     }
 
     pub(super) fn seen_from(self, (x, y): Point) -> Point {
-        (x + (self.right + self.shift) * PX, y + self.down * PX)
+        (
+            x + (self.right + self.shift.unwrap_or(0)) * PX,
+            y + self.down * PX,
+        )
     }
 
     /// A label extends away from what it names.
@@ -160,7 +160,7 @@ impl Spot {
 
         let before_label = if self.right.abs() >= FAR {
             Spot::new(self.right - 2 * self.right.signum(), self.down)
-        } else if self.down.abs() >= Spot::FAR_DOWN {
+        } else if self.shift.is_some() {
             Spot::new(0, self.down - LINE / PX / 2 * self.down.signum())
         } else {
             return None;
@@ -242,7 +242,7 @@ impl Layout {
     }
 
     fn is_free(&self, mark: Point, spot: Spot, width: i32) -> bool {
-        if spot.shift.abs() * PX > width / 2 {
+        if spot.shift.is_some_and(|shift| shift.abs() * PX > width / 2) {
             return false;
         }
 
