@@ -3,12 +3,15 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use edgelag_core::base::{Span, Time};
-use edgelag_core::case::{Case, Cities, Figure, Goal, Operator, Period};
+use edgelag_core::base::{NamespaceIx, Span, Time};
+use edgelag_core::case::{Case, Cities, Figure, Goal, Operator, Period, Selection};
 use edgelag_core::stats::additional_trials_needed;
 
+use super::few_writes::Writes;
 use super::figures::{FigureValue, Figures, Lack, Missing};
-use super::untested::{is_about_observations, lack, may_miss_stale_read, time_needed};
+use super::untested::{
+    is_about_observations, lack, may_miss_stale_read, namespace_index, time_needed,
+};
 
 /// If a time outlasts the run, a horizon of this many times the length is suggested.
 const HORIZON_FACTOR: u64 = 4;
@@ -41,6 +44,11 @@ pub enum Doubt {
         /// A horizon to try next.
         horizon: Span,
     },
+    /// Further writes may well stay stale for longer than those of the trials.
+    TooFewWrites {
+        /// A horizon to try next.
+        horizon: Span,
+    },
     /// The case has no such figure, or none that could have missed the goal.
     NoValue(Missing),
 }
@@ -50,7 +58,7 @@ impl Doubt {
     pub fn name(self) -> &'static str {
         match self {
             Doubt::TooFewSamples { .. } => "too_few_samples",
-            Doubt::OutlastsRun { .. } => "outlasts_run",
+            Doubt::OutlastsRun { .. } | Doubt::TooFewWrites { .. } => "outlasts_run",
             Doubt::NoValue(missing) => missing.name(),
         }
     }
@@ -104,6 +112,9 @@ impl Check {
         if checks.iter().any(applies) {
             checks.retain(applies);
         }
+        for index in figures.namespaces().map(NamespaceIx::from_position) {
+            checks.extend(Check::of_unwritten(goal, index, figures));
+        }
 
         let values: Vec<FigureValue> = checks
             .iter()
@@ -125,6 +136,36 @@ impl Check {
             worst.value = Ok(greatest);
         }
         worst
+    }
+
+    /// The check of a namespace whose writes could miss the goal, but are so rare that the trials
+    /// had none. Unlike a namespace that is only read, it must not leave the goal to the others.
+    fn of_unwritten(goal: &Goal, index: NamespaceIx, figures: &Figures) -> Option<Check> {
+        let case = figures.case();
+        let name = &case.namespaces[index].name;
+        let selection = &goal.selection;
+        let is_selected = matches!(selection.figure, Figure::Stale | Figure::StaleFor(_))
+            && selection.namespace.as_ref().is_none_or(|only| only == name);
+        if !is_selected || !Writes::to(case, index, 1).are_rare() {
+            return None;
+        }
+
+        let here = |figure| figures.get(Selection::of(figure).in_namespace(name));
+        let value = here(Figure::MAX_STALENESS);
+        let trials = here(Figure::READ_P50).ok()?.estimate.trials;
+        let writes = Writes::to(case, index, trials);
+        if value != Err(Missing::Untested(Lack::Writes)) || !writes.are_rare() {
+            return None;
+        }
+
+        let horizon = writes.horizon_to_test(goal, None)?;
+        Some(Check {
+            goal: goal.clone(),
+            value,
+            status: Status::Undecided,
+            doubt: Some(Doubt::TooFewWrites { horizon }),
+            used: f64::INFINITY,
+        })
     }
 
     fn of_part(goal: &Goal, mut value: Result<FigureValue, Missing>, figures: &Figures) -> Check {
@@ -159,7 +200,7 @@ impl Check {
     pub fn trials_needed(&self) -> Option<u64> {
         match self.doubt? {
             Doubt::TooFewSamples { trials } => trials,
-            Doubt::OutlastsRun { .. } | Doubt::NoValue(_) => None,
+            Doubt::OutlastsRun { .. } | Doubt::TooFewWrites { .. } | Doubt::NoValue(_) => None,
         }
     }
 
@@ -213,6 +254,9 @@ fn judge(goal: &Goal, value: &FigureValue, figures: &Figures) -> Result<Status, 
     if let Some(needed) = time_needed(goal, value, figures) {
         return Err(outlasts_run(figures.case(), needed));
     }
+    if let Some(horizon) = horizon_for_more_writes(goal, value, figures) {
+        return Err(Doubt::TooFewWrites { horizon });
+    }
     if may_miss_stale_read(goal, value, figures) {
         return Err(Doubt::NoValue(Missing::Untested(Lack::RareWrites)));
     }
@@ -233,6 +277,17 @@ fn judge(goal: &Goal, value: &FigureValue, figures: &Figures) -> Result<Status, 
     Err(Doubt::TooFewSamples {
         trials: additional.map(|additional| additional.saturating_add(so_far)),
     })
+}
+
+/// A longer horizon, if the goal limits the max staleness to less than further writes may reach.
+fn horizon_for_more_writes(goal: &Goal, value: &FigureValue, figures: &Figures) -> Option<Span> {
+    if goal.selection.figure != Figure::MAX_STALENESS {
+        return None;
+    }
+
+    let index = namespace_index(value, figures)?;
+    let writes = Writes::to(figures.case(), index, value.estimate.trials);
+    writes.horizon_to_test(goal, Some(value.value()))
 }
 
 /// Whether a value may be beyond its limit only because it is the worst of the cities of a sample.

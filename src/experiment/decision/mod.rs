@@ -10,6 +10,7 @@ pub(crate) mod compare;
 pub(crate) mod conclusion;
 pub(crate) mod decisive_values;
 pub(crate) mod differences;
+mod few_writes;
 pub(crate) mod figures;
 pub(crate) mod findings;
 pub(crate) mod flow_advice;

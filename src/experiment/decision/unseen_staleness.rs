@@ -1,11 +1,9 @@
-//! How much longer an old value can last than the trials have seen. A sample or a short run has few
-//! writes, and misses those that meet a rare delay or an entry that has just been stored.
+//! How much longer than in a sample an old value can last in the full traffic. A sample has few of
+//! the writes, and misses those that meet a rare delay or an entry that has just been stored.
 
 use edgelag_core::base::{NamespaceIx, Span};
-use edgelag_core::case::{Case, Population};
+use edgelag_core::case::{Case, Namespace, Population};
 use edgelag_core::model::cache::{Tier, TtlFrom};
-
-use crate::trials::staleness_by_ttl;
 
 /// A delay is taken to occur if its chance in the full traffic of all trials is above this.
 const RISK: f64 = 0.05;
@@ -34,45 +32,15 @@ pub(super) fn unseen_staleness(case: &Case, index: NamespaceIx, seen: f64, trial
     }
     let draws = writes * delays_of_write(case, index) / RISK;
 
-    let limit = rare_staleness(case, index, draws);
+    let limit = rare_lag(case, index, draws) + rare_time_in_caches(namespace, draws);
     if limit == Span::MAX {
         return f64::INFINITY;
     }
     (limit.as_secs_f64() - seen).max(0.0) + case.network.rare_extra_delay(draws).as_secs_f64()
 }
 
-/// A staleness that this many trials may well show with a longer horizon: at the location with this
-/// code, or at any.
-pub(super) fn staleness_of_longer_run(
-    case: &Case,
-    index: NamespaceIx,
-    location: Option<&str>,
-    trials: u32,
-) -> Span {
-    let namespace = &case.namespaces[index];
-
-    let mut staleness = Span::ZERO;
-    for &reader in &namespace.visibility.readers {
-        if location.is_none_or(|code| code == case.locations[reader].name) {
-            staleness = staleness.max(staleness_by_ttl(case, namespace, reader));
-        }
-    }
-
-    // After n writes, the next one lasts longer than all of them with probability 1 / (n + 1).
-    let writes = expected_writes(case, index, trials);
-    if 1.0 / (writes + 1.0) > RISK {
-        let draws = delays_of_write(case, index) / RISK;
-        let mut rare = rare_staleness(case, index, draws);
-        if !namespace.capabilities.reads_are_fresh {
-            rare += case.network.rare_extra_delay(draws);
-        }
-        staleness = staleness.max(rare);
-    }
-    staleness
-}
-
 /// The writes that the full traffic brings to a namespace in the measured time of all trials.
-fn expected_writes(case: &Case, index: NamespaceIx, trials: u32) -> f64 {
+pub(super) fn expected_writes(case: &Case, index: NamespaceIx, trials: u32) -> f64 {
     let origin = case
         .streams_into(index)
         .last()
@@ -85,15 +53,14 @@ fn expected_writes(case: &Case, index: NamespaceIx, trials: u32) -> f64 {
 }
 
 /// A write meets a delay on its way to each replica and to each location that reads.
-fn delays_of_write(case: &Case, index: NamespaceIx) -> f64 {
+pub(super) fn delays_of_write(case: &Case, index: NamespaceIx) -> f64 {
     let namespace = &case.namespaces[index];
     f64::from(namespace.placement.count()) + namespace.visibility.readers.len() as f64
 }
 
-/// For how long streams of changes, replicas and caches together keep an old value, if each random
-/// time is the longest of `draws` draws. Purges do not shorten it: among many, one is overtaken
-/// by a fetch.
-fn rare_staleness(case: &Case, index: NamespaceIx, draws: f64) -> Span {
+/// For how long streams of changes and replicas together keep an old value, if each random time is
+/// the longest of `draws` draws.
+pub(super) fn rare_lag(case: &Case, index: NamespaceIx, draws: f64) -> Span {
     let namespace = &case.namespaces[index];
 
     let mut limit = Span::ZERO;
@@ -110,7 +77,12 @@ fn rare_staleness(case: &Case, index: NamespaceIx, draws: f64) -> Span {
         let lag = namespace.policy.rare_lag(draws).min(max_age);
         limit += namespace.policy.age_of_reads().unwrap_or(lag);
     }
+    limit
+}
 
+/// For how long all tiers of caches together keep an old value, if each random TTL is the longest
+/// of `draws` draws. Purges do not shorten it: among many, one is overtaken by a fetch.
+fn rare_time_in_caches(namespace: &Namespace, draws: f64) -> Span {
     let mut in_caches = Span::ZERO;
     let from_replicas = [Tier::Upper, Tier::Edge, Tier::Local]
         .into_iter()
@@ -129,5 +101,5 @@ fn rare_staleness(case: &Case, index: NamespaceIx, draws: f64) -> Span {
         };
         in_caches = until_expiry.min(until_poll);
     }
-    limit + in_caches
+    in_caches
 }

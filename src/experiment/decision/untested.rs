@@ -8,7 +8,6 @@ use edgelag_core::case::{
 use edgelag_core::model::workload::OpKind;
 
 use super::figures::{FigureValue, Figures, Lack};
-use super::unseen_staleness::staleness_of_longer_run;
 use crate::scope::Scope;
 
 /// What the run lacks to test a goal in the namespace of `value`; `None` if it tests the goal.
@@ -73,29 +72,11 @@ pub(super) fn time_needed(goal: &Goal, value: &FigureValue, figures: &Figures) -
         return Some(Span::from_millis_f64(slowest * 1e3));
     }
 
-    if longer_run_may_be_too_stale(goal, value, figures) {
-        return Some(measured);
-    }
-
     // That no read was stale says little while old values are still waiting to be read.
     if forbids_stale_reads(goal) && max_staleness(namespace, figures)?.outlasts_run() {
         return Some(measured);
     }
     None
-}
-
-/// Whether the goal limits the max staleness to less than further writes may well reach.
-fn longer_run_may_be_too_stale(goal: &Goal, value: &FigureValue, figures: &Figures) -> bool {
-    if goal.selection.figure != Figure::MAX_STALENESS {
-        return false;
-    }
-    let Some(index) = namespace_index(value, figures) else {
-        return false;
-    };
-
-    let location = value.location.as_deref();
-    let possible = staleness_of_longer_run(figures.case(), index, location, value.estimate.trials);
-    !goal.allows(possible.as_secs_f64().max(value.value()))
 }
 
 /// Whether the goal allows no stale read, but the traffic that a sample leaves out may have one.
@@ -141,7 +122,7 @@ fn namespace_of<'a>(value: &FigureValue, figures: &Figures<'a>) -> Option<&'a Na
     Some(&figures.case().namespaces[namespace_index(value, figures)?])
 }
 
-fn namespace_index(value: &FigureValue, figures: &Figures) -> Option<NamespaceIx> {
+pub(super) fn namespace_index(value: &FigureValue, figures: &Figures) -> Option<NamespaceIx> {
     let name = value.namespace.as_deref()?;
     let namespaces = &figures.case().namespaces;
     let position = namespaces.iter().position(|it| it.name == name)?;

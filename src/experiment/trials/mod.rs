@@ -21,4 +21,4 @@ pub use plan::{MAX_ANALYSES, Plan, TrialId};
 pub use running::{RunError, each_trial};
 pub use saved::{CaseId, DecodedTrial, decode, encode, matches_case};
 pub(crate) use time_limits::{Enough, TimeLimit};
-pub(crate) use too_short::{has_unfinished_fault, staleness_by_ttl};
+pub(crate) use too_short::{TIME_TO_COMMIT, TtlStaleness, has_unfinished_fault};

@@ -3,7 +3,7 @@
 
 use edgelag_core::base::{LocationIx, Probability, Span};
 use edgelag_core::case::{Case, Namespace};
-use edgelag_core::model::cache::{Tier, TierSpec};
+use edgelag_core::model::cache::{Tier, TierSpec, TtlFrom};
 use edgelag_core::model::faults::Schedule;
 
 /// A time is clearly longer than another if it exceeds it by this factor.
@@ -11,7 +11,7 @@ const CLEARLY_LONGER: f64 = 1.2;
 
 /// A cache gets its old value before the write commits, so a part of the TTL never counts. This is
 /// more than a commit usually takes.
-const TIME_TO_COMMIT: Span = Span::from_nanos(1_000_000_000);
+pub(crate) const TIME_TO_COMMIT: Span = Span::from_nanos(1_000_000_000);
 
 pub(super) fn is_clearly_longer(nanos: u64, other: u64) -> bool {
     nanos as f64 > CLEARLY_LONGER * other as f64
@@ -39,27 +39,47 @@ pub(super) fn has_longer_ttl(
     reader: LocationIx,
     longest: Span,
 ) -> bool {
-    let ttl = longest_ttl(case, namespace, reader);
+    let ttl = TtlStaleness::of(case, namespace, reader).of_one_tier;
     is_clearly_longer(ttl.as_nanos(), (longest + TIME_TO_COMMIT).as_nanos())
 }
 
-/// For how long a cache of `reader` keeps an old value at least, once a write meets a new entry.
-pub(crate) fn staleness_by_ttl(case: &Case, namespace: &Namespace, reader: LocationIx) -> Span {
-    let ttl = longest_ttl(case, namespace, reader);
-    Span::from_nanos(ttl.as_nanos().saturating_sub(TIME_TO_COMMIT.as_nanos()))
+/// For how long the TTLs of its caches let a reader get an old value.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct TtlStaleness {
+    /// If a write meets a new entry, as it does sooner or later.
+    pub(crate) of_one_tier: Span,
+    /// If, in addition, each tier fetches the value just before it expires in the tier behind.
+    pub(crate) of_all_tiers: Span,
 }
 
-fn longest_ttl(case: &Case, namespace: &Namespace, reader: LocationIx) -> Span {
-    let mut ttl = Span::ZERO;
-    for tier in Tier::ALL {
-        if let Some(rules) = namespace.tier(tier)
-            && !is_always_written_through(case, namespace, rules, reader)
-        {
-            let by_front = case.renewal_by_front(namespace, tier);
-            ttl = ttl.max(time_until_removal(rules).min(by_front));
+impl TtlStaleness {
+    pub(crate) fn of(case: &Case, namespace: &Namespace, reader: LocationIx) -> TtlStaleness {
+        let mut of_one_tier = Span::ZERO;
+        let mut of_all_tiers = Span::ZERO;
+        let mut is_refreshed_with_front = false;
+
+        for tier in [Tier::Upper, Tier::Edge, Tier::Local] {
+            let Some(rules) = namespace.tier(tier) else {
+                continue;
+            };
+            if is_always_written_through(case, namespace, rules, reader) {
+                continue;
+            }
+
+            let ttl = time_until_removal(rules).min(case.renewal_by_front(namespace, tier));
+            of_one_tier = of_one_tier.max(ttl);
+            if rules.ttl_capped || rules.ttl_from == TtlFrom::Origin || is_refreshed_with_front {
+                of_all_tiers = of_all_tiers.max(ttl);
+            } else {
+                of_all_tiers += ttl;
+            }
+            is_refreshed_with_front = rules.refresh_with_edge;
+        }
+        TtlStaleness {
+            of_one_tier,
+            of_all_tiers,
         }
     }
-    ttl
 }
 
 /// How long an old value may wait for the end of its TTL, for a poll, or for a purge to be sent.

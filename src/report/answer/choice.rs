@@ -93,11 +93,16 @@ fn undecided(wording: &Wording, candidates: &[usize], favourite: usize) -> Vec<S
     } else {
         names
     };
-    vec![
-        advice,
-        format!("{subject} may meet {}.", wording.the_goals()),
-        reason,
-    ]
+    let mut chances = format!("{subject} may meet {}.", wording.the_goals());
+
+    let profiles = &wording.decision.profiles;
+    let rejected: Vec<usize> = (0..profiles.len())
+        .filter(|&case| profiles[case].assessment.status() == Status::Misses)
+        .collect();
+    if !rejected.is_empty() {
+        chances += &format!(" Rejected: {}.", wording.names.group(&rejected, "and"));
+    }
+    vec![advice, chances, reason]
 }
 
 fn undecided_best(wording: &Wording, candidates: &[usize], trials: Option<u64>) -> Vec<String> {
@@ -135,7 +140,7 @@ fn none_meets(wording: &Wording, closest: Option<&Miss>) -> Vec<String> {
 
     let value = wording.labelled(&wording.profiles(cases), &goal.selection);
     let closest = if cases.len() == wording.decision.profiles.len() {
-        "Each has".to_owned()
+        "In all of them:".to_owned()
     } else {
         format!("Closest: {names}, with")
     };
@@ -399,7 +404,7 @@ fn drawback_clause(wording: &Wording, cases: &[usize], figure: Figure) -> String
         .iter()
         .filter_map(|case| case.value(figure))
         .any(|value| value.value() < lowest.value() && text_of(value) != text_of(lowest));
-    let among = if is_undercut { " not rejected" } else { "" };
+    let among = if is_undercut { " acceptable" } else { "" };
     format!("{clause} (lowest{among}: {})", text_of(lowest))
 }
 

@@ -114,10 +114,10 @@ fn judgement(wording: &Wording, profile: &Profile, status: Status) -> Vec<String
         }
         Status::Misses => {
             let mut lines = vec![format!("Goal missed: {}.", beside_goal(check))];
-            match profile.assessment.further_misses()[..] {
-                [] => {}
-                [other] => lines.push(format!("Also missed: {}.", beside_goal(other))),
-                ref others => lines.push(format!("{} more goals are missed.", others.len())),
+            let others = profile.assessment.further_misses();
+            if !others.is_empty() {
+                let others: Vec<String> = others.into_iter().map(beside_goal).collect();
+                lines.push(format!("Also missed: {}.", list(&others)));
             }
             lines
         }

@@ -349,6 +349,10 @@ pub(super) fn advice_and_reason(check: &Check) -> Undecided {
             advice: format!("Undecided: rerun with {}.", horizon_option(*horizon)),
             reason: format!("The run is too short to prove {goal}."),
         },
+        Some(Doubt::TooFewWrites { horizon }) => Undecided {
+            advice: format!("Undecided: rerun with {}.", horizon_option(*horizon)),
+            reason: format!("The run has too few writes to prove {goal}."),
+        },
         Some(Doubt::NoValue(missing)) => Undecided {
             advice: format!("Undecided: the run cannot prove {goal}."),
             reason: why_missing(*missing, selection.figure),

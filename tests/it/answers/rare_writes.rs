@@ -44,7 +44,9 @@ fn seeds_that_meet(goal: &str, scenario: &str) -> Vec<u32> {
     let mut seeds = Vec::new();
     for seed in 1..=20 {
         let ran = folder.edgelag(&format!("run s.toml --seed {seed}")).run();
-        if ran.stdout().starts_with("Goal met") {
+        let answer = ran.stdout();
+        assert!(!answer.is_empty(), "{}", ran.stderr());
+        if answer.starts_with("Goal met") {
             seeds.push(seed);
         }
     }
@@ -84,15 +86,47 @@ fn a_few_writes_do_not_prove_a_limit_on_the_lag() {
     assert!(!seeds_that_meet("stale_for < 20s", lagging).is_empty());
 }
 
+/// By hand: an edge can fetch a value just before it expires in the upper tier, so it lasts 120 s.
+#[test]
+fn the_ttls_of_two_tiers_add_up() {
+    let upper = "cache.upper = { at = ['SIN'], ttl = '60s' }\ncache.edge";
+    let two_tiers = SHOP
+        .replace("cache.edge", upper)
+        .replace(r#""NRT""#, "['NRT', 'HKG']")
+        .replace("12/h", "70/h");
+    assert_eq!(seeds_that_meet("stale_for < 115s", &two_tiers), [0; 0]);
+}
+
+/// Flags change, although not in these trials, and are then cached for 60 s.
+#[test]
+fn a_namespace_without_a_write_does_not_leave_the_goal_to_the_others() {
+    let rare = SHOP.replace("12/h", "1/h").replace("5min", "10s");
+    let with_limit = |limit| format!("require = ['stale_for < {limit}']\n{rare}");
+    answer_to(&with_limit("2min"), "", 0);
+
+    let lines = verdict(&answer_to(&with_limit("5s"), "", 3));
+    assert!(lines[1].contains("too few writes"), "{lines:#?}");
+
+    let advice = lines[0].trim_start_matches("Undecided: rerun with ");
+    answer_to(&with_limit("5s"), advice.trim_end_matches('.'), 1);
+}
+
+/// The followers of Spanner lag, but their reads wait.
+#[test]
+fn a_few_writes_suffice_for_a_store_that_is_never_stale() {
+    answer_to(SHOP, "--on spanner --require stale_for<=0s", 0);
+}
+
 #[test]
 fn each_missed_goal_is_named_with_its_namespace() {
-    let goals = "require = ['read.p50 < 100ms', 'stale_for < 1ms']";
+    let goals = "require = ['read.p50 < 100ms', 'read.p90 < 50ms', 'stale_for < 1ms']";
     let lines = verdict(&answer_to(&format!("{goals}\n{SHOP}"), "", 1));
 
     assert!(lines[0].contains(r#" in "flags" (goal"#), "{lines:#?}");
     assert_eq!(
         lines[1],
-        r#"Also missed: read p50 200 ms in "settings" (goal < 100 ms)."#
+        "Also missed: read p50 200 ms in \"settings\" (goal < 100 ms) \
+         and read p90 200 ms in \"settings\" (goal < 50 ms)."
     );
 }
 
