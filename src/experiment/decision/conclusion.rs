@@ -2,6 +2,7 @@
 
 use edgelag_core::case::{Cities, Figure, Goal, Objective, Selection};
 
+use super::affected_namespace::{figures_by_namespace, show_affected_namespace};
 use super::assumed::assumed_aspects;
 use super::caveats::{Caveat, caveats};
 use super::checks::Status;
@@ -56,6 +57,12 @@ impl Decision {
             }
         }
 
+        let by_namespace = match cases {
+            [first, _, ..] => figures_by_namespace(first.case),
+            _ => Vec::new(),
+        };
+        selections.extend_from_slice(&by_namespace);
+
         let profiles = match cases {
             &[only] => vec![Profile::of_only_case(only, &selections)],
             _ => cases
@@ -64,6 +71,7 @@ impl Decision {
                 .collect(),
         };
         let mut decision = Decision::about(profiles, objective, is_ordered);
+        show_affected_namespace(&mut decision.shown, &decision.profiles, &by_namespace);
 
         // These are about the figures of the verdict, so they stand next to it.
         let objective = decision.objective.as_ref();

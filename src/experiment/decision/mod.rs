@@ -1,6 +1,7 @@
 //! What follows from the estimates: figures, checks of goals, which cases need more trials, and the
 //! verdict of a run. All of it is data; `report` puts it into words.
 
+mod affected_namespace;
 pub(crate) mod assessment;
 pub(crate) mod assumed;
 pub(crate) mod caveats;

@@ -134,5 +134,22 @@ fn each_missed_goal_is_named_with_its_namespace() {
 fn a_comparison_says_that_it_shows_the_worst_namespace() {
     let answer = answer_to(SHOP, "--vary ttl=10s,60s", 0);
     let text = answer.to_text(&[]);
-    assert!(text.contains("that of the worst namespace."), "{text}");
+    assert!(text.contains("that of the worst namespace"), "{text}");
+}
+
+/// By hand: the cache fetches the flag 2 / (1 + 2 T) times a second, which is 0.67 and 0.095. All 2
+/// reads of settings reach the origin, so that namespace is the worst.
+#[test]
+fn the_table_shows_the_namespace_that_a_setting_changes() {
+    let answer = answer_to(SHOP, "--vary ttl=1s,10s --set network.rtt.constant=1ms", 0);
+    let table = &answer.tables[0];
+    let mut headings = table.columns.iter().map(|column| &column.heading);
+    let column = headings.position(|it| it == r#"origin reads in "flags""#);
+    let column = column.unwrap_or_else(|| panic!("{}", answer.to_text(&[])));
+
+    for (row, expected) in table.rows.iter().zip([0.667, 0.095]) {
+        let text = row.cells[column].text.trim_end_matches("/s");
+        let found: f64 = text.parse().unwrap();
+        assert!((found / expected - 1.0).abs() < 0.05, "{found}");
+    }
 }
