@@ -292,10 +292,9 @@ fn spots() -> Vec<Spot> {
     further.sort_by_key(|spot| spot.distance());
 
     // Between an axis and a limit, a long name may fit only straight above or below its dot.
-    for distance in (20..=56).step_by(9) {
-        for down in [-distance, distance] {
-            further.extend([0, 30, -30, 60, -60, 90, -90].map(|shift| Spot::shifted(shift, down)));
-        }
+    // A long line shows best which dot is meant.
+    for down in [-38, 38, -56, 56, 18] {
+        further.extend([0, 30, -30, 60, -60, 90, -90].map(|shift| Spot::shifted(shift, down)));
     }
     [&BESIDE[..], &further].concat()
 }
