@@ -184,7 +184,8 @@ fn an_old_page_needs_assets_that_are_gone() {
     assert_says(
         &chart,
         &[
-            "In the store: assets",
+            "In the store: assets (old)",
+            "In the store: assets (new)",
             "In the store: pages",
             "Edge cache in Frankfurt: pages",
             "After 10 s, the store drops",
@@ -206,7 +207,7 @@ fn writes_in_one_instant_keep_the_order_of_their_steps() {
         assert!(position(first) < position(second), "{text}");
         assert_says(
             &chart,
-            &[&format!("Right after that, it commits {second}.")],
+            &[&format!("Right after that, it gives {second} a new value.")],
         );
     }
 }

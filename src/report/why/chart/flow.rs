@@ -82,13 +82,25 @@ fn add_keys(sheet: &mut Sheet, context: &FlowContext) {
     let mut first_commit = None;
     for (step, write) in context.keys() {
         let key = context.key(step.step);
-        sheet.begin_lane(format!("In the store: {key}"));
+        let lane = format!("In the store: {key}");
         let Some(write) = write else {
+            sheet.begin_lane(lane);
             sheet.period(Time::MIN..Time::NEVER, Tone::Old, "old value");
             continue;
         };
 
-        sheet.period(Time::MIN..write.committed, Tone::Old, "old value");
+        let is_kept = context.cause() == Break::TooNew && step.step == context.facts.last.step;
+        if is_kept && context.keep() > Span::ZERO {
+            // For a while the store has both values, so each gets a lane.
+            sheet.begin_lane(format!("{lane} (old)"));
+            add_kept_value(sheet, &key, write.committed, context.keep());
+            sheet.begin_lane(format!("{lane} (new)"));
+        } else {
+            sheet.begin_lane(lane);
+            sheet.period(Time::MIN..write.committed, Tone::Old, "old value");
+        }
+        sheet.period(write.committed..Time::NEVER, Tone::New, "new value");
+
         // The user's lane has the user's own write.
         if context.cause() != Break::OwnMissed {
             let text = commit_in_words(context, &key, write, first_commit);
@@ -97,18 +109,17 @@ fn add_keys(sheet: &mut Sheet, context: &FlowContext) {
         if !write.has_overtaken {
             first_commit.get_or_insert(write.committed);
         }
-
-        let mut gone = write.committed;
-        let is_kept = context.cause() == Break::TooNew && step.step == context.facts.last.step;
-        if is_kept && context.keep() > Span::ZERO {
-            gone = write.committed + context.keep();
-            let after = duration(context.keep());
-            sheet.period(write.committed..gone, Tone::Neutral, "both");
-            let text = format!("After {after}, the store drops the old value of {key}.");
-            sheet.step(gone, Tone::Neutral, text);
-        }
-        sheet.period(gone..Time::NEVER, Tone::New, "new value");
     }
+}
+
+/// An old value that the store keeps for some time after it is replaced.
+fn add_kept_value(sheet: &mut Sheet, key: &str, replaced: Time, keep: Span) {
+    let gone = replaced + keep;
+    sheet.period(Time::MIN..gone, Tone::Old, "old value");
+
+    let after = duration(keep);
+    let text = format!("After {after}, the store drops the old value of {key}.");
+    sheet.step(gone, Tone::Neutral, text);
 }
 
 /// `first_commit` is that of the other key of the change, if that came first.
@@ -119,18 +130,21 @@ fn commit_in_words(
     first_commit: Option<Time>,
 ) -> String {
     if write.has_overtaken {
-        return format!("A later write overtakes the change, and commits {key}.");
+        return format!("A later write overtakes the change, and gives {key} a new value.");
     }
     if let Some(first) = first_commit {
         return match write.committed.since(first) {
-            Span::ZERO => format!("Right after that, it commits {key}."),
-            later => format!("The same change commits {key} {} later.", duration(later)),
+            Span::ZERO => format!("Right after that, it gives {key} a new value."),
+            later => format!(
+                "The same change gives {key} a new value {} later.",
+                duration(later)
+            ),
         };
     }
 
     let writer = city(context.location(&write.record));
     if context.has_two_keys() {
-        format!("A change from {writer} commits {key}.")
+        format!("A change from {writer} gives {key} a new value.")
     } else {
         format!("A write from {writer} commits.")
     }
@@ -334,7 +348,8 @@ fn ending(context: &FlowContext) -> String {
 
     if context.has_two_keys() {
         let other = context.key(earlier.step);
-        format!(". The value from {other} requires the {needed} one")
+        let key = context.key(context.facts.last.step);
+        format!(". Only the {needed} {key} would match the user's {other}")
     } else {
         format!(". It needs the {needed} value")
     }
