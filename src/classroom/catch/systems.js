@@ -61,6 +61,21 @@ function systemLike(ttl) {
   return SYSTEMS.find((system) => system.ttl === ttl);
 }
 
+/** Within these distances, the player's point covers that of a system. */
+const NEAR = { ms: 8, stale: 0.04 };
+
+/** A system of another kind that every chart shows near the player's store; or undefined. */
+function systemNear(ttl) {
+  const yours = yourStore(ttl);
+  const others = SYSTEMS.filter((system) => system.ttl === null);
+  return others.find(
+    ({ preset, ms, stale }) =>
+      FEW_SYSTEMS.includes(preset) &&
+      Math.abs(ms - yours.ms) < NEAR.ms &&
+      Math.abs(stale - yours.stale) < NEAR.stale,
+  );
+}
+
 function costInWords({ ms, stale }) {
   const wait = `${Math.round(ms)}\u00a0ms`;
   const old = `${Math.round(100 * stale)}\u00a0%`;

@@ -2,7 +2,7 @@
 
 const YOU_GOALS = [
   {
-    words: "match a real system",
+    words: "work like a real system",
     isMetBy: (ttl) => systemLike(ttl) !== undefined,
   },
 ];
@@ -26,7 +26,10 @@ function playYou(scene) {
 function describeYourStore(ttl) {
   const cost = `A harder test: 300 changing pictures, most of them rarely read.  ${costInWords(yourStore(ttl))}`;
   const like = systemLike(ttl);
+  const near = systemNear(ttl);
+
   if (like) say(`You built something like ${like.name}.`, cost);
+  else if (near) say(`Near ${near.name}, but built differently.`, cost);
   else say("Your store among real systems", cost);
 }
 

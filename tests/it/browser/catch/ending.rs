@@ -116,14 +116,17 @@ fn only_a_system_with_the_same_cache_is_like_yours() {
         assert_says_cost(&page, yours);
 
         if ttl != 60 {
-            page.says("Your store among real systems");
-            page.shows("#goals", "Goal: match a real system");
+            page.says(match ttl {
+                0 => "Near etcd, but built differently.",
+                _ => "Your store among real systems",
+            });
+            page.shows("#goals", "Goal: work like a real system");
             assert_eq!(page.count(".system.like"), 0);
             continue;
         }
 
         page.says("You built something like Workers KV.");
-        page.shows("#goals", "Done: match a real system");
+        page.shows("#goals", "Done: work like a real system");
         assert_eq!(page.count("#workers-kv.like"), 1);
         let real = points["workers-kv"];
         let is_near = (real.ms / yours.ms - 1.0).abs() < 0.15
