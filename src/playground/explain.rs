@@ -12,7 +12,7 @@ use edgelag_experiment::why::{
     Budget, Explanation, ReadSelector, RemedyPlan, Selection, TrialContext, pick,
 };
 use edgelag_report::why::Why;
-use edgelag_world::{record_trial, trace_key};
+use edgelag_world::{StepKind, record_trial, trace_key};
 
 /// A stale read, as the moving world names it.
 #[derive(Debug, Deserialize)]
@@ -49,12 +49,28 @@ struct RemedyText {
     is_recommended: bool,
 }
 
+/// What the moving world shows.
+#[derive(Debug, Serialize)]
+pub(super) struct Playback {
+    #[serde(flatten)]
+    recording: Recording,
+    takeovers: Vec<Takeover>,
+}
+
+/// A backup becomes the primary.
+#[derive(Debug, Serialize)]
+struct Takeover {
+    at_ns: i64,
+    /// The position of the new primary in [`Recording::locations`].
+    location: u16,
+}
+
 /// Records the first trial of the first case that has something to show; of a lesson, the read that
 /// it explains.
 ///
 /// # Errors
 /// No case can be recorded.
-pub(super) fn record_world(scenario: &ScenarioText) -> Result<Recording, RequestError> {
+pub(super) fn record_world(scenario: &ScenarioText) -> Result<Playback, RequestError> {
     let selector = RecordingSelector {
         read: read_of_lesson(&scenario.name),
         ..RecordingSelector::default()
@@ -65,13 +81,46 @@ pub(super) fn record_world(scenario: &ScenarioText) -> Result<Recording, Request
     for case in &cases {
         match record(case, 0, &selector) {
             Ok(recording) if recording.featured.is_some() || cases.len() == 1 => {
-                return Ok(recording);
+                let takeovers = takeovers(case, &recording)?;
+                return Ok(Playback {
+                    recording,
+                    takeovers,
+                });
             }
             Ok(_) => failure = RequestError::NoStaleRead,
             Err(error) => failure = error.into(),
         }
     }
     Err(failure)
+}
+
+/// The takeovers during a recording.
+fn takeovers(case: &Case, recording: &Recording) -> Result<Vec<Takeover>, RequestError> {
+    // Finding them takes another run of the trial, which is only worth it after a fault.
+    if recording.faults.is_empty() {
+        return Ok(Vec::new());
+    }
+
+    let namespace = namespace_named(case, &recording.namespace).ok_or(RequestError::UnknownRead)?;
+    let traced = trace_key(case, recording.trial, namespace, KeyId(recording.key))?;
+
+    let mut takeovers = Vec::new();
+    for step in &traced.trace.steps {
+        let at_ns = step.at.signed_nanos();
+        if let StepKind::Promoted { replica, .. } = step.what
+            && (recording.from_ns..recording.until_ns).contains(&at_ns)
+        {
+            let location = case.namespaces[namespace].placement.at[replica].0;
+            takeovers.push(Takeover { at_ns, location });
+        }
+    }
+    Ok(takeovers)
+}
+
+fn namespace_named(case: &Case, name: &str) -> Option<NamespaceIx> {
+    let mut namespaces = case.namespaces.iter();
+    let position = namespaces.position(|namespace| namespace.name == name)?;
+    Some(NamespaceIx::from_position(position))
 }
 
 /// The read that the lesson of this name explains; `None` if there is no such lesson.
@@ -168,16 +217,12 @@ impl ExplainedRead {
 
 impl StaleRead {
     fn selector(&self, case: &Case) -> Option<(NamespaceIx, ReadSelector)> {
-        let namespace = case
-            .namespaces
-            .iter()
-            .position(|namespace| namespace.name == self.namespace)?;
+        let namespace = namespace_named(case, &self.namespace)?;
         let location = case
             .locations
             .iter()
             .position(|location| location.name == self.location)?;
 
-        let namespace = NamespaceIx::from_position(namespace);
         let selector = ReadSelector {
             namespace: Some(namespace),
             location: Some(LocationIx::from_position(location)),

@@ -171,11 +171,13 @@ class Lessons {
     return h("form", { id: "prediction", onsubmit }, fields, button);
   }
 
-  /** The one figure of the lesson, as the start of a sentence. */
+  /** The one figure of the lesson, as the start of a sentence. A yes or a no comes before it. */
   figure() {
-    const { value, unit, label } = this.lesson.figure;
+    const { value, unit, label, yes_or_no } = this.lesson.figure;
     const text = withUnbrokenUnits(`${value} ${unit}`.trim());
-    return h("p", { id: "figure", tabindex: -1 }, h("b", {}, text), " ", label);
+    const answer = h("b", {}, yes_or_no ?? text);
+    const rest = yes_or_no ? `${text} ${label}` : label;
+    return h("p", { id: "figure", tabindex: -1 }, answer, " ", rest);
   }
 
   summary() {
@@ -194,7 +196,7 @@ class Lessons {
       "summary",
       h("h2", {}, "Summary"),
       paragraphs(summary),
-      h("p", {}, "Guarantee in this lesson: ", h("b", {}, guarantee)),
+      paragraphs(guarantee),
       h("p", { class: "onward" }, buttons),
     );
   }
@@ -227,9 +229,12 @@ class Lessons {
     this.host.classList.add("revealed");
 
     if (this.lesson.moments) {
+      const subject = this.lesson.map_subject.trim();
+      const subtitle = `${subject} Whatever you choose, the map keeps the settings of the story.`;
+
       // Remedies would solve the task.
       const ask = (request) => this.simulator.ask(request);
-      showPlayback(this.playback, { scenario: this.lesson }, ask, { hasRemedies: false });
+      showPlayback(this.playback, { scenario: this.lesson }, ask, { hasRemedies: false, subtitle });
     }
     this.onReveal();
   }

@@ -1,7 +1,7 @@
 // The panel "Playback": one key of one trial on a map, with explanations of its stale reads.
 
 /** Records a trial of a run's scenario, and shows it. `ask(request)` asks the engine. */
-async function showPlayback(panel, run, ask, { hasRemedies = true } = {}) {
+async function showPlayback(panel, run, ask, { hasRemedies = true, subtitle } = {}) {
   const { name, text } = run.scenario;
   const waiting = h("p", { class: "fine" }, "Repeating a trial and recording one of its keys…");
   panel.replaceChildren(waiting);
@@ -24,7 +24,7 @@ async function showPlayback(panel, run, ask, { hasRemedies = true } = {}) {
   if (!world.isConnected) return;
 
   const explain = (read) => ask({ request: "explain", name, text, ...read });
-  createWorld(world, recording, { onSelect: explainer(why, explain, hasRemedies) });
+  createWorld(world, recording, { onSelect: explainer(why, explain, hasRemedies), subtitle });
 
   // In a presentation, the space bar plays.
   if (document.documentElement.dataset.step === "world") world.querySelector(".play").focus();

@@ -27,6 +27,11 @@ function fitted(text, width) {
   return `${characters.join("")}…`;
 }
 
+/** An icon, which is drawn around the origin, and its meaning. */
+function legendItem(icon, text) {
+  return h("li", {}, s("svg", { viewBox: "-10 -10 20 20", width: 18, height: 18 }, icon), text);
+}
+
 /** An axis label centred at x, shifted if it would leave the picture. */
 function tickText(label, x, y, width) {
   const half = textWidth(label) / 2 + 1;

@@ -45,6 +45,12 @@ function clientName(replay, location) {
   return city ? `A client in ${city}` : `A client at “${name}”`;
 }
 
+/** Minutes with decimals are easily read as minutes and seconds. */
+function roundedTime(time) {
+  if (time < 120 || time >= 7200) return seconds(time);
+  return `about ${Math.round(time / 60)} minutes`;
+}
+
 /** What a client receives, and why it is stale. */
 function answerText(replay, read) {
   const reader =
@@ -57,7 +63,7 @@ function answerText(replay, read) {
   }
   if (read.behind === 0) return `${answer}.`;
 
-  const missed = seconds(read.begun - read.missed);
+  const missed = roundedTime(read.begun - read.missed);
   const reason = reasonText(replay, read);
   return `${answer}, although a newer one committed ${missed} before the read began: ${reason}.`;
 }
@@ -154,7 +160,9 @@ function* messageMoments(replay) {
 }
 
 function storeName(replay, group) {
-  return `${STORE_NAMES[group.kind]} in ${replay.city(group.location)}`;
+  const { city, name } = replay.recording.locations[group.location];
+  const kind = STORE_NAMES[group.kind];
+  return city ? `${kind} in ${city}` : `${kind} “${name}”`;
 }
 
 /** When the entries of one store arrive, expire and are dropped. */
@@ -196,9 +204,16 @@ function* storeMoments(replay) {
 
 function faultMoments(replay) {
   return replay.faults.flatMap(({ label, from, until }) => [
-    { at: from, text: `A fault begins: ${label}.`, look: "fault" },
-    { at: until, text: `The fault ends: ${label}.`, look: "fault" },
+    { at: from, text: `The fault “${label}” begins.`, look: "fault" },
+    { at: until, text: `The fault “${label}” is over.`, look: "fault" },
   ]);
+}
+
+function takeoverMoments(replay) {
+  return replay.takeovers.map(({ at, location }) => {
+    const text = `${replay.city(location)} takes over as the primary.`;
+    return { at, text, look: "fault" };
+  });
 }
 
 /** How a version came to a location: the stores on its way, and answers that were late. */
@@ -232,7 +247,8 @@ function causesOfStaleRead(replay, moments, read) {
   const loss = moments.find(({ messages }) => messages?.includes(lostMessage));
 
   const faults = faultMoments(replay).filter(({ at }) => at >= replay.from && at <= read.ended);
-  return [...wayOfOldVersion(moments, read), commit, loss, ...faults.slice(-2)];
+  const takeover = takeoverMoments(replay).findLast(({ at }) => at <= read.ended);
+  return [...wayOfOldVersion(moments, read), commit, loss, ...faults.slice(-2), takeover];
 }
 
 /** Each of the two updates gets the same version from the store, and writes. */
@@ -243,11 +259,17 @@ function causesOfLostUpdate(moments, write) {
         ({ kind, to, end }) => kind === "answer" && to === read?.location && end === read.ended,
       ),
     );
-  return [
-    answerTo(write.overwritten.base),
-    answerTo(write.base) ?? endOf(moments, write.base),
-    endOf(moments, write.overwritten),
-  ];
+
+  // As messages, the two answers can have the same words.
+  const readOf = ({ base, version }) => {
+    const moment = base && (answerTo(base) ?? endOf(moments, base));
+    if (!moment) return undefined;
+    return {
+      ...moment,
+      text: `A client reads ${versionName(base.version)}, and makes version ${version} from it.`,
+    };
+  };
+  return [readOf(write.overwritten), readOf(write), endOf(moments, write.overwritten)];
 }
 
 /** The first store receives the newer version, and the earlier read returns it. */
@@ -281,6 +303,7 @@ function allMoments(replay) {
     ...messageMoments(replay),
     ...storeMoments(replay),
     ...faultMoments(replay),
+    ...takeoverMoments(replay),
   ];
   return all.sort((a, b) => a.at - b.at);
 }

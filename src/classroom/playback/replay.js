@@ -58,6 +58,10 @@ class Replay {
       since: secondsOf(since),
     }));
     this.faults = recording.faults.map((fault) => this.timedFault(fault));
+    this.takeovers = (recording.takeovers ?? []).map(({ at_ns, location }) => ({
+      at: secondsOf(at_ns),
+      location,
+    }));
 
     this.operations = recording.operations.map(timedOperation);
     /** The reads that have returned a version. */

@@ -1,7 +1,10 @@
 // The whole recording at a glance: a row for each replica and cache, coloured by whether its
 // version was the newest.
 
-const ROW_HEIGHT = 17;
+const ROW_HEIGHT = 31;
+const BAR_HEIGHT = 13;
+/** The middle of the marks in a row. They stand below the bars, so that they cover no version. */
+const MARK_OFFSET = 21;
 const AXIS_HEIGHT = 20;
 const MOST_ROWS = 14;
 /** Replicas keep this many rows, however many caches there are. */
@@ -27,6 +30,47 @@ function operationRows(rows) {
     if (kind !== "replica" || !rowOf.has(location)) rowOf.set(location, index);
   }
   return rowOf;
+}
+
+/** The sign of an operation, around the origin. */
+function operationMark(replay, { kind, failure, behind }) {
+  const outcome = failure === null ? "" : " failed";
+  if (kind !== "read")
+    return s("path", { class: `write-mark${outcome}`, d: STORE_SHAPES.replica(4) });
+  if (behind > 0) return staleMark(replay);
+  return s("path", { class: `read-mark${outcome}`, d: "M0 -4V4" });
+}
+
+function staleMark(replay) {
+  if (replay.stale.length > MOST_LARGE_MARKS) {
+    return s("g", { class: "stale-mark" }, s("path", { class: "tick", d: "M0 -6V6" }));
+  }
+
+  const cross = s("path", { d: "M-2.4 -2.4L2.4 2.4M2.4 -2.4L-2.4 2.4" });
+  return s("g", { class: "stale-mark" }, s("circle", { r: 6 }), cross);
+}
+
+function takeoverMark() {
+  return s("path", { class: "takeover-mark", d: "M0 -6L6 5H-6Z" });
+}
+
+function markName({ kind, failure, behind }) {
+  const name = kind === "read" ? "read" : "write";
+  if (failure !== null) return `failed ${name}`;
+  return behind > 0 ? "stale read" : name;
+}
+
+/** An item of the legend for each kind of mark that the recording has. */
+function markLegend(replay) {
+  const marks = new Map();
+  for (const operation of replay.operations) {
+    const name = markName(operation);
+    if (operation.ended === null || marks.has(name)) continue;
+    marks.set(name, operationMark(replay, operation));
+  }
+  if (replay.takeovers.length > 0) marks.set("becomes the primary", takeoverMark());
+
+  return [...marks].map(([name, mark]) => legendItem(mark, name));
 }
 
 class Strip {
@@ -116,11 +160,12 @@ class Strip {
     for (const [index, row] of rows.entries()) this.drawRow(row, index * ROW_HEIGHT);
     this.drawAxis(bottom);
     this.drawCommits(bottom);
+    for (const takeover of replay.takeovers) this.drawTakeover(takeover, rows);
 
     const rowOf = operationRows(rows);
     for (const operation of replay.operations) {
       if (operation.ended === null || !rowOf.has(operation.location)) continue;
-      this.drawOperation(operation, rowOf.get(operation.location) * ROW_HEIGHT + 8);
+      this.drawOperation(operation, rowOf.get(operation.location) * ROW_HEIGHT + MARK_OFFSET);
     }
 
     this.head = this.add("path", { class: "playhead", d: `M0 0V${bottom + 4}` });
@@ -140,9 +185,10 @@ class Strip {
 
     const name = fitted(this.replay.city(row.location), this.left - 26);
     this.add("text", { class: "row-name", x: 18, y: y + 12 }, name);
-    this.add("path", { class: "row-track", d: `M${this.left} ${y + 8}H${this.width}` });
+    this.add("text", { class: "row-kind", x: 18, y: y + 24 }, STORE_NAMES[row.kind] ?? row.kind);
+    this.add("path", { class: "row-track", d: `M${this.left} ${y + MARK_OFFSET}H${this.width}` });
 
-    const height = (ROW_HEIGHT - 4) / Math.max(row.members.length, 1);
+    const height = BAR_HEIGHT / Math.max(row.members.length, 1);
     for (const [index, member] of row.members.entries()) {
       const top = y + 2 + index * height;
       for (const entry of member.held) this.drawEntry(entry, top, height);
@@ -198,6 +244,14 @@ class Strip {
     }
   }
 
+  drawTakeover({ at, location }, rows) {
+    const index = rows.indexOf(this.replay.group("replica", location));
+    if (index < 0) return;
+
+    const transform = translation(this.x(at), index * ROW_HEIGHT + MARK_OFFSET);
+    this.add("g", { transform }, takeoverMark());
+  }
+
   drawAxis(y) {
     const { from, until } = this.replay;
     const interval = roundInterval(until - from, this.width < NARROW_WIDTH ? 4 : 8);
@@ -210,27 +264,13 @@ class Strip {
 
   /** Marks the start of a write, or the end of a read. */
   drawOperation(operation, y) {
-    const outcome = operation.failure === null ? "" : " failed";
-    if (operation.kind !== "read") {
-      const transform = `translate(${this.x(operation.begun)} ${y})`;
-      this.add("path", { class: `write-mark${outcome}`, d: STORE_SHAPES.replica(4), transform });
-      return;
-    }
+    const x = this.x(operation.kind === "read" ? operation.ended : operation.begun);
+    const mark = operationMark(this.replay, operation);
+    const placed = this.add("g", { transform: translation(x, y) }, mark);
 
-    const x = this.x(operation.ended);
-    if (operation.behind > 0) this.drawStaleRead(operation, x, y);
-    else this.add("path", { class: `read-mark${outcome}`, d: `M${x} ${y - 4}V${y + 4}` });
-  }
-
-  drawStaleRead(read, x, y) {
-    const onclick = () => this.choose(read);
-    const mark = this.add("g", { class: "stale-read", transform: `translate(${x} ${y})`, onclick });
-    mark.append(s("title", {}, answerText(this.replay, read)));
-
-    if (this.replay.stale.length > MOST_LARGE_MARKS) {
-      mark.append(s("path", { class: "tick", d: "M0 -6V6" }));
-    } else {
-      mark.append(s("circle", { r: 6 }), s("path", { d: "M-2.4 -2.4L2.4 2.4M2.4 -2.4L-2.4 2.4" }));
+    if (operation.behind > 0) {
+      const title = s("title", {}, answerText(this.replay, operation));
+      fill(placed, { class: "stale-read", onclick: () => this.choose(operation) }, [title]);
     }
   }
 

@@ -7,14 +7,15 @@ function controlButton({ look, text, label, onclick }) {
   return h("button", attributes, text);
 }
 
-function legendItem(kind, look, text) {
+function storeLegendItem(kind, look, text) {
   const shape = s("path", { class: "body", d: STORE_SHAPES[kind](7) });
   const icon = s("g", { class: `store ${look}` }, shape);
-  return h("li", {}, s("svg", { viewBox: "-10 -10 20 20", width: 18, height: 18 }, icon), text);
+  return legendItem(icon, text);
 }
 
 class LiveWorld {
-  constructor(host, recording, onSelect) {
+  constructor(host, recording, { onSelect, subtitle }) {
+    this.subtitle = subtitle;
     this.onSelect = onSelect;
     this.replay = new Replay(recording);
     this.moments = momentsOf(this.replay);
@@ -78,7 +79,7 @@ class LiveWorld {
         onkeydown: (event) => this.key(event),
       },
       h("h3", {}, this.question()),
-      h("p", { class: "sub" }, this.summary()),
+      h("p", { class: "sub" }, this.subtitle ?? this.summary()),
       h("div", { class: "stage" }, present.now, mapHost),
       present.caption,
       this.controls(),
@@ -227,10 +228,11 @@ class LiveWorld {
     const hasPending = this.replay.writes.some(({ begun, committed }) => begun < committed);
 
     return h("ul", { class: "steps", "aria-label": "Legend" }, [
-      ...used.map((kind) => legendItem(kind, "", STORE_NAMES[kind])),
-      hasPending && legendItem("replica", "pending", "not yet committed"),
-      legendItem(used.at(-1) ?? "edge", "current", "last commit"),
-      legendItem(used.at(-1) ?? "edge", "outdated", "old version"),
+      ...used.map((kind) => storeLegendItem(kind, "", STORE_NAMES[kind])),
+      hasPending && storeLegendItem("replica", "pending", "not yet committed"),
+      storeLegendItem(used.at(-1) ?? "edge", "current", "last commit"),
+      storeLegendItem(used.at(-1) ?? "edge", "outdated", "old version"),
+      ...markLegend(this.replay),
     ]);
   }
 
@@ -354,8 +356,8 @@ class LiveWorld {
 /**
  * Shows a recording in an element. `onSelect(read)` is called when a stale read is selected, with
  * what identifies it: `case`, `trial`, `namespace`, `key`, `location` and `begun_ns`; and with null
- * when another stale read is shown.
+ * when another stale read is shown. A `subtitle` replaces the line that counts the stale reads.
  */
-function createWorld(element, recording, { onSelect } = {}) {
-  return new LiveWorld(element, recording, onSelect);
+function createWorld(element, recording, { onSelect, subtitle } = {}) {
+  return new LiveWorld(element, recording, { onSelect, subtitle });
 }

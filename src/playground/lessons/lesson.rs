@@ -20,8 +20,6 @@ pub struct Lesson {
     pub title: String,
     /// About how long a student needs for it.
     pub minutes: u8,
-    /// The guarantee that the story breaks or claims.
-    pub guarantee: String,
     /// The situation that leads to the question.
     pub story: String,
     /// The student predicts the answer to this question.
@@ -48,6 +46,10 @@ pub struct Lesson {
     pub hint: String,
     /// What the student has learnt.
     pub summary: String,
+    /// Which guarantee the story breaks, and whether the solution restores it.
+    pub guarantee: String,
+    /// The one key that the map follows, and what the map's terms mean in the story.
+    pub map_subject: Option<String>,
     /// For the teacher: the read on the map in three moments. Each begins with its time. A lesson
     /// without them has no map.
     pub moments: Option<String>,
@@ -96,6 +98,8 @@ pub struct QuizOption {
 #[derive(Clone, PartialEq, Debug, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct LessonFigure {
+    /// The answer to a yes-or-no question. The figure then follows as its evidence.
+    pub yes_or_no: Option<String>,
     /// The value, in the `unit`.
     pub value: f64,
     /// The unit of the value, and of a predicted number.

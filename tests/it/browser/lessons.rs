@@ -35,11 +35,14 @@ const CAPTIONS: [(&str, &str); 6] = [
 ];
 
 /// What the key events must include. Expected: the findings.
-const CAUSES: [(&str, &str); 4] = [
-    ("04", "copy-3 receives version 18"),
+const CAUSES: [(&str, &str); 7] = [
+    ("04", "replica “copy-3” receives version 18"),
     ("05", "Oslo stores version 17"),
     ("07", "upper cache in Madrid stores version 7"),
+    ("09", "reads version 3, and makes version 4"),
+    ("09", "reads version 3, and makes version 5"),
     ("13", "Washington down"),
+    ("13", "30.000 s Atlanta takes over"),
 ];
 
 /// The stores on the map that disagree with the clock, with their spoken label, or with the strip.
@@ -125,11 +128,7 @@ impl Student {
     }
 
     fn checks_the_result(&self, lesson: &Lesson) {
-        let figure = &lesson.figure;
-        assert_eq!(
-            self.reads("#figure"),
-            format!("{} {}", figure.text(), figure.label)
-        );
+        assert_eq!(self.reads("#figure"), answer(lesson));
         assert!(
             self.reads("#feedback").starts_with("Right"),
             "{}",
@@ -146,6 +145,9 @@ impl Student {
             assert!(!self.sees("[data-part=world]"), "{}", lesson.name);
             return;
         }
+
+        let subtitle = self.reads("#lesson .world .sub");
+        assert!(subtitle.ends_with("settings of the story."), "{subtitle}");
 
         let story = self.reads("#lesson .story");
         for (number, cause) in CAUSES {
@@ -198,7 +200,10 @@ impl Student {
         assert!(self.sees("[data-part=summary]"), "{}", lesson.name);
 
         // The answer to the question stays that of the story.
-        assert_eq!(self.reads("#figure b"), lesson.figure.text());
+        let figure = &lesson.figure;
+        let headline = figure.yes_or_no.clone().unwrap_or_else(|| figure.text());
+        assert_eq!(self.reads("#figure b"), headline);
+        assert_eq!(self.reads("#figure"), answer(lesson));
     }
 
     fn need_not_scroll_sideways(&self) -> bool {
@@ -206,6 +211,12 @@ impl Student {
             .every((element) => element.scrollWidth <= element.clientWidth)";
         self.browser.eval(script) == true
     }
+}
+
+fn answer(lesson: &Lesson) -> String {
+    let figure = &lesson.figure;
+    let yes_or_no = figure.yes_or_no.as_deref().unwrap_or_default();
+    plain(&format!("{yes_or_no} {} {}", figure.text(), figure.label))
 }
 
 fn plain(text: &str) -> String {

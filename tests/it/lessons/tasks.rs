@@ -97,6 +97,7 @@ fn no_text_for_students_has_a_key_or_code() {
             &lesson.task,
             &lesson.hint,
             &lesson.summary,
+            &lesson.guarantee,
         ];
         for text in texts {
             let has_code = text.contains(['`', '{', '_']) || text.contains("namespace.");
@@ -128,6 +129,14 @@ fn shortcuts_miss_a_goal_and_second_ways_do_not() {
     for (number, choices, solves) in attempts {
         let outcome = attempt(lesson(number), choices);
         assert_eq!(outcome["is_solved"], solves, "{number}: {choices:?}");
+    }
+}
+
+#[test]
+fn each_map_says_what_it_follows() {
+    for lesson in lessons() {
+        let has_map = lesson.moments.is_some();
+        assert_eq!(lesson.map_subject.is_some(), has_map, "{}", lesson.name);
     }
 }
 

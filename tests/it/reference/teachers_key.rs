@@ -24,16 +24,17 @@ fn section(number: usize, lesson: &Lesson) -> String {
 
     format!(
         "\n## {number}. {title}\n\n\
-         {minutes} minutes. Guarantee in this lesson: {guarantee}.\n\n\
+         {minutes} minutes.\n\n\
          **Question:** {question}\n\n\
          **Answer:** {answer}\n\n\
          **Common wrong answers:**\n\n{mistakes}\n\
          {moments}\
          **A solution of the task:**\n\n{solution}\n\
+         **Guarantee:** {guarantee}\n\n\
          **For the discussion:** {discussion}\n",
         title = lesson.title,
         minutes = lesson.minutes,
-        guarantee = lesson.guarantee,
+        guarantee = lesson.guarantee.trim(),
         question = lesson.question.trim(),
         answer = answer(lesson),
         mistakes = mistakes(&lesson.prediction),
