@@ -93,7 +93,7 @@ fn extends_schema() -> Value {
         "description": "The scenario that this file extends: \"preset:NAME\" or the path of a \
                         scenario file. Tables are merged. An empty `sweep`, `variant`, `compare`, \
                         `fault`, `peak` or `site` removes the inherited one. A new namespace \
-                        without `replication` gets the store of the preset, and replaces its \
+                        without a store of its own gets that of the preset, and replaces its \
                         example workload unless the file refers to that.",
         "type": "string"
     })
