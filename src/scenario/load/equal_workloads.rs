@@ -9,7 +9,7 @@ use indexmap::IndexSet;
 use edgelag_core::model::replication::CustomPolicies;
 use edgelag_core::model::topology::locations_named;
 
-use super::base::CHOICES;
+use super::choices::CHOICES;
 use super::comparison::{COMPARE_ON_HELP, VariantDraft};
 use super::workloads::{common_namespaces, workload_paths};
 use crate::check::size_limits::check_counts;

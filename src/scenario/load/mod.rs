@@ -4,6 +4,7 @@
 //! from its own copy, so it is checked like a scenario that was written by hand.
 
 mod base;
+mod choices;
 mod comparison;
 mod content;
 mod equal_workloads;

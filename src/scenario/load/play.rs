@@ -1,7 +1,7 @@
 //! The table `play`: settings that the playground shows as sliders. Results do not depend on it.
 
 use super::PLAY;
-use super::base::CHOICES;
+use super::choices::CHOICES;
 use super::misspelt_tables::TableNames;
 use super::sweep::{SweptKey, WrittenAxis, read_axes};
 use crate::spec::file::ScenarioFile;

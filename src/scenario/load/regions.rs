@@ -14,7 +14,8 @@ use itertools::Itertools;
 use edgelag_core::base::geography::{Area, Coordinates, great_circle_km};
 use edgelag_core::model::topology;
 
-use super::base::{CHOICES, PRESET_PREFIX};
+use super::base::PRESET_PREFIX;
+use super::choices::CHOICES;
 use super::sweep::swept_paths;
 use super::workloads::quoted_keys;
 use crate::presets::PLACED_BY_VENDOR;

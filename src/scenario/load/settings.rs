@@ -2,7 +2,8 @@
 
 use edgelag_core::base::Problem;
 
-use super::base::{CHOICES, remove_switched_off_cases};
+use super::base::remove_switched_off_cases;
+use super::choices::CHOICES;
 use super::goal_keys::{MAXIMISE, MINIMISE, REQUIRE, remove_replaced_objective};
 use super::misspelt_tables::TableNames;
 use super::short_keys::{full_paths, path_of_missing_key, to_path};

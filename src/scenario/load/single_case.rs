@@ -4,7 +4,7 @@ use serde::de::DeserializeOwned;
 
 use edgelag_core::case::Case;
 
-use super::base::CHOICES;
+use super::choices::CHOICES;
 use super::settings::Setting;
 use super::sweep::{Sweep, SweepPoint};
 use super::system_values::{AssumedValues, SystemValue, assumed_among, system_values};

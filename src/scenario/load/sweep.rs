@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use edgelag_core::case::SweepAxis;
 
 use super::SWEEP;
-use super::base::CHOICES;
+use super::choices::CHOICES;
 use super::misspelt_tables::TableNames;
 use super::quantity::{BaseQuantity, DIMENSIONLESS};
 use super::traffic_forms::remove_traffic_replaced_by;

@@ -9,7 +9,8 @@ use serde::Deserialize;
 use edgelag_core::base::{Problem, Spanned};
 use edgelag_core::model::replication::CustomPolicies;
 
-use super::base::{Chain, PRESET_PREFIX, is_scenario_file, keys_not_merged, read_base};
+use super::base::{Chain, PRESET_PREFIX, is_scenario_file, read_base};
+use super::choices::keys_not_merged;
 use super::comparison::{VariantDraft, resolve_variants};
 use super::settings::{MissingKey, Setting, SettingKind, apply_settings_with};
 use super::sweep::Sweep;

@@ -14,7 +14,7 @@ use edgelag_core::base::RngStream;
 use edgelag_core::case::{Case, UncertainInput, Uncertainty};
 
 use super::CaseCount;
-use super::base::CHOICES;
+use super::choices::CHOICES;
 use super::quantity::{BaseQuantity, WrittenQuantity};
 use crate::check::size_limits::check_total_size;
 use crate::offered_load::set_mean_busy;

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use edgelag_core::model::replication::CustomPolicies;
 
-use super::base::{CHOICES, Chain, keys_not_merged, merge_into_base, read_base};
+use super::base::{Chain, merge_into_base, read_base};
+use super::choices::{CHOICES, keys_not_merged};
 use super::comparison::{VariantDraft, add_variant_help, resolve_variants};
 use super::misspelt_tables::TableNames;
 use super::settings::{Setting, SettingKind};

@@ -3,7 +3,7 @@
 use edgelag_core::base::Problem;
 
 use super::SWEEP;
-use super::base::CHOICES;
+use super::choices::CHOICES;
 use super::short_keys::to_path;
 use super::sweep::{SweptKey, WrittenAxis, read_axes, unquoted_keys};
 use crate::text::{Diagnostics, Document, Entry, Node, SourceRange, Table, Value, escape, quoted};
