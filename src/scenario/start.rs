@@ -273,6 +273,10 @@ pub(crate) fn requests_to_fill(entries: f64, keys: &KeyMix, key_count: f64) -> f
     const MAX_REQUESTS: f64 = 1e12;
 
     let wanted = entries.min(MAX_SHARE_OF_KEYS * key_count);
+    if wanted == 0.0 {
+        return 0.0;
+    }
+
     let mut requests = wanted;
     loop {
         if keys.expected_distinct(requests, Span::ZERO) >= wanted {

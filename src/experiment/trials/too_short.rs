@@ -62,7 +62,11 @@ impl TtlStaleness {
             let Some(rules) = namespace.tier(tier) else {
                 continue;
             };
-            if is_always_written_through(case, namespace, rules, reader) {
+            let stores_nothing = tier == Tier::Edge
+                && case
+                    .limited_edge(reader)
+                    .is_some_and(|caches| caches.entries == 0.0);
+            if stores_nothing || is_always_written_through(case, namespace, rules, reader) {
                 continue;
             }
 

@@ -33,9 +33,9 @@ pub(super) fn resolve_capacity(
 /// The limit in bytes or in entries; `None` unless the table sets exactly one of them.
 fn resolve_limit(cache: &Spanned<CapacitySpec>, errors: &mut Vec<Diagnostic>) -> Option<Limit> {
     let CapacitySpec { bytes, entries, .. } = cache.get_ref();
-    let (limit, place) = match (bytes, entries) {
-        (Some(bytes), None) => (Limit::Bytes(bytes.get_ref().as_u64()), bytes.span()),
-        (None, Some(entries)) => (Limit::Entries(*entries.get_ref()), entries.span()),
+    match (bytes, entries) {
+        (Some(bytes), None) => Some(Limit::Bytes(bytes.get_ref().as_u64())),
+        (None, Some(entries)) => Some(Limit::Entries(*entries.get_ref())),
         (None, None) => {
             let help = "set `bytes` or `entries`: cache.bytes = \"1GiB\"";
             errors.push(Diagnostic::new_with_help(
@@ -43,7 +43,7 @@ fn resolve_limit(cache: &Spanned<CapacitySpec>, errors: &mut Vec<Diagnostic>) ->
                 cache.span(),
                 help,
             ));
-            return None;
+            None
         }
         (Some(_), Some(entries)) => {
             let message = "`bytes` and `entries` cannot be combined";
@@ -52,18 +52,9 @@ fn resolve_limit(cache: &Spanned<CapacitySpec>, errors: &mut Vec<Diagnostic>) ->
                 entries.span(),
                 "remove one of them",
             ));
-            return None;
+            None
         }
-    };
-
-    if limit.amount() == 0 {
-        errors.push(Diagnostic::new_with_help(
-            "the capacity must be greater than 0",
-            place,
-            "for a cache that stores nothing, set cache.edge = { ttl = \"0s\" } in its namespace",
-        ));
     }
-    Some(limit)
 }
 
 fn check_admission(admission: AdmissionSpec, limit: Option<Limit>) -> Result<(), Problem> {
@@ -120,7 +111,7 @@ pub(super) fn check_capacity(
 }
 
 /// Checks the `namespaces` that share one cache. They must have the same number of sub-caches, and
-/// each sub-cache must get a capacity above 0.
+/// dividing a capacity among them must not round it down to 0.
 fn check_sub_caches(
     spec: &CapacitySpec,
     namespaces: &[(&Namespace, &TierSpec)],
@@ -144,7 +135,7 @@ fn check_sub_caches(
 
     let bytes = spec.bytes.value().map(|bytes| bytes.as_u64());
     let amount = bytes.or(spec.entries.value().copied());
-    if amount.is_some_and(|amount| amount < u64::from(sub_caches)) {
+    if amount.is_some_and(|amount| amount > 0 && amount < u64::from(sub_caches)) {
         return Err(Problem::new(format!(
             "the capacity is too small for {sub_caches} sub-caches: no value fits into one of them"
         )));

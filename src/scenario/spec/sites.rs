@@ -40,7 +40,8 @@ pub(crate) struct CapacitySpec {
     /// Maximum total size of the cached values, such as `"1GiB"`. Value sizes follow `keys.size`; a
     /// cached "not found" counts as much as the value would.
     pub(crate) bytes: Option<Spanned<Bytes>>,
-    /// Maximum number of entries.
+    /// Maximum number of entries. With 0, these locations store nothing; concurrent misses can
+    /// still share a fetch.
     pub(crate) entries: Option<Spanned<u64>>,
     /// Eviction policy of a full cache; least recently used by default.
     pub(crate) eviction: Option<Spanned<EvictionSpec>>,

@@ -5,6 +5,7 @@ use edgelag_core::observe::Observations;
 use edgelag_experiment::{self as experiment, CaseTrials, Row};
 use edgelag_world::Execution;
 
+use crate::edgelag::Folder;
 use crate::generator::part::{all, fields, one_of, set};
 use crate::generator::{Feature, Scenarios};
 use crate::lab::{self, all_rows, load, metric_named};
@@ -76,6 +77,70 @@ fn a_capacity_that_holds_everything_is_none() {
         assert!(bounded == unbounded, "the capacity changes the results");
     });
     assert!(limited > 20, "{limited}");
+}
+
+/// A capacity of 0 is how a scenario says that one location has no cache.
+#[test]
+fn a_location_without_capacity_has_no_hits() {
+    let text = r#"
+        trials = 2
+        horizon = "20s"
+        locations.edges = ["FRA", "SIN"]
+        [namespace.kv]
+        keys.count = 1
+        replicas = ["FRA"]
+        replication.single = {}
+        cache.edge = { ttl = "5s", sub_caches = 2, write_through = 0.5 }
+        [client.users]
+        at = "edges"
+        namespace = "kv"
+        reads = "40/s"
+        writes = "1/s"
+        [site.store]
+        at = "FRA"
+    "#;
+
+    for limit in ["entries = 0", "bytes = '0B'"] {
+        for policy in super::POLICIES {
+            let cache = format!("cache = {{ {limit}, eviction = {policy} }}");
+            let rows = run(&format!("{text}{cache}")).rows;
+            let hit_ratio = |city| {
+                let mut in_city = rows.iter().filter(|it| it.scope().location() == Some(city));
+                let row = in_city.find(|it| it.metric() == MetricName::HitRatio);
+                row.expect("the city has reads").estimate.value
+            };
+
+            assert_eq!(hit_ratio("FRA"), 0.0, "{cache}");
+            assert!(hit_ratio("SIN") > 0.8, "{cache}");
+        }
+    }
+}
+
+/// No run would be long enough to show the TTL of entries that do not exist.
+#[test]
+fn the_ttl_of_a_cache_without_capacity_leaves_no_goal_undecided() {
+    let scenario = r#"
+        trials = 2
+        horizon = "60s"
+        require = ["stale_for < 2s"]
+        [namespace.kv]
+        keys.count = 10
+        replicas = ["FRA"]
+        replication.single = {}
+        cache.edge.ttl = "10s"
+        [client.users]
+        at = "SIN"
+        namespace = "kv"
+        reads = "40/s"
+        writes = "1/s"
+        [site.edge]
+        at = "SIN"
+        cache.entries = 0
+    "#;
+    let folder = Folder::empty().file("s.toml", scenario);
+    let answer = folder.edgelag("run s.toml").run().exits(0).stdout();
+
+    assert!(answer.starts_with("Goal met"), "{answer}");
 }
 
 /// Two namespaces share 40 kB at three edges and in an upper tier, with write-through, purges by

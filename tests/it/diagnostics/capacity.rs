@@ -43,7 +43,6 @@ fn invalid_capacities_are_refused_with_a_valid_alternative() {
     for cache in [
         "{}",
         r#"{ bytes = "1MB", entries = 5 }"#,
-        "{ entries = 0 }",
         "{ entries = 1 }",
         r#"{ entries = 5, eviction = "lri" }"#,
         r#"{ entries = 5, eviction = "arc" }"#,
