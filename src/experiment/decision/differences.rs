@@ -71,7 +71,7 @@ pub struct Extremes {
     /// The worst case and those that tie with it. Whoever would choose the best case needs to
     /// know its drawback more, so beside one only the first figure has this, if no other says it.
     pub worst: Vec<usize>,
-    /// Whether some cases have no value, so that one of them might be better.
+    /// Whether a case that has no value, or only a lower bound, might be as good as the best.
     pub has_unknown: bool,
 }
 
@@ -193,13 +193,16 @@ pub(super) fn extremes(profiles: &[Profile], incidents: Incidents) -> Vec<Extrem
             drawback = None;
         }
 
-        let lacks_value = |&case: &usize| profiles[case].value(figure).is_none();
+        let leader = &profiles[best[0]];
+        let has_unknown = allowed
+            .iter()
+            .any(|&case| ranking.is_unranked_rival(&profiles[case], leader));
         all.push(Extremes {
             figure,
             best,
             drawback,
             worst,
-            has_unknown: allowed.iter().any(lacks_value),
+            has_unknown,
         });
     }
 

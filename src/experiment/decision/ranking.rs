@@ -158,6 +158,11 @@ impl Ranking {
         value.is_some_and(|value| !self.is_open_ended(value))
     }
 
+    /// Whether a case [cannot be ranked](Self::can_rank), but may be as good as the `leader`.
+    pub(super) fn is_unranked_rival(&self, case: &Profile, leader: &Profile) -> bool {
+        !self.can_rank(case) && !self.is_ahead(leader, case)
+    }
+
     /// Whether two cases tie, and not merely because their intervals are wide.
     pub(super) fn are_close(&self, a: &Profile, b: &Profile) -> bool {
         let selection = &self.selection;

@@ -207,6 +207,24 @@ fn what_is_unsure_open_ended_or_forbidden_is_never_the_best() {
 }
 
 #[test]
+fn the_best_value_is_only_the_best_known_unless_all_lower_bounds_exceed_it() {
+    let longest =
+        |seconds, interval| case().with_interval(Figure::MAX_STALENESS, seconds, interval);
+
+    for (bound, has_unknown) in [(25.0, true), (61.0, true), (90.0, false)] {
+        let cases = vec![
+            longest(bound, Some((bound, f64::INFINITY))),
+            longest(61.0, None),
+            longest(113.0, None),
+        ];
+        let Verdict::Differences(all) = Decision::about(cases, None, false).verdict else {
+            panic!("cases without goals are compared");
+        };
+        assert_eq!(all[0].has_unknown, has_unknown, "at least {bound} s");
+    }
+}
+
+#[test]
 fn the_run_is_undecided_if_only_an_unproven_case_may_meet_the_goal_or_be_the_best() {
     let undecided = Verdict::Choice(Choice::Undecided {
         candidates: vec![1],
