@@ -202,6 +202,27 @@ fn a_trade_off_claims_no_conflict_if_there_is_none() {
     );
 }
 
+/// By hand: no old value lasts an hour, but only the store in the users' own city answers in 50 ms.
+#[test]
+fn a_trade_off_shows_the_goal_that_rejects_cases() {
+    let further = indoc! {"
+        [variant.longer]
+        'namespace.kv.cache.edge.ttl' = '15s'
+        [variant.shorter]
+        'namespace.kv.cache.edge.ttl' = '5s'
+        [variant.near]
+        'namespace.kv.replicas' = ['SYD']
+    "};
+    let scenario = include_str!("illustrations/cache-looks-slow.toml").to_owned() + further;
+    let goals = "--require stale_for<1h --require read.p99<50ms --minimise write.p99";
+    let all = illustrations(&run(&scenario, goals));
+
+    assert_eq!(
+        all["charts"][0]["title"],
+        "The variants by read p99 and write p99"
+    );
+}
+
 /// A TTL of zero has no logarithm, and once made the axis linear, with all other values on top of it.
 #[test]
 fn a_setting_has_room_for_each_value_and_the_limit_that_decides() {

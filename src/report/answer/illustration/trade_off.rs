@@ -1,9 +1,11 @@
 //! Many systems or variants by two figures.
 
+use std::cmp::Reverse;
+
 use itertools::Itertools;
 
-use edgelag_core::case::{Figure, Selection};
-use edgelag_experiment::{Status, unbeaten};
+use edgelag_core::case::{Figure, Goal, Selection};
+use edgelag_experiment::{Decision, Status, unbeaten};
 
 use super::source::Source;
 use crate::answer::names::CaseKind;
@@ -114,11 +116,31 @@ fn chart(source: &Source, name: &str, x: &Selection, y: &Selection) -> Option<Ch
     })
 }
 
-/// The figure of the first goal and the objective or, without those, the first two of the verdict.
+/// The figure of the goal that rejects the most cases; the first of several such goals.
+fn figure_of_hardest_goal(decision: &Decision) -> Option<Selection> {
+    let mut missed = Vec::new();
+    for profile in &decision.profiles {
+        if !profile.assessment.is_forbidden() {
+            let checks = profile.assessment.checks.iter();
+            missed.extend(checks.filter(|check| check.status == Status::Misses));
+        }
+    }
+
+    let misses = |goal: &Goal| {
+        missed
+            .iter()
+            .filter(|it| it.goal.selection == goal.selection)
+            .count()
+    };
+    let stated = decision.goals.iter().filter(|goal| !goal.is_default);
+    let hardest = stated.min_by_key(|goal| Reverse(misses(goal)))?;
+    Some(hardest.selection.clone())
+}
+
+/// The figures of the hardest goal and the objective or, without those, the first two of the verdict.
 fn figures(source: &Source) -> Option<(Selection, Selection)> {
     let decision = source.run.decision;
-    let stated = decision.goals.iter().filter(|goal| !goal.is_default);
-    let of_goal = stated.map(|goal| goal.selection.clone()).take(1);
+    let of_goal = figure_of_hardest_goal(decision).into_iter();
     let of_objective = decision
         .objective
         .iter()
