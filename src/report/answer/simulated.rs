@@ -13,11 +13,11 @@ use edgelag_core::case::{
 };
 use edgelag_core::model::cache::{Tier, TierSpec};
 use edgelag_core::model::faults::{FaultEffect, FaultKind};
-use edgelag_core::model::price::CostItem;
+use edgelag_core::model::price::{CostItem, Price};
 use edgelag_core::model::replication::Policy;
 use edgelag_core::model::topology;
 use edgelag_core::model::workload::ArrivalProcess;
-use edgelag_experiment::{Choice, Verdict};
+use edgelag_experiment::{Choice, FigureValue, Verdict};
 
 use super::names::{
     CaseKind, arriving_clients, clients, key_of_step, place, quoted, regular_rate,
@@ -91,6 +91,7 @@ pub(super) fn facts(wording: &Wording, cases: &[&Case], extent: Extent) -> Vec<F
     facts.push(Fact::new("Fault", faults_in_words(cases)));
     facts.push(Fact::new("Peak", in_all_cases(cases, peaks)));
     facts.push(Fact::new("Cost", unpriced_traffic(wording, cases)));
+    facts.extend(within_allowance(wording, cases).map(|text| Fact::new("Cost", text)));
     facts.push(Fact::new("Run", trials(wording, cases)));
 
     let fewest_trials = wording
@@ -654,6 +655,27 @@ fn unpriced_traffic(wording: &Wording, cases: &[&Case]) -> String {
     }
 }
 
+/// Explains a bill of 0 for a service that is not free.
+fn within_allowance(wording: &Wording, cases: &[&Case]) -> Option<String> {
+    let mut covered = Vec::new();
+    for (index, profile) in wording.decision.profiles.iter().enumerate() {
+        let cost = profile.value(Figure::Cost).map(FigureValue::value);
+        let mut prices = cases[index].namespaces.iter().flat_map(|it| &it.price);
+        if cost == Some(0.0) && prices.any(Price::has_allowance) {
+            covered.push(index);
+        }
+    }
+    if covered.is_empty() {
+        return None;
+    }
+
+    let mut text = "within the plan's allowance".to_owned();
+    if covered.len() < cases.len() {
+        text += &format!(" for {}", wording.names.group(&covered, "and"));
+    }
+    Some(text + "; its fee is not counted")
+}
+
 /// Warnings about rankings of the verdict that do not compare like with like.
 pub(super) fn unequal_terms(wording: &Wording, cases: &[&Case]) -> Vec<String> {
     let warnings = [
@@ -678,17 +700,30 @@ fn unequal_regions(wording: &Wording, cases: &[&Case]) -> Option<String> {
     let ranks_latency = figures
         .iter()
         .any(|figure| matches!(figure, Figure::Read(_) | Figure::Write(_)));
-    if !ranks_latency || wording.names.kind() != CaseKind::System || !regions_differ(cases) {
+    if !ranks_latency || wording.names.kind() != CaseKind::System {
         return None;
     }
 
-    let counts = cases.iter().map(|case| replica_locations(case).count());
-    let (fewest, most) = counts.minmax().into_option()?;
-    Some(if fewest == most {
-        "the systems are in different regions, which affects latency.".to_owned()
-    } else {
-        format!("one system runs in {most} places, another in {fewest}, which affects latency.")
-    })
+    // A system that is not allowed takes no part in the ranking.
+    let mut ranked: Vec<usize> = (0..cases.len()).collect();
+    ranked.retain(|&case| !decision.profiles[case].assessment.is_forbidden());
+    if !regions_differ(&ranked.iter().map(|&case| cases[case]).collect_vec()) {
+        return None;
+    }
+
+    let places = |case: usize| replica_locations(cases[case]).count();
+    let by_places = ranked.into_iter().minmax_by_key(|&case| places(case));
+    let (smallest, largest) = by_places.into_option()?;
+    if places(smallest) == places(largest) {
+        return Some("the systems are in different regions, which affects latency.".to_owned());
+    }
+    Some(format!(
+        "{} has replicas in {} places and {} in {}, which affects latency.",
+        wording.names.called(largest),
+        places(largest),
+        wording.names.called(smallest),
+        places(smallest)
+    ))
 }
 
 /// Only if the cheapest cases lack a part of the bill that others have.

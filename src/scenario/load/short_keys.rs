@@ -74,6 +74,9 @@ pub(super) fn path_of_missing_key(written: &str, document: &Document) -> Result<
         }
     }
     if paths.is_empty() {
+        paths = paths_in_new_caches(&search, &schema);
+    }
+    if paths.is_empty() {
         let prefix = if search.is_in_namespace {
             "namespace."
         } else {
@@ -85,6 +88,23 @@ pub(super) fn path_of_missing_key(written: &str, document: &Document) -> Result<
     let listed = paths.iter().take(MAX_LISTED).join(" or ");
     let message = format!("the scenario has no key `{}` yet", to_path(&keys));
     Err(Problem::new(message).help(format!("to add it, write it in full: {listed}")))
+}
+
+/// The quoted paths that the key would have if the namespaces had edge caches. Users try `ttl` on a
+/// store without knowing whether it has any.
+fn paths_in_new_caches(search: &Search, schema: &Json) -> Vec<String> {
+    let mut paths = Vec::new();
+    for table in &search.existing {
+        if !matches!(&table[..], [top, _name] if top == "namespace") {
+            continue;
+        }
+
+        let cache = [&table[..], &["cache".to_owned(), "edge".to_owned()]].concat();
+        if has_field(schema, &cache, &search.keys[0]) {
+            paths.push(format!("`{}`", to_path(&[&cache, search.keys].concat())));
+        }
+    }
+    paths
 }
 
 /// A short path, and the paths of the scenario among which it is sought.

@@ -217,6 +217,35 @@ fn the_advice_on_the_upper_ttl_removes_the_warning() {
 }
 
 #[test]
+fn a_ttl_for_a_store_without_caches_leads_to_a_key_that_works() {
+    const KEY: &str = "namespace.flags.cache.edge.ttl";
+    let with_ttl = |key: &str| {
+        let setting = Setting::from_set(format!("{key}=30s"));
+        loaded(SHOP, &[on(&["dynamodb-mrec"]), setting])
+    };
+
+    for short in ["ttl", "flags.ttl"] {
+        let error = with_ttl(short).expect_err(short);
+        assert!(error.contains(KEY), "{error}");
+    }
+    assert!(with_ttl(KEY).is_ok());
+}
+
+/// By hand: 8 reads and 1 write per second are 21 and 2.6 million a month. D1 includes 25,000 and 50
+/// million.
+#[test]
+fn a_cost_of_zero_is_explained() {
+    let folder = Folder::empty().file("shop.toml", SHOP);
+    let command = "run shop.toml --on d1-replicas,dynamodb-mrec";
+    let answer = folder.edgelag(command).run().exits(0).stdout();
+
+    assert!(
+        answer.contains("within the plan's allowance for D1 replicas;"),
+        "{answer}"
+    );
+}
+
+#[test]
 fn the_regions_of_deno_kv_are_hypothetical() {
     for preset in ["deno-kv", "deno-kv-strong"] {
         let scenario = loaded(&extending(preset), &[regions("FRA,NRT,IAD")]).unwrap();

@@ -32,6 +32,13 @@ impl Price {
             .is_some_and(|price| !price.tariff.is_free())
     }
 
+    /// Whether some quantity of any item is free each month.
+    pub fn has_allowance(&self) -> bool {
+        self.parts
+            .iter()
+            .any(|(_, price)| price.tariff.included > 0.0)
+    }
+
     /// How many units beyond the first are billed for a request whose value has this size. With a
     /// unit of 1 kB, a value of 2.5 kB is billed as three units, so the result is 2.
     pub fn further_units(&self, item: CostItem, bytes: u64) -> u64 {
