@@ -84,6 +84,13 @@ pub(crate) struct Turn {
     pub(crate) slowdown: f64,
 }
 
+impl Turn {
+    pub(super) const AT_ONCE: Turn = Turn {
+        wait: Span::ZERO,
+        slowdown: 1.0,
+    };
+}
+
 impl Course {
     /// Appends a stage in which faults multiply service times by `slowdown`.
     pub(crate) fn push(&mut self, stage: Stage, slowdown: f64) {

@@ -51,6 +51,18 @@ impl Trial<'_> {
         };
 
         // A message that is sent again has the same stream, but must not have the same fate.
-        course.draw(at, Purpose::Turn.of(request).substream(now.label()))
+        let turn = course.draw(at, Purpose::Turn.of(request).substream(now.label()));
+
+        // A queue that stayed full without any load would make senders repeat their writes for ever.
+        if turn.is_none() && self.has_load_ended(now) {
+            return Some(Turn::AT_ONCE);
+        }
+        turn
+    }
+
+    /// Whether clients have stopped, and their last operations have had the time to end.
+    fn has_load_ended(&self, now: Time) -> bool {
+        let sample = self.sample.as_ref();
+        sample.is_some_and(|sample| now > self.case.horizon + sample.plan.margin)
     }
 }

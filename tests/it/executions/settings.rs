@@ -229,10 +229,20 @@ fn executions_agree_on_all_settings() {
 
 /// More of the same. Differences have been as rare as one in 8,000 scenarios.
 #[test]
-#[ignore = "slow: 1,200 s"]
+#[ignore = "slow: 600 s"]
 fn before_release_executions_agree_on_rare_combinations() {
     assert_agreement(21_000, |_| {});
+}
+
+#[test]
+#[ignore = "slow: 300 s"]
+fn before_release_executions_agree_on_rare_flows() {
     assert_agreement_on_flows(3_000, |_| {});
+}
+
+#[test]
+#[ignore = "slow: 300 s"]
+fn before_release_executions_agree_on_rare_samples() {
     assert_agreement_on_samples(3_000, |_| {});
 }
 

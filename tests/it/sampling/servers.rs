@@ -1,5 +1,7 @@
 //! Servers, links and quotas get the full load of a sampled trial.
 
+use std::sync::atomic::{AtomicU32, Ordering};
+
 use edgelag_core::stats::Estimate;
 use edgelag_world::{Execution, record_trial, run_trial};
 use indoc::{formatdoc, indoc};
@@ -96,6 +98,47 @@ fn waits_follow_erlang_c() {
         agrees("waiting", found.waits("FRA"), beyond_512ns, 0.2);
         agrees("wait", site("queue_wait", "mean"), wait, 0.3);
         agrees("queue", site("queue_length", "mean"), wait * 1e6, 0.3);
+    }
+}
+
+/// The backup refuses 99 % of its requests, and the primary repeats each write until it is taken.
+/// That must happen once the clients have stopped.
+#[test]
+fn a_trial_ends_although_a_queue_is_full_at_the_horizon() {
+    /// Progress is reported every 16,384 events, and the trial has about 2,000 operations.
+    const MAX_REPORTS: u32 = 1_000;
+
+    let scenario = load(indoc! {r#"
+        seed = 1
+        trials = 2
+        horizon = "20s"
+        sample = 2_000
+        network.rtt.constant = "20ms"
+
+        [namespace.kv]
+        keys.count = 100
+        replicas = ["IAD", "FRA"]
+        replication.primary-backup = { primary = "IAD", read_from = "nearest", fan_out = "log" }
+
+        [client.users]
+        at = "FRA"
+        namespace = "kv"
+        reads = "1000/s"
+        writes = "10/s"
+
+        [site.backup]
+        at = "FRA"
+        servers = 1
+        queue = 2
+        service = { replica_read = "100ms", replica_write = "5ms" }
+    "#});
+    let case = &scenario.cases[0];
+    assert!(case.sample.is_some());
+
+    for execution in [Execution::General, Execution::Direct] {
+        let reports = AtomicU32::new(0);
+        let may_continue = |_| reports.fetch_add(1, Ordering::Relaxed) < MAX_REPORTS;
+        run_trial(case, 0, execution, 1, &may_continue).expect("it ends by itself");
     }
 }
 
