@@ -27,9 +27,7 @@ step tools/site.sh "$@"
 # All tests of Rust, with the long statistics and a Slurm cluster.
 slurm=$(tools/slurm/one-machine.sh)
 trap 'kill $slurm 2>/dev/null || true' EXIT
-step cargo test --release --workspace --all-features -- --include-ignored --skip the_estimated_memory
-# `edgelag check` extends trials that it runs for 1.5 s, so its estimates need the machine to themselves.
-step cargo test --release --workspace --all-features --test it -- --ignored the_estimated_memory --test-threads 1
+step cargo test --release --workspace --all-features -- --include-ignored
 
 # Dask, Ray, MPI and submitit; signals at random moments.
 step tools/python/check.sh "$EDGELAG" "$target/wheel-tools" --engines

@@ -12,8 +12,3 @@ static ALLOCATOR: Cap<System> = Cap::new(System, usize::MAX);
 pub fn allocated() -> usize {
     ALLOCATOR.allocated()
 }
-
-/// The most memory that has been in use, in bytes.
-pub fn max_allocated() -> usize {
-    ALLOCATOR.max_allocated()
-}

@@ -11,7 +11,6 @@ use std::fs;
 use std::io::Cursor;
 use std::process::Command;
 
-use indoc::indoc;
 use serde_json::Value;
 use snapbox::str;
 
@@ -621,18 +620,4 @@ fn the_quickstart_is_quick() {
         .cpu_limit(15)
         .run()
         .exits(0);
-}
-
-/// `check` estimates the needs of a run from short trials, which end before a late fault begins.
-#[test]
-fn a_scenario_with_a_late_fault_can_be_checked() {
-    let fault = indoc! {"
-        [fault.late]
-        what.site-down.at = 'SIN'
-        at = '900s'
-        for = '10s'
-    "};
-    let folder = Folder::empty().file("s.toml", format!("{SMALL}{fault}"));
-    let check = folder.edgelag("check s.toml --set horizon=1000s");
-    check.run().exits(0);
 }

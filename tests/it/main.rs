@@ -85,8 +85,6 @@ mod laws;
 mod lessons;
 /// The public interface of the library.
 mod library;
-/// Predicted memory.
-mod memory;
 /// Replicas that merge writes.
 mod merging;
 /// Descriptions of metrics, and those in the terms of users.

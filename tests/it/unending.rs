@@ -73,30 +73,6 @@ fn writes_may_come_a_century_after_the_horizon() {
     }
 }
 
-/// A coordinator sends hints to a replica that is down, a billion times a second. A few operations
-/// take hours if the limits allow it, and `check` must not wait for them.
-#[test]
-fn endless_events_do_not_stop_a_check() {
-    let hints =
-        r#"replication.quorum = { r = 1, w = 2, hints = { after = "1us", retry = "1ns" } }"#;
-    let down = indoc! {r#"
-        [fault.down]
-        what.site-down.at = "SIN"
-        at = "0s"
-        for = "6s""#};
-    let check = Folder::empty()
-        .file("s.toml", writes(hints, down))
-        .edgelag("check s.toml --set limits.timers=1000000000000")
-        .cpu_limit(20)
-        .run();
-    let text = check.exits(0).stdout();
-
-    assert!(
-        text.contains("to run it: about ") && text.contains("minute"),
-        "{text}"
-    );
-}
-
 /// Ten writes, whose hints are retried each nanosecond.
 const ENDLESS_RETRIES: &str = r#"horizon = "10s"
 locations.edges = ["FRA"]
@@ -117,21 +93,12 @@ at = "0s"
 for = "10s"
 "#;
 
-/// The default limit is 10,000,000, plus 10,000 for each of ten operations. `check` also finds the
-/// future in which only the low end of an uncertain interval exceeds it.
+/// The default limit is 10,000,000, plus 10,000 for each of ten operations.
 #[test]
 fn endless_retries_are_an_error_that_names_their_key() {
-    let uncertain = ENDLESS_RETRIES.replace("\"1ns\"", "{ low = '1ns', mid = '1s', high = '2s' }");
-    let folder = Folder::empty()
-        .file("s.toml", ENDLESS_RETRIES)
-        .file("uncertain.toml", uncertain);
+    let folder = Folder::empty().file("s.toml", ENDLESS_RETRIES);
 
-    for command in [
-        "run s.toml",
-        "check s.toml",
-        "why s.toml",
-        "check uncertain.toml",
-    ] {
+    for command in ["run s.toml", "why s.toml"] {
         let ran = folder.edgelag(command).cpu_limit(60).run();
         let said = ran.exits(2).stderr();
         let expected = "timers fired more than 10100000 times, most often to deliver hints in \
@@ -379,7 +346,7 @@ factor = 1e6
 "#;
     let folder = Folder::empty().file("s.toml", text);
 
-    let check = folder.edgelag("check s.toml --threads 1").run();
+    let check = folder.edgelag("check s.toml").run();
     let said = check.exits(0).stdout();
     assert!(said.contains("833,400 operations/s in total"), "{said}");
 

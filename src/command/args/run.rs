@@ -69,8 +69,6 @@ pub struct CheckArgs {
     /// Print all values of the merged scenario, each with the file and line that it comes from
     #[arg(long)]
     pub(crate) resolved: bool,
-    #[command(flatten)]
-    pub(crate) execution_args: ExecutionArgs,
 }
 
 #[derive(Debug, ClapArgs)]

@@ -98,9 +98,6 @@ impl Fault {
     /// list of the case.
     pub fn occurrences(&self, index: u16, rng_stream: RngStream, horizon: Time) -> Vec<Occurrence> {
         let periods = match &self.schedule {
-            // `edgelag check` runs a case with a shortened horizon, so a fault can start after the
-            // horizon. Cutting it at the horizon would make it end before it starts.
-            Schedule::At { from, .. } if *from > horizon => Vec::new(),
             Schedule::At { from, until } => vec![Range {
                 start: *from,
                 end: *until,

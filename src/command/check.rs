@@ -1,33 +1,16 @@
-//! `edgelag check`: validates a scenario, and says what running it would take.
-
-mod cpu_time;
-mod extrapolation;
-mod futures;
-mod pilot;
-mod sampled;
+//! `edgelag check`: validates a scenario, and shows what it would run.
 
 use std::cmp::Ordering;
-use std::time::Duration;
 
-use indicatif::HumanDuration;
-
-use edgelag_core::base::format_memory;
 use edgelag_core::case::{Case, Population};
 use edgelag_report::{sample_in_words, with_separators};
-use edgelag_scenario::Scenario;
 
-use crate::args::{CheckArgs, ExecutionArgs};
-use crate::execution;
+use crate::args::CheckArgs;
 use crate::failure::CliError;
 use crate::output::{pluralize, print, print_scenario};
 use crate::source::{Loaded, Request};
-use pilot::{Forecast, estimate};
 
-/// The shortest and the longest time of a run that is shown, in seconds.
-const SHORTEST_RUN: f64 = 1.0;
-const LONGEST_RUN: f64 = 1e9;
-
-/// Loads the cases that `run` would simulate, and says what that would take.
+/// Loads the cases that `run` would simulate, and prints their size.
 pub(super) fn check(args: &CheckArgs) -> Result<(), CliError> {
     let request = Request::of(&args.cases)?;
     if args.resolved {
@@ -42,7 +25,6 @@ pub(super) fn check(args: &CheckArgs) -> Result<(), CliError> {
     }
     lines.push(size_of_run(&scenario.cases));
     lines.extend(size_of_sample(&scenario.cases));
-    lines.push(needs_of_run(&scenario, &args.execution_args)?);
 
     for case in scenario.cases.iter().filter(|case| !case.label.is_empty()) {
         lines.push(format!("  {}", case.label));
@@ -76,19 +58,6 @@ fn all_futures(cases: &[Case]) -> impl Iterator<Item = &Case> {
 fn size_of_sample(cases: &[Case]) -> Option<String> {
     let sample = sample_in_words(&Vec::from_iter(cases))?;
     Some(format!("each trial simulates a weighted sample: {sample}"))
-}
-
-fn needs_of_run(scenario: &Scenario, args: &ExecutionArgs) -> Result<String, CliError> {
-    let threads = execution::threads(args);
-    let plan = execution::plan(args, scenario);
-    let Forecast { seconds, bytes } = estimate(scenario, &plan, threads).map_err(CliError::user)?;
-    let time = Duration::from_secs_f64(seconds.clamp(SHORTEST_RUN, LONGEST_RUN));
-    Ok(format!(
-        "to run it: about {} and {} of memory on {}",
-        HumanDuration(time),
-        format_memory(bytes),
-        pluralize(threads, "thread")
-    ))
 }
 
 /// The rate of all clients at all locations, rounded to four digits.
