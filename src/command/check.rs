@@ -40,19 +40,8 @@ fn size_of_run(cases: &[Case]) -> String {
         pluralize(cases.len(), "case"),
         pluralize(trials, "trial"),
         count_locations(cases),
-        format_range(
-            all_futures(cases).map(operations_per_second),
-            with_separators
-        ),
+        format_range(cases.iter().map(operations_per_second), with_separators),
     )
-}
-
-/// What each trial of the cases simulates.
-fn all_futures(cases: &[Case]) -> impl Iterator<Item = &Case> {
-    cases.iter().flat_map(|case| {
-        let count = case.uncertainty.realisations.len().max(1);
-        (0..count as u32).map(|trial| case.in_trial(trial))
-    })
 }
 
 fn size_of_sample(cases: &[Case]) -> Option<String> {

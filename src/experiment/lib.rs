@@ -34,7 +34,6 @@ pub use decision::flow_advice::{Effect, FlowAdvice, FlowDoubt, StepBreaks};
 pub use decision::flow_times::{TimeSetting, TimeToChoose};
 pub use decision::precision::is_precise;
 pub use decision::profile::{Incidents, MainCause, Profile};
-pub use decision::regret::{Regret, regrets};
 pub use decision::rounding::{Bound, MAX_EXTRA_DIGITS, Rounded, TimeUnit};
 pub use decision::search::{Search, SearchResult};
 pub use decision::shown::Shown;
@@ -47,8 +46,8 @@ pub use results::{CaseRun, Results};
 pub use run::run;
 pub use scope::Scope;
 pub use summary::{
-    CaseSummary, FailureMetrics, Row, RowKey, Sensitivity, ServerTimeline, Summary, TrialRows,
-    summarise, summarise_overall,
+    CaseSummary, FailureMetrics, Row, RowKey, ServerTimeline, Summary, TrialRows, summarise,
+    summarise_overall,
 };
 pub use theory::{Formula, TheoryRow, beside_theory};
 pub use trials::{

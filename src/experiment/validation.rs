@@ -7,7 +7,7 @@ use edgelag_core::base::math::hypot;
 use edgelag_core::case::{Metric, MetricName, MetricUnit, OpLabel};
 use edgelag_core::dist::PercentileKey;
 use edgelag_core::model::workload::OpKind;
-use edgelag_core::stats::Estimate;
+use edgelag_core::stats::{Estimate, weighted_quantiles};
 use edgelag_measurements::Observation;
 
 use crate::summary::{CaseSummary, FailureMetrics};
@@ -230,10 +230,7 @@ fn latency_percentile(
 
     let latencies = per_trial(&tallies, |tally| &tally.op(op).latency);
     let weight = case.typical_weights(NamespaceIx(0)).of(OpLabel::Op(op));
-    let nanos = case
-        .pooling()
-        .weighted_quantiles(&latencies, weight, &[share])
-        .pop()?;
+    let nanos = weighted_quantiles(&latencies, weight, &[share]).pop()?;
 
     // If too few operations were simulated, the percentile neither agrees nor differs. Only a
     // single trial is taken as it is, as for all other metrics.

@@ -144,7 +144,7 @@ pub(super) fn explain(read: &StaleRead) -> Result<ExplainedRead, RequestError> {
     let Some(index) = labels.position(|label| *label == read.case) else {
         return Err(RequestError::UnknownRead);
     };
-    let case = scenario.cases[index].in_trial(read.trial);
+    let case = &scenario.cases[index];
     let (namespace, selector) = read.selector(case).ok_or(RequestError::UnknownRead)?;
 
     let traced = trace_key(case, read.trial, namespace, KeyId(read.key))?;
@@ -154,7 +154,7 @@ pub(super) fn explain(read: &StaleRead) -> Result<ExplainedRead, RequestError> {
 
     let trial_context = TrialContext {
         case,
-        single_case: &scenario.single_case(index, read.trial),
+        single_case: &scenario.single_case(index),
         trial: read.trial,
         files: &|name| read.scenario.open(name),
     };

@@ -1,7 +1,7 @@
 //! The JSON Schema of scenario files, generated from the types that parse them.
 
 use schemars::generate::SchemaSettings;
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 
 use crate::spec::file::ScenarioFile;
 
@@ -28,9 +28,6 @@ pub fn schema() -> Value {
         }
     }
     make_keys_optional(&mut schema);
-
-    accept_uncertain_numbers(&mut schema["definitions"]);
-    schema["definitions"]["Uncertain"] = uncertain_schema();
     schema
 }
 
@@ -38,54 +35,6 @@ fn make_keys_optional(schema: &mut Value) {
     if let Some(keywords) = schema.as_object_mut() {
         keywords.remove("required");
     }
-}
-
-/// Lets each number, with or without a unit, also be uncertain.
-fn accept_uncertain_numbers(schema: &mut Value) {
-    match schema {
-        Value::Array(items) => {
-            for item in items {
-                accept_uncertain_numbers(item);
-            }
-        }
-        Value::Object(keywords) => {
-            for value in keywords.values_mut() {
-                accept_uncertain_numbers(value);
-            }
-            if describes_number(keywords) {
-                add_uncertain_alternative(keywords);
-            }
-        }
-        _ => {}
-    }
-}
-
-/// Whether a schema describes a float, or a quantity with a unit such as `"30s"`. Quantities are
-/// the only strings whose schema has a `pattern`.
-fn describes_number(keywords: &Map<String, Value>) -> bool {
-    let is_float = match keywords.get("type") {
-        // An optional number has the types `["number", "null"]`.
-        Some(Value::Array(types)) => types[0] == "number",
-        Some(single_type) => single_type == "number",
-        None => false,
-    };
-    is_float || keywords.contains_key("pattern")
-}
-
-/// Turns the schema of a number into "either this number or an uncertain number". The constraints
-/// move into the first alternative, and the description stays where it is.
-fn add_uncertain_alternative(keywords: &mut Map<String, Value>) {
-    const CONSTRAINTS: [&str; 5] = ["type", "format", "pattern", "minimum", "maximum"];
-
-    let mut certain = Map::new();
-    for keyword in CONSTRAINTS {
-        if let Some(constraint) = keywords.remove(keyword) {
-            certain.insert(keyword.to_owned(), constraint);
-        }
-    }
-
-    let alternatives = json!([certain, { "$ref": "#/definitions/Uncertain" }]);
-    keywords.insert("anyOf".to_owned(), alternatives);
 }
 
 fn extends_schema() -> Value {
@@ -158,16 +107,5 @@ fn variant_schema() -> Value {
                 }
             }
         }
-    })
-}
-
-fn uncertain_schema() -> Value {
-    json!({
-        "description": "An uncertain number: its 10th, 50th and 90th percentile. Each trial draws \
-                        one value.",
-        "type": "object",
-        "properties": { "low": {}, "mid": {}, "high": {} },
-        "required": ["low", "mid", "high"],
-        "additionalProperties": false
     })
 }

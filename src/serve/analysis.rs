@@ -146,7 +146,7 @@ fn analyse(
         is_part: true,
     };
 
-    let single_case = replay.scenario.single_case(0, 0);
+    let single_case = replay.scenario.single_case(0);
     let trial_context = TrialContext {
         case,
         single_case: &single_case,

@@ -139,8 +139,6 @@ mod theory;
 mod tidy;
 /// The values of single trials.
 mod trials;
-/// Uncertain numbers.
-mod uncertainty;
 /// Trials that run too long.
 mod unending;
 /// Predictions beside measurements.

@@ -191,50 +191,6 @@ fn the_median_of_ten_cities_is_a_latency_of_one_of_them() {
     }
 }
 
-/// Three futures in which reads take 10, 20 and 30 ms: the middles of the thirds of this law.
-fn three_futures(rate: &str) -> ScenarioText {
-    scenario()
-        .trials(3)
-        .times("0s", "20s")
-        .network("rtt.constant = { low = '8ms', mid = '20ms', high = '32ms' }")
-        .replicas("there", "single = {}")
-        .clients("users", "here", &format!("arrivals.poisson = {rate}"))
-}
-
-/// Each future has a third of the weight, although one has more than two thirds of the reads. So
-/// the median is that of the middle one, and the p90 that of the slowest. The mean of their p90
-/// would be 20 ms.
-#[test]
-fn futures_have_equal_weights_in_a_percentile() {
-    for seed in 1..=4 {
-        let text = three_futures("{ low = '5/s', mid = '20/s', high = '500/s' }").seed(seed);
-        let found = run(&text.text());
-
-        for (stat, expected) in [("p50", 0.02), ("p90", 0.03)] {
-            let value = found.read("latency", stat).value;
-            assert!((value / expected - 1.0).abs() < 0.001, "{stat}: {value}");
-        }
-    }
-}
-
-/// The second and the ninth of ten futures are an eighth of the way from `low` and `high` to `mid`.
-#[test]
-fn the_range_over_futures_is_that_of_their_own_percentiles() {
-    let summary = summarise(&three_futures("'100/s'").trials(10).text(), &[]);
-
-    let sensitivities = &summary.cases()[0].sensitivities;
-    let p99 = sensitivities
-        .iter()
-        .find(|sensitivity| sensitivity.row.measure() == Measure::READ_P99)
-        .unwrap();
-
-    let (low, high) = p99.range;
-    assert!(
-        (low - 0.0095).abs() < 1e-6 && (high - 0.0305).abs() < 1e-6,
-        "{p99:?}"
-    );
-}
-
 /// Law: each percentile of `summary.csv` with ten values beyond it is a point of `latency.csv`,
 /// with the same value and interval.
 #[test]
@@ -242,35 +198,28 @@ fn the_summary_and_the_curve_agree_on_each_percentile() {
     let geographic = SMALL
         .replace(r#"rtt.constant = "80ms""#, GEOGRAPHIC)
         .replace("20/s", "200/s");
-    let uncertain = geographic.replace(
-        "\"200/s\"",
-        "{ low = '50/s', mid = '99/s', high = '600/s' }",
-    );
+    let tables = Tables::of(&geographic);
+    let curve = tables.all("latency.csv");
 
-    for text in [geographic, uncertain] {
-        let tables = Tables::of(&text);
-        let curve = tables.all("latency.csv");
-
-        let mut compared = 0;
-        for row in tables.rows("summary.csv", "metric", "latency") {
-            let Some(percent) = row.text("stat").strip_prefix('p') else {
-                continue;
-            };
-            let share = percent.parse::<f64>().unwrap() / 100.0;
-            if row.number("n") * (1.0 - share) < 10.0 {
-                continue;
-            }
-
-            let point = point_of(&curve, &row, share);
-            assert_same_number(point.text("latency_s"), row.text("value"));
-            for column in ["ci_lo", "ci_hi", "n"] {
-                assert_same_number(point.text(column), row.text(column));
-            }
-            compared += 1;
+    let mut compared = 0;
+    for row in tables.rows("summary.csv", "metric", "latency") {
+        let Some(percent) = row.text("stat").strip_prefix('p') else {
+            continue;
+        };
+        let share = percent.parse::<f64>().unwrap() / 100.0;
+        if row.number("n") * (1.0 - share) < 10.0 {
+            continue;
         }
 
-        assert!(compared >= 18, "{compared}");
+        let point = point_of(&curve, &row, share);
+        assert_same_number(point.text("latency_s"), row.text("value"));
+        for column in ["ci_lo", "ci_hi", "n"] {
+            assert_same_number(point.text(column), row.text(column));
+        }
+        compared += 1;
     }
+
+    assert!(compared >= 18, "{compared}");
 }
 
 /// Compares two cells, which may both be empty. Curves of single locations have only six digits.

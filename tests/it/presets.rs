@@ -454,7 +454,7 @@ fn each_system_loads_again_from_its_merged_text() {
         let on = Setting::from_set(format!(r#"compare.systems=["{}"]"#, preset.name));
         let on_system = scenario::load("s.toml", workload.as_bytes(), &[on], &no_files).unwrap();
 
-        if let Err(error) = on_system.single_case(0, 0).load_with(&[], &no_files) {
+        if let Err(error) = on_system.single_case(0).load_with(&[], &no_files) {
             panic!("{}: {error}", preset.name);
         }
     }

@@ -233,17 +233,16 @@ fn a_recording_can_be_cancelled() {
 /// By hand: 2 cases of 10 trials share 100,000 operations, so each trial has 5,000.
 #[test]
 fn all_cases_share_the_limit_of_operations() {
-    for (cases, size) in [
-        ("sweep.seed = [1, 2]", "1"),
-        ("sweep.seed = [1, 2]", "{ low = 1, mid = 2, high = 3 }"),
-        ("variant = { a = {}, b.namespace.kv.keys.count = 2 }", "1"),
+    for cases in [
+        "sweep.seed = [1, 2]",
+        "variant = { a = {}, b.namespace.kv.keys.count = 2 }",
     ] {
         let scenario = load(&formatdoc! {"
             horizon = '1h'
             trials = 10
             limits.operations = 100000
             {cases}
-            namespace.kv = {{ keys.count = {size}, replicas = ['FRA'], replication.single = {{}} }}
+            namespace.kv = {{ keys.count = 1, replicas = ['FRA'], replication.single = {{}} }}
             [client.users]
             at = 'FRA'
             namespace = 'kv'
@@ -279,49 +278,6 @@ trial 0 was stopped at 0 s of simulated time: closed loops began more than 10000
   = help: lengthen `think`, shorten the horizon, or raise the limit: [limits] operations = …
 "#]],
     );
-}
-
-fn with_arrivals(arrivals: &str) -> String {
-    formatdoc! {"
-        horizon = '5s'
-        trials = 3
-        namespace.a = {{ keys.count = 5, replicas = ['FRA'], replication.single = {{}} }}
-        [client.u]
-        at = 'SIN'
-        namespace = 'a'
-        arrivals.{arrivals}
-    "}
-}
-
-/// With three trials, the rates are those at the probabilities 1/6, 1/2 and 5/6: 1.17, 2 and 8,334
-/// a second, for 5 s. An interval has its work at the low end.
-#[test]
-fn limits_and_checks_see_every_future() {
-    let folder = Folder::empty()
-        .file(
-            "rate.toml",
-            with_arrivals("poisson = { low = '1/s', mid = '2/s', high = '10000/s' }"),
-        )
-        .file(
-            "interval.toml",
-            with_arrivals("every = { low = '1ms', mid = '1s', high = '2s' }"),
-        );
-
-    for command in ["check rate.toml", "run rate.toml"] {
-        let ran = folder.edgelag(command).set("limits.operations=1000").run();
-        let said = ran.exits(2).stderr();
-        assert!(
-            said.contains("the run would have 4.2e4 operations"),
-            "{said}"
-        );
-    }
-
-    // Of ten trials, one has exactly `low`, and 5,000 operations.
-    let ran = folder.edgelag("check interval.toml --trials 10");
-    ran.set("limits.operations=5000").run().exits(2);
-
-    let said = folder.edgelag("check rate.toml").run().exits(0).stdout();
-    assert!(said.contains(" to 8,334 operations/s"), "{said}");
 }
 
 /// By hand: the last minute has 3e9 operations, which are 833,400 a second over the hour.

@@ -109,14 +109,5 @@ pub fn read_precision(text: &str, scenario: &Scenario) -> Result<Precision, Erro
         reason,
     };
 
-    let is_uncertain = scenario
-        .cases
-        .iter()
-        .any(|case| !case.uncertainty.inputs.is_empty());
-    if is_uncertain {
-        return Err(invalid(
-            "cannot add trials to a scenario with uncertain numbers; set --trials".into(),
-        ));
-    }
     edgelag_scenario::precision(text, &scenario.cases[0]).map_err(invalid)
 }

@@ -18,7 +18,7 @@ pub(crate) fn record<'a>(
     args: &TrialArgs,
 ) -> Result<(&'a Case, Trial), CliError> {
     let case = select_case(scenario, args.case.as_deref())?;
-    if case.in_trial(args.trial).sample.is_some() {
+    if case.sample.is_some() {
         return Err(CliError::user(
             "a history needs all operations, but the trials of this scenario simulate a \
              weighted sample",

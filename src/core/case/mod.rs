@@ -3,7 +3,7 @@
 //!
 //! This file has the struct and its general methods. The methods for a single topic are in the file
 //! of that topic: `shortcuts.rs`, `incidents.rs`, `sites.rs`, `trace.rs`, `change_stream.rs`,
-//! `flow.rs`, `peaks.rs`, `renewal.rs`, `sample/`, `trial_limits.rs`, `uncertainty.rs`.
+//! `flow.rs`, `peaks.rs`, `renewal.rs`, `sample/`, `trial_limits.rs`.
 
 mod change_stream;
 mod dependence;
@@ -27,7 +27,6 @@ mod sites;
 mod sweep_axis;
 mod trace;
 mod trial_limits;
-mod uncertainty;
 
 use std::sync::Arc;
 
@@ -61,7 +60,6 @@ pub use sites::{LimitedCaches, LimitedTiers, ReplacedTable, Site, SitePart};
 pub use sweep_axis::SweepAxis;
 pub use trace::{LocationShare, Trace, TraceCounts, TraceCoupling};
 pub use trial_limits::TrialLimits;
-pub use uncertainty::{UncertainInput, Uncertainty};
 
 /// One simulated case: a point of a sweep, a variant, or the whole scenario.
 #[derive(Clone, Debug)]
@@ -110,9 +108,6 @@ pub struct Case {
     pub goals: Vec<Goal>,
     /// What decides among the cases that meet their goals; the same in all cases of a scenario.
     pub objective: Option<Objective>,
-    /// If some numbers of the scenario are uncertain, each trial simulates a case of its own, which
-    /// is stored here. This case has the middle values of the uncertain numbers.
-    pub uncertainty: Uncertainty,
 }
 
 impl Case {

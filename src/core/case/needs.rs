@@ -183,8 +183,6 @@ impl Needs {
             network: _,
             // They end a trial, and change no operation.
             limits: _,
-            // Each trial has a whole case of its own, with needs of its own.
-            uncertainty: _,
             // They say which trials run, and for how long.
             seed: _,
             trials: _,

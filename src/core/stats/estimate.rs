@@ -74,22 +74,6 @@ impl SampledEstimate {
         }
     }
 
-    /// Replaces the value by the mean of `values`, one for each trial. Returns the estimate
-    /// unchanged if `values` is empty.
-    #[must_use]
-    pub fn with_values(mut self, values: &[f64]) -> SampledEstimate {
-        let Some(mean) = sampled_mean(values) else {
-            return self;
-        };
-
-        self.estimate.value = mean.estimate.value;
-        self.estimate.trials = mean.estimate.trials;
-        self.variation.deviations = mean.variation.deviations;
-        self.variation.quantile = None;
-        self.update_interval();
-        self
-    }
-
     /// Widens the interval, because the estimate is looked at in each of several interim analyses.
     /// The intervals of differences from this estimate become wider, too.
     #[must_use]
@@ -185,6 +169,7 @@ pub fn ratio(trials: &[(f64, u64)]) -> Option<Estimate> {
 }
 
 /// Estimates the mean of one value for each trial; `None` if there are none.
+#[cfg(test)]
 pub(super) fn sampled_mean(values: &[f64]) -> Option<SampledEstimate> {
     let trials: Vec<(f64, u64)> = values.iter().map(|&value| (value, 1)).collect();
     sampled_ratio(&trials)

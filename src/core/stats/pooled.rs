@@ -2,16 +2,6 @@
 
 use super::Histogram;
 
-/// How the values of several trials are weighed in their common distribution.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Pooling {
-    /// Each value counts the same. For trials that repeat one case.
-    ByValue,
-    /// Each trial that has values counts the same. For trials that are realisations of uncertain
-    /// inputs.
-    ByTrial,
-}
-
 /// The values of all trials in one cumulative distribution.
 pub(super) struct PooledDistribution<'a> {
     pub(super) trials: Vec<WeightedTrial<'a>>,
@@ -56,8 +46,8 @@ impl QuantilePosition {
 
 impl<'a> PooledDistribution<'a> {
     /// Pools histograms of the same resolution; `None` if they have no values.
-    pub(super) fn new(histograms: &[&'a Histogram], pooling: Pooling) -> Option<Self> {
-        let trials = weigh(histograms, pooling);
+    pub(super) fn new(histograms: &[&'a Histogram]) -> Option<Self> {
+        let trials = weigh(histograms);
         let buckets = pool_buckets(&trials)?;
         if buckets.is_empty() {
             return None;
@@ -111,18 +101,14 @@ impl WeightedTrial<'_> {
     }
 }
 
-fn weigh<'a>(histograms: &[&'a Histogram], pooling: Pooling) -> Vec<WeightedTrial<'a>> {
+fn weigh<'a>(histograms: &[&'a Histogram]) -> Vec<WeightedTrial<'a>> {
     let mut trials = Vec::with_capacity(histograms.len());
     for &histogram in histograms {
         let count = histogram.count();
-        let weight = match pooling {
-            Pooling::ByValue => count as f64,
-            Pooling::ByTrial => count.min(1) as f64,
-        };
         trials.push(WeightedTrial {
             histogram,
             count,
-            weight,
+            weight: count as f64,
         });
     }
 

@@ -2,7 +2,7 @@
 
 use std::iter::zip;
 
-use super::pooled::{PooledDistribution, Pooling, QuantilePosition, WeightedTrial};
+use super::pooled::{PooledDistribution, QuantilePosition, WeightedTrial};
 use super::sampling_distributions::student_t;
 use super::{CONFIDENCE, Estimate, Histogram, QuantileInterval, SampledEstimate, TrialVariation};
 
@@ -18,92 +18,87 @@ const MIN_INDEPENDENT_TAIL_VALUES: f64 = 3.69;
 /// two trials that happen to have equal counts would know the quantile exactly.
 const VARIANCE_OF_ROUNDING: f64 = 1.0 / 12.0;
 
-impl Pooling {
-    /// The quantiles of the values of all trials together, at ascending `shares` from 0 to 1. The
-    /// result is empty if there are no values. All histograms must have the same resolution.
-    ///
-    /// Each quantile is a value that occurs, up to that resolution. It has a [`QuantileInterval`],
-    /// unless too few values lie beyond it, or nearly all of these come from one or two trials.
-    ///
-    /// A typical value was counted `weight` times. Such copies are no further evidence.
-    pub fn weighted_quantiles(
-        self,
-        trials: &[&Histogram],
-        weight: f64,
-        shares: &[f64],
-    ) -> Vec<SampledEstimate> {
-        debug_assert!(shares.is_sorted());
-        let Some(distribution) = PooledDistribution::new(trials, self) else {
-            return Vec::new();
-        };
+/// The quantiles of the values of all trials together, at ascending `shares` from 0 to 1. The
+/// result is empty if there are no values. All histograms must have the same resolution.
+///
+/// Each quantile is a value that occurs, up to that resolution. It has a [`QuantileInterval`],
+/// unless too few values lie beyond it, or nearly all of these come from one or two trials.
+///
+/// A typical value was counted `weight` times. Such copies are no further evidence.
+pub fn weighted_quantiles(
+    trials: &[&Histogram],
+    weight: f64,
+    shares: &[f64],
+) -> Vec<SampledEstimate> {
+    debug_assert!(shares.is_sorted());
+    let Some(distribution) = PooledDistribution::new(trials) else {
+        return Vec::new();
+    };
 
-        let positions: Vec<QuantilePosition> = shares
-            .iter()
-            .map(|&share| distribution.locate(share))
+    let positions: Vec<QuantilePosition> = shares
+        .iter()
+        .map(|&share| distribution.locate(share))
+        .collect();
+    let shares_by_trial: Vec<Vec<f64>> = distribution
+        .trials
+        .iter()
+        .map(|trial| trial.shares_up_to(&positions))
+        .collect();
+
+    let mut estimates = Vec::with_capacity(shares.len());
+    for (index, (&share, position)) in zip(shares, positions).enumerate() {
+        // How much more each trial has up to the quantile than its weight lets expect.
+        let residuals: Vec<f64> = zip(&distribution.trials, &shares_by_trial)
+            .map(|(trial, up_to)| up_to[index] - share * trial.weight)
             .collect();
-        let shares_by_trial: Vec<Vec<f64>> = distribution
-            .trials
-            .iter()
-            .map(|trial| trial.shares_up_to(&positions))
-            .collect();
 
-        let mut estimates = Vec::with_capacity(shares.len());
-        for (index, (&share, position)) in zip(shares, positions).enumerate() {
-            // How much more each trial has up to the quantile than its weight lets expect.
-            let residuals: Vec<f64> = zip(&distribution.trials, &shares_by_trial)
-                .map(|(trial, up_to)| up_to[index] - share * trial.weight)
-                .collect();
-
-            let mut estimate =
-                Estimate::without_interval(position.value(), trials.len(), distribution.count());
-            let variation = self.variation(&distribution, weight, share, &residuals);
-            if let Some(interval) = &variation.quantile {
-                estimate.interval = interval.ends_at(CONFIDENCE);
-            }
-            estimates.push(SampledEstimate {
-                estimate,
-                variation,
-            });
+        let mut estimate =
+            Estimate::without_interval(position.value(), trials.len(), distribution.count());
+        let variation = variation(&distribution, weight, share, &residuals);
+        if let Some(interval) = &variation.quantile {
+            estimate.interval = interval.ends_at(CONFIDENCE);
         }
-        estimates
+        estimates.push(SampledEstimate {
+            estimate,
+            variation,
+        });
+    }
+    estimates
+}
+
+/// The variation of the quantile at `share`; empty if the trials allow no interval.
+fn variation(
+    distribution: &PooledDistribution,
+    weight: f64,
+    share: f64,
+    residuals: &[f64],
+) -> TrialVariation {
+    /// 1 − 0.9 is slightly less than a tenth.
+    const ROUNDING: f64 = 1e-6;
+
+    let trials = effective_trials(&distribution.trials);
+    let Some(t) = student_t(trials, CONFIDENCE) else {
+        return TrialVariation::default();
+    };
+    let tail = share.min(1.0 - share);
+    if tail * (distribution.count() as f64) / weight < MIN_TAIL_VALUES - ROUNDING {
+        return TrialVariation::default();
     }
 
-    /// The variation of the quantile at `share`; empty if the trials allow no interval.
-    fn variation(
-        self,
-        distribution: &PooledDistribution,
-        weight: f64,
-        share: f64,
-        residuals: &[f64],
-    ) -> TrialVariation {
-        /// 1 − 0.9 is slightly less than a tenth.
-        const ROUNDING: f64 = 1e-6;
+    // A count of n independent values has a relative variance of 1/n. If the tail comes from
+    // few trials, further trials may lie beyond all of them.
+    let variance = variance_of_share(&distribution.trials, weight, residuals);
+    let independent_tail_values = tail * tail / variance;
+    if independent_tail_values < MIN_INDEPENDENT_TAIL_VALUES {
+        return TrialVariation::default();
+    }
 
-        let trials = effective_trials(&distribution.trials);
-        let Some(t) = student_t(trials, CONFIDENCE) else {
-            return TrialVariation::default();
-        };
-        let tail = share.min(1.0 - share);
-        if tail * (distribution.count() as f64) / weight < MIN_TAIL_VALUES - ROUNDING {
-            return TrialVariation::default();
-        }
-
-        // A count of n independent values has a relative variance of 1/n. If the tail comes from
-        // few trials, further trials may lie beyond all of them. Realisations are stratified,
-        // however, and already span the range of each uncertain input.
-        let variance = variance_of_share(&distribution.trials, weight, residuals);
-        let independent_tail_values = tail * tail / variance;
-        if self == Pooling::ByValue && independent_tail_values < MIN_INDEPENDENT_TAIL_VALUES {
-            return TrialVariation::default();
-        }
-
-        let margin = t * variance.sqrt();
-        let interval = QuantileInterval::new(distribution, share, margin, trials);
-        TrialVariation {
-            deviations: deviations(distribution, share, margin, residuals),
-            quantile: Some(Box::new(interval)),
-            ..TrialVariation::default()
-        }
+    let margin = t * variance.sqrt();
+    let interval = QuantileInterval::new(distribution, share, margin, trials);
+    TrialVariation {
+        deviations: deviations(distribution, share, margin, residuals),
+        quantile: Some(Box::new(interval)),
+        ..TrialVariation::default()
     }
 }
 
@@ -182,14 +177,14 @@ mod tests {
     }
 
     /// The quantile in milliseconds.
-    fn quantile(pooling: Pooling, trials: &[Histogram], share: f64) -> SampledEstimate {
+    fn quantile(trials: &[Histogram], share: f64) -> SampledEstimate {
         let trials: Vec<&Histogram> = trials.iter().collect();
-        let nanos = pooling.weighted_quantiles(&trials, 1.0, &[share]).remove(0);
+        let nanos = weighted_quantiles(&trials, 1.0, &[share]).remove(0);
         nanos.in_unit(MILLI as f64)
     }
 
     fn interval(trials: &[Histogram], share: f64) -> Option<(f64, f64)> {
-        quantile(Pooling::ByValue, trials, share).estimate.interval
+        quantile(trials, share).estimate.interval
     }
 
     #[track_caller]
@@ -211,7 +206,7 @@ mod tests {
             trials.push(histogram_of((0..1000).map(|step| first + step * 10_000)));
         }
 
-        let median = quantile(Pooling::ByValue, &trials, 0.5);
+        let median = quantile(&trials, 0.5);
         let (low, high) = median.estimate.interval.unwrap();
         assert!(((high - low) / 2.0 - 1.083).abs() < 0.02, "{low} to {high}");
 
@@ -223,23 +218,16 @@ mod tests {
     }
 
     /// By hand: 3,000 values up to 3 s, and 1,000 from there to 4 s. A tenth of all values is above
-    /// 3.6 s. If both trials count the same, a fifth of the second trial's is, from 3.8 s on.
+    /// 3.6 s.
     #[test]
-    fn values_or_trials_count_the_same() {
+    fn all_values_count_the_same() {
         let trials = [
             each_milli(0..3000),
             each_milli(3000..4000),
             each_milli(0..0),
         ];
 
-        assert_close(
-            quantile(Pooling::ByValue, &trials, 0.9).estimate.value,
-            3600.0,
-        );
-        assert_close(
-            quantile(Pooling::ByTrial, &trials, 0.9).estimate.value,
-            3800.0,
-        );
+        assert_close(quantile(&trials, 0.9).estimate.value, 3600.0);
     }
 
     /// Half of the values are near in the long run. Each run's median is near or far by chance, so
@@ -249,8 +237,8 @@ mod tests {
         let more_near = [510, 490, 520, 485, 505].map(|near| near_and_far(near, 1000 - near));
         let more_far = [495, 515, 505, 490, 485].map(|near| near_and_far(near, 1000 - near));
 
-        let near = quantile(Pooling::ByValue, &more_near, 0.5);
-        let far = quantile(Pooling::ByValue, &more_far, 0.5);
+        let near = quantile(&more_near, 0.5);
+        let far = quantile(&more_far, 0.5);
         assert_close(near.estimate.value, 10.0);
         assert_close(far.estimate.value, 200.0);
         assert_eq!(near.estimate.interval, Some((10.0, 200.0)));
@@ -269,7 +257,7 @@ mod tests {
         let mut trial = near_and_far(100, 100);
         trial.record_times(80 * MILLI, 800);
 
-        let median = quantile(Pooling::ByValue, &vec![trial; 3], 0.5);
+        let median = quantile(&vec![trial; 3], 0.5);
         let (low, high) = median.estimate.interval.unwrap();
         assert!(
             low <= 80.0 && 80.0 <= high && high - low < 0.08,
@@ -308,7 +296,7 @@ mod tests {
     #[test]
     fn interim_analyses_widen_the_interval() {
         let trials = [0, 10, 20, 30, 40].map(|first| each_milli(first..first + 1000));
-        let median = quantile(Pooling::ByValue, &trials, 0.5);
+        let median = quantile(&trials, 0.5);
         let (low, high) = median.estimate.interval.unwrap();
 
         let interim = median.with_interim_interval(InterimAnalyses::new(5));

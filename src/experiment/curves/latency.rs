@@ -6,7 +6,7 @@ use edgelag_core::base::math::{log10, pow};
 use edgelag_core::case::{OpLabel, Stat};
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::LocationTally;
-use edgelag_core::stats::Pooling;
+use edgelag_core::stats::weighted_quantiles;
 
 use super::CurvePoint;
 use crate::trials::{EffectiveSample, per_trial};
@@ -15,28 +15,25 @@ use crate::trials::{EffectiveSample, per_trial};
 pub(super) fn everywhere(
     tallies: &[&LocationTally],
     sample: &EffectiveSample,
-    pooling: Pooling,
 ) -> Vec<(OpKind, Vec<CurvePoint>)> {
     const POINTS_PER_NINE: f64 = 25.0;
 
-    by_operation(tallies, sample, pooling, POINTS_PER_NINE)
+    by_operation(tallies, sample, POINTS_PER_NINE)
 }
 
 /// Like [`everywhere`] for one location, with fewer points.
 pub(super) fn of_location(
     tallies: &[&LocationTally],
     sample: &EffectiveSample,
-    pooling: Pooling,
 ) -> Vec<(OpKind, Vec<CurvePoint>)> {
     const POINTS_PER_NINE: f64 = 4.0;
 
-    by_operation(tallies, sample, pooling, POINTS_PER_NINE)
+    by_operation(tallies, sample, POINTS_PER_NINE)
 }
 
 fn by_operation(
     tallies: &[&LocationTally],
     sample: &EffectiveSample,
-    pooling: Pooling,
     points_per_nine: f64,
 ) -> Vec<(OpKind, Vec<CurvePoint>)> {
     let mut curves = Vec::new();
@@ -49,15 +46,12 @@ fn by_operation(
 
         let weight = sample.of_op(OpLabel::Op(op)).weight();
         let shares = shares_of_points(count as f64 / weight, points_per_nine);
-        let points = zip(
-            &shares,
-            pooling.weighted_quantiles(&latencies, weight, &shares),
-        )
-        .map(|(&share, nanos)| CurvePoint {
-            at: share,
-            estimate: nanos.estimate.in_unit(1e9),
-        })
-        .collect();
+        let points = zip(&shares, weighted_quantiles(&latencies, weight, &shares))
+            .map(|(&share, nanos)| CurvePoint {
+                at: share,
+                estimate: nanos.estimate.in_unit(1e9),
+            })
+            .collect();
         curves.push((op, points));
     }
     curves

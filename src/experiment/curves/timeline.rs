@@ -4,7 +4,7 @@ use edgelag_core::case::{MetricName, OpLabel};
 use edgelag_core::observe::{
     LocationSlice, LocationTally, Merge, NamespaceSlice, NamespaceTally, TimedSlice, Timeline,
 };
-use edgelag_core::stats::{Estimate, Pooling, ratio};
+use edgelag_core::stats::{Estimate, ratio, weighted_quantiles};
 
 use super::{TimelineMetric, TimelinePoint};
 use crate::trials::{EffectiveSample, per_trial};
@@ -18,7 +18,6 @@ const NANOS_PER_SECOND: f64 = 1e9;
 pub(super) fn everywhere(
     tallies: &[&NamespaceTally],
     sample: &EffectiveSample,
-    pooling: Pooling,
 ) -> Vec<TimelinePoint> {
     let timelines: Vec<Vec<_>> = per_trial(tallies, |tally| tally.timeline.iter().collect());
     let Some(first) = timelines.first() else {
@@ -44,7 +43,7 @@ pub(super) fn everywhere(
         };
 
         interval.add_reads(&reads);
-        interval.add_traffic(&reads, &slices, pooling);
+        interval.add_traffic(&reads, &slices);
         if has_failures {
             interval.add_failures(&reads, &slices);
         }
@@ -113,16 +112,9 @@ impl IntervalPoints<'_> {
         self.add(TimelineMetric::ReadLatencyMean, ratio(&waited));
     }
 
-    fn add_traffic(
-        &mut self,
-        reads: &[LocationSlice],
-        slices: &[&NamespaceSlice],
-        pooling: Pooling,
-    ) {
+    fn add_traffic(&mut self, reads: &[LocationSlice], slices: &[&NamespaceSlice]) {
         let latencies = per_trial(slices, |slice| &slice.latency);
-        let p99 = pooling
-            .weighted_quantiles(&latencies, self.sample.weight(), &[0.99])
-            .pop();
+        let p99 = weighted_quantiles(&latencies, self.sample.weight(), &[0.99]).pop();
         self.add(
             TimelineMetric::ReadLatencyP99,
             p99.map(|nanos| nanos.estimate.in_unit(NANOS_PER_SECOND)),

@@ -26,35 +26,13 @@ pub struct Assessment {
     pub objective_definition: Option<Objective>,
     /// The published limits of its systems that the case exceeds.
     pub exceeded_limits: Vec<ExceededLimit>,
-    /// With uncertain inputs, each trial is one possible future. This many of them miss a goal.
-    pub missed_futures: u32,
     /// The values of the objective in all selected namespaces and cities.
     pub(super) objective_parts: Vec<FigureValue>,
-    /// With uncertain inputs and an objective: its [`Objective::cost`] in each realisation, or
-    /// `None` where the case misses a goal or has no value.
-    pub(super) realised_costs: Vec<Option<f64>>,
 }
 
 impl Assessment {
     /// Checks the goals of a case with these trials.
     pub(crate) fn of(outcome: &CaseTrials) -> Assessment {
-        let mut assessment = Assessment::without_realisations(outcome);
-
-        for trial in outcome.realisations() {
-            let future = Assessment::without_realisations(&trial);
-            if future.status() == Status::Misses {
-                assessment.missed_futures += 1;
-            }
-            if let Some(objective) = &outcome.case.objective {
-                assessment
-                    .realised_costs
-                    .push(future.realised_cost(objective));
-            }
-        }
-        assessment
-    }
-
-    pub(super) fn without_realisations(outcome: &CaseTrials) -> Assessment {
         let case = outcome.case;
         let mut assessment = Assessment {
             case: case.label.clone(),
@@ -63,9 +41,7 @@ impl Assessment {
             objective: None,
             objective_definition: case.objective.clone(),
             exceeded_limits: all_exceeded_limits(case),
-            missed_futures: 0,
             objective_parts: Vec::new(),
-            realised_costs: Vec::new(),
         };
         if case.goals.is_empty() && case.objective.is_none() {
             return assessment;
@@ -159,20 +135,6 @@ impl Assessment {
     /// The value of the objective, if there is one and it is known.
     pub fn objective_value(&self) -> Option<&FigureValue> {
         self.objective.as_ref()?.as_ref().ok()
-    }
-
-    /// The cost of a single trial. That has no intervals, so its values are taken as they are.
-    fn realised_cost(&self, objective: &Objective) -> Option<f64> {
-        let is_within_limit = |check: &Check| match &check.value {
-            Ok(value) => check.status != Status::Misses && !value.is_at_least,
-            Err(_) => false,
-        };
-        if self.is_forbidden() || !self.checks.iter().all(is_within_limit) {
-            return None;
-        }
-
-        let cost = objective.cost(self.objective_value()?.value());
-        cost.is_finite().then_some(cost)
     }
 }
 

@@ -42,8 +42,6 @@ pub enum Caveat {
         /// The cases in which they do, with these values.
         groups: Vec<Assuming>,
     },
-    /// These cases meet the goals over all futures of uncertain inputs together, but not in each.
-    MissesInFutures(Vec<usize>),
     /// A maximum meets its goal narrowly. It is only the greatest value seen, and has
     /// no interval that would show how much greater it can get.
     MaximumNearLimit {
@@ -115,7 +113,6 @@ pub(super) fn caveats(
 
     let mut caveats = Vec::new();
     caveats.extend(doubts_about_flows(profiles, chosen));
-    caveats.extend(misses_in_futures(profiles, chosen));
     caveats.extend(maximum_near_limit(profiles, chosen));
     caveats.extend(unchecked_load(profiles, chosen, objective));
     caveats.extend(objective.and_then(|objective| unranked(profiles, chosen, objective)));
@@ -293,12 +290,6 @@ fn narrowly_met(profile: &Profile) -> Option<Figure> {
                 && *used > NEAR_LIMIT
         });
     check.map(|check| check.goal.selection.figure)
-}
-
-fn misses_in_futures(profiles: &[Profile], chosen: &[usize]) -> Option<Caveat> {
-    let mut cases = recommended(profiles, chosen);
-    cases.retain(|&case| profiles[case].assessment.missed_futures > 0);
-    unless_empty(cases).map(Caveat::MissesInFutures)
 }
 
 fn unchecked_load(

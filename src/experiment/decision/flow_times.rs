@@ -165,8 +165,6 @@ fn wait(counts: &FlowCounts, needed: &NeededTimes, figures: &Figures) -> TimeToC
     let step = &counts.flow.steps[needed.step];
     let setting = setting_of_writer(counts, step).unwrap_or(TimeSetting::Wait);
     let present = match setting {
-        // Uncertain inputs may give each trial another wait.
-        _ if !case.uncertainty.inputs.is_empty() => None,
         TimeSetting::WaitOfWriter { flow, step } => constant_wait(&case.flows[flow].steps[step]),
         TimeSetting::Wait if step.retries.is_none_or(|rule| rule.retries == 0) => {
             constant_wait(step)

@@ -19,7 +19,6 @@ pub(crate) mod flow_times;
 pub(crate) mod precision;
 pub(crate) mod profile;
 mod ranking;
-pub(crate) mod regret;
 pub(crate) mod rounding;
 pub(crate) mod search;
 pub(crate) mod shown;

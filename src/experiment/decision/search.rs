@@ -4,7 +4,7 @@
 //! gets no more. Nor does a case that is significantly worse than one that meets all goals, for as
 //! long as that one meets them. The other cases get twice as many trials in each round, up to the
 //! requested number. All cases use the same random numbers, so objectives are compared trial by
-//! trial. With uncertain inputs, all cases get all trials.
+//! trial.
 //!
 //! The search only allots trials. The verdict follows from the results of these trials.
 
@@ -54,10 +54,9 @@ impl<'p> Search<'p> {
     pub fn new(plan: &'p Plan<'p>, objective: &'p Objective) -> Search<'p> {
         let cases = plan.cases;
         let max_trials = cases.iter().map(|case| case.trials).max().unwrap_or(0);
-        let has_uncertain_inputs = cases.iter().any(|case| !case.uncertainty.inputs.is_empty());
 
         // If no case can be dropped, the looks decide nothing and need not widen the intervals.
-        let is_adaptive = cases.len() > 1 && !has_uncertain_inputs;
+        let is_adaptive = cases.len() > 1;
         let first_trials = if is_adaptive {
             FIRST_TRIALS
         } else {
@@ -98,7 +97,7 @@ impl<'p> Search<'p> {
                 analyses: self.analyses,
                 ..read(&self.trial_ids(case))?
             };
-            self.candidates[case].assessment = Some(Assessment::without_realisations(&outcome));
+            self.candidates[case].assessment = Some(Assessment::of(&outcome));
         }
 
         self.readmit_candidates();

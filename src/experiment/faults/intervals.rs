@@ -53,9 +53,7 @@ pub(crate) fn fault_intervals(outcome: &CaseTrials, namespace: NamespaceIx) -> V
         let location = location_text(case, fault, &case.namespaces[namespace]);
         let mut by_trial = per_trial(&outcome.trials, |trial| periods_of(trial, position));
 
-        // Even a scheduled fault differs between trials if its time is uncertain.
-        let is_in_all_trials = matches!(fault.schedule, Schedule::At { .. })
-            && by_trial.array_windows().all(|[a, b]| a == b);
+        let is_in_all_trials = matches!(fault.schedule, Schedule::At { .. });
         if is_in_all_trials {
             by_trial.truncate(1);
         }

@@ -8,7 +8,6 @@ use super::case_rows::{Detail, case_rows};
 use super::failures::FailureMetrics;
 use super::row::Row;
 use super::servers::{ServerTimeline, server_timelines};
-use super::uncertainty::{Sensitivity, mean_over_realisations, sensitivities};
 use crate::scope::Scope;
 use crate::trials::CaseTrials;
 
@@ -19,8 +18,6 @@ pub struct CaseSummary {
     pub label: String,
     /// The load of servers over simulated time.
     pub server_timelines: Vec<ServerTimeline>,
-    /// How the estimates over all locations depend on uncertain inputs.
-    pub sensitivities: Vec<Sensitivity>,
     /// The values of single trials; empty unless they were requested.
     pub trials: Vec<TrialRows>,
     /// First the rows of the whole run, then those of phases.
@@ -44,13 +41,8 @@ impl CaseSummary {
     /// of them report the same metrics.
     pub(crate) fn of(outcome: &CaseTrials, failure_metrics: &FailureMetrics) -> CaseSummary {
         let rows = all_rows(outcome, failure_metrics);
-        let sensitivities = sensitivities(outcome, whole_run(&rows), |trials| {
-            case_rows(trials, failure_metrics, Detail::Overall)
-        });
-
         CaseSummary {
             server_timelines: server_timelines(outcome),
-            sensitivities,
             ..CaseSummary::from_rows(&outcome.case.label, rows)
         }
     }
@@ -67,9 +59,7 @@ impl CaseSummary {
         outcome: &CaseTrials,
         failure_metrics: &FailureMetrics,
     ) -> CaseSummary {
-        let rows = mean_over_realisations(outcome, |trials| {
-            case_rows(trials, failure_metrics, Detail::Overall)
-        });
+        let rows = case_rows(outcome, failure_metrics, Detail::Overall);
         CaseSummary::from_rows(&outcome.case.label, rows)
     }
 
@@ -90,9 +80,8 @@ impl CaseSummary {
         CaseSummary {
             label: label.to_owned(),
             server_timelines: Vec::new(),
-            sensitivities: Vec::new(),
             trials: Vec::new(),
-            whole_run_count: whole_run(&rows).len(),
+            whole_run_count: rows.partition_point(|row| row.scope().phase().is_none()),
             rows,
             position_by_key,
             positions_by_metric,
@@ -197,16 +186,9 @@ impl CaseSummary {
     }
 }
 
-/// The rows that come before those of phases.
-fn whole_run(rows: &[Row]) -> &[Row] {
-    &rows[..rows.partition_point(|row| row.scope().phase().is_none())]
-}
-
 /// The estimates in all scopes. Their intervals allow for the interim analyses of the run.
 fn all_rows(outcome: &CaseTrials, failure_metrics: &FailureMetrics) -> Vec<Row> {
-    let mut rows = mean_over_realisations(outcome, |trials| {
-        case_rows(trials, failure_metrics, Detail::Full)
-    });
+    let mut rows = case_rows(outcome, failure_metrics, Detail::Full);
     for row in &mut rows {
         row.change(|sampled| sampled.with_interim_interval(outcome.analyses));
     }

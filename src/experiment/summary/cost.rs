@@ -26,8 +26,8 @@ pub(super) fn add_cost(table: &mut ScopeTable, outcome: &CaseTrials, index: usiz
     let seconds = table.measured_seconds();
 
     let mut bills = Vec::new();
-    for (case, trial) in outcome.by_trial() {
-        bills.push(bill(case, index, &trial.namespaces[index], seconds));
+    for trial in &outcome.trials {
+        bills.push(bill(outcome.case, index, &trial.namespaces[index], seconds));
     }
     add_bills(table, &bills);
 }
@@ -46,10 +46,10 @@ pub(super) fn rows_of_all_namespaces(outcome: &CaseTrials) -> Vec<Row> {
     let mut table = ScopeTable::new(outcome.case, Scope::ALL, sample);
 
     let mut bills = Vec::new();
-    for (case, trial) in outcome.by_trial() {
+    for trial in &outcome.trials {
         let mut total = Bill::new();
         for (index, tally) in trial.namespaces.iter().enumerate() {
-            for (item, cost) in bill(case, index, tally, table.measured_seconds()) {
+            for (item, cost) in bill(outcome.case, index, tally, table.measured_seconds()) {
                 *total.entry(item).or_default() += cost;
             }
         }

@@ -8,7 +8,7 @@ use std::iter::zip;
 use edgelag_core::case::{Measure, MetricName, OpLabel, Stat, WRITE_KINDS};
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::LocationTally;
-use edgelag_core::stats::{Estimate, Histogram, SampledEstimate};
+use edgelag_core::stats::{Estimate, Histogram, SampledEstimate, weighted_quantiles};
 
 use super::scope_table::{NANOS_PER_SECOND, ScopeTable};
 use crate::trials::per_trial;
@@ -153,8 +153,7 @@ pub(super) fn percentiles(
         }
     }
 
-    let pooling = table.case().pooling();
-    let estimates = pooling.weighted_quantiles(trials, weight, &quantiles);
+    let estimates = weighted_quantiles(trials, weight, &quantiles);
     zip(stats, estimates)
         .map(|(stat, nanos)| Percentile { stat, nanos })
         .collect()

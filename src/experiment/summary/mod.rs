@@ -19,7 +19,6 @@ mod servers;
 mod sessions;
 mod staleness;
 mod time_stale;
-mod uncertainty;
 mod utilisation;
 
 use rustc_hash::FxHashMap;
@@ -34,7 +33,6 @@ pub use failures::FailureMetrics;
 pub(crate) use failures::metric_of;
 pub use row::{Row, RowKey};
 pub use servers::ServerTimeline;
-pub use uncertainty::Sensitivity;
 
 /// The estimates of all cases that have trials.
 #[derive(Clone, Debug, Default)]

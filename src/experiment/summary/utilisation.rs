@@ -35,21 +35,20 @@ const STANDARD_ERRORS_OF_INCIDENTS: f64 = 2.0;
 /// The servers of a location in one trial.
 pub(super) struct ServerTrial<'a> {
     tally: &'a SiteTally,
-    /// Their number, which differs between trials if it is uncertain.
+    /// Their number.
     servers: f64,
 }
 
 /// The servers of the location at this position in each trial; none if it has no servers.
 pub(super) fn server_trials<'a>(outcome: &'a CaseTrials, location: usize) -> Vec<ServerTrial<'a>> {
-    let mut trials = Vec::new();
-    for (&number, tally) in outcome.numbers.iter().zip(outcome.site_tallies(location)) {
-        let case = outcome.case.in_trial(number);
-        if let Some(station) = case.station(LocationIx::from_position(location)) {
-            let servers = f64::from(station.servers);
-            trials.push(ServerTrial { tally, servers });
-        }
-    }
-    trials
+    let Some(station) = outcome.case.station(LocationIx::from_position(location)) else {
+        return Vec::new();
+    };
+    let servers = f64::from(station.servers);
+    per_trial(&outcome.site_tallies(location), |&tally| ServerTrial {
+        tally,
+        servers,
+    })
 }
 
 pub(super) fn add_mean_and_peak(table: &mut ScopeTable, trials: &[ServerTrial]) {

@@ -80,11 +80,6 @@ impl Expected {
 
 /// The estimates of a case for which a formula is known.
 pub fn beside_theory(case: &Case, summary: &CaseSummary) -> Vec<TheoryRow> {
-    // The value for the middle of uncertain numbers is not the mean over all their draws.
-    if !case.uncertainty.inputs.is_empty() {
-        return Vec::new();
-    }
-
     let mut expected = Vec::new();
     for index in (0..case.namespaces.len()).map(NamespaceIx::from_position) {
         expected.extend(caches::expected(case, index).unwrap_or_default());

@@ -48,32 +48,16 @@ impl<'a> CaseTrials<'a> {
         fingerprint
     }
 
-    /// Each trial with the case that it simulated. The cases differ if inputs are uncertain.
-    pub(crate) fn by_trial(&self) -> impl Iterator<Item = (&'a Case, &Observations)> {
-        let cases = self
-            .numbers
-            .iter()
-            .map(|&number| self.case.in_trial(number));
-        cases.zip(&self.trials)
-    }
-
-    /// Each trial alone, with the case that it simulated.
+    /// Each trial alone.
     pub(crate) fn one_by_one(&self) -> impl Iterator<Item = CaseTrials<'a>> {
         let numbered = self.numbers.iter().zip(&self.trials);
         numbered.map(|(&number, trial)| CaseTrials {
-            case: self.case.in_trial(number),
+            case: self.case,
             execution: self.execution,
             trials: vec![trial.clone()],
             numbers: vec![number],
             analyses: self.analyses,
         })
-    }
-
-    /// Each trial alone if it drew its own values of uncertain inputs; none without such inputs.
-    pub(crate) fn realisations(&self) -> impl Iterator<Item = CaseTrials<'a>> {
-        let is_certain = self.case.uncertainty.inputs.is_empty();
-        let count = if is_certain { 0 } else { self.trials.len() };
-        self.one_by_one().take(count)
     }
 
     /// What each trial counted in the namespace at this position.

@@ -114,7 +114,7 @@ impl TimeLimit {
             network: Span::ZERO,
             added: Span::ZERO,
             elapsed: Span::ZERO,
-            is_complete: case.faults.is_empty() && case.uncertainty.inputs.is_empty(),
+            is_complete: case.faults.is_empty(),
         }
     }
 

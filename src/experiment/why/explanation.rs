@@ -20,7 +20,7 @@ pub type FilesOfAny<'a> = dyn Fn(&str) -> Result<SourceFile, String> + Sync + 'a
 /// The trial whose reads are explained.
 #[derive(Clone, Copy)]
 pub struct TrialContext<'a> {
-    /// The case, with the values that uncertain inputs have in this trial.
+    /// The case that the trial simulates.
     pub case: &'a Case,
     /// The same case as a scenario that can be changed.
     pub single_case: &'a SingleCase,

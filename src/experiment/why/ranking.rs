@@ -371,7 +371,7 @@ impl RemedyPlan {
         let mut plan = RemedyPlan {
             target,
             cause: None,
-            // Loaded as the remedies are, so that uncertain inputs have the same values in all.
+            // Loaded as the remedies are, so that all are sampled the same way.
             baseline: context
                 .load_with(&[])
                 .unwrap_or_else(|| context.case.clone()),

@@ -22,7 +22,7 @@ const BYTES_PER_OPERATION: f64 = 300.0;
 
 /// A trial with all its operations, and the reads or flows that a query selects from them.
 pub struct RecordedTrial<'a> {
-    /// The case, with the values that uncertain inputs have in this trial.
+    /// The case that the trial simulates.
     pub case: &'a Case,
     /// The position of the case in the scenario.
     pub position: usize,
@@ -142,14 +142,14 @@ impl<'a> RecordedTrial<'a> {
         }
 
         Ok(RecordedTrial {
-            case: case.in_trial(query.trial),
+            case,
             position,
             fingerprint: observations.fingerprint,
             finding,
             failed,
             flows,
             faults: observations.faults,
-            single_case: scenario.single_case(position, query.trial),
+            single_case: scenario.single_case(position),
             trial: query.trial,
             history,
             events: observations.events,
@@ -235,7 +235,7 @@ pub fn check_recordable(scenario: &Scenario, case: &Case, trial: u32) -> Result<
         });
     }
 
-    let operations = case.in_trial(trial).simulated_operations();
+    let operations = case.simulated_operations();
     let needed = (operations * BYTES_PER_OPERATION) as u64;
     let limit = scenario.max_memory.as_u64();
     if needed > limit {

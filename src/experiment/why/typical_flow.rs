@@ -74,7 +74,7 @@ impl BreakingTrial {
             .cases
             .iter()
             .position(|case| case.label == self.case)?;
-        let case = scenario.cases[position].in_trial(self.trial);
+        let case = &scenario.cases[position];
 
         let part = (operations * MAX_SHARE).max(MIN_OPERATIONS) / (RUNS * case.operations());
 
@@ -90,7 +90,7 @@ impl BreakingTrial {
         let picks = pick_flows(&history.broken_flows, self.flow, &ReadSelector::default());
         let evidence = Evidence {
             case,
-            single_case: &scenario.single_case(position, self.trial),
+            single_case: &scenario.single_case(position),
             trial: self.trial,
             history: &history,
             faults: &self.faults,

@@ -113,7 +113,7 @@ impl StaleKey {
             .iter()
             .position(|case| case.label == self.case)?;
 
-        let limit = self.trace_limit(scenario.cases[position].in_trial(self.trial));
+        let limit = self.trace_limit(&scenario.cases[position]);
         let until = self.until.min(limit);
 
         let mut explanation = match self.explain_until(scenario, position, until, operations) {
@@ -202,7 +202,7 @@ impl StaleKey {
         until: Time,
         operations: f64,
     ) -> Option<Explanation> {
-        let case = scenario.cases[position].in_trial(self.trial);
+        let case = &scenario.cases[position];
 
         // To load servers and caches, a sample would have to repeat all passes of its trial.
         let traced = if case.sample.is_some() {
@@ -220,7 +220,7 @@ impl StaleKey {
         })?;
         let read = &history.records[pick.record];
 
-        let single_case = scenario.single_case(position, self.trial);
+        let single_case = scenario.single_case(position);
         Some(Explanation {
             pick,
             facts: ReadHistory::of(case, &single_case, history, read, steps),

@@ -24,7 +24,6 @@ mod table;
 mod tables;
 mod terminal;
 mod text;
-mod uncertainty;
 mod warnings;
 mod wording;
 
@@ -134,10 +133,7 @@ impl Answer {
             warnings.push(warnings::warning(&wording, caveat));
         }
 
-        let mut tables = tables::tables(&wording, extent, usize::MAX);
-        tables
-            .blocks
-            .extend(uncertainty::tables(&wording, run.results));
+        let tables = tables::tables(&wording, extent, usize::MAX);
 
         let mut remarks = Vec::new();
         if tables.hidden > 0 {

@@ -20,9 +20,6 @@ pub(super) fn warning(wording: &Wording, caveat: &Caveat) -> String {
 
     match caveat {
         Caveat::Assumed { aspect, groups } => assumptions::warning(wording, *aspect, groups),
-        Caveat::MissesInFutures(cases) => {
-            format!("{}{}", with(cases), misses_in_futures(wording, cases))
-        }
         Caveat::MaximumNearLimit { cases, figure } => format!(
             "{}{} is near its limit. More trials may exceed it.",
             with(cases),
@@ -114,19 +111,4 @@ pub(super) fn warning(wording: &Wording, caveat: &Caveat) -> String {
             }
         }
     }
-}
-
-/// How often the worst of these cases misses a goal, such as `a goal is missed in 6 of 20 futures.`
-fn misses_in_futures(wording: &Wording, cases: &[usize]) -> String {
-    let mut missed = 0;
-    let mut futures = 0;
-    for profile in wording.profiles(cases) {
-        if profile.assessment.missed_futures > missed {
-            missed = profile.assessment.missed_futures;
-            futures = profile.assessment.trials;
-        }
-    }
-
-    let up_to = if cases.len() > 1 { "up to " } else { "" };
-    format!("a goal is missed in {up_to}{missed} of {futures} futures.")
 }

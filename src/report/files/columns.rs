@@ -281,18 +281,6 @@ pub static TABLES: &[TableFile] = &[
                 "trials_needed",
                 "About how many trials in total decide the goal; empty if decided or unknown",
             ),
-            &column(
-                "meets_share",
-                "With uncertain inputs: share of the trials in which the case meets all goals",
-            ),
-            &column(
-                "best_share",
-                "With uncertain inputs: share of the trials in which it is the best such case",
-            ),
-            &column(
-                "regret",
-                "With uncertain inputs: mean distance from the best case where it meets all goals",
-            ),
         ],
     },
     TableFile {

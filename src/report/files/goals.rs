@@ -1,7 +1,7 @@
 //! `goals.csv`: how each case does against each goal, and its objective.
 
 use edgelag_core::case::{Objective, Selection};
-use edgelag_experiment::{Assessment, Check, FigureValue, Regret, regrets};
+use edgelag_experiment::{Assessment, Check, FigureValue};
 
 use super::csv_table::CsvTable;
 use super::line::Line;
@@ -17,17 +17,16 @@ struct GoalRow<'r> {
     check: Option<&'r Check>,
     status: &'static str,
     reason: Option<&'static str>,
-    regret: Option<Regret>,
 }
 
 pub(super) fn table(report: &Report) -> CsvTable {
     let mut table = CsvTable::new("goals.csv");
-    for (assessment, regret) in report.assessments.iter().zip(regrets(&report.assessments)) {
+    for assessment in &report.assessments {
         for check in &assessment.checks {
             table.add(GoalRow::of_check(assessment, check).to_line(report, assessment));
         }
         if let Some(objective) = &assessment.objective_definition {
-            let row = GoalRow::of_objective(assessment, objective, regret);
+            let row = GoalRow::of_objective(assessment, objective);
             table.add(row.to_line(report, assessment));
         }
     }
@@ -49,15 +48,10 @@ impl<'r> GoalRow<'r> {
             check: Some(check),
             status: assessment.status_of(check).name(),
             reason: assessment.reason_of(check),
-            regret: None,
         }
     }
 
-    fn of_objective(
-        assessment: &'r Assessment,
-        objective: &'r Objective,
-        regret: Option<Regret>,
-    ) -> GoalRow<'r> {
+    fn of_objective(assessment: &'r Assessment, objective: &'r Objective) -> GoalRow<'r> {
         let reason = match assessment.objective {
             Some(Err(missing)) => Some(missing.name()),
             _ => None,
@@ -70,7 +64,6 @@ impl<'r> GoalRow<'r> {
             check: None,
             status: assessment.status().name(),
             reason,
-            regret,
         }
     }
 
@@ -94,9 +87,6 @@ impl<'r> GoalRow<'r> {
             .optional(self.reason)
             .plain(assessment.trials)
             .optional(self.check.and_then(Check::trials_needed))
-            .optional_number(self.regret.map(|regret| regret.meets_goals))
-            .optional_number(self.regret.map(|regret| regret.is_best))
-            .optional_number(self.regret.map(|regret| regret.mean))
     }
 }
 

@@ -93,7 +93,7 @@ pub fn is_ours(name: &str) -> bool {
 
 /// The chart of a typical stale read, for the page of a run.
 pub(crate) fn typical_chart(scenario: &Scenario, read: &TypicalRead) -> Chart {
-    let case = scenario.cases[read.case].in_trial(read.trial);
+    let case = &scenario.cases[read.case];
     let context = ReadContext::of(case, &read.explanation.facts);
     let mut subtitle = format!("One typical stale read{}, to scale", context.of_namespace());
     if case.sample.is_some() {
@@ -104,7 +104,7 @@ pub(crate) fn typical_chart(scenario: &Scenario, read: &TypicalRead) -> Chart {
 
 /// The chart of a typical broken flow, for the page of a run.
 pub(crate) fn typical_flow_chart(scenario: &Scenario, flow: &TypicalFlow) -> Chart {
-    let case = scenario.cases[flow.case].in_trial(flow.trial);
+    let case = &scenario.cases[flow.case];
     let context = FlowContext::of(case, &flow.explanation);
     let subtitle = format!(
         "One typical \"{}\" flow that breaks, to scale",

@@ -16,8 +16,8 @@ use super::settings::{Setting, apply_settings};
 use super::sweep::combinations::paths_of_chosen_replicas;
 use super::system_values::values_of_case;
 use super::{
-    COMPARE, CaseCount, ContentHash, SWEEP, Scenario, VARIANTS, Variant, check_operations,
-    complete_errors, finish_cases, position_of_largest, uncertain,
+    COMPARE, ContentHash, SWEEP, Scenario, VARIANTS, Variant, check_operations, complete_errors,
+    finish_cases, position_of_largest,
 };
 use crate::check::size_limits::check_counts;
 use crate::check::warnings::flows::flow_warnings;
@@ -120,10 +120,6 @@ fn resolve_cases(
     let first = &variants[0];
     let seed = first.seed();
     let trials = first.trials();
-    let count = CaseCount {
-        actual: variants.len(),
-        limit: first.file.limits.cases,
-    };
 
     let mut cases: Vec<Case> = Vec::new();
     let mut hashes = Vec::new();
@@ -138,10 +134,11 @@ fn resolve_cases(
             variant.set_seed_and_trials(seed, trials)?;
 
             let document = &variant.document;
-            let case = variant.resolve(count, &mut common).map_err(|errors| {
-                let errors = complete_errors(errors, document);
-                document.failure(add_variant_help(errors, &variant.name))
-            })?;
+            let case =
+                resolve(&variant.file, document, &variant.name, &mut common).map_err(|errors| {
+                    let errors = complete_errors(errors, document);
+                    document.failure(add_variant_help(errors, &variant.name))
+                })?;
             if let Some(first_case) = cases.first() {
                 check_comparable(first_case, &case, document)
                     .and_then(|()| check_same_objective(&case, first_case, document))
@@ -159,7 +156,7 @@ struct ParsedVariant<'a> {
     name: String,
     document: Document,
     files: &'a Files<'a>,
-    /// The deserialized document, in which each uncertain number has its value `mid`.
+    /// The deserialized document.
     file: ScenarioFile,
 }
 
@@ -175,7 +172,7 @@ impl<'a> ParsedVariant<'a> {
         // `--set sweep={}` leaves an empty table.
         document.take(SWEEP);
 
-        let file = deserialize_middle_values(&document)
+        let file = deserialize(&document)
             .map_err(|errors| document.failure(add_variant_help(errors, &name)))?;
         Ok(ParsedVariant {
             name,
@@ -212,16 +209,6 @@ impl<'a> ParsedVariant<'a> {
         Ok(())
     }
 
-    fn resolve(&self, count: CaseCount, common: &mut CommonInputs) -> Result<Case, Diagnostics> {
-        let mut document = self.document.clone();
-        let uncertain = uncertain::replace_with_medians(&mut document)?;
-
-        let mut case = resolve(&self.file, &document, &self.name, common)?;
-        case.uncertainty =
-            uncertain::resolve_trials(&uncertain, &mut document, &case, count, common)?;
-        Ok(case)
-    }
-
     fn to_variant(&self) -> Variant {
         Variant {
             name: self.name.clone(),
@@ -230,14 +217,11 @@ impl<'a> ParsedVariant<'a> {
     }
 }
 
-/// Deserializes a document with the middle value of each uncertain number.
-fn deserialize_middle_values(document: &Document) -> Result<ScenarioFile, Diagnostics> {
+/// Checks the size of a document, and deserializes it.
+fn deserialize(document: &Document) -> Result<ScenarioFile, Diagnostics> {
     check_former_keys(document)?;
     check_counts(document)?;
-
-    let mut certain = document.clone();
-    uncertain::replace_with_medians(&mut certain)?;
-    certain
+    document
         .deserialize()
         .map_err(|errors| complete_errors(errors, document))
 }

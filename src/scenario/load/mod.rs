@@ -25,7 +25,6 @@ mod system_values;
 mod systems;
 mod topics;
 mod traffic_forms;
-mod uncertain;
 mod variants;
 mod varied_variants;
 mod vary;
@@ -34,7 +33,6 @@ mod weight_errors;
 mod workloads;
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
 use indexmap::IndexSet;
 use itertools::Itertools;
@@ -259,13 +257,6 @@ pub fn load_side_by_side(
     Ok(scenario)
 }
 
-/// How many cases a scenario has, and how many it may have.
-#[derive(Clone, Copy)]
-struct CaseCount {
-    actual: usize,
-    limit: u64,
-}
-
 /// Removes the table `sweep` from the document, and resolves one case for each point of that sweep.
 /// A scenario without a sweep has a single point.
 fn load_sweep(
@@ -286,10 +277,6 @@ fn load_sweep(
             .map_err(|errors| with_unknown_names(errors, document))?;
         check_total_size(document, sweep.points.len(), limits.cases, &table.place)?;
     }
-    let count = CaseCount {
-        actual: sweep.points.len(),
-        limit: limits.cases,
-    };
 
     let file_hashes = FileHashes::new(files);
     let open = |name: &str| file_hashes.open(name);
@@ -301,10 +288,10 @@ fn load_sweep(
     let mut warnings = IndexSet::new();
     let mut too_large = None;
     for point in &sweep.points {
-        let mut at_point = point.apply_to(document)?;
+        let at_point = point.apply_to(document)?;
         system_values.push(values_of_case(&at_point));
 
-        let (case, file) = resolve_point(&mut at_point, point, count, &mut common)?;
+        let (case, file) = resolve_point(&at_point, point, &mut common)?;
         if let Some(first) = cases.first() {
             goal_keys::check_same_objective(&case, first, document)?;
         }
@@ -348,24 +335,21 @@ fn load_sweep(
 /// The case at one point of a sweep, and the file from which it was resolved. `document` has
 /// the values of that point.
 fn resolve_point(
-    document: &mut Document,
+    document: &Document,
     point: &SweepPoint,
-    count: CaseCount,
     common: &mut CommonInputs,
 ) -> Result<(Case, ScenarioFile), Diagnostics> {
-    let uncertain = uncertain::replace_with_medians(document)?;
     let file: ScenarioFile = document
         .deserialize()
         .map_err(|errors| complete_errors(errors, document))?;
 
-    let mut case = resolve(&file, document, &point.label, common).map_err(|errors| {
+    let case = resolve(&file, document, &point.label, common).map_err(|errors| {
         let mut errors = add_point_help(complete_errors(errors, document), point);
         if point.is_combination {
             errors = combinations::add_help_for_roles(errors, document);
         }
         errors
     })?;
-    case.uncertainty = uncertain::resolve_trials(&uncertain, document, &case, count, common)?;
     Ok((case, file))
 }
 
@@ -395,14 +379,12 @@ fn read_limits(document: &Document) -> Result<LimitsSpec, Diagnostics> {
 }
 
 /// Completes the cases of a scenario once all of them are resolved: equal traces are stored only
-/// once, the cases share the limit of operations, each site learns its mean load, and each sample
-/// the weights of its futures.
+/// once, the cases share the limit of operations, and each site learns its mean load.
 fn finish_cases(cases: &mut [Case]) {
     traces::share_content(cases);
     divide_limit_of_operations(cases);
     for case in cases {
         set_mean_busy(case);
-        case.take_weights_of_futures();
     }
 }
 
@@ -412,9 +394,6 @@ fn divide_limit_of_operations(cases: &mut [Case]) {
     let count = cases.len() as u64;
     for case in cases {
         case.limits.operations /= count;
-        for future in Arc::make_mut(&mut case.uncertainty.realisations) {
-            future.limits.operations /= count;
-        }
     }
 }
 
@@ -432,7 +411,7 @@ fn check_operations(cases: &[Case], limit: u64, document: &Document) -> Result<(
     let limit = limit as f64;
     let operations: f64 = cases
         .iter()
-        .map(|case| sum_over_trials(case, Case::simulated_operations))
+        .map(|case| case.simulated_operations() * f64::from(case.trials))
         .sum();
     if operations <= limit {
         for case in cases {
@@ -455,15 +434,6 @@ fn check_operations(cases: &[Case], limit: u64, document: &Document) -> Result<(
         ))
 }
 
-/// The sum of a quantity over the trials of a case, each of which may have a future of its own.
-fn sum_over_trials(case: &Case, quantity: fn(&Case) -> f64) -> f64 {
-    let futures = &case.uncertainty.realisations;
-    if futures.is_empty() {
-        return quantity(case) * f64::from(case.trials);
-    }
-    futures.iter().map(quantity).sum()
-}
-
 /// Rejects a case whose sample would stand for more operations than its counts can hold.
 fn check_countable(case: &Case, document: &Document) -> Result<(), Diagnostic> {
     let refusal = |what: &str, operations: f64, most: f64, help: &str| {
@@ -477,13 +447,12 @@ fn check_countable(case: &Case, document: &Document) -> Result<(), Diagnostic> {
         ))
     };
 
-    let in_futures = case.uncertainty.realisations.iter().map(Case::operations);
-    let in_trial = in_futures.fold(case.operations(), f64::max);
+    let in_trial = case.operations();
     if in_trial > COUNTED_IN_TRIAL {
         return refusal("a trial", in_trial, COUNTED_IN_TRIAL, "shorten the horizon");
     }
 
-    let in_case = sum_over_trials(case, Case::operations);
+    let in_case = in_trial * f64::from(case.trials);
     if in_case > COUNTED_IN_CASE {
         let help = "run fewer trials, or shorten the horizon";
         return refusal("the trials of a case", in_case, COUNTED_IN_CASE, help);

@@ -1,6 +1,5 @@
-//! Numbers with units, read without knowing which key they belong to. Ranges in sweeps and
-//! uncertain numbers interpolate between such numbers, and write the results in the notation that
-//! the user chose.
+//! Numbers with units, read without knowing which key they belong to. Ranges in sweeps
+//! interpolate between such numbers, and write the results in the notation that the user chose.
 
 use edgelag_core::base::{Bytes, Rate, Span};
 
@@ -153,16 +152,6 @@ impl WrittenQuantity {
             value.number / size_of_unit,
             target.notation.clone(),
         ))
-    }
-
-    /// Interpolates linearly to `end`, which has the same unit; `fraction` is from 0 to 1. The
-    /// result is an integer only if both ends are.
-    pub(super) fn interpolate(&self, end: &WrittenQuantity, fraction: f64) -> Value {
-        let number = self.number + (end.number - self.number) * fraction;
-        match (&self.notation, &end.notation) {
-            (Notation::Integer, Notation::Integer) => Notation::Integer.to_value(number.round()),
-            (Notation::Integer, notation) | (notation, _) => notation.to_value(number),
-        }
     }
 }
 

@@ -19,7 +19,7 @@ pub struct SingleCase {
     /// The merged text of the scenario, or of the variant if this case is one.
     text: String,
     /// Assignments `key.path=value`, as for `--set`: an empty `sweep`, and this case's value of
-    /// each swept key and uncertain number.
+    /// each swept key.
     pub settings: Vec<String>,
     /// The name of this case in the table `variant` of the user's scenario, if it comes from there.
     variant: Option<String>,
@@ -28,15 +28,12 @@ pub struct SingleCase {
 }
 
 impl Scenario {
-    /// Extracts the case at this index, with the values that uncertain numbers have in a trial.
-    pub fn single_case(&self, index: usize, trial: u32) -> SingleCase {
+    /// Extracts the case at this index.
+    pub fn single_case(&self, index: usize) -> SingleCase {
         let mut single = match self.variants.get(index) {
             Some(variant) => self.variant_case(variant),
             None => self.sweep_case(index),
         };
-        if let Some(case) = self.cases.get(index) {
-            single.settings.extend(case.uncertainty.settings(trial));
-        }
 
         if let Some(values) = self.system_values.get(index) {
             single.assumed = assumed_among(values);

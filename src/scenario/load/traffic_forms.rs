@@ -136,12 +136,11 @@ fn remove_other_forms(document: &mut Document, client: &str, form: TrafficForm) 
 }
 
 /// The table `mix` with the same shares as the total rates of a client; `None` without such rates.
-/// An uncertain rate counts with its middle value.
 fn mix_of_total_rates(document: &Document, client: &str) -> Option<Node> {
     let mut rates = Vec::new();
     for (kind, key) in zip(OpKind::ALL, TOTAL_RATE_KEYS) {
         if let Some(node) = document.get(&key_path(client, key))
-            && let Some(rate) = BaseQuantity::read(node.get("mid").unwrap_or(node))
+            && let Some(rate) = BaseQuantity::read(node)
             && rate.number > 0.0
         {
             rates.push((kind, rate.number, &node.place));

@@ -34,7 +34,7 @@ use std::sync::Arc;
 
 use edgelag_core::base::limits::TRIALS;
 use edgelag_core::base::{NamespaceIx, PopulationIx};
-use edgelag_core::case::{Case, Namespace, Population, Uncertainty};
+use edgelag_core::case::{Case, Namespace, Population};
 use edgelag_core::model::network::Network;
 use edgelag_core::model::replication::CustomPolicies;
 use edgelag_core::model::workload::{Peak, TraceKeys};
@@ -277,7 +277,6 @@ impl<'f> CaseDraft<'f> {
             replaced_tables: self.sites.replaced_tables,
             goals: Vec::new(),
             objective: None,
-            uncertainty: Uncertainty::default(),
         };
         case.limited_tiers = case.divide_capacities();
         Ok(case)

@@ -101,7 +101,7 @@ pub(crate) fn clients_with(
     added: &str,
 ) -> toml::Value {
     let path = format!("client.{}", quoted(&clients.name));
-    let mut table: toml::Table = scenario.single_case(0, 0).read(&path).unwrap_or_default();
+    let mut table: toml::Table = scenario.single_case(0).read(&path).unwrap_or_default();
     table.retain(|key, _| !removed.contains(&key));
     table.extend(added.parse::<toml::Table>().unwrap_or_default());
     table.into()
@@ -128,7 +128,7 @@ fn outside_table(scenario: &Scenario, namespace: NamespaceIx) -> String {
         .find(|clients| clients.namespace == namespace);
     if let Some(clients) = similar {
         let path = format!("client.{}.access", quoted(&clients.name));
-        if let Some(access) = scenario.single_case(0, 0).toml_at(&path) {
+        if let Some(access) = scenario.single_case(0).toml_at(&path) {
             table += &format!(", access = {access}");
         }
     }

@@ -86,10 +86,8 @@ pub(crate) struct Trial<'a> {
 }
 
 impl<'a> Trial<'a> {
-    /// Prepares the trial with this number, from 0. If numbers of the scenario are uncertain, the
-    /// trial has its own variant of `case`.
+    /// Prepares the trial with this number, from 0.
     pub(crate) fn new(case: &'a Case, number: u32, on_progress: &'a OnProgress<'a>) -> Trial<'a> {
-        let case = case.in_trial(number);
         let rng_stream = RngStream::of_trial(case.seed, number);
         let faults = draw_faults(case, rng_stream);
         let keys: Vec<ClientKeys> = case

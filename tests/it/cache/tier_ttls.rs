@@ -56,7 +56,7 @@ fn a_sweep_can_set_several_keys_to_the_same_value() {
 
         // A case can be run again by its own settings.
         let again = scenario
-            .single_case(0, 0)
+            .single_case(0)
             .load_with(&[], &|_| Err("no files".to_owned()))
             .unwrap();
         assert_eq!(ttls(&again), [30.0, 30.0]);

@@ -51,11 +51,9 @@ fn own_namespaces_get_the_store_of_a_preset_without_its_example() {
         for key in ["replicas", "replication", "cache", "price", "outages"] {
             assert_eq!(
                 scenario
-                    .single_case(0, 0)
+                    .single_case(0)
                     .toml_at(&format!("namespace.flags.{key}")),
-                plain
-                    .single_case(0, 0)
-                    .toml_at(&format!("namespace.kv.{key}")),
+                plain.single_case(0).toml_at(&format!("namespace.kv.{key}")),
                 "{name}"
             );
         }

@@ -18,7 +18,7 @@ fn on_preset(preset: &str, settings: &[Setting]) -> Scenario {
 
 /// The value at a path in a case, as TOML.
 pub(super) fn value(scenario: &Scenario, case: usize, path: &str) -> String {
-    let value = scenario.single_case(case, 0).toml_at(path);
+    let value = scenario.single_case(case).toml_at(path);
     value.unwrap_or_else(|| panic!("{path} is missing"))
 }
 
@@ -300,7 +300,7 @@ fn every_system_moves_to_the_regions_or_says_why_not() {
                 }
             };
 
-            let case = scenario.single_case(0, 0);
+            let case = scenario.single_case(0);
             let replicas: Vec<String> = case.read("namespace.kv.replicas").unwrap();
             assert_eq!(replicas[0], places[0], "{}", preset.name);
 
@@ -409,6 +409,19 @@ fn the_help_lists_thirteen_commands_in_groups() {
             "{name} is not in {help}"
         );
     }
+}
+
+/// A table of percentiles is one distribution.
+#[test]
+fn setting_one_percentile_keeps_the_others() {
+    let settings = [
+        "client.users.access={ p50 = '2ms', p90 = '6ms', p99 = '20ms' }",
+        "client.users.access.p50='3ms'",
+    ];
+    let scenario = loaded(SMALL, &settings.map(Setting::from_set)).unwrap();
+
+    assert_eq!(value(&scenario, 0, "client.users.access.p50"), r#""3ms""#);
+    assert_eq!(value(&scenario, 0, "client.users.access.p90"), r#""6ms""#);
 }
 
 #[test]

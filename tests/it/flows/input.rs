@@ -92,18 +92,6 @@ fn every_kind_of_path_reaches_a_step() {
     assert_eq!(keep(&load_with_file(extending, SITE).cases[0]), 4.0);
 }
 
-/// Two trials get the quantiles 0.25 and 0.75, which lie 5/8 of the way from `mid` to either end.
-#[test]
-fn a_time_of_a_step_can_be_uncertain() {
-    let case = with_settings(SITE, &["keep={ low = '2s', mid = '10s', high = '18s' }"]);
-    let uncertainty = &case.uncertainty;
-    assert_eq!(uncertainty.inputs[0].path, "client.visitors.steps.2.keep");
-
-    let mut drawn: Vec<f64> = uncertainty.realisations.iter().map(keep).collect();
-    drawn.sort_by(f64::total_cmp);
-    assert_eq!(drawn, [5.0, 15.0]);
-}
-
 #[test]
 fn varied_steps_have_short_names() {
     let folder = Folder::empty().file("s.toml", SITE);

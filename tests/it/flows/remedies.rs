@@ -22,7 +22,7 @@ impl Remedies {
         let case = &scenario.cases[0];
         let context = TrialContext {
             case,
-            single_case: &scenario.single_case(0, 0),
+            single_case: &scenario.single_case(0),
             trial: 0,
             files: &files,
         };

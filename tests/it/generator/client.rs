@@ -139,16 +139,7 @@ pub(super) fn peak(context: &Context) -> Part {
 }
 
 fn poisson(context: &Context) -> Part {
-    let mut rate = context.rate(&[50, 100, 200, 500]);
-    if context.allows(Feature::Rarities) {
-        let uncertain = all([
-            set("low", context.rate(&[100])),
-            set("mid", context.rate(&[200])),
-            set("high", context.rate(&[400])),
-        ]);
-        rate = instead(12, uncertain, rate);
-    }
-
+    let rate = context.rate(&[50, 100, 200, 500]);
     let day = one_of([
         fields("sine = { peak = '20h', night = 0.2, starts = '9h' }"),
         fields(

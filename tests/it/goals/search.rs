@@ -3,7 +3,6 @@
 use edgelag_core::case::Case;
 use edgelag_experiment::{
     self as experiment, Assessment, CaseTrials, Missing, Plan, Results, Search, Status, TrialId,
-    regrets,
 };
 use edgelag_world::Execution;
 use indoc::formatdoc;
@@ -317,53 +316,4 @@ for = "5s"
 
     assert_eq!(trials(&cases), [8, 16]);
     assert_eq!(cases[0].objective_value().unwrap().value(), f64::INFINITY);
-}
-
-/// With an uncertain write rate μ, the TTL with the fewest requests differs between futures. By the
-/// formulas above, for μ in the middle of 20 equal parts of its law: a TTL of 2 s keeps stale reads
-/// below 27 % in all futures and is the best in 40 %; TTLs of 4 and 8 s do so in 60 and 40 %. There
-/// are 0.4, 0.222 and 0.118 requests per second.
-#[test]
-fn regret_follows_from_the_best_case_of_each_future() {
-    /// Chance may move one of the 20 futures.
-    const ONE_FUTURE: f64 = 0.051;
-
-    let text = TTL
-        .replace(
-            "\"0.1/s\"",
-            "{ low = '0.05/s', mid = '0.1/s', high = '0.4/s' }",
-        )
-        .replace("1000s", "4000s")
-        .replace("trials = 16", "trials = 20");
-    let cases = search(&["stale < 27%"], &text);
-    assert_eq!(trials(&cases), [20; 5]);
-
-    let regrets = regrets(&cases);
-    for (case, meets_goals, is_best, mean) in [
-        (1, 1.0, 0.4, 0.1485),
-        (2, 0.6, 0.2, 0.0697),
-        (3, 0.4, 0.4, 0.0),
-    ] {
-        let regret = regrets[case].unwrap();
-        assert!(
-            (regret.meets_goals - meets_goals).abs() <= ONE_FUTURE,
-            "{regret:?}"
-        );
-        assert!((regret.is_best - is_best).abs() <= ONE_FUTURE, "{regret:?}");
-        assert!((regret.mean - mean).abs() <= 0.01, "{regret:?}");
-    }
-}
-
-/// Each read from the replica takes a round trip, whose law has 14 of the middles of 20 equal parts
-/// below 250 ms. The p99 of the reads of all futures lies in the slowest future.
-#[test]
-fn a_case_can_miss_a_goal_that_it_meets_in_most_futures() {
-    let text = TTL
-        .replace("\"0s\"", "{ low = '100ms', mid = '200ms', high = '300ms' }")
-        .replace("1000s", "21s")
-        .replace("trials = 16", "trials = 20");
-    let cases = search(&["read.p99 <= 250ms"], &text);
-
-    assert_eq!(cases[0].status(), Status::Misses);
-    assert_eq!(regrets(&cases)[0].unwrap().meets_goals, 0.7);
 }

@@ -237,27 +237,6 @@ fn rare_operations_do_not_shorten_an_outage() {
     }
 }
 
-/// Each read takes a round trip, whose law has 14 of the middles of 20 equal parts below 250 ms.
-/// Its mean is about 200 ms.
-#[test]
-fn the_answer_says_in_how_many_futures_a_met_goal_is_missed() {
-    let text = EXACT
-        .replace(
-            "\"80ms\"",
-            "{ low = '100ms', mid = '200ms', high = '300ms' }",
-        )
-        .replace("trials = 3", "trials = 20");
-    let goals = ["read.mean <= 250ms"];
-
-    let assessment = assess(&goals, &text);
-    assert_eq!(assessment.status(), Status::Meets);
-    assert_eq!(assessment.missed_futures, 6);
-
-    let folder = Folder::empty().file("s.toml", requiring(&goals, &text));
-    let said = folder.edgelag("run s.toml").run().exits(0).stdout();
-    assert!(said.contains("missed in 6 of 20 futures"), "{said}");
-}
-
 /// Only writes are followed, so percentiles would leave out the values that expire in caches.
 #[test]
 fn caches_that_serve_expired_values_have_no_percentiles_of_staleness() {

@@ -41,7 +41,7 @@ fn each_combination_is_a_case_in_the_order_of_the_list() {
 
         // Results folders and `why` load the merged text again.
         assert_eq!(load(&scenario.merged_toml).cases.len(), expected.len());
-        let extracted = scenario.single_case(4, 0);
+        let extracted = scenario.single_case(4);
         let case = extracted.load_with(&[], &|_| Err(String::new())).unwrap();
         assert_eq!(replicas(&case), expected[4]);
     }

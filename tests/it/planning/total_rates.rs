@@ -88,7 +88,7 @@ fn overridden(base: &str, keys: &[(&str, &str)]) -> Vec<Case> {
 
     let mut cases = Vec::new();
     for mut scenario in scenarios {
-        let extracted = scenario.single_case(scenario.cases.len() - 1, 0);
+        let extracted = scenario.single_case(scenario.cases.len() - 1);
         cases.push(extracted.load_with(&[], &|_| Err(String::new())).unwrap());
         cases.extend(scenario.cases.pop());
     }
@@ -133,22 +133,6 @@ fn writes_do_not_vanish_silently() {
 
     settings.push("client.users.writes=0/s".to_owned());
     assert!(load_with(&base, &settings).warnings().is_empty());
-}
-
-/// Two trials get the 25th and the 75th percentile: five eighths of the way from `mid` to each end.
-#[test]
-fn a_total_can_be_uncertain() {
-    let reads = "reads = { low = '120/s', mid = '200/s', high = '360/s' }\nwrites = '1/s'";
-    let scenario = load(&format!("{FOUR_CITIES}{reads}"));
-
-    let futures = &scenario.cases[0].uncertainty.realisations;
-    let mut rates: Vec<f64> = futures
-        .iter()
-        .map(|case| case.populations[0].reads_per_second())
-        .collect();
-    rates.sort_by(f64::total_cmp);
-    assert_close(rates[0], 150.0);
-    assert_close(rates[1], 300.0);
 }
 
 #[test]

@@ -44,8 +44,7 @@ pub(super) fn page() -> String {
     let schema: Value = serde_json::from_str(edgelag_scenario::SCHEMA).expect("it is JSON");
     let about = "All keys of a scenario file. In paths, `NAME` stands for a name of your choice. \
                  Keys without a default here are required or optional, as their description \
-                 says. Numbers in tables can be uncertain: `{ low = \"1/s\", mid = \"2/s\", high \
-                 = \"4/s\" }`. Editors complete and check the keys with the schema that `edgelag \
+                 says. Editors complete and check the keys with the schema that `edgelag \
                  schema` prints.";
     let mut writer = Writer {
         definitions: schema["definitions"].as_object().unwrap(),
@@ -222,13 +221,6 @@ impl<'s> Writer<'s> {
             let choices = choices.iter().map(|choice| choice.as_object().unwrap());
             let choices =
                 choices.filter(|choice| choice.get("type").is_none_or(|kind| kind != "null"));
-
-            // Every number can be uncertain; the page says so once.
-            let choices = choices.filter(|choice| {
-                choice
-                    .get("$ref")
-                    .is_none_or(|it| it != "#/definitions/Uncertain")
-            });
             let mut kinds: Vec<String> = choices
                 .map(|choice| self.kind(choice, path, about))
                 .collect();

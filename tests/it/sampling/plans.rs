@@ -79,36 +79,6 @@ fn only_long_trials_are_sampled_unless_the_scenario_says_otherwise() {
     assert!(!is_sampled(&[uncached, "horizon=11s", "sample=20000000"]));
 }
 
-/// The answer would not mention the sample of such a future, and would take its weights for evidence.
-#[test]
-fn no_future_is_sampled_unless_its_case_is() {
-    let rates = r#"client.users.arrivals.poisson={ low = "1/s", mid = "2/s", high = "3000/s" }"#;
-    let case = planet_with(&["namespace.kv.cache=off", "horizon=60s", rates]);
-
-    let futures = &case.uncertainty.realisations;
-    assert!(futures.iter().any(|future| future.operations() > 2e7));
-    assert!(case.sample.is_none() && futures.iter().all(|future| future.sample.is_none()));
-}
-
-/// The same sample stands for ten times as many reads in the busiest future.
-#[test]
-fn evidence_is_that_of_the_busiest_future() {
-    let rates = r#"{ low = "300/s", mid = "3000/s", high = "30000/s" }"#;
-    let weight = |case: Case| sample_of(&case).weights[0].of_read();
-
-    let certain = planet_with(&["client.users.arrivals.poisson=3000/s"]);
-    let uncertain = planet_with(&[&format!("client.users.arrivals.poisson={rates}")]);
-    assert!(weight(uncertain) > 5.0 * weight(certain));
-}
-
-/// The middle rate gives 5 million operations a trial, and the high one 8.6e14.
-#[test]
-fn the_limit_of_operations_counts_each_future() {
-    let rates = r#"{ low = "0.1/s", mid = "0.2/s", high = "33000000/s" }"#;
-    let error = try_load(&PLANET.replace(r#""3333.333/s""#, rates), "").unwrap_err();
-    assert!(error.contains("the run would have"), "{error}");
-}
-
 /// The sample has tens of thousands of keys. Tables of them for each of 200 clients would take over
 /// 200 MB.
 #[test]

@@ -285,7 +285,7 @@ fn assert_explanations_hold(text: &str, settings: &[&str], cases: usize) {
         };
         with_stale_reads += 1;
 
-        let single_case = scenario.single_case(position, 0);
+        let single_case = scenario.single_case(position);
         let trial_context = TrialContext {
             case,
             single_case: &single_case,

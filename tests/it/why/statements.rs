@@ -655,7 +655,7 @@ fn assert_stories_hold(sample: &Sample, counts: &mut Counts) {
 
     let trial_context = TrialContext {
         case,
-        single_case: &sample.scenario().single_case(0, 0),
+        single_case: &sample.scenario().single_case(0),
         trial: 0,
         files: &|_| Err("there are no files here".to_owned()),
     };

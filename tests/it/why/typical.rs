@@ -26,8 +26,8 @@ fn a_run_explains_a_stale_read_under_any_policy() {
         let why = Why {
             scenario: "random",
             trial_context: TrialContext {
-                case: sample.scenario().cases[read.case].in_trial(read.trial),
-                single_case: &sample.scenario().single_case(read.case, read.trial),
+                case: &sample.scenario().cases[read.case],
+                single_case: &sample.scenario().single_case(read.case),
                 trial: read.trial,
                 files: &|_: &str| Err("no file is needed".to_owned()),
             },

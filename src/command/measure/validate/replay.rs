@@ -81,7 +81,6 @@ impl Replay<'_, '_> {
             "sample=off".to_owned(),
             format!("horizon={}s", self.horizon_in_seconds(history)),
         ]);
-        // With a single trial, uncertain numbers have their middle values.
         edits.trials = Some(1);
         let scenario = self.source.load_changed(&edits)?;
 
@@ -143,7 +142,7 @@ impl Replay<'_, '_> {
     /// The first `access` of the scenario's clients, as TOML. The time until a read reaches its
     /// location, such as the start of a command, makes it fresher.
     fn access_time(&self) -> Option<String> {
-        let document = self.scenario.single_case(0, 0);
+        let document = self.scenario.single_case(0);
         let populations = &self.scenario.cases[0].populations;
         populations.iter().find_map(|clients| {
             document.toml_at(&format!("client.{}.access", quoted(&clients.name)))

@@ -180,7 +180,7 @@ impl Journal {
         };
 
         // Its checksum is valid, so this is no damage.
-        if !matches_case(&observations, case.in_trial(id.trial)) {
+        if !matches_case(&observations, case) {
             return Err(CliError::user(format!(
                 "trial {} in {} does not match its scenario and was not written by edgelag\n  = \
                  help: delete the file, and run its trials again",

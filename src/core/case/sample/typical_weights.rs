@@ -1,7 +1,5 @@
 //! How much less evidence the counts of a sample are than their size suggests.
 
-use std::sync::Arc;
-
 use crate::base::NamespaceIx;
 use crate::case::{Case, Flow, OpLabel};
 use crate::model::workload::OpKind;
@@ -100,25 +98,6 @@ impl Case {
         match &self.sample {
             Some(sample) => sample.weights[namespace],
             None => TypicalWeights::ONE,
-        }
-    }
-
-    /// Lets the sample claim no more evidence than the coarsest sample of its futures gives.
-    pub fn take_weights_of_futures(&mut self) {
-        let Some(sample) = self.sample.as_mut().map(Arc::make_mut) else {
-            return;
-        };
-
-        let samples = self
-            .uncertainty
-            .realisations
-            .iter()
-            .filter_map(|future| future.sample.as_deref());
-        for of_future in samples {
-            sample.fills_caches &= of_future.fills_caches;
-            for (weights, other) in sample.weights.iter_mut().zip(&of_future.weights) {
-                *weights = weights.max(*other);
-            }
         }
     }
 

@@ -36,7 +36,7 @@ pub fn check_and_run(text: &[u8], file: &[u8]) {
     };
     scenario.warnings();
 
-    let case = scenario.cases[0].in_trial(0);
+    let case = &scenario.cases[0];
     if case.simulated_operations() > MAX_OPERATIONS {
         return;
     }
