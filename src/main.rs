@@ -1,6 +1,5 @@
 //! The `edgelag` program: its arguments, and which part answers them.
 
-use std::ffi::OsString;
 use std::io::ErrorKind;
 use std::process::ExitCode;
 
@@ -12,7 +11,7 @@ use edgelag_classroom::PlayArgs;
 use edgelag_command::failure::{IO_ERROR, USER_ERROR};
 use edgelag_command::output::print_json;
 use edgelag_command::signals::{end_with_parent, signal_exit_code};
-use edgelag_command::{CliError, handle_limits, print_bytes, renamed_command, write_message};
+use edgelag_command::{CliError, handle_limits, print_bytes, write_message};
 use edgelag_serve::ServeArgs;
 
 /// Simulate staleness and latency of a geo-distributed key-value store.
@@ -136,13 +135,8 @@ fn main() -> ExitCode {
 }
 
 fn start() -> ExitCode {
-    let arguments: Vec<OsString> = std::env::args_os().collect();
-    if let Some(error) = renamed_command(arguments.get(1..).unwrap_or_default()) {
-        return error.report();
-    }
-
     let parsed = with_grouped_commands(Args::command())
-        .try_get_matches_from(arguments)
+        .try_get_matches()
         .and_then(|matches| Args::from_arg_matches(&matches));
     let args = match parsed {
         Ok(args) => args,

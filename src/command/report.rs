@@ -4,8 +4,6 @@ use std::io::ErrorKind;
 use std::path::Path;
 use std::process::ExitCode;
 
-use serde_json::Value;
-
 use edgelag_report::{Checksums, PAGE, PageContent, ResultFile, manifest_json};
 
 use crate::args::{OutputArgs, ReportArgs};
@@ -72,23 +70,14 @@ pub(super) fn create_page(directory: &Directory, manifest: &[u8]) -> Result<Resu
     Ok((PAGE.to_owned(), content.to_html()))
 }
 
-/// Reads the manifest, with the page added to its list of files. One that already lists the page
-/// keeps its bytes.
 fn read_manifest(directory: &Directory) -> Result<ManifestFile, CliError> {
     let path = directory.path();
-    let ManifestFile { bytes, mut json } =
-        ManifestFile::read(directory).map_err(|error| error.for_user(path, HELP))?;
-    let Some(files) = json.get_mut("files").and_then(Value::as_array_mut) else {
+    let manifest = ManifestFile::read(directory).map_err(|error| error.for_user(path, HELP))?;
+    if !manifest.json["files"].is_array() {
         let reason = format!("{MANIFEST}: the list of files is missing");
         return Err(not_results_folder(path, reason, HELP));
-    };
-
-    if files.iter().any(|name| name == PAGE) {
-        return Ok(ManifestFile { bytes, json });
     }
-    files.push(PAGE.into());
-    let bytes = manifest_json(&json);
-    Ok(ManifestFile { bytes, json })
+    Ok(manifest)
 }
 
 /// The text of a manifest with the checksums of new files. One that already has them keeps its bytes.

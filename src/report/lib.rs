@@ -35,43 +35,15 @@ pub use text::shell::{seed_and_trials, shell_quote};
 pub use validation::{validation, validation_chart, validation_json};
 pub use verification::Verification;
 
-/// Earlier versions wrote these tables and charts. A run replaces them like its own.
-const FORMER_TABLES: [&str; 7] = [
-    "latency_cdf.csv",
-    "staleness_cdf.csv",
-    "propagation.csv",
-    "spread.csv",
-    "locations.csv",
-    "links.csv",
-    "sweep.csv",
-];
-const FORMER_CHARTS: [&str; 11] = [
-    "map",
-    "tradeoff",
-    "pareto",
-    "comparison",
-    "latency_cdf",
-    "staleness_cdf",
-    "propagation",
-    "locations",
-    "cases",
-    "cost",
-    "sweep",
-];
-
-/// Whether edgelag writes or wrote files with this name into a results folder, apart from the
-/// manifest.
+/// Whether edgelag writes files with this name into a results folder, apart from the manifest.
 pub fn is_result(name: &str) -> bool {
     name == PAGE
         || TABLES.iter().any(|table| table.name == name)
-        || FORMER_TABLES.contains(&name)
         || is_chart(name)
         || why::is_ours(name)
 }
 
 fn is_chart(file: &str) -> bool {
     let name = file.strip_suffix(".svg").or(file.strip_suffix(".png"));
-    name.is_some_and(|name| {
-        answer::illustration::CHART_NAMES.contains(&name) || FORMER_CHARTS.contains(&name)
-    })
+    name.is_some_and(|name| answer::illustration::CHART_NAMES.contains(&name))
 }

@@ -19,10 +19,7 @@ pub use load::{
     SystemValue, Topic, Variant, Workloads, is_scenario_file, load, load_side_by_side,
     load_with_policies, merged_toml_with_sources, values_of_preset,
 };
-pub use presets::{
-    Checked, Evidence, Preset, Removal, compositions, preset_named, presets, removed_presets,
-    suggest_preset,
-};
+pub use presets::{Checked, Evidence, Preset, compositions, preset_named, presets, suggest_preset};
 pub use resolve::goals::precision;
 pub use schema::schema;
 pub use start::{TURNOVERS, horizon_to_fill_caches};

@@ -1,12 +1,10 @@
 //! Built-in scenarios of real systems, to extend or to start from.
 
 mod marks;
-mod removed;
 
 use crate::text::nearest;
 
 pub use marks::{Checked, Evidence};
-pub use removed::{Removal, removed_presets};
 
 /// A built-in scenario.
 #[derive(Clone, Copy, Debug)]
@@ -246,18 +244,13 @@ pub fn preset_named(name: &str) -> Option<&'static Preset> {
     all_presets().find(|preset| preset.name == name)
 }
 
-/// The help for an unknown preset name. It says why the preset was removed, or suggests one with a
-/// similar name. If there is none, it lists a few presets whose description contains a word of
-/// `name`.
+/// The help for an unknown preset name. It suggests one with a similar name. If there is none, it
+/// lists a few presets whose description contains a word of `name`.
 ///
 /// `prefix` is what the user must write before the name of a preset, such as `preset:`.
 pub fn suggest_preset(name: &str, prefix: &str) -> String {
     const LIST_HELP: &str = "`edgelag list presets` lists all presets";
     const MAX_RELATED: usize = 5;
-
-    if let Some(removal) = removed_presets().get(name) {
-        return removal.help(prefix);
-    }
 
     let names: Vec<&str> = all_presets().map(|preset| preset.name).collect();
     if let Some(similar) = nearest(name, &names) {

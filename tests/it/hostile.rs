@@ -207,15 +207,18 @@ fn pipes_in_the_place_of_files_are_refused() {
 #[test]
 fn a_forged_manifest_removes_no_other_files() {
     let folder = results();
-    fs::write(folder.at("out/thesis.tex"), MINE).unwrap();
+    // A copy of a result has a known checksum.
+    let thesis = folder.text("out/summary.csv");
+    fs::write(folder.at("out/thesis.tex"), &thesis).unwrap();
     let mut manifest = folder.json("out/run.json");
     manifest["files"]
         .as_array_mut()
         .unwrap()
         .push("thesis.tex".into());
+    manifest["sha256"]["thesis.tex"] = manifest["sha256"]["summary.csv"].clone();
     fs::write(folder.at("out/run.json"), manifest.to_string()).unwrap();
     folder.edgelag("run small.toml -q -o out").run().exits(0);
-    assert_eq!(folder.text("out/thesis.tex"), MINE);
+    assert_eq!(folder.text("out/thesis.tex"), thesis);
 }
 
 /// An untrusted scenario may extend any file of the user. Its content must not appear in the

@@ -3,17 +3,16 @@
 
 use std::collections::BTreeMap;
 
-use edgelag_core::case::Measure;
 use edgelag_core::model::network::Profile;
 use edgelag_core::stats::Estimate;
 use edgelag_experiment::{self as experiment, Summary};
 use edgelag_world::Execution;
 
 use crate::edgelag::{Folder, SMALL};
-use crate::lab::{FindByName, load, load_with, run, try_load};
+use crate::lab::{FindByName, load, load_with, run};
 use crate::places::tables::{Row, Tables};
 use crate::places::{REQUEST, round_trip};
-use crate::scenario_text::{ScenarioText, scenario};
+use crate::scenario_text::scenario;
 
 const GEOGRAPHIC: &str = "rtt.geo.profile = 'backbone'";
 
@@ -48,15 +47,6 @@ fn all_trials_and_seeds_have_the_typical_round_trip() {
             assert!(excess.abs() < 0.000_11, "{row:?} for {round_trip}");
         }
     }
-}
-
-#[test]
-fn the_removed_key_detour_says_what_to_do() {
-    let network = "rtt.geo = { profile = 'backbone', detour = false }";
-    let text = SMALL.replace(r#"rtt.constant = "80ms""#, network);
-
-    let error = try_load(&text, "").err().unwrap();
-    assert!(error.contains("delete this key"), "{error}");
 }
 
 #[test]

@@ -246,7 +246,6 @@ fn every_scenario_has_a_question() {
     // The texts of lessons are not scenarios.
     scenarios.retain(|(name, _)| !name.ends_with("/lesson.toml"));
     scenarios.extend(files("src/scenario/presets", &["toml"]));
-    scenarios.retain(|(name, _)| !name.ends_with("/removed.toml"));
 
     let mut wrong = Vec::new();
     for (name, text) in scenarios {

@@ -148,9 +148,6 @@ impl ResultsFolder {
             self.checksums = Checksums::of_manifest(manifest);
             names.push(MANIFEST);
             names.extend(self.checksums.names());
-            if let Some(files) = manifest["files"].as_array() {
-                names.extend(files.iter().filter_map(Value::as_str));
-            }
         }
         names.retain(|&name| name == MANIFEST || is_result(name));
 
@@ -178,7 +175,7 @@ impl ResultsFolder {
     }
 
     /// Who has written an existing file. A listed file without a checksum is that of an interrupted
-    /// run, or of an earlier version.
+    /// run.
     fn origin(&self, name: &str) -> Result<Origin, CliError> {
         let read_error = &self.error("reading", name);
         if !self.earlier_files.contains(name)

@@ -16,7 +16,7 @@ const KEY: &str = "sha256";
 pub struct Checksums(Map<String, Value>);
 
 impl Checksums {
-    /// Those that a manifest has; none if an earlier version has written it.
+    /// Those that a manifest has.
     pub fn of_manifest(manifest: &Value) -> Checksums {
         Checksums(manifest[KEY].as_object().cloned().unwrap_or_default())
     }

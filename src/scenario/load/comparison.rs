@@ -10,7 +10,7 @@ use edgelag_core::case::Case;
 use edgelag_core::model::replication::CustomPolicies;
 
 use super::content::FileHashes;
-use super::goal_keys::{check_former_keys, check_same_objective};
+use super::goal_keys::check_same_objective;
 use super::own_namespaces::example_client_notes;
 use super::settings::{Setting, apply_settings};
 use super::sweep::combinations::paths_of_chosen_replicas;
@@ -219,7 +219,6 @@ impl<'a> ParsedVariant<'a> {
 
 /// Checks the size of a document, and deserializes it.
 fn deserialize(document: &Document) -> Result<ScenarioFile, Diagnostics> {
-    check_former_keys(document)?;
     check_counts(document)?;
     document
         .deserialize()

@@ -2,7 +2,7 @@
 
 use edgelag_core::case::Case;
 
-use crate::text::{Diagnostic, Diagnostics, Document, Node};
+use crate::text::{Diagnostic, Document};
 
 /// The key of the list of goals.
 pub(super) const REQUIRE: &str = "require";
@@ -19,46 +19,6 @@ pub(super) fn remove_replaced_objective(base: &mut Document, key: &str) {
         MAXIMISE => base.take(MINIMISE),
         _ => None,
     };
-}
-
-/// Rejects the keys of earlier versions, and shows their new form.
-pub(super) fn check_former_keys(document: &Document) -> Result<(), Diagnostics> {
-    let mut errors = Vec::new();
-
-    for entry in document.root().as_table().into_iter().flatten() {
-        let (message, help) = match entry.key.as_str() {
-            "gates" => ("`gates` is now `require`", new_form_of_goals(&entry.node)),
-            "solve" => (
-                "`[solve]` is now a single key, `minimise` or `maximise`",
-                new_form_of_objective(&entry.node),
-            ),
-            _ => continue,
-        };
-        let place = entry.key_place.clone();
-        errors.push(Diagnostic::new_with_help(message, place, help));
-    }
-
-    Diagnostics::check(errors)
-}
-
-fn new_form_of_goals(list: &Node) -> String {
-    let goals = list.as_array().unwrap_or_default();
-    let first = goals.first().and_then(Node::as_str).unwrap_or("stale < 1%");
-    let more = if goals.len() > 1 { ", …" } else { "" };
-    format!("write {REQUIRE} = [{}{more}]", toml::Value::from(first))
-}
-
-fn new_form_of_objective(table: &Node) -> String {
-    let sense = if table.get(MAXIMISE).is_some() {
-        MAXIMISE
-    } else {
-        MINIMISE
-    };
-    let figure = table.get(sense).and_then(Node::as_str).unwrap_or("cost");
-    format!(
-        "write {sense} = {} above the first table of the file",
-        toml::Value::from(figure)
-    )
 }
 
 /// Rejects a case whose objective differs from that of the `first` case: no best one could be

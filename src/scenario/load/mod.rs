@@ -267,7 +267,6 @@ fn load_sweep(
     sweep::add_combinations_of_replicas(document)?;
     let merged_toml = document.to_toml();
     let sweep_table = document.take(SWEEP);
-    goal_keys::check_former_keys(document)?;
     check_counts(document)?;
     let mut limits = read_limits(document)?;
 

@@ -155,9 +155,7 @@ impl ReadError {
 
         match self.kind() {
             ReadErrorKind::UnknownKey { name, known } => {
-                let help = if let Some(help) = help_for_removed_key(name, known) {
-                    help.to_owned()
-                } else if known.is_empty() {
+                let help = if known.is_empty() {
                     "no keys are allowed here".to_owned()
                 } else {
                     suggestion(name, known, "keys")
@@ -213,18 +211,6 @@ fn missing_key_error(key: &str, node: &str, place: SourceRange) -> Diagnostic {
 fn is_namespace(node: &str) -> bool {
     node.strip_prefix("`namespace.")
         .is_some_and(|name| !name.contains('.'))
-}
-
-/// What to do about a key that earlier versions accepted. The `known` keys identify its table.
-fn help_for_removed_key(name: &str, known: &[&str]) -> Option<&'static str> {
-    match (name, known) {
-        ("detour", ["profile"]) => Some("delete this key; all trials have the same network"),
-        ("replica_per_month", _) if known.contains(&"server_per_month") => Some(
-            "it is now `server_per_month`, the price of each of the `servers` that [site] gives to \
-             a replica",
-        ),
-        _ => None,
-    }
 }
 
 fn how_to_write_table(keys: &[&str]) -> String {

@@ -5,7 +5,7 @@ use edgelag_core::stats::Estimate;
 use edgelag_experiment::Row;
 use indoc::indoc;
 
-use crate::lab::{rows, run, try_load};
+use crate::lab::{rows, run};
 
 /// The rows of `stale_for` in one run.
 struct StaleFor(Vec<Row>);
@@ -431,15 +431,4 @@ fn a_lost_write_is_stale_for_ever() {
     );
 
     assert_at_least(found.overall(Stat::Max), 55.0, 120.0);
-}
-
-#[test]
-fn former_names_in_goals_point_to_stale_for() {
-    for former in ["propagation_100.p99", "overdue.max", "read_back_lag"] {
-        let scenario = cached("1min", "ttl = '1s'", WRITES);
-        let text = format!("require = ['{former} < 1s']\n{scenario}");
-
-        let error = try_load(&text, "").map(drop).expect_err("it is unknown");
-        assert!(error.contains("use `stale_for`"), "{error}");
-    }
 }

@@ -348,41 +348,6 @@ fn leaders_zones_and_quorums_move_with_the_replicas() {
 }
 
 #[test]
-fn an_old_command_shows_its_successor_with_the_same_arguments() {
-    for (command, arguments, new) in [
-        ("compare", "a.toml --on x,y", "run a.toml --on x,y"),
-        (
-            "--color never sweep",
-            "a;b.toml",
-            "--color never run 'a;b.toml'",
-        ),
-        ("solve", "a.toml", "run a.toml"),
-        ("merge", "shards -o out", "report shards -o out"),
-        (
-            "verify",
-            "--history h.csv",
-            "history verify --history h.csv",
-        ),
-        ("export history", "a.toml", "history export a.toml"),
-        ("presets show", "etcd", "list presets etcd"),
-        ("places", "tokyo", "list places tokyo"),
-        ("schema", "results", "generate schema results"),
-    ] {
-        let old = format!("{command} {arguments}");
-        let ran = Folder::empty()
-            .edgelag(&old)
-            .run()
-            .exits(2)
-            .prints_nothing();
-        let message = ran.stderr();
-        assert!(
-            message.ends_with(&format!("help: edgelag {new}\n")),
-            "{message}"
-        );
-    }
-}
-
-#[test]
 fn the_help_lists_thirteen_commands_in_groups() {
     let help = Folder::empty().edgelag("--help").run().exits(0).stdout();
     assert!(help.ends_with("Start with `edgelag new my.toml`, then `edgelag run my.toml`.\n"));

@@ -65,23 +65,6 @@ fn a_rerun_replaces_what_the_last_one_left() {
     assert_eq!(assert_complete(&folder, "out")["seed"], 8);
 }
 
-#[test]
-fn a_rerun_removes_the_files_of_earlier_versions() {
-    let folder = Folder::with_small();
-    folder.edgelag("run small.toml -o out").run().exits(0);
-
-    let mut manifest = assert_complete(&folder, "out");
-    for name in ["latency_cdf.csv", "sweep.csv", "map.svg", "tradeoff.png"] {
-        fs::write(folder.at("out").join(name), "old").unwrap();
-        manifest["files"].as_array_mut().unwrap().push(name.into());
-    }
-    fs::write(folder.at("out/run.json"), manifest.to_string()).unwrap();
-
-    folder.edgelag("run small.toml -o out").run().exits(0);
-    assert_complete(&folder, "out");
-    assert!(!folder.at("out/map.svg").exists());
-}
-
 /// A folder with other files is refused unless forced. Even then only edgelag's own files
 /// are replaced.
 #[test]
@@ -119,8 +102,15 @@ error: mine contains files that are not results of edgelag
 fn a_forged_manifest_removes_nothing_elsewhere() {
     let folder = Folder::with_small().file("mine.txt", "mine");
     fs::create_dir(folder.at("out")).unwrap();
-    let forged = r#"{ "edgelag": "0", "files": ["../mine.txt", "..", "/etc/nothing", "sub/x"] }"#;
-    fs::write(folder.at("out/run.json"), forged).unwrap();
+
+    let sha256_of_mine = "3fd30542fe3f61b14bd4a4b2dc0b6fb30fa6f63ebce52dd1778aaa8c4dc02cff";
+    let names = ["../mine.txt", "..", "/etc/nothing", "sub/x"];
+    let mut forged = serde_json::json!({ "edgelag": "0", "files": names });
+    for name in names {
+        forged["sha256"][name] = sha256_of_mine.into();
+    }
+    fs::write(folder.at("out/run.json"), forged.to_string()).unwrap();
+
     folder.edgelag("run small.toml -o out").run().exits(0);
     assert_eq!(folder.text("mine.txt"), "mine");
 }

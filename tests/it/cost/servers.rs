@@ -8,7 +8,7 @@ use edgelag_world::Execution;
 use indoc::{formatdoc, indoc};
 
 use super::{cost, run};
-use crate::lab::{load, load_with, try_load};
+use crate::lab::{load, load_with};
 
 const BRIEFLY: &str = "trials = 2\nwarmup = '0s'\nhorizon = '100ms'\n";
 
@@ -152,16 +152,6 @@ fn servers_with_different_prices_are_not_shared() {
 
     assert_dollars(cost(&found, "first", "servers"), 50.0);
     assert_dollars(cost(&found, "second", "servers"), 140.0);
-}
-
-#[test]
-fn the_former_price_of_a_replica_names_its_successor() {
-    let kv = namespace("kv", "['IAD']", "replica_per_month = 10");
-
-    let error = try_load(&format!("{BRIEFLY}{NETWORK}{kv}"), "")
-        .err()
-        .unwrap_or_default();
-    assert!(error.contains("it is now `server_per_month`"), "{error}");
 }
 
 /// An m5.2xlarge costs 0.384 USD an hour in us-east-1, 0.508 in Cape Town, the nearest region to

@@ -3,7 +3,6 @@
 use edgelag_core::case::{Cities, Figure, Goal, METRICS, Measure, MetricName, Operator, Stat};
 use edgelag_core::model::workload::OpKind;
 use edgelag_scenario::{Scenario, Setting};
-use indoc::formatdoc;
 
 use super::assessed::{EXACT, requiring};
 use crate::lab;
@@ -137,21 +136,6 @@ fn labels_stand_before_or_after_the_statistic() {
         assert_eq!(selection.figure, Figure::READ_P99);
         assert_eq!(selection.cities, Cities::One("SIN".to_owned()));
     }
-}
-
-#[test]
-fn former_keys_show_their_new_form() {
-    let said = error(&formatdoc! {"
-        gates = ['stale < 2%']
-        {EXACT}[solve]
-        maximise = 'hits'
-    "});
-
-    assert!(said.contains(r#"write require = ["stale < 2%"]"#), "{said}");
-    assert!(
-        said.contains(r#"write maximise = "hits" above the first table"#),
-        "{said}"
-    );
 }
 
 #[test]

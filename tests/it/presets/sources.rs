@@ -1,10 +1,6 @@
 //! Each preset says when it was checked, and where each value of its system comes from.
 
-use edgelag_scenario::{
-    Evidence, Preset, compositions, preset_named, presets, removed_presets, values_of_preset,
-};
-
-use crate::edgelag::Folder;
+use edgelag_scenario::{Evidence, Preset, compositions, presets, values_of_preset};
 
 fn all_presets() -> impl Iterator<Item = &'static Preset> {
     presets().iter().chain(compositions())
@@ -74,27 +70,4 @@ fn each_cited_source_is_listed() {
     }
 
     assert!(unlisted.is_empty(), "{unlisted:?}");
-}
-
-#[test]
-fn a_removed_preset_gives_its_reason_and_what_to_use_instead() {
-    for (name, removal) in removed_presets() {
-        assert!(preset_named(&name).is_none(), "`{name}` still exists");
-
-        let folder = Folder::empty().file("s.toml", format!("extends = 'preset:{name}'\n"));
-        for command in ["check s.toml".to_owned(), format!("check preset:{name}")] {
-            let error = folder.edgelag(&command).run().exits(2).stderr();
-            let error = error.split_whitespace().collect::<Vec<_>>().join(" ");
-            assert!(error.contains("this preset was removed"), "{error}");
-            assert!(
-                error.contains(removal.reason.trim_end_matches('.')),
-                "{error}"
-            );
-
-            if let Some(other) = &removal.instead {
-                assert!(preset_named(other).is_some(), "no preset `{other}`");
-                assert!(error.contains(&format!("{other}` instead")), "{error}");
-            }
-        }
-    }
 }

@@ -1,13 +1,12 @@
-//! The page about presets: what each one rests on, and which were removed.
+//! The page about presets: what each one rests on.
 
 use std::collections::BTreeSet;
-use std::fmt::Write;
 
 use edgelag_scenario::{
-    Evidence, Preset, SystemValue, Topic, compositions, presets, removed_presets, values_of_preset,
+    Evidence, Preset, SystemValue, Topic, compositions, presets, values_of_preset,
 };
 
-use super::pages::{cell, head};
+use super::pages::head;
 
 const ABOUT: &str = "\
 A preset describes a real system, but not all of its values are known. `edgelag list presets NAME`
@@ -52,17 +51,6 @@ pub(super) fn page() -> String {
              |---|---|---|---|---|---|\n";
     for preset in presets().iter().chain(compositions()) {
         page += &row(preset);
-    }
-
-    page += "\n## Removed presets\n\n| Preset | Reason | Instead |\n|---|---|---|\n";
-    for (name, removal) in removed_presets() {
-        let instead = removal.instead.map(|other| format!("`{other}`"));
-        let _ = writeln!(
-            page,
-            "| `{name}` | {} | {} |",
-            cell(&removal.reason),
-            instead.unwrap_or_default()
-        );
     }
     page
 }

@@ -45,7 +45,7 @@ pub(super) fn page() -> String {
     let about = "All keys of a scenario file. In paths, `NAME` stands for a name of your choice. \
                  Keys without a default here are required or optional, as their description \
                  says. Editors complete and check the keys with the schema that `edgelag \
-                 schema` prints.";
+                 generate schema` prints.";
     let mut writer = Writer {
         definitions: schema["definitions"].as_object().unwrap(),
         page: head("Scenario keys", about),

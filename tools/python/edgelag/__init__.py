@@ -9,8 +9,6 @@
 writes.
 """
 
-from typing import TYPE_CHECKING
-
 from ._commands import run
 from ._errors import Error, InputError, ScenarioWarning
 from ._ray import RayExecutor
@@ -28,14 +26,3 @@ __all__ = [
     "load",
     "run",
 ]
-
-# The functions that `run` has replaced, with the arguments that now do their work.
-_REPLACED = {"compare": "on=[…]", "sweep": "vary={…}", "solve": "vary={…}, minimise=…"}
-
-# Type checkers would take every name for an attribute of a module that has this function.
-if not TYPE_CHECKING:
-
-    def __getattr__(name):
-        if name in _REPLACED:
-            raise AttributeError(f"edgelag.{name} is now edgelag.run(scenario, {_REPLACED[name]})")
-        raise AttributeError(f"module 'edgelag' has no attribute {name!r}")

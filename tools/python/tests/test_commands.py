@@ -107,10 +107,6 @@ class Commands(InFolder):
             namespace = tomllib.loads(variant["resolved"])["namespace"]["kv"]
             self.assertEqual(namespace["replicas"], ["FRA", "SIN", "SYD"])
 
-    def test_old_functions_name_their_successor(self):
-        with self.assertRaisesRegex(AttributeError, "is now edgelag.run"):
-            getattr(edgelag, "sweep")
-
     def test_compare_keeps_names_as_texts(self):
         for name in ("2024.toml", "-1.toml"):
             Path(name).write_text(Path("plan.toml").read_text())

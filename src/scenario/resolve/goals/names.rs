@@ -56,11 +56,7 @@ pub(super) fn figure_of_row(measure: Measure) -> Figure {
 
 /// The error for a name that is neither a figure nor a metric.
 pub(super) fn unknown_figure_error(name: &Lexeme) -> GoalError {
-    let help = if is_former_name_of_stale_for(name.text) {
-        "use `stale_for`, the longest time for which an old value can be read, or a percentile \
-             such as `stale_for.p99`"
-            .to_owned()
-    } else if let Some(similar) = probable_name(&name.text.to_lowercase()) {
+    let help = if let Some(similar) = probable_name(&name.text.to_lowercase()) {
         format!("did you mean `{similar}`?")
     } else {
         "`edgelag list metrics` lists all figures and metrics".to_owned()
@@ -70,10 +66,6 @@ pub(super) fn unknown_figure_error(name: &Lexeme) -> GoalError {
         format!("unknown figure `{}`", name.text),
     )
     .help(help)
-}
-
-fn is_former_name_of_stale_for(name: &str) -> bool {
-    name.starts_with("propagation_") || ["overdue", "read_back_lag"].contains(&name)
 }
 
 /// The figure or metric that somebody who writes an unknown name probably means.
