@@ -40,32 +40,6 @@ impl OfferedLoad {
     }
 }
 
-/// Estimates the mean number of busy servers at each location, and stores it in the case. If the
-/// traffic has peaks, this is the number at the highest one.
-pub(crate) fn set_mean_busy(case: &mut Case) {
-    let has_closed_loop = case.closed_loop_clients().next().is_some();
-    let loads = estimate_highest_loads(case);
-    for (site, load) in case.sites.iter_mut().zip(loads) {
-        if let Some(site) = site
-            && let Some(station) = &mut site.station
-        {
-            station.mean_busy = if has_closed_loop {
-                f64::INFINITY
-            } else {
-                load.uncached_work + load.miss_work + load.hit_work
-            };
-        }
-    }
-}
-
-/// As [`estimate_loads`], but at the highest peak of the traffic if there is one.
-fn estimate_highest_loads(case: &Case) -> Vec<OfferedLoad> {
-    match case.highest_peak() {
-        Some(peak) => estimate_loads(&case.with_rates_at(peak)),
-        None => estimate_loads(case),
-    }
-}
-
 /// Estimates the mean load of each location. The list is empty if no location has servers or a
 /// link.
 pub(crate) fn estimate_loads(case: &Case) -> Vec<OfferedLoad> {

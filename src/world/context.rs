@@ -31,9 +31,6 @@ pub(crate) struct Context<'a> {
     /// The last instant at which an event with the priority of reads was handled. Writes come first
     /// within an instant, so one that is handled at this time comes out of order.
     pub(crate) reads_begun: Time,
-    /// Until this time, faults affect reads in the same way as now. Used only by the direct
-    /// execution.
-    pub(crate) steady_until: Time,
 }
 
 impl<'a> Context<'a> {
@@ -48,7 +45,6 @@ impl<'a> Context<'a> {
             events: 0,
             budget: Budget::default(),
             reads_begun: Time::MIN,
-            steady_until: Time::NEVER,
         }
     }
 

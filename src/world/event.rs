@@ -2,7 +2,7 @@
 
 use std::num::NonZeroU32;
 
-use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, ReplicaIx, Time};
+use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, ReplicaIx};
 use edgelag_core::case::CacheGroup;
 use edgelag_core::model::cache::Tier;
 use edgelag_core::model::replication::{Message, Participant};
@@ -237,13 +237,8 @@ pub(crate) enum Event {
     MessageAtMember(ExchangeId, Participant, Message),
     /// The replay lag of a write ends at a follower.
     ReplayDue(NamespaceIx, ReplicaIx),
-    /// A replica reads its version, after a service that has already been counted.
-    ReplicaReads(ExchangeId, ReplicaIx),
     /// The requester receives the answer to a read that was computed when it began.
-    ReadAnswered { requester: Requester, begun: Time },
-    /// A replica's answer to a read that was computed when it began reaches the coordinator.
-    /// The number is the index of the read among those that await such answers.
-    LateAnswer(u32),
+    ReadAnswered(Requester),
     /// An acknowledged write stores its value in an edge cache, if writes were simulated before
     /// reads.
     WriteThrough(WriteThroughId),
@@ -287,15 +282,13 @@ impl Event {
             | Event::RequestAtCoordinator(_)
             | Event::ReplyAtRequester(_)
             | Event::MessageAtMember(..)
-            | Event::ReplicaReads(..)
             | Event::RequestTimeout(_)
             | Event::Membership(..)
             | Event::Fault { .. }
             | Event::ClientTimeout(_)
             | Event::HedgeTimer(_)
             | Event::ServiceDone(..)
-            | Event::ReadAnswered { .. }
-            | Event::LateAnswer(_) => true,
+            | Event::ReadAnswered(_) => true,
             // Among these are the events of observers, which count their own messages.
             Event::FetchBegins(_)
             | Event::PollDue(..)

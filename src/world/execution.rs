@@ -6,7 +6,7 @@ edgelag_core::named! {
     /// A way to simulate a trial.
     #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
     pub enum Execution {
-        /// Computes reads immediately if nothing can change their course.
+        /// Splits a trial by location or by key where the parts are independent.
         #[default]
         Direct = "direct",
         /// Simulates every message as an event, in order of time. The reference for the direct

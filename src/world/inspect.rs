@@ -6,7 +6,7 @@ use edgelag_core::observe::Observations;
 use edgelag_core::truth::Ledger;
 
 use crate::World;
-use crate::direct::{self, by_location};
+use crate::direct::by_location;
 use crate::execution::Execution;
 use crate::namespace::Truth;
 use crate::runs::{run_general, run_prepared, run_recorded};
@@ -67,7 +67,6 @@ pub fn freed_commits(case: &Case, freeing: Freeing) -> Result<Option<u64>, Trial
 pub fn run_with_weight(
     case: &Case,
     trial: u32,
-    execution: Execution,
     weight: u64,
     on_progress: &OnProgress,
 ) -> Result<Observations, TrialError> {
@@ -76,15 +75,7 @@ pub fn run_with_weight(
     trial.freeing = Freeing::Never;
 
     // Like a sampled trial, it runs in order of time.
-    let computed = match execution {
-        Execution::Direct => direct::run_world(World::new(&trial, Part::Everything), on_progress)?,
-        Execution::General => None,
-    };
-    let mut observations = match computed {
-        Some(observations) => observations,
-        None => run_general(&trial, on_progress)?.expect("nothing is freed"),
-    };
-
+    let mut observations = run_general(&trial, on_progress)?.expect("nothing is freed");
     observations.conclude();
     Ok(observations)
 }

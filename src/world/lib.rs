@@ -42,7 +42,6 @@ mod write_log;
 
 use edgelag_core::base::{KeyId, NamespaceIx, Span, Time};
 use edgelag_core::engine::Priority;
-use edgelag_core::model::replication::{Message, Participant};
 
 use crate::change_streams::Changes;
 use crate::client::Clients;
@@ -50,7 +49,7 @@ use crate::client::arrivals::ArrivalQueue;
 use crate::client::hot_reads::HotReads;
 use crate::client::selection::Selection;
 use crate::context::Context;
-use crate::direct::DirectState;
+use crate::direct::reads::ReplicaAnswer;
 use crate::event::Event;
 use crate::faults::Faults;
 use crate::flow::Flows;
@@ -89,7 +88,8 @@ struct World<'a> {
     tiers: Tiers,
     exchanges: Exchanges,
     changes: Changes,
-    direct: DirectState,
+    /// A reusable buffer for the reads that the direct execution computes.
+    replica_answers: Vec<ReplicaAnswer>,
     stations: Stations<'a>,
     /// `None` if the case has no observers, and while they run, because they borrow the world.
     observers: Option<Box<Observers>>,
@@ -170,7 +170,7 @@ impl<'a> World<'a> {
             tiers: Tiers::default(),
             exchanges: Exchanges::default(),
             changes: Changes::default(),
-            direct: DirectState::default(),
+            replica_answers: Vec::new(),
             stations: Stations::default(),
             observers: None,
         }
@@ -217,13 +217,11 @@ impl<'a> World<'a> {
         context.budget.check(context.trial, context.now())
     }
 
-    /// Whether the results may be wrong, so that the trial has to be repeated in a safer way.
+    /// Whether a freed version was needed, so that the trial has to be repeated without freeing.
     fn has_given_up(&self) -> bool {
-        self.must_repeat()
-            || self
-                .namespaces
-                .iter()
-                .any(NamespaceState::has_freed_too_early)
+        self.namespaces
+            .iter()
+            .any(NamespaceState::has_freed_too_early)
     }
 
     /// Handles up to [`EVENTS_BETWEEN_CHECKS`] events and arrivals.
@@ -257,7 +255,6 @@ impl<'a> World<'a> {
             arrival.is_some_and(|arrival| event.is_none_or(|event| arrival < event));
         let next = if is_arrival_first { arrival } else { event };
 
-        self.judge_computed(next.map_or(Time::NEVER, |(at, _)| at));
         let Some((at, priority)) = next else {
             return false;
         };
@@ -297,7 +294,6 @@ impl<'a> World<'a> {
         for namespace in self.all_namespaces() {
             self.update_log(namespace);
         }
-        self.update_steady();
         self.review_all_hot_reads();
     }
 
@@ -305,9 +301,7 @@ impl<'a> World<'a> {
         match event {
             Event::OperationAtLocation(op) => {
                 let operation = self.clients.take(op);
-                if !self.serve_ahead(&operation) {
-                    self.arrive_at_location(operation);
-                }
+                self.arrive_at_location(operation);
             }
             Event::AnswerAtClient(op) => {
                 let operation = self.clients.take(op);
@@ -339,11 +333,7 @@ impl<'a> World<'a> {
                 self.reach_member(exchange, node, message);
             }
             Event::ReplayDue(namespace, replica) => self.replay_due_writes(namespace, replica),
-            Event::ReplicaReads(exchange, by) => {
-                self.deliver(exchange, Participant::Replica(by), Message::Read);
-            }
-            Event::LateAnswer(read) => self.receive_late_answer(read),
-            Event::ReadAnswered { requester, begun } => self.receive_answer_ahead(requester, begun),
+            Event::ReadAnswered(requester) => self.return_answer(requester),
             Event::WriteThrough(write) => self.replay_write_through(write),
             Event::ChangeDue(change) => self.write_change(change),
             Event::PurgeDue(namespace, purge) => {

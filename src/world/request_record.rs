@@ -224,11 +224,6 @@ impl RequestRecord {
             rpc.is_awaited = false;
         }
     }
-
-    /// Whether the request has been retried, or another location than its own serves it.
-    pub(crate) fn is_retried_or_redirected(&self) -> bool {
-        self.earlier_attempts.is_some() || self.current.redirected_from.is_some()
-    }
 }
 
 /// One message of a client to a location, and its answer. Each has a random stream of its own,

@@ -43,7 +43,7 @@ pub(crate) fn run_prepared(
     let traffic_share = isolated::share_of_traffic(trial.case);
     let on_traffic = |part: f64| on_progress(part * traffic_share);
     let mut observations = if trial.full_load.is_some() {
-        full_load::run(&mut trial, execution, &on_traffic)?
+        full_load::run(&mut trial, &on_traffic)?
     } else {
         run_traffic(&mut trial, execution, threads, &on_traffic)?
     };
@@ -59,21 +59,18 @@ fn run_traffic(
     threads: usize,
     on_progress: &OnProgress,
 ) -> Result<Observations, TrialError> {
-    // An attempt that gives up has reported all progress.
-    let on_repetition = |_| on_progress(0.0);
-
-    let mut result = match execution {
+    let first_attempt = match execution {
         Execution::General => run_general(trial, on_progress)?,
-        Execution::Direct => match direct::run(trial, threads, on_progress)? {
-            Some(observations) => Some(observations),
-            None => run_general(trial, &on_repetition)?,
-        },
+        Execution::Direct => direct::run(trial, threads, on_progress)?,
     };
-    if result.is_none() {
-        trial.freeing = Freeing::Never;
-        result = run_general(trial, &on_repetition)?;
+    if let Some(observations) = first_attempt {
+        return Ok(observations);
     }
-    Ok(result.expect("without freeing, the general execution never gives up"))
+
+    // An attempt that gives up has reported all progress.
+    trial.freeing = Freeing::Never;
+    let repeated = run_general(trial, &|_| on_progress(0.0))?;
+    Ok(repeated.expect("without freeing, a world never gives up"))
 }
 
 /// Returns `None` if a freed version was needed after all.

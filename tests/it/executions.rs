@@ -3,12 +3,11 @@
 mod settings;
 mod shortcuts;
 
-use edgelag_core::case::Obstacle;
 use edgelag_experiment as experiment;
 use edgelag_report::{Bundle, Extent};
 use edgelag_scenario::Scenario;
+use edgelag_world::Execution;
 use edgelag_world::inspect::run_by_location;
-use edgelag_world::{Execution, run_trial};
 use indoc::{formatdoc, indoc};
 use serde_json::Value;
 
@@ -36,7 +35,7 @@ fn run(scenario: &Scenario, execution: Execution, threads: usize) -> Output {
         assert_eq!(case["execution"], execution.name());
         case.as_object_mut()
             .expect("a case is a table")
-            .retain(|name, _| !["execution", "message_by_message"].contains(&name.as_str()));
+            .remove("execution");
     }
 
     let events = outcomes[0].trials.iter().map(|trial| trial.events).sum();
@@ -55,70 +54,10 @@ fn assert_same(first: &Output, second: &Output, what: &str) {
     }
 }
 
-/// How many of eight trials with a flash crowd the direct execution leaves to the general one.
-fn repeated_trials(servers: u32) -> usize {
-    let scenario = load(&formatdoc! {r#"
-        trials = 8
-        seed = 5
-        horizon = "20s"
-        network.rtt.constant = "10ms"
-        [namespace.kv]
-        keys.count = 10
-        replicas = ["FRA"]
-        replication.single = {{}}
-        [client.users]
-        at = "FRA"
-        namespace = "kv"
-        arrivals.poisson = "50/s"
-        mix = {{ read = 0.9, write = 0.1 }}
-        flash.crowd = {{ key = 0, at = "10s", for = "2s", ramp = "0s", extra = "400/s" }}
-        [site.all]
-        at = "replicas"
-        servers = {servers}
-        service.replica_read.exponential.mean = "40ms"
-        service.replica_write.exponential.mean = "40ms"
-    "#});
-    let case = &scenario.cases[0];
-    assert_eq!(Obstacle::of_case(case), []);
-
-    let mut repeated = 0;
-    for trial in 0..8 {
-        let general = run_trial(case, trial, Execution::General, 1, &|_| true).unwrap();
-        let direct = run_trial(case, trial, Execution::Direct, 1, &|_| true).unwrap();
-        let what = format!("{servers} servers, trial {trial}");
-        assert_eq!(without_events(&general), without_events(&direct), "{what}");
-
-        // Computed reads have fewer events.
-        if general.events == direct.events {
-            repeated += 1;
-        } else {
-            let site = general
-                .sites
-                .iter()
-                .flatten()
-                .next()
-                .expect("it has servers");
-            assert_eq!(site.most_queued, 0, "{what}");
-        }
-    }
-    repeated
-}
-
-/// A flash crowd needs about 18 servers for two seconds, and hardly ever 50. With fewer and fewer
-/// servers, more and more trials are repeated by the general execution: all in which a request
-/// waited, and a few others, as the rule is coarse.
-#[test]
-fn trials_with_waiting_requests_are_repeated() {
-    let repeated = [80, 36, 32, 28, 24].map(repeated_trials);
-    assert!(repeated.is_sorted(), "{repeated:?}");
-    assert_eq!(repeated[0], 0, "{repeated:?}");
-    assert_eq!(repeated[4], 8, "{repeated:?}");
-}
-
 /// Each of two crowds needs about 24 of the 44 servers. Only together they make requests wait,
-/// which neither of the threads that simulate their keys can see.
+/// which separate threads for their keys would miss.
 #[test]
-fn groups_of_keys_share_the_servers() {
+fn all_keys_share_the_servers() {
     let text = indoc! {r#"
         trials = 1
         horizon = "100s"
@@ -133,7 +72,6 @@ fn groups_of_keys_share_the_servers() {
     "#};
 
     let scenario = load(text);
-    assert_eq!(scenario.cases[0].key_groups(2), 2);
     assert_same(
         &run(&scenario, Execution::General, 1),
         &run(&scenario, Execution::Direct, 2),
@@ -165,9 +103,7 @@ fn executions_agree_on_who_may_retry() {
         noticed_after = "0s"
     "#};
 
-    let scenario = load(text);
-    let general = run(&scenario, Execution::General, 1);
-    assert_same(&general, &run(&scenario, Execution::Direct, 1), text);
+    settings::assert_executions_agree(&load(text).cases[0]);
 }
 
 /// So many operations that some of the same clients begin in the same nanosecond: writes before
@@ -234,21 +170,14 @@ fn case_in_manifest(options: &str) -> Value {
     folder.json("out/run.json")["cases"][0].clone()
 }
 
-/// The manifest states the execution of each case, and which reads it simulated message by message.
+/// The manifest states the execution of each case.
 #[test]
 fn the_manifest_names_the_execution() {
     let usual = case_in_manifest("");
     assert_eq!(usual["execution"], "direct");
-    assert_eq!(usual["message_by_message"], Value::Null);
 
     let general = case_in_manifest("--execution general");
     assert_eq!(general["execution"], "general");
-
-    let quota = case_in_manifest("--set namespace.kv.quota.requests=1000/s");
-    assert_eq!(
-        quota["message_by_message"][0],
-        "namespace `kv` has a quota for reads"
-    );
 }
 
 /// Eight cities. The most popular key is written about 200 times a second, and every write is

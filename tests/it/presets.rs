@@ -13,7 +13,6 @@ mod workers_kv;
 
 use std::collections::BTreeMap;
 
-use edgelag_core::case::Obstacle;
 use edgelag_core::model::workload::OpKind;
 use edgelag_scenario::{self as scenario, Preset, Scenario, Setting};
 
@@ -109,22 +108,6 @@ fn another_distribution_replaces_that_of_the_preset() {
         .read("stale_for", "p50")
         .value;
     assert!((1.0..1.2).contains(&last), "{last} s");
-}
-
-/// The others wait for replicas, pass through a log, read the past, merge, or have busy servers;
-/// `run.json` says which. Presets that are billed by their servers have so few that requests can
-/// wait, so they do not count.
-#[test]
-fn most_compute_their_reads_at_once() {
-    let mut coupled = Vec::new();
-    for preset in scenario::presets() {
-        let mut cases = load(preset, &[]).cases;
-        cases.retain(|case| !case.namespaces[0].pays_for_servers());
-        if cases.iter().any(|case| !Obstacle::of_case(case).is_empty()) {
-            coupled.push(preset.name);
-        }
-    }
-    assert!(coupled.len() <= 15, "{}: {coupled:?}", coupled.len());
 }
 
 /// The systems in the table of published configurations, and their presets.

@@ -55,7 +55,6 @@ pub use sample::{
     TypicalWeights, WeightMeans,
 };
 pub use sessions::{Token, TokenScope, UserSessions, WhenBehind};
-pub use shortcuts::{Obstacle, Shortcuts};
 pub use sites::{LimitedCaches, LimitedTiers, ReplacedTable, Site, SitePart};
 pub use sweep_axis::SweepAxis;
 pub use trace::{LocationShare, Trace, TraceCounts, TraceCoupling};

@@ -13,16 +13,13 @@
 
 use std::ops::BitOrAssign;
 
-use self::Need::{
-    AllAnswerEvents, AnswerEvents, KeysTogether, KeysTogetherInCaches, Observation,
-    SharedConfirmations, TimeOrder, TimeOrderPerKey,
-};
+use self::Need::{KeysTogether, KeysTogetherInCaches, TimeOrder, TimeOrderPerKey};
 use super::dependence::{Dependence, Omission};
 use super::{
     Case, ChangeStream, Namespace, Population, PopulationKeys, Site, Stream, Token, TokenScope,
     Trace, UpperTier, UserSessions,
 };
-use crate::base::{LocationIx, NamespaceIx, Probability};
+use crate::base::Probability;
 use crate::model::cache::{Capacity, EvictionSpec, PurgeBy, PurgeSpec, TierSpec};
 use crate::model::conflicts::{ConflictsSpec, Retries};
 use crate::model::faults::{Fault, Schedule};
@@ -44,62 +41,16 @@ pub(super) enum Need {
     /// As [`Need::KeysTogether`], because a request for one key can remove others from a cache. So
     /// even the reads of one location cannot be simulated key by key.
     KeysTogetherInCaches,
-    /// Deliver the answers to the reads of this population as events, because their arrival
-    /// triggers something.
-    AnswerEvents,
-    /// Deliver the answers to the reads of all populations as events.
-    AllAnswerEvents,
-    /// Let reads of this namespace wait for the confirmations that earlier reads have requested.
-    /// Only a confirmation can be computed when it begins, not the whole read.
-    SharedConfirmations,
-    /// Let observers look at this namespace, because they may miss a committed write.
-    Observation,
 }
 
 /// The needs of clients whose later requests depend on when an answer arrives.
-const REACTS_TO_LATENCY: &[Need] = &[TimeOrder, KeysTogether, AnswerEvents];
-
-/// Why the reads at the replicas of a namespace need events. If several apply, users see the first.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(super) enum ObstacleKind {
-    Merging,
-    Overwriting,
-    Coupled(Coupling),
-    Steps,
-    Quota,
-    Links,
-    Servers,
-}
-
-impl ObstacleKind {
-    /// The obstacle as a clause for users.
-    pub(super) fn describe(self, namespace: &str) -> String {
-        match self {
-            ObstacleKind::Merging => {
-                format!("replicas of namespace `{namespace}` merge concurrent writes (conflicts)")
-            }
-            ObstacleKind::Overwriting => {
-                format!("changes can replace newer values of namespace `{namespace}` (source)")
-            }
-            ObstacleKind::Coupled(coupling) => format!("namespace `{namespace}` {coupling}"),
-            ObstacleKind::Steps => format!("namespace `{namespace}` reads in several steps"),
-            ObstacleKind::Quota => format!("namespace `{namespace}` has a quota for reads"),
-            ObstacleKind::Links => {
-                format!("values of namespace `{namespace}` wait for links (site.bandwidth)")
-            }
-            ObstacleKind::Servers => format!(
-                "requests to the replicas of namespace `{namespace}` may wait for servers (site)"
-            ),
-        }
-    }
-}
+const REACTS_TO_LATENCY: &[Need] = &[TimeOrder, KeysTogether];
 
 /// The needs of a case, or of a part of it. `|=` adds those of another part.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Needs {
     /// One bit for each [`Need`].
     bits: u32,
-    obstacle: Option<ObstacleKind>,
     /// One bit for each [`Dependence`].
     dependences: u64,
 }
@@ -107,11 +58,6 @@ pub(super) struct Needs {
 impl Needs {
     pub(super) fn has(self, need: Need) -> bool {
         self.bits & (1 << need as u32) != 0
-    }
-
-    /// The first reason why reads at the replicas need events, if there is any.
-    pub(super) fn obstacle(self) -> Option<ObstacleKind> {
-        self.obstacle
     }
 
     /// The features that can rule out an omission of a sample.
@@ -130,21 +76,12 @@ impl Needs {
             self.bits |= 1 << need as u32;
         }
     }
-
-    fn add_obstacle(&mut self, kind: ObstacleKind) {
-        if self.obstacle.is_none_or(|first| kind < first) {
-            self.obstacle = Some(kind);
-        }
-    }
 }
 
 impl BitOrAssign for Needs {
     fn bitor_assign(&mut self, other: Needs) {
         self.bits |= other.bits;
         self.dependences |= other.dependences;
-        if let Some(kind) = other.obstacle {
-            self.add_obstacle(kind);
-        }
     }
 }
 
@@ -217,21 +154,6 @@ impl Needs {
         if sample.is_some() {
             needs.add(&[TimeOrderPerKey]);
         }
-        // A write that is lost later changes why a read was stale.
-        if case.loses_writes() {
-            needs.add(&[AllAnswerEvents]);
-        }
-        needs
-    }
-
-    /// The needs of all that takes part in the operations of a namespace: itself, its clients and
-    /// the locations.
-    pub(super) fn in_namespace(case: &Case, namespace: NamespaceIx) -> Needs {
-        let mut needs = Needs::of_namespace(case, &case.namespaces[namespace]);
-        needs |= Needs::of_sites(&case.sites);
-        for population in case.clients(namespace) {
-            needs |= Needs::of_population(population);
-        }
         needs
     }
 
@@ -268,16 +190,14 @@ impl Needs {
         for site in sites.iter().flatten() {
             let Site {
                 bandwidth,
-                // Servers couple keys only if requests wait for them. That depends on the load: see
-                // `may_queue` and `Case::key_groups`.
-                station: _,
+                station,
                 // It has been moved to `Case::capacities`.
                 cache: _,
             } = site;
 
-            if bandwidth.is_some() {
+            // All keys share the servers and the link.
+            if station.is_some() || bandwidth.is_some() {
                 needs.add(&[KeysTogether]);
-                needs.add_obstacle(ObstacleKind::Links);
             }
         }
         needs
@@ -288,7 +208,6 @@ impl Needs {
 impl Needs {
     pub(super) fn of_namespace(case: &Case, namespace: &Namespace) -> Needs {
         let Namespace {
-            placement,
             policy,
             capabilities,
             local,
@@ -297,19 +216,20 @@ impl Needs {
             change_stream,
             conflicts,
             quota,
-            timeout,
             has_faults,
             may_fail,
             catalogue,
             // They act only on lists and on updates, which `of_population` classifies.
             list_ttl: _,
             updates: _,
-            // It makes writes fail, which `may_fail` covers; observers only read.
+            // They make operations fail, which `may_fail` covers.
+            timeout: _,
             write_timeout: _,
             // It acts only after faults, which `has_faults` and `may_fail` cover. The missed
             // writes of a sampled key count with its weight.
             catch_up: _,
-            // It is fixed before the first operation.
+            // They are fixed before the first operation.
+            placement: _,
             begins: _,
             // They only find the namespaces and populations that name this one.
             receivers: _,
@@ -352,13 +272,6 @@ impl Needs {
         if *may_fail {
             needs.add(&[TimeOrder]);
         }
-        // Quotas and servers do not affect observers, but these do.
-        if *has_faults || timeout.is_some() {
-            needs.add(&[Observation]);
-        }
-        if placement.at.iter().any(|&at| may_queue(case, at)) {
-            needs.add_obstacle(ObstacleKind::Servers);
-        }
         needs
     }
 
@@ -390,7 +303,6 @@ impl Needs {
     fn of_capabilities(capabilities: &Capabilities, has_faults: bool) -> Needs {
         let Capabilities {
             reads,
-            reads_are_fresh,
             coupled,
             keeps_message_order,
             resends_missed,
@@ -403,6 +315,8 @@ impl Needs {
             reaches_all: _,
             orders_writes: _,
             leader: _,
+            // It describes the result of a read, not what the read depends on.
+            reads_are_fresh: _,
             // It only permits the `conflicts` that merge.
             merges: _,
             // They act only after faults.
@@ -416,12 +330,13 @@ impl Needs {
             None => {}
             // A repair concerns only the key that was read.
             Some(Coupling::Repairs) => needs.add(&[TimeOrder]),
-            Some(Coupling::SharedConfirmations) => {
-                needs.add(&[TimeOrder, KeysTogether, SharedConfirmations]);
-            }
-            Some(coupling @ (Coupling::Waits | Coupling::Ordered | Coupling::Past)) => {
+            Some(
+                Coupling::SharedConfirmations
+                | Coupling::Waits
+                | Coupling::Ordered
+                | Coupling::Past,
+            ) => {
                 needs.add(&[TimeOrder, KeysTogether]);
-                needs.add_obstacle(ObstacleKind::Coupled(coupling));
             }
         }
 
@@ -436,13 +351,7 @@ impl Needs {
 
         match reads {
             ReadPath::Local | ReadPath::Collected => {}
-            ReadPath::AfterStep | ReadPath::OtherVersion => {
-                needs.add(&[TimeOrder]);
-                // A shared confirmation is a step with a shortcut of its own.
-                if !needs.has(SharedConfirmations) {
-                    needs.add_obstacle(ObstacleKind::Steps);
-                }
-            }
+            ReadPath::AfterStep | ReadPath::OtherVersion => needs.add(&[TimeOrder]),
         }
 
         if keeps_message_order {
@@ -457,9 +366,6 @@ impl Needs {
         if has_faults && resends_missed {
             needs.add(&[KeysTogether]);
         }
-        if !reads_are_fresh {
-            needs.add(&[Observation]);
-        }
         needs
     }
 
@@ -467,18 +373,16 @@ impl Needs {
         let mut needs = Needs::default();
         match conflicts {
             ConflictsSpec::Arrival => {}
-            // Even a strict quorum misses a write that a wrong clock discards. The margin of a
-            // sample covers the difference between the clocks.
-            ConflictsSpec::Clock(_) => needs.add(&[TimeOrder, Observation]),
+            // The margin of a sample covers the difference between the clocks.
+            ConflictsSpec::Clock(_) => needs.add(&[TimeOrder]),
             // The writes of all keys advance the same clocks.
             ConflictsSpec::HybridClock(_) => {
-                needs.add(&[TimeOrder, KeysTogether, Observation]);
+                needs.add(&[TimeOrder, KeysTogether]);
                 needs.depend_on(Dependence::HybridClocks);
             }
             // Merged states are numbered across all keys, but do not depend on one another.
             ConflictsSpec::Siblings | ConflictsSpec::Counter | ConflictsSpec::Set => {
-                needs.add(&[TimeOrder, KeysTogether, Observation]);
-                needs.add_obstacle(ObstacleKind::Merging);
+                needs.add(&[TimeOrder, KeysTogether]);
                 needs.depend_on(Dependence::Merging);
             }
         }
@@ -487,20 +391,18 @@ impl Needs {
 
     fn of_change_stream(change_stream: &ChangeStream) -> Needs {
         let ChangeStream {
-            overwrites,
             // They only decide which changes arrive when. The lag and the batches are functions of
             // time, whichever keys are written.
             source: _,
             lag: _,
             batch: _,
             unordered: _,
+            // It only decides which version of one key a replica keeps.
+            overwrites: _,
         } = change_stream;
 
         let mut needs = Needs::default();
-        needs.add(&[TimeOrder, KeysTogether, Observation]);
-        if *overwrites {
-            needs.add_obstacle(ObstacleKind::Overwriting);
-        }
+        needs.add(&[TimeOrder, KeysTogether]);
         needs
     }
 
@@ -517,11 +419,7 @@ impl Needs {
         } = quota;
 
         let mut needs = Needs::default();
-        if requests.is_some() || reads.is_some() {
-            needs.add(&[KeysTogether]);
-            needs.add_obstacle(ObstacleKind::Quota);
-        }
-        if writes.is_some() {
+        if requests.is_some() || reads.is_some() || writes.is_some() {
             needs.add(&[KeysTogether]);
         }
         needs
@@ -589,7 +487,6 @@ impl Needs {
         } = rules;
 
         let mut needs = Needs::default();
-        needs.add(&[Observation]);
         if entries.is_some() {
             needs.add(&[KeysTogetherInCaches]);
         }
@@ -772,10 +669,6 @@ impl Needs {
         if trace.coupling().is_some() {
             needs.add(&[TimeOrder]);
         }
-        // Rows with TTLs change what caches store, also for other clients.
-        if trace.counts.with_ttl > 0 || trace.counts.with_expiry > 0 {
-            needs.add(&[AllAnswerEvents]);
-        }
         needs
     }
 
@@ -798,7 +691,6 @@ impl Needs {
 
         // The way of a read depends on the answers that its user has when it reaches its location.
         if primary_after_write.is_some() {
-            needs.add(&[AnswerEvents]);
             needs.depend_on(Dependence::PrimaryAfterWrite);
         }
         needs
@@ -806,7 +698,7 @@ impl Needs {
 
     fn of_token(token: &Token) -> Needs {
         let Token {
-            // They act only if the replica is behind. Such a read always gets events.
+            // They act only if the replica is behind.
             when_behind: _,
             timeout: _,
             covers,
@@ -814,8 +706,7 @@ impl Needs {
 
         let mut needs = Needs::default();
         // Each answer can change the token of its user.
-        needs.add(&[KeysTogether, AnswerEvents]);
-        // A read with a position is never computed ahead, because it takes over a new one.
+        needs.add(&[KeysTogether]);
         if *covers == TokenScope::Log {
             needs.depend_on(Dependence::LogToken);
         }
@@ -842,11 +733,6 @@ impl Needs {
         }
         needs
     }
-}
-
-/// Whether requests at a location may have to wait for servers, judged by the mean load.
-fn may_queue(case: &Case, at: LocationIx) -> bool {
-    case.station(at).is_some_and(|it| it.headroom() < 1.0)
 }
 
 fn has_updates(case: &Case) -> bool {

@@ -25,19 +25,4 @@ impl Case {
             None => stream.per_second,
         }
     }
-
-    /// A copy whose mean rates are those at the full height of one of its peaks.
-    ///
-    /// Only the rates change, not the arrival processes. So the copy serves for estimates from mean
-    /// rates, and must not be simulated.
-    #[must_use]
-    pub fn with_rates_at(&self, peak: &Peak) -> Case {
-        let mut case = self.clone();
-        for population in &mut case.populations {
-            for stream in &mut population.streams {
-                stream.per_second = self.rate_at(stream, peak);
-            }
-        }
-        case
-    }
 }

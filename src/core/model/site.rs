@@ -61,20 +61,6 @@ pub struct StationSpec {
     pub mean_service: [Option<f64>; ServiceKind::ALL.len()],
     /// Maximum number of waiting requests; unlimited if `None`.
     pub queue: Option<u32>,
-    /// Mean number of busy servers, estimated from the request rates of the clients. Infinite if
-    /// the case has closed loops, whose load is not known in advance.
-    ///
-    /// The estimate needs the whole case. The field is therefore 0 while a case is being resolved,
-    /// and the loader of scenarios sets it afterwards.
-    pub mean_busy: f64,
-}
-
-impl StationSpec {
-    /// The number of servers, as a multiple of mean + 6σ + 6 busy servers. At 1 or more, requests
-    /// practically never wait.
-    pub fn headroom(&self) -> f64 {
-        f64::from(self.servers) / ample_servers(self.mean_busy)
-    }
 }
 
 /// The servers with which requests practically never wait, if this many are busy on average.

@@ -239,13 +239,6 @@ impl SiteTally {
         }
     }
 
-    /// Undoes [`SiteTally::count_egress`] for a value that was counted in advance, but not sent.
-    pub fn retract_egress(&mut self, bytes: u64, sent: Time, weight: u64) {
-        if self.is_measured(sent) {
-            self.egress -= weighted(bytes, weight);
-        }
-    }
-
     fn is_measured(&self, at: Time) -> bool {
         (self.warmup..self.horizon).contains(&at)
     }

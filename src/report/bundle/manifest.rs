@@ -3,10 +3,9 @@
 use serde_json::{Value, json};
 
 use edgelag_core::base::Time;
-use edgelag_core::case::{Case, Obstacle, Population, TraceCounts};
+use edgelag_core::case::{Case, Population, TraceCounts};
 use edgelag_experiment::{CaseRun, Decision, Results, Status};
 use edgelag_scenario::Variant;
-use edgelag_world::Execution;
 
 use super::Bundle;
 use crate::answer::Extent;
@@ -114,15 +113,6 @@ fn case_json(run: &CaseRun, case: &Case) -> Value {
         "locations": case.locations.len(),
         "namespaces": namespaces,
     });
-
-    // What prevented that reads were computed when they began.
-    let obstacles: Vec<String> = Obstacle::of_case(case)
-        .iter()
-        .map(Obstacle::to_string)
-        .collect();
-    if run.execution == Execution::Direct && !obstacles.is_empty() {
-        entry["message_by_message"] = obstacles.into();
-    }
 
     if let Some(sample) = &case.sample {
         entry["sample"] = json!({

@@ -46,7 +46,6 @@ use crate::check::size_limits::{check_counts, check_total_size};
 use crate::check::warnings::flows::flow_warnings;
 use crate::check::warnings::percentiles::unsure_percentiles;
 use crate::check::warnings::workload::omitted_writes;
-use crate::offered_load::set_mean_busy;
 use crate::resolve::unknown_names::with_unknown_names;
 use crate::resolve::{CommonInputs, resolve, traces};
 use crate::sampling::advice::{explain_size, size_warning};
@@ -378,13 +377,10 @@ fn read_limits(document: &Document) -> Result<LimitsSpec, Diagnostics> {
 }
 
 /// Completes the cases of a scenario once all of them are resolved: equal traces are stored only
-/// once, the cases share the limit of operations, and each site learns its mean load.
+/// once, and the cases share the limit of operations.
 fn finish_cases(cases: &mut [Case]) {
     traces::share_content(cases);
     divide_limit_of_operations(cases);
-    for case in cases {
-        set_mean_busy(case);
-    }
 }
 
 /// Gives each case an equal share of `limits.operations`, which holds for the whole run. Each case

@@ -196,8 +196,6 @@ fn resolve_servers(spec: &SiteSpec) -> Option<StationSpec> {
     Some(StationSpec {
         servers: spec.servers.value().copied().unwrap_or(1),
         service: service.clone(),
-        // The load is unknown until the case is complete. `set_mean_busy` then estimates it.
-        mean_busy: 0.0,
         mean_service: mean_seconds,
         queue: spec.queue.value().copied(),
     })

@@ -39,9 +39,6 @@ pub(crate) struct Clients {
     pub(crate) closed_loops: ClosedLoops,
     timers: ClientTimers,
     retry_budgets: RetryBudgets,
-    /// For each population: whether the end of its reads influences nothing. Always false in the
-    /// general execution.
-    pub(crate) end_ahead: Vec<bool>,
 }
 
 impl Clients {
@@ -55,7 +52,6 @@ impl Clients {
             closed_loops: ClosedLoops::default(),
             timers: ClientTimers::new(case),
             retry_budgets: RetryBudgets::new(case),
-            end_ahead: vec![false; case.populations.len()],
         }
     }
 

@@ -61,7 +61,7 @@ impl World<'_> {
         std::hint::black_box(loaded);
     }
 
-    /// An operation enters at the location of its user. Simple cache hits are answered immediately.
+    /// An operation enters at the location of its user.
     /// `ttls` are the times to live that it sets, if any.
     #[inline]
     pub(crate) fn enter(&mut self, mut next: NextArrival, ttls: Option<RowTtls>) {
@@ -74,9 +74,6 @@ impl World<'_> {
             OpKind::List => None,
             _ => self.assign_user(&mut next),
         };
-        if self.compute(next, request_id) {
-            return;
-        }
 
         if let Some(ttls) = ttls {
             let requests = &mut self.clients.requests;
@@ -97,9 +94,7 @@ impl World<'_> {
             recorder.thinned(index, thinning);
         }
 
-        if !self.compute(next, Some(id)) {
-            self.begin_request(next, Some(id));
-        }
+        self.begin_request(next, Some(id));
     }
 
     /// Creates the record of a request, with its user if the history records it.
@@ -174,7 +169,7 @@ impl World<'_> {
     }
 
     /// The state of an operation before anything happens to it.
-    pub(crate) fn operation(
+    fn operation(
         &self,
         population: PopulationIx,
         location: LocationIx,
@@ -202,8 +197,7 @@ impl World<'_> {
         }
     }
 
-    /// Sends an RPC. Exactly one answer to it will reach [`World::receive_answer`], unless it is
-    /// judged ahead.
+    /// Sends an RPC. Exactly one answer to it will reach [`World::receive_answer`].
     pub(super) fn send_to_location(&mut self, operation: Operation) {
         if let Some(id) = self
             .clients
@@ -279,10 +273,6 @@ impl World<'_> {
         match self.delay_to_client(&mut operation) {
             Err(Dropped) => self.clients.lose_answer(&mut self.context, operation),
             Ok(None) => self.receive_answer(operation),
-            Ok(Some(delay)) if self.can_judge_ahead(&operation) => {
-                self.context.events += 1;
-                self.finish_read(&operation, self.context.now() + delay);
-            }
             Ok(Some(delay)) => {
                 let op = self.clients.keep(operation);
                 self.context
@@ -330,19 +320,6 @@ impl World<'_> {
             delay = Some(delay.unwrap_or_default() + delay_by_faults);
         }
         Ok(delay)
-    }
-
-    /// Whether a read can be judged and counted before its client has the answer: nothing else
-    /// depends on that moment, and the returned version has committed. Later commits do not matter,
-    /// because the read has begun already.
-    #[inline]
-    fn can_judge_ahead(&self, operation: &Operation) -> bool {
-        let state = &self.namespaces[operation.namespace];
-        self.clients.end_ahead[operation.client.population]
-            && operation.client.kind == OpKind::Read
-            && operation.snapshot.failure.is_none()
-            && operation.invoked < self.context.now()
-            && state.has_settled(operation.key, operation.snapshot.version)
     }
 
     /// An answer reaches its client, who may no longer wait for it.
@@ -400,7 +377,7 @@ impl World<'_> {
         match (operation.phase, operation.client.kind) {
             (Phase::Writing, _) => self.finish_write(operation),
             (Phase::Reading, OpKind::List) => self.finish_list(operation),
-            (Phase::Reading, _) => self.finish_read(operation, self.context.now()),
+            (Phase::Reading, _) => self.finish_read(operation),
         }
     }
 
@@ -428,7 +405,7 @@ impl World<'_> {
         {
             put_history = Some(recorder.begin_put(get_history, now + think_time));
         }
-        self.judge(&get, get.invoked, now);
+        self.judge(&get, get.invoked);
 
         if let Some(id) = get.request_id {
             if think.is_some() {
@@ -449,9 +426,9 @@ impl World<'_> {
     }
 
     /// Determines whether the result of a read is stale, and counts the read. Its latency counts
-    /// from `since` to `at`, when the client has the answer.
+    /// from `since`.
     #[inline]
-    fn judge(&mut self, operation: &Operation, since: Time, at: Time) {
+    fn judge(&mut self, operation: &Operation, since: Time) {
         self.take_over_position(operation);
 
         let read = JudgedRead {
@@ -462,7 +439,7 @@ impl World<'_> {
             weight: self.weight_of(operation),
             snapshot: operation.snapshot,
             source: operation.source,
-            at,
+            at: self.context.now(),
         };
         let state = &mut self.namespaces[operation.namespace];
         let verdict = state.count_read(operation.location, operation.key, &read);
@@ -478,14 +455,10 @@ impl World<'_> {
         }
     }
 
-    /// A client has the answer to a read at `at`.
-    fn finish_read(&mut self, operation: &Operation, at: Time) {
-        self.judge(
-            operation,
-            self.clients.requests.latency_start(operation),
-            at,
-        );
-        self.count_end(operation, at);
+    /// A client has the answer to a read.
+    fn finish_read(&mut self, operation: &Operation) {
+        self.judge(operation, self.clients.requests.latency_start(operation));
+        self.count_end(operation);
         self.clients.release_succeeded(operation);
     }
 
@@ -497,14 +470,14 @@ impl World<'_> {
             .tally
             .count_list(list, now);
 
-        self.count_end(operation, now);
+        self.count_end(operation);
         self.clients.release_succeeded(operation);
     }
 
     /// A client has the acknowledgement of a write.
     fn finish_write(&mut self, operation: &Operation) {
         let now = self.context.now();
-        self.count_end(operation, now);
+        self.count_end(operation);
 
         let write = self.ended(operation);
         let state = &mut self.namespaces[operation.namespace];
@@ -538,7 +511,7 @@ impl World<'_> {
     /// An operation has failed for good.
     fn finish_failed(&mut self, operation: &Operation, failure: Failure) {
         let now = self.context.now();
-        self.count_end(operation, now);
+        self.count_end(operation);
 
         let failed = self.ended(operation);
         let tally = &mut self.namespaces[operation.namespace].tally;
@@ -568,9 +541,10 @@ impl World<'_> {
     /// Adds the end of an operation to the fingerprint, and lets a client in a closed loop
     /// continue.
     #[inline]
-    fn count_end(&mut self, operation: &Operation, at: Time) {
+    fn count_end(&mut self, operation: &Operation) {
+        let now = self.context.now();
         self.context
-            .count_answer(operation.rng_stream, at, operation.snapshot.version);
+            .count_answer(operation.rng_stream, now, operation.snapshot.version);
 
         if let Some(record) = self.clients.requests.of(operation)
             && let Some(client) = record.closed_loop

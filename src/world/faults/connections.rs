@@ -66,10 +66,6 @@ impl<'a> Faults<'a> {
         let until = resumes_after(failure).min(horizon);
         self.silent.retain(|silent| silent.until > failure.until);
         self.silent.push(SilentConnections { ends, until });
-
-        // Replicas then catch up, which can redirect reads that are on their way.
-        let later_changes = self.changes.partition_point(|&at| at > until);
-        self.changes.insert(later_changes, until);
         until
     }
 

@@ -5,8 +5,6 @@ pub(crate) mod failover;
 pub(crate) mod links;
 mod store_errors;
 
-use std::cmp::Reverse;
-
 use edgelag_core::base::{LocationIx, NamespaceIx, Span, Time};
 use edgelag_core::case::Case;
 use edgelag_core::model::conflicts::ClockFault;
@@ -25,9 +23,6 @@ pub(crate) struct Faults<'a> {
     pub(crate) occurrences: Vec<Occurrence>,
     /// For each occurrence a random number, which follows from its fault and its start.
     occurrence_labels: Vec<u64>,
-    /// When faults begin, are detected or end, or connections resume, from now on; the latest
-    /// first.
-    changes: Vec<Time>,
     /// The faults that are active now.
     pub(crate) active: Vec<ActiveFault<'a>>,
     /// Connections that have not yet resumed after a link failure.
@@ -132,14 +127,11 @@ impl<'a> Faults<'a> {
         }
 
         let mut occurrence_labels = Vec::new();
-        let mut changes = Vec::new();
         for occurrence in &trial.faults {
             let fault = &case.faults[usize::from(occurrence.fault)];
             let stream = fault_stream(case, trial.rng_stream, fault);
             occurrence_labels.push(stream.substream(occurrence.from.label()).bits());
-            changes.extend([occurrence.from, occurrence.detected, occurrence.until]);
         }
-        changes.sort_unstable_by_key(|&at| Reverse(at));
 
         let stream = trial.rng_stream.named("fault");
         let sites = case
@@ -152,7 +144,6 @@ impl<'a> Faults<'a> {
             all: &case.faults,
             occurrences: trial.faults.clone(),
             occurrence_labels,
-            changes,
             active: Vec::new(),
             silent: Vec::new(),
             sites,
@@ -208,15 +199,6 @@ impl<'a> Faults<'a> {
             }
         }
         total
-    }
-
-    /// The next time after `now` at which a fault begins, is detected or ends; [`Time::NEVER`] if
-    /// there is none.
-    pub(crate) fn next_change(&mut self, now: Time) -> Time {
-        while self.changes.last().is_some_and(|&at| at <= now) {
-            self.changes.pop();
-        }
-        self.changes.last().copied().unwrap_or(Time::NEVER)
     }
 
     /// The periods of all faults, sorted by start.

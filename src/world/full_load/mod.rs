@@ -25,7 +25,6 @@ use edgelag_core::model::quota::PartitionLimit;
 use edgelag_core::observe::Observations;
 
 use crate::World;
-use crate::execution::Execution;
 use crate::full_load::estimate::{Estimator, LoadEstimate};
 use crate::full_load::loads::Loads;
 use crate::full_load::lone_queue::Effort;
@@ -61,25 +60,21 @@ pub(crate) fn settled_trial(case: &Case, number: u32) -> Trial<'_> {
 pub(crate) fn settled<'a>(mut trial: Trial<'a>, on_progress: &OnProgress) -> Trial<'a> {
     if trial.full_load.is_some() {
         // If there is no steady load, the measured run has said so. This trial shows its last pass.
-        let _ = run(&mut trial, Execution::Direct, on_progress);
+        let _ = run(&mut trial, on_progress);
     }
     trial
 }
 
 /// Runs the traffic of a trial that has a [`FullLoad`](crate::trial::full_load::FullLoad). The
 /// trial keeps the congestion of the last pass, so every further world repeats that pass.
-pub(crate) fn run(
-    trial: &mut Trial,
-    execution: Execution,
-    on_progress: &OnProgress,
-) -> Result<Observations, TrialError> {
+pub(crate) fn run(trial: &mut Trial, on_progress: &OnProgress) -> Result<Observations, TrialError> {
     let mut earlier: Option<(Loads, Segments)> = None;
     let mut pass = 0;
     loop {
         // Most trials need one pass, so that has all the progress.
         pass += 1;
         let progress = |done| on_progress(if pass == 1 { done } else { 0.0 });
-        let (observations, loads) = run_pass(trial, execution, &progress)?;
+        let (observations, loads) = run_pass(trial, &progress)?;
         if waits_outlast_margin(trial) {
             return Ok(observations);
         }
@@ -113,18 +108,14 @@ pub(crate) fn run(
 /// Runs all keys in one world, which then has the whole load.
 fn run_pass(
     trial: &mut Trial,
-    execution: Execution,
     on_progress: &OnProgress,
 ) -> Result<(Observations, Loads), TrialError> {
     let mut world = World::new(trial, Part::Everything);
-    if execution == Execution::Direct {
-        world.enable_shortcuts();
-    }
     world.run(on_progress)?;
     if world.has_given_up() {
         drop(world);
         trial.freeing = Freeing::Never;
-        return run_pass(trial, Execution::General, &|_| on_progress(0.0));
+        return run_pass(trial, &|_| on_progress(0.0));
     }
 
     let loads = Loads::take(&mut world);

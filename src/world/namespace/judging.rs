@@ -13,17 +13,6 @@ use crate::namespace::{NamespaceState, Truth};
 use crate::requests::JudgedRead;
 
 impl NamespaceState<'_> {
-    /// Whether the verdict on reads that have begun and return this version can no longer change:
-    /// the version has committed, and replicas do not merge.
-    #[inline]
-    pub(crate) fn has_settled(&self, key: KeyId, version: Version) -> bool {
-        match &self.truth {
-            Truth::Live(ledger) => ledger.has_committed(key, version),
-            Truth::Merged(_) => false,
-            Truth::Past(_) => true,
-        }
-    }
-
     /// The order of writes, if wrong clocks have made it differ from that of their versions.
     #[inline]
     pub(crate) fn write_order(&self) -> Option<&WriteOrder> {

@@ -180,16 +180,4 @@ impl NamespaceState<'_> {
         let lease = self.spec.capabilities.election?.lease?;
         Some(since + lease)
     }
-
-    /// Until when the state of the replicas stays as it is, unless a fault changes it.
-    /// [`Time::MIN`] if it is changing now.
-    pub(crate) fn steady_until(&self, now: Time) -> Time {
-        if self.membership.is_changing() {
-            return Time::MIN;
-        }
-        match self.lease_expiry() {
-            Some(expiry) if expiry > now => expiry,
-            _ => Time::NEVER,
-        }
-    }
 }

@@ -54,12 +54,6 @@ impl Membership {
         }
     }
 
-    /// Whether a replica catches up or copies data, or a leader is elected. Reads may soon take
-    /// another route.
-    pub(crate) fn is_changing(&self) -> bool {
-        self.leadership.is_electing() || self.replicas.iter().any(ReplicaStatus::is_recovering)
-    }
-
     /// Whether a location knows that a replica is down or unreachable.
     pub(crate) fn is_known_down(&self, location: LocationIx, replica: ReplicaIx) -> bool {
         let is_unreachable = !self.unreachable.is_empty() && self.unreachable[location][replica];
@@ -200,11 +194,6 @@ impl ReplicaStatus {
     #[inline]
     pub(crate) fn is_up(&self) -> bool {
         self.outages == 0 && self.has_disk
-    }
-
-    /// Whether it waits for missed writes or for the data of a lost disk.
-    fn is_recovering(&self) -> bool {
-        self.open_requests > 0 || !self.has_disk
     }
 
     /// Adds a fault that takes it down. Returns whether this is the only one.

@@ -27,15 +27,14 @@ use std::sync::Arc;
 use rustc_hash::FxHashMap;
 
 use edgelag_core::base::{
-    Bytes, InitialVersions, KeyId, LocationIx, NamespaceIx, Probability, ReplicaIx, RngStream,
-    Span, Time, Version,
+    Bytes, InitialVersions, KeyId, LocationIx, NamespaceIx, ReplicaIx, RngStream, Time, Version,
 };
 use edgelag_core::case::{CacheGroup, Case, Namespace, Population};
 use edgelag_core::model::cache::Snapshot;
 use edgelag_core::model::conflicts::{Clocks, ConflictsSpec, UpdatesSpec};
 use edgelag_core::model::price::CostItem;
 use edgelag_core::model::quota::Quota;
-use edgelag_core::model::replication::{Contacts, Coupling, Placement, Replicas, VersionHistory};
+use edgelag_core::model::replication::{Contacts, Placement, Replicas, VersionHistory};
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::NamespaceTally;
 use edgelag_core::stats::LatencyQuantiles;
@@ -64,10 +63,6 @@ use crate::trial::{Part, Trial};
 use crate::write_log::{NamespaceLog, WriteLog};
 
 /// A namespace's replicas, caches, commits and measurements.
-#[expect(
-    clippy::struct_excessive_bools,
-    reason = "independent facts about the namespace, cached for hot paths"
-)]
 pub(crate) struct NamespaceState<'a> {
     pub(crate) index: NamespaceIx,
     pub(crate) spec: &'a Namespace,
@@ -80,18 +75,6 @@ pub(crate) struct NamespaceState<'a> {
     /// The random stream for draws that belong to no operation.
     pub(crate) stream: RngStream,
     pub(crate) replicas: Replicas,
-    /// Whether reads at the replicas are computed when they begin. Always false in the general
-    /// execution.
-    pub(crate) reads_ahead: bool,
-    /// Whether confirmations of the leadership are computed when they begin.
-    pub(crate) confirms_ahead: bool,
-    /// Whether observers count each location as fresh without simulating it. Always false in the
-    /// general execution.
-    pub(crate) is_always_fresh: bool,
-    /// Whether reads send writes to replicas that lack them.
-    pub(crate) repairs: bool,
-    /// Whether all keys have values at all times.
-    pub(crate) always_has_values: bool,
     pub(crate) truth: Truth,
     /// `None` if no versions are freed.
     retention: Option<Retention>,
@@ -229,11 +212,6 @@ impl<'a> NamespaceState<'a> {
             lost_writes: LostWrites::default(),
             stream,
             replicas,
-            reads_ahead: false,
-            confirms_ahead: false,
-            is_always_fresh: false,
-            repairs: spec.capabilities.coupled == Some(Coupling::Repairs),
-            always_has_values: always_has_values(case, index),
             truth,
             retention: None,
             received: spec.change_stream.as_ref().map(ReceivedChanges::new),
@@ -369,21 +347,6 @@ impl<'a> NamespaceState<'a> {
         }
     }
 
-    /// Remembers changes of the replicas for as long as a read takes that is computed ahead.
-    pub(crate) fn keep_changes(&mut self, read: Span) {
-        if let Some(recent) = self.replicas.recent_mut() {
-            recent.keep_for(read);
-        }
-    }
-
-    /// Whether any replica has changed its version of a key since a moment.
-    #[inline]
-    pub(crate) fn has_changed(&self, key: KeyId, since: Time) -> bool {
-        self.replicas
-            .recent()
-            .is_some_and(|recent| recent.any_since(key, since))
-    }
-
     /// Returns the measurements at the end of the trial.
     pub(crate) fn into_tally(mut self, trial: &Trial) -> NamespaceTally {
         if let Some(updates) = &self.updates {
@@ -454,18 +417,6 @@ fn has_fresh_replicas(spec: &Namespace) -> bool {
         && !spec.has_faults
         && spec.change_stream.is_none()
         && matches!(spec.conflicts, ConflictsSpec::Arrival)
-}
-
-/// Whether all keys have values at the start, and nothing can remove one.
-fn always_has_values(case: &Case, index: NamespaceIx) -> bool {
-    let spec = &case.namespaces[index];
-    if spec.change_stream.is_some() || spec.catalogue.existing() != Probability::ONE {
-        return false;
-    }
-
-    case.clients(index).all(|population| {
-        population.mix.share(OpKind::Delete) == 0.0 && population.expiring_share() == 0.0
-    })
 }
 
 /// The clocks of the locations, if they order writes. Their random streams do not depend on the

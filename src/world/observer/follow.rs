@@ -98,13 +98,7 @@ impl Observers {
         let now = world.context.now();
         let followed = &mut self.followed_writes[id.namespace][id.write];
         followed.committed = now;
-
-        if world.namespaces[id.namespace].is_always_fresh {
-            followed.readers.fill(ReaderState::settled_since(now));
-            self.finish_if_settled(world, id);
-        } else {
-            self.schedule_checks(world, id, |_, _| true);
-        }
+        self.schedule_checks(world, id, |_, _| true);
     }
 
     /// If only writes are simulated: a committed write that all replicas have is recorded

@@ -87,15 +87,6 @@ impl ReaderState {
         awaits_replicas: true,
         next_check: Time::NEVER,
     };
-
-    /// A location that serves the write from `since` on, for good.
-    pub(super) fn settled_since(since: Time) -> ReaderState {
-        ReaderState {
-            since,
-            settled: true,
-            ..ReaderState::NOT_CHECKED
-        }
-    }
 }
 
 impl FollowedWrite {

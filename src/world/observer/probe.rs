@@ -108,10 +108,6 @@ impl Observers {
             if !is_simulated(world, location) {
                 continue;
             }
-            if state.is_always_fresh {
-                self.count_probe(&write, delay, location, true);
-                continue;
-            }
 
             let stream = write
                 .stream

@@ -44,8 +44,7 @@ impl Trial<'_> {
             tally.spread.insert(write);
         }
 
-        // If reads are fresh from the commit on, later replicas change no threshold, and the direct
-        // execution does not wait for them.
+        // If reads are fresh from the commit on, later replicas change no threshold.
         let has_reached_all = !followed.applied.contains(&Time::NEVER);
         let is_complete = has_reached_all || namespace.capabilities.reads_are_fresh;
         if is_complete && draws_thresholds(namespace) {

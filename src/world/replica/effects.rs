@@ -40,18 +40,11 @@ impl World<'_> {
         };
         step(&state.spec.policy, &mut running.exchange, &mut context);
 
-        // Reads of this instant have already looked at the replicas, and may miss these changes.
-        if self.context.reads_begun == now
-            && let Some(recent) = state.replicas.recent_mut()
-        {
-            recent.note_late(now);
-        }
-
         self.carry_out_effects(id, effects);
     }
 
     /// Carries out effects in their order, and keeps their buffer for the next ones.
-    pub(crate) fn carry_out_effects(&mut self, id: ExchangeId, mut effects: Vec<Effect>) {
+    fn carry_out_effects(&mut self, id: ExchangeId, mut effects: Vec<Effect>) {
         // Prevents the removal of the exchange: a response may arrive immediately, before the last
         // message is sent.
         self.exchanges[id].pending += 1;

@@ -20,6 +20,7 @@ use crate::network::Redirection;
 use crate::requests::{NO_ANSWER_YET, NewValue, Operation, Request, SentValue};
 use crate::session::tokens::TokenRequirement;
 use crate::trace::{Payload, StepKind};
+use crate::trial::Part;
 use crate::trial::streams::Purpose;
 use crate::{World, priority};
 
@@ -122,10 +123,8 @@ impl World<'_> {
         if kind == ExchangeKind::Read && !self.asks_for_list(requester) {
             self.count_origin_request(requester, request.namespace);
 
-            let state = &self.namespaces[request.namespace];
-            let can_read_ahead = state.reads_ahead
-                && token_requirement.is_none_or(|token| state.surely_satisfies(request, token));
-            if can_read_ahead && self.read_ahead(requester, request) {
+            if self.context.part == Part::Reads {
+                self.read_ahead(requester, request);
                 return;
             }
         }
@@ -398,9 +397,7 @@ impl World<'_> {
             self.namespaces[namespace].lose_if_replaced(coordinator, key, version);
         }
 
-        if !self.confirm_ahead(id) {
-            self.run_policy(id, Policy::begin);
-        }
+        self.run_policy(id, Policy::begin);
     }
 
     /// Sends the response of the coordinator to the requester.

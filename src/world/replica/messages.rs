@@ -155,8 +155,7 @@ impl World<'_> {
             && matches!(outgoing.delivery, Delivery::Independent)
             && let Participant::Replica(voter) = from
         {
-            // The direct execution schedules these earlier, so their order must not depend on when
-            // they are scheduled.
+            // Simultaneous confirmations arrive in request order, like the answers to reads.
             let rank = priority::rank_of_confirmation(running.rank, voter);
             self.context
                 .pending

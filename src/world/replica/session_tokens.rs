@@ -10,7 +10,6 @@ use crate::event::{Event, ExchangeId};
 use crate::namespace::NamespaceState;
 use crate::replica::exchange::RunningExchange;
 use crate::replica::waiting::Awaited;
-use crate::requests::Request;
 use crate::session::tokens::{Required, TokenRequirement};
 use crate::trial::streams::Purpose;
 
@@ -148,23 +147,6 @@ impl World<'_> {
 }
 
 impl NamespaceState<'_> {
-    /// Whether the token of a read that is sent now will neither defer it, nor take over a position
-    /// from it. Only such a read can be computed ahead.
-    pub(super) fn surely_satisfies(&self, request: Request, token: TokenRequirement) -> bool {
-        let Required::Version(version) = token.required else {
-            return false;
-        };
-        if self.spec.policy.forgets_deletes() {
-            return false;
-        }
-
-        let replica = self.route(ExchangeKind::Read, request).serving_replica();
-        replica.is_some_and(|replica| {
-            let held = self.replicas.latest_version(replica, request.key);
-            self.replicas.covers(held, version)
-        })
-    }
-
     /// The replica that serves a read, if it is behind the token.
     fn replica_behind(
         &self,

@@ -2,5 +2,4 @@
 
 pub(crate) mod dispatch;
 pub(crate) mod egress;
-pub(crate) mod load;
 pub(crate) mod station;

@@ -16,7 +16,6 @@ use edgelag_core::stats::Histogram;
 
 use crate::context::Context;
 use crate::event::{Event, ExchangeId, FetchId, JobId, OpId};
-use crate::service::load::Load;
 use crate::trial::Trial;
 use crate::trial::congestion::{Course, Resource};
 use crate::trial::demand::Requests;
@@ -71,14 +70,6 @@ pub(super) enum Submission {
     Rejected,
 }
 
-/// A service that the direct execution has computed instead of submitting it.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Service {
-    pub(crate) location: LocationIx,
-    pub(crate) begins: Time,
-    pub(crate) ends: Time,
-}
-
 /// The full load of a location, as a sampled trial measures it.
 #[derive(Default)]
 pub(crate) struct SiteDemand {
@@ -104,8 +95,6 @@ pub(crate) struct Station<'a> {
     /// Time at which the link has sent all values that it has accepted so far.
     pub(super) link_free: Time,
     pub(crate) tally: SiteTally,
-    /// All services of the near future; only in the direct execution.
-    load: Option<Load>,
     /// What the full load does to the servers in a sampled trial, if it can congest them.
     course: Option<&'a Course>,
     pub(super) demand: SiteDemand,
@@ -144,7 +133,6 @@ impl<'a> Station<'a> {
             aborted: 0,
             link_free: Time::MIN,
             tally,
-            load: None,
             course,
             demand: SiteDemand::default(),
         }
@@ -247,12 +235,6 @@ impl<'a> Station<'a> {
         Some(distribution.first_of(rng_stream))
     }
 
-    /// Adds a service to the load, if that is counted. Returns whether a request may have to wait.
-    #[inline]
-    fn add_load(&mut self, from: Time, to: Time) -> bool {
-        self.load.as_mut().is_some_and(|load| load.add(from, to))
-    }
-
     /// Records the length of the queue until now. Must be called before each change of the queue.
     fn record_queue(&mut self, now: Time) {
         let length = self.waiting.len() as u64;
@@ -314,8 +296,6 @@ pub(crate) struct Stations<'a> {
     waiting: u64,
     /// Set as soon as more requests wait than the case allows.
     overflow: Option<TrialError>,
-    /// In the direct execution, whether a request may have had to wait.
-    may_have_queued: bool,
 }
 
 impl<'a> Stations<'a> {
@@ -356,25 +336,6 @@ impl<'a> Stations<'a> {
     /// `None` if the location has neither servers nor a link.
     pub(crate) fn at(&mut self, at: LocationIx) -> Option<&mut Station<'a>> {
         self.by_location.get_mut(at.index())?.as_deref_mut()
-    }
-
-    /// Whether a hit takes time at a location: at a server, or on the link.
-    #[inline]
-    pub(crate) fn delays_hits(&self, at: LocationIx) -> bool {
-        self.get(at).is_some_and(|station| {
-            station.servers(ServiceKind::Hit).is_some() || station.spec.bandwidth.is_some()
-        })
-    }
-
-    /// Draws a service time at a location, without faults; `None` if this kind of work takes no
-    /// time there.
-    pub(crate) fn service_time(
-        &self,
-        at: LocationIx,
-        work: ServiceKind,
-        rng_stream: RngStream,
-    ) -> Option<Span> {
-        self.get(at)?.service_time(work, rng_stream)
     }
 
     /// Submits a task to the servers of a location.
@@ -436,7 +397,6 @@ impl<'a> Stations<'a> {
 
         let now = context.now();
         station.schedule_end(context, at, task, now..now + duration);
-        self.may_have_queued |= station.add_load(now, now + duration);
     }
 
     /// Ends a service and starts the next one. Returns the job of the finished task; `None` if it
@@ -480,40 +440,6 @@ impl<'a> Stations<'a> {
         let aborted = station.crash(now, caches_only);
         self.waiting -= (waiting_before - station.waiting.len()) as u64;
         aborted
-    }
-
-    /// Counts all services at some locations from now on: because some are computed ahead, or
-    /// because each of several `groups` of keys has only its share of the servers. Locations that
-    /// are counted already keep their limit. Sampled requests do not wait for one another.
-    pub(crate) fn count_load(&mut self, is_counted: impl Fn(LocationIx) -> bool, groups: u32) {
-        for (position, station) in self.by_location.iter_mut().enumerate() {
-            if is_counted(LocationIx::from_position(position))
-                && let Some(station) = station
-                && let Some(spec) = &station.spec.station
-                && station.load.is_none()
-                && station.trial.full_load.is_none()
-            {
-                station.load = Some(Load::new(spec.servers / groups));
-            }
-        }
-    }
-
-    /// Counts the services of this many copies of a read that was computed ahead. None has waited.
-    pub(crate) fn count_computed(&mut self, services: &[Service], copies: u64) {
-        for service in services {
-            let Some(station) = self.at(service.location) else {
-                continue;
-            };
-            station.count_demand(ServiceKind::ReplicaRead, service.begins, copies);
-            station.count_wait(service.begins, service.begins, copies);
-            station.count_service(service.begins, service.ends, copies);
-            self.may_have_queued |= station.add_load(service.begins, service.ends);
-        }
-    }
-
-    /// Whether a request may have waited since services are counted.
-    pub(crate) const fn may_have_queued(&self) -> bool {
-        self.may_have_queued
     }
 
     /// Returns an error if more requests have waited at once than the case allows.

@@ -13,15 +13,16 @@ use crate::generator::{Feature, Sample, Scenarios};
 
 /// The result of a comparison that has found no difference.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Agreement {
+pub(super) enum Agreement {
     /// Some scenarios send hints again every few nanoseconds, until a timeout of seconds.
     TooLongToCompare,
     SameEvents,
+    /// Only a trial that is split by location saves events.
     DirectSavesEvents,
 }
 
 /// Asserts that all counts and the fingerprint are equal.
-fn assert_executions_agree(case: &Case) -> Agreement {
+pub(super) fn assert_executions_agree(case: &Case) -> Agreement {
     // Progress is reported every 16,384 events.
     let lasts_nanoseconds = case.horizon.as_nanos() < 1_000;
     let most_reports = if lasts_nanoseconds { 20 } else { 500 };
@@ -101,7 +102,7 @@ fn assert_agreement(cases: usize, mut on_compared: impl FnMut(&Sample)) {
     });
 
     assert!(
-        saving > cases * 2 / 3 && divided_by_key > cases / 20,
+        saving > cases / 8 && divided_by_key > cases / 20,
         "of {cases}, {saving} save events and {divided_by_key} divide keys"
     );
 }
@@ -113,7 +114,7 @@ fn assert_agreement_on_flows(cases: usize, mut on_compared: impl FnMut(&Sample))
         .always(Feature::Flows)
         .allow(&[Feature::SecondNamespace, Feature::ChangeStreams]);
 
-    let mut saving = 0;
+    let mut compared = 0;
     let cases = scenarios.check(cases, |sample| {
         if sample.case().reported_flows().next().is_none() {
             return;
@@ -123,7 +124,7 @@ fn assert_agreement_on_flows(cases: usize, mut on_compared: impl FnMut(&Sample))
         if agreement == Agreement::TooLongToCompare {
             return;
         }
-        saving += usize::from(agreement == Agreement::DirectSavesEvents);
+        compared += 1;
 
         if sample.number("seed").is_multiple_of(50) {
             run(sample.scenario(), Execution::Direct, 1);
@@ -132,8 +133,8 @@ fn assert_agreement_on_flows(cases: usize, mut on_compared: impl FnMut(&Sample))
     });
 
     assert!(
-        saving > cases / 3,
-        "of {cases}, {saving} have flows and save events"
+        compared > cases / 3,
+        "of {cases}, only {compared} have flows"
     );
 }
 
@@ -232,12 +233,6 @@ fn executions_agree_on_all_settings() {
 #[ignore = "slow: 600 s"]
 fn before_release_executions_agree_on_rare_combinations() {
     assert_agreement(21_000, |_| {});
-}
-
-#[test]
-#[ignore = "slow: 300 s"]
-fn before_release_executions_agree_on_rare_flows() {
-    assert_agreement_on_flows(3_000, |_| {});
 }
 
 #[test]

@@ -24,7 +24,7 @@ pub(super) const FOREVER: u64 = 180_000;
 
 const FAULTS: &[Feature] = &[Feature::Outages, Feature::Faults, Feature::StaleIfError];
 
-/// With these features, the direct execution simulates reads message by message.
+/// With these features, the direct execution can rarely split a trial.
 const OBSTACLES: &[Feature] = &[
     Feature::HedgedQuorums,
     Feature::Bounds,
@@ -43,7 +43,6 @@ const COUPLING: &[Feature] = &[
     Feature::Timeouts,
     Feature::Updates,
     Feature::Retries,
-    Feature::Servers,
 ];
 
 /// With these features, keys depend on each other.
@@ -56,6 +55,7 @@ const COUPLING_AND_JOINING: &[Feature] = &[
     Feature::Sessions,
     Feature::ClientTimeouts,
     Feature::HedgedRequests,
+    Feature::Servers,
 ];
 
 #[derive(Clone, Debug)]

@@ -38,7 +38,7 @@ fn site(context: &Context, at: Part, requests: [&str; 2]) -> Part {
 fn servers(context: &Context, requests: [&str; 2]) -> Part {
     let (servers, service) = match context.clock {
         Clock::Seconds => (one_of([1, 2, 3]), realistic_service()),
-        // With many servers no request waits, so that the direct execution applies.
+        // With many servers no request waits.
         Clock::Coarse => (
             one_of([1_000, 1_000, 1_000, 100, 20, 12, 3, 1]),
             context.delay(),

@@ -19,10 +19,10 @@ use crate::generator::{Feature, Sample, Scenarios};
 use crate::lab::{load, trial, try_load};
 
 /// The first trial, if all its keys have this weight; `None` if it takes too long.
-fn with_weight(case: &Case, execution: Execution, weight: u64) -> Option<Observations> {
+fn with_weight(case: &Case, weight: u64) -> Option<Observations> {
     let reports = AtomicU32::new(0);
     let is_short = |_| reports.fetch_add(1, Ordering::Relaxed) < 20;
-    let mut found = run_with_weight(case, 0, execution, weight, &is_short).ok()?;
+    let mut found = run_with_weight(case, 0, weight, &is_short).ok()?;
 
     // These describe the simulation, not the traffic.
     found.events = 0;
@@ -70,27 +70,25 @@ fn assert_same(found: &Observations, expected: &Observations, what: &str) {
 
 /// Compares the weights 3 and 0 with the weight 1. Adds the rare counts that it has met to `seen`.
 fn assert_weights_repeat_counts(sample: &Sample, seen: &mut BTreeSet<&'static str>) {
-    for execution in [Execution::General, Execution::Direct] {
-        let runs = [1, 3, 0].map(|weight| with_weight(sample.case(), execution, weight));
-        let [Some(once), Some(thrice), Some(never)] = runs else {
-            return;
-        };
+    let runs = [1, 3, 0].map(|weight| with_weight(sample.case(), weight));
+    let [Some(once), Some(thrice), Some(never)] = runs else {
+        return;
+    };
 
-        let mut merged = once.clone();
-        merged.add_part(&once);
-        merged.add_part(&once);
-        assert_same(&thrice, &merged, "weight 3");
+    let mut merged = once.clone();
+    merged.add_part(&once);
+    merged.add_part(&once);
+    assert_same(&thrice, &merged, "weight 3");
 
-        merged.add_part(&never);
-        assert_same(&thrice, &merged, "weight 0");
-        for tally in &never.namespaces {
-            assert_no_maximum(tally);
-        }
+    merged.add_part(&never);
+    assert_same(&thrice, &merged, "weight 0");
+    for tally in &never.namespaces {
+        assert_no_maximum(tally);
+    }
 
-        for (name, occurs) in rare_counts(&once) {
-            if occurs {
-                seen.insert(name);
-            }
+    for (name, occurs) in rare_counts(&once) {
+        if occurs {
+            seen.insert(name);
         }
     }
 }

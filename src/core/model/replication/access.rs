@@ -77,11 +77,11 @@ impl ReplicaAccess<'_> {
 
     /// Returns a replica to an older version if access is read-write. Replicas that merge never
     /// go back.
-    pub(super) fn revert(&mut self, replica: ReplicaIx, key: KeyId, version: Version, now: Time) {
+    pub(super) fn revert(&mut self, replica: ReplicaIx, key: KeyId, version: Version) {
         if let ReplicaAccess::ReadWrite(replicas) = self
             && !replicas.merges()
         {
-            replicas.revert(replica, key, version, now);
+            replicas.overwrite(replica, key, version);
         }
     }
 }

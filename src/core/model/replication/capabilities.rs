@@ -1,7 +1,5 @@
 //! Properties of replication policies that other parts of the program need.
 
-use thiserror::Error;
-
 use super::replica_set::ReplicaSet;
 use crate::base::{ReplicaIx, Span};
 
@@ -97,23 +95,18 @@ pub enum ReadPath {
 }
 
 /// Why reads and writes must be simulated together.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Error)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Coupling {
     /// Reads cause writes.
-    #[error("repairs replicas during reads")]
     Repairs,
     /// Reads wait for writes.
-    #[error("makes reads wait until a replica has caught up")]
     Waits,
     /// Reads pass through the log.
-    #[error("orders reads and writes in one log")]
     Ordered,
     /// Reads return earlier states.
-    #[error("reads from an earlier state")]
     Past,
     /// Reads wait for earlier reads, because members request one confirmation of the leadership at
     /// a time.
-    #[error("makes reads share confirmations of the leader")]
     SharedConfirmations,
 }
 

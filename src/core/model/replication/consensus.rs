@@ -302,7 +302,7 @@ impl Consensus {
     }
 
     /// The voters except the current leader.
-    pub(super) fn other_voters(&self, placement: &Placement) -> ReplicaSet {
+    fn other_voters(&self, placement: &Placement) -> ReplicaSet {
         let mut voters = self.roles.voters;
         voters.remove(self.leader(placement));
         voters

@@ -169,7 +169,7 @@ fn revive(replica: ReplicaIx, old: Version, delete: &Exchange, context: &mut Pol
         return;
     }
 
-    context.replicas.revert(replica, key, old, context.now);
+    context.replicas.revert(replica, key, old);
     let held = context.read(replica, key);
     context.effects.push(Effect::Applied { replica, key, held });
 }

@@ -20,7 +20,6 @@ mod homes;
 mod log;
 mod merged_states;
 mod placement;
-mod recent_changes;
 mod replica_set;
 mod replicas;
 
@@ -84,7 +83,6 @@ pub use primary_backup::{Acknowledge, BackupMode, PrimaryBackup, PrimaryBackupSp
 pub use quorum::{
     Coordinator, HintsSpec, Quorum, QuorumSizes, QuorumSpec, ReadRepair, ReadsTo, Scope, WritesTo,
 };
-pub use recent_changes::RecentChanges;
 pub use replica_set::ReplicaSet;
 pub use replicas::Replicas;
 pub use route::{PossibleRoute, Route};

@@ -22,7 +22,6 @@ use super::placement::Placement;
 use super::primary_backup::{PrimaryBackup, PrimaryBackupSpec};
 use super::protocol::Protocol;
 use super::quorum::{Coordinator, Quorum, QuorumSpec};
-use super::replica_set::ReplicaSet;
 use super::single::{Single, SingleSpec};
 use super::stores::{Stores, StoresSpec};
 use crate::base::{KeyId, LocationIx, ReplicaIx, Span};
@@ -269,16 +268,6 @@ impl Policy {
         placement
             .leader_for(location)
             .or(self.capabilities().leader)
-    }
-
-    /// The replicas that a leader asks to confirm its leadership. Only consensus has voters.
-    pub fn confirming_voters(&self, placement: &Placement) -> impl Iterator<Item = ReplicaIx> {
-        let voters = match self {
-            Policy::Consensus(consensus) => consensus.other_voters(placement),
-            _ => ReplicaSet::EMPTY,
-        };
-
-        voters.iter()
     }
 
     /// Whether the coordinator's own replica reads and stores locally, without a message.

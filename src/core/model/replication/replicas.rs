@@ -12,8 +12,8 @@
 //! | keep the last accepted | [`Replicas::with_acceptance_order`] | [`Replicas::note_accepted`] |
 //! | merge both | [`Replicas::with_merging`] | [`Replicas::merge_new_write`] |
 //!
-//! [`Replicas::store`] applies the rule. Only [`Replicas::overwrite`] and `revert` bypass it. All
-//! three keep the [`Log`] up to date, if there is one.
+//! [`Replicas::store`] applies the rule. Only [`Replicas::overwrite`] bypasses it. Both
+//! keep the [`Log`] up to date, if there is one.
 
 use std::sync::Arc;
 
@@ -23,7 +23,6 @@ use super::expirations::Expirations;
 use super::history::VersionHistory;
 use super::log::Log;
 use super::merged_states::{MergingWrite, StateTable};
-use super::recent_changes::RecentChanges;
 use crate::base::{InitialVersions, KeyId, KeyRows, ReplicaIx, Time, Version};
 
 /// The version of each key at each replica, now or at any time of a recorded history.
@@ -48,7 +47,6 @@ impl Replicas {
             rule: JoinRule::Newest,
             log: None,
             expirations: Expirations::default(),
-            recent: RecentChanges::default(),
         })
     }
 
@@ -89,10 +87,7 @@ impl Replicas {
     /// The version that a replica stores at `now`, expired or not.
     pub fn version_at(&self, replica: ReplicaIx, key: KeyId, now: Time) -> Version {
         match self {
-            Replicas::Live(live) => match live.recent.version_at(replica, key, now) {
-                Some(earlier_version) => earlier_version,
-                None => live.held(replica, key),
-            },
+            Replicas::Live(live) => live.held(replica, key),
             Replicas::Past(past) => past.version_at(replica, key, now),
         }
     }
@@ -187,10 +182,7 @@ impl Replicas {
         let slot = live.slot(replica, key);
         let before = live.held[slot];
         let after = live.rule.join(key, before, version);
-        if after != before {
-            live.held[slot] = after;
-            live.recent.record(now, key, replica, before);
-        }
+        live.held[slot] = after;
 
         self.change_log(|log, live| {
             if after != before {
@@ -202,7 +194,7 @@ impl Replicas {
     }
 
     /// Sets the version of a replica, even to an older one, as when its disk is lost. Returns the
-    /// previous version. The change is not recorded in [`RecentChanges`].
+    /// previous version.
     ///
     /// # Panics
     /// The replicas are a recorded history.
@@ -222,20 +214,11 @@ impl Replicas {
         before
     }
 
-    /// Returns a replica to an older version at `now`. Unlike [`Replicas::overwrite`], this records
-    /// the change, so reads that arrived earlier still find the previous version.
-    pub(super) fn revert(&mut self, replica: ReplicaIx, key: KeyId, version: Version, now: Time) {
-        let before = self.overwrite(replica, key, version);
-        self.live_mut().recent.record(now, key, replica, before);
-    }
-
     /// Creates the version of a new write, by merging the write into the value of its coordinating
     /// replica. That replica stores the returned version at once; the policy spreads it to the
     /// other replicas.
     ///
-    /// Unlike [`Replicas::store`], this keeps no record of the change, because nothing would read
-    /// it: the direct execution never computes reads of merging replicas, and no policy that merges
-    /// has a log.
+    /// Unlike [`Replicas::store`], this does not update the log: no policy that merges has one.
     ///
     /// # Panics
     /// Replicas do not merge.
@@ -392,26 +375,6 @@ impl Replicas {
         self.live_mut().expirations.remove(key, version);
     }
 
-    /// The recent changes of live replicas. `None` for a recorded history, which can look up any
-    /// time without them.
-    #[inline]
-    pub fn recent(&self) -> Option<&RecentChanges> {
-        match self {
-            Replicas::Live(live) => Some(&live.recent),
-            Replicas::Past(_) => None,
-        }
-    }
-
-    /// Like [`Replicas::recent`], for calls of [`RecentChanges::keep_for`] and
-    /// [`RecentChanges::note_late`].
-    #[inline]
-    pub fn recent_mut(&mut self) -> Option<&mut RecentChanges> {
-        match self {
-            Replicas::Live(live) => Some(&mut live.recent),
-            Replicas::Past(_) => None,
-        }
-    }
-
     #[inline]
     fn live_mut(&mut self) -> &mut CurrentVersions {
         match self {
@@ -435,7 +398,6 @@ pub struct CurrentVersions {
     /// Present only if anything refers to positions.
     log: Option<Box<Log>>,
     expirations: Expirations,
-    recent: RecentChanges,
 }
 
 impl CurrentVersions {

@@ -180,7 +180,6 @@ impl<'a> GroupReads<'a> {
             world.namespaces.push(state);
         }
         world.observers = Observers::of_reads(trial.case, &log.observed_writes);
-        world.enable_shortcuts();
 
         GroupReads {
             world,

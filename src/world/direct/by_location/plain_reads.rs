@@ -378,10 +378,7 @@ impl GroupReads<'_> {
         sent: Time,
     ) -> ComputedFetch {
         let request = Request::new(readers.namespace, readers.location, key, read.rng_stream);
-        let outcome = self
-            .world
-            .compute_outcome(request, sent)
-            .expect("reads are simulated after the writes only if there are no faults");
+        let outcome = self.world.compute_outcome(request, sent);
 
         ComputedFetch {
             sent,
