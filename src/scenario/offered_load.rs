@@ -3,7 +3,7 @@
 
 use std::cell::LazyCell;
 
-use edgelag_core::base::{KeyId, LocationIx, Probability, RngStream, Span, Time};
+use edgelag_core::base::{KeyId, LocationIx, Probability, RngStream, Time};
 use edgelag_core::case::{Case, Namespace, Population, Stream};
 use edgelag_core::model::replication::{ExchangeKind, PossibleRoute, Route};
 use edgelag_core::model::site::ServiceKind;
@@ -61,12 +61,11 @@ pub(crate) fn estimate_loads(case: &Case) -> Vec<OfferedLoad> {
     loads
 }
 
-/// Adds the reads and lists of a stream to the loads of its own location and of the replicas.
+/// Adds the reads of a stream to the loads of its own location and of the replicas.
 fn add_read_load(case: &Case, clients: &Population, stream: &Stream, loads: &mut [OfferedLoad]) {
     let namespace = &case.namespaces[clients.namespace];
     let from = stream.location;
     let reads = stream.per_second * stream.mix.share(OpKind::Read);
-    let lists = stream.per_second * stream.mix.share(OpKind::List);
 
     let mut hits = 0.0;
     let mut uncached_reads = 0.0;
@@ -76,12 +75,6 @@ fn add_read_load(case: &Case, clients: &Population, stream: &Stream, loads: &mut
         hits += reads;
     } else {
         uncached_reads += reads;
-    }
-    // A location that caches the results of lists answers nearly all lists from that cache.
-    if namespace.list_ttl > Span::ZERO {
-        hits += lists;
-    } else {
-        uncached_reads += lists * f64::from(clients.keys_per_list);
     }
 
     if let Some(load) = loads.get_mut(from.index()) {

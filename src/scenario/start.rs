@@ -164,15 +164,11 @@ fn longest_stale_if_error(case: &Case, index: NamespaceIx) -> Span {
 
 /// Time that the caches and replicas of a namespace need to reach their long-run state, if the
 /// caches serve a value for `lifetime`.
-fn settling_time(case: &Case, index: NamespaceIx, mut lifetime: Span) -> Span {
+fn settling_time(case: &Case, index: NamespaceIx, lifetime: Span) -> Span {
     let namespace = &case.namespaces[index];
     let lag = namespace
         .policy
         .typical_lag(namespace.placement.count(), case.horizon.since(Time::ZERO));
-
-    if case.clients(index).any(Population::lists_keys) {
-        lifetime = lifetime.max(namespace.list_ttl);
-    }
 
     let turnover = cache_turnover_time(case, index);
     if turnover < lifetime && forgets_within_turnover(case, index) {
@@ -295,10 +291,10 @@ pub(crate) fn requests_to_fill(entries: f64, keys: &KeyMix, key_count: f64) -> f
 fn is_governed_by_eviction(case: &Case, index: NamespaceIx) -> bool {
     let namespace = &case.namespaces[index];
     let has_other_caches = namespace.upper.is_some() || namespace.local.is_some();
-    let writes_or_lists = case
+    let has_writes = case
         .clients(index)
-        .any(|clients| clients.writes_per_second() > 0.0 || clients.lists_keys());
-    if has_other_caches || writes_or_lists || namespace.change_stream.is_some() {
+        .any(|clients| clients.writes_per_second() > 0.0);
+    if has_other_caches || has_writes || namespace.change_stream.is_some() {
         return false;
     }
 

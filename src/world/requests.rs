@@ -61,12 +61,6 @@ pub(crate) struct Client {
 }
 
 impl Operation {
-    /// Whether it asks the replicas for one key of a list.
-    #[inline]
-    pub(crate) fn is_listed_key(&self) -> bool {
-        self.client.kind == OpKind::List && self.next != NO_WAITER
-    }
-
     /// The request to the replicas, if no cache sends it.
     pub(crate) fn request(&self) -> Request {
         Request::new(self.namespace, self.location, self.key, self.rng_stream)
@@ -149,7 +143,7 @@ pub(crate) fn later_sub_cache(namespace: &Namespace, tier: Tier, rng_stream: Rng
 /// The phase in which each attempt begins. An update reads first, unless the owner applies it.
 pub(crate) fn first_phase(kind: OpKind, updates: &UpdatesSpec) -> Phase {
     match kind {
-        OpKind::Read | OpKind::List => Phase::Reading,
+        OpKind::Read => Phase::Reading,
         OpKind::Update if !matches!(updates, UpdatesSpec::AtOwner) => Phase::Reading,
         OpKind::Update | OpKind::Write | OpKind::Delete => Phase::Writing,
     }
@@ -172,7 +166,7 @@ impl Arrival {
     pub(crate) fn priority(&self) -> Priority {
         match self.kind {
             OpKind::Write | OpKind::Delete => priority::WRITE_BEGINS,
-            OpKind::Read | OpKind::Update | OpKind::List => priority::READ_BEGINS,
+            OpKind::Read | OpKind::Update => priority::READ_BEGINS,
         }
     }
 }

@@ -392,22 +392,6 @@ fn failures_of_users_who_wait_come_with_a_warning() {
 }
 
 #[test]
-fn stale_lists_are_not_hidden_behind_the_reads() {
-    let scenario = indoc! {"
-        extends = 'preset:workers-kv'
-        horizon = '3min'
-        trials = 2
-        [client.users]
-        reads = '10/s'
-        writes = '1/s'
-        lists = '1/s'"};
-    let warnings = answer_to(scenario, "", 0).warnings;
-
-    let is_about_lists = |text: &String| text.ends_with("% of the keys in lists are stale.");
-    assert!(warnings.iter().any(is_about_lists), "{warnings:#?}");
-}
-
-#[test]
 fn a_command_without_an_answer_warns_of_what_the_answer_would_say() {
     let folder = Folder::with_small().file(
         "s.toml",

@@ -93,7 +93,7 @@ pub(crate) enum Feature {
     MoreClients,
     /// Updates, whatever the law's mixes are.
     Updates,
-    /// Lists, and reads of several keys.
+    /// Reads of several keys.
     MultiKeyReads,
     /// The clients `changes` and `visitors`, who take several steps.
     Flows,

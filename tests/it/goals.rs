@@ -151,7 +151,7 @@ error: `stale_rate` is not reported for the operation `write`
 1 | require = ['stale_rate{op="write"} < 1%']
   |                           ^^^^^^^
   |
-  = help: available operations: read, update, list
+  = help: available operations: read, update
 
 "#]],
     );

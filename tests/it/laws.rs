@@ -1,7 +1,6 @@
 //! Invariants of every scenario, verified on many random ones. Each test explains why its invariant
 //! holds.
 
-mod lists;
 mod observers;
 mod purge;
 mod stale_for;

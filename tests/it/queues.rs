@@ -13,7 +13,7 @@ use crate::lab::{load, metric_named, rows, run, trial};
 use crate::scenario_text::scenario;
 
 /// Completed and failed operations by kind.
-fn ended(trial: &Observations) -> [u64; 5] {
+fn ended(trial: &Observations) -> [u64; 4] {
     OpKind::ALL.map(|kind| {
         let op = trial.namespaces[0].all.op(kind);
         op.latency.count() + op.failed.iter().sum::<u64>()

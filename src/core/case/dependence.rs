@@ -20,7 +20,6 @@ crate::named! {
     pub(super) enum Dependence {
         Trace = "trace",
         ClosedLoop = "arrivals.closed",
-        Lists = "lists",
         SeveralKeys = "keys_per_read",
         ShuffledItems = "keys.shuffled",
         LatestKeys = "keys.popularity",
@@ -73,7 +72,6 @@ impl Dependence {
         let ruled_out: &[Omission] = match self {
             D::Trace
             | D::ClosedLoop
-            | D::Lists
             | D::SeveralKeys
             | D::ShuffledItems
             | D::LatestKeys
@@ -118,10 +116,6 @@ impl Dependence {
             Dependence::ClosedLoop => (
                 "waits for each answer, so its rate depends on the latencies of all keys",
                 "set the rate with `arrivals.poisson`; slow answers then no longer reduce the load",
-            ),
-            Dependence::Lists => (
-                "lists keys, and a list needs all keys of its prefix",
-                "remove the lists; results then lack their load, cost and staleness",
             ),
             Dependence::SeveralKeys => (
                 "requests several keys at once, and waits for the slowest",

@@ -36,7 +36,7 @@ pub struct Namespace {
     pub upper: Option<UpperTier>,
     /// Whether caches serve values that have expired.
     pub serves_expired: bool,
-    /// How long a location keeps a list of keys; zero if each list asks the replicas.
+    /// How long `serve` caches a list of keys at a location; zero if each list asks the replicas.
     pub list_ttl: Span,
     /// The stream that brings its writes, if clients write to another namespace.
     pub change_stream: Option<ChangeStream>,

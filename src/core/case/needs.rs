@@ -219,8 +219,7 @@ impl Needs {
             has_faults,
             may_fail,
             catalogue,
-            // They act only on lists and on updates, which `of_population` classifies.
-            list_ttl: _,
+            // It acts only on updates, which `of_population` classifies.
             updates: _,
             // They make operations fail, which `may_fail` covers.
             timeout: _,
@@ -242,6 +241,7 @@ impl Needs {
             name: _,
             limits: _,
             price: _,
+            list_ttl: _,
         } = namespace;
 
         let mut needs = Needs::of_policy(policy, *has_faults);
@@ -552,8 +552,7 @@ impl Needs {
             write_keys,
             access_delay,
             expires,
-            // They act only on lists and on updates, which `mix` covers.
-            keys_per_list: _,
+            // It acts only on updates, which `mix` covers.
             think: _,
             // They say who the clients are, not what they do.
             name: _,
@@ -594,10 +593,6 @@ impl Needs {
         // The write of an update follows the read of the same key.
         if mix.share(OpKind::Update) > 0.0 {
             needs.add(&[TimeOrderPerKey]);
-        }
-        if mix.share(OpKind::List) > 0.0 {
-            needs.add(&[TimeOrder, KeysTogether]);
-            needs.depend_on(Dependence::Lists);
         }
         if hedge.is_some() {
             needs.depend_on(Dependence::HedgedReads);

@@ -32,8 +32,6 @@ pub struct Population {
     pub write_keys: Option<Arc<PopulationKeys>>,
     /// The step of a flow that they take; `None` if their operations are single.
     pub step: Option<StepRef>,
-    /// Number of keys with the same prefix, which a list returns.
-    pub keys_per_list: u16,
     /// Time between the get and the put of an update; 0 if `None`.
     pub think: Option<Dist<Span>>,
     /// Time after which a written value expires; never if `None`.
@@ -56,14 +54,9 @@ impl Population {
     /// The keys for operations of this kind; `None` for the popularity of the namespace.
     pub fn keys_for(&self, kind: OpKind) -> Option<&PopulationKeys> {
         match kind {
-            OpKind::Read | OpKind::List => self.read_keys.as_deref(),
+            OpKind::Read => self.read_keys.as_deref(),
             OpKind::Write | OpKind::Update | OpKind::Delete => self.write_keys.as_deref(),
         }
-    }
-
-    /// Whether any of their operations are lists.
-    pub fn lists_keys(&self) -> bool {
-        self.mix.share(OpKind::List) > 0.0
     }
 
     /// Whether they start their next operation only after the answer to the last one.

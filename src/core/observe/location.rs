@@ -28,8 +28,6 @@ pub struct LocationTally {
     pub upper: TierTally,
     /// Updates by clients of this location.
     pub updates: UpdateTally,
-    /// Listed keys, compared with reads.
-    pub lists: ListTally,
     /// Reads forwarded to the replicas.
     pub origin_requests: u64,
     /// Bytes returned by these reads.
@@ -72,7 +70,6 @@ impl LocationTally {
             first: TierTally::default(),
             upper: TierTally::default(),
             updates: UpdateTally::default(),
-            lists: ListTally::default(),
             origin_requests: 0,
             origin_bytes: 0,
             routing: RoutingTally::default(),
@@ -202,7 +199,6 @@ impl LocationTally {
             later_edge,
             upper,
             updates,
-            lists,
             origin_requests,
             origin_bytes,
             routing,
@@ -235,7 +231,6 @@ impl LocationTally {
         self.first.merge(first);
         self.upper.merge(upper);
         self.updates.merge(updates);
-        self.lists.merge(lists);
         self.origin_requests += origin_requests;
         self.origin_bytes += origin_bytes;
         self.routing.merge(routing);
@@ -402,15 +397,3 @@ merge_fields!(UpdateTally {
     blind,
     overwritten
 });
-
-/// Keys of lists, compared with what a read at the same location would have returned.
-/// [`OpTally::judged`] counts all keys.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-pub struct ListTally {
-    /// The list had a newer version.
-    pub newer: u64,
-    /// The list had an older version.
-    pub older: u64,
-}
-
-merge_fields!(ListTally { newer, older });

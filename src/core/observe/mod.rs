@@ -44,7 +44,7 @@ pub use caches::{BoundedCacheTally, TierOutcome, TierTally};
 pub use fine_timeline::{FaultPeriod, FineSlice, FineTimeline};
 pub use flows::{Break, FlowOutcomes, FlowTally, StepTally};
 pub use hits::HitTally;
-pub use location::{ListTally, LocationTally, OpTally, ProbeOrigin, UpdateTally, VerdictTally};
+pub use location::{LocationTally, OpTally, ProbeOrigin, UpdateTally, VerdictTally};
 pub use merge::Merge;
 use merge::merge_fields;
 pub use namespace::{FurtherUnits, NamespaceTally};

@@ -1,7 +1,6 @@
 //! Measurements of one namespace. The simulation reports each operation here, and the tally passes
 //! it on to the timelines and to the counts of its location.
 
-use std::cmp::Ordering;
 use std::ops::Range;
 use std::sync::Arc;
 
@@ -16,7 +15,7 @@ use super::{
 use crate::base::{Failure, LocationIx, Span, Time};
 use crate::model::workload::OpKind;
 use crate::stats::{Histogram, Resolution};
-use crate::truth::{KeptUpdates, UpdateConflict, Verdict};
+use crate::truth::{KeptUpdates, UpdateConflict};
 
 /// All measurements of one namespace in one trial.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -262,50 +261,6 @@ impl NamespaceTally {
             of_reads.count(returned, weight);
         } else {
             of_updates.count(returned, weight);
-        }
-    }
-
-    /// Counts a key of a measured list. `read_vs_listed` compares the version that a read would
-    /// have returned with the listed version.
-    pub fn count_listed_key(
-        &mut self,
-        location: LocationIx,
-        verdict: Verdict,
-        invoked: Time,
-        read_vs_listed: Ordering,
-        weight: u64,
-    ) {
-        if weight == 0 {
-            return;
-        }
-
-        if let Some(incidents) = &mut self.incidents {
-            incidents.count_listed_key(invoked, verdict.is_stale(), weight);
-        }
-
-        let tally = self.location(location);
-        tally
-            .op_mut(OpKind::List)
-            .judged
-            .count(verdict, invoked, weight);
-
-        match read_vs_listed {
-            Ordering::Less => tally.lists.newer += weight,
-            Ordering::Greater => tally.lists.older += weight,
-            Ordering::Equal => {}
-        }
-    }
-
-    /// Counts a list that is answered `now`.
-    pub fn count_list(&mut self, list: EndedOperation, now: Time) {
-        if let Some(fine_timeline) = &mut self.fine_timeline
-            && list.invoked >= Time::ZERO
-        {
-            fine_timeline.slice_at_mut(list.invoked).answered += list.weight;
-        }
-
-        if list.measured && list.weight > 0 {
-            self.count_latency(list, now);
         }
     }
 

@@ -100,16 +100,6 @@ impl IncidentTally {
         self.count_answer(operation, invoked);
     }
 
-    /// Counts a key of a list that began at `invoked`.
-    pub(super) fn count_listed_key(&mut self, invoked: Time, is_stale: bool, weight: u64) {
-        for phase in self.phases_at(invoked) {
-            phase
-                .op_mut(OpKind::List)
-                .stale
-                .count_times(is_stale, weight);
-        }
-    }
-
     /// Counts an operation that is answered `now`.
     pub(super) fn count_answer(&mut self, operation: EndedOperation, now: Time) {
         let latency = now.since(operation.invoked);
@@ -140,7 +130,6 @@ impl IncidentTally {
         let unanswered = match operation.kind {
             OpKind::Read => &mut self.unanswered_reads,
             OpKind::Write | OpKind::Update | OpKind::Delete => &mut self.unanswered_writes,
-            OpKind::List => return,
         };
         let wait = Wait {
             began: operation.invoked,

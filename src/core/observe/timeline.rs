@@ -61,7 +61,6 @@ impl Timeline {
         let empty = NamespaceSlice {
             latency: Histogram::new(Resolution::Coarse),
             writes: 0,
-            failed: 0,
             failed_reads: 0,
             failed_writes: 0,
             origin: 0,
@@ -165,11 +164,9 @@ pub struct NamespaceSlice {
     pub latency: Histogram,
     /// Completed writes, updates and deletes.
     pub writes: u64,
-    /// Failed operations of any kind.
-    pub failed: u64,
-    /// The reads among the failed operations.
+    /// Failed reads.
     pub failed_reads: u64,
-    /// The writes, updates and deletes among the failed operations.
+    /// Failed writes, updates and deletes.
     pub failed_writes: u64,
     /// Read requests sent to the replicas in this slice.
     pub origin: u64,
@@ -178,33 +175,34 @@ pub struct NamespaceSlice {
 merge_fields!(NamespaceSlice {
     latency,
     writes,
-    failed,
     failed_reads,
     failed_writes,
     origin
 });
 
 impl NamespaceSlice {
+    /// All failed operations.
+    pub fn failed(&self) -> u64 {
+        self.failed_reads + self.failed_writes
+    }
+
     pub(super) fn count_failure(&mut self, kind: OpKind, weight: u64) {
-        self.failed += weight;
         match kind {
             OpKind::Read => self.failed_reads += weight,
             OpKind::Write | OpKind::Update | OpKind::Delete => self.failed_writes += weight,
-            OpKind::List => {}
         }
     }
 }
 
 impl Divisible for NamespaceSlice {
     fn portion(&self, portion: Portion) -> NamespaceSlice {
-        // Failed writes are dealt after failed reads, so that both together stay within `failed`.
+        // Failed writes are dealt after failed reads, so that their sum is rounded only once.
         let failed_reads = portion.of(self.failed_reads);
-        let failed_writes = portion.of(self.failed_reads + self.failed_writes) - failed_reads;
+        let failed_writes = portion.of(self.failed()) - failed_reads;
 
         NamespaceSlice {
             latency: self.latency.portion(portion),
             writes: portion.of(self.writes),
-            failed: portion.of(self.failed),
             failed_reads,
             failed_writes,
             origin: portion.of(self.origin),

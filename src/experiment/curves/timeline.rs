@@ -27,7 +27,7 @@ pub(super) fn everywhere(
     let has_failures = timelines
         .iter()
         .flatten()
-        .any(|slice| slice.counts.failed > 0);
+        .any(|slice| slice.counts.failed() > 0);
     let has_incidents = tallies.iter().any(|tally| tally.incidents.is_some());
     let sample = sample.during(1.0 / first.len() as f64);
 
@@ -128,7 +128,7 @@ impl IntervalPoints<'_> {
     }
 
     fn add_failures(&mut self, reads: &[LocationSlice], slices: &[&NamespaceSlice]) {
-        let failed = per_trial(slices, |slice| slice.failed);
+        let failed = per_trial(slices, |slice| slice.failed());
         self.add_per_second(TimelineMetric::Failures, &failed);
 
         let mut failed_reads = Vec::new();

@@ -23,12 +23,11 @@ const NEAR_LIMIT: f64 = 0.8;
 const EXPENSIVE_RATIO: f64 = 10.0;
 
 /// The figures that are worth a warning, in groups that share a sentence.
-const TROUBLES: [&[Figure]; 5] = [
+const TROUBLES: [&[Figure]; 4] = [
     &[Figure::LostWrites],
     &[Figure::FailedAfter],
     &Profile::FAILED,
     &[Figure::Busy],
-    &[Profile::STALE_IN_LISTS],
 ];
 
 /// A fact that could change the reader's decision, and that the verdict does not state. Cases are
@@ -78,7 +77,7 @@ pub enum Caveat {
     UsersWait(Vec<usize>),
     /// In these cases, requests wait for longer than the sample follows them.
     BacklogInSample(Vec<usize>),
-    /// The worst cases in losses, failures, saturation or stale lists, or expensive winners.
+    /// The worst cases in losses, failures or saturation, or expensive winners.
     Trouble {
         /// Cases that are close to one another.
         cases: Vec<usize>,

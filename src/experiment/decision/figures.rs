@@ -774,8 +774,6 @@ fn is_about_staleness(metric: MetricName) -> bool {
             | MetricName::StaleFor
             | MetricName::Behind
             | MetricName::AheadRate
-            | MetricName::NewerThanRead
-            | MetricName::OlderThanRead
             | MetricName::StaleReadBacks
             | MetricName::RywViolations
             | MetricName::MonotonicReadsViolations

@@ -232,9 +232,6 @@ impl<C> MainCause<C> {
 impl Profile {
     /// The shares of reads and of writes that fail.
     pub(super) const FAILED: [Figure; 2] = [Figure::FailedReads, Figure::FailedWrites];
-    /// The share of the keys in lists that are stale. It is no part of the stale reads.
-    pub const STALE_IN_LISTS: Figure =
-        Figure::Other(Measure::rate(OpKind::List, MetricName::StaleRate));
 
     /// The mean wait of the reads that wait for a replica.
     pub const READ_WAIT: Figure = Figure::Other(Measure::mean(OpKind::Read, MetricName::ReadWait));
@@ -252,7 +249,6 @@ impl Profile {
         selections.extend(Figure::LISTED.map(Selection::of));
         selections.push(Figure::Load.into());
         selections.push(Profile::READ_WAIT.into());
-        selections.push(Profile::STALE_IN_LISTS.into());
 
         Profile {
             flows: results.flows.to_vec(),
@@ -431,7 +427,7 @@ impl Profile {
     fn find_failure(&self, summary: &CaseSummary, figure: Figure) -> Option<MainCause<Failure>> {
         let namespace = self.value(figure)?.namespace.as_deref();
         let counts = |row: &&Row| {
-            let is_read = matches!(row.measure().op, OpLabel::Op(OpKind::Read | OpKind::List));
+            let is_read = row.measure().op == OpLabel::READ;
             is_read == (figure == Figure::FailedReads)
         };
 

@@ -152,7 +152,7 @@ impl<'a> NamespaceTrials<'a> {
                 continue;
             }
             failures::add_throughput(table, op, tallies);
-            if matches!(op, OpKind::Read | OpKind::Update | OpKind::List) {
+            if matches!(op, OpKind::Read | OpKind::Update) {
                 staleness::add_staleness(table, op, tallies);
             }
             durations::add_latency(table, op, tallies);
@@ -160,7 +160,6 @@ impl<'a> NamespaceTrials<'a> {
 
         durations::add_latency_of_all_writes(table, tallies);
         self.add_stale_for(table, tallies, location);
-        staleness::add_lists(table, tallies);
         conflicts::add_updates(table, self.namespace, tallies);
         caches::add_hits(table, tallies);
         routing::add_routing(table, NamespaceIx::from_position(self.index), tallies);

@@ -112,11 +112,9 @@ fn bill(case: &Case, index: usize, tally: &NamespaceTally, seconds: f64) -> Bill
         } else {
             match item {
                 CostItem::OriginRequests => factor_of_origin_requests(namespace, price, tally),
-                CostItem::Reads
-                | CostItem::Writes
-                | CostItem::Deletes
-                | CostItem::Lists
-                | CostItem::Storage => mean_factor(namespace, price),
+                CostItem::Reads | CostItem::Writes | CostItem::Deletes | CostItem::Storage => {
+                    mean_factor(namespace, price)
+                }
                 // The quantity of servers is weighted already.
                 CostItem::Servers
                 | CostItem::OriginBytes
@@ -219,7 +217,6 @@ fn billed_quantity(
         }
         CostItem::Writes => answered(OpKind::Write) + answered(OpKind::Update) + further.writes,
         CostItem::Deletes => answered(OpKind::Delete) + further.deletes,
-        CostItem::Lists => answered(OpKind::List),
         CostItem::OriginRequests => u128::from(all.origin_requests) + further.origin_requests,
         CostItem::OriginBytes => all.origin_bytes,
         CostItem::Egress => tally.answered_bytes,

@@ -21,23 +21,6 @@ pub(super) fn add_staleness(table: &mut ScopeTable, op: OpKind, tallies: &[&Loca
     table.add_mean(Measure::mean(op, MetricName::Behind), &behind);
 }
 
-/// Adds how the versions in lists differ from those that reads would return.
-pub(super) fn add_lists(table: &mut ScopeTable, tallies: &[&LocationTally]) {
-    let listed = |tally: &LocationTally| tally.op(OpKind::List).judged.reads;
-
-    let newer = per_trial(tallies, |tally| (tally.lists.newer, listed(tally)));
-    table.add_share(
-        Measure::rate(OpKind::List, MetricName::NewerThanRead),
-        &newer,
-    );
-
-    let older = per_trial(tallies, |tally| (tally.lists.older, listed(tally)));
-    table.add_share(
-        Measure::rate(OpKind::List, MetricName::OlderThanRead),
-        &older,
-    );
-}
-
 /// Adds the stale rates of the hottest keys and of all others, if some keys are hotter.
 pub(super) fn add_hot_keys(table: &mut ScopeTable, tallies: &[&NamespaceTally]) {
     if tallies.iter().all(|tally| tally.answers.hot_keys.of == 0) {

@@ -111,7 +111,7 @@ fn mean_service_time(station: &StationSpec, clients: &PoissonClients) -> Option<
             OpKind::Read => ServiceKind::ReplicaRead,
             OpKind::Write => ServiceKind::ReplicaWrite,
             // The read and the write of an update do not arrive independently of each other.
-            OpKind::Update | OpKind::Delete | OpKind::List => return None,
+            OpKind::Update | OpKind::Delete => return None,
         };
         means.push(station.service.of(service)?.exponential_mean()? / NANOS_PER_SECOND);
     }

@@ -189,7 +189,6 @@ impl<'a> Wording<'a> {
             Figure::Broken => format!("{value} of flows break"),
             Figure::OwnMissed => format!("{value} of reads after a user's own write are stale"),
             Figure::Stale => format!("{value} of reads are stale"),
-            Profile::STALE_IN_LISTS => format!("{value} of the keys in lists are stale"),
             Figure::WentBack => {
                 format!("{value} of reads return an older value than the user saw before")
             }

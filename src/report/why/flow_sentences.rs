@@ -172,8 +172,8 @@ fn step_sentence(context: &FlowContext, step: usize, facts: Option<&StepFacts>) 
 
 const fn verb(kind: OpKind, has_failed: bool) -> &'static str {
     match (kind, has_failed) {
-        (OpKind::Read | OpKind::List, false) => "read",
-        (OpKind::Read | OpKind::List, true) => "tried to read",
+        (OpKind::Read, false) => "read",
+        (OpKind::Read, true) => "tried to read",
         (OpKind::Write, false) => "wrote",
         (OpKind::Write, true) => "tried to write",
         (OpKind::Update, false) => "updated",

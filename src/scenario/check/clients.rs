@@ -15,9 +15,6 @@ use crate::text::{Diagnostic, SourceRange};
 /// Maximum number of hedged requests for a read.
 const MAX_HEDGES: u8 = 10;
 
-/// Maximum number of keys that a list returns. Workers KV has the same limit.
-const MAX_KEYS_PER_LIST: u16 = 1_000;
-
 /// A `[client.NAME]` table as written and as resolved. Checks need both: `spec` has the places that
 /// errors point at, and `population` has the mix of operations even if a trace determines it.
 #[derive(Clone, Copy)]
@@ -123,8 +120,6 @@ pub(super) fn check_clients_of_namespace(
     errors: &mut Vec<Diagnostic>,
 ) {
     check_expiry(clients, namespace, errors);
-    check_keys_per_list(clients, errors);
-    check_lists(clients, namespace, errors);
     if let Some(retries) = &clients.spec.retries {
         check_retry_count(retries.get_ref(), retries.span(), errors);
     }
@@ -174,58 +169,6 @@ fn check_expiry(clients: ResolvedClients, namespace: &NamespaceSpec, errors: &mu
             place,
             "remove it for values that do not expire",
         ));
-    }
-}
-
-fn check_keys_per_list(clients: ResolvedClients, errors: &mut Vec<Diagnostic>) {
-    let Some(keys) = &clients.spec.keys_per_list else {
-        return;
-    };
-
-    let count = *keys.get_ref();
-    if !(1..=MAX_KEYS_PER_LIST).contains(&count) {
-        errors.push(Diagnostic::new_with_help(
-            format!("`keys_per_list` is {count}; it must be from 1 to {MAX_KEYS_PER_LIST}"),
-            keys.span(),
-            "Workers KV returns up to 1,000 keys at once",
-        ));
-    } else if !clients.population.lists_keys() {
-        errors.push(Diagnostic::new_with_help(
-            "`keys_per_list` has no effect: these clients have no lists",
-            keys.span(),
-            "add lists to the mix (`mix.list`), or remove `keys_per_list`",
-        ));
-    }
-}
-
-/// Reports the options that lists do not support.
-fn check_lists(clients: ResolvedClients, namespace: &NamespaceSpec, errors: &mut Vec<Diagnostic>) {
-    let (subject, place) = match (&clients.spec.lists, &clients.spec.mix) {
-        (Some(lists), _) => ("`lists`", lists.span()),
-        (None, Some(mix)) => ("lists (`mix.list`)", mix.span()),
-        (None, None) => return,
-    };
-    if !clients.population.lists_keys() {
-        return;
-    }
-    let mut reject = |key: &str, help: &str| {
-        let message = format!("{subject} cannot be combined with `{key}`");
-        errors.push(Diagnostic::new_with_help(message, place.clone(), help));
-    };
-
-    let separate_lists = "move the lists to another [client.NAME] table";
-    if clients.spec.sessions.is_some() {
-        reject("sessions", separate_lists);
-    }
-    if clients.spec.token.is_some() {
-        reject("token", separate_lists);
-    }
-
-    if namespace.merges_writes() {
-        reject(
-            "conflicts",
-            "use a rule that does not merge (arrival, clock or hybrid-clock), or remove the lists",
-        );
     }
 }
 

@@ -138,12 +138,6 @@ fn check_other_keys(spec: &ClientSpec, errors: &mut Vec<Diagnostic>) {
 
     let keys_per_read = place_of(spec.keys_per_read.as_ref());
     reject("keys_per_read", keys_per_read, "set `keys` of a step");
-    let keys_per_list = place_of(spec.keys_per_list.as_ref());
-    reject(
-        "keys_per_list",
-        keys_per_list,
-        "remove it: steps cannot list keys",
-    );
     let read_back = spec.sessions.as_ref().and_then(|it| it.read_back.as_ref());
     reject("read_back", place_of(read_back), "add a step that reads");
 }

@@ -14,13 +14,12 @@ use crate::spec::clients::TOTAL_RATE_KEYS;
 use crate::text::{Document, Entry, Node, Table, Value, parse_path, quoted};
 
 /// The paths in `[client.NAME]`, besides total rates, that have no meaning beside `steps`.
-const REPLACED_BY_STEPS: [&str; 7] = [
+const REPLACED_BY_STEPS: [&str; 6] = [
     "namespace",
     "mix",
     "trace",
     "flash",
     "keys_per_read",
-    "keys_per_list",
     "sessions.read_back",
 ];
 
@@ -52,7 +51,7 @@ impl TrafficForm {
             TrafficForm::Arrivals => [&TOTAL_RATE_KEYS[..], &["trace"]].concat(),
             TrafficForm::Trace => {
                 let generated = ["arrivals", "mix", "day", "keys", "write_keys"];
-                [TOTAL_RATE_KEYS, generated].concat()
+                [&TOTAL_RATE_KEYS[..], &generated].concat()
             }
         }
     }

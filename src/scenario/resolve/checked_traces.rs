@@ -19,8 +19,7 @@ const MAX_LISTED_PROBLEMS: usize = 10;
 /// The resolutions of timestamps that logs commonly have, in seconds, the coarsest first.
 const COMMON_RESOLUTIONS: [u64; 2] = [60, 1];
 
-/// The number of rows of each kind of operation, indexed by `OpKind`. There is no entry for lists,
-/// because a trace cannot contain them.
+/// The number of rows of each kind of operation, indexed by `OpKind`.
 type OperationCounts = [u64; 4];
 
 /// A trace that can be replayed, with its operation counts.

@@ -21,9 +21,6 @@ use crate::spec::clients::{ClientKeysSpec, ClientSpec, SessionsSpec};
 use crate::spec::file::ScenarioFile;
 use crate::text::Diagnostic;
 
-/// Default number of keys that a list returns.
-const DEFAULT_KEYS_PER_LIST: u16 = 10;
-
 /// Maximum number of users of a population at one location.
 const MAX_USERS: u32 = 10_000_000;
 
@@ -123,11 +120,6 @@ fn resolve_population(
         think: spec.think.value().cloned(),
         expires: spec.expires.value().cloned(),
         step: None,
-        keys_per_list: spec
-            .keys_per_list
-            .value()
-            .copied()
-            .unwrap_or(DEFAULT_KEYS_PER_LIST),
         access_delay: spec.access.clone(),
         sessions,
         token: spec.token.value().copied(),

@@ -158,7 +158,7 @@ impl<'a> NamespaceContext<'a> {
         let price = spec.price.as_ref().and_then(|price| {
             let replicas: Vec<&Location> =
                 placement.at.iter().map(|&at| &self.locations[at]).collect();
-            resolve_price(price, &clients, &replicas, errors)
+            resolve_price(price, &replicas, errors)
         });
         let change_stream = resolve_change_stream(self.file, self.index, errors);
         let timeout = self.timeout(&placement, &policy);

@@ -5,14 +5,11 @@ use edgelag_core::base::geography::great_circle_km;
 use edgelag_core::model::price::{CostItem, Price, PriceList, PriceSpec, price_lists};
 use edgelag_core::model::topology::{self, Location};
 
-use crate::check::clients::ResolvedClients;
 use crate::text::{Diagnostic, suggestion};
 
-/// The prices of a namespace with these clients and replicas; `None` after an error, or if no price
-/// applies.
+/// The prices of a namespace with these replicas; `None` after an error.
 pub(super) fn resolve_price(
     spec: &Spanned<PriceSpec>,
-    clients: &[ResolvedClients],
     replicas: &[&Location],
     errors: &mut Vec<Diagnostic>,
 ) -> Option<Price> {
@@ -44,20 +41,7 @@ pub(super) fn resolve_price(
     if let Some(list) = list {
         price.replica_factors = replica_factors(list, replicas);
     }
-
-    // Most scenarios have no list operations. Their results should not have an empty row for the
-    // cost of lists.
-    let has_lists = clients
-        .iter()
-        .any(|clients| clients.population.lists_keys());
-    if !has_lists {
-        price.parts.retain(|(item, _)| *item != CostItem::Lists);
-    }
-    if price.parts.is_empty() {
-        None
-    } else {
-        Some(price)
-    }
+    Some(price)
 }
 
 fn find_price_list(name: &Spanned<String>) -> Result<&'static PriceList, Diagnostic> {

@@ -140,7 +140,6 @@ impl TrafficContext<'_> {
                 OpKind::Write => &mut weights.write,
                 OpKind::Update => &mut weights.update,
                 OpKind::Delete => &mut weights.delete,
-                OpKind::List => &mut weights.list,
             };
             *weight = rate.per_second;
             sum += rate.per_second;

@@ -121,7 +121,6 @@ fn duration_of_operation(case: &Case, clients: &Population) -> Span {
         sessions: _,
         token: _,
         trace: _,
-        keys_per_list: _,
         // They hold no times.
         name: _,
         at: _,

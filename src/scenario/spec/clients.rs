@@ -39,8 +39,6 @@ pub(crate) struct ClientSpec {
     pub(crate) updates: Option<Spanned<Rate>>,
     /// Total rate of deletes, as for `reads`; 0 by default.
     pub(crate) deletes: Option<Spanned<Rate>>,
-    /// Total rate of lists of keys, as for `reads`; 0 by default.
-    pub(crate) lists: Option<Spanned<Rate>>,
     /// When operations start, at each location; instead of total rates such as `reads`.
     pub(crate) arrivals: Option<Spanned<ArrivalsSpec>>,
     /// A recorded trace to replay, instead of total rates, `arrivals`, `mix` and `day`. If this
@@ -67,9 +65,6 @@ pub(crate) struct ClientSpec {
     /// Number of keys that each read requests at once, 1 to 100; 1 by default. The answer arrives
     /// with the last value. A short form of one step with `keys`.
     pub(crate) keys_per_read: Option<Spanned<u16>>,
-    /// Number of keys with the same prefix, 1 to 1,000; 10 by default. A list (`mix.list`) returns
-    /// all of them.
-    pub(crate) keys_per_list: Option<Spanned<u16>>,
     /// Time between the get and the put of an update, such as the time in which a user edits a
     /// form; 0 by default. It is not part of the latency. `timeout` then applies to the get and to
     /// the put separately.
@@ -114,7 +109,6 @@ impl ClientSpec {
             writes: None,
             updates: None,
             deletes: None,
-            lists: None,
             trace: None,
             mix: None,
             ..self.clone()
@@ -156,13 +150,7 @@ impl ClientSpec {
 
     /// The total rates that are set.
     pub(crate) fn total_rates(&self) -> impl Iterator<Item = TotalRate> {
-        let rates = [
-            &self.reads,
-            &self.writes,
-            &self.updates,
-            &self.deletes,
-            &self.lists,
-        ];
+        let rates = [&self.reads, &self.writes, &self.updates, &self.deletes];
         zip(OpKind::ALL, rates).filter_map(|(kind, rate)| {
             let rate = rate.as_ref()?;
             Some(TotalRate {
@@ -175,7 +163,7 @@ impl ClientSpec {
 }
 
 /// The keys of the total rates, in the order of [`OpKind::ALL`].
-pub(crate) const TOTAL_RATE_KEYS: [&str; 5] = ["reads", "writes", "updates", "deletes", "lists"];
+pub(crate) const TOTAL_RATE_KEYS: [&str; 4] = ["reads", "writes", "updates", "deletes"];
 
 /// The rate of one kind of operations, over all locations of a population.
 pub(crate) struct TotalRate {

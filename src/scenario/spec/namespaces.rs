@@ -135,7 +135,7 @@ pub(crate) struct CacheSpec {
     /// KV.
     #[serde(default)]
     pub(crate) serves_expired: bool,
-    /// How long a location keeps the result of a list (`mix.list` of clients); by default for the
+    /// How long a location caches the result of a list in `edgelag serve`; by default for the
     /// `ttl` of its edge cache, as in Workers KV, or for its `refresh_every` if that is shorter.
     /// With `0s`, each list asks the replicas; that is the default if there is neither.
     pub(crate) lists: Option<Span>,

@@ -62,11 +62,6 @@ fn unsupported_traffic(case: &Case) -> Option<String> {
                 "clients `{name}` read several keys at once, which `serve` does not support"
             ));
         }
-        if clients.lists_keys() {
-            return Some(format!(
-                "clients `{name}` list keys, which `serve` does not simulate"
-            ));
-        }
     }
 
     let name = &case.trace_clients().next()?.name;

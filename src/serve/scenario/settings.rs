@@ -65,11 +65,10 @@ pub(super) fn settings(scenario: &Scenario, args: &ServeArgs) -> Vec<String> {
 }
 
 /// Keys of `[client.NAME]` that concern writes.
-const WRITING: [&str; 9] = [
+const WRITING: [&str; 8] = [
     "writes",
     "updates",
     "deletes",
-    "lists",
     "mix",
     "write_keys",
     "think",

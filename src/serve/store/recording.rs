@@ -16,9 +16,8 @@ use super::resources::MemoryLimit;
 use crate::scenario::{Files, Place, ServedScenario, clients_with};
 
 /// Keys of `[client.NAME]` that a trace replaces.
-const TRAFFIC: [&str; 11] = [
-    "reads", "writes", "updates", "deletes", "lists", "arrivals", "day", "weights", "flash", "mix",
-    "keys",
+const TRAFFIC: [&str; 10] = [
+    "reads", "writes", "updates", "deletes", "arrivals", "day", "weights", "flash", "mix", "keys",
 ];
 /// Maximum size of the traces of a session in memory, in bytes: about four million operations.
 const MAX_BYTES: usize = 128 << 20;

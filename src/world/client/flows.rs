@@ -48,7 +48,7 @@ impl<'a> World<'a> {
         let case = self.context.trial.case;
         let flow = case.populations[next.population].step?.flow;
 
-        let writes = !matches!(next.arrival.kind, OpKind::Read | OpKind::List);
+        let writes = next.arrival.kind != OpKind::Read;
         if writes || !case.flows[flow].follows_writes_only {
             Some(flow)
         } else {

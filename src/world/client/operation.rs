@@ -70,11 +70,7 @@ impl World<'_> {
             return;
         }
 
-        let mut request_id = match next.arrival.kind {
-            OpKind::List => None,
-            _ => self.assign_user(&mut next),
-        };
-
+        let mut request_id = self.assign_user(&mut next);
         if let Some(ttls) = ttls {
             let requests = &mut self.clients.requests;
             let id = *request_id.get_or_insert_with(|| requests.create(next.arrival.rng_stream));
@@ -233,10 +229,6 @@ impl World<'_> {
             self.redirect(operation);
             return;
         }
-        if operation.client.kind == OpKind::List {
-            self.list(operation);
-            return;
-        }
 
         self.context
             .note(operation.namespace, operation.key, || StepKind::Entered {
@@ -254,21 +246,14 @@ impl World<'_> {
 impl World<'_> {
     /// A location sends the result of an operation to its client.
     pub(crate) fn answer(&mut self, mut operation: Operation, snapshot: Snapshot) {
-        if operation.is_listed_key() {
-            self.receive_listed_key(&operation, snapshot);
-            return;
-        }
-
         let state = &self.namespaces[operation.namespace];
         let snapshot = state.without_expired(operation.key, snapshot, self.context.now());
         operation.snapshot = snapshot;
-        if operation.client.kind != OpKind::List {
-            self.context
-                .note(operation.namespace, operation.key, || StepKind::Served {
-                    trace_id: RequestTrace::of(operation.rng_stream),
-                    at: operation.location,
-                });
-        }
+        self.context
+            .note(operation.namespace, operation.key, || StepKind::Served {
+                trace_id: RequestTrace::of(operation.rng_stream),
+                at: operation.location,
+            });
 
         match self.delay_to_client(&mut operation) {
             Err(Dropped) => self.clients.lose_answer(&mut self.context, operation),
@@ -374,10 +359,9 @@ impl World<'_> {
             return;
         }
 
-        match (operation.phase, operation.client.kind) {
-            (Phase::Writing, _) => self.finish_write(operation),
-            (Phase::Reading, OpKind::List) => self.finish_list(operation),
-            (Phase::Reading, _) => self.finish_read(operation),
+        match operation.phase {
+            Phase::Writing => self.finish_write(operation),
+            Phase::Reading => self.finish_read(operation),
         }
     }
 
@@ -458,18 +442,6 @@ impl World<'_> {
     /// A client has the answer to a read.
     fn finish_read(&mut self, operation: &Operation) {
         self.judge(operation, self.clients.requests.latency_start(operation));
-        self.count_end(operation);
-        self.clients.release_succeeded(operation);
-    }
-
-    /// A client has a list. Its location has judged the keys.
-    fn finish_list(&mut self, operation: &Operation) {
-        let now = self.context.now();
-        let list = self.ended(operation);
-        self.namespaces[operation.namespace]
-            .tally
-            .count_list(list, now);
-
         self.count_end(operation);
         self.clients.release_succeeded(operation);
     }

@@ -126,7 +126,7 @@ impl Retention {
 
 /// How long caches can serve a value after it has left the replicas.
 fn time_in_caches(spec: &Namespace) -> Span {
-    let mut total = spec.list_ttl;
+    let mut total = Span::ZERO;
     for rules in spec.tiers() {
         let mut nanos = rules.max_time_to_renewal().as_nanos() as f64;
         if rules.ttl.is_random() {

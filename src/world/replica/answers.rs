@@ -1,12 +1,12 @@
 //! The answers of the replicas to reads, and what waits for them: operations of clients and fetches
 //! of caches.
 
-use edgelag_core::base::{LocationIx, NamespaceIx};
+use edgelag_core::base::LocationIx;
 use edgelag_core::model::cache::Snapshot;
 
 use crate::World;
 use crate::event::Requester;
-use crate::requests::{Operation, Request};
+use crate::requests::Request;
 
 impl World<'_> {
     /// What a requester asks of the replicas.
@@ -20,40 +20,6 @@ impl World<'_> {
             Requester::Operation(op) => self.request_of_client(&self.clients.ops[op]),
             Requester::Change(change) => self.changes.waiting[change].request,
         }
-    }
-
-    /// Whether a request to the replicas is for one key of a list.
-    pub(super) fn asks_for_list(&self, requester: Requester) -> bool {
-        let Requester::Operation(op) = requester else {
-            return false;
-        };
-        self.clients
-            .ops
-            .get(op)
-            .is_some_and(Operation::is_listed_key)
-    }
-
-    /// Whether a request counts against the quota of its namespace. A list counts once in each
-    /// partition that has some of its keys.
-    pub(super) fn counts_against_quota(
-        &self,
-        requester: Requester,
-        namespace: NamespaceIx,
-    ) -> bool {
-        let Some(quota) = &self.namespaces[namespace].spec.quota else {
-            return false;
-        };
-
-        if let Requester::Operation(op) = requester
-            && let Some(read) = self.clients.ops.get(op)
-            && read.is_listed_key()
-        {
-            // Successive keys belong to the partitions in turn.
-            let clients = &self.context.trial.case.populations[read.client.population];
-            let position_in_list = read.key.0 % u32::from(clients.keys_per_list);
-            return position_in_list < quota.partitions;
-        }
-        true
     }
 
     /// The location whose read the replicas answer; `None` during the warm-up.
@@ -70,9 +36,7 @@ impl World<'_> {
 
     /// Counts the response of the replicas to a read, and stores it in the state of the requester.
     pub(crate) fn set_answer(&mut self, requester: Requester, snapshot: Snapshot) {
-        if let Some(location) = self.measured_reader(requester)
-            && !self.asks_for_list(requester)
-        {
+        if let Some(location) = self.measured_reader(requester) {
             let Request { namespace, key, .. } = self.request_of(requester);
             let weight = self.weight_of_requester(requester, self.context.now());
             self.namespaces[namespace].count_origin_answer(location, key, snapshot, weight);

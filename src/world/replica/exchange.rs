@@ -120,7 +120,7 @@ impl World<'_> {
             ExchangeKind::Write => None,
         };
 
-        if kind == ExchangeKind::Read && !self.asks_for_list(requester) {
+        if kind == ExchangeKind::Read {
             self.count_origin_request(requester, request.namespace);
 
             if self.context.part == Part::Reads {
@@ -354,15 +354,12 @@ impl World<'_> {
     #[inline]
     fn accept(&mut self, id: ExchangeId) -> bool {
         let now = self.context.now();
-        let running = &self.exchanges[id];
-        let is_charged = self.counts_against_quota(running.requester, running.namespace);
-
         let running = &mut self.exchanges[id];
         let failure = match self.context.active_faults() {
             Some(faults) if faults.answers_with_error(running.namespace, running.rng_stream) => {
                 Some(Failure::StoreError)
             }
-            _ => self.namespaces[running.namespace].rejection(&self.context, running, is_charged),
+            _ => self.namespaces[running.namespace].rejection(&self.context, running),
         };
         if let Some(failure) = failure {
             self.reply(id, Snapshot::failed(failure, now));
@@ -408,7 +405,7 @@ impl World<'_> {
         let kind = running.exchange.kind;
         let ends = Endpoints::new(running.exchange.coordinator, running.from);
         let has_read = kind == ExchangeKind::Read && snapshot.failure.is_none();
-        let value = if has_read && !running.put.absent {
+        let value = if has_read {
             Some(SentValue {
                 thinning: running.thinning,
                 ..SentValue::new(subject.namespace, subject.key, snapshot.version)
@@ -551,9 +548,6 @@ impl World<'_> {
         let Some(reader) = self.measured_reader(read.requester) else {
             return;
         };
-        if self.asks_for_list(read.requester) {
-            return;
-        }
 
         let weight = self.weight_of_requester(read.requester, self.context.now());
         let state = &mut self.namespaces[read.namespace];
@@ -607,8 +601,7 @@ impl NewValue {
         let kind = operation.client.kind;
         NewValue {
             by: operation.client.population,
-            // Lists return names, not values.
-            absent: matches!(kind, OpKind::Delete | OpKind::List),
+            absent: kind == OpKind::Delete,
             base: (kind == OpKind::Update).then_some(operation.snapshot.version),
         }
     }

@@ -194,8 +194,7 @@ impl World<'_> {
 fn value_in(message: Message, running: &RunningExchange) -> Option<SentValue> {
     let is_absent = match message {
         Message::Store | Message::Relay => running.exchange.version.is_absent(),
-        // A list returns only the name of the key.
-        Message::ReadReply { version, .. } => version.is_absent() || running.put.absent,
+        Message::ReadReply { version, .. } => version.is_absent(),
         _ => return None,
     };
     Some(SentValue {

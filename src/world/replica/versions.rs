@@ -15,13 +15,11 @@ use crate::trial::streams::Purpose;
 
 impl NamespaceState<'_> {
     /// Why the coordinator rejects a request: a quota, too few available replicas, fencing or a
-    /// failed compare-and-set. `None` if it accepts the request. The quota applies only to a
-    /// request that `is_charged`.
+    /// failed compare-and-set. `None` if it accepts the request.
     pub(super) fn rejection(
         &mut self,
         context: &Context,
         running: &RunningExchange,
-        is_charged: bool,
     ) -> Option<Failure> {
         let now = context.now();
         let Exchange {
@@ -35,7 +33,7 @@ impl NamespaceState<'_> {
             ExchangeKind::Read => QuotaRequest::Read,
             ExchangeKind::Write => QuotaRequest::Write,
         };
-        if is_charged && !self.try_charge_quota(context.trial, running.request(), charge, now) {
+        if !self.try_charge_quota(context.trial, running.request(), charge, now) {
             return Some(Failure::Throttled);
         }
 

@@ -2,7 +2,6 @@
 
 use edgelag_core::base::{Bytes, Failure, LocationIx, Span, Time};
 use edgelag_core::model::cache::Snapshot;
-use edgelag_core::model::workload::OpKind;
 
 use crate::context::Context;
 use crate::faults::Dropped;
@@ -126,10 +125,7 @@ impl Stations<'_> {
         thinning: u32,
         delay: Option<Span>,
     ) -> Option<Span> {
-        // Lists contain names, not values.
-        let has_value = operation.phase == Phase::Reading
-            && operation.client.kind != OpKind::List
-            && operation.snapshot.failure.is_none();
+        let has_value = operation.phase == Phase::Reading && operation.snapshot.failure.is_none();
         if !has_value {
             return delay;
         }

@@ -28,7 +28,6 @@ impl World<'_> {
             self.abandon_fetches(namespace, site, tiers);
             if is_closed {
                 self.fail_waiting(namespace, site);
-                self.tiers.lists.clear_at(namespace, site);
                 self.context
                     .note_for_all_keys(namespace, StepKind::Emptied { at: site });
             }

@@ -4,7 +4,6 @@
 pub(crate) mod capacity;
 pub(crate) mod crash;
 pub(crate) mod fetch;
-pub(crate) mod lists;
 pub(crate) mod origin;
 pub(crate) mod polls;
 pub(crate) mod purge;
@@ -23,7 +22,6 @@ use crate::event::FetchId;
 use crate::id_slab::IdSlab;
 use crate::requests::Fetch;
 use crate::tier::capacity::BoundedCaches;
-use crate::tier::lists::Lists;
 use crate::tier::ttl_overrides::TtlOverrides;
 
 /// The state of the cache tiers that all namespaces share. The entries are in
@@ -41,7 +39,6 @@ pub(crate) struct Tiers {
     pub(crate) bounded_caches: Option<Box<BoundedCaches>>,
     /// TTLs from the rows of traces; `None` if no trace sets any.
     pub(crate) ttl_overrides: Option<Box<TtlOverrides>>,
-    lists: Lists,
 }
 
 impl Tiers {

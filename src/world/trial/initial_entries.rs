@@ -12,26 +12,13 @@
 //! entry (D. R. Cox, Renewal theory, 1962, section 5). Keys that are only read together share that
 //! draw. The same holds before each stretch of a sample.
 
-use std::ops::Range;
-
-use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, RngStream, Span, Time};
+use edgelag_core::base::{KeyId, RngStream, Span, Time};
 use edgelag_core::model::cache::{Cache, Snapshot, Tier, TierSpec};
 
 use crate::event::{CacheId, FetchId};
 use crate::trial::Trial;
 use crate::trial::read_together::leading_key;
 use crate::trial::streams::Purpose;
-
-/// Labels the random streams of kept lists. The labels 0 to 2 are those of the [`Tier`]s.
-const LIST_LABEL: u16 = 3;
-
-/// Where a location keeps the lists of a namespace.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-pub(crate) struct ListCacheId {
-    pub(crate) namespace: NamespaceIx,
-    pub(crate) location: LocationIx,
-    pub(crate) sub_cache: u16,
-}
 
 impl Trial<'_> {
     /// When an entry expires that a cache without refreshes stores at `now`; at most `now` if it
@@ -86,28 +73,6 @@ impl Trial<'_> {
         }
     }
 
-    /// When the list of the keys with these numbers expires that a location keeps from `now` on:
-    /// with the initial list, if that is earlier.
-    pub(crate) fn list_expiry(
-        &self,
-        id: ListCacheId,
-        keys: &Range<u32>,
-        ttl: Span,
-        now: Time,
-    ) -> Time {
-        let expires = now + ttl;
-        let Some(since) = self.filling_since(id.namespace, now) else {
-            return expires;
-        };
-
-        let rules = self.case.namespaces[id.namespace].first_rules();
-        let sub_caches = rules.map_or(1, |rules| rules.sub_caches);
-        let rate = self.lists_per_second(id.namespace, id.location, keys) / f64::from(sub_caches);
-        let rng_stream = self.list_stream(id, KeyId(keys.start));
-        let initial = draw_initial_expiry(since, ttl, rate, rng_stream);
-        earlier_expiry(expires, initial, now)
-    }
-
     /// When the initial entry of a key in a cache expires; `None` if there is none. The cache
     /// has been filling `since` that time.
     fn initial_expiry(
@@ -154,15 +119,6 @@ impl Trial<'_> {
             .nth(self.stream(namespace), id.tier as u16)
             .substream(self.streams.location(location))
             .substream(u64::from(id.sub_cache))
-    }
-
-    /// The random stream of the initial list that begins with a key.
-    fn list_stream(&self, id: ListCacheId, key: KeyId) -> RngStream {
-        Purpose::InitialExpiry
-            .nth(self.stream(&self.case.namespaces[id.namespace]), LIST_LABEL)
-            .substream(self.streams.location(id.location))
-            .substream(u64::from(id.sub_cache))
-            .substream(u64::from(key.0))
     }
 }
 

@@ -33,7 +33,7 @@ impl<'a> ClientKeys<'a> {
     /// The choice for operations of this kind.
     #[inline]
     pub(crate) fn of(&self, kind: OpKind) -> &KeyChoice<'a> {
-        if matches!(kind, OpKind::Read | OpKind::List) {
+        if kind == OpKind::Read {
             &self.reads
         } else {
             &self.writes

@@ -1,8 +1,6 @@
 //! How often caches are asked for a key, on average and without peaks. The initial entries of the
 //! caches depend on it.
 
-use std::ops::Range;
-
 use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, PopulationIx, Span};
 use edgelag_core::case::{Case, Population};
 use edgelag_core::model::cache::{Tier, TierSpec};
@@ -146,50 +144,6 @@ impl Trial<'_> {
         }
         rate / f64::from(rules.sub_caches)
     }
-
-    /// Requests per second at a location for the list of the keys with these numbers.
-    pub(super) fn lists_per_second(
-        &self,
-        namespace: NamespaceIx,
-        location: LocationIx,
-        keys: &Range<u32>,
-    ) -> f64 {
-        let spec = &self.case.namespaces[namespace];
-        let key_count = spec.catalogue.count() as u32;
-
-        let mut rate = 0.0;
-        for &index in &spec.populations {
-            let clients = &self.case.populations[index];
-            let client_keys = &self.keys[index];
-            // Clients whose lists have other keys have lists of their own.
-            if listed_keys(clients, KeyId(keys.start), key_count) != *keys {
-                continue;
-            }
-
-            let all_lists: f64 = clients
-                .streams
-                .iter()
-                .filter(|stream| stream.location == location && stream.is_regular())
-                .map(|stream| stream.per_second * stream.mix.share(OpKind::List))
-                .sum();
-            if all_lists > 0.0 {
-                let choice = client_keys.of(OpKind::List);
-                let share: f64 = keys
-                    .clone()
-                    .map(|key| choice.share(KeyId(key), spec.begins).at(location))
-                    .sum();
-                rate += all_lists * share;
-            }
-        }
-        rate
-    }
-}
-
-/// The numbers of the keys that these clients list together with `key`, of `key_count` in all.
-pub(crate) fn listed_keys(clients: &Population, key: KeyId, key_count: u32) -> Range<u32> {
-    let per_list = u32::from(clients.keys_per_list);
-    let first = key.0 / per_list * per_list;
-    first..first + per_list.min(key_count - first)
 }
 
 /// Fetches per second of the caches of a tier at one location, which share `rate` requests per

@@ -9,7 +9,6 @@ mod expiry;
 mod failures;
 mod faults;
 mod joint_reads;
-mod lists;
 mod lost_writes;
 mod merging;
 mod percentiles;

@@ -1,8 +1,7 @@
 //! Public price lists, compared with their sources.
 
 use edgelag_core::model::price::CostItem::{
-    self, Deletes, Egress, Lists, OriginBytes, OriginRequests, Reads, Servers, Storage, Transfer,
-    Writes,
+    self, Deletes, Egress, OriginBytes, OriginRequests, Reads, Servers, Storage, Transfer, Writes,
 };
 use edgelag_core::model::price::price_lists;
 use snapbox::str;
@@ -40,7 +39,7 @@ fn assert_price(list: &str, item: CostItem, included: f64, more: f64, dollars: f
 fn workers_kv_has_its_published_prices() {
     let list = "workers-kv-paid";
     assert_price(list, Reads, 10.0 * MILLION, MILLION, 0.50);
-    for item in [Writes, Deletes, Lists] {
+    for item in [Writes, Deletes] {
         assert_price(list, item, MILLION, MILLION, 5.00);
     }
     assert_price(list, Storage, GB, GB, 0.50);
@@ -52,7 +51,7 @@ fn workers_kv_has_its_published_prices() {
 fn kv_instant_has_its_published_prices() {
     let list = "workers-kv-instant";
     assert_price(list, Reads, 0.0, MILLION, 0.20);
-    for item in [Writes, Deletes, Lists] {
+    for item in [Writes, Deletes] {
         assert_price(list, item, 0.0, 1.0, 0.10);
     }
     assert_price(list, Storage, 0.0, 1e6, 100.0);
@@ -70,7 +69,7 @@ fn edge_config_has_its_published_prices() {
 #[test]
 fn upstash_has_its_published_prices() {
     let list = "upstash-redis-payg";
-    for item in [OriginRequests, Writes, Lists] {
+    for item in [OriginRequests, Writes] {
         assert_price(list, item, 0.0, 100_000.0, 0.20);
     }
     assert_price(list, Storage, GB, GB, 0.25);

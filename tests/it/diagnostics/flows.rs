@@ -132,7 +132,6 @@ fn keys_of_clients_that_do_not_fit_steps() {
             "mix = { read = 1 }",
             "reads = '5/s'\nwrites = '1/s'",
             "keys_per_read = 5",
-            "keys_per_list = 5",
             "think = '1s'",
             "expires = '1h'",
             "sessions = { users = 5, read_back.after = '1s' }",

@@ -46,26 +46,6 @@ fn invalid_sites() {
 }
 
 #[test]
-fn invalid_lists() {
-    let mut messages = Transcript::default();
-    for (of_namespace, of_clients) in [
-        ("", "sessions.users = 5"),
-        ("", r#"token.when_behind = "wait""#),
-        (r#"conflicts = "siblings""#, ""),
-    ] {
-        let text = SMALL
-            .replace("cache.edge", &format!("{of_namespace}\ncache.edge"))
-            .replace(
-                "write = 0.1 }",
-                &format!("write = 0.1, list = 0.1 }}\n{of_clients}"),
-            );
-        refused(text).add_stderr_to(&mut messages, format!("{of_namespace}{of_clients}"));
-    }
-
-    messages.assert_eq(stored("diagnostics/sites/invalid_lists"));
-}
-
-#[test]
 fn invalid_clients() {
     let mut messages = Transcript::default();
     for lines in [
@@ -74,8 +54,6 @@ fn invalid_clients() {
         r#"think = "1s""#,
         "keys_per_read = 101",
         "keys_per_read = 2",
-        "keys_per_list = 1001",
-        "keys_per_list = 5",
         r#"timeout = "0s""#,
         "retries = { budget = 0 }",
         "retries = { retries = 0, budget = 0.1 }",

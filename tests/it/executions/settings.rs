@@ -324,6 +324,7 @@ const NOT_COMPARED: &[&str] = &[
     ".variant",
     ".skip_bad_rows",
     "NamespaceSpec.limits",
+    "CacheSpec.lists",
     "PriceSpec",
     "LargestSpec",
     "CombinationsSpec",

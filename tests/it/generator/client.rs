@@ -123,8 +123,7 @@ fn total_rates(context: &Context) -> Part {
         set("reads", context.rate(&[200, 500, 1_000])),
         maybe(80, set("writes", context.rate(&[50, 200]))),
         maybe(30, set("deletes", rare.clone())),
-        context.feature(Feature::Updates, set("updates", rare.clone())),
-        context.feature(Feature::MultiKeyReads, set("lists", rare)),
+        context.feature(Feature::Updates, set("updates", rare)),
     ])
 }
 
@@ -174,11 +173,7 @@ fn operations(scenarios: &Scenarios, context: &Context) -> Part {
         fields("mix = { read = 0.5, update = 0.3, write = 0.2 }"),
         maybe(40, set("think", context.delay())),
     ]);
-    let lists = all([
-        fields("mix = { read = 0.6, write = 0.2, list = 0.2 }"),
-        set("keys_per_list", one_of([1, 2])),
-    ]);
-    let several_keys = one_of([lists, fields("mix.read = 1, keys_per_read = 2")]);
+    let several_keys = fields("mix.read = 1, keys_per_read = 2");
 
     let single_keys = instead(
         context.percent(Feature::Updates),

@@ -105,7 +105,11 @@ fn it_runs_on_other_systems() {
 fn no_write_fails_on_workers_kv() {
     for trial in trials(&new_scenario("--on workers-kv")) {
         let tally = &trial.namespaces[0];
-        let failed: u64 = tally.timeline.iter().map(|slice| slice.counts.failed).sum();
+        let failed: u64 = tally
+            .timeline
+            .iter()
+            .map(|slice| slice.counts.failed())
+            .sum();
         assert_eq!(failed, 0);
         assert!(tally.all.op(OpKind::Write).latency.count() > 200);
 

@@ -29,14 +29,12 @@ fn assert_rates(case: &Case, expected: &[(OpKind, f64)]) {
 fn each_kind_has_its_rate() {
     let text = formatdoc! {"
         {FOUR_CITIES}{TOTALS}updates = '60/min'
-        deletes = '2/s'
-        lists = '3/s'"};
+        deletes = '2/s'"};
     let expected = [
         (OpKind::Read, 300.0),
         (OpKind::Write, 100.0),
         (OpKind::Update, 1.0),
         (OpKind::Delete, 2.0),
-        (OpKind::List, 3.0),
     ];
     assert_rates(&load(&text).cases[0], &expected);
 }
@@ -143,7 +141,6 @@ fn mistakes_are_reported() {
         "writes = '1/s'\nmix.read = 1",
         "reads = '1/s'\ntrace.file = 'trace.csv'",
         "reads = '1e308/s'\nwrites = '1e308/s'",
-        "lists = '1/s'\nsessions.users = 1",
         "writes = '1/s'\nhedge.after = '10ms'",
     ] {
         let heading = keys.replace('\n', ", ");

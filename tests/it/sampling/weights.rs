@@ -110,7 +110,7 @@ fn assert_no_maximum(tally: &NamespaceTally) {
 }
 
 /// Counts that few scenarios have, and whether this trial has them.
-fn rare_counts(trial: &Observations) -> [(&'static str, bool); 17] {
+fn rare_counts(trial: &Observations) -> [(&'static str, bool); 16] {
     let kv = &trial.namespaces[0];
     let reads = kv.all.op(OpKind::Read);
     let mut bounded = kv.bounded_caches.iter().flatten();
@@ -120,7 +120,6 @@ fn rare_counts(trial: &Observations) -> [(&'static str, bool); 17] {
         ("retries", reads.retries > 0),
         ("hedges", reads.hedges > 0),
         ("failures", reads.failed.iter().sum::<u64>() > 0),
-        ("listed keys", kv.all.op(OpKind::List).judged.reads > 0),
         ("upper tier", kv.all.upper.requests > 0),
         ("local fetches", kv.local_fetches > 0),
         ("polls", kv.polls > 0),

@@ -107,21 +107,3 @@ fn writes_are_followed_through_caches() {
     let longest = found.read("stale_for", "p99").value;
     assert!((4.0..5.2).contains(&longest), "{longest} s");
 }
-
-/// A list of all 20 keys comes every 10 ms, and each partition allows 50 requests a second. However
-/// many partitions there are, a list counts once in each, so every second one is answered.
-#[test]
-fn a_list_counts_once_in_each_partition_of_a_quota() {
-    let clients = "client.app = { at = 'a', namespace = 'kv', arrivals.every = '10ms', \
-                   mix = { list = 1 }, keys_per_list = 20 }";
-
-    for (limit, partitions) in [("requests", 1), ("reads", 3), ("requests", 1000)] {
-        let quota = format!("quota = {{ {limit} = '50/s', partitions = {partitions} }}");
-        let text = two_places(clients, &quota)
-            .replace("keys.count = 1000", "keys.count = 20")
-            .replace("horizon = '60s'", "horizon = '12s'");
-
-        let answered = lab::run(&text).figure("list", "availability", "rate").value;
-        assert!((answered - 0.5).abs() < 0.01, "{quota}: {answered}");
-    }
-}

@@ -26,7 +26,6 @@ impl OpLabel {
     pub const WRITE: OpLabel = OpLabel::Op(OpKind::Write);
     pub const UPDATE: OpLabel = OpLabel::Op(OpKind::Update);
     pub const DELETE: OpLabel = OpLabel::Op(OpKind::Delete);
-    pub const LIST: OpLabel = OpLabel::Op(OpKind::List);
 
     /// The name in files and goals; `*` for all.
     pub const fn name(self) -> &'static str {

@@ -31,14 +31,12 @@ const ANY: &[OpLabel] = &[
     OpLabel::WRITE,
     OpLabel::UPDATE,
     OpLabel::DELETE,
-    OpLabel::LIST,
 ];
 const ANY_OR_ALL_WRITES: &[OpLabel] = &[
     OpLabel::READ,
     OpLabel::WRITE,
     OpLabel::UPDATE,
     OpLabel::DELETE,
-    OpLabel::LIST,
     OpLabel::AllWrites,
 ];
 const ANY_OR_SITE: &[OpLabel] = &[
@@ -46,15 +44,12 @@ const ANY_OR_SITE: &[OpLabel] = &[
     OpLabel::WRITE,
     OpLabel::UPDATE,
     OpLabel::DELETE,
-    OpLabel::LIST,
     OpLabel::All,
 ];
 const READ: &[OpLabel] = &[OpLabel::READ];
 const WRITE: &[OpLabel] = &[OpLabel::WRITE];
 const UPDATE: &[OpLabel] = &[OpLabel::UPDATE];
 const READING: &[OpLabel] = &[OpLabel::READ, OpLabel::UPDATE];
-const READING_OR_LISTING: &[OpLabel] = &[OpLabel::READ, OpLabel::UPDATE, OpLabel::LIST];
-const LIST: &[OpLabel] = &[OpLabel::LIST];
 const READ_OR_WRITE: &[OpLabel] = &[OpLabel::READ, OpLabel::WRITE];
 const SITE: &[OpLabel] = &[OpLabel::All];
 
@@ -64,7 +59,6 @@ const COST_PARTS: &[OpLabel] = &[
     OpLabel::Cost(CostItem::Reads),
     OpLabel::Cost(CostItem::Writes),
     OpLabel::Cost(CostItem::Deletes),
-    OpLabel::Cost(CostItem::Lists),
     OpLabel::Cost(CostItem::OriginRequests),
     OpLabel::Cost(CostItem::OriginBytes),
     OpLabel::Cost(CostItem::Egress),
@@ -326,7 +320,7 @@ metrics! {
         .means("Answered operations per second")
         .in_phases(RATE),
 
-    StaleRate = of_anomalies("stale_rate", Number, RATE, READING_OR_LISTING)
+    StaleRate = of_anomalies("stale_rate", Number, RATE, READING)
         .means(
             "Share of answered reads that are stale: a newer write had committed before the read \
              started"
@@ -347,11 +341,11 @@ metrics! {
         .means("Share of answered reads that found no value")
         .independent_events(Writes),
 
-    AheadRate = all_and_each_location("ahead_rate", Number, RATE, READING_OR_LISTING)
+    AheadRate = all_and_each_location("ahead_rate", Number, RATE, READING)
         .means("Share of answered reads that returned a write before it had committed")
         .independent_events(Writes),
 
-    Behind = all_and_each_location("behind", Number, MEAN, READING_OR_LISTING)
+    Behind = all_and_each_location("behind", Number, MEAN, READING)
         .means("Mean number of committed versions that a read is behind")
         .less_is_better(),
 
@@ -367,18 +361,6 @@ metrics! {
         .in_phases(&[P50, P99])
         .at_locations(LATENCIES_OF_A_LOCATION)
         .less_is_better(),
-
-    NewerThanRead = of_anomalies("newer_than_read", Number, RATE, LIST)
-        .means(
-            "Share of listed keys with a newer version than a read at the same location would \
-             return"
-        ),
-
-    OlderThanRead = of_anomalies("older_than_read", Number, RATE, LIST)
-        .means(
-            "Share of listed keys with an older version than a read at the same location would \
-             return"
-        ),
 
     LostUpdates = of_anomalies("lost_updates", Number, RATE, UPDATE)
         .means(

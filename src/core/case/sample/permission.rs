@@ -164,7 +164,6 @@ impl Case {
             Dependence::ReadRepair => first_rules.is_none(),
             Dependence::Trace
             | Dependence::ClosedLoop
-            | Dependence::Lists
             | Dependence::SeveralKeys
             | Dependence::LatestKeys
             | Dependence::StickyRoutes

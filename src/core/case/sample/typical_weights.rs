@@ -63,7 +63,7 @@ impl TypicalWeights {
     /// The typical weight of these operations; of the heavier kind if they include both.
     pub fn of(self, op: OpLabel) -> f64 {
         match op {
-            OpLabel::Op(OpKind::Read | OpKind::List) => self.of_read(),
+            OpLabel::Op(OpKind::Read) => self.of_read(),
             OpLabel::Op(_) | OpLabel::AllWrites => self.of_write(),
             _ => self.of_read().max(self.of_write()),
         }

@@ -18,8 +18,6 @@ crate::named! {
         Writes = "writes",
         /// Successful client deletes.
         Deletes = "deletes",
-        /// Successful client lists.
-        Lists = "lists",
         /// Reads that reached the replicas because no cache answered them.
         OriginRequests = "origin_requests",
         /// Bytes that the replicas returned for these reads.

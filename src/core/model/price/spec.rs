@@ -25,8 +25,6 @@ pub struct PriceSpec {
     pub writes: Option<RequestPrice>,
     /// Successful client deletes.
     pub deletes: Option<RequestPrice>,
-    /// Successful client lists, however many keys they return.
-    pub lists: Option<RequestPrice>,
     /// Reads that reached the replicas because no cache answered them, and polls.
     pub origin_requests: Option<RequestPrice>,
     /// Bytes that the replicas returned for these reads.
@@ -184,7 +182,6 @@ impl PriceSpec {
             CostItem::Reads => self.reads.clone().map(ItemPrice::from),
             CostItem::Writes => self.writes.clone().map(ItemPrice::from),
             CostItem::Deletes => self.deletes.clone().map(ItemPrice::from),
-            CostItem::Lists => self.lists.clone().map(ItemPrice::from),
             CostItem::OriginRequests => self.origin_requests.clone().map(ItemPrice::from),
             CostItem::OriginBytes => self.origin_bytes.clone().map(ItemPrice::from),
             CostItem::Egress => self.egress.clone().map(ItemPrice::from),

@@ -18,8 +18,6 @@ crate::named! {
         Update = "update",
         /// Deletes a value.
         Delete = "delete",
-        /// Lists the keys with a common prefix.
-        List = "list",
     }
 }
 
@@ -35,8 +33,6 @@ pub struct MixSpec {
     pub update: f64,
     /// Weight of deletes; default 0.
     pub delete: f64,
-    /// Weight of lists, which return the names of all keys with a common prefix; default 0.
-    pub list: f64,
     /// Mix of a YCSB workload, A to D or F, instead of weights.
     pub ycsb: Option<Ycsb>,
 }
@@ -109,7 +105,7 @@ impl TryFrom<MixSpec> for Mix {
     type Error = Problem;
 
     fn try_from(spec: MixSpec) -> Result<Mix, Problem> {
-        let weights = [spec.read, spec.write, spec.update, spec.delete, spec.list];
+        let weights = [spec.read, spec.write, spec.update, spec.delete];
         let Some(workload) = spec.ycsb else {
             return Mix::from_weights(weights);
         };
@@ -138,11 +134,8 @@ impl Default for Mix {
 impl Mix {
     /// The mix that corresponds to these numbers of reads, writes, updates and deletes; only reads
     /// if all are 0.
-    pub fn of_counts(counts: [u64; 4]) -> Mix {
-        let mut weights = [0.0; KINDS];
-        for (weight, count) in weights.iter_mut().zip(counts) {
-            *weight = count as f64;
-        }
+    pub fn of_counts(counts: [u64; KINDS]) -> Mix {
+        let weights = counts.map(|count| count as f64);
         Mix::from_weights(weights).unwrap_or_default()
     }
 
@@ -219,7 +212,7 @@ impl Mix {
 
     /// The share of writes, updates and deletes together, 0 to 1.
     pub fn share_of_writes(&self) -> f64 {
-        1.0 - self.share(OpKind::Read) - self.share(OpKind::List)
+        1.0 - self.share(OpKind::Read)
     }
 
     /// Whether the mix expects reads of the newest keys, as YCSB workload D does.
@@ -234,7 +227,7 @@ mod tests {
 
     #[test]
     fn weights_whose_sum_overflows_are_refused() {
-        let problem = Mix::from_weights([1e308, 1e308, 0.0, 0.0, 0.0]).unwrap_err();
+        let problem = Mix::from_weights([1e308, 1e308, 0.0, 0.0]).unwrap_err();
         assert_eq!(problem.message, "the sum of the weights is too large");
     }
 }

@@ -284,7 +284,7 @@ fn tone_of(context: &FlowContext, step: usize, attempt: &Record) -> Tone {
 /// A sentence without its full stop.
 fn first_attempt_in_words(context: &FlowContext, step: usize, attempt: &Record) -> String {
     let verb = match context.spec().steps[step].kind {
-        OpKind::Read | OpKind::List => "reads",
+        OpKind::Read => "reads",
         OpKind::Write => "writes",
         OpKind::Update => "updates",
         OpKind::Delete => "deletes",

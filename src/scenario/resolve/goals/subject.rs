@@ -172,7 +172,7 @@ impl SubjectText<'_> {
         Ok(match (op, of_all_writes) {
             (Some(op), Some(writes)) if is_only_kind_of_write(op, context) => vec![writes],
             (Some(op), _) => vec![of_op(op)],
-            (None, Some(writes)) => vec![of_op(OpLabel::READ), writes, of_op(OpLabel::LIST)],
+            (None, Some(writes)) => vec![of_op(OpLabel::READ), writes],
             (None, None) if metric.id == MetricName::StaleRate || metric.ops.len() == 1 => {
                 metric.ops.iter().copied().map(of_op).collect()
             }
