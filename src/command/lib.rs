@@ -58,7 +58,7 @@ impl Command {
             Command::Probe(args) => measure::probe::probe(args),
             Command::Calibrate(args) => measure::calibrate::calibrate(args).map(succeeded),
             Command::Validate(args) => measure::validate::validate(args),
-            Command::History(command) => history::history(command),
+            Command::History(command) => history::history(command).map(succeeded),
             Command::List(command) => list::list(command).map(succeeded),
         }
     }

@@ -29,17 +29,15 @@ mod places;
 mod reading;
 mod request_log;
 mod text;
-mod verify;
 mod visibility;
 
 pub use error::ReadError;
 pub use file::{MeasurementFile, unused_places};
 pub use fragment::{Fragment, fragment, toml_string};
-pub use history::{History, HistoryError, Name, Record, SkipReason, SkippedRows};
+pub use history::{History, HistoryError, Name, Record, SkippedRows};
 pub use measured::Purpose;
 pub use observation::Observation;
 pub use observations::{Observations, judged, observations};
 pub use places::{Places, location};
 pub use text::LineCount;
-pub use verify::{Finding, Undecided, verify};
 pub use visibility::{Visibility, visibility};

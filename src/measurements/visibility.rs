@@ -50,7 +50,7 @@ struct KeyOperations<'h> {
 }
 
 /// Judges the reads of each location. Writes commit at their `end_ns`. Operations without an answer
-/// are left out; [`History::skipped_by_visibility`] counts them.
+/// are left out; [`History::skipped`] counts them.
 ///
 /// # Errors
 /// A successful operation has no version, or there are too many writes for the number of locations.

@@ -11,7 +11,6 @@ mod page;
 mod part;
 mod text;
 mod validation;
-mod verification;
 pub mod why;
 
 pub use answer::live_figures::live_figures;
@@ -33,7 +32,6 @@ pub use text::format::with_unit;
 pub use text::numbers::{amount, interval, limit, value_text, with_separators};
 pub use text::shell::{seed_and_trials, shell_quote};
 pub use validation::{validation, validation_chart, validation_json};
-pub use verification::Verification;
 
 /// Whether edgelag writes files with this name into a results folder, apart from the manifest.
 pub fn is_result(name: &str) -> bool {

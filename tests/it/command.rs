@@ -75,7 +75,7 @@ Measure a real store:
 
 Test your code:
   serve      Serve the simulated store to Workers, wrangler and tests
-  history    Check single operations for guarantees, or export them
+  history    Export the operations of one trial
 
 Learn and look up:
   play       Catch an old value, take lessons and try scenarios in the browser

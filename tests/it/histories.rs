@@ -3,7 +3,6 @@
 pub(crate) mod checker;
 mod command;
 mod guarantees;
-mod verify;
 
 use std::collections::BTreeMap;
 
@@ -13,6 +12,7 @@ use edgelag_world::{Execution, record_trial, run_trial};
 use indoc::formatdoc;
 
 use crate::generator::part::{Part, fields, maybe, one_of, set};
+use crate::generator::policy::Reads;
 use crate::generator::{ALL_OPERATIONS, Context, Feature, READS_AND_WRITES, Scenarios, policy};
 use crate::lab::{first_history, load};
 use checker::{Op, broken, is_linearizable, missed, parse};
@@ -106,6 +106,67 @@ fn the_program_agrees_with_a_naive_checker_on_every_operation() {
     assert!(
         stale > 5_000 && unknown > 100 && violations.iter().all(|&count| count > 100),
         "too few: {stale} stale reads, {unknown} unknown results, {violations:?} violations"
+    );
+}
+
+#[test]
+fn trials_of_all_policies_with_faults_get_the_verdicts_of_the_naive_checker() {
+    assert_naive_verdicts(112);
+}
+
+#[test]
+#[ignore = "slow: 18 s"]
+fn five_hundred_trials_get_the_verdicts_of_the_naive_checker() {
+    assert_naive_verdicts(560);
+}
+
+fn assert_naive_verdicts(cases: usize) {
+    let scenarios = with_users()
+        .replicas(3..=3)
+        .policies(&[
+            policy::single,
+            policy::multi_primary,
+            policy::stores,
+            policy::quorum,
+            policy::primary_backup,
+            policy::gossip,
+            |context| policy::consensus_with(context, &[Reads::Lease, Reads::Local]),
+        ])
+        .mixes(NO_DELETES)
+        .sometimes(Feature::Failover, 80)
+        .sometimes(Feature::Caches, 25)
+        .with_in_context(failure)
+        .with_in_context(|context| {
+            let edge = context.edges[0];
+            fields(&format!(
+                "fault.cut = {{ what.cut-off.at = '{edge}', at = '8s', for = '2s' }}"
+            ))
+        });
+
+    let mut not_linearizable = 0;
+    let mut violated = [0; GUARANTEES.len()];
+    let cases = scenarios.check(cases, |sample| {
+        let [returns, _] = histories(sample.case());
+        not_linearizable += usize::from(!is_linearizable(&returns));
+
+        let broken = broken(&returns);
+        for (op, broken) in returns.iter().zip(&broken) {
+            assert_eq!(&op.reported.broken, broken, "{op:?}");
+        }
+        for (count, guarantee) in violated.iter_mut().zip(GUARANTEES) {
+            *count += usize::from(broken.iter().any(|broken| broken.contains(guarantee)));
+        }
+    });
+
+    // Each guarantee is violated in some trials, and holds in others.
+    let usual = cases * 5 / 112..cases * 100 / 112;
+    assert!(
+        usual.contains(&not_linearizable),
+        "{not_linearizable} of {cases}"
+    );
+    assert!(
+        violated.iter().all(|count| usual.contains(count)),
+        "{violated:?} of {cases}"
     );
 }
 

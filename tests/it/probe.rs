@@ -1,11 +1,13 @@
 //! Judged histories of operations, and `edgelag probe`, which measures them at a store.
 
+mod damaged;
+
 use edgelag_measurements::{History, visibility};
 use edgelag_report::{HistoryColumns, WriteEnd, write_history};
 use snapbox::str;
 
 use crate::edgelag::{Edgelag, Folder, Ran, SMALL, interrupted, signal, until};
-use crate::histories::checker::{missed, parse};
+use crate::histories::checker::{Op, is_linearizable, missed, parse};
 use crate::lab::{first_history, load};
 use crate::snapshot::{Transcript, assert_text_like, stored};
 
@@ -236,6 +238,18 @@ const GET: &str = "cat value";
 /// Two seconds, with some tens of commands.
 const SHORT: &str = "--writes 10 --write-every 200ms --read-every 100ms";
 
+/// The operations of `probe.csv`, without unanswered reads. The checker reads judged exports, so
+/// each row gets empty verdicts.
+fn probed_operations(folder: &Folder) -> Vec<Op> {
+    let probed = folder.text("probe.csv");
+    let mut rows = probed.lines();
+    let mut csv = format!("{},behind,overdue_ns,broken\n", rows.next().unwrap());
+    for row in rows.filter(|row| !row.ends_with(",info,")) {
+        csv += &format!("{row},,,\n");
+    }
+    parse(csv.as_bytes())
+}
+
 /// The first store loses the key at the first measured write. The second one loses it for a single
 /// read, which nearly always comes before that write.
 #[test]
@@ -252,12 +266,9 @@ fn a_lost_value_is_an_empty_read_that_violates_linearizability() {
         );
         assert!(!message.contains("failed"), "{message}");
 
-        let history = History::read(folder.text("probe.csv")).unwrap();
-        let mut values = history.effective().map(|read| history.name(read.value));
-        assert!(values.any(str::is_empty));
-
-        let verify = folder.edgelag("history verify --history probe.csv --require linearizability");
-        verify.run().exits(1);
+        let history = probed_operations(&folder);
+        assert!(history.iter().any(|read| read.value.is_empty()));
+        assert!(!is_linearizable(&history));
     }
 }
 
@@ -274,8 +285,7 @@ fn a_failed_read_is_counted_and_is_no_empty_read() {
     );
     assert!(!message.contains("no value"), "{message}");
 
-    let verify = folder.edgelag("history verify --history probe.csv --require linearizability");
-    verify.run().exits(0);
+    assert!(is_linearizable(&probed_operations(&folder)));
 }
 
 /// The store is always fresh, whether it prints its newest version last or first.

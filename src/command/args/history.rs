@@ -5,16 +5,10 @@ use std::path::PathBuf;
 use clap::{Args as ClapArgs, Subcommand, ValueEnum, ValueHint};
 
 use super::force::ForceArg;
-use super::scenario::{OverrideArgs, ScenarioArgs};
+use super::scenario::ScenarioArgs;
 
 #[derive(Debug, Subcommand)]
 pub enum HistoryCommand {
-    /// Check a trial or a recorded history for linearizability and session guarantees
-    ///
-    /// Prints which guarantees hold, and for each violated one the smallest set of operations that
-    /// proves it. Most stores promise only some guarantees: name them with --require. The exit code
-    /// is 1 if a guarantee is violated, and 3 if one is undecided.
-    Verify(VerifyArgs),
     /// Write every operation of one trial as CSV, for a consistency checker
     ///
     /// Columns: client; op (read, write, delete; an update appears as a read and a write of
@@ -23,42 +17,6 @@ pub enum HistoryCommand {
     /// population/location/user. Without sessions, each operation is a client of its own. Includes
     /// the operations of the warm-up, but no probes.
     Export(ExportArgs),
-}
-
-#[derive(Debug, ClapArgs)]
-pub struct VerifyArgs {
-    /// A scenario file, `preset:NAME`, or `-` for standard input
-    #[arg(required_unless_present = "history", value_hint = ValueHint::FilePath)]
-    pub(crate) scenario: Option<PathBuf>,
-    /// Check this file instead: CSV with the columns client, op, key, value, start_ns, end_ns, ok
-    /// and optionally version
-    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath,
-        conflicts_with_all = ["scenario", "OverrideArgs", "TrialArgs"])]
-    pub(crate) history: Option<PathBuf>,
-    #[command(flatten)]
-    pub(crate) edits: OverrideArgs,
-    #[command(flatten)]
-    pub(crate) trial: TrialArgs,
-    /// Require only these guarantees; `sessions` stands for the last four [default: all]
-    #[arg(long, value_name = "GUARANTEE", value_delimiter = ',', value_parser = [
-        "linearizability", "sessions", "read_your_writes", "monotonic_reads",
-        "monotonic_writes", "writes_follow_reads"])]
-    pub(crate) require: Vec<String>,
-    /// File for a chart of the first violation, as SVG
-    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
-    pub(crate) chart: Option<PathBuf>,
-    #[command(flatten)]
-    pub(crate) force: ForceArg,
-    /// Output format
-    #[arg(long, value_enum, default_value_t = VerifyFormat::Human)]
-    pub(crate) format: VerifyFormat,
-}
-
-/// Output formats of a verification.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
-pub enum VerifyFormat {
-    Human,
-    Json,
 }
 
 #[derive(Debug, ClapArgs)]

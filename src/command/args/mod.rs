@@ -21,7 +21,7 @@ use clap::{Args as ClapArgs, Subcommand, ValueHint};
 
 pub use calibrate::CalibrateArgs;
 pub use force::ForceArg;
-pub use history::{ExportArgs, HistoryCommand, TrialArgs, VerifyArgs, VerifyFormat, WriteEndArg};
+pub use history::{ExportArgs, HistoryCommand, TrialArgs, WriteEndArg};
 pub use list::ListCommand;
 pub use output::{OutputArgs, ResultFormat};
 pub(crate) use place::places;
@@ -88,7 +88,7 @@ pub enum Command {
     /// code is 1 if the simulation does not fit, and 3 if more samples are needed.
     #[command(after_help = validate::VALIDATE_EXAMPLES)]
     Validate(ValidateArgs),
-    /// Check single operations for guarantees, or export them
+    /// Export the operations of one trial
     #[command(subcommand)]
     History(HistoryCommand),
     /// Show the built-in presets, prices, places or metrics

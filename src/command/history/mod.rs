@@ -1,17 +1,13 @@
-//! `edgelag history`: the single operations of one trial, or of a real store.
+//! `edgelag history`: the single operations of one trial.
 
 mod export;
 pub(crate) mod recording;
-mod verify;
-
-use std::process::ExitCode;
 
 use crate::args::HistoryCommand;
 use crate::failure::CliError;
 
-pub(crate) fn history(command: &HistoryCommand) -> Result<ExitCode, CliError> {
+pub(crate) fn history(command: &HistoryCommand) -> Result<(), CliError> {
     match command {
-        HistoryCommand::Verify(args) => verify::verify(args),
-        HistoryCommand::Export(args) => export::export(args).map(|()| ExitCode::SUCCESS),
+        HistoryCommand::Export(args) => export::export(args),
     }
 }

@@ -35,15 +35,17 @@ pub(crate) fn record<'a>(
 }
 
 /// The operations of a trial as they are read from its export, so that the same rules judge trials
-/// and files.
-pub(crate) fn as_history(
-    case: &Case,
-    trial: &Trial,
-    write_end: WriteEnd,
-) -> Result<History, CliError> {
+/// and files. Writes end at their commit.
+pub(crate) fn as_history(case: &Case, trial: &Trial) -> Result<History, CliError> {
     let mut text = Vec::new();
-    write_history(&mut text, case, trial, write_end, HistoryColumns::Observed)
-        .map_err(CliError::user)?;
+    write_history(
+        &mut text,
+        case,
+        trial,
+        WriteEnd::Commit,
+        HistoryColumns::Observed,
+    )
+    .map_err(CliError::user)?;
     History::read(text).map_err(CliError::user)
 }
 

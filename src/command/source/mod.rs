@@ -5,7 +5,6 @@ pub(crate) mod rerun;
 mod subject;
 mod text;
 
-use std::path::Path;
 
 use edgelag_api::Edits;
 use edgelag_core::case::Case;
@@ -77,12 +76,7 @@ impl Loaded {
 /// # Errors
 /// The scenario cannot be read, or is invalid with these settings.
 pub fn scenario(args: &ScenarioArgs) -> Result<Loaded, CliError> {
-    single(&args.scenario, &args.edits)
-}
-
-/// Loads the scenario at a path and applies settings.
-pub(crate) fn single(path: &Path, edits: &OverrideArgs) -> Result<Loaded, CliError> {
-    Source::read(path)?.load(edits)
+    Source::read(&args.scenario)?.load(&args.edits)
 }
 
 /// Loads several texts as the variants of a comparison, and applies the settings to each.

@@ -1,6 +1,6 @@
 //! A history of operations, as `edgelag history export` and `edgelag probe` write it.
 //!
-//! One missing row can hide a violation or feign one. So a line that cannot be read is never
+//! One missing row can hide a stale read or feign one. So a line that cannot be read is never
 //! skipped: the whole file is refused.
 
 mod rows;
@@ -39,8 +39,7 @@ pub struct Record {
     pub kind: OpKind,
     /// The key that it reads or changes.
     pub key: Name,
-    /// The value that it wrote or returned. A read of an expired version has the value of that
-    /// version: an expiry is no write.
+    /// The value that it wrote or returned.
     pub value: Name,
     /// Position of the value in the key's order of writes, if known; 0 is the initial value.
     pub version: Option<u64>,
@@ -49,7 +48,7 @@ pub struct Record {
     /// End in nanoseconds; [`Record::NEVER`] without an answer.
     pub end: i64,
     /// Whether it is a read with an answer, or a write that has not certainly failed.
-    pub has_effect: bool,
+    has_effect: bool,
 }
 
 impl Record {
@@ -122,7 +121,7 @@ impl Problem {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct SkippedRows {
     /// Why they say nothing.
-    pub reason: SkipReason,
+    reason: SkipReason,
     /// How many there are; at least 1.
     pub count: usize,
     /// The first of them, from 1.
@@ -131,7 +130,7 @@ pub struct SkippedRows {
 
 /// Why a valid line is not used.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum SkipReason {
+enum SkipReason {
     /// The line is empty.
     Empty,
     /// The operation has failed, or has no answer.
@@ -139,14 +138,6 @@ pub enum SkipReason {
 }
 
 impl SkipReason {
-    /// The name in JSON.
-    pub fn name(self) -> &'static str {
-        match self {
-            SkipReason::Empty => "empty",
-            SkipReason::Unsuccessful => "unsuccessful",
-        }
-    }
-
     /// Counts one more line.
     fn count(self, skipped: &mut Option<SkippedRows>, line: u64) {
         let skipped = skipped.get_or_insert(SkippedRows {
@@ -209,7 +200,7 @@ impl History {
         }
 
         history.operations.sort_by_key(|operation| operation.start);
-        versions::apply(&mut history.operations)?;
+        versions::check(&history.operations)?;
         Ok(history)
     }
 
@@ -265,27 +256,11 @@ impl History {
         Name(index as u32)
     }
 
-    /// The operations with [`Record::has_effect`], in order of their start.
-    pub fn effective(&self) -> impl Iterator<Item = &Record> {
-        self.operations
-            .iter()
-            .filter(|operation| operation.has_effect)
-    }
-
-    /// The lines after the header that [`verify`](crate::verify()) does not use.
-    pub fn skipped_by_verify(&self) -> Vec<SkippedRows> {
-        self.skipped(|operation| operation.has_effect)
-    }
-
     /// The lines after the header that [`visibility`](crate::visibility()) does not use.
-    pub fn skipped_by_visibility(&self) -> Vec<SkippedRows> {
-        self.skipped(Record::has_succeeded)
-    }
-
-    fn skipped(&self, is_used: impl Fn(&Record) -> bool) -> Vec<SkippedRows> {
+    pub fn skipped(&self) -> Vec<SkippedRows> {
         let mut unsuccessful = None;
         for operation in &self.operations {
-            if !is_used(operation) {
+            if !operation.has_succeeded() {
                 SkipReason::Unsuccessful.count(&mut unsuccessful, operation.line);
             }
         }

@@ -12,33 +12,10 @@ type Definitions = BTreeMap<(Name, u64), Definition>;
 struct Definition {
     value: Name,
     line: u64,
-    is_write: bool,
 }
 
-/// Checks that each version has at most one write and one value. Then gives reads of initial and of
-/// expired versions the value by which their write is found.
-pub(super) fn apply(operations: &mut [Record]) -> Result<(), HistoryError> {
-    let definitions = definitions(operations)?;
-
-    for read in operations.iter_mut().filter(|it| !it.writes()) {
-        let Some(version) = read.version else {
-            continue;
-        };
-        let Some(definition) = definitions.get(&(read.key, version)) else {
-            continue;
-        };
-
-        if version == 0 && !definition.is_write {
-            // The key had a value before the history began.
-            read.value = Name::EMPTY;
-        } else if version > 0 && definition.is_write {
-            read.value = definition.value;
-        }
-    }
-    Ok(())
-}
-
-fn definitions(operations: &[Record]) -> Result<Definitions, HistoryError> {
+/// Checks that each version has at most one write and one value.
+pub(super) fn check(operations: &[Record]) -> Result<(), HistoryError> {
     let effective = operations.iter().filter(|it| it.has_effect);
     let writes = effective.clone().filter(|it| it.writes());
     // An empty read fits any version, because values can expire.
@@ -54,7 +31,6 @@ fn definitions(operations: &[Record]) -> Result<Definitions, HistoryError> {
             .or_insert(Definition {
                 value: operation.value,
                 line: operation.line,
-                is_write: operation.writes(),
             });
 
         let other_line = first.line;
@@ -73,5 +49,5 @@ fn definitions(operations: &[Record]) -> Result<Definitions, HistoryError> {
             return Err(problem.in_line(operation.line));
         }
     }
-    Ok(definitions)
+    Ok(())
 }

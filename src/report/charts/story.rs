@@ -13,9 +13,9 @@ use super::style::{INK, PAPER, PX, SOFT, Tone, WIDTH, stroke};
 use super::typography::{Font, LINE, Label};
 
 /// The most steps, lanes, and periods of a lane.
-pub(crate) const MAX_STEPS: usize = 30;
+const MAX_STEPS: usize = 30;
 /// The most pins that fit below a lane.
-pub(crate) const MAX_PINS: usize = 16;
+const MAX_PINS: usize = 16;
 const MAX_LINES: usize = 5;
 
 const NAME_ROW: i32 = 22 * PX;

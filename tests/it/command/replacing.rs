@@ -18,11 +18,6 @@ const MINE: &str = "a week of work\n";
 /// Settings with which a command would take many minutes.
 const LONG: &str = "--set horizon=100000s --set sample=off --trials 1000";
 
-const STALE_READ: &str = "client,op,key,value,start_ns,end_ns,ok
-a,write,k,1,0,10,ok
-b,read,k,,20,30,ok
-";
-
 /// The files that `s.toml` reads.
 const SCENARIO_FILES: &[&str] = &["s.toml", "base.toml", "rtt.csv", "trace.csv"];
 
@@ -55,14 +50,6 @@ const WRITERS: &[Writer] = &[
     Writer {
         command: "history export s.toml --out",
         inputs: SCENARIO_FILES,
-    },
-    Writer {
-        command: "history verify s.toml --chart",
-        inputs: SCENARIO_FILES,
-    },
-    Writer {
-        command: "history verify --history h.csv --chart",
-        inputs: &["h.csv"],
     },
     Writer {
         command: "probe --put put~{key}~{value} --get get~{key} --out",
@@ -121,7 +108,6 @@ fn inputs() -> Folder {
             "operation,count,p50_ms,p90_ms\nread,300,13,20\n",
         )
         .file("access.log", request.repeat(100))
-        .file("h.csv", STALE_READ)
         .file("engine.wasm", b"\0asm")
 }
 
@@ -191,7 +177,7 @@ fn every_command_that_writes_is_listed() {
         }
     }
 
-    assert!(writing.len() >= 10, "{writing:?}");
+    assert!(writing.len() >= 9, "{writing:?}");
     for command in writing {
         let writes_folder = ["run", "why", "report"].contains(&command.as_str());
         let is_listed = WRITERS.iter().any(|it| it.command.starts_with(&command));

@@ -51,7 +51,6 @@ pub(super) fn exit_codes() -> String {
         "Exit codes",
         "`edgelag run` ends with one of the following codes, and so do the other commands. For \
          `validate`, 1 means that the simulation does not fit, and 3 that more samples are needed. \
-         For `history verify`, 1 means that a guarantee is violated, and 3 that one is undecided. \
          `report` ends with 5 if trials are missing, so that the results are partial.",
     );
 

@@ -7,7 +7,6 @@ use serde_json::json;
 
 use edgelag_core::stats::Estimate;
 use edgelag_measurements::{History, Observation, judged};
-use edgelag_report::WriteEnd;
 use edgelag_scenario::{Scenario, quoted};
 
 use super::prediction::{Locator, Prediction};
@@ -40,7 +39,7 @@ impl Replay<'_, '_> {
     pub(super) fn predict(&mut self, path: &Path) -> Result<Vec<Prediction>, CliError> {
         let file = display_path(path);
         let history = read_history(path)?;
-        for skipped in history.skipped_by_visibility() {
+        for skipped in history.skipped() {
             print_message(&format!("note: {file}: skipped {skipped}"));
         }
 
@@ -85,7 +84,7 @@ impl Replay<'_, '_> {
         let scenario = self.source.load_changed(&edits)?;
 
         let (case, trial) = record(&scenario, &FIRST_TRIAL)?;
-        let simulated = as_history(case, &trial, WriteEnd::Commit)?;
+        let simulated = as_history(case, &trial)?;
         judged(&simulated).map_err(CliError::user)
     }
 

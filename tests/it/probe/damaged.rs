@@ -1,11 +1,10 @@
 //! Each line of a history is checked, or counted as skipped, or named as the reason for a refusal.
 
-use edgelag_measurements::{History, verify, visibility};
+use edgelag_measurements::{History, visibility};
 use indoc::{formatdoc, indoc};
 use rand::rngs::Xoshiro256PlusPlus;
 use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
-use serde_json::{Value, json};
 use snapbox::str;
 
 use crate::edgelag::Folder;
@@ -101,12 +100,8 @@ fn lines_that_are_used_and_lines_that_are_reported_are_all_lines() {
         };
         accepted += 1;
 
-        let checked = history.effective().count();
-        let skipped: usize = history.skipped_by_verify().iter().map(|it| it.count).sum();
-        assert_eq!(checked + skipped, rows.len(), "{shown}");
-
         let judged = history.operations.iter().filter(|it| it.has_succeeded());
-        let skipped = history.skipped_by_visibility();
+        let skipped = history.skipped();
         let skipped: usize = skipped.iter().map(|it| it.count).sum();
         assert_eq!(judged.count() + skipped, rows.len(), "{shown}");
 
@@ -122,20 +117,19 @@ fn lines_that_are_used_and_lines_that_are_reported_are_all_lines() {
             assert_eq!(operation.start, start, "{shown}");
         }
 
-        assert_eq!(verify(&history).len(), 5);
         drop(visibility(&history));
     }
     assert!(accepted > 500 && refused > 500, "{accepted}, {refused}");
 }
 
-/// Without its last row, this history would keep all guarantees.
+/// Without its last row, this history would have no stale read.
 #[test]
-fn a_lost_line_end_does_not_hide_a_violation() {
+fn a_lost_line_end_does_not_hide_a_stale_read() {
     let [first, second, stale] = STALE;
     let text = format!("{HEADER},remark\n{first},\n{second},{stale},\n");
-    Folder::empty()
+    Folder::with_small()
         .file("h.csv", text)
-        .edgelag("history verify --history h.csv")
+        .edgelag("validate small.toml h.csv")
         .run()
         .exits(2)
         .prints_nothing()
@@ -146,7 +140,7 @@ error: cannot read h.csv: line 3: it has 17 fields, but there are 9 columns
 }
 
 #[test]
-fn the_answer_counts_what_it_has_not_checked() {
+fn skipped_lines_are_counted() {
     let rows = indoc! {"
         a,write,k,1,0,10,ok
 
@@ -154,26 +148,54 @@ fn the_answer_counts_what_it_has_not_checked() {
         b,read,k,,5,,info
         c,write,k,3,9,,info
     "};
-    let folder = Folder::empty().file("h.csv", format!("{HEADER}\n{rows}"));
+    let history = History::read(format!("{HEADER}\n{rows}")).unwrap();
+    let skipped: Vec<_> = history.skipped().iter().map(ToString::to_string).collect();
+    assert_eq!(
+        skipped,
+        [
+            "3 failed or unanswered operations (first: line 4)",
+            "1 empty line (first: line 3)"
+        ]
+    );
+}
 
-    let command = "history verify --history h.csv --require linearizability";
-    folder.edgelag(command).run().exits(0).stdout_eq(str![[r#"
-The history keeps: linearizability.
-Checked 2 operations.
-Skipped 2 failed or unanswered operations (first: line 4).
-Skipped 1 empty line (first: line 3).
+#[test]
+fn invalid_rows_are_refused() {
+    for (row, problem) in [
+        ("a,cas,k,1,0,1,ok", "`op` must be read, write or delete"),
+        ("a,read,k,1,0.5,1,ok", "`start_ns` must be a whole number"),
+        (
+            "a,read,k,1,9223372036854775807,,info",
+            "`start_ns` must be a whole number",
+        ),
+        (
+            "a,read,k,1,2,1,ok",
+            "`end_ns` must be a whole number, at least `start_ns`",
+        ),
+        ("a,read,k,1,0,1,yes", "`ok` must be ok, fail or info"),
+        ("a,read,k,1,0", "it has 5 fields, but there are 8 columns"),
+        (
+            "a,read,k,1,0,1,ok,,\"cut",
+            "a quote is not closed in this line",
+        ),
+        (
+            "a,read,k,zz,20,30,ok,1",
+            "version 1 has another value in line 2",
+        ),
+        (
+            "b,write,k,1,5,30,ok,1",
+            "line 2 writes version 1 too; keep only one row",
+        ),
+    ] {
+        let error = History::read(format!("{HEADER}\n{}\n{row}\n", STALE[0])).unwrap_err();
+        assert_eq!(error.to_string(), format!("line 3: {problem}"));
+    }
+}
 
-  linearizability      holds
-
-"#]]);
-
-    let json = folder.edgelag(command).arg("--format=json").run().stdout();
-    let json: Value = serde_json::from_str(&json).unwrap();
-    let expected = json!([
-        { "reason": "unsuccessful", "lines": 2, "first_line": 4 },
-        { "reason": "empty", "lines": 1, "first_line": 3 },
-    ]);
-    assert_eq!(json["skipped"], expected);
+#[test]
+fn a_missing_column_is_named() {
+    let error = History::read("client,op\n").unwrap_err();
+    assert_eq!(error.to_string(), "line 1: the column `key` is missing");
 }
 
 #[test]
@@ -192,8 +214,10 @@ fn spreadsheets_can_save_a_history() {
         ),
     ] {
         assert!(History::has_header(text.as_bytes()), "{text}");
-        let findings = verify(&History::read(&text).unwrap());
-        assert_eq!(findings[0].violator.unwrap().line, last_line, "{text}");
+        let history = History::read(&text).unwrap();
+        assert_eq!(history.operations[2].line, last_line, "{text}");
+        let stale = visibility(&history).unwrap()["b"].stale().unwrap();
+        assert_eq!(stale.value, 1.0, "{text}");
     }
 }
 
