@@ -12,7 +12,7 @@ mod spec;
 mod start;
 pub mod text;
 
-pub use check::missing_results::{serves_expired_values, why_no_value};
+pub use check::missing_results::why_no_value;
 pub use check::system_limits::{ExceededLimit, exceeded_limits};
 pub use load::{
     AssumedValues, ContentHash, PlaySetting, Scenario, Setting, SingleCase, SourceText,

@@ -11,7 +11,7 @@ use edgelag_core::base::{LocationIx, NamespaceIx, RngStream, Span, Time};
 use edgelag_core::case::KeyMix;
 use edgelag_core::case::{Case, Namespace, Population, Stream};
 use edgelag_core::dist::Dist;
-use edgelag_core::model::cache::{Capacity, EvictionSpec, PurgeSpec, Tier};
+use edgelag_core::model::cache::{EvictionSpec, PurgeSpec, Tier};
 use edgelag_core::model::faults::Schedule;
 use edgelag_core::model::quota::QuotaSpec;
 use edgelag_core::model::workload::{ArrivalProcess, OpKind};
@@ -213,11 +213,7 @@ fn forgets_within_turnover(case: &Case, index: NamespaceIx) -> bool {
         && case.session_clients().next().is_none()
         && is_governed_by_eviction(case, index)
         && case.clients(index).all(has_plain_traffic)
-        && limited_edges.all(|edge| is_plain_lru(edge.capacity))
-}
-
-fn is_plain_lru(capacity: Capacity) -> bool {
-    capacity.eviction == EvictionSpec::Lru && capacity.admission.is_none()
+        && limited_edges.all(|edge| edge.capacity.eviction == EvictionSpec::Lru)
 }
 
 /// Whether clients read at steady rates, and choose keys by the popularity of their namespace.

@@ -314,7 +314,7 @@ impl NamespaceState<'_> {
         }
 
         let delay_stream = match outgoing.delivery {
-            Delivery::Independent | Delivery::InOrder | Delivery::Paced(_) => outgoing.rng_stream,
+            Delivery::Independent | Delivery::InOrder => outgoing.rng_stream,
             // All messages of a batch have the same delay, whatever their exchange.
             Delivery::Batched(batch) => Purpose::Together
                 .of(self.stream)
@@ -349,7 +349,7 @@ impl NamespaceState<'_> {
 
         match outgoing.delivery {
             Delivery::InOrder => self.stream_delay(faults, sent),
-            Delivery::Independent | Delivery::Batched(_) | Delivery::Paced(_) => {
+            Delivery::Independent | Delivery::Batched(_) => {
                 Transit::with_faults(faults, sent, sent.at)
             }
         }

@@ -272,8 +272,6 @@ pub(crate) struct AttemptTimer {
     pub(crate) original: OpId,
     /// Tells its events from those of attempts that have ended: timers are never cancelled.
     pub(crate) number: u32,
-    /// The number of hedged copies sent so far.
-    pub(crate) hedges: u8,
 }
 
 /// The index of a record in the history of a trial.

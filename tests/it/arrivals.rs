@@ -109,20 +109,18 @@ fn daily_traffic_follows_local_solar_time() {
 fn arrivals_follow_hourly_weights() {
     let mut weights = [0; 24];
     (weights[9], weights[10]) = (3, 1);
-    let clients = format!(
-        "arrivals.poisson = \"1/s\"\nday.hourly = {{ weights = {weights:?}, starts = \"6h\" }}"
-    );
+    let clients = format!("arrivals.poisson = \"1/s\"\nday.hourly = {{ weights = {weights:?} }}");
     let scenario = load(&three(&clients));
     let case = &scenario.cases[0];
     let process = &stream_at(case, "FRA").process;
     let all = instants(process, RngStream::of_trial(8, 0), case.horizon);
-    let hour = |at: &Time| (6.0 + at.as_nanos() as f64 / 3.6e12 + 8.5431 / 15.0).rem_euclid(24.0);
+    let hour = |at: &Time| (at.as_nanos() as f64 / 3.6e12 + 8.5431 / 15.0).rem_euclid(24.0);
 
     assert!(all.iter().all(|at| (9.0..11.0).contains(&hour(at))));
     let first = all.iter().filter(|at| hour(at) < 10.0).count() as f64;
     assert_poisson("the first hour", first, 0.75 * 2.0 * 86_400.0);
 
-    // The first arrivals come two and a half hours after the start at 6:34, so a horizon of one
+    // The first arrivals come eight and a half hours after the start at 0:34, so a horizon of one
     // hour has none.
     let one_hour = Time::ZERO + Span::from_nanos(3_600 * 1_000_000_000);
     assert_eq!(process.per_second(one_hour), 0.0);
@@ -286,9 +284,10 @@ fn weights_divide_the_rate() {
 /// Two bursts of ten seconds in each 100 s contain all operations, at the configured rate.
 #[test]
 fn operations_lie_within_bursts() {
-    let clients =
-        r#"arrivals.bursts = { at = ["5s", "40s"], for = "10s", rate = "30/s", every = "100s" }"#;
-    let scenario = load(&three(clients).replace("48h", "945s"));
+    let starts = (0..10).flat_map(|round| [100 * round + 5, 100 * round + 40]);
+    let at: Vec<String> = starts.map(|start| format!("{start}s")).collect();
+    let clients = format!("arrivals.bursts = {{ at = {at:?}, for = '10s', rate = '30/s' }}");
+    let scenario = load(&three(&clients).replace("48h", "945s"));
     let case = &scenario.cases[0];
 
     // By hand: nine full rounds of twenty seconds, ten seconds of the first burst of the tenth
@@ -407,7 +406,7 @@ fn expected_operations_follow_the_mean_rate() {
     let daily = indoc! {r#"
         arrivals.poisson = "11.2/s"
         day.sine = { peak = "20h", night = 0.1 }"#};
-    let bursts = r#"arrivals.bursts = { at = ["0s"], for = "1h", every = "2h", rate = "22.4/s" }"#;
+    let bursts = r#"arrivals.bursts = { at = ["0s", "24h"], for = "12h", rate = "22.4/s" }"#;
 
     for clients in [daily, bursts] {
         let operations = expected_operations(&three(clients));

@@ -1,10 +1,9 @@
 //! Values that expire, by hand and under every replication policy.
 
 use edgelag_world::{Outcome, Record};
-use indoc::{formatdoc, indoc};
+use indoc::formatdoc;
 use snapbox::str;
 
-use crate::edgelag::Folder;
 use crate::generator::part::set;
 use crate::generator::{Feature, READS_AND_WRITES, Scenarios};
 use crate::lab::{first_history, load_with_file, try_load};
@@ -46,48 +45,38 @@ impl Returned {
 /// miss takes 100 ms and reads the replica after 50 ms; a hit takes no time.
 #[test]
 fn values_expire_by_the_time_in_their_row_or_that_of_the_clients() {
-    use Returned::{NotFound, Nothing, StaleValue, Value};
+    use Returned::{NotFound, Nothing, Value};
 
-    // Each row, and its result if caches respect the expiry and if they serve expired values.
+    // Each row, and its result.
     let rows = [
-        ("20,SIN,set,a,5", Nothing, Nothing),
+        ("20,SIN,set,a,5", Nothing),
         // Stored at 24.95 s, until 34.95 s.
-        ("24.85,FRA,get,a,", Value, Value),
+        ("24.85,FRA,get,a,", Value),
         // The replica is read at 25.049 s, but the answer arrives after the expiry. Stored until
         // 35.099 s.
-        ("24.999,SIN,get,a,", NotFound, Value),
+        ("24.999,SIN,get,a,", NotFound),
         // The replica is read just when the value expires.
-        ("25,GRU,get,a,", NotFound, NotFound),
-        ("25.04,FRA,get,a,", Value, Value),
-        ("25.05,FRA,get,a,", NotFound, StaleValue),
-        ("34.94,FRA,get,a,", NotFound, StaleValue),
-        ("34.95,FRA,get,a,", NotFound, NotFound),
+        ("25,GRU,get,a,", NotFound),
+        ("25.04,FRA,get,a,", Value),
+        ("25.05,FRA,get,a,", NotFound),
+        ("34.94,FRA,get,a,", NotFound),
+        ("34.95,FRA,get,a,", NotFound),
         // Without a time in its row, the value lives for 30 s, as the clients want: until 70.05 s.
-        ("40,SIN,set,a,0", Nothing, Nothing),
-        ("69.9,FRA,get,a,", Value, Value),
-        ("70.05,FRA,get,a,", NotFound, StaleValue),
+        ("40,SIN,set,a,0", Nothing),
+        ("69.9,FRA,get,a,", Value),
+        ("70.05,FRA,get,a,", NotFound),
         // A delete does not expire.
-        ("71,SIN,del,a,3", Nothing, Nothing),
+        ("71,SIN,del,a,3", Nothing),
     ];
     let mut trace = "time,location,operation,key,expires\n".to_owned();
-    for (row, ..) in rows {
+    for (row, _) in rows {
         trace += &format!("{row}\n");
     }
 
-    for serves_expired in [false, true] {
-        let caches = format!("cache.serves_expired = {serves_expired}, cache.edge");
-        let text = WORLD.replace("cache.edge", &caches);
-        let history = first_history(&load_with_file(&text, &trace).cases[0]);
-        assert_eq!(history.records.len(), rows.len());
-
-        for (record, (row, if_respected, if_served)) in history.records.iter().zip(rows) {
-            let expected = if serves_expired {
-                if_served
-            } else {
-                if_respected
-            };
-            assert_eq!(Returned::by(record), expected, "{row} {serves_expired}");
-        }
+    let history = first_history(&load_with_file(WORLD, &trace).cases[0]);
+    assert_eq!(history.records.len(), rows.len());
+    for (record, (row, expected)) in history.records.iter().zip(rows) {
+        assert_eq!(Returned::by(record), expected, "{row}");
     }
 }
 
@@ -197,36 +186,4 @@ error: values cannot expire where replicas merge them (`conflicts`)
 
 "#]],
     );
-}
-
-/// By hand: the replica accepts the write at 1.05 s, so the value expires at 6.05 s. The cache had
-/// stored it at 2.1 s.
-#[test]
-fn why_explains_a_value_that_was_served_after_its_expiry() {
-    let trace = indoc! {"
-        time,location,operation,key,expires
-        1,SIN,set,a,5
-        2,FRA,get,a,
-        8,FRA,get,a,
-        13,FRA,get,a,
-    "};
-
-    let text = WORLD.replace("cache.edge", "cache.serves_expired = true, cache.edge");
-    let folder = Folder::empty().file("case.toml", text).file("t.csv", trace);
-    let explained = folder.edgelag("why case.toml").run().exits(0);
-    let stdout = explained
-        .stdout()
-        .split_whitespace()
-        .collect::<Vec<_>>()
-        .join(" ");
-
-    for sentence in [
-        r#"version 1 instead of "not found", 1 version behind, overdue by 1.95 s"#,
-        "Its value expired at 6.050 s.",
-        "at 2.050 s, 4 s before the value expired",
-        "caches respect expiry 33 → 0 %",
-        "The first later read of the key in FRA that returned \"not found\" or newer began at 13.000 s",
-    ] {
-        assert!(stdout.contains(sentence), "`{sentence}` is not in {stdout}");
-    }
 }

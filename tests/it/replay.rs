@@ -149,14 +149,13 @@ fn begun(scenario: &Scenario) -> Vec<Begun<'_>> {
 #[test]
 fn rows_follow_the_configured_format() {
     let trace = "\u{feff}op, when ,where,\"the key\",rest\r\nget,900,FRA,early,\r\n\
-                 GET,1000,FRA,\"a, b\",x\r\nset,1000.5,SIN,b,\r\n\r\n\
-                 del,1000.5,SIN,\"a, b\",\"y\"\r\nget,1000.5,SJC,c,\r\nget,60000,FRA,late,";
+                 GET,1000,FRA,\"a, b\",x\r\nset,1001,SIN,b,\r\n\r\n\
+                 del,1001,SIN,\"a, b\",\"y\"\r\nget,1001,SJC,c,\r\nget,119000,FRA,late,";
     let text = world(indoc! {r#"
         [client.users.trace]
         file = "t.csv"
         unit = "ms"
         start = "1000"
-        time_scale = 2
         columns = { time = "when", location = "where", operation = "op", key = "the key" }
     "#});
     let scenario = load_with_file(&text, trace);
@@ -488,11 +487,7 @@ fn invalid_trace_settings_are_reported() {
     ] {
         add(TRACE, file);
     }
-    for option in [
-        r#"columns.key = "id""#,
-        r#"start = "noon""#,
-        "time_scale = 0",
-    ] {
+    for option in [r#"columns.key = "id""#, r#"start = "noon""#] {
         add(
             &format!(r#"trace = {{ file = "t.csv", {option} }}"#),
             ONE_ROW,

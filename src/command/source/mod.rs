@@ -5,7 +5,6 @@ pub(crate) mod rerun;
 mod subject;
 mod text;
 
-
 use edgelag_api::Edits;
 use edgelag_core::case::Case;
 use edgelag_report::ScenarioInput;

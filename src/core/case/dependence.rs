@@ -20,7 +20,7 @@ crate::named! {
     pub(super) enum Dependence {
         Trace = "trace",
         ClosedLoop = "arrivals.closed",
-        SeveralKeys = "keys_per_read",
+        SeveralKeys = "steps",
         ShuffledItems = "keys.shuffled",
         LatestKeys = "keys.popularity",
         StickyRoutes = "sessions.sticky",
@@ -33,7 +33,6 @@ crate::named! {
         LogPositions = "replication.*",
         MessageOrder = "replication",
         GroupedMessages = "replication",
-        PacedHints = "replication.quorum.hints.rate",
         HybridClocks = "conflicts.hybrid-clock",
         UseCounts = "site.*.cache.eviction",
         Stampedes = "cache.*.coalesce",
@@ -84,7 +83,6 @@ impl Dependence {
             | D::LogPositions
             | D::MessageOrder
             | D::GroupedMessages
-            | D::PacedHints
             | D::HybridClocks
             | D::UseCounts
             | D::Stampedes => &[Keys],
@@ -173,10 +171,6 @@ impl Dependence {
                 "passes on writes in order, over links whose jitter is large beside their delay",
                 "set `network.jitter` to a constant, such as the p99 of the jitter; writes then no \
                  longer wait for slow ones before them",
-            ),
-            Dependence::PacedHints => (
-                "delivers the hints of all keys at a limited rate",
-                "remove `hints.rate`; replicas then catch up sooner after an outage",
             ),
             Dependence::HybridClocks => (
                 "has hybrid clocks that are so wrong that the writes of all keys advance them",

@@ -22,9 +22,6 @@ pub struct Flow {
     /// Whether only writes, updates and deletes begin the flow, as for `read_back`. The reads of
     /// these clients are then single operations.
     pub follows_writes_only: bool,
-    /// Whether results have figures of the flow. The short forms `keys_per_read` and `read_back`
-    /// have none: the figures of their reads say all.
-    pub is_reported: bool,
 }
 
 /// One request of a flow, for one key or several.
@@ -115,6 +112,12 @@ pub struct StepRef {
 }
 
 impl Flow {
+    /// Whether results have figures of the flow. The short form `read_back` has none: the figures
+    /// of its reads say all.
+    pub const fn is_reported(&self) -> bool {
+        !self.follows_writes_only
+    }
+
     /// The steps that write, update or delete.
     pub fn writing_steps(&self) -> impl Iterator<Item = &FlowStep> + Clone {
         self.steps.iter().filter(|step| step.kind != OpKind::Read)
@@ -171,7 +174,7 @@ impl Case {
         self.flows
             .iter()
             .enumerate()
-            .filter(|(_, flow)| flow.is_reported)
+            .filter(|(_, flow)| flow.is_reported())
             .map(|(position, flow)| (FlowIx::from_position(position), flow))
     }
 
@@ -215,7 +218,7 @@ impl Case {
         self.clients(namespace).any(|clients| {
             let has_steps = clients
                 .step
-                .is_some_and(|step| self.flows[step.flow].is_reported);
+                .is_some_and(|step| self.flows[step.flow].is_reported());
             !has_steps && clients.writes_per_second() > 0.0
         })
     }

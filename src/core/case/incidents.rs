@@ -180,7 +180,6 @@ impl Case {
             FaultEffect::Site { at, .. }
             | FaultEffect::Slow { at, .. }
             | FaultEffect::Clock { at, .. } => at.clone(),
-            FaultEffect::Purges { to, .. } => to.clone().unwrap_or_default(),
             FaultEffect::Store(namespaces)
             | FaultEffect::StoreErrors { namespaces, .. }
             | FaultEffect::ChangeStreams { namespaces } => {

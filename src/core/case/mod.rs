@@ -32,7 +32,7 @@ use std::sync::Arc;
 
 use crate::base::{LocationIx, NamespaceIx, Probability, Span, Time};
 use crate::model::cache::Capacity;
-use crate::model::faults::{Exposure, Fault};
+use crate::model::faults::Fault;
 use crate::model::network::Network;
 use crate::model::topology::Location;
 use crate::model::workload::{OpKind, Peak};
@@ -117,14 +117,11 @@ impl Case {
 
     /// The faults that affect a namespace, each with its position in [`Case::faults`].
     pub fn faults_affecting(&self, index: NamespaceIx) -> impl Iterator<Item = (usize, &Fault)> {
-        let exposure = Exposure {
-            orders_by_clock: self.namespaces[index].conflicts.uses_clocks(),
-            purges_caches: !self.purged_caches(index).is_empty(),
-        };
+        let orders_by_clock = self.namespaces[index].conflicts.uses_clocks();
         self.faults
             .iter()
             .enumerate()
-            .filter(move |(_, fault)| fault.effect.affects_namespace(index, exposure))
+            .filter(move |(_, fault)| fault.effect.affects_namespace(index, orders_by_clock))
     }
 
     /// The greatest number of reads that a group of locations may have to be simulated key by key.
@@ -229,20 +226,6 @@ impl Case {
             .filter(|stream| stream.location == location)
             .map(Stream::reads_per_second)
             .sum()
-    }
-
-    /// How many keys of a namespace count as hot. The hot keys have the lowest numbers.
-    ///
-    /// Returns 0 if all keys are equally popular, or if traces or clients determine the popularity.
-    pub fn hot_keys(&self, namespace: NamespaceIx) -> u32 {
-        let clients_choose_keys = self
-            .clients(namespace)
-            .any(|population| population.trace.is_some() || population.read_keys.is_some());
-        if clients_choose_keys {
-            return 0;
-        }
-
-        self.namespaces[namespace].catalogue.hottest_count()
     }
 
     /// Whether committed writes may be lost, because faults destroy disks or backups are promoted.

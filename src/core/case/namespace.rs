@@ -34,8 +34,6 @@ pub struct Namespace {
     pub edge: Option<TierSpec>,
     /// The tier of caches between the edge caches and the replicas, if it has one.
     pub upper: Option<UpperTier>,
-    /// Whether caches serve values that have expired.
-    pub serves_expired: bool,
     /// How long `serve` caches a list of keys at a location; zero if each list asks the replicas.
     pub list_ttl: Span,
     /// The stream that brings its writes, if clients write to another namespace.

@@ -233,8 +233,6 @@ impl Needs {
             // They only find the namespaces and populations that name this one.
             receivers: _,
             populations: _,
-            // It follows from the rules of the tiers.
-            serves_expired: _,
             // Observers change nothing.
             visibility: _,
             // They are not simulated.
@@ -288,13 +286,9 @@ impl Needs {
         if policy.hedges_by_quantile() {
             needs.depend_on(Dependence::MeasuredHedges);
         }
-        if policy.paces_hints() {
-            needs.depend_on(Dependence::PacedHints);
-        }
 
-        // All keys share the measured latencies, and the rate at which hints are delivered. The
-        // latencies of a sample count with their weights.
-        if policy.hedges_by_quantile() || policy.paces_hints() {
+        // All keys share the measured latencies. The latencies of a sample count with their weights.
+        if policy.hedges_by_quantile() {
             needs.add(&[KeysTogether]);
         }
         needs
@@ -433,8 +427,6 @@ impl Needs {
             eviction,
             // The entry of a sampled key takes the room of its whole stratum.
             limit: _,
-            // Each entry is admitted on its own.
-            admission: _,
         } = capacity;
 
         let mut needs = Needs::default();

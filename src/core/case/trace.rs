@@ -103,11 +103,6 @@ impl Trace {
         }
         Some(self.reader.describe_time(self.start))
     }
-
-    /// How many seconds of the recording have passed at a time of the trial.
-    pub fn recorded_seconds(&self, until: Time) -> f64 {
-        self.reader.recorded_seconds(until.since(Time::ZERO))
-    }
 }
 
 /// A location that can be drawn for a row that names none.

@@ -1,4 +1,4 @@
-//! Faults of links, sites, replicas, clocks and purges: what they do, and when.
+//! Faults of links, sites, replicas and clocks: what they do, and when.
 
 use std::ops::Range;
 
@@ -47,8 +47,6 @@ crate::named! {
         SiteSlow = "site-slow",
         /// The clocks of locations are wrong.
         Clock = "clock",
-        /// Purges do not reach caches.
-        PurgeLoss = "purge-loss",
         /// All replicas of a namespace are down.
         StoreDown = "store-down",
         /// Replicas answer with errors.
@@ -191,13 +189,6 @@ pub enum FaultEffect {
         /// slow.
         drift: f64,
     },
-    /// Drops purge messages.
-    Purges {
-        /// The locations of the caches that miss them; all if `None`.
-        to: Option<Vec<LocationIx>>,
-        /// Share of the messages that are dropped.
-        share: Probability,
-    },
     /// Takes all replicas of the namespaces down.
     Store(Vec<NamespaceIx>),
     /// Makes the stores of the namespaces answer requests with errors. Their replicas stay up.
@@ -281,7 +272,6 @@ impl FaultEffect {
             FaultEffect::Site { .. } | FaultEffect::Store(_) | FaultEffect::Replicas { .. } => true,
             FaultEffect::Slow { .. }
             | FaultEffect::Clock { .. }
-            | FaultEffect::Purges { .. }
             | FaultEffect::StoreErrors { .. }
             | FaultEffect::ChangeStreams { .. } => false,
         }
@@ -290,12 +280,11 @@ impl FaultEffect {
     /// Whether the fault can make operations on this namespace fail.
     pub fn can_fail_operations_of(&self, namespace: NamespaceIx) -> bool {
         let answers_errors = matches!(self, FaultEffect::StoreErrors { .. });
-        (answers_errors || self.can_withhold_answers())
-            && self.affects_namespace(namespace, Exposure::default())
+        (answers_errors || self.can_withhold_answers()) && self.affects_namespace(namespace, false)
     }
 
-    /// Whether the fault affects a namespace.
-    pub fn affects_namespace(&self, namespace: NamespaceIx, exposure: Exposure) -> bool {
+    /// Whether the fault affects a namespace. Clock faults only matter if clocks order its writes.
+    pub fn affects_namespace(&self, namespace: NamespaceIx, orders_by_clock: bool) -> bool {
         match self {
             FaultEffect::Store(namespaces)
             | FaultEffect::StoreErrors { namespaces, .. }
@@ -304,21 +293,10 @@ impl FaultEffect {
                 namespace: affected,
                 ..
             } => *affected == namespace,
-            FaultEffect::Clock { .. } => exposure.orders_by_clock,
-            FaultEffect::Purges { .. } => exposure.purges_caches,
+            FaultEffect::Clock { .. } => orders_by_clock,
             FaultEffect::Link { .. } | FaultEffect::Site { .. } | FaultEffect::Slow { .. } => true,
         }
     }
-}
-
-/// The features that make a namespace sensitive to clock faults and to lost purges. These faults do
-/// not affect a namespace without the feature.
-#[derive(Clone, Copy, Debug, Default)]
-pub struct Exposure {
-    /// Whether clocks order its writes.
-    pub orders_by_clock: bool,
-    /// Whether its caches are purged.
-    pub purges_caches: bool,
 }
 
 /// The two ends of the links that a fault impairs, each a set of locations.

@@ -1,44 +1,8 @@
-//! What reads returned: no value, a value of a hot key, or several concurrent versions.
+//! Reads that returned several concurrent versions.
 
 use serde::{Deserialize, Serialize};
 
-use super::{Fraction, Merge, merge_fields, weighted};
-
-/// Answered reads of clients, over all locations.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-pub struct AnswerTally {
-    /// Reads that found no value.
-    pub not_found: u64,
-    /// Stale reads among the reads of the hottest keys.
-    pub hot_keys: Fraction,
-}
-
-merge_fields!(AnswerTally {
-    not_found,
-    hot_keys
-});
-
-impl AnswerTally {
-    /// Counts several reads of the same kind: `stale.of` reads, of which `stale.hits` were stale.
-    #[inline]
-    pub fn count(&mut self, kind: AnswerKind, stale: Fraction) {
-        if kind.is_absent {
-            self.not_found += stale.of;
-        }
-        if kind.is_hot {
-            self.hot_keys.merge(&stale);
-        }
-    }
-}
-
-/// The key and the answer of reads that are counted together.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct AnswerKind {
-    /// Whether they found no value.
-    pub is_absent: bool,
-    /// Whether their key is one of the hottest.
-    pub is_hot: bool,
-}
+use super::{Merge, weighted};
 
 /// Reads of a namespace that keeps *siblings*: concurrent versions, which a read returns together.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]

@@ -1,7 +1,7 @@
 //! Counts successive hits of one edge cache together. The result is the same as from calling
 //! [`NamespaceTally::count_read`] for each hit, but this is faster.
 
-use super::{AnswerKind, Fraction, NamespaceTally, VerdictTally};
+use super::{Fraction, NamespaceTally, VerdictTally};
 use crate::base::{LocationIx, Time};
 use crate::truth::{Cause, Verdict};
 
@@ -21,19 +21,20 @@ pub struct HitTally<'a> {
     stale_in_slice: Fraction,
     /// Measured reads over all slices.
     verdicts: VerdictTally,
-    kind: AnswerKind,
+    /// Whether the entry holds "not found".
+    is_absent: bool,
     bytes_per_answer: u64,
 }
 
 impl<'a> HitTally<'a> {
-    /// Prepares to count reads with answers of one `kind`. `bytes_per_answer` is 0 if bytes are not
+    /// Prepares to count reads that get the same response. `bytes_per_answer` is 0 if bytes are not
     /// counted.
     #[inline]
     pub fn new(
         tally: &'a mut NamespaceTally,
         location: LocationIx,
         warmup: Time,
-        kind: AnswerKind,
+        is_absent: bool,
         bytes_per_answer: u64,
     ) -> HitTally<'a> {
         HitTally {
@@ -45,7 +46,7 @@ impl<'a> HitTally<'a> {
             slice_ends: Time::ZERO,
             stale_in_slice: Fraction::default(),
             verdicts: VerdictTally::default(),
-            kind,
+            is_absent,
             bytes_per_answer,
         }
     }
@@ -101,11 +102,9 @@ impl<'a> HitTally<'a> {
     pub fn finish(mut self) {
         self.flush_slice();
 
-        let stale = Fraction {
-            hits: self.verdicts.stale,
-            of: self.verdicts.reads,
-        };
-        self.tally.answers.count(self.kind, stale);
+        if self.is_absent {
+            self.tally.not_found += self.verdicts.reads;
+        }
         self.tally.answered_bytes +=
             u128::from(self.verdicts.reads) * u128::from(self.bytes_per_answer);
 

@@ -38,7 +38,7 @@ use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 
-pub use answers::{AnswerKind, AnswerTally, SiblingTally};
+pub use answers::SiblingTally;
 pub use bins::{AgeBins, Fraction, LogHistogram};
 pub use caches::{BoundedCacheTally, TierOutcome, TierTally};
 pub use fine_timeline::{FaultPeriod, FineSlice, FineTimeline};

@@ -8,9 +8,9 @@ use serde::{Deserialize, Serialize};
 
 use super::even::even_out;
 use super::{
-    AnswerTally, BoundedCacheTally, CompletedRead, EndedOperation, FineTimeline, Fraction,
-    IncidentTally, LocationTally, PhaseTimes, SiblingTally, SpreadSample, SpreadWrite, Thresholds,
-    Timeline, WeightSums, merge_fields,
+    BoundedCacheTally, CompletedRead, EndedOperation, FineTimeline, Fraction, IncidentTally,
+    LocationTally, PhaseTimes, SiblingTally, SpreadSample, SpreadWrite, Thresholds, Timeline,
+    WeightSums, merge_fields,
 };
 use crate::base::{Failure, LocationIx, Span, Time};
 use crate::model::workload::OpKind;
@@ -27,10 +27,8 @@ pub struct NamespaceTally {
     pub locations: Vec<Option<Box<LocationTally>>>,
     /// Time by which stale reads were overdue, in nanoseconds.
     pub overdue: Histogram,
-    /// Measured reads by their key and their answer.
-    pub answers: AnswerTally,
-    /// The size of the step back in time of each violation of monotonic reads, in nanoseconds.
-    pub step_back: Histogram,
+    /// Answered reads of clients that found no value, over all locations.
+    pub not_found: u64,
     /// For sampled or isolated writes: the time after the commit from which a random read is fresh.
     pub thresholds: Thresholds,
     /// A few of the followed writes.
@@ -49,8 +47,8 @@ pub struct NamespaceTally {
     pub siblings: [SiblingTally; 2],
     /// How many committed updates the newest values include. Updates during the warm-up count, too.
     pub updates_kept: KeptUpdates,
-    /// Purges sent after the warm-up, including lost ones, by the number of the tier.
-    pub purges: [u64; 3],
+    /// Purges sent to edge caches after the warm-up, including lost ones.
+    pub edge_purges: u64,
     /// With local caches: the answered requests that reads have made the application send, for
     /// misses and for refreshes.
     pub local_fetches: u64,
@@ -79,8 +77,7 @@ merge_fields!(NamespaceTally {
     all,
     locations,
     overdue,
-    answers,
-    step_back,
+    not_found,
     thresholds,
     spread,
     followed_weights,
@@ -91,7 +88,7 @@ merge_fields!(NamespaceTally {
     lost_writes,
     siblings,
     updates_kept,
-    purges,
+    edge_purges,
     local_fetches,
     polls,
     bounded_caches,
@@ -434,7 +431,6 @@ impl NamespaceTally {
             && self.all.is_valid_for(Resolution::Fine)
             && self.overdue.is_valid_for(Resolution::Fine)
             && self.thresholds.later.is_valid_for(Resolution::Fine)
-            && self.step_back.is_valid_for(Resolution::Fine)
             && self.spread.is_valid_for(location_count)
             && self.timeline.is_compatible_with(&other.timeline)
     }

@@ -36,19 +36,6 @@ impl Verdict {
         self.behind > 0
     }
 
-    /// Adjusts the verdict for a returned value that expires at `expires`.
-    ///
-    /// An expiry counts like a delete. The read has missed it if the value had expired when the
-    /// read began, unless a newer version had replaced the value before it expired.
-    #[must_use]
-    pub fn with_expiry(mut self, expires: Time, invoked: Time) -> Verdict {
-        if expires <= invoked && expires < self.first_missed && !self.ahead {
-            self.behind += 1;
-            self.first_missed = expires;
-        }
-        self
-    }
-
     /// Time from the commit of the first missed version to the start of the read.
     pub fn overdue(&self, invoked: Time) -> Span {
         invoked.since(self.first_missed)
@@ -179,47 +166,5 @@ impl<'a> Hits<'a> {
         verdict.behind = (missed_in_prefix + missed_after_prefix) as u32;
         verdict.first_missed = commits[self.returned].suffix_min;
         verdict
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn at(nanos: u64) -> Time {
-        Time::ZERO + Span::from_nanos(nanos)
-    }
-
-    fn stale(behind: u32, first_missed: Time) -> Verdict {
-        Verdict {
-            behind,
-            first_missed,
-            ..Verdict::UNWRITTEN
-        }
-    }
-
-    /// By hand: the returned value expires at 20. A read that begins earlier misses nothing. If
-    /// another version commits at 30, a read at 40 misses the expiry and that version; if it
-    /// commits at 10, the value is gone before it expires.
-    #[test]
-    fn an_expiry_is_missed_like_a_delete() {
-        let expires = at(20);
-
-        let fresh = Verdict::UNWRITTEN;
-        assert_eq!(fresh.with_expiry(expires, at(19)), fresh);
-        assert_eq!(fresh.with_expiry(expires, at(20)), stale(1, expires));
-        assert_eq!(fresh.with_expiry(Time::NEVER, at(40)), fresh);
-
-        let overwritten_later = stale(1, at(30));
-        assert_eq!(
-            overwritten_later.with_expiry(expires, at(40)),
-            stale(2, expires)
-        );
-
-        let overwritten_before = stale(1, at(10));
-        assert_eq!(
-            overwritten_before.with_expiry(expires, at(40)),
-            overwritten_before
-        );
     }
 }

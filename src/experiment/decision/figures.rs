@@ -769,8 +769,6 @@ fn is_about_staleness(metric: MetricName) -> bool {
     matches!(
         metric,
         MetricName::StaleRate
-            | MetricName::HotKeysStaleRate
-            | MetricName::OtherKeysStaleRate
             | MetricName::StaleFor
             | MetricName::Behind
             | MetricName::AheadRate

@@ -37,7 +37,6 @@ pub fn fault_label(case: &Case, fault: &Fault, namespace: &Namespace) -> String 
         FaultKind::LinkLossy => format!("{place} lossy"),
         FaultKind::CutOff => format!("{place} cut off"),
         FaultKind::Clock => format!("clock skew in {place}"),
-        FaultKind::PurgeLoss => "purges dropped".to_owned(),
         FaultKind::StoreDown => "all replicas down".to_owned(),
         FaultKind::StoreErrors => "store returns errors".to_owned(),
         FaultKind::ChangesPaused => "changes paused".to_owned(),
@@ -96,7 +95,6 @@ fn location_text(case: &Case, fault: &Fault, namespace: &Namespace) -> String {
             let to = link_end(case, &ends.to);
             format!("{from} {arrow} {to}")
         }
-        FaultEffect::Purges { to: None, .. } => ANY_LOCATION.to_owned(),
         _ => name_list(case, &fault_locations(case, fault, namespace)),
     }
 }

@@ -8,30 +8,6 @@ use edgelag_core::observe::{BoundedCacheTally, LocationTally, Merge, NamespaceTa
 use super::scope_table::{ScopeTable, per_second};
 use crate::trials::{peaks, per_trial};
 
-/// The metrics that each tier of caches has under its own names.
-struct TierMetrics {
-    byte_hit_ratio: MetricName,
-    evictions: MetricName,
-    entries: MetricName,
-    bytes: MetricName,
-}
-
-/// The edge caches and the upper tier, in the order of the tallies.
-const TIERS: [TierMetrics; 2] = [
-    TierMetrics {
-        byte_hit_ratio: MetricName::ByteHitRatio,
-        evictions: MetricName::Evictions,
-        entries: MetricName::CacheEntries,
-        bytes: MetricName::CacheBytes,
-    },
-    TierMetrics {
-        byte_hit_ratio: MetricName::UpperByteHitRatio,
-        evictions: MetricName::UpperEvictions,
-        entries: MetricName::UpperCacheEntries,
-        bytes: MetricName::UpperCacheBytes,
-    },
-];
-
 /// Adds the hit ratio of each tier, and the reads that no tier answered.
 pub(super) fn add_hits(table: &mut ScopeTable, tallies: &[&LocationTally]) {
     let has_reads = tallies.iter().any(|tally| {
@@ -101,56 +77,57 @@ pub(super) fn add_polls(table: &mut ScopeTable, tallies: &[&NamespaceTally]) {
     table.add_per_second(Measure::rate(OpKind::Read, MetricName::Polls), &polls);
 }
 
-/// Adds the purges of each tier that got any.
+/// Adds the purges of edge caches, if there were any.
 pub(super) fn add_purges(table: &mut ScopeTable, tallies: &[&NamespaceTally]) {
-    for (tier, metric) in [
-        (Tier::Local, MetricName::LocalPurges),
-        (Tier::Edge, MetricName::EdgePurges),
-        (Tier::Upper, MetricName::UpperPurges),
-    ] {
-        let purges = per_trial(tallies, |tally| tally.purges[tier as usize]);
-        if purges.iter().any(|&sent| sent > 0) {
-            table.add_per_second(Measure::rate(OpKind::Write, metric), &purges);
-        }
+    let purges = per_trial(tallies, |tally| tally.edge_purges);
+    if purges.iter().any(|&sent| sent > 0) {
+        table.add_per_second(
+            Measure::rate(OpKind::Write, MetricName::EdgePurges),
+            &purges,
+        );
     }
 }
 
-/// Adds the metrics of caches with a limited capacity at one location, or at all for `None`.
+/// Adds the metrics of edge caches with a limited capacity at one location, or at all for `None`.
 pub(super) fn add_capacity(
     table: &mut ScopeTable,
     case: &Case,
     tallies: &[&NamespaceTally],
     location: Option<usize>,
 ) {
-    for (tier, metrics) in TIERS.iter().enumerate() {
-        let caches = per_trial(tallies, |tally| {
-            cache_at(&tally.bounded_caches[tier], location)
-        });
-        if caches
-            .iter()
-            .all(|cache| *cache == BoundedCacheTally::default())
-        {
-            continue;
-        }
-
-        let hits = per_trial(&caches, |cache| (cache.hit_bytes, cache.asked_bytes));
-        table.add_share(Measure::rate(OpKind::Read, metrics.byte_hit_ratio), &hits);
-        if !case.measures_cache_contents() {
-            continue;
-        }
-
-        let evictions = per_trial(&caches, |cache| cache.evictions);
-        table.add_per_second(
-            Measure::of_all_ops(metrics.evictions, Stat::Rate),
-            &evictions,
-        );
-
-        let entries = per_trial(&caches, |cache| (cache.entries as f64, 1));
-        table.add_mean(Measure::of_all_ops(metrics.entries, Stat::Mean), &entries);
-
-        let bytes = per_trial(&caches, |cache| (cache.bytes as f64, 1));
-        table.add_mean(Measure::of_all_ops(metrics.bytes, Stat::Mean), &bytes);
+    let caches = per_trial(tallies, |tally| {
+        cache_at(&tally.bounded_caches[Tier::Edge as usize], location)
+    });
+    if caches
+        .iter()
+        .all(|cache| *cache == BoundedCacheTally::default())
+    {
+        return;
     }
+
+    let hits = per_trial(&caches, |cache| (cache.hit_bytes, cache.asked_bytes));
+    table.add_share(Measure::rate(OpKind::Read, MetricName::ByteHitRatio), &hits);
+    if !case.measures_cache_contents() {
+        return;
+    }
+
+    let evictions = per_trial(&caches, |cache| cache.evictions);
+    table.add_per_second(
+        Measure::of_all_ops(MetricName::Evictions, Stat::Rate),
+        &evictions,
+    );
+
+    let entries = per_trial(&caches, |cache| (cache.entries as f64, 1));
+    table.add_mean(
+        Measure::of_all_ops(MetricName::CacheEntries, Stat::Mean),
+        &entries,
+    );
+
+    let bytes = per_trial(&caches, |cache| (cache.bytes as f64, 1));
+    table.add_mean(
+        Measure::of_all_ops(MetricName::CacheBytes, Stat::Mean),
+        &bytes,
+    );
 }
 
 /// The counts of the cache at one location, or the sum over all locations for `None`.

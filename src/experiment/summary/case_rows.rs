@@ -100,13 +100,11 @@ impl<'a> NamespaceTrials<'a> {
 
         self.add_common_rows(&mut table, &per_trial(tallies, |tally| &tally.all), None);
 
-        staleness::add_hot_keys(&mut table, tallies);
         staleness::add_not_found(&mut table, tallies);
         caches::add_origin_peak(&mut table, tallies);
         if self.namespace.polls() {
             caches::add_polls(&mut table, tallies);
         }
-        sessions::add_step_back(&mut table, tallies);
         conflicts::add_siblings(&mut table, tallies);
         caches::add_purges(&mut table, tallies);
         conflicts::add_increments_kept(&mut table, tallies);
@@ -182,13 +180,12 @@ impl<'a> NamespaceTrials<'a> {
             return;
         }
 
-        let index = NamespaceIx::from_position(self.index);
         if let Some(location) = location {
             let reader = LocationIx::from_position(location);
             let longest = anywhere.at(case, self.namespace, reader, tallies);
-            time_stale::add_stale_for(table, index, tallies, longest, Resolution::Coarse);
+            time_stale::add_stale_for(table, tallies, longest, Resolution::Coarse);
         } else {
-            time_stale::add_stale_for(table, index, tallies, anywhere, Resolution::Fine);
+            time_stale::add_stale_for(table, tallies, anywhere, Resolution::Fine);
         }
     }
 }

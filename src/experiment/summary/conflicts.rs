@@ -22,10 +22,6 @@ pub(super) fn add_updates(
     let lost = Measure::rate(OpKind::Update, MetricName::LostUpdates);
     if namespace.conflicts.merges() {
         table.add_share(lost, &overwritten);
-        table.add_share(
-            Measure::rate(OpKind::Update, MetricName::ConcurrentUpdates),
-            &blind,
-        );
     } else {
         table.add_share(lost, &blind);
     }

@@ -1,11 +1,10 @@
 //! Session guarantees and read-backs.
 
-use edgelag_core::case::{Measure, MetricName, OpLabel};
+use edgelag_core::case::{Measure, MetricName};
 use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::{GuaranteeTally, LocationTally, NamespaceTally};
+use edgelag_core::observe::{GuaranteeTally, LocationTally};
 use edgelag_core::truth::Guarantee;
 
-use super::durations;
 use super::scope_table::ScopeTable;
 use crate::trials::per_trial;
 
@@ -29,12 +28,6 @@ pub(super) fn add_violations(table: &mut ScopeTable, tallies: &[&LocationTally])
     for guarantee in [Guarantee::MonotonicWrites, Guarantee::WritesFollowReads] {
         add_guarantee(table, OpKind::Write, guarantee, &writes);
     }
-}
-
-/// Adds how far reads go back in time.
-pub(super) fn add_step_back(table: &mut ScopeTable, tallies: &[&NamespaceTally]) {
-    let steps = per_trial(tallies, |tally| &tally.step_back);
-    durations::add_distribution(table, OpLabel::READ, MetricName::StepBack, &steps);
 }
 
 fn add_guarantee(

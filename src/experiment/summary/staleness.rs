@@ -1,4 +1,4 @@
-//! What reads return: how many are stale, by how many versions, and for which keys.
+//! What reads return: how many are stale, and by how many versions.
 
 use edgelag_core::case::{Measure, MetricName};
 use edgelag_core::model::workload::OpKind;
@@ -21,41 +21,10 @@ pub(super) fn add_staleness(table: &mut ScopeTable, op: OpKind, tallies: &[&Loca
     table.add_mean(Measure::mean(op, MetricName::Behind), &behind);
 }
 
-/// Adds the stale rates of the hottest keys and of all others, if some keys are hotter.
-pub(super) fn add_hot_keys(table: &mut ScopeTable, tallies: &[&NamespaceTally]) {
-    if tallies.iter().all(|tally| tally.answers.hot_keys.of == 0) {
-        return;
-    }
-
-    let mut hot_keys = Vec::new();
-    let mut other_keys = Vec::new();
-    for tally in tallies {
-        let all = tally.all.op(OpKind::Read).judged;
-        let hot = tally.answers.hot_keys;
-        hot_keys.push(hot.as_pair());
-        other_keys.push((
-            all.stale.saturating_sub(hot.hits),
-            all.reads.saturating_sub(hot.of),
-        ));
-    }
-
-    table.add_share(
-        Measure::rate(OpKind::Read, MetricName::HotKeysStaleRate),
-        &hot_keys,
-    );
-    table.add_share(
-        Measure::rate(OpKind::Read, MetricName::OtherKeysStaleRate),
-        &other_keys,
-    );
-}
-
 /// Adds the share of reads that found no value.
 pub(super) fn add_not_found(table: &mut ScopeTable, tallies: &[&NamespaceTally]) {
     let not_found = per_trial(tallies, |tally| {
-        (
-            tally.answers.not_found,
-            tally.all.op(OpKind::Read).judged.reads,
-        )
+        (tally.not_found, tally.all.op(OpKind::Read).judged.reads)
     });
     table.add_share(
         Measure::rate(OpKind::Read, MetricName::NotFound),

@@ -1,11 +1,9 @@
 //! How long values stay stale.
 
-use edgelag_core::base::NamespaceIx;
 use edgelag_core::case::{Measure, MetricName, OpLabel, Stat};
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::{LocationTally, NamespaceTally, WeightSums};
 use edgelag_core::stats::{Estimate, Histogram, Redistribution, Resolution};
-use edgelag_scenario::serves_expired_values;
 
 use super::durations::{self, Percentile};
 use super::scope_table::{NANOS_PER_SECOND, ScopeTable};
@@ -18,7 +16,6 @@ const SAME_BUCKET: f64 = 1.01;
 /// maximum in the scope of the table.
 pub(super) fn add_stale_for(
     table: &mut ScopeTable,
-    namespace: NamespaceIx,
     tallies: &[&LocationTally],
     longest: LongestStale,
     resolution: Resolution,
@@ -34,9 +31,6 @@ pub(super) fn add_stale_for(
         maximum = maximum.into_lower_bound();
     }
     table.add_observed(stale_for(Stat::Max), maximum);
-    if serves_expired_values(table.case(), namespace) {
-        return;
-    }
 
     let distribution = longest.distribution(&per_trial(tallies, |tally| &tally.stale_times));
     if distribution.has_hidden() {

@@ -83,9 +83,8 @@ fn capacity_at(case: &Case, location: LocationIx) -> Option<EntryLimit> {
         _ => return None,
     };
 
-    let is_plain =
-        matches!(caches.capacity.limit, Limit::Entries(_)) && caches.capacity.admission.is_none();
-    if !is_plain || case.edges_at(location).len() != 1 || caches.entries < MIN_ENTRIES {
+    let limits_entries = matches!(caches.capacity.limit, Limit::Entries(_));
+    if !limits_entries || case.edges_at(location).len() != 1 || caches.entries < MIN_ENTRIES {
         return None;
     }
 

@@ -49,8 +49,6 @@ pub(super) struct Symptom {
     cause: Option<Cause>,
     overdue: Span,
     is_from_cache: bool,
-    /// Whether the read has missed the expiry of a value.
-    is_expiry: bool,
 }
 
 impl Symptom {
@@ -60,7 +58,6 @@ impl Symptom {
             cause: Some(read.cause),
             overdue: read.overdue,
             is_from_cache: read.value_path.entries().next().is_some(),
-            is_expiry: read.missed.is_expiry,
         }
     }
 
@@ -71,7 +68,6 @@ impl Symptom {
             cause: None,
             overdue: Span::ZERO,
             is_from_cache: false,
-            is_expiry: false,
         }
     }
 
@@ -92,7 +88,6 @@ impl Symptom {
             cause: Some(cause),
             overdue,
             is_from_cache: cause != Cause::ReplicaBehind,
-            is_expiry: false,
         }
     }
 }
@@ -599,11 +594,6 @@ impl<'a> CandidateList<'a> {
         let Some(first) = self.tiers().next() else {
             return;
         };
-        let mut clients = self.context.case.clients(self.namespace_index);
-        let values_expire = self.read.is_expiry || clients.any(|clients| clients.expires.is_some());
-        if values_expire && self.namespace.serves_expired {
-            self.add(Remedy::KnownExpiry, "cache.serves_expired=false");
-        }
         if first.rules.write_through < Probability::ONE {
             self.add(Remedy::WriteThrough, &first.setting("write_through=1"));
         }
@@ -805,15 +795,9 @@ impl CandidateList<'_> {
     }
 
     fn add_fan_out(&mut self, policy: &str, fan_out: FanOut) {
-        let path = format!("replication.{policy}.fan_out");
-        match fan_out {
-            FanOut::Pull(interval) => {
-                self.add_shorter(Timer::Pull, &format!("{path}.pull"), interval);
-            }
-            FanOut::Snapshot(interval) => {
-                self.add_shorter(Timer::Snapshot, &format!("{path}.snapshot"), interval);
-            }
-            FanOut::PerKey | FanOut::Log | FanOut::Tree(_) => {}
+        if let FanOut::Pull(interval) = fan_out {
+            let path = format!("replication.{policy}.fan_out.pull");
+            self.add_shorter(Timer::Pull, &path, interval);
         }
     }
 

@@ -81,7 +81,7 @@ impl ReadRule {
 }
 
 impl ReadHistory {
-    /// Whether a read that returns this version does not miss the write, or the expiry of its value.
+    /// Whether a read that returns this version does not miss the write.
     pub fn is_seen_by(&self, returned: Version) -> bool {
         self.numbers.sees(returned, self.missed.record.version)
     }
@@ -185,8 +185,8 @@ pub(super) fn find_served_value(read: &Record, steps: &[Step]) -> ServedValue {
     unreachable!("tracing does not change a trial")
 }
 
-/// The newest version that had committed when a read began, which was `behind` by this many. An
-/// expiry has no record, so this is at least the missed version.
+/// The newest version that had committed when a read began, which was `behind` by this many. It
+/// is at least the missed version.
 fn newest_before(read: &Record, behind: u32, of_key: &[&Record], miss: Miss) -> Version {
     let number = |version: Version| miss.numbers.of(version);
     let mut missed: Vec<&Record> = of_key.to_vec();

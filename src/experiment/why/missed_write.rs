@@ -1,4 +1,4 @@
-//! The write that a stale read missed, or the expiry of the value that it returned.
+//! The write that a stale read missed.
 
 use std::collections::BTreeSet;
 
@@ -14,14 +14,12 @@ use super::value_path::ValuePath;
 /// The first write that a read missed.
 #[derive(Clone, Debug)]
 pub struct MissedWrite {
-    /// The write. If its value had expired, its version reads as "not found".
+    /// The write.
     pub record: Record,
-    /// Whether the read did not miss the write itself, but the expiry of its value.
-    pub is_expiry: bool,
     /// The trace id of the write.
     pub trace_id: RequestTrace,
     pub coordinator: LocationIx,
-    /// The time of commit, or of the expiry.
+    /// The time of commit.
     pub committed: Time,
     /// The purges to the caches that answered the read: destination and time of arrival; `None` if
     /// dropped.
@@ -84,7 +82,7 @@ pub(super) fn committed(record: &Record) -> Option<Time> {
 }
 
 impl MissedWrite {
-    /// Finds the write that committed, or the value that expired, at the time `first_missed`.
+    /// Finds the write that committed at the time `first_missed`.
     /// `of_key` are the operations on the key of the read. Acknowledgements and purges stay empty.
     pub(super) fn find(
         of_key: &[&Record],
@@ -93,15 +91,12 @@ impl MissedWrite {
         numbers: &VersionNumbers,
         steps: &[Step],
     ) -> MissedWrite {
-        let newer_write = of_key
+        let record = **of_key
             .iter()
             .filter(|record| committed(record) == Some(first_missed))
             .filter(|record| numbers.of(record.version) > numbers.of(read.version))
-            .min_by_key(|record| numbers.of(record.version));
-        let record = match newer_write {
-            Some(&&write) => write,
-            None => expired_write(of_key, read),
-        };
+            .min_by_key(|record| numbers.of(record.version))
+            .expect("the missed write is in the history");
 
         let issued = steps.iter().find_map(|step| match step.what {
             StepKind::Issued {
@@ -115,7 +110,6 @@ impl MissedWrite {
 
         MissedWrite {
             record,
-            is_expiry: newer_write.is_none(),
             trace_id,
             coordinator,
             committed: first_missed,
@@ -165,18 +159,5 @@ impl MissedWrite {
                 self.purges.push((to, arrives));
             }
         }
-    }
-}
-
-/// The write of the value that a read returned although it had expired.
-fn expired_write(of_key: &[&Record], read: &Record) -> Record {
-    let write = of_key
-        .iter()
-        .find(|record| record.writes() && record.version == read.version)
-        .expect("the missed write is in the history");
-
-    Record {
-        version: write.version.expired(),
-        ..**write
     }
 }

@@ -205,7 +205,7 @@ fn select_time(text: &str, case: &Case, selector: &mut ReadSelector) -> Result<(
     let problem = match (trace_with_time, not_a_duration.help) {
         (Some(trace), _) => format!(
             "the trial covers only {} s of {}, from {}",
-            trace.recorded_seconds(case.horizon),
+            case.horizon.as_secs_f64(),
             escape(&trace.file),
             trace.describe_start().as_deref().unwrap_or("0 s")
         ),

@@ -22,8 +22,6 @@ pub enum Remedy {
     NoCoalescing,
     /// Writes also fill the edge cache at their location.
     WriteThrough,
-    /// Caches know when values expire.
-    KnownExpiry,
     /// Purge the key from all shared caches after each write.
     Purge,
     /// Purge the upper tier, too, where only edge caches are purged.
@@ -157,8 +155,6 @@ pub enum Timer {
     PurgeBatch,
     /// The interval of pulls by the followers.
     Pull,
-    /// The interval of snapshots that are sent to the followers.
-    Snapshot,
     /// The gossip interval of replicas.
     Gossip,
     /// The time for which changes for another namespace are collected.
@@ -282,14 +278,13 @@ impl Remedy {
             Remedy::WriteQuorum(_) | Remedy::WaitForAll | Remedy::WaitForReplay => {
                 Owner::Customer(Adjustable::Writes)
             }
-            Remedy::Shorten(Timer::Pull | Timer::Snapshot | Timer::Gossip, _) => {
+            Remedy::Shorten(Timer::Pull | Timer::Gossip, _) => {
                 Owner::Customer(Adjustable::Interval)
             }
             Remedy::Bounds { .. } => Owner::Customer(Adjustable::Bounds),
             Remedy::Token | Remedy::WaitingToken => Owner::Customer(Adjustable::Token),
 
             Remedy::WriteThrough
-            | Remedy::KnownExpiry
             | Remedy::PurgeLease
             | Remedy::WaitForBackup
             | Remedy::Fence(_)

@@ -34,10 +34,7 @@ pub struct Redirection {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum RedirectionReason {
     /// The client sent a hedged copy because there was no answer yet.
-    Hedged {
-        /// The number of copies at that time, including the original read.
-        copies: u8,
-    },
+    Hedged,
     /// The location was down because of a fault.
     Down {
         /// The position of the fault in the case's list.
@@ -102,18 +99,12 @@ impl ServingLocation {
 fn redirection(request: RequestTrace, step: &Step) -> Option<Redirection> {
     let sent = step.at;
     match step.what {
-        StepKind::Hedged {
-            copy,
-            nth,
-            from,
-            to,
-            ..
-        } if copy == request => Some(Redirection {
+        StepKind::Hedged { copy, from, to, .. } if copy == request => Some(Redirection {
             from,
             to,
             sent,
             arrived: sent,
-            why: RedirectionReason::Hedged { copies: nth + 1 },
+            why: RedirectionReason::Hedged,
         }),
         StepKind::Redirected {
             trace_id,

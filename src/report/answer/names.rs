@@ -73,7 +73,7 @@ pub(super) fn clients(case: &Case) -> impl Iterator<Item = &Population> {
         let is_read_back = population.follows_a_step()
             && population
                 .step
-                .is_some_and(|step| !case.flows[step.flow].is_reported);
+                .is_some_and(|step| !case.flows[step.flow].is_reported());
         !is_read_back && (!has_source || population.writes_per_second() == 0.0)
     })
 }

@@ -562,7 +562,6 @@ fn fault_words(kind: FaultKind, places: &str) -> String {
         FaultKind::Clock => format!("wrong clock in {places}"),
         FaultKind::StoreDown => "store down".to_owned(),
         FaultKind::StoreErrors => "store returns errors".to_owned(),
-        FaultKind::PurgeLoss => "purges lost".to_owned(),
         FaultKind::ChangesPaused => "changes paused".to_owned(),
     }
 }

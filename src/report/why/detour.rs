@@ -12,7 +12,7 @@ pub(super) fn detours(context: &ReadContext) -> Vec<String> {
     let mut request = "read";
     for detour in &context.facts.served.detours {
         sentences.push(detour_sentence(context, detour, request));
-        if matches!(detour.why, RedirectionReason::Hedged { .. }) {
+        if detour.why == RedirectionReason::Hedged {
             request = "hedged read";
         }
     }
@@ -27,10 +27,9 @@ fn detour_sentence(context: &ReadContext, detour: &Redirection, request: &str) -
     let arrived = format_time(detour.arrived);
 
     match detour.why {
-        RedirectionReason::Hedged { copies } => {
-            let nth = ordinal(copies);
+        RedirectionReason::Hedged => {
             format!(
-                "The read had no answer by {sent}, so the client in {from} sent a {nth}hedged read \
+                "The read had no answer by {sent}, so the client in {from} sent a hedged read \
                  to {to}. It arrived at {arrived} and was answered first."
             )
         }
@@ -49,16 +48,6 @@ fn detour_sentence(context: &ReadContext, detour: &Redirection, request: &str) -
                 fault.name
             )
         }
-    }
-}
-
-/// The ordinal of a hedged read and a space; empty for the first one.
-fn ordinal(copies: u8) -> String {
-    match copies {
-        0 | 1 => String::new(),
-        2 => "second ".to_owned(),
-        3 => "third ".to_owned(),
-        more => format!("{more}th "),
     }
 }
 

@@ -14,11 +14,7 @@ pub(super) fn heading(context: &ReadContext, pick: SelectedRead) -> String {
         Some(location) => format!(", served in {},", context.location_name(location)),
         None => String::new(),
     };
-    let newest = if facts.missed.is_expiry && facts.newest == facts.missed.record.version {
-        "\"not found\"".to_owned()
-    } else {
-        format!("version {}", context.number(facts.newest))
-    };
+    let newest = format!("version {}", context.number(facts.newest));
 
     format!(
         "{}: {}{served_in} at {}, key {}{namespace}: {} instead of {newest}, {} behind, overdue by \

@@ -114,7 +114,7 @@ fn read_entry(case: &Case, read: &Explanation) -> Value {
         .iter()
         .map(|probe| probe_entry(&context, probe));
 
-    let mut entry = json!({
+    json!({
         "pick": pick_name(read.pick),
         "among": read.pick.among,
         "namespace": context.namespace().name,
@@ -145,11 +145,7 @@ fn read_entry(case: &Case, read: &Explanation) -> Value {
         "elsewhere": probes.collect::<Vec<_>>(),
         "heading": heading(&context, read.pick),
         "sentences": sentences(&context, &read.elsewhere),
-    });
-    if missed.is_expiry {
-        entry["missed"]["expired_ns"] = missed.committed.signed_nanos().into();
-    }
-    entry
+    })
 }
 
 fn replica_entry(context: &ReadContext, holder: &ReplicaReceipt) -> Value {

@@ -66,15 +66,9 @@ impl<'a> ReadContext<'a> {
         }
     }
 
-    /// The result of a read that misses nothing: the version of the missed write or, after its
-    /// expiry, "not found".
+    /// The result of a read that misses nothing: the version of the missed write.
     pub(super) fn missed_value(&self) -> String {
-        let missed = &self.facts.missed;
-        if missed.is_expiry {
-            "\"not found\"".to_owned()
-        } else {
-            format!("version {}", self.number(missed.record.version))
-        }
+        format!("version {}", self.number(self.facts.missed.record.version))
     }
 
     /// The number of a version among those of the key.
@@ -112,23 +106,17 @@ impl<'a> ReadContext<'a> {
         version_name(&self.facts.numbers, version)
     }
 
-    /// The distance of an instant from the commit of the missed write, or from the expiry of its
-    /// value.
+    /// The distance of an instant from the commit of the missed write.
     pub(super) fn relative_to_commit(self, at: Time) -> String {
         let missed = &self.facts.missed;
-        let event = if missed.is_expiry {
-            "the value expired"
-        } else {
-            "the write committed"
-        };
         if at < missed.committed {
             format!(
-                "{} before {event}",
+                "{} before the write committed",
                 format_duration(missed.committed.since(at))
             )
         } else {
             format!(
-                "{} after {event}",
+                "{} after the write committed",
                 format_duration(at.since(missed.committed))
             )
         }

@@ -59,7 +59,6 @@ pub fn label(remedy: &Remedy) -> String {
         Remedy::NoStaleIfError => "no stale-if-error",
         Remedy::NoCoalescing => "no request coalescing",
         Remedy::WriteThrough => "write-through",
-        Remedy::KnownExpiry => "caches respect expiry",
         Remedy::Purge => "purge on each write",
         Remedy::PurgeUpper => "purge the upper cache too",
         Remedy::PurgeLease => "purges cancel fetches",
@@ -111,7 +110,6 @@ const fn timer_name(timer: Timer) -> &'static str {
         Timer::UpperTtl => "upper TTL",
         Timer::PurgeBatch => "send purges every",
         Timer::Pull => "pull every",
-        Timer::Snapshot => "snapshot every",
         Timer::Gossip => "gossip every",
         Timer::ChangeBatch => "send changes every",
     }

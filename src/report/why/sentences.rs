@@ -69,9 +69,6 @@ fn write_sentence(context: &ReadContext) -> String {
 fn commit_sentence(context: &ReadContext) -> String {
     let missed = &context.facts.missed;
     let committed = format_time(missed.committed);
-    if missed.is_expiry {
-        return format!("Its value expired at {committed}.");
-    }
 
     let coordinator = context.location_name(missed.coordinator);
     let acknowledged: Vec<String> = missed

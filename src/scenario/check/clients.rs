@@ -12,9 +12,6 @@ use crate::spec::clients::ClientSpec;
 use crate::spec::namespaces::NamespaceSpec;
 use crate::text::{Diagnostic, SourceRange};
 
-/// Maximum number of hedged requests for a read.
-const MAX_HEDGES: u8 = 10;
-
 /// A `[client.NAME]` table as written and as resolved. Checks need both: `spec` has the places that
 /// errors point at, and `population` has the mix of operations even if a trace determines it.
 #[derive(Clone, Copy)]
@@ -65,11 +62,7 @@ fn check_retry_budget(retries: &Spanned<Retries>, errors: &mut Vec<Diagnostic>) 
 }
 
 fn check_hedge(hedge: &Spanned<Hedge>, spec: &ClientSpec, errors: &mut Vec<Diagnostic>) {
-    let Hedge { most, after, .. } = *hedge.get_ref();
-    if !(1..=MAX_HEDGES).contains(&most) {
-        let message = format!("`most` is {most}; it must be from 1 to {MAX_HEDGES}");
-        errors.push(Diagnostic::unlabelled(message, hedge.span()));
-    }
+    let Hedge { after } = *hedge.get_ref();
     if let Some(problem) = after.problem() {
         let help = "0.95 hedges about one read in 20";
         errors.push(Diagnostic::new_with_help(problem, hedge.span(), help));

@@ -80,13 +80,6 @@ fn check_effect(
                 "set conflicts.clock or conflicts.hybrid-clock in a namespace",
             ));
         }
-        FaultEffect::Purges { to, .. } if !sends_purges(case, to.as_deref()) => {
-            errors.push(Diagnostic::new_with_help(
-                "purge losses have no effect: no purges are sent",
-                place,
-                "enable purges for a cache tier: cache.edge.purge = {}",
-            ));
-        }
         FaultEffect::Slow { at, factor, .. } if *factor > 1.0 && !has_servers(case, at) => {
             let location = &case.locations[at[0]].name;
             errors.push(Diagnostic::new_with_help(
@@ -142,20 +135,6 @@ fn uses_clocks(case: &Case) -> bool {
     case.namespaces
         .iter()
         .any(|namespace| namespace.conflicts.uses_clocks())
-}
-
-/// Whether writes purge caches at one of the locations `to`, or anywhere if that is `None`.
-fn sends_purges(case: &Case, to: Option<&[LocationIx]>) -> bool {
-    for (position, namespace) in case.namespaces.iter().enumerate() {
-        for caches in case.purged_caches(NamespaceIx::from_position(position)) {
-            if let Some((location, _)) = caches.purge(namespace)
-                && to.is_none_or(|to| to.contains(&location))
-            {
-                return true;
-            }
-        }
-    }
-    false
 }
 
 /// Whether any message of the case travels between the two `ends`. Messages travel between two

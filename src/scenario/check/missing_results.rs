@@ -233,15 +233,6 @@ fn why_no_feature(case: &Case, rows: &RowSelection, index: NamespaceIx) -> Optio
         ));
     }
 
-    if rows.metric.id == MetricName::StaleFor
-        && rows.stat != Stat::Max
-        && serves_expired_values(case, index)
-    {
-        return Some(format!(
-            "caches of `{name}` serve expired values, so `stale_for` has only a maximum"
-        ));
-    }
-
     // For the metric `cost`, the label `op` selects an item of the bill, such as storage.
     if rows.metric.id == MetricName::Cost
         && let Some(OpLabel::Cost(item)) = rows.op
@@ -251,18 +242,6 @@ fn why_no_feature(case: &Case, rows: &RowSelection, index: NamespaceIx) -> Optio
         return Some(format!("`{name}` has no price of {}", item.name()));
     }
     None
-}
-
-/// Whether values of a namespace expire, and its caches keep serving them. Only writes are
-/// followed, not expiries, so the distribution of `stale_for` is then unknown.
-pub fn serves_expired_values(case: &Case, index: NamespaceIx) -> bool {
-    let namespace = &case.namespaces[index];
-
-    namespace.serves_expired
-        && namespace.has_caches()
-        && case
-            .clients(index)
-            .any(|clients| clients.expiring_share() > 0.0)
 }
 
 /// Describes why a namespace has no such metric, for example "no edge caches". The text completes
@@ -287,48 +266,23 @@ fn missing_feature(case: &Case, index: NamespaceIx, metric: MetricName) -> Optio
             local.is_some() && edge.is_some(),
             "no edge caches behind local caches",
         ),
-        MetricName::LocalPurges => (
-            local.is_some_and(|local| local.purge.is_some()),
-            "no purges of its local caches",
-        ),
         MetricName::UpperHitRatio => (upper.is_some(), "no upper tier of caches"),
         MetricName::Polls => (namespace.polls(), "nothing that polls"),
-        MetricName::UpperPurges => (
-            upper.is_some_and(|upper| upper.purge.is_some()),
-            "no purges of its upper tier",
-        ),
         MetricName::EdgePurges => (
             edge.is_some_and(|edge| edge.purge.is_some()),
             "no purges of its edge caches",
         ),
-        MetricName::Evictions
-        | MetricName::CacheEntries
-        | MetricName::CacheBytes
-        | MetricName::UpperEvictions
-        | MetricName::UpperCacheEntries
-        | MetricName::UpperCacheBytes
+        MetricName::Evictions | MetricName::CacheEntries | MetricName::CacheBytes
             if !case.measures_cache_contents() =>
         {
             (false, "a sample that is too short to fill its caches")
         }
-        MetricName::UpperByteHitRatio
-        | MetricName::UpperEvictions
-        | MetricName::UpperCacheEntries
-        | MetricName::UpperCacheBytes => (
-            case.limits_caches() && upper.is_some(),
-            "no upper caches of limited capacity",
-        ),
         MetricName::ByteHitRatio
         | MetricName::Evictions
         | MetricName::CacheEntries
         | MetricName::CacheBytes => (
             case.limits_caches() && edge.is_some(),
             "no edge caches of limited capacity",
-        ),
-
-        MetricName::HotKeysStaleRate | MetricName::OtherKeysStaleRate => (
-            namespace.catalogue.hottest_count() > 0,
-            "no keys that are hotter than others",
         ),
 
         MetricName::StaleReadBacks => (
@@ -343,17 +297,11 @@ fn missing_feature(case: &Case, index: NamespaceIx, metric: MetricName) -> Optio
             case.has_leader_or_tokens(index),
             "no leader and no tokens, so no read waits for a replica",
         ),
-        MetricName::StepBack => (
-            case.clients(index)
-                .any(|clients| clients.sessions.is_some()),
-            "no clients with sessions",
-        ),
 
         MetricName::OutrankedWrites => (
             namespace.conflicts.uses_clocks(),
             "no clocks that order writes",
         ),
-        MetricName::ConcurrentUpdates => (namespace.conflicts.merges(), "no replicas that merge"),
         MetricName::LostWrites if namespace.conflicts.merges() => (false, "replicas that merge"),
         MetricName::LostWrites => (
             case.tests_for_lost_writes(namespace),
@@ -450,7 +398,7 @@ fn counts_client_operations(metric: &Metric) -> bool {
             metric.id,
             MetricName::PrimaryReads | MetricName::WaitingReads | MetricName::ReadWait
         )
-        && !matches!(metric.id, MetricName::ByteHitRatio | MetricName::UpperByteHitRatio)
+        && metric.id != MetricName::ByteHitRatio
 }
 
 fn is_session_guarantee(metric: &Metric) -> bool {

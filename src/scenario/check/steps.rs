@@ -45,7 +45,6 @@ pub(crate) fn check_step_count(file: &ScenarioFile) -> Result<(), Diagnostic> {
 /// Checks a flow, as far as its own `[client.NAME]` table allows.
 pub(crate) fn check_steps(spec: &ClientSpec, horizon: Span, errors: &mut Vec<Diagnostic>) {
     let Some(list) = &spec.steps else {
-        check_keys_per_read(spec, errors);
         return;
     };
     check_other_keys(spec, errors);
@@ -79,32 +78,11 @@ pub(crate) fn check_steps(spec: &ClientSpec, horizon: Span, errors: &mut Vec<Dia
     check_tokens(spec, steps, errors);
 }
 
-fn check_keys_per_read(spec: &ClientSpec, errors: &mut Vec<Diagnostic>) {
-    let Some(keys) = &spec.keys_per_read else {
-        return;
-    };
-    check_key_count("keys_per_read", keys, errors);
-
-    let unsupported = [
-        ("trace", spec.trace.is_some()),
-        ("flash", !spec.flash.is_empty()),
-    ];
-    for (key, is_set) in unsupported {
-        if is_set {
-            errors.push(Diagnostic::new_with_help(
-                format!("`keys_per_read` cannot be combined with `{key}`"),
-                keys.span(),
-                format!("remove one of them, or use `{key}` for other clients"),
-            ));
-        }
-    }
-}
-
-fn check_key_count(name: &str, keys: &Spanned<u16>, errors: &mut Vec<Diagnostic>) {
+fn check_key_count(keys: &Spanned<u16>, errors: &mut Vec<Diagnostic>) {
     let count = *keys.get_ref();
     if !(1..=MAX_KEYS).contains(&count) {
         errors.push(Diagnostic::new_with_help(
-            format!("`{name}` is {count}; it must be from 1 to {MAX_KEYS}"),
+            format!("`keys` is {count}; it must be from 1 to {MAX_KEYS}"),
             keys.span(),
             "Workers KV allows 100 keys",
         ));
@@ -136,8 +114,6 @@ fn check_other_keys(spec: &ClientSpec, errors: &mut Vec<Diagnostic>) {
     reject("trace", place_of(spec.trace.as_ref()), separate);
     reject("flash", place_of(spec.flash.keys().next()), separate);
 
-    let keys_per_read = place_of(spec.keys_per_read.as_ref());
-    reject("keys_per_read", keys_per_read, "set `keys` of a step");
     let read_back = spec.sessions.as_ref().and_then(|it| it.read_back.as_ref());
     reject("read_back", place_of(read_back), "add a step that reads");
 }
@@ -183,7 +159,7 @@ fn check_step(step: &Spanned<StepSpec>, errors: &mut Vec<Diagnostic>) {
     }
 
     if let Some(keys) = &spec.keys {
-        check_key_count("keys", keys, errors);
+        check_key_count(keys, errors);
     }
     if let Some(name) = &spec.key
         && let Err(problem) = check_name(name.get_ref())

@@ -38,7 +38,6 @@ pub(super) const CHOICES: &[&str] = &[
     "what",
     "for",
     "eviction",
-    "admission",
     "conflicts",
 ];
 

@@ -31,7 +31,7 @@ pub enum Topic {
     Lag,
     /// The time from then until it has applied the write.
     ReplayLag,
-    /// The interval of pulls, snapshots or gossip.
+    /// The interval of pulls or gossip.
     SyncInterval,
     /// The time until a replica gets a write that it has missed.
     RepairDelay,
@@ -179,7 +179,7 @@ impl Topic {
         let topic = match keys {
             [.., "lag"] => Topic::Lag,
             [.., "replay_lag" | "commit_notice"] => Topic::ReplayLag,
-            [_, "fan_out", "pull" | "snapshot"] | ["gossip", "every"] => Topic::SyncInterval,
+            [_, "fan_out", "pull"] | ["gossip", "every"] => Topic::SyncInterval,
             [_, "anti_entropy", "every"]
             | [_, "hints", "after" | "retry"]
             | [_, "repair", "after" | "crawler"] => Topic::RepairDelay,

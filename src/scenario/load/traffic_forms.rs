@@ -14,14 +14,7 @@ use crate::spec::clients::TOTAL_RATE_KEYS;
 use crate::text::{Document, Entry, Node, Table, Value, parse_path, quoted};
 
 /// The paths in `[client.NAME]`, besides total rates, that have no meaning beside `steps`.
-const REPLACED_BY_STEPS: [&str; 6] = [
-    "namespace",
-    "mix",
-    "trace",
-    "flash",
-    "keys_per_read",
-    "sessions.read_back",
-];
+const REPLACED_BY_STEPS: [&str; 5] = ["namespace", "mix", "trace", "flash", "sessions.read_back"];
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum TrafficForm {

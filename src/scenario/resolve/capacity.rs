@@ -1,8 +1,8 @@
 //! Resolves the capacity that a `[site.NAME]` table gives to the caches of its locations.
 
-use edgelag_core::base::{LocationIx, Probability, Problem, Spanned};
+use edgelag_core::base::{LocationIx, Problem, Spanned};
 use edgelag_core::case::{Case, Namespace};
-use edgelag_core::model::cache::{AdmissionSpec, Capacity, EvictionSpec, Limit, TierSpec};
+use edgelag_core::model::cache::{Capacity, EvictionSpec, Limit, TierSpec};
 
 use crate::spec::OptionalValue;
 use crate::spec::sites::{CapacitySpec, SiteSpec};
@@ -14,19 +14,11 @@ pub(super) fn resolve_capacity(
     errors: &mut Vec<Diagnostic>,
 ) -> Option<Capacity> {
     let spec = cache.get_ref();
-    let limit = resolve_limit(cache, errors);
-
-    if let Some(admission) = &spec.admission
-        && let Err(problem) = check_admission(*admission.get_ref(), limit)
-    {
-        errors.push(Diagnostic::from_problem(problem, admission.span()));
-        return None;
-    }
+    let limit = resolve_limit(cache, errors)?;
 
     Some(Capacity {
-        limit: limit?,
+        limit,
         eviction: spec.eviction.value().copied().unwrap_or(EvictionSpec::Lru),
-        admission: spec.admission.value().copied(),
     })
 }
 
@@ -55,27 +47,6 @@ fn resolve_limit(cache: &Spanned<CapacitySpec>, errors: &mut Vec<Diagnostic>) ->
             None
         }
     }
-}
-
-fn check_admission(admission: AdmissionSpec, limit: Option<Limit>) -> Result<(), Problem> {
-    if let AdmissionSpec::Probability(share) = admission
-        && (share == Probability::ZERO || share == Probability::ONE)
-    {
-        let percent = share.as_f64() * 100.0;
-        let message =
-            format!("the probability is {percent}%; it must be greater than 0% and less than 100%");
-        return Err(Problem::new(message).help("remove `admission` to store everything"));
-    }
-
-    if let AdmissionSpec::SizeLimit(size) = admission
-        && let Some(Limit::Bytes(capacity)) = limit
-        && size.as_u64() >= capacity
-    {
-        let message = "the size limit has no effect: it is not below the capacity";
-        let help = "choose a smaller limit; values larger than the cache are never stored";
-        return Err(Problem::new(message).help(help));
-    }
-    Ok(())
 }
 
 /// Checks that the capacity of a table limits at least one cache at its `locations`, and that it

@@ -360,7 +360,7 @@ fn check_rows(
 
     if counts.rows == 0 {
         let message = format!("`{file}` has no rows between the start of a trial and the horizon");
-        let help = "check the horizon and the trace's `start`, `unit` and `time_scale`";
+        let help = "check the horizon and the trace's `start` and `unit`";
         return Err(Problem::new(message).help(help).into());
     }
     Ok(())
@@ -418,8 +418,7 @@ fn spread_rounded_times(rows: &mut CompactRows, request: &TraceRequest) -> Optio
     }
 
     for seconds in COMMON_RESOLUTIONS {
-        let recorded = Span::from_nanos(seconds * 1_000_000_000);
-        let period = request.reader.to_simulated_span(recorded);
+        let period = Span::from_nanos(seconds * 1_000_000_000);
         if rows.looks_rounded_to(period) {
             rows.spread(period, request.horizon);
             return Some(seconds);

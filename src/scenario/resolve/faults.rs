@@ -284,10 +284,6 @@ impl EffectResolver<'_, '_> {
                 ahead: nanos_or_zero(clock.ahead) - nanos_or_zero(clock.behind),
                 drift: clock.drift_ppm.unwrap_or(0.0) * 1e-6,
             }),
-            FaultKindSpec::PurgeLoss(loss) => DraftEffect::Resolved(FaultEffect::Purges {
-                to: loss.to.as_ref().map(|names| self.resolve_locations(names)),
-                share: loss.share,
-            }),
             FaultKindSpec::StoreDown(store) => DraftEffect::Resolved(FaultEffect::Store(
                 self.resolve_namespaces(&store.namespaces),
             )),

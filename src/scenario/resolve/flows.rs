@@ -1,10 +1,10 @@
-//! Resolves `steps` of clients, and the short forms `keys_per_read` and `read_back`, into flows
+//! Resolves `steps` of clients, and the short form `read_back`, into flows
 //! with a population for each step.
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
-use edgelag_core::base::{FlowIx, LocationIx, NamespaceIx, PopulationIx, Span, Spanned};
+use edgelag_core::base::{FlowIx, LocationIx, NamespaceIx, PopulationIx, Span};
 use edgelag_core::case::{Flow, FlowStep, ItemKey, Population, Requirement, StepRef, Stream};
 use edgelag_core::model::workload::{Mix, OpKind};
 
@@ -144,7 +144,6 @@ impl FlowResolver<'_, '_> {
             name: clients.name.clone(),
             steps: Vec::new(),
             follows_writes_only: false,
-            is_reported: spec.steps.is_some(),
         };
 
         if let Some(steps) = spec.steps.value() {
@@ -152,8 +151,6 @@ impl FlowResolver<'_, '_> {
             // Collected in two stages, so that every step reports its errors.
             let steps: Vec<Option<FlowStep>> = steps.collect();
             flow.steps = steps.into_iter().collect::<Option<_>>()?;
-        } else if let Some(keys) = &spec.keys_per_read {
-            flow.steps = self.keys_per_read(keys, read, &clients.mix)?;
         } else {
             flow.steps = self.read_back(spec, read, &clients.mix)?;
             flow.follows_writes_only = true;
@@ -189,25 +186,6 @@ impl FlowResolver<'_, '_> {
             retries: spec.retries.value().copied(),
             requirement: None,
         })
-    }
-
-    /// `keys_per_read` is one step that reads several keys.
-    fn keys_per_read(
-        &mut self,
-        keys: &Spanned<u16>,
-        read: FlowStep,
-        mix: &Mix,
-    ) -> Option<Vec<FlowStep>> {
-        if mix.share(OpKind::Read) < 1.0 {
-            self.errors.push(Diagnostic::new_with_help(
-                "clients with `keys_per_read` can only read",
-                keys.span(),
-                "put the other operations into another [client.NAME] table",
-            ));
-        }
-
-        let keys = *keys.get_ref();
-        (keys > 1).then(|| vec![FlowStep { keys, ..read }])
     }
 
     /// `read_back` is a write, and a read that requires it.

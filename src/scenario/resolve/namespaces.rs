@@ -174,7 +174,6 @@ impl<'a> NamespaceContext<'a> {
             local,
             edge,
             upper,
-            serves_expired: spec.cache.serves_expired,
             list_ttl: spec.cache.lists.unwrap_or(list_ttl),
             change_stream,
             // `link_namespaces` sets these once all namespaces and populations exist.

@@ -283,7 +283,7 @@ impl TrafficContext<'_> {
             ));
         }
 
-        match Pulses::new(spec.at.clone(), spec.lasting, Span::ZERO, spec.every) {
+        match Pulses::new(spec.at.clone(), spec.lasting, Span::ZERO) {
             Ok(pulses) => Some(pulses),
             Err(problem) => {
                 errors.push(Diagnostic::from_problem(problem, place));
@@ -396,7 +396,7 @@ impl TrafficContext<'_> {
         self.check_flash_crowd(flash, &regular.mix, errors);
 
         let spec = flash.get_ref();
-        let pulses = match Pulses::new(vec![spec.at], spec.lasting, spec.ramp, None) {
+        let pulses = match Pulses::new(vec![spec.at], spec.lasting, spec.ramp) {
             Ok(pulses) => pulses,
             Err(problem) => {
                 let problem = problem.help("`for` must be long enough for both ramps");

@@ -7,7 +7,7 @@
 
 use edgelag_core::base::{LocationIx, NamespaceIx, Span};
 use edgelag_core::case::{CacheGroup, Case, KeyMix, LimitedCaches, Namespace};
-use edgelag_core::model::cache::{AdmissionSpec, Capacity, EvictionSpec, Limit, Tier};
+use edgelag_core::model::cache::{Capacity, EvictionSpec, Limit, Tier};
 
 use crate::start::{TURNOVERS, requests_to_fill};
 
@@ -152,7 +152,7 @@ impl<'a> Capacities<'a> {
 
             let keys = KeyMix::of_reads(self.case, index);
             let requests = TURNOVERS * requests_to_fill(entries, &keys, key_count);
-            let slowest = shared.map(LimitedCache::admitted_gets);
+            let slowest = shared.map(|cache| cache.own_gets);
             if slowest.fold(f64::INFINITY, f64::min) * time.as_secs_f64() < requests {
                 return false;
             }
@@ -167,14 +167,6 @@ impl LimitedCache {
         match self.capacity.eviction {
             EvictionSpec::S3Fifo | EvictionSpec::Sieve | EvictionSpec::Lfu => SMALL_QUEUE,
             EvictionSpec::Fifo | EvictionSpec::Lru => 1.0,
-        }
-    }
-
-    /// The gets per second that would bring a new entry if they missed.
-    fn admitted_gets(&self) -> f64 {
-        match self.capacity.admission {
-            Some(AdmissionSpec::Probability(share)) => self.own_gets * share.as_f64(),
-            Some(AdmissionSpec::SizeLimit(_)) | None => self.own_gets,
         }
     }
 }
@@ -231,7 +223,6 @@ fn local_limit(namespace: &Namespace) -> Option<LimitedCaches> {
         capacity: Capacity {
             limit: Limit::Entries(u64::from(entries)),
             eviction: EvictionSpec::Lru,
-            admission: None,
         },
         entries: f64::from(entries),
     })

@@ -77,10 +77,7 @@ pub(super) fn aftermath(case: &Case, fault: &Fault, length: Span) -> Span {
         FaultEffect::Site { .. } | FaultEffect::Store(_) | FaultEffect::Replicas { .. } => {
             time_to_catch_up(case, length)
         }
-        // A lost purge acts until its entry expires, which the margin covers.
-        FaultEffect::Purges { .. }
-        | FaultEffect::StoreErrors { .. }
-        | FaultEffect::ChangeStreams { .. } => Span::ZERO,
+        FaultEffect::StoreErrors { .. } | FaultEffect::ChangeStreams { .. } => Span::ZERO,
     };
     of_effect + fault.detection_delay
 }

@@ -62,9 +62,6 @@ pub(crate) struct ClientSpec {
     /// How these clients choose the keys that they write, update and delete; by default the same as
     /// `keys`. With `shuffled = true`, the most written keys differ from the most read keys.
     pub(crate) write_keys: Option<Spanned<ClientKeysSpec>>,
-    /// Number of keys that each read requests at once, 1 to 100; 1 by default. The answer arrives
-    /// with the last value. A short form of one step with `keys`.
-    pub(crate) keys_per_read: Option<Spanned<u16>>,
     /// Time between the get and the put of an update, such as the time in which a user edits a
     /// form; 0 by default. It is not part of the latency. `timeout` then applies to the get and to
     /// the put separately.

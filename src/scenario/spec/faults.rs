@@ -54,8 +54,6 @@ pub(crate) enum FaultKindSpec {
     SiteSlow(SlowSiteSpec),
     /// The clocks of the locations are wrong while the fault lasts.
     Clock(ClockFaultSpec),
-    /// Purges are lost.
-    PurgeLoss(PurgeLossSpec),
     /// All replicas of the namespaces are down; caches keep working.
     StoreDown(StoreSpec),
     /// The replicas of the namespaces are up, but answer reads and writes with errors. Nobody avoids
@@ -81,7 +79,6 @@ impl FaultKindSpec {
             FaultKindSpec::SiteDown(_) => FaultKind::SiteDown,
             FaultKindSpec::SiteSlow(_) => FaultKind::SiteSlow,
             FaultKindSpec::Clock(_) => FaultKind::Clock,
-            FaultKindSpec::PurgeLoss(_) => FaultKind::PurgeLoss,
             FaultKindSpec::StoreDown(_) => FaultKind::StoreDown,
             FaultKindSpec::StoreErrors(_) => FaultKind::StoreErrors,
             FaultKindSpec::ChangesPaused(_) => FaultKind::ChangesPaused,
@@ -213,18 +210,6 @@ pub(crate) struct ClockFaultSpec {
     /// Drift in parts per million, −1,000,000 to 1,000,000. With a negative drift, the clocks run
     /// slow.
     pub(crate) drift_ppm: Option<f64>,
-}
-
-/// Lost purges.
-#[derive(Clone, Debug, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub(crate) struct PurgeLossSpec {
-    /// Locations of the caches whose purges are lost, all by default: one, a list, or a group:
-    /// `"edges"`, `"replicas"` or a region such as `"europe"`.
-    pub(crate) to: Option<Spanned<LocationNames>>,
-    /// Share of the purges that is lost; all by default.
-    #[serde(default = "defaults::all")]
-    pub(crate) share: Probability,
 }
 
 /// Streams of changes that are paused.

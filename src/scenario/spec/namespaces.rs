@@ -130,11 +130,6 @@ pub(crate) struct CacheSpec {
     pub(crate) edge: Option<Spanned<TierSpec>>,
     /// Upper tier: caches at a few locations, behind the local or edge caches.
     pub(crate) upper: Option<Spanned<TierSpec>>,
-    /// Whether caches serve values that have expired (`expires` of clients) as long as they keep
-    /// them. By default, they know when a value expires and then answer "not found", as in Workers
-    /// KV.
-    #[serde(default)]
-    pub(crate) serves_expired: bool,
     /// How long a location caches the result of a list in `edgelag serve`; by default for the
     /// `ttl` of its edge cache, as in Workers KV, or for its `refresh_every` if that is shorter.
     /// With `0s`, each list asks the replicas; that is the default if there is neither.

@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use edgelag_core::base::{Bandwidth, Bytes, Spanned};
-use edgelag_core::model::cache::{AdmissionSpec, EvictionSpec};
+use edgelag_core::model::cache::EvictionSpec;
 use edgelag_core::model::site::ServiceTimes;
 
 use crate::spec::locations::LocationNames;
@@ -45,6 +45,4 @@ pub(crate) struct CapacitySpec {
     pub(crate) entries: Option<Spanned<u64>>,
     /// Eviction policy of a full cache; least recently used by default.
     pub(crate) eviction: Option<Spanned<EvictionSpec>>,
-    /// Which values are stored; all by default.
-    pub(crate) admission: Option<Spanned<AdmissionSpec>>,
 }

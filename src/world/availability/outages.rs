@@ -92,7 +92,6 @@ impl<'a> World<'a> {
             }
             // These change no state. Whatever they affect looks at the active faults.
             FaultEffect::Slow { .. }
-            | FaultEffect::Purges { .. }
             | FaultEffect::StoreErrors { .. }
             | FaultEffect::ChangeStreams { .. } => {}
         }

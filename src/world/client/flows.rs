@@ -84,7 +84,7 @@ impl<'a> World<'a> {
         }
         let entered_at = user.map_or(next.location, |user| user.location);
 
-        let is_measured = spec.is_reported && arrival.at >= trial.case.warmup;
+        let is_measured = spec.is_reported() && arrival.at >= trial.case.warmup;
         let weight = trial.weight(spec.steps[0].namespace, arrival.key, arrival.at);
 
         let id = self.flows.running.insert(RunningFlow {

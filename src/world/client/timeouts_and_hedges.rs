@@ -41,7 +41,7 @@ impl ClientTimers {
         }
     }
 
-    /// Schedules the next hedged copy of a read, unless its delay is not known yet.
+    /// Schedules the hedged copy of a read, unless its delay is not known yet.
     fn schedule_hedge(
         &self,
         context: &mut Context,
@@ -55,14 +55,12 @@ impl ClientTimers {
         }
     }
 
-    /// The location for the hedged copy of a read with index `nth`. Copies go round the other
-    /// locations of the population except `avoided`, nearest first. If there is none, they stay at
-    /// the client's own.
+    /// The location for the hedged copy of a read: the nearest other location of the population
+    /// except `avoided`. If there is none, the copy stays at the client's own.
     fn hedge_target(
         &mut self,
         case: &Case,
         read: &Operation,
-        nth: u8,
         avoided: Option<LocationIx>,
     ) -> LocationIx {
         let population = read.client.population;
@@ -77,11 +75,11 @@ impl ClientTimers {
                 others
             });
 
-        let candidates = neighbours
+        neighbours
             .iter()
             .copied()
-            .filter(|&other| Some(other) != avoided);
-        candidates.cycle().nth(usize::from(nth)).unwrap_or(home)
+            .find(|&other| Some(other) != avoided)
+            .unwrap_or(home)
     }
 
     /// Notes the latency of an answered read, if its clients hedge after a quantile.
@@ -127,7 +125,6 @@ impl Clients {
         self.requests[id.request].timer = Some(AttemptTimer {
             original: self.ops.insert(*operation),
             number: id.number,
-            hedges: 0,
         });
 
         let population = &context.trial.case.populations[operation.client.population];
@@ -245,30 +242,16 @@ impl World<'_> {
         };
         let case = self.context.trial.case;
         let original = self.clients.ops[timer.original];
-        let Some(hedge) = case.populations[original.client.population].hedge else {
-            return;
-        };
 
-        let nth = timer.hedges;
         let avoided = self.clients.redirected_to(&self.context, &original);
         let copy = Operation {
-            location: self
-                .clients
-                .timers
-                .hedge_target(case, &original, nth, avoided),
-            rng_stream: Purpose::Hedge.nth(original.rng_stream, u16::from(nth)),
+            location: self.clients.timers.hedge_target(case, &original, avoided),
+            rng_stream: Purpose::Hedge.nth(original.rng_stream, 0),
             ..original
         };
 
-        let hedges = nth + 1;
         let record = &mut self.clients.requests[id.request];
         record.add_hedge(copy.rng_stream);
-        record.timer = Some(AttemptTimer { hedges, ..timer });
-        if hedges < hedge.most {
-            self.clients
-                .timers
-                .schedule_hedge(&mut self.context, id, &original, hedge.after);
-        }
 
         if original.client.measured {
             let weight = self.weight_of(&original);
@@ -279,7 +262,6 @@ impl World<'_> {
             .note(original.namespace, original.key, || StepKind::Hedged {
                 trace_id: RequestTrace::of(original.rng_stream),
                 copy: RequestTrace::of(copy.rng_stream),
-                nth,
                 from: original.location,
                 to: copy.location,
             });

@@ -115,19 +115,4 @@ impl Faults<'_> {
             }
         }
     }
-
-    /// Whether a purge-loss fault drops a purge of the caches at a location. Link faults are
-    /// separate.
-    pub(crate) fn loses_purge(&self, location: LocationIx, rng_stream: RngStream) -> bool {
-        self.active.iter().any(|active| {
-            let FaultEffect::Purges { to, share } = &active.fault.effect else {
-                return false;
-            };
-            let is_affected = to.as_ref().is_none_or(|to| to.contains(&location));
-            let draw = Purpose::Loss
-                .of(rng_stream)
-                .substream(active.occurrence.into());
-            is_affected && share.occurs(draw.bits())
-        })
-    }
 }

@@ -71,7 +71,7 @@ fn impatiences(case: &Case, unusual_wait: Span) -> Vec<Impatience> {
         }
         if let Some(hedge) = clients.hedge {
             limits.push(delay_of(hedge.after));
-            factor *= 1.0 + f64::from(hedge.most);
+            factor *= 2.0;
         }
         if let Some(after) = namespace.policy.hedge() {
             limits.push(delay_of(after));

@@ -3,7 +3,7 @@
 
 use rustc_hash::FxHashMap;
 
-use edgelag_core::base::{LocationIx, ReplicaIx, Span, Time};
+use edgelag_core::base::{LocationIx, ReplicaIx, Time};
 use edgelag_core::model::replication::{Delivery, Participant};
 
 use crate::trial::MemberMessage;
@@ -50,8 +50,6 @@ pub(crate) struct Channels {
     last_notice: FxHashMap<Channel, Time>,
     /// Until when the last message waits at its sender. Kept only if there are faults.
     last_departure: FxHashMap<Channel, Time>,
-    /// The earliest departure of the next paced message.
-    next_departure: FxHashMap<Channel, Time>,
 }
 
 impl Channels {
@@ -72,20 +70,10 @@ impl Channels {
         *last
     }
 
-    /// Registers a paced message that is ready at `at`. Returns when it leaves: at least `gap`
-    /// after the previous one.
-    pub(crate) fn send_paced(&mut self, channel: Channel, at: Time, gap: Span) -> Time {
-        let next = self.next_departure.entry(channel).or_insert(Time::MIN);
-        let departure = (*next).max(at);
-        *next = departure + gap;
-        departure
-    }
-
     /// Until when earlier messages keep a new one at its sender.
     pub(crate) fn busy_until(&self, channel: Channel, delivery: Delivery) -> Time {
         let until = match delivery {
             Delivery::InOrder => self.last_departure.get(&channel),
-            Delivery::Paced(_) => self.next_departure.get(&channel),
             Delivery::Independent | Delivery::Batched(_) => None,
         };
         until.copied().unwrap_or(Time::MIN)
@@ -107,7 +95,7 @@ impl Channels {
     ) -> Time {
         match delivery {
             Delivery::InOrder => self.after_earlier_messages(Channel::of(message, coordinator), at),
-            Delivery::Independent | Delivery::Batched(_) | Delivery::Paced(_) => at,
+            Delivery::Independent | Delivery::Batched(_) => at,
         }
     }
 

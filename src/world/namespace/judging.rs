@@ -6,7 +6,7 @@ use edgelag_core::model::conflicts::ConflictsSpec;
 use edgelag_core::model::price::CostItem;
 use edgelag_core::model::replication::Coupling;
 use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::{AnswerKind, CompletedRead, Fraction, weighted};
+use edgelag_core::observe::{CompletedRead, weighted};
 use edgelag_core::truth::{AnswerSource, Cause, Ledger, Loss, Place, Verdict, WriteOrder, cause};
 
 use crate::namespace::{NamespaceState, Truth};
@@ -56,7 +56,7 @@ impl NamespaceState<'_> {
         invoked: Time,
         at: Time,
     ) -> Verdict {
-        let verdict = match &mut self.truth {
+        match &mut self.truth {
             Truth::Live(ledger) => {
                 ledger.check_kept(key, version, invoked);
                 ledger.judge(key, version, invoked, at)
@@ -65,12 +65,6 @@ impl NamespaceState<'_> {
                 ledger.judge(key, self.replicas.included(version), invoked, at)
             }
             Truth::Past(commit_reader) => commit_reader.judge(key, version, invoked, at),
-        };
-
-        if self.spec.serves_expired {
-            verdict.with_expiry(self.expiry(key, version), invoked)
-        } else {
-            verdict
         }
     }
 
@@ -85,7 +79,7 @@ impl NamespaceState<'_> {
         let verdict = self.verdict(key, read.snapshot.version, read.invoked, read.at);
 
         if read.measured {
-            self.count_answer(key, read, verdict);
+            self.count_answer(key, read);
             // Behind local caches, the edge caches count their own requests.
             if self.spec.local.is_none() {
                 let is_hit = matches!(read.source, AnswerSource::Hit | AnswerSource::Revalidating);
@@ -110,9 +104,9 @@ impl NamespaceState<'_> {
         verdict
     }
 
-    /// Counts what a measured read has returned: its siblings, its bytes and its kind of answer.
+    /// Counts what a measured read has returned: its siblings, its bytes, or "not found".
     #[inline(always)]
-    fn count_answer(&mut self, key: KeyId, read: &JudgedRead, verdict: Verdict) {
+    fn count_answer(&mut self, key: KeyId, read: &JudgedRead) {
         if matches!(self.truth, Truth::Merged(_))
             && matches!(self.spec.conflicts, ConflictsSpec::Siblings)
         {
@@ -122,19 +116,14 @@ impl NamespaceState<'_> {
 
         self.tally.answered_bytes += weighted(self.bytes_answered(key, read.snapshot), read.weight);
 
-        if read.kind == OpKind::Read {
-            let stale = Fraction {
-                hits: u64::from(verdict.is_stale()) * read.weight,
-                of: read.weight,
-            };
-            let kind = self.answer_kind(key, read.snapshot);
-            self.tally.answers.count(kind, stale);
+        if read.kind == OpKind::Read && read.snapshot.version.is_absent() {
+            self.tally.not_found += read.weight;
         }
     }
 
     /// Counts a hit or a miss of a location's edge caches, if their capacity is limited.
     #[inline(always)]
-    fn count_bounded_edge_lookup(
+    pub(crate) fn count_bounded_edge_lookup(
         &mut self,
         location: LocationIx,
         key: KeyId,
@@ -207,15 +196,6 @@ impl NamespaceState<'_> {
             // Such a read waits for a replica that is further behind than it asks for.
             None if self.spec.capabilities.coupled == Some(Coupling::Past) => Cause::PastRead,
             None => Cause::ReplicaBehind,
-        }
-    }
-
-    /// How a read of `key` with this answer is counted.
-    #[inline]
-    pub(crate) fn answer_kind(&self, key: KeyId, snapshot: Snapshot) -> AnswerKind {
-        AnswerKind {
-            is_absent: snapshot.version.is_absent(),
-            is_hot: key.0 < self.hot_keys,
         }
     }
 

@@ -121,7 +121,7 @@ mod tests {
         let policy = one_of(&[
             "multi-primary = {}",
             r#"multi-primary = { fan_out = "log", lag.exponential.mean = "1s" }"#,
-            r#"multi-primary = { fan_out = { snapshot = "700ms" } }"#,
+            r#"multi-primary = { fan_out = { pull = "700ms" } }"#,
             r#"gossip = { every = "500ms" }"#,
             r#"gossip = { every = "300ms", direction = "push", fan_out = 2 }"#,
             "quorum = { r = 1, w = 1 }",

@@ -119,8 +119,6 @@ pub(crate) struct NamespaceState<'a> {
     pub(crate) waiting_purges: IdSlab<WaitingPurgeId, WaitingPurge>,
     /// For each location, whether its edge caches have a limited capacity. Empty if none has.
     bounded_edges: Vec<bool>,
-    /// The first keys, up to this number, are the hottest ones; 0 if all keys are alike.
-    hot_keys: u32,
     /// The sizes of the first keys, which are read most.
     sizes: Vec<Bytes>,
     pub(crate) tally: NamespaceTally,
@@ -237,7 +235,6 @@ impl<'a> NamespaceState<'a> {
             waiting_purges: IdSlab::default(),
             purged_caches: case.purged_caches(index),
             bounded_edges: bounded_edges(case),
-            hot_keys: case.hot_keys(index),
             sizes: first_sizes(spec, stream),
             tally: empty_tally(trial, index),
             counts_answer_bytes: charges_egress,
@@ -319,14 +316,9 @@ impl<'a> NamespaceState<'a> {
         self.replicas.expirations().expires_at(key, version)
     }
 
-    /// The answer of a location that has this value at `now`: "not found" if the value has expired,
-    /// unless caches serve expired values.
+    /// The answer of a location that has this value at `now`: "not found" if the value has expired.
     #[inline]
     pub(crate) fn without_expired(&self, key: KeyId, snapshot: Snapshot, now: Time) -> Snapshot {
-        if self.spec.serves_expired {
-            return snapshot;
-        }
-
         let expirations = self.replicas.expirations();
         let version = expirations.apply_expiry(key, snapshot.version, now);
         Snapshot {

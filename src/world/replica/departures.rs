@@ -82,7 +82,7 @@ impl NamespaceState<'_> {
             outgoing.trip.message,
             Message::Store | Message::Relay | Message::Spread | Message::Apply
         );
-        let is_queued = wait > Span::ZERO || matches!(outgoing.delivery, Delivery::Paced(_));
+        let is_queued = wait > Span::ZERO;
         is_write && (is_queued || self.spec.policy.resends_writes())
     }
 

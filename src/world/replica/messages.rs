@@ -137,7 +137,6 @@ impl World<'_> {
                 channels.send_notice(channel, unqueued)
             }
             Delivery::InOrder => channels.send_in_order(channel, unqueued),
-            Delivery::Paced(gap) => channels.send_paced(channel, now + wait, gap) + delay,
         }
     }
 

@@ -4,7 +4,6 @@ pub(crate) mod history;
 mod inclusion;
 mod preconditions;
 pub(crate) mod recorder;
-pub(crate) mod steps_back;
 pub(crate) mod tokens;
 pub(crate) mod users;
 pub(crate) mod violations;

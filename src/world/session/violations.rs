@@ -7,7 +7,6 @@ use crate::namespace::NamespaceState;
 use crate::session::history::{History, Record, Status};
 use crate::session::inclusion::{BY_INCLUSION, judge_by_inclusion};
 use crate::session::preconditions::Preconditions;
-use crate::session::steps_back::steps_back;
 use crate::trial::Trial;
 
 /// Counts, for each guarantee, the operations of users with sessions that tested it, and those that
@@ -33,7 +32,6 @@ pub(crate) fn count_session_violations(
 
     let weight_of = |record: &Record| trial.weight(record.namespace, record.key, record.begun);
 
-    let mut went_back = Vec::new();
     for (index, (record, violated)) in history.records.iter().zip(violations).enumerate() {
         if !is_counted(case, record) {
             continue;
@@ -52,18 +50,6 @@ pub(crate) fn count_session_violations(
                 counts.count(guarantee, violated, weight_of(record));
             }
         }
-
-        if violated.contains(Guarantee::MonotonicReads) {
-            went_back.push(index);
-        }
-    }
-
-    for (index, step) in steps_back(history, &went_back) {
-        let record = &history.records[index];
-        let tally = &mut namespaces[record.namespace].tally;
-        tally
-            .step_back
-            .record_times(step.as_nanos(), weight_of(record));
     }
 }
 

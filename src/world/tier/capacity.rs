@@ -1,8 +1,8 @@
-//! Caches of limited capacity: requests, admission and eviction. All namespaces share the capacity
+//! Caches of limited capacity: requests and eviction. All namespaces share the capacity
 //! of an edge cache or an upper cache, but each namespace stores its own entries. Local caches have
 //! a limit for each namespace.
 
-use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, RngStream};
+use edgelag_core::base::{KeyId, LocationIx, NamespaceIx};
 use edgelag_core::case::{CacheGroup, Case, LimitedCaches, Namespace};
 use edgelag_core::model::cache::{
     BoundedCache, Cache, Capacity, EvictionSpec, Limit, Object, Tier,
@@ -16,7 +16,6 @@ use crate::requests::{Fetch, WriteThrough};
 use crate::tier::Tiers;
 use crate::trace::StepKind;
 use crate::trial::Trial;
-use crate::trial::streams::Purpose;
 
 /// The sub-caches of each location; empty for locations without a limit.
 type ByLocation = Vec<Vec<BoundedCache>>;
@@ -77,8 +76,6 @@ struct StoredEntry {
     is_use: bool,
     /// For how many keys its key stands in a sample; otherwise 1.
     copies: u64,
-    /// The stream for the admission decision.
-    rng_stream: RngStream,
 }
 
 impl BoundedCaches {
@@ -181,7 +178,6 @@ fn new_local_caches(
             let capacity = Capacity {
                 limit: Limit::Entries(u64::from(entries)),
                 eviction: EvictionSpec::Lru,
-                admission: None,
             };
             caches.resize_with(usize::from(processes), || BoundedCache::new(capacity));
         }
@@ -215,25 +211,6 @@ impl World<'_> {
         }
     }
 
-    /// Counts the request of a cache to the cache behind it, if the capacity of that is limited.
-    #[inline]
-    pub(super) fn count_bounded_lookup(
-        &mut self,
-        id: CacheId,
-        key: KeyId,
-        is_hit: bool,
-        weight: u64,
-    ) {
-        if self.limit_of(id).is_none() {
-            return;
-        }
-
-        let state = &mut self.namespaces[id.namespace];
-        let bytes = state.size(key).as_u64();
-        let tally = state.tally.bounded_cache(id.tier as usize, id.location);
-        tally.count(bytes, is_hit, weight);
-    }
-
     /// What limits the capacity of a cache, if anything does.
     #[inline]
     fn limit_of(&mut self, id: CacheId) -> Option<&mut BoundedCache> {
@@ -251,20 +228,13 @@ impl World<'_> {
             was_live,
             is_use: false,
             copies: self.context.trial.stratum_size(fetch.namespace, fetch.key),
-            rng_stream: fetch.rng_stream,
         };
         self.admit(place, entry);
     }
 
     /// Applies the capacity limit after a write has stored its value in a cache.
     pub(super) fn admit_write_through(&mut self, write: &WriteThrough, was_live: bool) {
-        // A logged write has no random stream, but its key and version identify it.
-        let label = u64::from(write.key.0) << 32 | u64::from(write.snapshot.version.number());
         let state = &self.namespaces[write.cache.namespace];
-        let rng_stream = state
-            .stream
-            .substream(label)
-            .substream(self.context.trial.streams.location(write.cache.location));
 
         let place = CachePlace::of(state.spec, write.cache);
         let entry = StoredEntry {
@@ -276,13 +246,12 @@ impl World<'_> {
                 .context
                 .trial
                 .stratum_size(write.cache.namespace, write.key),
-            rng_stream,
         };
         self.admit(place, entry);
     }
 
     /// Applies the capacity limit after a cache has stored an entry: evicts other entries to make
-    /// room, or removes the new entry if the cache does not admit it.
+    /// room, or removes the new entry if it is larger than the cache.
     fn admit(&mut self, place: CachePlace, entry: StoredEntry) {
         let Some(bounded_caches) = &mut self.tiers.bounded_caches else {
             return;
@@ -364,8 +333,7 @@ impl NamespaceState<'_> {
         } else if !entry.was_live {
             // The successor of an expired entry must be admitted like a new object.
             bounded.remove(object);
-            let draw = Purpose::Admission.of(entry.rng_stream).bits();
-            let is_admitted = bounded.store(object, size, entry.copies, draw, evicted);
+            let is_admitted = bounded.store(object, size, entry.copies, evicted);
             if !is_admitted {
                 cache.evict(entry.key);
             }

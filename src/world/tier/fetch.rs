@@ -282,7 +282,15 @@ impl World<'_> {
             Tier::Upper => tally.upper.count(outcome, weight),
             Tier::Local | Tier::Edge => tally.later_edge.count(outcome, weight),
         }
-        self.count_bounded_lookup(cache, key, outcome == TierOutcome::Hit, weight);
+        if cache.tier == Tier::Edge {
+            let is_hit = outcome == TierOutcome::Hit;
+            self.namespaces[cache.namespace].count_bounded_edge_lookup(
+                cache.location,
+                key,
+                is_hit,
+                weight,
+            );
+        }
     }
 }
 

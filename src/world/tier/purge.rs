@@ -121,9 +121,6 @@ impl<'a> PurgeMessage<'a> {
         };
 
         let rng_stream = self.rng_stream(trial, Purpose::Loss);
-        if faults.loses_purge(self.to, rng_stream) {
-            return Err(Dropped);
-        }
         faults.extra_delay(Transmission {
             from: self.write.coordinator,
             to: self.to,
@@ -159,7 +156,9 @@ impl NamespaceState<'_> {
         let weight = context.trial.weight(self.index, write.key, write.at);
         for &caches in &self.purged_caches {
             for message in PurgeMessage::all(context.trial, self, caches, write) {
-                self.tally.purges[message.tier() as usize] += u64::from(is_measured) * weight;
+                if is_measured && message.tier() == Tier::Edge {
+                    self.tally.edge_purges += weight;
+                }
 
                 // Only faults and traces depend on the time at which a message is handled.
                 let is_timed = context.faults.is_some() || context.tracer.is_some();

@@ -58,8 +58,6 @@ pub enum StepKind {
         /// The original read.
         trace_id: RequestTrace,
         copy: RequestTrace,
-        /// Number of earlier copies.
-        nth: u8,
         /// The location of the client.
         from: LocationIx,
         /// The location that the copy is sent to.

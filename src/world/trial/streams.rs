@@ -93,8 +93,6 @@ pub(crate) enum Purpose {
     Turn = 52,
     /// The location of an operation, if its trace row has none or its step has several.
     Placed = 60,
-    /// Whether a cache of limited capacity admits an object.
-    Admission = 70,
     /// Expiry of the entries that caches hold when the trial begins, by tier.
     InitialExpiry = 71,
     /// The sub-cache of an edge tier behind local caches.

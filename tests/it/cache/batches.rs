@@ -100,10 +100,12 @@ fn longest_stale(purge: &str, fault: &str) -> f64 {
         trials = 5
         horizon = "100s"
         warmup = "0s"
+        network.rtt.constant = "0s"
 
         [namespace.kv]
-        replicas = ["IAD"]
+        replicas = ["FRA"]
         replication.single = {{}}
+        timeout = "100ms"  # too short to retransmit a lost purge
         cache.edge = {{ ttl = "1d", purge = {{ {purge} }} }}
 
         [client.users]
@@ -112,7 +114,7 @@ fn longest_stale(purge: &str, fault: &str) -> f64 {
         trace.file = "trace.csv"
 
         [fault.loss]
-        what.purge-loss = {{}}
+        what.link-down = {{ from = "FRA", to = "IAD", one_way = true }}
         {fault}
         "#
     );

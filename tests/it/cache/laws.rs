@@ -2,15 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use edgelag_core::base::{Bytes, Probability, RngStream};
-use edgelag_core::model::cache::{AdmissionSpec, BoundedCache, Capacity, Limit, Object};
+use edgelag_core::base::{Bytes, RngStream};
+use edgelag_core::model::cache::{BoundedCache, Capacity, Limit, Object};
 use rand::RngExt;
 
 use super::traces::{Request, Trace, traces};
 use super::{POLICIES, ask, eviction, object, room};
-
-const ADMISSIONS: [Option<AdmissionSpec>; 2] =
-    [None, Some(AdmissionSpec::SizeLimit(Bytes::new(700)))];
 
 /// The traces whose objects all have the same size.
 fn traces_of_one_size() -> impl Iterator<Item = Trace> {
@@ -35,24 +32,16 @@ fn hits(trace: &Trace, policy: &str, limit: u64) -> usize {
 fn content_equals_stored_minus_removed_objects() {
     for trace in traces() {
         for policy in POLICIES {
-            for admission in ADMISSIONS {
-                follows_its_own_account(&trace, policy, admission, Limit::Bytes(trace.limits[1]));
-                follows_its_own_account(&trace, policy, admission, Limit::Entries(50));
-            }
+            follows_its_own_account(&trace, policy, Limit::Bytes(trace.limits[1]));
+            follows_its_own_account(&trace, policy, Limit::Entries(50));
         }
     }
 }
 
-fn follows_its_own_account(
-    trace: &Trace,
-    policy: &str,
-    admission: Option<AdmissionSpec>,
-    limit: Limit,
-) {
+fn follows_its_own_account(trace: &Trace, policy: &str, limit: Limit) {
     let mut room = BoundedCache::new(Capacity {
         limit,
         eviction: eviction(policy),
-        admission,
     });
     let mut rng = RngStream::of_trial(1, 0).named(policy).rng();
     let mut held: BTreeMap<u64, u64> = BTreeMap::new();
@@ -66,7 +55,7 @@ fn follows_its_own_account(
 
         if is_held {
             room.record_use(asked);
-        } else if room.store(asked, Bytes::new(size), 1, rng.random(), &mut evicted) {
+        } else if room.store(asked, Bytes::new(size), 1, &mut evicted) {
             held.insert(name(asked), size);
         }
         for gone in evicted.drain(..) {
@@ -175,39 +164,13 @@ fn objects_larger_than_the_cache_evict_nothing() {
         let mut room = room(policy, 10);
         let mut evicted = Vec::new();
         for key in 1..=10 {
-            assert!(room.store(object(key), Bytes::new(1), 1, 0, &mut evicted));
+            assert!(room.store(object(key), Bytes::new(1), 1, &mut evicted));
         }
-        assert!(!room.store(object(11), Bytes::new(11), 1, 0, &mut evicted));
+        assert!(!room.store(object(11), Bytes::new(11), 1, &mut evicted));
         assert!(evicted.is_empty());
         assert_eq!(room.objects().count(), 10);
-        assert!(room.store(object(12), Bytes::new(10), 1, 0, &mut evicted));
+        assert!(room.store(object(12), Bytes::new(10), 1, &mut evicted));
         assert_eq!(evicted.len(), 10, "{policy}");
         assert_eq!(room.used(), 10, "{policy}");
     }
-}
-
-/// Each fetch stores an object with the configured probability, so the first fetches of 10,000
-/// objects store about that share.
-#[test]
-fn a_probability_admits_its_share() {
-    let share = Probability::new(0.3).expect("it is a share");
-    let admission = Some(AdmissionSpec::Probability(share));
-    let capacity = Capacity {
-        limit: Limit::Entries(100_000),
-        eviction: eviction("'lru'"),
-        admission,
-    };
-    let mut room = BoundedCache::new(capacity);
-    let mut rng = RngStream::of_trial(3, 0).rng();
-
-    let mut stored: usize = 0;
-    for key in 1..=10_000 {
-        if room.store(object(key), Bytes::new(1), 1, rng.random(), &mut Vec::new()) {
-            stored += 1;
-        }
-    }
-
-    assert_eq!(stored, room.objects().count());
-    // Four standard deviations of a binomial count: 4 √(10,000 · 0.3 · 0.7) = 183.
-    assert!(stored.abs_diff(3_000) < 183, "{stored}");
 }

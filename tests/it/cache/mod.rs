@@ -36,7 +36,6 @@ fn room(policy: &str, limit: u64) -> BoundedCache {
     let capacity = Capacity {
         limit: Limit::Bytes(limit),
         eviction: eviction(policy),
-        admission: None,
     };
     BoundedCache::new(capacity)
 }
@@ -52,7 +51,7 @@ fn ask(room: &mut BoundedCache, request: Request) -> bool {
     if hit {
         room.record_use(object);
     } else {
-        room.store(object, Bytes::new(request.size), 1, 0, &mut Vec::new());
+        room.store(object, Bytes::new(request.size), 1, &mut Vec::new());
     }
     hit
 }

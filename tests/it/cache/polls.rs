@@ -65,9 +65,9 @@ fn a_backup_that_is_down_does_not_poll() {
 }
 
 #[test]
-fn snapshots_are_no_polls() {
-    let snapshots = "primary-backup = { primary = 'IAD', fan_out.snapshot = '30s' }";
-    let rows = lab::rows(&flags(snapshots, ""));
+fn pushed_writes_are_no_polls() {
+    let pushing = "primary-backup = { primary = 'IAD' }";
+    let rows = lab::rows(&flags(pushing, ""));
     let polls = lab::metric_named("polls");
     assert!(rows.iter().all(|row| row.measure().metric != polls));
 }

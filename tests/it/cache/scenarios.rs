@@ -31,15 +31,11 @@ fn run(text: &str) -> Run {
     }
 }
 
-const OF_CAPACITY: [&str; 8] = [
+const OF_CAPACITY: [&str; 4] = [
     "byte_hit_ratio",
     "evictions",
     "cache_entries",
     "cache_bytes",
-    "upper_byte_hit_ratio",
-    "upper_evictions",
-    "upper_cache_entries",
-    "upper_cache_bytes",
 ];
 
 /// A bounded cache that is never full gives the same results as an unbounded one, under any policy.

@@ -45,7 +45,7 @@ fn random_times_to_live_follow_their_distribution() {
 
 /// 1,000 keys that are written once, at 50 s, and expire at L = 100 s later, in a trial of H =
 /// 250 s. Each is read at λ = 0.2/s through a cache with T = 10 s.
-fn written_once(cache: &str) -> Scenario {
+fn written_once() -> Scenario {
     let mut trace = "time,key,op,expires\n".to_owned();
     for key in 0..1_000 {
         writeln!(trace, "50,k{key},set,100").expect("a text");
@@ -56,7 +56,7 @@ fn written_once(cache: &str) -> Scenario {
         .times("0s", "250s")
         .keys("count = 1000, existing = 0")
         .replicas("origin", "single = {}")
-        .with(cache)
+        .with("cache.edge.ttl = '10s'")
         .readers("edge", "200/s")
         .clients(
             "writer",
@@ -67,38 +67,28 @@ fn written_once(cache: &str) -> Scenario {
 }
 
 /// A cache holds an entry of the key for λT/(1 + λT) of the time, so also at the instant when the
-/// key is written, and when its value expires. Then its remaining time is uniform in [0, T), and
-/// λT/2 reads hit it. So each of the two changes makes λ²T²/(2(1 + λT)) reads stale, that is
-/// T²λ/(2(1 + λT)H) of all. If caches know when a value expires, only the write does.
+/// key is written. Then its remaining time is uniform in [0, T), and λT/2 reads hit it. So the
+/// write makes λ²T²/(2(1 + λT)) reads stale, that is T²λ/(2(1 + λT)H) of all. Caches know when a
+/// value expires, so the expiry makes no read stale.
 #[test]
-fn caches_serve_an_expired_value_until_their_entries_end() {
-    for (serves_expired, by_expiry, not_found) in [
-        (true, 0.013_333_333_333_333_334, 0.6),
-        (false, 0.0, 0.613_333_333_333_333_3),
-    ] {
-        let cache = format!("cache = {{ edge.ttl = '10s', serves_expired = {serves_expired} }}");
-        let found = run_all(&written_once(&cache)).remove(0);
-        found.assert_reads("hit_ratio", "rate", 2.0 / 3.0);
-        found.assert_reads("not_found", "rate", not_found);
+fn caches_do_not_serve_an_expired_value() {
+    let found = run_all(&written_once()).remove(0);
+    found.assert_reads("hit_ratio", "rate", 2.0 / 3.0);
+    found.assert_reads("not_found", "rate", 0.613_333_333_333_333_3);
 
-        let by_write = 0.013_333_333_333_333_334;
-        agrees_within(
-            0.03,
-            "stale",
-            found.read("stale_rate", "rate"),
-            by_write + by_expiry,
-            0.0,
-        );
+    let by_write = 0.013_333_333_333_333_334;
+    agrees_within(
+        0.03,
+        "stale",
+        found.read("stale_rate", "rate"),
+        by_write,
+        0.0,
+    );
 
-        let edge = found.share(|tally| (tally.all.causes[Cause::EdgeCache as usize], reads(tally)));
-        if serves_expired {
-            agrees_within(0.03, "stale by expiry", edge, by_expiry, 0.0);
-        } else {
-            assert_eq!(edge.value, 0.0);
-        }
+    let edge = found.share(|tally| (tally.all.causes[Cause::EdgeCache as usize], reads(tally)));
+    assert_eq!(edge.value, 0.0);
 
-        // An entry that was stored just before the expiry ends T later.
-        assert_eq!(found.overdue_by(10.0).value, 0.0);
-        assert!(found.overdue_by(9.5).value > 0.0);
-    }
+    // An entry that was stored just before the write ends T later.
+    assert_eq!(found.overdue_by(10.0).value, 0.0);
+    assert!(found.overdue_by(9.5).value > 0.0);
 }

@@ -18,10 +18,10 @@ fn the_slowest_key_determines_the_latency() {
             "quorum = { r = 1, w = 1, coordinator = { at = 'origin' } }",
         )
         .with("cache.edge.ttl = '10s'")
-        .clients(
-            "readers",
-            "edge",
-            "arrivals.poisson = '80/s', keys_per_read = 5",
+        .table("locations.own.edge", "")
+        .table(
+            "client.readers",
+            "at = 'edge', arrivals.poisson = '80/s', steps = [{ read = 'store', keys = 5 }]",
         );
 
     let found = run(&text.text());
@@ -42,10 +42,8 @@ fn four_keys_at_once(fields: &str) -> Finding {
             "origin",
             "quorum = { r = 1, w = 1, coordinator = { at = 'origin' } }",
         )
-        .clients(
-            "readers",
-            "edge",
-            &format!("arrivals.poisson = '20/s', keys_per_read = 4, {fields}"),
+        .table("locations.own.edge", "").table("client.readers",
+            &format!("at = 'edge', arrivals.poisson = '20/s', steps = [{{ read = 'store', keys = 4 }}], {fields}"),
         );
     run(&text.text())
 }

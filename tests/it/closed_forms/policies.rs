@@ -12,21 +12,19 @@ use edgelag_world::Execution;
 #[test]
 #[ignore = "slow: 6 s"]
 fn a_pulling_backup_is_stale_for_half_its_period() {
-    for fan_out in [r#"{ pull = "30s" }"#, r#"{ snapshot = "30s" }"#] {
-        let text = scenario()
-            .seed(3)
-            .times("1000s", "400000s")
-            .replicas(
-                "primary backup",
-                &format!("primary-backup = {{ primary = 'primary', fan_out = {fan_out} }}"),
-            )
-            .readers("backup", "1/s")
-            .writers("primary", "0.05/s");
+    let text = scenario()
+        .seed(3)
+        .times("1000s", "400000s")
+        .replicas(
+            "primary backup",
+            "primary-backup = { primary = 'primary', fan_out.pull = '30s' }",
+        )
+        .readers("backup", "1/s")
+        .writers("primary", "0.05/s");
 
-        let found = run(&text.text());
-        found.assert_reads("stale_rate", "rate", 0.482_086_773_432_286_56);
-        found.assert_reads("behind", "mean", 0.75);
-    }
+    let found = run(&text.text());
+    found.assert_reads("stale_rate", "rate", 0.482_086_773_432_286_56);
+    found.assert_reads("behind", "mean", 0.75);
 }
 
 /// The names of `n` nodes.

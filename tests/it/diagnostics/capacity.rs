@@ -46,8 +46,6 @@ fn invalid_capacities_are_refused_with_a_valid_alternative() {
         "{ entries = 1 }",
         r#"{ entries = 5, eviction = "lri" }"#,
         r#"{ entries = 5, eviction = "arc" }"#,
-        r#"{ entries = 5, admission.probability = "100%" }"#,
-        r#"{ bytes = "5kB", admission.size-limit = "5kB" }"#,
         "{ bytes = 5 }",
     ] {
         messages.add(cache, errors(&at(cache), ""));

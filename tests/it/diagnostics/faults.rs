@@ -25,7 +25,6 @@ fn a_fault_that_does_nothing() {
         r#"what.site-slow = { at = "FRA", factor = 4 }"#,
         r#"what.link-down = { from = "FRA", to = "FRA" }"#,
         r#"what.clock = { at = "FRA", ahead = "1s" }"#,
-        r"what.purge-loss = {}",
         r#"what.store-down.namespaces = ["kx"]"#,
     ] {
         let fault = format!("{what}\nat = \"5s\"\nfor = \"1s\"\n");

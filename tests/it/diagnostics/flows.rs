@@ -131,7 +131,6 @@ fn keys_of_clients_that_do_not_fit_steps() {
             "namespace = 'pages'",
             "mix = { read = 1 }",
             "reads = '5/s'\nwrites = '1/s'",
-            "keys_per_read = 5",
             "think = '1s'",
             "expires = '1h'",
             "sessions = { users = 5, read_back.after = '1s' }",

@@ -78,7 +78,7 @@ fn invalid_settings_of_other_policies() {
         r#"primary-backup = { primary = "FRA", fan_out.tree = 0 }"#,
         r#"primary-backup = { primary = "FRA", fan_out.pull = "0s" }"#,
         r#"primary-backup = { primary = "FRA", fan_out.pull = "1s", lag.constant = "1s" }"#,
-        r#"multi-primary = { fan_out.snapshot = "1s", lag.constant = "1s" }"#,
+        r#"multi-primary = { fan_out.pull = "1s", lag.constant = "1s" }"#,
         "multi-primary = { fan_out.tree = 2 }",
         r#"gossip = { every = "1s", fan_out = 3 }"#,
         r#"stores = { ack = "first", repair.missed = 0.1 }"#,

@@ -115,7 +115,7 @@ fn a_read_does_not_miss_the_write_in_the_next_row() {
                 .expect("it exceeds no limit");
             let tally = &trial.namespaces[0];
             assert_eq!(tally.all.op(OpKind::Read).judged.stale, 0, "{text}");
-            assert_eq!(tally.answers.not_found, 0, "{text}");
+            assert_eq!(tally.not_found, 0, "{text}");
         }
     }
 }
@@ -140,7 +140,6 @@ fn only_independent_keys_are_divided() {
     assert_eq!(groups("", ""), 4);
 
     for (quorum, more) in [
-        (", hints.rate = '100/s'", ""),
         (", reads_to = 'nearest', hedge.quantile = 0.9", ""),
         ("", "namespace.kv.quota.writes = '1000/s'"),
         ("", "client.users.sessions.users = 2"),

@@ -20,7 +20,6 @@ pub(super) fn caches(context: &Context) -> Part {
     all([
         instead(context.percent(Feature::LocalCaches) / 3, local, with_edge),
         context.feature(Feature::UpperTiers, set("upper", upper)),
-        context.rarity(15, set("serves_expired", true)),
     ])
 }
 

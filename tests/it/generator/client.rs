@@ -5,7 +5,7 @@ use proptest::option;
 use proptest::sample::select;
 use proptest::strategy::{BoxedStrategy, Just, Strategy};
 
-use super::part::{Part, all, fields, flag, instead, maybe, one_of, set, values};
+use super::part::{Part, all, array, fields, flag, instead, maybe, one_of, set, values};
 use super::{Clock, Context, Feature, Scenarios, namespace, policy};
 
 pub(super) const TRACE_FILE: &str = "trace.csv";
@@ -22,11 +22,17 @@ pub(super) fn clients(namespace: &str, scenarios: &Scenarios, context: &Context)
         set(&format!("{namespace}-second"), population.clone()),
         maybe(50, set(&format!("{namespace}-third"), population.clone())),
     ]);
+    let steps = array([all([set("read", namespace), set("keys", 2)])]);
+    let bulk = set(
+        &format!("{namespace}-bulk"),
+        with_steps(steps, scenarios, context),
+    );
     set(
         "client",
         all([
             set(first, population),
             context.feature(Feature::MoreClients, more),
+            context.feature(Feature::MultiKeyReads, bulk),
         ]),
     )
 }
@@ -70,10 +76,7 @@ fn behaviour(context: &Context) -> Part {
         Clock::Coarse => instead(30, context.long(), context.delay()),
     };
     let timeout = context.ticks(&[4, 7, 10, 20, 50, 200]);
-    let hedge = all([
-        set("after", policy::hedge_delay(context)),
-        maybe(60, set("most", one_of([1, 2, 3]))),
-    ]);
+    let hedge = set("after", policy::hedge_delay(context));
 
     all([
         maybe(45, set("access", access)),
@@ -93,10 +96,14 @@ fn arrivals(scenarios: &Scenarios, context: &Context) -> Part {
 
     let every = set("arrivals.every", context.ticks(&[20, 10, 10, 5, 4, 2, 1]));
     let bursts = all([
-        set("at", vec![context.time(10), context.time(50)]),
+        set(
+            "at",
+            (0..6)
+                .flat_map(|round| [10, 50].map(|start| context.time(100 * round + start)))
+                .collect::<Vec<_>>(),
+        ),
         set("for", context.time(15)),
         set("rate", context.rate(&[200, 500, 1_000])),
-        set("every", context.time(100)),
     ]);
     let open = all([
         one_of([
@@ -140,10 +147,10 @@ pub(super) fn peak(context: &Context) -> Part {
 fn poisson(context: &Context) -> Part {
     let rate = context.rate(&[50, 100, 200, 500]);
     let day = one_of([
-        fields("sine = { peak = '20h', night = 0.2, starts = '9h' }"),
+        fields("sine = { peak = '11h', night = 0.2 }"),
         fields(
-            "hourly.starts = '9h', hourly.weights = \
-             [1, 2, 3, 4, 5, 6, 7, 8, 9, 8, 7, 6, 5, 4, 3, 2, 1, 2, 3, 4, 5, 6, 7, 8]",
+            "hourly.weights = \
+             [8, 7, 6, 5, 4, 3, 2, 1, 2, 3, 4, 5, 6, 7, 8, 1, 2, 3, 4, 5, 6, 7, 8, 9]",
         ),
     ]);
     let weight_of_each = all(context.edges.iter().map(|edge| set(edge, one_of([1, 3]))));
@@ -173,17 +180,11 @@ fn operations(scenarios: &Scenarios, context: &Context) -> Part {
         fields("mix = { read = 0.5, update = 0.3, write = 0.2 }"),
         maybe(40, set("think", context.delay())),
     ]);
-    let several_keys = fields("mix.read = 1, keys_per_read = 2");
 
-    let single_keys = instead(
+    instead(
         context.percent(Feature::Updates),
         maybe(100, updates),
         usual,
-    );
-    instead(
-        context.percent(Feature::MultiKeyReads),
-        maybe(100, several_keys),
-        single_keys,
     )
 }
 
@@ -241,7 +242,6 @@ fn trace(context: &Context) -> Part {
         set("file", TRACE_FILE),
         set("unit", context.unit()),
         maybe(33, set("start", "20")),
-        maybe(25, set("time_scale", 2)),
         maybe(25, set("resolution", context.time(5))),
     ]);
     set("trace", settings)

@@ -158,16 +158,14 @@ fn link(context: &Context) -> Part {
     all([ends, maybe(50, set("one_way", true))])
 }
 
-fn rare_harms(context: &Context) -> [Part; 3] {
+fn rare_harms(context: &Context) -> [Part; 2] {
     let clock_error = one_of([
         set("ahead", context.long()),
         set("behind", context.long()),
         fields("ahead = '1s', drift_ppm = 100_000"),
     ]);
-    let purge_loss = all([set("share", 0.7), maybe(50, set("to", context.city()))]);
     [
         set("clock", all([set("at", context.city()), clock_error])),
-        set("purge-loss", purge_loss),
         set("changes-paused.namespaces", vec!["copy"]),
     ]
 }

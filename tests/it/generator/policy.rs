@@ -154,7 +154,6 @@ fn hints(context: &Context) -> Part {
         set("hints.after", context.ticks(&[1, 4, 10, 15, 30])),
         set("hints.retry", context.ticks(&[2, 10, 40, 50, 200])),
         context.rarity(33, set("hints.window", context.long())),
-        context.rarity(33, set("hints.rate", context.rate(&[200]))),
         context.feature(Feature::SloppyQuorums, set("sloppy", true)),
     ])
 }
@@ -199,7 +198,6 @@ fn fan_out(context: &Context, trees: &[u32]) -> Part {
     let mut kinds = vec![
         all([set("fan_out", "per-key"), lag.clone()]),
         all([set("fan_out", "log"), lag.clone()]),
-        set("fan_out.snapshot", period.clone()),
         set("fan_out.pull", period),
     ];
     if !trees.is_empty() {

@@ -64,10 +64,8 @@ fn realistic_service() -> Part {
 
 fn capacity() -> Part {
     let eviction = one_of(["fifo", "lru", "lfu", "sieve", "s3-fifo"]);
-    let admission = one_of([set("probability", 0.5), set("size-limit", "3kB")]);
     all([
         one_of([set("entries", one_of([2, 3, 8])), set("bytes", "10kB")]),
         maybe(60, set("eviction", eviction)),
-        maybe(20, set("admission", admission)),
     ])
 }

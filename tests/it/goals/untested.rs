@@ -236,17 +236,3 @@ fn rare_operations_do_not_shorten_an_outage() {
         assert!(wrongly_met <= 11, "{wrongly_met} at {rate}");
     }
 }
-
-/// Only writes are followed, so percentiles would leave out the values that expire in caches.
-#[test]
-fn caches_that_serve_expired_values_have_no_percentiles_of_staleness() {
-    let expiring = format!("{}expires = '50ms'\n", with_cache(EXACT, "1s"));
-    assert!(check("stale_for.p50 < 9s", &expiring).value.is_ok());
-
-    let served = expiring.replace("cache.edge", "cache.serves_expired = true\ncache.edge");
-    assert_eq!(check("stale_for < 9s", &served).status, Status::Meets);
-    assert_eq!(
-        check("stale_for.p50 < 9s", &served).value,
-        Err(Missing::NotSimulated)
-    );
-}

@@ -2,7 +2,7 @@
 
 use edgelag_core::base::Span;
 use edgelag_core::truth::Guarantee;
-use edgelag_world::{History, Outcome, Record, Status};
+use edgelag_world::{History, Record, Status};
 
 use crate::lab::{first_history, load, run};
 
@@ -32,10 +32,6 @@ const USERS: &str = r#"
     sessions = { users = 5, route_change = 0.2, read_back = { at = "SIN", after.constant = "1s" } }
     "#;
 
-fn is_stale(record: &Record) -> bool {
-    matches!(record.outcome, Outcome::Read { behind, .. } if behind > 0)
-}
-
 fn is_done(record: &Record) -> bool {
     record.status() == Status::Done
 }
@@ -61,18 +57,6 @@ fn shares_match_the_history() {
     let not_found = share(&reads, |record| record.version.is_absent());
     assert_eq!(found.read("not_found", "rate").value, not_found);
     assert!(not_found > 0.1, "{not_found}");
-
-    // The hottest 1 % of 200 keys are the first two.
-    let (hot, others): (Vec<&Record>, Vec<&Record>) =
-        reads.into_iter().partition(|record| record.key.0 < 2);
-    let hot_rate = share(&hot, is_stale);
-    let other_rate = share(&others, is_stale);
-    assert_eq!(found.read("hot_keys_stale_rate", "rate").value, hot_rate);
-    assert_eq!(
-        found.read("other_keys_stale_rate", "rate").value,
-        other_rate
-    );
-    assert!(hot_rate > 2.0 * other_rate, "{hot_rate} {other_rate}");
 }
 
 /// A read-back begins exactly one second after the answer to a write of the same user.
@@ -114,7 +98,10 @@ fn steps_back_match_the_history() {
             went_back += 1;
         }
     }
-    assert_eq!(run(USERS).read("step_back", "mean").n, went_back);
+    let counted: u64 = run(USERS)
+        .each(|tally| tally.all.sessions.reads.broken[Guarantee::MonotonicReads as usize])
+        .sum();
+    assert_eq!(counted, went_back);
 }
 
 /// By hand: one replica, and 100 writes in 100 s, each to a key of its own. The disk is lost at

@@ -65,10 +65,11 @@ fn a_peak_multiplies_steady_traffic() {
     );
 }
 
-/// Bursts fill every second slice. The peak starts in the middle of the second repetition.
+/// Bursts fill every second slice. The peak starts in the middle of the second burst.
 #[test]
 fn a_peak_multiplies_bursts() {
-    let bursts = "arrivals.bursts = { at = ['0s'], for = '5s', every = '10s', rate = '100/s' }\n\
+    let bursts = "arrivals.bursts = { at = ['0s', '10s', '20s', '30s', '40s', '50s'], \
+                  for = '5s', rate = '100/s' }\n\
                   mix = { read = 3, write = 1 }";
     let mut expected = FACTORS.map(|factor| 2_000.0 * factor);
     for pause in expected.iter_mut().skip(1).step_by(2) {
@@ -95,7 +96,7 @@ fn a_peak_follows_the_time_of_day() {
 #[test]
 fn a_peak_can_start_within_a_burst() {
     let case = case_with(indoc! {"
-        arrivals.bursts = { at = ['0s'], for = '8s', every = '20s', rate = '100/s' }
+        arrivals.bursts = { at = ['0s', '20s', '40s'], for = '8s', rate = '100/s' }
         [peak.sale]
         at = '25s'
         for = '20s'

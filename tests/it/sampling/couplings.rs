@@ -116,7 +116,7 @@ fn assert_same_hits(what: &str, text: &str) {
 fn limited_queues_are_scaled_with_the_sample() {
     for cache in [
         "entries = 10_000",
-        r#"bytes = "10MB", admission.probability = 0.5"#,
+        r#"bytes = "10MB""#,
         r#"entries = 10_000, eviction = "fifo""#,
     ] {
         assert_same_hits(cache, &limited(cache));

@@ -20,7 +20,7 @@ fn totals(tally: &NamespaceTally) -> [(&'static str, f64); 10] {
         ("hits", tally.all.first.hits as f64),
         ("joined fetches", tally.all.first.coalesced as f64),
         ("origin requests", tally.all.origin_requests as f64),
-        ("not found", tally.answers.not_found as f64),
+        ("not found", tally.not_found as f64),
         ("commits", tally.commits as f64),
     ]
 }

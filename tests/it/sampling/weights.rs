@@ -11,6 +11,7 @@ use edgelag_core::observe::{
     WeightSums,
 };
 use edgelag_core::stats::Histogram;
+use edgelag_core::truth::Guarantee;
 use edgelag_world::inspect::run_with_weight;
 use edgelag_world::{Execution, run_trial};
 use indoc::formatdoc;
@@ -101,7 +102,6 @@ fn assert_no_maximum(tally: &NamespaceTally) {
     }
     assert_eq!(tally.all.max_versions_behind(), 0);
     assert_eq!(tally.siblings.map(|siblings| siblings.most), [0, 0]);
-    assert_eq!(tally.step_back.max(), None);
 
     if let Some(incidents) = &tally.incidents {
         assert_eq!(incidents.unanswered_reads.longest, None);
@@ -123,14 +123,17 @@ fn rare_counts(trial: &Observations) -> [(&'static str, bool); 16] {
         ("upper tier", kv.all.upper.requests > 0),
         ("local fetches", kv.local_fetches > 0),
         ("polls", kv.polls > 0),
-        ("purges", kv.purges != [0; 3]),
+        ("purges", kv.edge_purges > 0),
         ("evictions", bounded.any(|cache| cache.evictions > 0)),
         ("waits at replicas", kv.all.routing.waiting > 0),
         ("overwritten updates", kv.all.updates.overwritten > 0),
         ("outranked writes", kv.outranked.hits > 0),
         ("lost writes", kv.lost_writes > kv.outranked.hits),
         ("siblings", kv.siblings[0].several > 0),
-        ("steps back", kv.step_back.count() > 0),
+        (
+            "steps back",
+            kv.all.sessions.reads.broken[Guarantee::MonotonicReads as usize] > 0,
+        ),
         ("read-backs", kv.all.sessions.read_backs.of > 0),
         (
             "broken flows",

@@ -15,7 +15,6 @@ use crate::model::price::CostItem;
 // Statistics. The first one of a list is the default in goals.
 const RATE: &[Stat] = &[Rate];
 const MEAN: &[Stat] = &[Mean];
-const TIMES: &[Stat] = &[Mean, P50, P90, P95, P99, Max];
 const STALE_TIMES: &[Stat] = &[Max, Mean, P50, P90, P95, P99, P99_9];
 const LATENCIES: &[Stat] = &[Mean, P50, P90, P95, P99, P99_9, P99_99, Max];
 const LATENCIES_OF_A_LOCATION: &[Stat] = &[Mean, P50, P95, P99, Max];
@@ -327,16 +326,6 @@ metrics! {
         )
         .in_phases(RATE),
 
-    HotKeysStaleRate = all_locations_only("hot_keys_stale_rate", Number, RATE, READ)
-        .means("Stale rate of the hottest 1 % of the keys")
-        .independent_events(Writes)
-        .less_is_better(),
-
-    OtherKeysStaleRate = all_locations_only("other_keys_stale_rate", Number, RATE, READ)
-        .means("Stale rate of all keys except the hottest 1 %")
-        .independent_events(Writes)
-        .less_is_better(),
-
     NotFound = all_locations_only("not_found", Number, RATE, READ)
         .means("Share of answered reads that found no value")
         .independent_events(Writes),
@@ -366,11 +355,6 @@ metrics! {
         .means(
             "Lost updates: share of committed updates based on an outdated version (merging \
              replicas: change missing)"
-        ),
-
-    ConcurrentUpdates = of_anomalies("concurrent_updates", Number, RATE, UPDATE)
-        .means(
-            "Share of committed updates that were concurrent with another one, if replicas merge"
         ),
 
     OverwrittenUpdates = of_anomalies("overwritten_updates", Number, RATE, UPDATE)
@@ -457,10 +441,6 @@ metrics! {
              write, the share that returned an older version"
         ),
 
-    StepBack = all_locations_only("step_back", Seconds, TIMES, READ)
-        .means("Size of the step back in time of each monotonic-read violation")
-        .less_is_better(),
-
     MonotonicWritesViolations =
         of_anomalies("monotonic_writes_violations", Number, RATE, READ_OR_WRITE)
         .means(
@@ -483,14 +463,8 @@ metrics! {
         .independent_events(Writes)
         .less_is_better(),
 
-    LocalPurges = all_locations_only("local_purges", PerSecond, RATE, WRITE)
-        .means("Purges sent to local caches per second, one for all processes at a location"),
-
     EdgePurges = all_locations_only("edge_purges", PerSecond, RATE, WRITE)
         .means("Purges sent to edge caches per second"),
-
-    UpperPurges = all_locations_only("upper_purges", PerSecond, RATE, WRITE)
-        .means("Purges sent to the upper tier per second"),
 
     IncrementsKept = all_locations_only("increments_kept", Number, RATE, UPDATE)
         .means(
@@ -537,28 +511,14 @@ metrics! {
         .independent_events(Fetches)
         .more_is_better(),
 
-    UpperByteHitRatio = all_and_each_location("upper_byte_hit_ratio", Number, RATE, READ)
-        .means("Share of the bytes requested from the upper tier that were answered from entries")
-        .independent_events(Fetches)
-        .more_is_better(),
-
     Evictions = all_and_each_location("evictions", PerSecond, RATE, SITE)
         .means("Evictions from edge caches per second"),
-
-    UpperEvictions = all_and_each_location("upper_evictions", PerSecond, RATE, SITE)
-        .means("Evictions from the upper tier per second"),
 
     CacheEntries = all_and_each_location("cache_entries", Number, MEAN, SITE)
         .means("Entries in edge caches at the end of a trial"),
 
-    UpperCacheEntries = all_and_each_location("upper_cache_entries", Number, MEAN, SITE)
-        .means("Entries in the upper tier at the end of a trial"),
-
     CacheBytes = all_and_each_location("cache_bytes", Bytes, MEAN, SITE)
         .means("Bytes in edge caches at the end of a trial"),
-
-    UpperCacheBytes = all_and_each_location("upper_cache_bytes", Bytes, MEAN, SITE)
-        .means("Bytes in the upper tier at the end of a trial"),
 
     Recovered = all_locations_only("recovered", Number, RATE, SITE)
         .means(

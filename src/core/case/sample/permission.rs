@@ -170,7 +170,6 @@ impl Case {
             | Dependence::PrimaryAfterWrite
             | Dependence::Tags
             | Dependence::SharedConfirmations
-            | Dependence::PacedHints
             | Dependence::UseCounts
             | Dependence::Sessions
             | Dependence::Steps

@@ -1,11 +1,8 @@
-//! The capacity of one cache, which all its namespaces share. It decides which new objects are
-//! admitted, and which cached objects are evicted to make room.
-
-use schemars::JsonSchema;
-use serde::Deserialize;
+//! The capacity of one cache, which all its namespaces share. It decides which objects are
+//! evicted to make room.
 
 use super::eviction::{Arena, EvictionPolicy, EvictionSpec, Object};
-use crate::base::{Bytes, Probability};
+use crate::base::Bytes;
 
 /// Capacity settings of a cache.
 #[derive(Clone, Copy, PartialEq, Debug)]
@@ -14,8 +11,6 @@ pub struct Capacity {
     pub limit: Limit,
     /// Which objects leave when the cache is full.
     pub eviction: EvictionSpec,
-    /// Which objects may enter; all if `None`.
-    pub admission: Option<AdmissionSpec>,
 }
 
 /// How much a cache can hold.
@@ -41,27 +36,6 @@ impl Limit {
         match self {
             Limit::Bytes(_) => size.as_u64(),
             Limit::Entries(_) => 1,
-        }
-    }
-}
-
-/// Admission policy of a cache with limited capacity.
-#[derive(Clone, Copy, PartialEq, Debug, Deserialize, JsonSchema)]
-#[serde(rename_all = "kebab-case", deny_unknown_fields)]
-pub enum AdmissionSpec {
-    /// Stores objects up to this size.
-    #[schemars(with = "String")]
-    SizeLimit(Bytes),
-    /// Stores each fetched object with this probability, above 0 and below 1.
-    Probability(Probability),
-}
-
-impl AdmissionSpec {
-    /// Whether a fetched object of this size may be stored.
-    fn admits(self, size: Bytes, random_bits: u64) -> bool {
-        match self {
-            AdmissionSpec::SizeLimit(limit) => size <= limit,
-            AdmissionSpec::Probability(probability) => probability.occurs(random_bits),
         }
     }
 }
@@ -122,27 +96,20 @@ impl BoundedCache {
         self.arena.prefetch(object)
     }
 
-    /// Tries to store an object that is not cached yet. Returns `false` if the admission policy
-    /// refuses the object, or if the object is larger than the whole cache.
+    /// Tries to store an object that is not cached yet. Returns `false` if the object is larger
+    /// than the whole cache.
     ///
-    /// Objects that are evicted to make room are appended to `evicted`. `random_bits` must be
-    /// uniformly distributed; only admission by probability uses them. In a sample, the object
+    /// Objects that are evicted to make room are appended to `evicted`. In a sample, the object
     /// stands for `copies` equal ones, and takes the room of all.
     pub fn store(
         &mut self,
         object: Object,
         size: Bytes,
         copies: u64,
-        random_bits: u64,
         evicted: &mut Vec<Object>,
     ) -> bool {
         debug_assert!(!self.contains(object));
 
-        if let Some(admission) = self.capacity.admission
-            && !admission.admits(size, random_bits)
-        {
-            return false;
-        }
         let weight = self.capacity.limit.weight(size).saturating_mul(copies);
         if weight > self.capacity.limit.amount() {
             return false;

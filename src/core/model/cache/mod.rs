@@ -12,7 +12,7 @@ mod tier;
 mod ttl;
 mod ttl_cache;
 
-pub use capacity::{AdmissionSpec, BoundedCache, Capacity, Limit};
+pub use capacity::{BoundedCache, Capacity, Limit};
 pub use eviction::{EvictionSpec, Object};
 pub use snapshot::{KeptBy, Lookup, Snapshot, TierEntry};
 pub use spec::{PurgeBy, PurgeSpec, TierSpec, TtlFrom};

@@ -91,8 +91,6 @@ pub enum Delivery {
     InOrder,
     /// Travels in one batch with all messages of this label, and shares their delay.
     Batched(u32),
-    /// Follows the previous message at this interval or later.
-    Paced(Span),
 }
 
 /// An action that the simulation carries out for a policy.

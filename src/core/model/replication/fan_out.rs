@@ -23,9 +23,6 @@ pub enum FanOut {
     PerKey,
     /// In log order.
     Log,
-    /// Snapshots at this interval: all new writes travel together, to all followers at the same
-    /// time.
-    Snapshot(Span),
     /// Each follower polls for new writes at this interval. The request of a poll takes no time in
     /// the model; only the response has a network delay. The metric `polls` counts the polls.
     Pull(Span),
@@ -49,11 +46,6 @@ impl Propagator {
         placement: &Placement,
         find_location: FindLocation,
     ) -> Result<Propagator, ConfigError> {
-        if fan_out == FanOut::Snapshot(Span::ZERO) {
-            let problem = "the snapshot interval must be longer than 0s";
-            return Err(ConfigError::new("fan_out", problem));
-        }
-
         if fan_out == FanOut::Pull(Span::ZERO) {
             let problem = "the pull interval must be longer than 0s";
             return Err(ConfigError::new("fan_out", problem));
@@ -64,7 +56,7 @@ impl Propagator {
             return Err(ConfigError::new("fan_out", problem));
         }
 
-        if let FanOut::Snapshot(_) | FanOut::Pull(_) = fan_out {
+        if let FanOut::Pull(_) = fan_out {
             let problem = "`lag` has no effect with this `fan_out`, because writes travel \
                            together; remove `lag`";
             if lags.lag.is_some() {
@@ -120,7 +112,7 @@ impl Propagator {
     /// The time between two transfers.
     const fn interval(&self) -> Span {
         match self.fan_out {
-            FanOut::Snapshot(every) | FanOut::Pull(every) => every,
+            FanOut::Pull(every) => every,
             FanOut::PerKey | FanOut::Log | FanOut::Tree(_) => Span::ZERO,
         }
     }
@@ -140,13 +132,6 @@ impl Propagator {
             FanOut::Log => {
                 for follower in followers {
                     send_write(follower, Span::ZERO, Delivery::InOrder, context);
-                }
-            }
-            FanOut::Snapshot(every) => {
-                let snapshot = context.now.next_period(every);
-                for follower in followers {
-                    let batch = Delivery::Batched(snapshot.number as u32);
-                    send_write(follower, snapshot.begins_in, batch, context);
                 }
             }
             FanOut::Pull(every) => {

@@ -387,11 +387,6 @@ impl Policy {
         bounds.is_some_and(|bounds| bounds.waits == WhoWaits::Nobody)
     }
 
-    /// Whether hints wait for one another, because their rate is limited.
-    pub fn paces_hints(&self) -> bool {
-        matches!(self, Policy::Quorum(quorum) if quorum.paces_hints())
-    }
-
     /// The lags of the followers; `None` if the policy has no such settings.
     #[inline]
     pub fn lags(&self) -> Option<&ReplicaLags> {

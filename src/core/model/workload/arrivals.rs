@@ -49,8 +49,6 @@ pub struct BurstsSpec {
     pub lasting: Span,
     /// Arrivals per second during a burst.
     pub rate: Rate,
-    /// Interval at which the whole sequence of bursts repeats; default: no repetition.
-    pub every: Option<Span>,
 }
 
 /// The arrival process of one population at one location. Its rate already includes the weight and

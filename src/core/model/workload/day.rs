@@ -19,7 +19,8 @@ const DAY: f64 = HOUR * HOURS_PER_DAY as f64;
 const DEGREES_PER_HOUR: f64 = 15.0;
 
 /// Daily variation of rates by the local solar time of each location. The time follows from the
-/// longitude: 15 degrees are one hour. The mean rate over a whole day is unchanged.
+/// longitude: 15 degrees are one hour. The mean rate over a whole day is unchanged. Trials start at
+/// midnight UTC.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub enum DaySpec {
@@ -29,18 +30,12 @@ pub enum DaySpec {
         peak: Span,
         /// Lowest rate as a share of the highest rate; 1 means no variation.
         night: Probability,
-        /// Time of day (UTC) at the start of a trial; default midnight.
-        #[serde(default)]
-        starts: Span,
     },
     /// One weight for each hour.
     Hourly {
         /// Relative rates for the 24 hours of local solar time, starting at midnight; each 0 to
         /// 1e9.
         weights: Vec<f64>,
-        /// Time of day (UTC) at the start of a trial; default midnight.
-        #[serde(default)]
-        starts: Span,
     },
 }
 
@@ -51,36 +46,29 @@ impl DaySpec {
     /// A time of day is 24 hours or more, or the weights are invalid.
     pub fn check(&self) -> Result<(), Problem> {
         match self {
-            DaySpec::Sine { peak, starts, .. } => {
-                check_time_of_day("peak", *peak)?;
-                check_time_of_day("starts", *starts)
-            }
-            DaySpec::Hourly { weights, starts } => {
-                check_time_of_day("starts", *starts)?;
-                check_hourly_weights(weights)
-            }
+            DaySpec::Sine { peak, .. } => check_peak(*peak),
+            DaySpec::Hourly { weights } => check_hourly_weights(weights),
         }
     }
 
     /// The variation at this longitude, in degrees east; `None` if the rate is constant.
     pub fn at(&self, longitude: f64) -> Option<DailyVariation> {
         let curve = match self {
-            DaySpec::Sine { peak, night, .. } => DailyCurve::sine(*peak, *night)?,
-            DaySpec::Hourly { weights, .. } => DailyCurve::hourly(weights)?,
+            DaySpec::Sine { peak, night } => DailyCurve::sine(*peak, *night)?,
+            DaySpec::Hourly { weights } => DailyCurve::hourly(weights)?,
         };
 
-        let (DaySpec::Sine { starts, .. } | DaySpec::Hourly { starts, .. }) = self;
         let offset_from_utc = longitude / DEGREES_PER_HOUR * HOUR;
-        let local_start = (starts.as_secs_f64() + offset_from_utc).rem_euclid(DAY);
+        let local_start = offset_from_utc.rem_euclid(DAY);
 
         Some(DailyVariation { curve, local_start })
     }
 }
 
-fn check_time_of_day(name: &str, time: Span) -> Result<(), Problem> {
+fn check_peak(time: Span) -> Result<(), Problem> {
     if time.as_secs_f64() >= DAY {
         return Err(Problem::new(format!(
-            "`{name}` is {time}; a time of day must be less than 24h"
+            "`peak` is {time}; a time of day must be less than 24h"
         )));
     }
     Ok(())

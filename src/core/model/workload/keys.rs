@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::popularity::{Popularity, PopularitySpec};
-use crate::base::{Bytes, InitialVersions, KeyId, Probability, Problem, RngStream, Time, defaults};
+use crate::base::{Bytes, InitialVersions, KeyId, Probability, Problem, RngStream, defaults};
 use crate::dist::Dist;
 
 const MAX_KEYS: u64 = 100_000_000;
@@ -144,19 +144,6 @@ impl Keys {
         &self.popularity
     }
 
-    /// The number of keys in the hottest 1 %, rounded up. These are the first keys. Returns 0 if no
-    /// key is hotter than the others, or if popularity changes with time.
-    pub fn hottest_count(&self) -> u32 {
-        const ROUNDING_MARGIN: f64 = 1e-6;
-
-        let share_of_first = self.popularity.share(KeyId(0), Time::ZERO);
-        let relative_to_mean = share_of_first * f64::from(self.count);
-        if relative_to_mean < 1.0 + ROUNDING_MARGIN || self.popularity.changes_with_time() {
-            return 0;
-        }
-        self.count.div_ceil(100)
-    }
-
     /// The value size of a key: from a trace, or else drawn from the random stream of the
     /// namespace. The same stream always gives the same size.
     #[inline]
@@ -233,6 +220,7 @@ mod tests {
 
     use super::*;
     use crate::base::Span;
+    use crate::base::Time;
     use crate::dist::DistSpec;
 
     const DRAWS: u32 = 200_000;

@@ -40,7 +40,7 @@ impl Peak {
             let message = format!("`factor` is {factor}; it must be from 1 to {MAX_FACTOR:e}");
             return Err(Problem::new(message).help("4 means four times the usual traffic"));
         }
-        let shape = Pulses::new(vec![at], duration, ramp, None)
+        let shape = Pulses::new(vec![at], duration, ramp)
             .map_err(|problem| problem.help("`for` must be long enough for both ramps"))?;
 
         let from = Time::ZERO + at;

@@ -18,22 +18,14 @@ pub struct Pulses {
     duration: Span,
     /// Duration of the rise, and of the fall at the end; at most half of `duration`.
     ramp: Span,
-    /// Interval at which the whole sequence repeats.
-    every: Option<Span>,
 }
 
 impl Pulses {
-    /// Creates pulses that begin at `starts`, counted from the start of the trial. If `every` is
-    /// set, the whole sequence repeats at this interval.
+    /// Creates pulses that begin at `starts`, counted from the start of the trial.
     ///
     /// # Errors
     /// There is no pulse, pulses overlap or have no duration, or the ramps do not fit into a pulse.
-    pub fn new(
-        starts: Vec<Span>,
-        duration: Span,
-        ramp: Span,
-        every: Option<Span>,
-    ) -> Result<Pulses, Problem> {
+    pub fn new(starts: Vec<Span>, duration: Span, ramp: Span) -> Result<Pulses, Problem> {
         if duration == Span::ZERO {
             return Err(Problem::new("`for` must be longer than 0s"));
         }
@@ -43,11 +35,11 @@ impl Pulses {
             )));
         }
 
-        let (Some(&first), Some(&last)) = (starts.first(), starts.last()) else {
+        if starts.is_empty() {
             return Err(Problem::new(
                 "`at` is empty; list the start times, such as [\"10min\", \"40min\"]",
             ));
-        };
+        }
         for &[earlier, later] in starts.array_windows() {
             if later < earlier + duration {
                 return Err(Problem::new(format!(
@@ -56,52 +48,26 @@ impl Pulses {
             }
         }
 
-        let total = last - first + duration;
-        if let Some(every) = every
-            && every < total
-        {
-            return Err(Problem::new(format!(
-                "`every` is {every}; it must be at least {total}, the duration of the whole \
-                 sequence"
-            )));
-        }
-
         Ok(Pulses {
             starts: starts.into(),
             duration,
             ramp,
-            every,
         })
     }
 
-    /// The start of the `index`-th pulse, including repetitions; `None` if it does not exist.
+    /// The start of the `index`-th pulse; `None` if it does not exist.
     fn start(&self, index: u64) -> Option<Time> {
-        let count = self.starts.len() as u64;
-        let repetition = index / count;
-        let start_in_sequence = self.starts[(index % count) as usize];
-
-        let sequence_start = match self.every {
-            Some(every) => Span::from_nanos(every.as_nanos().saturating_mul(repetition)),
-            None if repetition == 0 => Span::ZERO,
-            None => return None,
-        };
-        Some(Time::ZERO + sequence_start + start_in_sequence)
+        let start = self.starts.get(usize::try_from(index).ok()?)?;
+        Some(Time::ZERO + *start)
     }
 
-    /// The index of the first pulse that ends after `time`, including repetitions. It may not
-    /// exist.
+    /// The index of the first pulse that ends after `time`. It may not exist.
     fn first_ending_after(&self, time: Time) -> u64 {
-        let mut time = time.since(Time::ZERO);
-        let mut repetition = 0;
-        if let Some(every) = self.every {
-            repetition = (time - self.starts[0]).as_nanos() / every.as_nanos();
-            time = time - Span::from_nanos(repetition * every.as_nanos());
-        }
-
+        let time = time.since(Time::ZERO);
         let ended = self
             .starts
             .partition_point(|&start| start + self.duration <= time);
-        repetition * self.starts.len() as u64 + ended as u64
+        ended as u64
     }
 
     /// The duration of the rise, and of the fall.
@@ -109,16 +75,9 @@ impl Pulses {
         self.ramp
     }
 
-    /// The pulses that begin before the horizon, cut there. Pulses that repeat more than 10,000
-    /// times are steady traffic rather than peaks; they give one period, up to the horizon.
+    /// The pulses that begin before the horizon, cut there.
     pub fn periods(&self, horizon: Time) -> Vec<Range<Time>> {
-        const MAX_PERIODS: u64 = 10_000;
-
         let start_of = |index| self.start(index).filter(|&start| start < horizon);
-        if self.every.is_some() && start_of(MAX_PERIODS).is_some() {
-            let whole_sequence = Time::ZERO + self.starts[0]..horizon;
-            return vec![whole_sequence];
-        }
 
         (0..)
             .map_while(start_of)
@@ -149,22 +108,8 @@ impl Pulses {
         let horizon = horizon.since(Time::ZERO).as_secs_f64();
         self.starts
             .iter()
-            .map(|start| self.area_with_repetitions(start.as_secs_f64(), horizon))
+            .map(|start| self.partial_area(horizon - start.as_secs_f64()))
             .sum()
-    }
-
-    /// The part of [`Pulses::area`] that the pulse at `start` and its repetitions contribute. All
-    /// times are in seconds.
-    fn area_with_repetitions(&self, start: f64, horizon: f64) -> f64 {
-        let Some(every) = self.every.map(Span::as_secs_f64) else {
-            return self.partial_area(horizon - start);
-        };
-
-        // The horizon can cut only the last repetition.
-        let whole_pulses = ((horizon - start) / every).floor().max(0.0);
-        let last_start = start + whole_pulses * every;
-        let area_of_pulse = (self.duration - self.ramp).as_secs_f64();
-        whole_pulses * area_of_pulse + self.partial_area(horizon - last_start)
     }
 
     /// The integral of the relative rate over the first `elapsed` seconds of one pulse.
@@ -201,7 +146,7 @@ pub(super) struct PulsedArrivals {
     pulses: Pulses,
     /// The mean time between arrivals at the full rate.
     mean_gap_nanos: f64,
-    /// The index of the current pulse, including repetitions.
+    /// The index of the current pulse.
     pulse: u64,
     /// The time since the start of that pulse.
     elapsed: Span,

@@ -71,9 +71,7 @@ impl<'a> Draft<'a> {
     /// Such as `3.5 s after the commit`.
     pub(super) fn when(&self, time: Time) -> String {
         let missed = &self.context.facts.missed;
-        let event = if missed.is_expiry {
-            "expiry".to_owned()
-        } else if let Some(key) = &self.key {
+        let event = if let Some(key) = &self.key {
             format!("commit of {key}")
         } else {
             "commit".to_owned()

@@ -77,9 +77,7 @@ fn add_write(draft: &mut Draft, caches: &[Cache]) {
     draft.new_value(missed.committed..Time::NEVER);
 
     let writer = draft.city(missed.record.location);
-    let mut text = if missed.is_expiry {
-        "The value expires in the store.".to_owned()
-    } else if missed.record.kind == OpKind::Delete {
+    let mut text = if missed.record.kind == OpKind::Delete {
         format!("A delete from {writer} commits.")
     } else {
         format!("A write from {writer} commits.")
@@ -125,7 +123,7 @@ fn add_read(draft: &mut Draft) {
             .served
             .detours
             .iter()
-            .any(|detour| matches!(detour.why, RedirectionReason::Hedged { .. }));
+            .any(|detour| detour.why == RedirectionReason::Hedged);
         if was_hedged {
             text += &format!(" Its hedged read to {server} is answered first.");
         } else {

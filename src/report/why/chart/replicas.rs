@@ -150,20 +150,10 @@ fn loser(context: &ReadContext) -> Option<(ReplicaReceipt, Setback)> {
 
 /// The states of a replica in order of time, from the start of the trial.
 fn changes(context: &ReadContext, holder: ReplicaReceipt) -> Vec<Change> {
-    let missed = &context.facts.missed;
     let mut changes = vec![Change {
         at: Time::MIN,
         state: State::Old,
     }];
-
-    // An expiry needs no message.
-    if missed.is_expiry {
-        changes.push(Change {
-            at: missed.committed,
-            state: State::New,
-        });
-        return changes;
-    }
 
     let mut on_disk = State::Old;
     let mut is_down = false;

@@ -187,8 +187,7 @@ fn makes_replicas_diverge(effect: &FaultEffect, index: NamespaceIx, namespace: &
         | FaultEffect::StoreErrors { .. }
         | FaultEffect::ChangeStreams { .. }
         | FaultEffect::Slow { .. }
-        | FaultEffect::Clock { .. }
-        | FaultEffect::Purges { .. } => false,
+        | FaultEffect::Clock { .. } => false,
     }
 }
 

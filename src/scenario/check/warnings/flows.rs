@@ -81,7 +81,7 @@ fn is_written(case: &Case, key: ItemKey) -> bool {
     case.clients(key.origin).any(|clients| {
         let step = clients
             .step
-            .filter(|step| case.flows[step.flow].is_reported);
+            .filter(|step| case.flows[step.flow].is_reported());
         clients.mix.share_of_writes() > 0.0
             && step.is_none_or(|step| case.flows[step.flow].steps[step.index].key == key)
     })

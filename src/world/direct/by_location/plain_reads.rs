@@ -256,7 +256,7 @@ impl GroupReads<'_> {
     ) -> usize {
         let context = &mut self.world.context;
         let state = &mut self.world.namespaces[readers.namespace];
-        let kind = state.answer_kind(key, snapshot);
+        let is_absent = snapshot.version.is_absent();
         let bytes = state.bytes_answered(key, snapshot);
         let Truth::Past(commit_reader) = &mut state.truth else {
             return 0;
@@ -264,7 +264,7 @@ impl GroupReads<'_> {
 
         let warmup = context.trial.case.warmup;
         let mut verdicts = commit_reader.hits(key, snapshot.version, from);
-        let mut tally = HitTally::new(&mut state.tally, readers.location, warmup, kind, bytes);
+        let mut tally = HitTally::new(&mut state.tally, readers.location, warmup, is_absent, bytes);
 
         let mut count = 0;
         for hit in hits {

@@ -7,7 +7,7 @@ mod trial;
 const SETTINGS: [&str; 4] = [
     "",
     ", resolution = '1s'",
-    ", unit = 'ms', time_scale = 0.001",
+    ", unit = 'ms'",
     ", header = false, columns = { time = 1, key = 2, size = 4, operation = 6, ttl = 7 }",
 ];
 

@@ -4,7 +4,7 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::base::{Rate, ReplicaIx, Span, Time, defaults};
+use crate::base::{ReplicaIx, Span, Time, defaults};
 use crate::model::replication::config::ConfigError;
 use crate::model::replication::context::PolicyContext;
 use crate::model::replication::effect::{Delivery, Effect, Message, Participant, Timer};
@@ -28,18 +28,13 @@ pub struct HintsSpec {
     /// for the acknowledgement.
     #[serde(default = "defaults::seconds::<10>")]
     pub retry: Span,
-    /// Maximum rate at which one node delivers hints to a replica; default unlimited.
-    pub rate: Option<Rate>,
 }
 
 impl HintsSpec {
-    /// Checks that time passes between delivery attempts, and that hints can be delivered at all.
+    /// Checks that time passes between delivery attempts.
     pub(super) fn check(&self) -> Result<(), ConfigError> {
         if self.retry == Span::ZERO {
             return Err(ConfigError::new("hints", "`retry` must be longer than 0s"));
-        }
-        if self.rate.is_some_and(|rate| rate.as_per_second() <= 0.0) {
-            return Err(ConfigError::new("hints", "`rate` must be greater than 0/s"));
         }
 
         Ok(())
@@ -97,19 +92,11 @@ impl HintsSpec {
                 to: Participant::Replica(home),
                 message: Message::Store,
                 extra_delay: Span::ZERO,
-                delivery: self.delivery(),
+                delivery: Delivery::Independent,
             });
         }
 
         // Schedule another attempt even if the hint was just sent, because the message can be lost.
         self.schedule_delivery(holder, home, context);
-    }
-
-    /// How a hint travels. With a `rate`, successive hints are at least 1 / `rate` apart.
-    fn delivery(&self) -> Delivery {
-        match self.rate {
-            Some(rate) => Delivery::Paced(Span::from_nanos_f64(1e9 / rate.as_per_second())),
-            None => Delivery::Independent,
-        }
     }
 }

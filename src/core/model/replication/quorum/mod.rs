@@ -208,10 +208,6 @@ impl Quorum {
         self.reads_to == ReadsTo::Random || self.hedge.is_some()
     }
 
-    pub(super) fn paces_hints(&self) -> bool {
-        self.hints.is_some_and(|hints| hints.rate.is_some())
-    }
-
     /// Whether every write goes to all replicas and waits for any W acknowledgements, and every
     /// read takes one round.
     pub(super) fn is_isolable(&self) -> bool {

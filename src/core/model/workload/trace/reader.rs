@@ -28,7 +28,7 @@ const QUOTED_CHARACTERS: usize = 40;
 /// The settings for reading one trace.
 ///
 /// A *time of the file* is a number of nanoseconds as the file counts them. Subtracting the start
-/// and applying `time_scale` turns it into a time of the trial.
+/// turns it into a time of the trial.
 #[derive(Clone, PartialEq, Debug)]
 pub struct TraceReader {
     pub(super) spec: TraceSpec,
@@ -65,12 +65,6 @@ impl TraceReader {
             ));
         }
         let start = parse_start(spec)?;
-        if !(1e-9..=1e9).contains(&spec.time_scale) {
-            return Err(Problem::new(format!(
-                "`time_scale` is {}; it must lie between 1e-9 and 1e9",
-                spec.time_scale
-            )));
-        }
 
         let mut by_name = FxHashMap::default();
         let mut aliases = FxHashMap::default();
@@ -100,20 +94,9 @@ impl TraceReader {
         &self.spec.file
     }
 
-    /// The period over which rows with the same time are spread, in simulated time.
+    /// The period over which rows with the same time are spread.
     pub fn resolution(&self) -> Option<Span> {
-        let recorded = self.spec.resolution?;
-        Some(self.to_simulated_span(recorded))
-    }
-
-    /// How long a period of the file takes in the simulation.
-    pub fn to_simulated_span(&self, recorded: Span) -> Span {
-        self.to_trial_time(recorded.as_nanos()).since(Time::ZERO)
-    }
-
-    /// How many seconds of the file a simulated period covers.
-    pub fn recorded_seconds(&self, simulated: Span) -> f64 {
-        simulated.as_secs_f64() / self.spec.time_scale
+        self.spec.resolution
     }
 
     /// Parses a time as the file writes it, and converts it to a time of the trial. `start` is the
@@ -122,7 +105,7 @@ impl TraceReader {
     pub fn time_in_trial(&self, text: &str, start: u64) -> Option<Time> {
         let time = self.parse_time(text.trim().as_bytes())?;
         let since_start = time.checked_sub(start)?;
-        Some(self.to_trial_time(since_start))
+        Some(Time::ZERO + Span::from_nanos(since_start))
     }
 
     /// Whether the text is a time as in the file.
@@ -196,16 +179,6 @@ impl TraceReader {
             }
             _ => Problem::new(format!("{message} {OR_DATE}")),
         }
-    }
-
-    /// Converts nanoseconds of the file after the start to a time of the trial.
-    #[inline]
-    pub(super) fn to_trial_time(&self, nanos: u64) -> Time {
-        // A float would lose the last digits of long times.
-        if self.spec.time_scale == 1.0 {
-            return Time::ZERO + Span::from_nanos(nanos);
-        }
-        Time::ZERO + Span::from_nanos_f64(nanos as f64 * self.spec.time_scale)
     }
 
     /// The location of the clients that a field names.

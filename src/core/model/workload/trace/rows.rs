@@ -263,7 +263,7 @@ impl RowParser {
     fn time_in_trial(&mut self, time: u64) -> Option<Time> {
         let start = *self.start.get_or_insert(time);
         let since_start = time.checked_sub(start)?;
-        Some(self.reader.to_trial_time(since_start))
+        Some(Time::ZERO + Span::from_nanos(since_start))
     }
 
     fn parse_time(&self, field: &[u8]) -> Result<u64, Problem> {

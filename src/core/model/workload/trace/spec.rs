@@ -35,9 +35,6 @@ pub struct TraceSpec {
     /// order of the file; "0s" keeps the times. By default, whole seconds and whole minutes are
     /// recognised in long traces with reads and writes.
     pub resolution: Option<Span>,
-    /// Factor on the times between rows; default 1. With 0.1, the replay is ten times as fast.
-    #[serde(default = "defaults::number::<f64, 1>")]
-    pub time_scale: f64,
 }
 
 /// Columns by name in the first line, or by number from 1.
@@ -55,11 +52,11 @@ pub struct ColumnsSpec {
     pub operation: Option<ColumnRef>,
     /// Value size in bytes; default `size`. The first size in the file applies to the key.
     pub size: Option<ColumnRef>,
-    /// Time to live in caches, in seconds regardless of `unit` and `time_scale`; default `ttl`. The
+    /// Time to live in caches, in seconds regardless of `unit`; default `ttl`. The
     /// TTL of a read applies to the edge cache entry it fills. The TTL of a write or update applies
     /// in all tiers, unless a read sets another one. Empty or 0 uses the TTL of the tier.
     pub ttl: Option<ColumnRef>,
-    /// Time after which a written value expires, in seconds regardless of `unit` and `time_scale`;
+    /// Time after which a written value expires, in seconds regardless of `unit`;
     /// default `expires`. Empty or 0 uses `expires` of the clients.
     pub expires: Option<ColumnRef>,
 }
