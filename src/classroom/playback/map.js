@@ -80,7 +80,6 @@ class WorldMap {
    * focus moves.
    */
   constructor(host, places, { label, choose, look }) {
-    this.host = host;
     this.places = places;
     this.choose = choose;
     this.look = look;

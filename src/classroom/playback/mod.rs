@@ -21,7 +21,6 @@ const SCRIPT: &str = concat!(
     include_str!("present.js"),
     // What the reader controls.
     include_str!("player.js"),
-    include_str!("video.js"),
     include_str!("world.js"),
 );
 

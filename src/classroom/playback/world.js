@@ -20,7 +20,6 @@ class LiveWorld {
     this.replay = new Replay(recording);
     this.moments = momentsOf(this.replay);
     this.selected = null;
-    this.isRecording = false;
     this.played = 0;
     this.setTempo("");
 
@@ -159,7 +158,6 @@ class LiveWorld {
     controls.append(back, play, forward);
     if (this.replay.stale.length > 0) controls.append(nextStale);
     controls.append(this.speedMenu());
-    if (canRecord()) controls.append(this.videoButton());
     return controls;
   }
 
@@ -172,28 +170,6 @@ class LiveWorld {
 
     const title = "Adaptive: slow while messages travel, fast in quiet periods";
     return h("label", { class: "speed", title }, "Speed ", menu);
-  }
-
-  videoButton() {
-    const onclick = (event) => this.saveVideo(event.currentTarget);
-    return h("button", { type: "button", class: "video", onclick }, "Save as video");
-  }
-
-  /** Records the playback and downloads it. The button shows the progress. */
-  async saveVideo(button) {
-    const label = button.textContent;
-    this.player.pause();
-    button.disabled = true;
-
-    const video = await recordVideo(this, (share) => {
-      button.textContent = `Recording: ${Math.round(share * 100)} %`;
-    });
-    const url = URL.createObjectURL(video);
-    h("a", { href: url, download: `key-${this.replay.recording.key}.webm` }).click();
-    setTimeout(() => URL.revokeObjectURL(url), 1000);
-
-    button.disabled = false;
-    button.textContent = label;
   }
 
   /** The playback as the player sees it: its time counts seconds of playback. */
@@ -251,7 +227,7 @@ class LiveWorld {
     this.flights.show(time, this.selected?.request ?? null);
     this.notes.show(this.played);
     this.strip.show(time);
-    this.present.show(time, this.played, this.isRecording || this.player.isPlaying);
+    this.present.show(time, this.played, this.player.isPlaying);
 
     // An explanation must not stay below another stale read.
     const { moment } = this.present;
