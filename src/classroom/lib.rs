@@ -7,4 +7,4 @@ mod play;
 mod playback;
 
 pub use play::{PlayArgs, play};
-pub use playback::{PLAYBACK_STYLE, playback_script};
+pub use playback::playback_script;

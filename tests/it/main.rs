@@ -37,8 +37,6 @@ mod agreement;
 mod answers;
 /// Arrival times of operations.
 mod arrivals;
-/// The report page in a browser.
-mod browser;
 /// Worked examples with operations at fixed times.
 mod by_hand;
 /// Caches of limited capacity.
@@ -69,6 +67,8 @@ mod expiry;
 mod faults;
 /// Steps that follow one another.
 mod flows;
+/// The game's page, and the results stored in it.
+mod game;
 /// Goals, their checks, and the search.
 mod goals;
 /// The published results and the README's output.

@@ -16,6 +16,9 @@ fn files(folder: &str, extensions: &[&str]) -> Vec<(String, String)> {
         let entries = fs::read_dir(&folder);
         for entry in entries.unwrap_or_else(|error| panic!("{}: {error}", folder.display())) {
             let path = entry.unwrap().path();
+            if path.ends_with("node_modules") {
+                continue;
+            }
             let name = path
                 .strip_prefix(root())
                 .unwrap()

@@ -1,6 +1,6 @@
 // The cache of one city. Every cat and dog on the page is an answer of this rule.
 //
-// tests/it/browser/catch/truth.rs gives it the reads of the engine, and compares each answer.
+// tests/browser/game/truth.test.js gives it the reads of the engine, and compares each answer.
 
 class CityCache {
   /** `ttl` is in seconds. `copy` is `{ picture, storedAt }`, or null for an empty cache. */

@@ -1,4 +1,4 @@
-// What readers see at any TTL: two formulas, and single readers. tests/it/browser/catch/truth.rs
+// What readers see at any TTL: two formulas, and single readers. tests/browser/game/truth.test.js
 // compares all three with the engine.
 //
 // A cache fetches, keeps the copy for T seconds, and then waits 1/λ for the next read. So it has

@@ -1,7 +1,7 @@
 // The world of the maps: one trial of the engine, at any time, with the reads and the cut of the
 // player. Times are seconds after the change.
 
-/** Results of the engine. tests/it/browser/catch/stored.rs writes them. */
+/** Results of the engine. tests/it/game/stored.rs writes them. */
 const STORED = JSON.parse(document.getElementById("stored").textContent);
 
 /** The time to live in the trial, in seconds. */

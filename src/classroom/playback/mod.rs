@@ -3,7 +3,7 @@
 use crate::common;
 
 /// The style sheet of the playback. It needs the colours of [`edgelag_report::THEME`].
-pub const PLAYBACK_STYLE: &str = include_str!("world.css");
+pub(crate) const PLAYBACK_STYLE: &str = include_str!("world.css");
 
 /// The files share one scope. A constant can use only the constants of earlier files.
 const SCRIPT: &str = concat!(

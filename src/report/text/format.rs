@@ -318,7 +318,7 @@ mod tests {
         );
     }
 
-    /// The script of the page uses the same formats (`tests/it/browser/numbers.rs`).
+    /// The script of the page uses the same formats (`tests/browser/numbers.test.js`).
     #[test]
     fn samples_are_formatted_as_listed() {
         for line in include_str!("samples.csv").lines().skip(1) {

@@ -12,7 +12,7 @@ use crate::edgelag::Folder;
 use crate::repository::{assert_generated, root};
 
 /// The positions of the page's sliders, in seconds.
-pub(super) const TTLS: [u32; 11] = [0, 1, 2, 5, 10, 20, 30, 45, 60, 90, 120];
+const TTLS: [u32; 11] = [0, 1, 2, 5, 10, 20, 30, 45, 60, 90, 120];
 
 /// The store of the game: one copy in Paris, and a cache in each city.
 const YOUR_NAMESPACE: &str = r#"[namespace.kv]
@@ -33,22 +33,13 @@ struct Store {
 #[test]
 fn the_page_contains_what_the_engine_gives() {
     let comparison = fs::read_to_string(root().join(COMPARISON)).unwrap();
-    let reads = serde_json::to_string(&read_times()).unwrap();
+    let reads = serde_json::to_string(&engine::read_times()).unwrap();
     let systems = serde_json::to_string(&real_systems(&comparison)).unwrap();
     let yours = serde_json::to_string(&your_stores(&comparison)).unwrap();
 
     let stored =
         format!("{{\n\"reads\": {reads},\n\"systems\": {systems},\n\"yours\": {yours}\n}}\n");
     assert_generated("src/classroom/catch/stored.json", &stored);
-}
-
-/// By city, in milliseconds since the change.
-fn read_times() -> BTreeMap<String, Vec<i64>> {
-    let mut times = BTreeMap::new();
-    for (city, reads) in engine::trial() {
-        times.insert(city, reads.iter().map(|read| read.ms).collect());
-    }
-    times
 }
 
 fn real_systems(comparison: &str) -> BTreeMap<String, Store> {
