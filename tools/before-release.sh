@@ -29,6 +29,10 @@ slurm=$(tools/slurm/one-machine.sh)
 trap 'kill $slurm 2>/dev/null || true' EXIT
 step cargo test --release --workspace --all-features -- --include-ignored
 
+# The pages in Chromium, including one that runs the WebAssembly engine.
+step npm test --prefix tests/browser
+step npm run before-release --prefix tests/browser
+
 # Dask, Ray, MPI and submitit; signals at random moments.
 step tools/python/check.sh "$EDGELAG" "$target/wheel-tools" --engines
 step tools/interruptions.py 100 --edgelag "$EDGELAG"

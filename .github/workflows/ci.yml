@@ -18,6 +18,6 @@ jobs:
       - uses: actions/cache@v4
         with:
           path: ~/.cache/edgelag
-          key: ci-${{ hashFiles('Cargo.lock', 'Cargo.toml', '.ci/install') }}
+          key: ci-${{ hashFiles('Cargo.lock', 'Cargo.toml', '.ci/install', 'tests/browser/package.json') }}
       - run: rustup component add clippy rustfmt
       - run: .ci/run

@@ -1,137 +1,143 @@
-// The body of a function that returns what is wrong with a report page on a screen of WIDTH pixels.
+/**
+ * Returns what is wrong with a report page. Playwright sends this function to the browser, so it
+ * can't use anything outside its own body.
+ */
+export function findFaults(screenWidth) {
+  const faults = new Set();
+  const all = (selector, parent = document) => [...parent.querySelectorAll(selector)];
+  const words = (node) =>
+    node.textContent.replaceAll("\u00a0", " ").replaceAll("\u00ad", "").trim();
+  const box = (node) => node.getBoundingClientRect();
 
-const faults = new Set();
-const all = (selector, parent = document) => [...parent.querySelectorAll(selector)];
-const words = (node) => node.textContent.replaceAll("\u00a0", " ").replaceAll("\u00ad", "").trim();
-const box = (node) => node.getBoundingClientRect();
-
-function checkStart() {
-  const first = document.querySelector(".chart, table");
-  if (WIDTH > 1000 && first && box(first).top > 900)
-    faults.add(`the first chart or table begins at ${box(first).top} px`);
-  if (document.querySelector("script, img, iframe, object, embed"))
-    faults.add("a name became markup");
-}
-
-/** All text is large enough, and stays within the screen and its cell. */
-function checkText() {
-  if (document.documentElement.scrollWidth > WIDTH) faults.add("the page scrolls sideways");
-
-  const walker = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
-  while (walker.nextNode()) {
-    const node = walker.currentNode;
-    const parent = node.parentElement;
-    const range = document.createRange();
-    range.selectNode(node);
-    const { left, right, width } = box(range);
-    if (!words(node) || width === 0) continue;
-
-    const scale = parent.getScreenCTM?.().a ?? 1;
-    const size = parseFloat(getComputedStyle(parent).fontSize) * scale;
-    if (size < 11.995) faults.add(`"${words(node)}" has ${size.toFixed(1)} px`);
-
-    const frame = parent.closest("td, th") ?? document.body;
-    if (left < box(frame).left - 1 || right > box(frame).right + 1)
-      faults.add(`"${words(node)}" has no room`);
+  function checkStart() {
+    const first = document.querySelector(".chart, table");
+    if (screenWidth > 1000 && first && box(first).top > 900)
+      faults.add(`the first chart or table begins at ${box(first).top} px`);
+    if (document.querySelector("script, img, iframe, object, embed"))
+      faults.add("a name became markup");
   }
-}
 
-/** The box of a text without the space above and below its letters. */
-function ink(text) {
-  const { left, right, top, bottom, height } = box(text);
-  return { left, right, top: top + 0.15 * height, bottom: bottom - 0.15 * height };
-}
+  /** All text is large enough, and stays within the screen and its cell. */
+  function checkText() {
+    if (document.documentElement.scrollWidth > screenWidth) faults.add("the page scrolls sideways");
 
-function checkLabels(chart) {
-  const frame = box(chart);
-  const labels = all("text", chart)
-    .filter(words)
-    .map((text) => ({ text: words(text), ...ink(text) }));
+    const walker = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
+    while (walker.nextNode()) {
+      const node = walker.currentNode;
+      const parent = node.parentElement;
+      const range = document.createRange();
+      range.selectNode(node);
+      const { left, right, width } = box(range);
+      if (!words(node) || width === 0) continue;
 
-  for (const [position, a] of labels.entries()) {
-    const beyond = Math.max(
-      frame.left - a.left,
-      a.right - frame.right,
-      frame.top - a.top,
-      a.bottom - frame.bottom,
-    );
-    if (beyond > 2) faults.add(`the label "${a.text}" leaves its chart by ${beyond.toFixed(0)} px`);
+      const scale = parent.getScreenCTM?.().a ?? 1;
+      const size = parseFloat(getComputedStyle(parent).fontSize) * scale;
+      if (size < 11.995) faults.add(`"${words(node)}" has ${size.toFixed(1)} px`);
 
-    for (const b of labels.slice(0, position)) {
-      const across = Math.min(a.right, b.right) - Math.max(a.left, b.left);
-      const down = Math.min(a.bottom, b.bottom) - Math.max(a.top, b.top);
-      if (across > 1 && down > 1) faults.add(`the labels "${a.text}" and "${b.text}" overlap`);
+      const frame = parent.closest("td, th") ?? document.body;
+      if (left < box(frame).left - 1 || right > box(frame).right + 1)
+        faults.add(`"${words(node)}" has no room`);
     }
   }
-}
 
-/** Each value of each table, with the words of its row and its column. */
-function tableValues() {
-  const values = [];
-  for (const table of all("#table table, #all-figures table")) {
-    const headings = all(".headings th", table).map(words);
-    for (const row of all("tbody tr", table)) {
-      for (const [column, cell] of all("td", row).entries()) {
-        if (cell.matches(".interval")) continue;
-        const place = `${words(row.querySelector("bdi"))} / ${headings[column]}`.toLowerCase();
-        values.push({
-          place,
-          isOfCity: Boolean(row.querySelector(".indented")),
-          text: words(cell.querySelector("span")),
-        });
+  /** The box of a text without the space above and below its letters. */
+  function ink(text) {
+    const { left, right, top, bottom, height } = box(text);
+    return { left, right, top: top + 0.15 * height, bottom: bottom - 0.15 * height };
+  }
+
+  function checkLabels(chart) {
+    const frame = box(chart);
+    const labels = all("text", chart)
+      .filter(words)
+      .map((text) => ({ text: words(text), ...ink(text) }));
+
+    for (const [position, a] of labels.entries()) {
+      const beyond = Math.max(
+        frame.left - a.left,
+        a.right - frame.right,
+        frame.top - a.top,
+        a.bottom - frame.bottom,
+      );
+      if (beyond > 2)
+        faults.add(`the label "${a.text}" leaves its chart by ${beyond.toFixed(0)} px`);
+
+      for (const b of labels.slice(0, position)) {
+        const across = Math.min(a.right, b.right) - Math.max(a.left, b.left);
+        const down = Math.min(a.bottom, b.bottom) - Math.max(a.top, b.top);
+        if (across > 1 && down > 1) faults.add(`the labels "${a.text}" and "${b.text}" overlap`);
       }
     }
   }
-  return values;
-}
 
-const QUANTITY = String.raw`<?\d[\d,.]* (?:%|ms|s|min|h)(?![a-z])`;
-
-/** How sentences and charts name a figure with its value, by the end of its label in tables. */
-const PHRASES = {
-  "stale reads": [`(${QUANTITY}) of reads are stale`, `stale reads (${QUANTITY})`],
-  "max staleness": [`for up to (${QUANTITY})`, `max staleness (${QUANTITY})`],
-  "failed reads": [`(${QUANTITY}) of reads fail`, `failed reads (${QUANTITY})`],
-  "failed writes": [`(${QUANTITY}) of writes fail`, `failed writes (${QUANTITY})`],
-  "cache hits": [`cache hits (${QUANTITY})`],
-  p50: [`p50:? (${QUANTITY})`, `take at most (${QUANTITY})`],
-  p99: [`p99:? (${QUANTITY})`, `1 in 100 takes (${QUANTITY})`],
-};
-
-/** The two tables agree, and a figure in a sentence or a chart has a value that they have. */
-function checkValues() {
-  const values = tableValues();
-  const bare = (text) => text.match(/<?\d[\d,.]*( [%a-z]+)?/)?.[0] ?? text;
-
-  const seen = new Map();
-  for (const { place, text } of values.filter((value) => !value.isOfCity)) {
-    if (seen.has(place) && seen.get(place) !== bare(text))
-      faults.add(`${place} is ${seen.get(place)} and ${text}`);
-    seen.set(place, bare(text));
+  /** Each value of each table, with the words of its row and its column. */
+  function tableValues() {
+    const values = [];
+    for (const table of all("#table table, #all-figures table")) {
+      const headings = all(".headings th", table).map(words);
+      for (const row of all("tbody tr", table)) {
+        for (const [column, cell] of all("td", row).entries()) {
+          if (cell.matches(".interval")) continue;
+          const place = `${words(row.querySelector("bdi"))} / ${headings[column]}`.toLowerCase();
+          values.push({
+            place,
+            isOfCity: Boolean(row.querySelector(".indented")),
+            text: words(cell.querySelector("span")),
+          });
+        }
+      }
+    }
+    return values;
   }
 
-  const constants = all(".legend p").map(words).join(" ");
-  const prose = all(
-    "h1, .lead, .warning, .tile .value, figcaption h2, .chart text, .settings small",
-  ).map(words);
-  for (const [figure, phrases] of Object.entries(PHRASES)) {
-    const known = values
-      .filter(({ place, isOfCity }) => isOfCity || place.includes(figure))
-      .map(({ text }) => bare(text));
-    for (const text of prose) {
-      for (const [, value] of phrases.flatMap((phrase) => [
-        ...text.matchAll(new RegExp(phrase, "g")),
-      ])) {
-        const isKnown = known.includes(value) || constants.includes(`${figure} ${value}`);
-        if (!isKnown) faults.add(`no table has ${figure} ${value}, as in "${text}"`);
+  const QUANTITY = String.raw`<?\d[\d,.]* (?:%|ms|s|min|h)(?![a-z])`;
+
+  /** How sentences and charts name a figure with its value, by the end of its label in tables. */
+  const PHRASES = {
+    "stale reads": [`(${QUANTITY}) of reads are stale`, `stale reads (${QUANTITY})`],
+    "max staleness": [`for up to (${QUANTITY})`, `max staleness (${QUANTITY})`],
+    "failed reads": [`(${QUANTITY}) of reads fail`, `failed reads (${QUANTITY})`],
+    "failed writes": [`(${QUANTITY}) of writes fail`, `failed writes (${QUANTITY})`],
+    "cache hits": [`cache hits (${QUANTITY})`],
+    p50: [`p50:? (${QUANTITY})`, `take at most (${QUANTITY})`],
+    p99: [`p99:? (${QUANTITY})`, `1 in 100 takes (${QUANTITY})`],
+  };
+
+  /** The two tables agree, and a figure in a sentence or a chart has a value that they have. */
+  function checkValues() {
+    const values = tableValues();
+    const bare = (text) => text.match(/<?\d[\d,.]*( [%a-z]+)?/)?.[0] ?? text;
+
+    const seen = new Map();
+    for (const { place, text } of values.filter((value) => !value.isOfCity)) {
+      if (seen.has(place) && seen.get(place) !== bare(text))
+        faults.add(`${place} is ${seen.get(place)} and ${text}`);
+      seen.set(place, bare(text));
+    }
+
+    const constants = all(".legend p").map(words).join(" ");
+    const prose = all(
+      "h1, .lead, .warning, .tile .value, figcaption h2, .chart text, .settings small",
+    ).map(words);
+    for (const [figure, phrases] of Object.entries(PHRASES)) {
+      const known = values
+        .filter(({ place, isOfCity }) => isOfCity || place.includes(figure))
+        .map(({ text }) => bare(text));
+      for (const text of prose) {
+        for (const [, value] of phrases.flatMap((phrase) => [
+          ...text.matchAll(new RegExp(phrase, "g")),
+        ])) {
+          const isKnown = known.includes(value) || constants.includes(`${figure} ${value}`);
+          if (!isKnown) faults.add(`no table has ${figure} ${value}, as in "${text}"`);
+        }
       }
     }
   }
-}
 
-checkStart();
-for (const fold of all("details")) fold.open = true;
-checkText();
-all(".chart").forEach(checkLabels);
-checkValues();
-return [...faults];
+  checkStart();
+  for (const fold of all("details")) fold.open = true;
+  checkText();
+  all(".chart").forEach(checkLabels);
+  checkValues();
+  return [...faults];
+}

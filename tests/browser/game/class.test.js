@@ -1,0 +1,80 @@
+// What a teacher needs: presenting, the class's drawings, and links to the lessons.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+import { FINISHED } from "../playground/playground.js";
+import { fetchLessons } from "../support/edgelag.js";
+import { Game } from "./game.js";
+
+/** A chat with a broken link, a duplicate link, and a horizontal line for each digit. */
+function chat(digits) {
+  const message = (digit) => `Ann: https://example.org/#change/${digit.repeat(31)}, thanks`;
+  return ["#change/short", ...["A", ...digits].map(message)].join("\n");
+}
+
+/** In the page: whether the thick line passes through this share at 100 seconds. */
+function hasInkAt(share) {
+  const chart = new Chart();
+  current.layOut();
+
+  // Chromium warns about repeated reads from one canvas.
+  const pixel = new OffscreenCanvas(1, 1).getContext("2d");
+  pixel.drawImage(byId("plot"), -Math.floor(chart.x(100)), -Math.floor(chart.y(share)));
+  const [red, green, blue] = pixel.getImageData(0, 0, 1, 1).data;
+  return `rgb(${red}, ${green}, ${blue})` === chart.ink.ink;
+}
+
+// Expected by hand: the lines are at 0/63, 1/63, …, so the median of the first 60 is 29.5/63.
+test("sixty links make one picture", async (t) => {
+  const game = await Game.open(t, "?present#draw");
+  const { page } = game;
+  await page.keyboard.press("PageDown");
+  await game.assertSays("your class");
+
+  await game.first("#links").fill(chat(await page.evaluate(() => DIGITS)));
+  await game.assertSays("The first 60 of 64 drawings");
+  assert.equal(await page.evaluate(hasInkAt, 29.5 / 63), true);
+  assert.equal(await page.evaluate(hasInkAt, 31.5 / 63), false);
+  await game.first("#truth").click();
+  await game.assertSays("Dotted: the truth.");
+
+  // The drawings survive a scene change and a reload.
+  await page.keyboard.press("PageDown");
+  await game.assertSays("A steady rise for one minute!");
+  await game.first("#dots [href='#class']").click();
+  await game.assertSays("60 of 64 drawings");
+  await game.restart(await page.evaluate(() => location.hash));
+  await game.assertSays("60 drawings");
+  game.assertQuiet();
+});
+
+/** In the page: the "Go deeper" links in all scenes. */
+function lessonLinks() {
+  return ORDER.flatMap((scene) => {
+    go(scene);
+    const links = [...document.querySelectorAll("#lessons a")];
+    return links.map((link) => ({ name: link.hash.slice(1), text: link.textContent }));
+  });
+}
+
+test("scenes link to lessons that exist", async (t) => {
+  const game = await Game.open(t, "");
+  const lessons = await fetchLessons(await game.serve(t, ""));
+
+  const links = await game.page.evaluate(lessonLinks);
+  assert.ok(links.length > 0);
+  for (const { name, text } of links) {
+    const index = lessons.findIndex((lesson) => lesson.name === name);
+    assert.ok(index >= 0, `no lesson is named ${name}`);
+    assert.equal(text, `Lesson ${index + 1} ${lessons[index].title}`);
+  }
+});
+
+test("a link to a scenario opens the playground", async (t) => {
+  const game = await Game.open(t, "");
+  await game.serve(t, "#quickstart");
+  await game.page.waitForURL((url) => url.pathname === "/playground");
+  await game.first(FINISHED).waitFor();
+  game.assertEmptyConsole();
+});

@@ -1,0 +1,257 @@
+// Solves the lessons as a student would. The Rust tests check the lesson texts against the
+// simulation, and these check the screen against the texts.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+import { assertIncludes } from "./support/assert.js";
+import { DESKTOP, PHONE, Tab, collapseSpaces } from "./support/browser.js";
+import { Folder, fetchLessons } from "./support/edgelag.js";
+
+/** The map's first caption, by lesson number. Expected: each lesson's `moments`. */
+const CAPTIONS = new Map([
+  [4, "Berlin reads version 17, but 17.5 ms earlier it read version 18"],
+  [7, "Marseille reads version 7, although a newer one committed 114 s before the read"],
+  [9, "had read version 3, so it overwrites version 4"],
+  [10, "the purge from Toronto to Calgary was lost"],
+  [11, "the message with version 1 from Frankfurt am Main to Singapore was lost"],
+  [13, "the write was lost when a backup became the primary"],
+]);
+
+/** What the key events must include, by lesson number. Expected: each lesson's `finding`. */
+const CAUSES = new Map([
+  [4, ["replica “copy-3” receives version 18"]],
+  [5, ["Oslo stores version 17"]],
+  [7, ["upper cache in Madrid stores version 7"]],
+  [9, ["reads version 3, and makes version 4", "reads version 3, and makes version 5"]],
+  [13, ["Washington down", "30.000 s Atlanta takes over"]],
+]);
+
+const UNMET_GOAL = "#task-goals li:not([data-status=meets])";
+
+/** In the page: the stores that disagree with the clock, their ARIA label or the timeline. */
+function contradictoryStores() {
+  const committed = Number(document.querySelector(".newest").textContent.match(/\d+/) ?? 0);
+
+  function agrees(store) {
+    if (store.matches(".down")) return document.querySelector(".bar.down") !== null;
+    if (store.matches(".empty, .expired")) return true;
+
+    const version = Number(store.textContent);
+    const look = [".outdated", ".current", ".pending"][1 + Math.sign(version - committed)];
+    const name = version === 0 ? "the initial value" : `version ${version}`;
+    return store.matches(look) && store.closest(".place").ariaLabel.includes(name);
+  }
+
+  const stores = [...document.querySelectorAll(".map .store")];
+  return stores.filter((store) => !agrees(store)).map((store) => store.parentNode.outerHTML);
+}
+
+function lessonNumber(lesson) {
+  return parseInt(lesson.name, 10);
+}
+
+function valueText({ value, unit }) {
+  return `${value.toLocaleString("en-US", { maximumFractionDigits: 20 })} ${unit}`.trim();
+}
+
+function answerText(figure) {
+  return collapseSpaces(`${figure.yes_or_no ?? ""} ${valueText(figure)} ${figure.label}`);
+}
+
+class Student extends Tab {
+  async waitForRun() {
+    await this.first("#task-results:not([data-state=running])").waitFor({ state: "attached" });
+  }
+
+  async typePrediction(number) {
+    await this.first("#prediction input").click();
+    await this.page.keyboard.type(String(number));
+  }
+
+  async choose(control, label) {
+    await this.first(`[name='control-${control}'][value='${label}']`).click();
+  }
+
+  async predictCorrectly({ prediction, figure, question }) {
+    if (prediction.choice) {
+      const correct = prediction.choice.findIndex((option) => option.wrong_because === null);
+      await this.first(`#prediction [value='${correct}']`).click();
+    } else {
+      await this.typePrediction(figure.value);
+    }
+
+    // The end of the first run must neither clear the prediction nor give the answer away.
+    await this.waitForRun();
+    assertIncludes(await this.text("#lesson"), collapseSpaces(question));
+    assert.equal(await this.sees("#figure, #task-goals"), false);
+
+    await this.first("#prediction button").click();
+    await this.first("#lesson.revealed").waitFor();
+  }
+
+  async checkResult({ figure, chart }) {
+    assert.equal(await this.text("#figure"), answerText(figure));
+    assert.match(await this.text("#feedback"), /^Right/);
+    assert.equal(await this.sees("#app"), false);
+    assert.equal(await this.sees("[data-part=finding] svg"), chart !== null);
+  }
+
+  async checkMap(lesson) {
+    if (lesson.moments === null) {
+      assert.equal(await this.sees("[data-part=world]"), false);
+      return;
+    }
+
+    const number = lessonNumber(lesson);
+    assert.match(await this.text("#lesson .world .sub"), /settings of the story\.$/);
+    const story = await this.text("#lesson .story");
+    for (const cause of CAUSES.get(number) ?? []) assertIncludes(story, cause);
+    assert.deepEqual(await this.page.evaluate(contradictoryStores), []);
+
+    // The lost order never leaves the primary, so it is not in flight.
+    if (number === 13) assert.equal(await this.sees("#lesson .flight.write"), false);
+
+    const caption = await this.text("#lesson .caption");
+    for (const [other, event] of CAPTIONS) {
+      assert.equal(caption.includes(event), other === number, caption);
+    }
+    if (CAPTIONS.get(number)?.endsWith("was lost")) {
+      assert.match(await this.text(".story .lost"), /The message is lost\.$/);
+    }
+  }
+
+  async solveTask(lesson) {
+    const { figure, controls } = lesson;
+    assert.equal(await this.text("#task-status"), "With the settings of the story");
+    assert.equal(await this.sees(UNMET_GOAL), true);
+    assert.equal(await this.sees("[data-part=summary]"), false);
+
+    // In lesson 1, the task and the question are about different metrics.
+    if (figure.reading !== "setting" && lessonNumber(lesson) !== 1) {
+      assert.equal(await this.text("#task-goals .value"), valueText(figure));
+    }
+
+    for (const [index, { solution }] of controls.entries()) await this.choose(index, solution);
+    await this.waitForRun();
+    assert.equal(await this.text("#task-status"), "Task solved ✓");
+    assert.equal(await this.sees(UNMET_GOAL), false);
+    assert.equal(await this.sees("[data-part=summary]"), true);
+
+    // The answer to the question still refers to the story's settings.
+    assert.equal(await this.text("#figure b"), figure.yes_or_no ?? valueText(figure));
+    assert.equal(await this.text("#figure"), answerText(figure));
+  }
+
+  async complete(lesson) {
+    await this.waitForText("#lesson h1", lesson.title);
+    await this.predictCorrectly(lesson);
+    await this.checkResult(lesson);
+    await this.checkMap(lesson);
+    await this.solveTask(lesson);
+    await this.assertNoSidewaysScrolling("html");
+    await this.assertNoSidewaysScrolling("#lesson");
+  }
+}
+
+for (const screen of [DESKTOP, PHONE]) {
+  test(`all lessons can be solved on a ${screen.name}`, async (t) => {
+    const student = await Student.blank(t, screen);
+    const server = await new Folder().serve(t);
+    const lessons = await fetchLessons(server);
+    await student.load(`${server}#${lessons[0].name}`);
+
+    for (const [index, lesson] of lessons.entries()) {
+      if (index > 0) await student.first("#next").click();
+      await student.complete(lesson).catch((cause) => {
+        throw new Error(`lesson ${lesson.name} failed`, { cause });
+      });
+    }
+
+    assert.equal(await student.sees("#next"), false);
+    await student.first("#browse").click();
+    const list = await student.first("#groups").textContent();
+    assert.equal(list.match(/✓/g).length, lessons.length);
+    student.assertEmptyConsole();
+  });
+}
+
+test("a student who makes mistakes is never told that all is well", async (t) => {
+  const student = await Student.blank(t, DESKTOP);
+  const server = await new Folder().serve(t);
+  await student.load(`${server}#07-do-tiers-add`);
+
+  await student.typePrediction(60);
+  await student.page.keyboard.press("Enter");
+  assert.equal(await student.text("[data-grade]"), "Too low: you predicted 60 s.");
+  const feedback = await student.text("#feedback");
+  assertIncludes(feedback, "the limit of one cache");
+  assertIncludes(feedback, "117 s");
+
+  await student.first("#lesson .caption .why").click();
+  await student.first("#why p").waitFor();
+  const why = await student.text("#why");
+  assert.match(why, /in Marseille/);
+  assert.doesNotMatch(why, /MRS/);
+
+  await student.choose(2, "Washington was read");
+  await student.waitForRun();
+  assert.equal(await student.text("#task-status"), "Task solved ✓");
+  await student.choose(0, "5 s");
+  await student.waitForRun();
+  assert.equal(await student.text("#task-status"), "Not solved yet");
+
+  await student.first("#explore").click();
+  await student.page.locator("#answer", { hasText: "117" }).waitFor();
+  assert.equal(await student.sees("#lesson"), false);
+  await student.page.goBack();
+  assert.equal(await student.text("#lesson h1"), "Do tiers add?");
+  student.assertEmptyConsole();
+});
+
+test("a presenter steps through a lesson one part at a time", async (t) => {
+  const presenter = await Student.blank(t, DESKTOP);
+  const { page } = presenter;
+  const server = await new Folder().serve(t);
+
+  async function assertVisibleParts(...expected) {
+    const parts = await page
+      .locator("#top, [data-part]")
+      .evaluateAll((all) =>
+        all.filter((part) => part.checkVisibility()).map((part) => part.dataset.part ?? part.id),
+      );
+    assert.deepEqual(parts, expected);
+  }
+
+  await presenter.load(`${server}#05-what-a-ttl-costs&present`);
+  await presenter.first(".presenting .present").waitFor();
+  await assertVisibleParts("story");
+  await page.keyboard.press("PageDown");
+  await assertVisibleParts("question");
+
+  // The class's prediction appears next to the answer.
+  await presenter.typePrediction(20);
+  await page.keyboard.press("Enter");
+  await presenter.first("[data-grade]").waitFor();
+  await assertVisibleParts("result");
+  assert.match(await presenter.text(".present"), /^66 %.*20 %/);
+
+  await page.keyboard.press("PageDown");
+  await assertVisibleParts("finding");
+  await page.keyboard.press("PageDown");
+  await presenter.first(".world").waitFor();
+  await assertVisibleParts("world");
+  await page.keyboard.press("ArrowRight");
+  await assertVisibleParts("task");
+
+  // The summary follows even though nobody has solved the task.
+  await page.keyboard.press("ArrowRight");
+  await assertVisibleParts("summary");
+  await page.keyboard.press("PageUp");
+  await page.waitForURL(/#05-what-a-ttl-costs&present=6$/);
+
+  await page.keyboard.press("Escape");
+  await assertVisibleParts("top", "story", "question", "result", "finding", "world", "task");
+  await page.waitForURL(/#05-what-a-ttl-costs$/);
+  presenter.assertEmptyConsole();
+});

@@ -1,0 +1,142 @@
+// The playback shows the recorded messages and reads, and can step backward.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+import { assertIncludes } from "./support/assert.js";
+import { DARK_PHONE, DESKTOP, Tab } from "./support/browser.js";
+import { Folder, fetchPlayground, repositoryFile } from "./support/edgelag.js";
+
+async function recordQuickstart(server) {
+  const text = repositoryFile("scenarios/quickstart.toml");
+  const response = await fetch(`${server}/answer`, {
+    method: "POST",
+    headers: { "Content-Type": "application/json" },
+    body: JSON.stringify({ request: "record", name: "quickstart", text }),
+  });
+  const recording = await response.json();
+  assert.equal(recording.failure, undefined);
+  return recording;
+}
+
+/**
+ * Plays back the quickstart. The playground keeps its playback private, so this copies the script
+ * into a page that exposes the globals `world` and `selected`.
+ */
+async function openPlayback(t, screen = DESKTOP) {
+  const server = await new Folder().serve(t);
+  const recording = await recordQuickstart(server);
+  const playground = await fetchPlayground(server);
+  const [style] = playground.match(/<style>.*?<\/style>/s);
+  const [script] = playground.match(/const createWorld = .*?return createWorld;\n\}\)\(\);/s);
+
+  const tab = await Tab.blank(t, screen);
+  await tab.page.setContent(`<!DOCTYPE html>
+    <meta name="viewport" content="width=device-width">
+    ${style}
+    <main style="margin: 8px"></main>
+    <script>${script}</script>`);
+  await tab.page.evaluate((recording) => {
+    window.selected = [];
+    const onSelect = (read) => selected.push(read);
+    window.world = createWorld(document.querySelector("main"), recording, { onSelect });
+  }, recording);
+  return { tab, page: tab.page, recording };
+}
+
+test("the map draws exactly the messages that are in flight", async (t) => {
+  const { tab, page, recording } = await openPlayback(t);
+  const { messages, from_ns, until_ns } = recording;
+  const midpoints = messages
+    .map(({ sent_ns, arrives_ns }) => (sent_ns + arrives_ns) / 2)
+    .filter((ns) => from_ns <= ns && ns <= until_ns);
+  assert.ok(midpoints.length > 5);
+
+  for (const midpoint of midpoints) {
+    const now = await page.evaluate((ns) => {
+      world.seek(ns / 1e9);
+      return Math.round(world.time * 1e9);
+    }, midpoint);
+    const inFlight = messages.filter(
+      ({ sent_ns, arrives_ns }) => sent_ns <= now && now < arrives_ns,
+    );
+    assert.equal(await tab.count(".flight"), inFlight.length, `messages at ${now} ns`);
+  }
+  tab.assertEmptyConsole();
+});
+
+test("playback steps to stale reads and back", async (t) => {
+  const { tab, page, recording } = await openPlayback(t);
+  const stale = recording.operations.filter((read) => read.behind > 0 && read.ended_ns !== null);
+  assert.equal(await tab.count(".stale-read"), stale.length);
+
+  await tab.first(".next-stale").click();
+  assertIncludes(await tab.text(".caption"), "although a newer one committed");
+
+  const picture = () =>
+    page
+      .locator(".store, .flight, .note")
+      .evaluateAll((parts) => parts.map((part) => part.outerHTML).sort());
+  const pictures = [];
+  for (let step = 0; step < 12; step += 1) {
+    pictures.push(await picture());
+    await page.evaluate(() => world.step(1));
+  }
+  for (const expected of pictures.toReversed()) {
+    await page.evaluate(() => world.step(-1));
+    assert.deepEqual(await picture(), expected);
+  }
+
+  await page.evaluate(() => world.stepToStale(1));
+  await tab.first(".caption .why").click();
+  const [read] = await page.evaluate(() => selected);
+  assert.equal(read.namespace, "preferences");
+  assert.ok(stale.some(({ begun_ns }) => begun_ns === read.begun_ns));
+  tab.assertEmptyConsole();
+});
+
+test("playback starts before the write and ends with full stores", async (t) => {
+  const { page } = await openPlayback(t);
+  // Redraw, as after a resize.
+  await page.evaluate(() => world.map.draw());
+  assert.equal(await page.evaluate(() => world.playback().atEnd()), true, "Play must rewind");
+
+  const secondsToWrite = await page.evaluate(() => {
+    const { operations, featured } = world.replay;
+    const write = operations.find(({ committed }) => committed === featured.missed);
+    return world.tempo.played(write.begun);
+  });
+  assert.ok(secondsToWrite < 2.001, `the missed write comes after ${secondsToWrite} s`);
+
+  async function storesBeforeEnd(seconds) {
+    await page.evaluate((seconds) => world.seek(world.replay.until - seconds), seconds);
+    return page
+      .locator(".map .store")
+      .evaluateAll((stores) => stores.map((store) => store.classList + store.textContent));
+  }
+  assert.deepEqual(await storesBeforeEnd(0), await storesBeforeEnd(1e-6));
+});
+
+// Otherwise an explanation could remain below a different stale read.
+test("the selection follows the read that is shown", async (t) => {
+  const { page } = await openPlayback(t);
+  const [first, second] = await page.evaluate(() => {
+    const { stale } = world.replay;
+    world.select(stale[0]);
+    world.stepToStale(1);
+    world.seek(stale[2].ended);
+    return stale.map((read) => read.begun_ns);
+  });
+
+  const selections = await page.evaluate(() => selected.map((read) => read && read.begun_ns));
+  assert.deepEqual(selections, [first, second, null]);
+});
+
+test("playback runs on a phone", async (t) => {
+  const { tab, page } = await openPlayback(t, DARK_PHONE);
+  await tab.first(".play").click();
+  // This looks at every frame. A locator polls less often, and could miss a short flight.
+  await page.waitForFunction(() => document.querySelector(".flight"));
+  await tab.assertNoSidewaysScrolling("html");
+  tab.assertEmptyConsole();
+});

@@ -1,0 +1,69 @@
+// Finding a scenario in the library, and editing your own.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+import { SMALL } from "../support/edgelag.js";
+import { Playground } from "./playground.js";
+
+test("the page opens with a few scenarios and one slider", async (t) => {
+  const playground = await Playground.open(t);
+  const starters = await playground.countVisible("[data-name]");
+  assert.ok(starters >= 4 && starters <= 6, `${starters} starters`);
+  assert.equal(await playground.countVisible("input"), 1);
+  assert.equal(await playground.countVisible("select, textarea, .world"), 0);
+  assert.equal(await playground.text("[aria-current=true]"), await playground.text("#title"));
+});
+
+test("a search finds a system, using only the keyboard", async (t) => {
+  const playground = await Playground.open(t);
+  const { page } = playground;
+  await playground.tabTo("browse", 10);
+  await page.keyboard.press("Enter");
+  assert.equal(await playground.focusedId(), "search");
+  assert.ok((await playground.countVisible("#groups summary")) >= 4);
+  assert.equal(await playground.countVisible("#groups button"), 0);
+
+  await page.keyboard.type("failover postgres");
+  assert.equal(await playground.text("#found"), "1 scenario found");
+  await page.keyboard.press("Enter");
+  await page.waitForURL(/#postgres-failover$/);
+  await playground.waitForRun();
+  assert.equal(await playground.focusedId(), "browse");
+  assert.equal(await playground.countVisible("dialog"), 0);
+  playground.assertQuiet();
+});
+
+test("an error replaces the summary, links to its line, and clears when fixed", async (t) => {
+  const playground = await Playground.open(t);
+  await playground.goTo("quickstart");
+  const editor = playground.first("#editor");
+  const valid = await editor.inputValue();
+
+  // The editor's panel stays closed, so that the link has to open it.
+  const edit = (text) =>
+    editor.evaluate((element, text) => {
+      element.value = text;
+      element.dispatchEvent(new Event("input"));
+    }, text);
+
+  await edit(valid.replace("horizon", "horizn"));
+  await playground.waitForText("#errors button", "Line 11");
+  assert.equal(await playground.text("#answer"), "");
+
+  await playground.first("#errors button").click();
+  assert.equal(await playground.focusedId(), "editor");
+  assert.equal(await playground.text(".marks mark"), "horizn");
+
+  await edit(valid);
+  await playground.waitForRun();
+  assert.equal(await playground.text("#errors"), "");
+  playground.assertQuiet();
+});
+
+test("a scenario can refer to other files", async (t) => {
+  const files = { "base.toml": SMALL, "mine.toml": 'extends = "base.toml"\ntrials = 3\n' };
+  const playground = await Playground.open(t, { files });
+  assert.equal(await playground.text("#state"), "Simulated in 3 trials");
+  playground.assertQuiet();
+});

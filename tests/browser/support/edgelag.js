@@ -1,0 +1,107 @@
+// Runs the program under test: $EDGELAG, or else the debug build.
+
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
+import { createInterface } from "node:readline";
+import { text } from "node:stream/consumers";
+import { pathToFileURL } from "node:url";
+import { inflateSync } from "node:zlib";
+
+import { parse } from "csv-parse/sync";
+
+const PROGRAM = repositoryPath(process.env.EDGELAG ?? "target/debug/edgelag");
+
+/** Only there to end a command that hangs. */
+const COMMAND_TIMEOUT_MS = 20 * 60_000;
+
+/** A scenario that runs in milliseconds and has stale reads. */
+export const SMALL = repositoryFile("tests/browser/support/small.toml");
+
+const scratch = mkdtempSync(join(tmpdir(), "edgelag-test-"));
+process.on("exit", () => rmSync(scratch, { recursive: true, force: true }));
+
+export function repositoryPath(path) {
+  return resolve(import.meta.dirname, "../../..", path);
+}
+
+export function repositoryFile(path) {
+  return readFileSync(repositoryPath(path), "utf8");
+}
+
+/** Parses CSV text into objects keyed by column name. */
+export function csvRows(csv) {
+  return parse(csv, { columns: true });
+}
+
+/** A temporary folder to run commands in. */
+export class Folder {
+  path = mkdtempSync(join(scratch, "folder-"));
+
+  /** `files` maps names to contents. */
+  constructor(files = {}) {
+    for (const [name, content] of Object.entries(files)) this.write(name, content);
+  }
+
+  read(name) {
+    return readFileSync(join(this.path, name), "utf8");
+  }
+
+  write(name, content) {
+    writeFileSync(join(this.path, name), content);
+  }
+
+  url(name) {
+    return pathToFileURL(join(this.path, name)).href;
+  }
+
+  /** Runs a command and returns its output. `command` is split at spaces, and `args` follow it. */
+  async run(command, { args = [], exitCodes = [0] } = {}) {
+    const child = this.#start(command, args);
+    const [stdout, stderr, [code]] = await Promise.all([
+      text(child.stdout),
+      text(child.stderr),
+      once(child, "close"),
+    ]);
+    assert.ok(exitCodes.includes(code), `edgelag ${command} exited with ${code}:\n${stderr}`);
+    return stdout;
+  }
+
+  /** Runs `edgelag play` until the test `t` ends, and returns its URL. */
+  async serve(t, options = "") {
+    const child = this.#start(`play ${options}`, ["--address", "127.0.0.1:0"]);
+    t.after(() => child.kill());
+    const stderr = text(child.stderr);
+
+    for await (const line of createInterface({ input: child.stdout })) {
+      assert.match(line, /^open http/);
+      return line.slice("open ".length);
+    }
+    assert.fail(`edgelag play did not start:\n${await stderr}`);
+  }
+
+  #start(command, args) {
+    return spawn(PROGRAM, [...command.trim().split(/ +/), ...args], {
+      cwd: this.path,
+      // Variables such as CI and COLUMNS would change the output.
+      env: { PATH: process.env.PATH },
+      stdio: ["ignore", "pipe", "pipe"],
+      timeout: COMMAND_TIMEOUT_MS,
+    });
+  }
+}
+
+export async function fetchPlayground(server) {
+  const response = await fetch(`${server}/playground`);
+  return response.text();
+}
+
+/** The program's lessons, which it embeds in the playground's HTML. */
+export async function fetchLessons(server) {
+  const html = await fetchPlayground(server);
+  const [, packed] = html.match(/data-file="library\.json"[^>]*>([^<]+)/);
+  return JSON.parse(inflateSync(Buffer.from(packed, "base64"))).lessons;
+}
