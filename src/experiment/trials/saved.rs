@@ -1,9 +1,10 @@
 //! Serialises finished trials, so that a run can be resumed.
 
+use std::io::Read;
 use std::sync::Arc;
 
-use miniz_oxide::deflate::compress_to_vec;
-use miniz_oxide::inflate::decompress_to_vec_with_limit;
+use flate2::Compression;
+use flate2::bufread::{DeflateDecoder, DeflateEncoder};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
@@ -38,7 +39,7 @@ struct SerializedTrial<'b> {
 
 /// The compression level. Most bytes are zeros of histograms, so the fastest level is nearly the
 /// best.
-const COMPRESSION_LEVEL: u8 = 1;
+const COMPRESSION_LEVEL: Compression = Compression::fast();
 
 /// Serialises a trial.
 ///
@@ -46,7 +47,11 @@ const COMPRESSION_LEVEL: u8 = 1;
 /// Only by a bug: postcard can serialise every field of the record.
 pub fn encode(case: CaseId, trial: u32, observations: &Observations) -> Vec<u8> {
     let bytes = observations.to_bytes();
-    let packed = compress_to_vec(&bytes, COMPRESSION_LEVEL);
+    let mut packed = Vec::new();
+    DeflateEncoder::new(bytes.as_slice(), COMPRESSION_LEVEL)
+        .read_to_end(&mut packed)
+        .expect("compressing in memory cannot fail");
+
     let record = SerializedTrial {
         case,
         trial,
@@ -112,8 +117,12 @@ pub struct DecodedTrial {
 pub fn decode(bytes: &[u8]) -> Option<DecodedTrial> {
     let record: SerializedTrial = postcard::from_bytes(bytes).ok()?;
 
-    let limit = usize::try_from(record.length.min(MAX_BYTES)).ok()?;
-    let uncompressed = decompress_to_vec_with_limit(record.packed, limit).ok()?;
+    let limit = record.length.min(MAX_BYTES);
+    let mut uncompressed = Vec::new();
+    let mut decoder = DeflateDecoder::new(record.packed).take(limit + 1);
+    if decoder.read_to_end(&mut uncompressed).ok()? as u64 > limit {
+        return None;
+    }
     let observations = Observations::from_bytes(&uncompressed)?;
 
     Some(DecodedTrial {

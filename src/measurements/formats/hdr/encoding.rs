@@ -1,9 +1,11 @@
 //! The compressed encoding V2 of a histogram. The crate `hdrhistogram` reads it, too, but refuses
 //! the headers that hdr-histogram-js writes, and allocates whatever a header asks for.
 
+use std::io::Read;
+
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use miniz_oxide::inflate::{TINFLStatus, decompress_to_vec_zlib_with_limit};
+use flate2::bufread::ZlibDecoder;
 
 use crate::distribution::Frequency;
 use crate::text::Skip;
@@ -44,18 +46,20 @@ impl Decoder {
     }
 
     fn unpack(&mut self, packed: &[u8]) -> Result<Vec<u8>, Skip> {
-        let unpacked = decompress_to_vec_zlib_with_limit(packed, self.remaining_bytes);
-        let used = unpacked
-            .as_ref()
-            .map_or_else(|error| error.output.len(), Vec::len);
-        self.remaining_bytes = self.remaining_bytes.saturating_sub(used);
+        let limit = self.remaining_bytes;
+        let mut unpacked = Vec::new();
+        let result = ZlibDecoder::new(packed)
+            .take(limit as u64 + 1)
+            .read_to_end(&mut unpacked);
+        self.remaining_bytes = limit.saturating_sub(unpacked.len());
 
-        unpacked.map_err(|error| match error.status {
-            TINFLStatus::HasMoreOutput => {
-                Skip::unreadable("the histogram unpacks to far more than real ones do")
-            }
-            _ => damaged(),
-        })
+        match result {
+            Ok(length) if length <= limit => Ok(unpacked),
+            Ok(_) => Err(Skip::unreadable(
+                "the histogram unpacks to far more than real ones do",
+            )),
+            Err(_) => Err(damaged()),
+        }
     }
 }
 
