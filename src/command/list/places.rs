@@ -1,5 +1,8 @@
 //! `edgelag list places`: a table of the built-in locations.
 
+use comfy_table::presets::NOTHING;
+use comfy_table::{CellAlignment, Table};
+
 use edgelag_core::model::topology::{self, BuiltInLocation, MetropolitanArea};
 
 use crate::failure::CliError;
@@ -95,25 +98,20 @@ impl PlaceRow {
 }
 
 fn format_table(rows: &[PlaceRow]) -> String {
-    let code_width = column_width(rows, |row| row.code);
-    let region_width = column_width(rows, |row| row.region);
-    let people_width = column_width(rows, |row| &row.people);
+    const PEOPLE_COLUMN: usize = 3;
 
-    let mut text = String::new();
+    let mut table = Table::new();
+    table.load_style(NOTHING);
     for row in rows {
-        text.push_str(&format!(
-            "{:code_width$}  {:2}  {:region_width$}  {:>people_width$}  {}\n",
-            row.code, row.country, row.region, row.people, row.names
-        ));
+        table.add_row([row.code, row.country, row.region, &row.people, &row.names]);
     }
-    text
-}
-
-fn column_width(rows: &[PlaceRow], cell: fn(&PlaceRow) -> &str) -> usize {
-    rows.iter()
-        .map(|row| cell(row).chars().count())
-        .max()
-        .unwrap_or(0)
+    for column in table.column_iter_mut() {
+        column.set_padding((0, 2));
+        if column.index == PEOPLE_COLUMN {
+            column.set_cell_alignment(CellAlignment::Right);
+        }
+    }
+    table.trim_fmt() + "\n"
 }
 
 /// Millions with one decimal, below that thousands.

@@ -1,6 +1,8 @@
 //! Breaks lines of text for people, so that lists, tables and numbers stay readable.
 
 use itertools::Itertools;
+use textwrap::core::{Word, display_width};
+use textwrap::wrap_algorithms::wrap_first_fit;
 use unicode_width::UnicodeWidthStr;
 
 /// A last column with less space is wrapped below the start of its line.
@@ -26,37 +28,33 @@ pub fn wrap(text: &str, width: usize) -> String {
 }
 
 pub(super) fn wrap_line(line: &str, width: usize) -> String {
-    if visible_width(line) <= width {
+    if display_width(line) <= width {
         return line.to_owned();
     }
     let indent = hanging_indent(&without_codes(line), width);
-
-    let mut wrapped = String::new();
-    let mut column = 0;
-    for (index, part) in unbroken_parts(line.trim_end()).into_iter().enumerate() {
-        let part_width = visible_width(part);
-        if column > indent && column + 1 + part_width > width {
-            start_line(&mut wrapped, indent);
-            column = indent;
-        } else if index > 0 {
-            wrapped.push(' ');
-            column += 1;
-        }
-        wrapped.push_str(part);
-        column += part_width;
-    }
-    wrapped
+    fill(&unbroken_parts(line.trim_end(), indent), width, indent)
 }
 
-/// Ends the last line without trailing spaces, and begins an indented one.
-pub(super) fn start_line(text: &mut String, indent: usize) {
-    text.truncate(text.trim_end().len());
-    text.push('\n');
-    text.push_str(&" ".repeat(indent));
+/// Fills lines with `parts`, which include their trailing spaces. Indents all lines but the first.
+pub(super) fn fill(parts: &[&str], width: usize, indent: usize) -> String {
+    let words: Vec<Word> = parts.iter().copied().map(Word::from).collect();
+    let line_widths = [width as f64, width.saturating_sub(indent) as f64];
+
+    let mut lines = wrap_first_fit(&words, &line_widths)
+        .into_iter()
+        .map(|words| {
+            let line: String = words
+                .iter()
+                .flat_map(|word| [word.word, word.whitespace])
+                .collect();
+            line.trim_end().to_owned()
+        });
+    lines.join(&format!("\n{}", " ".repeat(indent)))
 }
 
 /// The words of a line. Code in backticks, and a number with its unit or interval, stay together.
-fn unbroken_parts(line: &str) -> Vec<&str> {
+/// The first part extends past `indent`, because an earlier break would gain no room.
+fn unbroken_parts(line: &str, indent: usize) -> Vec<&str> {
     let mut parts = Vec::new();
     let mut part_start = 0;
     let mut word_start = 0;
@@ -65,8 +63,10 @@ fn unbroken_parts(line: &str) -> Vec<&str> {
     for word in line.split(' ') {
         let has_open_backtick = line[part_start..word_start].matches('`').count() % 2 == 1;
         let is_in_code = has_open_backtick && line[word_start..].contains('`');
-        if word_start > 0 && !is_in_code && !stay_together(previous_word, word) {
-            parts.push(&line[part_start..word_start - 1]);
+        let is_past_indent = part_start > 0 || display_width(&line[..word_start]) > indent + 1;
+        if is_past_indent && !word.is_empty() && !is_in_code && !stay_together(previous_word, word)
+        {
+            parts.push(&line[part_start..word_start]);
             part_start = word_start;
         }
         word_start += word.len() + 1;
@@ -111,11 +111,6 @@ fn mark_length(text: &str) -> Option<usize> {
     };
     let is_number = digits.parse::<u32>().is_ok();
     is_number.then_some(first_word.len() + 1)
-}
-
-/// The width on the screen, in columns.
-pub(super) fn visible_width(text: &str) -> usize {
-    without_codes(text).width()
 }
 
 /// The text without codes for colours.

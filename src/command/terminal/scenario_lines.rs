@@ -1,8 +1,9 @@
 //! Breaks the lines of a scenario so that they fit a terminal. The text remains the same scenario.
 
 use itertools::Itertools;
+use textwrap::core::display_width;
 
-use super::lines::{start_line, visible_width, wrap_line};
+use super::lines::{fill, wrap_line};
 
 /// The indentation of the further lines of a list.
 const LIST_INDENT: usize = 4;
@@ -19,7 +20,7 @@ pub(crate) fn wrap_scenario(text: &str, width: usize) -> String {
 }
 
 fn wrap_toml_line(line: &str, width: usize) -> String {
-    if visible_width(line) <= width {
+    if display_width(line) <= width {
         return line.to_owned();
     }
 
@@ -32,7 +33,7 @@ fn wrap_toml_line(line: &str, width: usize) -> String {
     }
 
     // The comment moves closer to its value if that is enough, and otherwise above it.
-    if visible_width(code) + COMMENT_GAP.len() + visible_width(comment) <= width {
+    if display_width(code) + COMMENT_GAP.len() + display_width(comment) <= width {
         return format!("{code}{COMMENT_GAP}{comment}");
     }
     format!(
@@ -54,21 +55,7 @@ fn wrap_comment(comment: &str, width: usize) -> String {
 
 /// Writes the items of a list that is too wide over several lines.
 fn wrap_list(code: &str, width: usize) -> String {
-    if visible_width(code) <= width {
-        return code.to_owned();
-    }
-
-    let mut wrapped = String::new();
-    let mut column = 0;
-    for item in split_items(code) {
-        if column > 0 && column + visible_width(item.trim_end()) > width {
-            start_line(&mut wrapped, LIST_INDENT);
-            column = LIST_INDENT;
-        }
-        wrapped.push_str(item);
-        column += visible_width(item);
-    }
-    wrapped
+    fill(&split_items(code), width, LIST_INDENT)
 }
 
 /// Splits a line after each separator of a list. A table within a list stays in one piece, because
@@ -141,7 +128,7 @@ mod tests {
             let wrapped = wrap_scenario(preset.text, 80);
             let parse = |text: &str| text.parse::<toml::Table>().expect("presets are valid TOML");
             assert_eq!(parse(&wrapped), parse(preset.text), "{}", preset.name);
-            for line in wrapped.lines().filter(|line| visible_width(line) > 80) {
+            for line in wrapped.lines().filter(|line| display_width(line) > 80) {
                 let is_comment = line.starts_with('#');
                 let cannot_break = if is_comment {
                     line.contains('/')

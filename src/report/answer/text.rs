@@ -1,6 +1,8 @@
 //! Small pieces of English, and how a sentence is broken into lines.
 
 use itertools::Itertools;
+use textwrap::core::Word;
+use textwrap::wrap_algorithms::wrap_first_fit;
 use unicode_width::UnicodeWidthStr;
 
 /// The columns of a terminal that the answer uses. Verdicts and tables are chosen to fit them, so
@@ -94,16 +96,26 @@ pub(super) fn hang(start: &str, clauses: &[String]) -> Vec<String> {
 
 /// Puts as many pieces on each line as fit, with `separator` between them.
 pub(super) fn fill(pieces: &[String], separator: &str, indent: &str) -> Vec<String> {
-    let mut lines: Vec<String> = Vec::new();
-    for piece in pieces {
-        match lines.last_mut() {
-            None => lines.push(piece.clone()),
-            Some(line) if line.width() + separator.width() + piece.width() <= WIDTH => {
-                line.push_str(separator);
-                line.push_str(piece);
-            }
-            Some(_) => lines.push(format!("{indent}{piece}")),
-        }
+    if pieces.is_empty() {
+        return Vec::new();
+    }
+
+    let words: Vec<Word> = pieces
+        .iter()
+        .map(|piece| Word {
+            word: piece,
+            width: piece.width(),
+            whitespace: separator,
+            penalty: "",
+        })
+        .collect();
+    let line_widths = [WIDTH as f64, WIDTH.saturating_sub(indent.width()) as f64];
+
+    let mut lines = Vec::new();
+    for line in wrap_first_fit(&words, &line_widths) {
+        let indent = if lines.is_empty() { "" } else { indent };
+        let text = line.iter().map(|piece| piece.word).join(separator);
+        lines.push(format!("{indent}{text}"));
     }
     lines
 }

@@ -1,7 +1,10 @@
 //! Texts in charts: their fonts, and how much room they take.
 
+use itertools::Itertools;
 use plotters::style::text_anchor::{HPos, Pos, VPos};
 use plotters::style::{FontDesc, FontStyle, RGBColor, TextStyle};
+use textwrap::core::Word;
+use textwrap::wrap_algorithms::wrap_first_fit;
 
 use super::style::PX;
 
@@ -95,23 +98,27 @@ impl Font {
 
     /// The text in at most `max_lines` lines that fit into `room`.
     pub(super) fn wrap(self, text: &str, room: i32, max_lines: usize) -> Vec<Label> {
-        let mut lines: Vec<String> = Vec::new();
-        for word in text.split(' ').filter(|word| !word.is_empty()) {
-            let is_last_line = lines.len() == max_lines;
-            match lines.last_mut() {
-                Some(line) if is_last_line || self.has_room_for(line, word, room) => {
-                    line.push(' ');
-                    line.push_str(word);
-                }
-                _ => lines.push(word.to_owned()),
-            }
+        // textwrap assumes that a space is one unit wide, so count it as part of each word instead.
+        let space = self.advance(' ');
+        let words: Vec<Word> = text
+            .split(' ')
+            .filter(|word| !word.is_empty())
+            .map(|word| Word {
+                width: (self.fit(word, i32::MAX).width() + space) as usize,
+                ..Word::from(word)
+            })
+            .collect();
+
+        let mut lines: Vec<String> = wrap_first_fit(&words, &[f64::from(room + space)])
+            .into_iter()
+            .filter(|line| !line.is_empty())
+            .map(|line| line.iter().map(|word| word.word).join(" "))
+            .collect();
+        if lines.len() > max_lines {
+            let overflow = lines.split_off(max_lines - 1).join(" ");
+            lines.push(overflow);
         }
         lines.iter().map(|line| self.fit(line, room)).collect()
-    }
-
-    fn has_room_for(self, line: &str, word: &str, room: i32) -> bool {
-        let longer = format!("{line} {word}");
-        !self.fit(&longer, room).text.ends_with(ELLIPSIS)
     }
 
     /// A little more than the width of a character in Arial. plotters' own estimate counts bytes,

@@ -2,13 +2,16 @@
 
 use std::ops::Range;
 
+use comfy_table::{CellAlignment, LineStyle, Table, TableStyle};
 use itertools::Itertools;
 use serde::{Deserialize, Serialize};
 use unicode_width::UnicodeWidthStr;
 
 use edgelag_scenario::text::escape;
 
-const GAP: &str = "  ";
+/// The number of spaces between columns.
+const GAP: usize = 2;
+const STYLE: TableStyle = TableStyle::new().header_separator(LineStyle::none().fill('─'));
 
 /// A cell of a table. Names may come from untrusted files, so hidden characters are escaped before
 /// widths are measured.
@@ -37,24 +40,18 @@ impl From<&str> for Cell {
 #[serde(transparent)]
 pub(crate) struct Grid {
     pub(crate) rows: Vec<Vec<Cell>>,
-    /// The number of rows above the line.
-    #[serde(skip, default = "edgelag_core::base::defaults::number::<_, 1>")]
-    heading_rows: usize,
 }
 
 impl Grid {
     /// A table with rows of equal length.
     pub(crate) fn new(rows: Vec<Vec<Cell>>) -> Grid {
-        Grid {
-            rows,
-            heading_rows: 1,
-        }
+        Grid { rows }
     }
 
     /// All columns as text. Those that do not fit side by side follow below, again with the names
     /// of the rows.
     pub(crate) fn into_blocks(mut self, width: usize) -> String {
-        self.shorten_labels((width - GAP.len()) / 2);
+        self.shorten_labels((width - GAP) / 2);
         if !self.fits(width) {
             self.wrap_headings();
         }
@@ -86,12 +83,31 @@ impl Grid {
 
     /// Aligned columns, with a line below the header.
     fn to_text(&self) -> String {
-        let widths = self.column_widths();
-        let mut lines: Vec<String> = self.rows.iter().map(|row| aligned(row, &widths)).collect();
+        self.to_table().trim_fmt()
+    }
 
-        let rule = "─".repeat(total_width(&widths));
-        lines.insert(lines.len().min(self.heading_rows), rule);
-        lines.join("\n")
+    fn to_table(&self) -> Table {
+        let mut rows = self
+            .rows
+            .iter()
+            .map(|row| row.iter().map(|cell| &cell.text));
+
+        let mut table = Table::new();
+        table.load_style(STYLE);
+        if let Some(header) = rows.next() {
+            table.set_header(header);
+        }
+        table.add_rows(rows);
+
+        for column in table.column_iter_mut() {
+            if column.index == 0 {
+                column.set_padding((0, 0));
+            } else {
+                column.set_padding((GAP as u16, 0));
+                column.set_cell_alignment(CellAlignment::Right);
+            }
+        }
+        table
     }
 
     fn fits(&self, width: usize) -> bool {
@@ -103,9 +119,8 @@ impl Grid {
     }
 
     fn column_widths(&self) -> Vec<usize> {
-        (0..self.column_count())
-            .map(|column| column_width(&self.rows, column))
-            .collect()
+        let widths = self.to_table().column_max_content_widths();
+        widths.into_iter().map(usize::from).collect()
     }
 
     /// Shortens the headings and the names of the rows, but never a value.
@@ -120,25 +135,25 @@ impl Grid {
 
     /// Writes headings that are wider than their column on two lines, except that of the names.
     fn wrap_headings(&mut self) {
-        let Some((headings, body)) = self.rows.split_first() else {
+        let Some((headings, body)) = self.rows.split_first_mut() else {
             return;
         };
 
-        let mut upper = vec![Cell::default(); headings.len()];
-        let mut lower = headings.clone();
-        for (column, heading) in headings.iter().enumerate().skip(1) {
-            if heading.text.width() > column_width(body, column)
-                && let Some((beginning, last_word)) = heading.text.rsplit_once(' ')
-            {
-                upper[column] = beginning.into();
-                lower[column] = last_word.into();
+        for (column, heading) in headings.iter_mut().enumerate().skip(1) {
+            let is_widest = body
+                .iter()
+                .all(|row| row[column].text.width() < heading.text.width());
+            if is_widest && let Some((beginning, last_word)) = heading.text.rsplit_once(' ') {
+                heading.text = format!("{beginning}\n{last_word}");
             }
         }
 
-        if upper.iter().any(|cell| !cell.text.is_empty()) {
-            self.rows[0] = lower;
-            self.rows.insert(0, upper);
-            self.heading_rows = 2;
+        // Align the other headings at the bottom.
+        let is_wrapped = |heading: &Cell| heading.text.contains('\n');
+        if headings.iter().any(is_wrapped) {
+            for heading in headings.iter_mut().filter(|heading| !is_wrapped(heading)) {
+                heading.text.insert(0, '\n');
+            }
         }
     }
 
@@ -150,7 +165,6 @@ impl Grid {
                 .iter()
                 .map(|row| [&row[..1], &row[columns.clone()]].concat())
                 .collect(),
-            heading_rows: self.heading_rows,
         }
     }
 }
@@ -158,7 +172,7 @@ impl Grid {
 /// The first column after `start` that no longer fits beside the names of the rows. A block has at
 /// least one column, however wide.
 fn end_of_block(widths: &[usize], start: usize, max_width: usize) -> usize {
-    let names = widths[0] + GAP.len();
+    let names = widths[0] + GAP;
 
     let mut end = start + 1;
     while end < widths.len() && names + total_width(&widths[start..=end]) <= max_width {
@@ -167,31 +181,9 @@ fn end_of_block(widths: &[usize], start: usize, max_width: usize) -> usize {
     end
 }
 
-/// A row with its name on the left, and its values aligned to the right.
-fn aligned(row: &[Cell], widths: &[usize]) -> String {
-    let mut line = String::new();
-    for (column, (Cell { text }, width)) in row.iter().zip(widths).enumerate() {
-        // The padding of `format!` counts characters, not their width on the screen.
-        let padding = " ".repeat(width - text.width());
-        if column == 0 {
-            line += &format!("{text}{padding}");
-        } else {
-            line += &format!("{GAP}{padding}{text}");
-        }
-    }
-    line.trim_end().to_owned()
-}
-
-fn column_width(rows: &[Vec<Cell>], column: usize) -> usize {
-    rows.iter()
-        .map(|row| row[column].text.width())
-        .max()
-        .unwrap_or(0)
-}
-
 /// The width of columns with gaps between them.
 fn total_width(columns: &[usize]) -> usize {
-    columns.iter().sum::<usize>() + GAP.len() * columns.len().saturating_sub(1)
+    columns.iter().sum::<usize>() + GAP * columns.len().saturating_sub(1)
 }
 
 /// Replaces the middle of a name with `…` if it has more than `max_length` characters.

@@ -4,6 +4,7 @@
 use std::mem::discriminant;
 
 use itertools::Itertools;
+use textwrap::{Options, WordSplitter};
 use unicode_width::UnicodeWidthStr;
 
 use edgelag_core::base::Span;
@@ -411,19 +412,21 @@ impl Columns {
 
     /// The lines of cells in a column of this width. They break between words.
     fn wrap(&self, cells: Vec<String>, width: usize) -> Vec<String> {
+        if !self.wraps {
+            return cells;
+        }
+
         let mut lines = Vec::new();
-        for mut rest in cells {
-            let indent = " ".repeat(rest.len() - rest.trim_start().len()) + INDENT;
-            while self.wraps && rest.width() > width {
-                let spaces = rest.rmatch_indices(' ').map(|(at, _)| at);
-                let mut breaks = spaces.filter(|&at| at > indent.len());
-                let Some(at) = breaks.find(|&at| rest[..at].width() <= width) else {
-                    break;
-                };
-                lines.push(rest[..at].to_owned());
-                rest = format!("{indent}{}", &rest[at + 1..]);
-            }
-            lines.push(rest);
+        for cell in &cells {
+            let text = cell.trim_start();
+            let indent = &cell[..cell.len() - text.len()];
+            let hanging_indent = format!("{indent}{INDENT}");
+            let options = Options::new(width)
+                .initial_indent(indent)
+                .subsequent_indent(&hanging_indent)
+                .word_splitter(WordSplitter::NoHyphenation)
+                .break_words(false);
+            lines.extend(textwrap::wrap(text, options).into_iter().map(String::from));
         }
         lines
     }
