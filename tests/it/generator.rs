@@ -484,7 +484,7 @@ fn a_false_law_fails_with_a_small_scenario() {
             });
     };
     let panic = std::panic::catch_unwind(false_law).expect_err("caches serve stale values");
-    let message = runner::message_of(&*panic);
+    let message: &String = panic.downcast_ref().expect("the message is formatted");
     println!("{message}");
 
     let printed = message.split("\n\n").nth(1).expect("it has a scenario");

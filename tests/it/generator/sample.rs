@@ -147,7 +147,7 @@ impl Sample {
     }
 
     /// The number of settings.
-    pub(super) fn size(&self) -> usize {
+    fn size(&self) -> usize {
         self.settings.len()
     }
 
