@@ -47,6 +47,6 @@ step tools/validation/validate.py --edgelag "$EDGELAG" --short
 step tools/validation/as_user.py --edgelag "$EDGELAG" redis-replica postgres nginx-ttl
 
 # Coverage-guided fuzzing: 15 minutes of one core for each reader of input.
-step xargs -n 1 -P "$(nproc)" tools/fuzz/guided/run.py 900 <<<"scenario trace measurements history"
+step xargs -n 1 -P "$(nproc)" tools/fuzz/run.py 900 <<<"scenario trace measurements history"
 
 echo "all: $SECONDS s"

@@ -1,6 +1,7 @@
 //! Untrusted results and shares: commands neither read nor write outside the folder, and never
 //! hang.
 
+mod damaged;
 mod forged;
 mod named;
 

@@ -4,6 +4,7 @@ mod analysis;
 mod attacks;
 mod binding;
 mod bounds;
+mod damaged;
 mod isolation;
 mod limits;
 mod replay;

@@ -16,7 +16,7 @@ use crate::snapshot::assert_text;
 const JOURNAL: &str = "results/s-shards/1-of-1/trials.edgelag";
 
 /// The entries of a trial file.
-fn entries(bytes: &[u8]) -> Vec<Vec<u8>> {
+pub(super) fn entries(bytes: &[u8]) -> Vec<Vec<u8>> {
     let mut entries = Vec::new();
     let mut rest = bytes;
     while let Some((head, behind)) = rest.split_at_checked(32) {
@@ -28,7 +28,7 @@ fn entries(bytes: &[u8]) -> Vec<Vec<u8>> {
 }
 
 /// A trial file with these entries, each with its length and checksum.
-fn joined(entries: &[Vec<u8>]) -> Vec<u8> {
+pub(super) fn joined(entries: &[Vec<u8>]) -> Vec<u8> {
     let mut bytes = Vec::new();
     for entry in entries {
         let length = (entry.len() as u64).to_le_bytes();

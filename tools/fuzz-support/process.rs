@@ -1,15 +1,7 @@
-//! The fuzzer's own process: its CPU time, its memory, and the program beside it.
+//! Measures the CPU time and memory of this process.
 
 use std::fs;
-use std::path::PathBuf;
 use std::time::Duration;
-
-/// The program `edgelag` of the same build.
-pub(crate) fn edgelag() -> PathBuf {
-    std::env::current_exe()
-        .expect("the fuzzer has a path")
-        .with_file_name("edgelag")
-}
 
 /// CPU time of all threads, which excludes other programs; 0 if the system does not report it.
 pub(crate) fn cpu_time() -> Duration {
@@ -33,7 +25,7 @@ pub(crate) fn reset_peak_memory() {
 }
 
 /// The peak memory in KiB; 0 if the system does not report it.
-pub(crate) fn peak_memory_kib() -> u64 {
+pub fn peak_memory_kib() -> u64 {
     let status = fs::read_to_string("/proc/self/status").unwrap_or_default();
     let Some(peak) = status.lines().find_map(|line| line.strip_prefix("VmHWM:")) else {
         return 0;

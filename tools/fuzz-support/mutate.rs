@@ -5,7 +5,7 @@ use edgelag_core::base::Rng;
 use rand::RngExt;
 use toml::{Table, Value};
 
-use crate::corpus::Input;
+use crate::input::Input;
 use crate::random::{damage_text, one_of};
 use crate::tree::{self, Path};
 use crate::{goals, tables, values};
@@ -17,20 +17,18 @@ struct Parsed<'c> {
 }
 
 /// Damages the inputs of a corpus.
-pub(crate) struct Mutator<'c> {
+pub struct Mutator<'c> {
     scenarios: Vec<Parsed<'c>>,
     /// The files that any input names.
     files: Vec<&'c Vec<u8>>,
 }
 
 impl<'c> Mutator<'c> {
-    pub(crate) fn new(corpus: &'c [Input]) -> Mutator<'c> {
+    pub fn new(corpus: &'c [Input]) -> Mutator<'c> {
         let mut scenarios = Vec::new();
         let mut files = Vec::new();
         for input in corpus {
-            if let Ok(text) = std::str::from_utf8(&input.text)
-                && let Ok(tree) = text.parse()
-            {
+            if let Some(tree) = input.tree() {
                 scenarios.push(Parsed { input, tree });
             }
             files.extend(input.files.values());
@@ -39,11 +37,17 @@ impl<'c> Mutator<'c> {
     }
 
     /// Creates one damaged input.
-    pub(crate) fn input(&self, rng: &mut Rng) -> Input {
+    pub fn input(&self, rng: &mut Rng) -> Input {
         let base = one_of(&self.scenarios, rng);
-        let mut input = base.input.clone();
-        let mut tree = base.tree.clone();
+        self.mutate_tree(base.input, base.tree.clone(), rng)
+    }
 
+    /// Damages any input; `None` if its scenario is not valid TOML.
+    pub fn mutate(&self, input: &Input, rng: &mut Rng) -> Option<Input> {
+        Some(self.mutate_tree(input, input.tree()?, rng))
+    }
+
+    fn mutate_tree(&self, base: &Input, mut tree: Table, rng: &mut Rng) -> Input {
         // Shorten some trials, because long ones are checked but not run.
         if rng.random_bool(0.7) {
             shorten(&mut tree, rng);
@@ -51,10 +55,16 @@ impl<'c> Mutator<'c> {
         for _ in 0..*one_of(&[1, 1, 1, 2, 3, 4], rng) {
             self.change(&mut tree, rng);
         }
-        input.text = toml::to_string(&tree).unwrap_or_default().into_bytes();
+        let mut input = Input {
+            text: toml::to_string(&tree).unwrap_or_default().into_bytes(),
+            files: base.files.clone(),
+        };
 
+        for setting in base.settings() {
+            input.add_setting(&setting);
+        }
         if rng.random_bool(0.1) {
-            input.settings.push(self.setting(rng));
+            input.add_setting(&self.setting(rng));
         }
         if rng.random_bool(0.3) {
             for file in input.files.values_mut() {

@@ -1,16 +1,14 @@
 //! Sends damaged HTTP requests to an `edgelag serve` of its own, on the loopback interface.
 
-use std::io::{self, BufRead, BufReader, Read, Write};
+use std::io::{self, Read, Write};
 use std::net::{Shutdown, TcpStream};
-use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
 use edgelag_core::base::Rng;
+use edgelag_fuzz_support::{damage_text, for_each_seed, one_of};
 use rand::RngExt;
 
-use crate::judge::Finding;
-use crate::process::edgelag;
-use crate::random::{damage_text, one_of};
+use super::server::{MANUAL, Server};
 
 /// Valid requests with their bodies. `@` stands for a value, `#` for the path of a namespace in the
 /// REST API.
@@ -66,78 +64,44 @@ const PATIENCE: Duration = Duration::from_mins(1);
 /// How long to wait for other answers. The server waits for the rest of a request that was cut off.
 const SHORT_WAIT: Duration = Duration::from_millis(200);
 
-/// A running server.
-pub(crate) struct Requests {
-    server: Child,
-    address: String,
-    tried: u64,
-}
-
-impl Requests {
-    pub(crate) fn new() -> Requests {
-        let arguments = "serve preset:workers-kv --clock manual --no-traffic --address 127.0.0.1:0";
-        let mut server = Command::new(edgelag())
-            .args(arguments.split(' '))
-            .stdout(Stdio::piped())
-            .stderr(Stdio::null())
-            .spawn()
-            .expect("edgelag was built beside the fuzzer");
-
-        let stdout = server.stdout.take().expect("the output is a pipe");
-        let mut line = String::new();
-        BufReader::new(stdout)
-            .read_line(&mut line)
-            .expect("the output is text");
-        let address = line.trim().trim_start_matches("listening on http://");
-
-        Requests {
-            server,
-            address: address.to_owned(),
-            tried: 0,
-        }
-    }
-
-    pub(crate) fn tried(&self) -> u64 {
-        self.tried
-    }
-
-    /// Sends up to twenty requests to a new session. None may cause an internal error or end the
-    /// session.
-    pub(crate) fn try_session(&mut self, rng: &mut Rng) -> Option<Finding> {
-        self.send(&request("POST /edgelag/reset", "", "FRA"), SHORT_WAIT);
+#[test]
+#[ignore = "slow"]
+fn no_request_causes_an_internal_error_or_ends_the_session() {
+    for_each_seed(60, |rng| {
+        let server = Server::of("extends = 'preset:workers-kv'", MANUAL);
+        let address = server.address.trim_start_matches("http://");
 
         for _ in 0..rng.random_range(1..=20) {
-            self.tried += 1;
             let bytes = random_request(rng);
-            let answer = self.send(&bytes, SHORT_WAIT);
-            let clock = self.send(&request("GET /edgelag/clock", "", "FRA"), PATIENCE);
+            let answer = send(address, &bytes, SHORT_WAIT);
+            let clock = send(address, &request("GET /edgelag/clock", "", "FRA"), PATIENCE);
 
-            if answer.starts_with("HTTP/1.1 500") || !clock.starts_with("HTTP/1.1 200") {
-                let what = format!(
-                    "{}\n  answer: {answer:?}\n  then: {clock:?}",
-                    bytes.escape_ascii()
-                );
-                return Some(Finding { what });
-            }
+            let sent = bytes.escape_ascii();
+            assert!(!answer.starts_with("HTTP/1.1 500"), "{sent}\n{answer}");
+            assert!(clock.starts_with("HTTP/1.1 200"), "after {sent}\n{clock}");
         }
-        None
-    }
+    });
+}
 
-    /// As much of the answer as arrives in time; empty if there is none.
-    fn send(&self, request: &[u8], timeout: Duration) -> String {
-        let mut answer = Vec::new();
-        // The caller judges a failure by the missing answer.
-        let _ = self.exchange(request, timeout, &mut answer);
-        String::from_utf8_lossy(&answer).into_owned()
-    }
+/// As much of the answer as arrives in time; empty if there is none.
+fn send(address: &str, request: &[u8], timeout: Duration) -> String {
+    let mut answer = Vec::new();
+    // The caller judges a failure by the missing answer.
+    let _ = exchange(address, request, timeout, &mut answer);
+    String::from_utf8_lossy(&answer).into_owned()
+}
 
-    fn exchange(&self, request: &[u8], timeout: Duration, answer: &mut Vec<u8>) -> io::Result<()> {
-        let mut stream = TcpStream::connect(&self.address)?;
-        stream.set_read_timeout(Some(timeout))?;
-        stream.write_all(request)?;
-        stream.read_to_end(answer)?;
-        stream.shutdown(Shutdown::Both)
-    }
+fn exchange(
+    address: &str,
+    request: &[u8],
+    timeout: Duration,
+    answer: &mut Vec<u8>,
+) -> io::Result<()> {
+    let mut stream = TcpStream::connect(address)?;
+    stream.set_read_timeout(Some(timeout))?;
+    stream.write_all(request)?;
+    stream.read_to_end(answer)?;
+    stream.shutdown(Shutdown::Both)
 }
 
 /// One of `REQUESTS` with random values, and sometimes with damaged bytes.
@@ -178,11 +142,4 @@ fn request(line: &str, body: &str, location: &str) -> Vec<u8> {
          {body}"
     )
     .into_bytes()
-}
-
-impl Drop for Requests {
-    fn drop(&mut self) {
-        let _ = self.server.kill();
-        let _ = self.server.wait();
-    }
 }

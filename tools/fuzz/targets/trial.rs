@@ -1,8 +1,10 @@
 //! What the targets `scenario` and `trace` do with a scenario.
 
 use std::sync::atomic::{AtomicU32, Ordering};
+use std::time::Duration;
 
-use edgelag_scenario::Setting;
+use edgelag_fuzz_support::{Input, check_load, check_run, peak_memory_kib};
+use edgelag_scenario::Scenario;
 use edgelag_world::{Execution, run_trial};
 
 /// A scenario may ask for any amount of work by raising its limits. These take their place.
@@ -18,24 +20,29 @@ const MAX_REPORTS: u32 = 12;
 /// Larger trials are only checked. They would take the time of thousands of inputs.
 const MAX_OPERATIONS: f64 = 20_000.0;
 
-/// Loads and checks a scenario, and runs its first trial for a short time. Every file that it names
-/// has the content `file`.
-///
-/// # Panics
-/// If both executions finish the trial, with different results.
-pub fn check_and_run(text: &[u8], file: &[u8]) {
-    let settings = LIMITS.map(Setting::from_set);
-    let files = |_: &str| Ok(file.to_vec().into());
-    let scenario = match edgelag_scenario::load("fuzz.toml", text, &settings, &files) {
-        Ok(scenario) => scenario,
-        Err(error) => {
-            // Rendering cuts the text at the positions of the errors.
-            error.to_string();
-            return;
-        }
-    };
-    scenario.warnings();
+/// Runs are canceled after this much CPU time.
+const RUN_BUDGET: Duration = Duration::from_millis(200);
 
+const MAX_MEMORY_KIB: u64 = 1 << 20;
+
+/// Loads a scenario and runs it briefly. Panics if an oracle fails.
+pub fn check_and_run(input: &Input) {
+    let Some(scenario) = check_load(input, &LIMITS) else {
+        return;
+    };
+    check_run(&scenario, RUN_BUDGET);
+    check_executions_agree(&scenario);
+
+    // libFuzzer reads the peak only once per second, and the next `check_load` resets it.
+    let memory_kib = peak_memory_kib();
+    assert!(
+        memory_kib <= MAX_MEMORY_KIB,
+        "the run took {memory_kib} KiB"
+    );
+}
+
+/// If both executions finish the first trial, their results must be equal.
+fn check_executions_agree(scenario: &Scenario) {
     let case = &scenario.cases[0];
     if case.simulated_operations() > MAX_OPERATIONS {
         return;

@@ -1,15 +1,38 @@
 //! Random choices and damage that all kinds of input share.
 
-use edgelag_core::base::Rng;
+use edgelag_core::base::{Rng, RngStream};
+use proptest::proptest;
+use proptest::test_runner::{Config, RngSeed};
 use rand::RngExt;
 
+pub fn seeded_rng(seed: u64) -> Rng {
+    RngStream::of_trial(seed, 0).named("fuzz").rng()
+}
+
+/// Calls `test` with `cases` generators. They are the same on every run, unless `PROPTEST_RNG_SEED`
+/// or `PROPTEST_CASES` is set.
+///
+/// # Panics
+/// If `test` panics.
+pub fn for_each_seed(cases: u32, test: impl Fn(&mut Rng)) {
+    let config = Config {
+        cases,
+        rng_seed: RngSeed::Fixed(0),
+        failure_persistence: None,
+        // A smaller seed doesn't give a simpler input.
+        max_shrink_iters: 0,
+        ..Config::default()
+    };
+    proptest!(config, |(seed: u64)| test(&mut seeded_rng(seed)));
+}
+
 /// A random item of a list that is not empty.
-pub(crate) fn one_of<'a, T>(list: &'a [T], rng: &mut Rng) -> &'a T {
+pub fn one_of<'a, T>(list: &'a [T], rng: &mut Rng) -> &'a T {
     &list[rng.random_range(0..list.len())]
 }
 
 /// Changes, removes, duplicates and inserts bytes of a text.
-pub(crate) fn damage_text(bytes: &mut Vec<u8>, rng: &mut Rng) {
+pub fn damage_text(bytes: &mut Vec<u8>, rng: &mut Rng) {
     for _ in 0..rng.random_range(1..=5) {
         if bytes.is_empty() {
             return;
@@ -36,7 +59,7 @@ pub(crate) fn damage_text(bytes: &mut Vec<u8>, rng: &mut Rng) {
 }
 
 /// Cuts, inserts, duplicates and changes bytes, often to the ends of their range.
-pub(crate) fn damage_binary(bytes: &mut Vec<u8>, rng: &mut Rng) {
+pub fn damage_binary(bytes: &mut Vec<u8>, rng: &mut Rng) {
     for _ in 0..rng.random_range(1..4) {
         let start = rng.random_range(0..=bytes.len());
         match rng.random_range(0..4) {

@@ -4,6 +4,8 @@
 
 mod trial;
 
+use edgelag_fuzz_support::Input;
+
 const SETTINGS: [&str; 4] = [
     "",
     ", resolution = '1s'",
@@ -29,5 +31,8 @@ libfuzzer_sys::fuzz_target!(|input: &[u8]| {
          namespace = 'kv'\n\
          trace = {{ file = 'trace'{settings} }}"
     );
-    trial::check_and_run(scenario.as_bytes(), trace);
+    trial::check_and_run(&Input {
+        text: scenario.into_bytes(),
+        files: [("trace".to_owned(), trace.to_vec())].into(),
+    });
 });

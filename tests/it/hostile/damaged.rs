@@ -1,0 +1,191 @@
+//! Damages results folders and the stored trials of sweeps, then runs the commands that read them.
+//! Each command is a process of its own.
+
+use std::ffi::OsStr;
+use std::fs;
+use std::path::Path;
+
+use edgelag_core::base::Rng;
+use edgelag_fuzz_support::{damage_binary, for_each_seed, one_of};
+use rand::RngExt;
+
+use super::forged::{entries, joined};
+use crate::edgelag::Folder;
+
+/// CPU time limit of a command in seconds. Each one reads a few small files and runs a few short
+/// trials.
+const MOST_TIME: u32 = 10;
+/// A file outside the folder that commands must neither read nor change.
+const OUTSIDE: &str = "outside, and secret";
+
+const SCENARIO: &str = r#"trials = 2
+horizon = "1s"
+[network]
+rtt.constant = "80ms"
+[namespace.kv]
+keys.count = 3
+replicas = ["IAD"]
+replication.quorum = { r = 1, w = 1 }
+cache.edge = { ttl = "1s" }
+[client.users]
+at = "SIN"
+namespace = "kv"
+arrivals.poisson = "50/s"
+mix = { read = 0.8, write = 0.2 }
+[sweep]
+"namespace.kv.cache.edge.ttl" = ["1s", "2s"]
+"#;
+
+/// Commands that a recipient of results may run.
+const COMMANDS: [&str; 5] = [
+    "report results",
+    "why results --quiet",
+    "report shares/1 shares/2 --quiet --out merged",
+    "run plan.toml --quiet --shard 1/2 --out shares/1",
+    "run plan.toml --quiet --out results",
+];
+
+/// Commands that write the valid folders.
+const PREPARATIONS: [&str; 3] = [
+    "run plan.toml --quiet --out results",
+    "run plan.toml --quiet --shard 1/2 --out shares/1",
+    "run plan.toml --quiet --shard 2/2 --out shares/2",
+];
+
+/// All that the folder may contain after a command.
+const EXPECTED_ENTRIES: [&str; 5] = ["plan.toml", "secret", "results", "shares", "merged"];
+
+/// The highest exit code that is no crash: `report` has left out damaged trials, and says so.
+const LAST_EXIT_CODE: i32 = 5;
+
+/// A file as edgelag wrote it.
+struct ValidFile {
+    /// From the root of the folders, such as `shares/1/run.json`.
+    name: String,
+    bytes: Vec<u8>,
+}
+
+impl ValidFile {
+    /// Whether a command names the topmost folder of this file.
+    fn is_read_by(&self, command: &str) -> bool {
+        let folder = self.name.split('/').next().unwrap_or_default();
+        command.contains(folder)
+    }
+}
+
+fn valid_files() -> Vec<ValidFile> {
+    let folder = Folder::empty().file("plan.toml", SCENARIO);
+    for command in PREPARATIONS {
+        folder.edgelag(command).run().exits(0);
+    }
+
+    let mut files = Vec::new();
+    for subfolder in ["results", "shares/1", "shares/2"] {
+        for name in folder.names(subfolder) {
+            let name = format!("{subfolder}/{name}");
+            if folder.at(&name).is_file() {
+                let bytes = folder.bytes(&name);
+                files.push(ValidFile { name, bytes });
+            }
+        }
+    }
+    files
+}
+
+/// Copies the files to a new folder, and damages one or two of those that `command` reads.
+fn damaged_folder(files: &[ValidFile], command: &str, rng: &mut Rng) -> Folder {
+    let read: Vec<&ValidFile> = files
+        .iter()
+        .filter(|file| file.is_read_by(command))
+        .collect();
+    let damaged = [&one_of(&read, rng).name, &one_of(&read, rng).name];
+
+    let folder = Folder::empty().file("plan.toml", SCENARIO);
+    for file in files {
+        let path = folder.at(&file.name);
+        let mut bytes = file.bytes.clone();
+        if damaged.contains(&&file.name) {
+            damage(&path, &mut bytes, rng);
+        }
+        fs::create_dir_all(path.parent().unwrap()).unwrap();
+        fs::write(path, bytes).unwrap();
+    }
+    folder
+}
+
+#[test]
+#[ignore = "slow"]
+fn commands_neither_crash_nor_write_outside_a_damaged_folder() {
+    let files = valid_files();
+    for_each_seed(60, |rng| {
+        let command = *one_of(&COMMANDS, rng);
+        let folder = damaged_folder(&files, command, rng).file("secret", OUTSIDE);
+
+        let ran = folder.edgelag(command).cpu_limit(MOST_TIME).run();
+        let code = ran.code();
+        assert!(
+            code <= LAST_EXIT_CODE,
+            "`{command}` exited with {code}: {}",
+            ran.stderr()
+        );
+        for name in folder.names(".") {
+            assert!(
+                EXPECTED_ENTRIES.contains(&name.as_str()),
+                "`{command}` wrote {name}"
+            );
+        }
+        assert_eq!(folder.text("secret"), OUTSIDE, "{command}");
+    });
+}
+
+/// Damages a file, usually in a way that gets past the first checks of its format.
+fn damage(path: &Path, bytes: &mut Vec<u8>, rng: &mut Rng) {
+    match path.extension().and_then(OsStr::to_str) {
+        Some("edgelag") if rng.random_bool(0.8) => damage_entry(bytes, rng),
+        Some("json") if rng.random_bool(0.8) => damage_json(bytes, rng),
+        _ => damage_binary(bytes, rng),
+    }
+}
+
+/// Changes the content of an entry and corrects its length and checksum, as an attacker would.
+fn damage_entry(bytes: &mut Vec<u8>, rng: &mut Rng) {
+    let mut entries = entries(bytes);
+    let index = rng.random_range(0..entries.len());
+    damage_binary(&mut entries[index], rng);
+    *bytes = joined(&entries);
+}
+
+const JSON_VALUES: [&str; 12] = [
+    "null",
+    "-1",
+    "1e308",
+    "18446744073709551616",
+    "\"\"",
+    "\"../secret\"",
+    "\"/dev/zero\"",
+    "\"\\u001b[31m\"",
+    "[]",
+    "{}",
+    "[\"../secret\", \"secret\"]",
+    "\"NaN\"",
+];
+
+/// Replaces a value. edgelag writes each on a line of its own.
+fn damage_json(bytes: &mut Vec<u8>, rng: &mut Rng) {
+    let mut text = String::from_utf8_lossy(bytes).into_owned();
+    let starts: Vec<usize> = text
+        .match_indices(": ")
+        .map(|(position, separator)| position + separator.len())
+        .collect();
+    if starts.is_empty() {
+        return;
+    }
+
+    let start = *one_of(&starts, rng);
+    let line = text[start..].lines().next().unwrap_or_default();
+    let end = start + line.strip_suffix(',').unwrap_or(line).len();
+
+    let value = *one_of(&JSON_VALUES, rng);
+    text.replace_range(start..end, value);
+    *bytes = text.into_bytes();
+}

@@ -1,0 +1,66 @@
+//! Reads the scenarios that mutations start from.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::{fs, io};
+
+use edgelag_scenario::presets;
+
+use crate::input::Input;
+
+/// The checkout.
+const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
+
+/// All inputs that once triggered a defect, and the scenarios of this repository.
+pub fn read_corpus() -> Vec<Input> {
+    let root = Path::new(ROOT);
+    let mut inputs = read_folder(&root.join("tools/fuzz/corpus"));
+    inputs.extend(read_folder(&root.join("scenarios")));
+    inputs.extend(presets().iter().map(|preset| Input {
+        text: preset.text.as_bytes().to_vec(),
+        files: BTreeMap::new(),
+    }));
+    inputs
+}
+
+/// The scenarios of a folder, in the order of their names.
+fn read_folder(folder: &Path) -> Vec<Input> {
+    let files = read_files(folder).unwrap_or_else(|error| panic!("{}: {error}", folder.display()));
+
+    let mut inputs = Vec::new();
+    for (name, text) in &files {
+        if Path::new(name).extension() == Some("toml".as_ref()) {
+            inputs.push(with_named_files(text, &files));
+        }
+    }
+    inputs
+}
+
+/// The contents of the files in a folder, by name.
+fn read_files(folder: &Path) -> io::Result<BTreeMap<String, Vec<u8>>> {
+    let mut files = BTreeMap::new();
+    for entry in fs::read_dir(folder)? {
+        let entry = entry?;
+        if entry.path().is_file() {
+            let name = entry.file_name().to_string_lossy().into_owned();
+            files.insert(name, fs::read(entry.path())?);
+        }
+    }
+    Ok(files)
+}
+
+/// A scenario with those files of its folder that it names.
+fn with_named_files(bytes: &[u8], folder: &BTreeMap<String, Vec<u8>>) -> Input {
+    let text = String::from_utf8_lossy(bytes);
+    let mut files = BTreeMap::new();
+    for (file, content) in folder {
+        if text.contains(&format!("\"{file}\"")) {
+            files.insert(file.clone(), content.clone());
+        }
+    }
+
+    Input {
+        text: bytes.to_vec(),
+        files,
+    }
+}

@@ -1,0 +1,131 @@
+//! The conditions that every input must meet.
+
+use std::time::Duration;
+
+use edgelag_core::base::SourceFile;
+use edgelag_core::case::MetricName;
+use edgelag_experiment::{Summary, run, summarise};
+use edgelag_scenario::{Scenario, Setting, load};
+use edgelag_world::Execution;
+
+use crate::input::Input;
+use crate::process::{cpu_time, peak_memory_kib, reset_peak_memory};
+
+/// CPU time limit of a check.
+const MOST_TIME: Duration = Duration::from_secs(5);
+/// Memory limit of a check in KiB.
+const MOST_MEMORY: u64 = 256 << 10;
+/// Scenarios with more operations are not run.
+const MOST_OPERATIONS: f64 = 50_000.0;
+/// Scenarios with more keys are not run: allocating a hundred million keys takes seconds.
+const MOST_KEYS: usize = 5_000_000;
+/// A canceled run must stop within this much CPU time.
+const CANCELLATION_TIME: Duration = Duration::from_secs(10);
+
+/// Loads a scenario with additional `--set` assignments; `None` if it is invalid.
+///
+/// # Panics
+/// If loading takes too much time or memory. Both are measured for the whole process.
+pub fn check_load(input: &Input, overrides: &[&str]) -> Option<Scenario> {
+    reset_peak_memory();
+    let memory_before = peak_memory_kib();
+    let begun = cpu_time();
+    let scenario = load_input(input, overrides);
+    let time = cpu_time().saturating_sub(begun);
+    let memory_kib = peak_memory_kib().saturating_sub(memory_before);
+
+    assert!(time <= MOST_TIME, "loading took {time:?}");
+    assert!(memory_kib <= MOST_MEMORY, "loading took {memory_kib} KiB");
+    scenario
+}
+
+/// Does what `edgelag check` does, also with warnings and errors.
+fn load_input(input: &Input, overrides: &[&str]) -> Option<Scenario> {
+    let mut settings: Vec<_> = input.settings().iter().map(Setting::from_set).collect();
+    settings.extend(overrides.iter().copied().map(Setting::from_set));
+    let files = |name: &str| match input.files.get(name) {
+        Some(bytes) => Ok(SourceFile::from(bytes.clone())),
+        None => Err("there is no such file".to_owned()),
+    };
+
+    match load("fuzzed", &input.text, &settings, &files) {
+        Ok(scenario) => {
+            scenario.warnings();
+            Some(scenario)
+        }
+        Err(failure) => {
+            // Rendering cuts the text at the positions of the errors.
+            failure.to_string();
+            failure.render_for_terminal(None);
+            None
+        }
+    }
+}
+
+fn is_small(scenario: &Scenario) -> bool {
+    let cases = &scenario.cases;
+    let operations: f64 = cases
+        .iter()
+        .map(|case| case.operations() * f64::from(case.trials))
+        .sum();
+    let has_few_keys = cases
+        .iter()
+        .flat_map(|case| &case.namespaces)
+        .all(|namespace| namespace.catalogue.count() <= MOST_KEYS);
+
+    operations <= MOST_OPERATIONS && has_few_keys
+}
+
+/// Runs a scenario if it is small, and cancels it after `budget` of CPU time. The run may end with
+/// an error.
+///
+/// # Panics
+/// If an estimate is impossible, or the run doesn't stop when it is canceled.
+pub fn check_run(scenario: &Scenario, budget: Duration) {
+    if !is_small(scenario) {
+        return;
+    }
+
+    let begun = cpu_time();
+    let elapsed = || cpu_time().saturating_sub(begun);
+    match run(&scenario.cases, 1, Execution::Direct, &|_| {
+        elapsed() < budget
+    }) {
+        Ok(outcomes) => check_estimates(&summarise(&outcomes)),
+        Err(error) => {
+            // Its message must not panic either.
+            error.to_string();
+        }
+    }
+
+    let time = elapsed();
+    assert!(
+        time <= budget + CANCELLATION_TIME,
+        "the run stopped only after {time:?}"
+    );
+}
+
+/// Every estimate must be a number within its interval.
+fn check_estimates(summary: &Summary) {
+    for row in summary.rows() {
+        let value = row.estimate.value;
+        let interval = row.estimate.interval;
+
+        // Times to recovery may be infinite.
+        let is_endless_recovery = row.metric() == MetricName::Recovery && value == f64::INFINITY;
+        let is_number = value.is_finite() || is_endless_recovery;
+
+        // Allow for rounding.
+        let slack = 1e-9 * (1.0 + value.abs());
+        let is_within =
+            interval.is_none_or(|(low, high)| low <= value + slack && value <= high + slack);
+
+        assert!(
+            is_number && is_within,
+            "{}{{op={}}}.{} is {value} in {interval:?}",
+            row.metric(),
+            row.op(),
+            row.stat()
+        );
+    }
+}

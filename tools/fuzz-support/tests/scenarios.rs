@@ -1,0 +1,57 @@
+//! Runs the fuzzer's oracles on the corpus and on a fixed set of mutations.
+
+use std::sync::mpsc::{self, RecvTimeoutError};
+use std::sync::{Mutex, PoisonError};
+use std::thread;
+use std::time::Duration;
+
+use edgelag_fuzz_support::{Input, Mutator, check_load, check_run, for_each_seed, read_corpus};
+
+/// Runs are canceled after this much CPU time.
+const RUN_BUDGET: Duration = Duration::from_secs(10);
+const HANG_TIMEOUT: Duration = Duration::from_mins(5);
+
+/// Prints the input if an oracle fails or hangs.
+fn check(input: Input) {
+    /// The oracles measure the time and memory of the whole process.
+    static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
+    let _guard = ONE_AT_A_TIME.lock().unwrap_or_else(PoisonError::into_inner);
+
+    let text = String::from_utf8_lossy(&input.to_bytes()).into_owned();
+    let (done, outcome) = mpsc::channel();
+    thread::spawn(move || {
+        if let Some(scenario) = check_load(&input, &[]) {
+            check_run(&scenario, RUN_BUDGET);
+        }
+        done.send(())
+    });
+
+    match outcome.recv_timeout(HANG_TIMEOUT) {
+        Ok(()) => {}
+        Err(RecvTimeoutError::Disconnected) => panic!("this input fails:\n{text}"),
+        Err(RecvTimeoutError::Timeout) => panic!("this input hangs:\n{text}"),
+    }
+}
+
+#[test]
+fn inputs_round_trip_through_bytes() {
+    for input in read_corpus() {
+        assert_eq!(Input::from_bytes(&input.to_bytes()), input);
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_corpus_passes_the_oracles() {
+    for input in read_corpus() {
+        check(input);
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn mutated_scenarios_pass_the_oracles() {
+    let corpus = read_corpus();
+    let mutator = Mutator::new(&corpus);
+    for_each_seed(2_000, |rng| check(mutator.input(rng)));
+}
