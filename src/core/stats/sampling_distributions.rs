@@ -1,58 +1,24 @@
 //! The distributions of estimates: beta, Student's t and normal.
 
-use std::f64::consts::{PI, SQRT_2, TAU};
 use std::sync::OnceLock;
 
+use statrs::distribution::{ContinuousCDF, Normal, StudentsT};
+use statrs::function::beta::beta_reg;
+
 use super::CONFIDENCE;
-use crate::base::math::{erfc, exp, ln, ln_1p, ln_gamma};
 
-/// P(X ≤ x) for a beta distribution with the parameters `a` and `b`, both above 0. Uses the
-/// continued fraction 8.17.22 of the Digital Library of Mathematical Functions.
+/// P(X ≤ x) for a beta distribution with the parameters `a` and `b`, both above 0.
 pub(super) fn beta_cdf(a: f64, b: f64, x: f64) -> f64 {
-    if x <= 0.0 {
-        return 0.0;
+    /// If both parameters are larger, statrs stops converging near the mean, and the normal
+    /// approximation is within 0.001. Only forecasts of the required trials get this far.
+    const MAX_EXACT: f64 = 1e5;
+
+    if a.min(b) <= MAX_EXACT {
+        return beta_reg(a, b, x.clamp(0.0, 1.0));
     }
-    if x >= 1.0 {
-        return 1.0;
-    }
-    // The fraction converges fast below the mean; above it, use the mirrored distribution.
-    if x > (a + 1.0) / (a + b + 2.0) {
-        return 1.0 - beta_cdf(b, a, 1.0 - x);
-    }
-
-    // The factor is x^a (1 − x)^b / B(a, b).
-    let ln_inverse_beta = ln_gamma(a + b) - ln_gamma(a) - ln_gamma(b);
-    let factor = exp(ln_inverse_beta + a * ln(x) + b * ln_1p(-x));
-    factor / a / beta_fraction(a, b, x)
-}
-
-/// 1 + d₁ / (1 + d₂ / (1 + …)), by the algorithm of Lentz (Applied Optics 15(3), 1976).
-fn beta_fraction(a: f64, b: f64, x: f64) -> f64 {
-    /// The number of terms grows with the square root of the parameters.
-    const MAX_PAIRS_OF_TERMS: u32 = 100_000;
-
-    // The terms d(2m + 1) and d(2m): formula 8.17.23.
-    let odd_term = |m: f64| -(a + m) * (a + b + m) * x / ((a + 2.0 * m) * (a + 2.0 * m + 1.0));
-    let even_term = |m: f64| m * (b - m) * x / ((a + 2.0 * m - 1.0) * (a + 2.0 * m));
-
-    // The numerators and denominators of the convergents would overflow. So only the ratio of each
-    // to its predecessor is kept.
-    let mut numerator_ratio = 1.0;
-    let mut denominator_ratio = 0.0;
-    let mut fraction = 1.0;
-    for m in (0..MAX_PAIRS_OF_TERMS).map(f64::from) {
-        let previous = fraction;
-        for term in [odd_term(m), even_term(m + 1.0)] {
-            denominator_ratio = 1.0 / (1.0 + term * denominator_ratio);
-            numerator_ratio = 1.0 + term / numerator_ratio;
-            fraction *= numerator_ratio * denominator_ratio;
-        }
-
-        if (fraction - previous).abs() <= f64::EPSILON * fraction {
-            break;
-        }
-    }
-    fraction
+    let mean = a / (a + b);
+    let variance = mean * (1.0 - mean) / (a + b + 1.0);
+    Normal::standard().cdf((x - mean) / variance.sqrt())
 }
 
 /// The two-sided quantile of Student's t for a mean over `trials`; `None` below two trials.
@@ -76,57 +42,33 @@ pub(super) fn student_t(trials: usize, confidence: f64) -> Option<f64> {
 
 /// The t with P(−t < T < t) = `confidence`, for Student's distribution.
 fn student_t_quantile(degrees_of_freedom: f64, confidence: f64) -> f64 {
-    let half_degrees = degrees_of_freedom / 2.0;
-    let ln_density_at_zero =
-        ln_gamma(half_degrees + 0.5) - ln_gamma(half_degrees) - ln(degrees_of_freedom * PI) / 2.0;
+    /// Beyond this, statrs loses accuracy: it is off by 0.3% at a million degrees of freedom.
+    const MAX_EXACT: f64 = 1_000.0;
 
-    solve_by_newton(confidence, |t| {
-        let ratio = t * t / degrees_of_freedom;
-        let density = exp(ln_density_at_zero - (half_degrees + 0.5) * ln_1p(ratio));
-        Tangent {
-            value: beta_cdf(0.5, half_degrees, ratio / (1.0 + ratio)),
-            // The interval grows at both ends.
-            slope: 2.0 * density,
-        }
-    })
+    let share = f64::midpoint(confidence, 1.0);
+    if degrees_of_freedom <= MAX_EXACT {
+        return StudentsT::new(0.0, 1.0, degrees_of_freedom)
+            .expect("the degrees of freedom are positive")
+            .inverse_cdf(share);
+    }
+
+    // Abramowitz and Stegun, formula 26.7.5, is accurate to nine digits here.
+    let z = normal_quantile(share);
+    let g1 = (z.powi(3) + z) / 4.0;
+    let g2 = (5.0 * z.powi(5) + 16.0 * z.powi(3) + 3.0 * z) / 96.0;
+    let g3 = (3.0 * z.powi(7) + 19.0 * z.powi(5) + 17.0 * z.powi(3) - 15.0 * z) / 384.0;
+    z + g1 / degrees_of_freedom + g2 / degrees_of_freedom.powi(2) + g3 / degrees_of_freedom.powi(3)
 }
 
 /// The z with P(Z < z) = `share`, for the normal distribution with mean 0 and standard deviation 1.
 pub(super) fn normal_quantile(share: f64) -> f64 {
-    solve_by_newton(share, |z| Tangent {
-        value: erfc(-z / SQRT_2) / 2.0,
-        slope: exp(-z * z / 2.0) / TAU.sqrt(),
-    })
-}
-
-/// A function and its derivative at one point.
-struct Tangent {
-    value: f64,
-    slope: f64,
-}
-
-/// Finds the x at which a function has the value `target`, by Newton's method from 0 on. The slope
-/// must decrease with the distance from 0, so that no step goes beyond the solution.
-fn solve_by_newton(target: f64, tangent_at: impl Fn(f64) -> Tangent) -> f64 {
-    const MAX_STEPS: u32 = 100;
-    /// The error that remains is about the square of the last step.
-    const LAST_RELATIVE_STEP: f64 = 1e-8;
-
-    let mut x: f64 = 0.0;
-    for _ in 0..MAX_STEPS {
-        let tangent = tangent_at(x);
-        let step = (target - tangent.value) / tangent.slope;
-        x += step;
-
-        if step.abs() <= LAST_RELATIVE_STEP * x.abs() {
-            break;
-        }
-    }
-    x
+    Normal::standard().inverse_cdf(share)
 }
 
 #[cfg(test)]
 mod tests {
+    use std::f64::consts::PI;
+
     use super::*;
 
     fn assert_close(actual: f64, expected: f64) {
@@ -148,6 +90,14 @@ mod tests {
 
         assert_eq!(beta_cdf(2.0, 3.0, 0.0), 0.0);
         assert_eq!(beta_cdf(2.0, 3.0, 1.0), 1.0);
+    }
+
+    #[test]
+    fn a_symmetric_beta_distribution_has_its_median_at_one_half() {
+        for parameter in [1e3, 1e5, 1e7, 1e9, 1e15] {
+            let share = beta_cdf(parameter, parameter, 0.5);
+            assert!((share - 0.5).abs() < 1e-5, "{share} for {parameter}");
+        }
     }
 
     /// With one degree of freedom t = tan(π c / 2), with two t = c √(2 / (1 − c²)). The others are

@@ -1,6 +1,8 @@
 //! The variation between trials, and the confidence intervals that follow from it.
 
-use super::sampling_distributions::{beta_cdf, normal_quantile, student_t};
+use statrs::function::beta::inv_beta_reg;
+
+use super::sampling_distributions::{normal_quantile, student_t};
 use super::{CensoredQuantile, InterimAnalyses, QuantileInterval};
 use crate::base::math::pow;
 
@@ -184,27 +186,14 @@ fn poisson_bound(events: f64, confidence: f64) -> f64 {
 }
 
 /// The exact upper bound of a binomial rate (Clopper and Pearson): a quantile of a beta
-/// distribution, found by bisection.
+/// distribution.
 fn binomial_bound(share: f64, chances: f64, confidence: f64) -> f64 {
-    /// Leaves an error below 10^−15.
-    const BISECTIONS: u32 = 50;
-
-    let events = share * chances;
-    if events >= chances {
-        return 1.0;
+    let events = share.max(0.0) * chances;
+    if events < chances {
+        inv_beta_reg(events + 1.0, chances - events, confidence)
+    } else {
+        1.0
     }
-
-    let mut low = share;
-    let mut high = 1.0;
-    for _ in 0..BISECTIONS {
-        let middle = f64::midpoint(low, high);
-        if beta_cdf(events + 1.0, chances - events, middle) < confidence {
-            low = middle;
-        } else {
-            high = middle;
-        }
-    }
-    high
 }
 
 #[cfg(test)]
