@@ -19,11 +19,11 @@ mod why;
 pub use document::results_schema;
 #[doc(hidden)]
 pub use document::{RESULTS_SCHEMA, ResultsDocument};
+pub use edgelag_core::case::Stage;
 pub use edgelag_core::case::{MetricName as Metric, Stat};
 pub use edgelag_core::model::price::CostItem as CostPart;
 pub use edgelag_core::model::replication::{Operation, ReplicationPolicy};
 pub use edgelag_core::model::workload::OpKind as Op;
-pub use edgelag_core::observe::Stage;
 pub use edgelag_experiment::Status;
 pub use edgelag_experiment::why::{Effect, NameKind, WhyError, WhyQuery};
 pub use edgelag_report::why::Story;

@@ -5,8 +5,8 @@ use std::sync::OnceLock;
 
 use serde::ser::{Serialize, Serializer};
 
-use edgelag_experiment::{Summary, TheoryRow};
-use edgelag_report::{Bundle, ResultFile, ScenarioInput};
+use edgelag_experiment::{Decision, Summary};
+use edgelag_report::{Bundle, Chart, ResultFile, ScenarioInput};
 use edgelag_scenario::Scenario;
 
 use crate::document::ResultsDocument;
@@ -105,7 +105,8 @@ impl Results {
     /// All files that the command writes, by name.
     pub fn files(&self) -> impl Iterator<Item = (&str, &[u8])> {
         let files = self.files.get_or_init(|| {
-            let (mut files, manifest) = self.with_bundle(|bundle| bundle.files(self.png));
+            let (mut files, manifest) =
+                self.with_bundle(|bundle| self.findings.files(bundle, self.png));
             files.push(("run.json".to_owned(), manifest));
             files
         });
@@ -114,10 +115,10 @@ impl Results {
             .map(|(name, content)| (name.as_str(), content.as_slice()))
     }
 
-    /// The estimates for which a formula is known.
+    /// The charts of the report, in its order. `decision` must be [`Bundle::decision`].
     #[doc(hidden)]
-    pub fn theory(&self) -> &[TheoryRow] {
-        &self.findings.results.theory
+    pub fn charts(&self, decision: &Decision) -> Vec<Chart> {
+        self.with_bundle(|bundle| self.findings.story.illustrate(bundle, decision).charts)
     }
 
     /// All estimates.

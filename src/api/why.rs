@@ -1,12 +1,14 @@
 //! Ranks the remedies for stale reads or broken flows, and explains some of these.
 
+use edgelag_core::base::parallel::Pool;
 use edgelag_core::case::Figure;
+use edgelag_experiment::RunError;
 use edgelag_experiment::why::{Effect, FigureChange, TestedRemedy, WhyQuery};
 use edgelag_report::why::{Story, remedy_label};
 
 use crate::error::Error;
 use crate::options::Options;
-use crate::pipeline::{Explained, Inquiry};
+use crate::pipeline::{Explained, Inquiry, Stopped};
 use crate::run::{Progress, load};
 
 /// Why reads are stale or flows break, and what helps. It prints as `edgelag why` does.
@@ -78,7 +80,10 @@ pub fn why(text: &str, query: &WhyQuery, options: &Options) -> Result<Diagnosis,
     let mut explained = inquiry.explain(&files);
 
     let progress = Progress::of_trials(options, explained.total_trials() as f64);
-    explained.rank_remedies(options.thread_count(), &|trials| progress.add(trials))?;
+    let pool = Pool::new(options.thread_count()).map_err(RunError::from)?;
+    explained
+        .rank_remedies(&pool, &|trials| progress.add(trials))
+        .map_err(|Stopped| Error::Stopped)?;
     Ok(Diagnosis::new(&explained))
 }
 

@@ -29,9 +29,11 @@ pub(super) fn threads(args: &ExecutionArgs) -> usize {
 /// # Errors
 /// The system refuses to start the threads.
 pub fn on_threads<R: Send>(threads: usize, work: impl FnOnce() -> R + Send) -> Result<R, CliError> {
-    let pool = Pool::new(threads)
-        .map_err(|error| CliError::io("starting threads", &io::Error::other(error)))?;
-    Ok(pool.install(work))
+    Ok(thread_pool(threads)?.install(work))
+}
+
+pub(crate) fn thread_pool(threads: usize) -> Result<Pool, CliError> {
+    Pool::new(threads).map_err(|error| CliError::io("starting threads", &io::Error::other(error)))
 }
 
 /// The number of cores that this process may use; 1 if the system does not say.

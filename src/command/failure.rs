@@ -4,8 +4,8 @@ use std::path::Path;
 use std::process::ExitCode;
 use std::{fmt, io};
 
+use edgelag_experiment::RunError;
 use edgelag_experiment::why::WhyError;
-use edgelag_experiment::{Conformity, RunError};
 use edgelag_scenario::text::escape;
 
 use crate::escape::escape_hidden;
@@ -108,14 +108,5 @@ impl From<WhyError> for CliError {
             Some(help) => CliError::user(&error).with_help(help),
             None => CliError::user(error),
         }
-    }
-}
-
-/// The exit code of a verdict on measurements or on a history.
-pub(crate) fn exit_code(verdict: Conformity) -> ExitCode {
-    match verdict {
-        Conformity::Pass => ExitCode::SUCCESS,
-        Conformity::Fail => ExitCode::from(FAILED),
-        Conformity::Inconclusive => ExitCode::from(UNDECIDED),
     }
 }

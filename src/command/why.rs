@@ -4,12 +4,13 @@ mod destination;
 
 use std::process::ExitCode;
 
-use edgelag_api::pipeline::{Explained, Inquiry};
-use edgelag_api::{Edits, Error, WhyQuery};
+use edgelag_api::pipeline::{Explained, Inquiry, Stopped};
+use edgelag_api::{Edits, WhyQuery};
+use edgelag_core::base::parallel::Pool;
 use edgelag_experiment::why::RecordedTrial;
 
 use crate::args::{Format, WhyArgs};
-use crate::execution::cores;
+use crate::execution::{cores, thread_pool};
 use crate::failure::CliError;
 use crate::output::{
     display_path, pluralize, print_document, print_json, print_message, print_results,
@@ -50,15 +51,13 @@ pub(crate) fn why(args: &WhyArgs) -> Result<ExitCode, CliError> {
 
     let mut destination = Destination::open(args, &subject)?;
     let signals = Signals::listen()?.with_max_memory(scenario.max_memory);
-    match rank_remedies(&mut explained, args, &signals) {
-        Err(Error::Stopped) => {
-            destination.abandon();
-            print_message("interrupted; no results written");
-            return Ok(signals
-                .exit_code()
-                .map_or(ExitCode::FAILURE, ExitCode::from));
-        }
-        ranked => ranked?,
+    let pool = thread_pool(args.threads.map_or_else(cores, usize::from))?;
+    if let Err(Stopped) = rank_remedies(&mut explained, args, &pool, &signals) {
+        destination.abandon();
+        print_message("interrupted; no results written");
+        return Ok(signals
+            .exit_code()
+            .map_or(ExitCode::FAILURE, ExitCode::from));
     }
 
     let file_count = destination.write(&explained.why(), &subject, args)?;
@@ -128,16 +127,16 @@ fn trials_of_run(subject: &Subject) -> Option<u32> {
 fn rank_remedies(
     explained: &mut Explained,
     args: &WhyArgs,
+    pool: &Pool,
     signals: &Signals,
-) -> Result<(), Error> {
+) -> Result<(), Stopped> {
     let progress = Progress::new(explained.total_trials(), args.progress_display());
     let on_progress = |trials: f64| {
         progress.add(trials);
         signals.exit_code().is_none()
     };
 
-    let threads = args.threads.map_or_else(cores, usize::from);
-    let ranked = explained.rank_remedies(threads, &on_progress);
+    let ranked = explained.rank_remedies(pool, &on_progress);
     progress.finish();
     ranked
 }

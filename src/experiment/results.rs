@@ -17,9 +17,7 @@ use crate::decision::flow_advice::FlowAdvice;
 use crate::decision::profile::CaseResults;
 use crate::faults::Faults;
 use crate::summary::{CaseSummary, FailureMetrics, Summary};
-use crate::theory::{TheoryRow, beside_theory};
 use crate::trials::CaseTrials;
-use crate::why::{BreakingTrial, StaleKey, TypicalFlow, TypicalRead};
 
 /// The results of a run.
 #[derive(Debug, Default)]
@@ -38,12 +36,6 @@ pub struct Results {
     pub faults: Vec<Faults>,
     /// How each case does against its goals, in the order of `case_runs`.
     pub assessments: Vec<Assessment>,
-    /// The estimates for which a formula is known.
-    pub theory: Vec<TheoryRow>,
-    /// The key with the stale read that the page of a single case explains.
-    pub stale_key: Option<StaleKey>,
-    /// The trial with the broken flow that this page explains instead, if any broke.
-    pub breaking_trial: Option<BreakingTrial>,
 }
 
 /// The finished trials of a case, without their data.
@@ -104,7 +96,6 @@ impl Results {
             || CaseSummary::of(outcome, failure_metrics),
             || curves(outcome),
         );
-        let theory = beside_theory(outcome.case, &case_summary);
         let flow_advice = FlowAdvice::of_case(outcome, &case_summary);
 
         let mut summary = Summary::default();
@@ -118,9 +109,6 @@ impl Results {
             flow_advice: vec![flow_advice],
             faults: Faults::of(outcome),
             assessments: vec![Assessment::of(outcome)],
-            theory,
-            stale_key: StaleKey::of(outcome),
-            breaking_trial: BreakingTrial::of(outcome),
         }
     }
 
@@ -143,13 +131,6 @@ impl Results {
         self.flow_advice.extend(more.flow_advice);
         self.faults.extend(more.faults);
         self.assessments.extend(more.assessments);
-        self.theory.extend(more.theory);
-        if self.stale_key.is_none() {
-            self.stale_key = more.stale_key;
-        }
-        if self.breaking_trial.is_none() {
-            self.breaking_trial = more.breaking_trial;
-        }
     }
 
     /// Each run with its case, in one pass over the cases of the scenario that was run.
@@ -209,20 +190,8 @@ impl Results {
         Decision::of(&cases, is_one_number)
     }
 
-    /// Explains a typical stale read; `None` if there is none, or if this would take too long.
-    pub fn typical_read(&self, scenario: &Scenario) -> Option<TypicalRead> {
-        let stale_key = self.stale_key.as_ref()?;
-        stale_key.explain(scenario, self.operations(scenario))
-    }
-
-    /// Explains a typical broken flow; `None` if there is none, or if this would take too long.
-    pub fn typical_flow(&self, scenario: &Scenario) -> Option<TypicalFlow> {
-        let trial = self.breaking_trial.as_ref()?;
-        trial.explain(scenario, self.operations(scenario))
-    }
-
     /// The expected number of simulated operations in all finished trials.
-    fn operations(&self, scenario: &Scenario) -> f64 {
+    pub fn operations(&self, scenario: &Scenario) -> f64 {
         let mut operations = 0.0;
         for (run, case) in self.runs_with_cases(&scenario.cases) {
             operations += case.simulated_operations() * f64::from(run.trials);

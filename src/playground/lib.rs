@@ -22,6 +22,7 @@ use edgelag_core::base::Bytes;
 use error::RequestError;
 pub use lessons::{
     Choice, Control, Lesson, LessonFigure, Mistake, Prediction, QuizOption, Reading, Unit, lessons,
+    theory_rows,
 };
 pub use library::{Library, library};
 pub use scenario_text::ScenarioText;

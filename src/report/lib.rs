@@ -13,6 +13,7 @@ mod text;
 mod validation;
 pub mod why;
 
+pub use answer::illustration::Illustrations;
 pub use answer::live_figures::live_figures;
 pub use answer::sample::sample_in_words;
 pub use answer::{
@@ -33,12 +34,23 @@ pub use text::numbers::{amount, interval, limit, value_text, with_separators};
 pub use text::shell::{seed_and_trials, shell_quote};
 pub use validation::{validation, validation_chart, validation_json};
 
+/// The name of the table that `why` writes.
+pub const WHY_TABLE: &str = "why.csv";
+
 /// Whether edgelag writes files with this name into a results folder, apart from the manifest.
 pub fn is_result(name: &str) -> bool {
     name == PAGE
         || TABLES.iter().any(|table| table.name == name)
         || is_chart(name)
-        || why::is_ours(name)
+        || is_explanation(name)
+}
+
+/// Whether `why` writes a file of this name.
+pub fn is_explanation(name: &str) -> bool {
+    let number = name
+        .strip_prefix("why-")
+        .and_then(|rest| rest.strip_suffix(".svg"));
+    name == WHY_TABLE || number.is_some_and(|number| number.parse::<u32>().is_ok())
 }
 
 fn is_chart(file: &str) -> bool {

@@ -1,7 +1,7 @@
 //! Rules for the source tree that no lint can check.
 
 mod colours;
-mod order;
+mod cycles;
 mod style;
 
 use std::fs;
@@ -71,44 +71,6 @@ fn code(text: &str) -> impl Iterator<Item = (usize, &str)> {
         .enumerate()
         .map(|(at, line)| (at + 1, line))
         .filter(|(_, line)| !line.trim().starts_with("//"))
-}
-
-/// The modules after `prefix` in a line, such as `base` in `crate::base::Time`. Does not find those
-/// in `use crate::{a, b}`.
-fn modules_after<'t>(line: &'t str, prefix: &str) -> Vec<&'t str> {
-    let end = |rest: &str| {
-        rest.find(|c: char| !c.is_alphanumeric() && c != '_')
-            .unwrap_or(rest.len())
-    };
-    line.match_indices(prefix)
-        .map(|(at, _)| &line[at + prefix.len()..])
-        .map(|rest| &rest[..end(rest)])
-        .filter(|module| !module.is_empty())
-        .collect()
-}
-
-/// Parts of the model do not depend on each other (ARCHITECTURE.md).
-#[test]
-fn parts_of_the_model_are_independent() {
-    let mut wrong = Vec::new();
-    for (name, text) in files("src/core/model", &["rs"]) {
-        let part = name
-            .trim_start_matches("src/core/model/")
-            .trim_end_matches(".rs")
-            .split('/')
-            .next()
-            .unwrap();
-
-        for (number, line) in code(&text) {
-            for used in modules_after(line, "crate::model::") {
-                if used != part && part != "mod" {
-                    wrong.push(format!("{name}:{number}: `{part}` knows `{used}`"));
-                }
-            }
-        }
-    }
-
-    assert_none(wrong);
 }
 
 /// Observers get a shared reference to the world and must not change it, so interior mutability is

@@ -2,7 +2,8 @@
 
 use edgelag_core::base::parallel;
 use edgelag_experiment::{Comparison, FailureMetrics, Results, TrialId};
-use edgelag_report::Bundle;
+use edgelag_report::why::TypicalStory;
+use edgelag_report::{Bundle, ResultFile};
 use edgelag_scenario::Scenario;
 
 use super::{Allotment, Pipeline, TrialStore};
@@ -14,6 +15,8 @@ pub struct Findings {
     pub results: Results,
     /// The differences between variants that have the same trials.
     pub comparison: Option<Comparison>,
+    /// The stale read or failed flow that the report explains.
+    pub story: TypicalStory,
     /// Whether trials are missing.
     pub is_partial: bool,
 }
@@ -47,12 +50,15 @@ impl Pipeline<'_> {
             if detail == Detail::EachTrial {
                 results.summary.add_trials(&case_trials, &failure_metrics);
             }
-            Ok(results)
+            Ok((results, TypicalStory::from_trials(&case_trials)))
         };
 
         let mut results = Results::default();
+        let mut story = TypicalStory::default();
         for of_case in self.on_threads(|| parallel::map(&allotment.trials, results_of_case)) {
-            results.append(of_case?);
+            let (case_results, case_story) = of_case?;
+            results.append(case_results);
+            story = story.or(case_story);
         }
 
         // A search can give its cases different trials, which cannot be paired.
@@ -64,6 +70,7 @@ impl Pipeline<'_> {
         Ok(Findings {
             results,
             comparison,
+            story,
             is_partial: allotment.is_partial,
         })
     }
@@ -90,5 +97,12 @@ impl Findings {
             partial: self.is_partial,
             ..Bundle::new(scenario, &self.results)
         }
+    }
+
+    /// The result files, and separately the manifest. `bundle` must extend [`Findings::bundle`].
+    pub fn files(&self, bundle: &Bundle, with_png: bool) -> (Vec<ResultFile>, Vec<u8>) {
+        let decision = bundle.decision();
+        let illustrations = self.story.illustrate(bundle, &decision);
+        bundle.files(&decision, &illustrations, with_png)
     }
 }

@@ -3,16 +3,21 @@
 //! It has three steps, between which the command looks after its files and folders:
 //! [`Inquiry::record`], [`Inquiry::explain`] and [`Explained::rank_remedies`].
 
+use thiserror::Error;
+
 use edgelag_core::base::parallel::Pool;
-use edgelag_experiment::RunError;
 use edgelag_experiment::why::{
-    Explanation, FilesOfAny, FlowExplanation, Ranking, RecordedTrial, RemedyPlan, WhyQuery,
+    Explanation, FilesOfAny, FlowExplanation, Ranking, RecordedTrial, RemedyPlan, WhyError,
+    WhyQuery,
 };
 use edgelag_report::why::{Why, without_broken_flows, without_stale_reads};
 use edgelag_scenario::Scenario;
 use edgelag_world::OnProgress;
 
-use crate::error::Error;
+/// The progress callback stopped the ranking.
+#[derive(Debug, Error)]
+#[error("stopped before the remedies were ranked")]
+pub struct Stopped;
 
 /// A question about stale reads or broken flows, with the trial that answers it.
 pub struct Inquiry<'a> {
@@ -32,7 +37,7 @@ impl<'a> Inquiry<'a> {
         scenario: &'a Scenario,
         name: &'a str,
         query: &'a WhyQuery,
-    ) -> Result<Inquiry<'a>, Error> {
+    ) -> Result<Inquiry<'a>, WhyError> {
         Ok(Inquiry {
             scenario,
             name,
@@ -94,15 +99,14 @@ impl Explained<'_> {
     /// Tests the remedies. All threads call `on_progress` with increments of progress, in trials.
     ///
     /// # Errors
-    /// The threads cannot be started, or `on_progress` returns `false`.
-    pub fn rank_remedies(&mut self, threads: usize, on_progress: &OnProgress) -> Result<(), Error> {
+    /// `on_progress` returns `false`.
+    pub fn rank_remedies(&mut self, pool: &Pool, on_progress: &OnProgress) -> Result<(), Stopped> {
         let Some(plan) = &self.plan else {
             return Ok(());
         };
 
-        let pool = Pool::new(threads).map_err(RunError::from)?;
         let ranking = pool.install(|| plan.rank(on_progress));
-        self.ranking = Some(ranking.ok_or(Error::Stopped)?);
+        self.ranking = Some(ranking.ok_or(Stopped)?);
         Ok(())
     }
 

@@ -30,7 +30,7 @@ use crate::error::Error;
 
 pub use allotment::Allotment;
 pub use findings::{Detail, Findings};
-pub use inquiry::{Explained, Inquiry};
+pub use inquiry::{Explained, Inquiry, Stopped};
 pub use store::{MemoryStore, TrialStore};
 
 /// A scenario that is ready to run.

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args as ClapArgs, ValueEnum, ValueHint};
 
-use edgelag_report::{is_result, why};
+use edgelag_report::{is_explanation, is_result};
 
 use crate::failure::CliError;
 use crate::folder::{ForeignFiles, ResultsFolder};
@@ -69,7 +69,7 @@ impl OutputArgs {
         let is_png = Path::new(name)
             .extension()
             .is_some_and(|kind| kind == "png");
-        is_result(name) && !why::is_ours(name) && (self.png || !is_png)
+        is_result(name) && !is_explanation(name) && (self.png || !is_png)
     }
 }
 

@@ -2,8 +2,6 @@
 
 use edgelag_core::case::Case;
 use edgelag_experiment::why::{NameKind, WhyError, check_recordable};
-use edgelag_measurements::History;
-use edgelag_report::{HistoryColumns, WriteEnd, write_history};
 use edgelag_scenario::Scenario;
 use edgelag_world::{History as Trial, record_trial};
 
@@ -32,21 +30,6 @@ pub(crate) fn record<'a>(
     let (_, trial) = record_trial(case, args.trial).map_err(CliError::user)?;
     check_traces(scenario)?;
     Ok((case, trial))
-}
-
-/// The operations of a trial as they are read from its export, so that the same rules judge trials
-/// and files. Writes end at their commit.
-pub(crate) fn as_history(case: &Case, trial: &Trial) -> Result<History, CliError> {
-    let mut text = Vec::new();
-    write_history(
-        &mut text,
-        case,
-        trial,
-        WriteEnd::Commit,
-        HistoryColumns::Observed,
-    )
-    .map_err(CliError::user)?;
-    History::read(text).map_err(CliError::user)
 }
 
 /// The case that `--case` names. The option may be left out if there is only one.

@@ -89,7 +89,7 @@ impl<'a> ResultsWriter<'a> {
             command: &self.command,
             ..findings.bundle(&self.loaded.scenario)
         };
-        let (files, manifest) = pipeline.on_threads(|| bundle.files(self.args.png));
+        let (files, manifest) = pipeline.on_threads(|| findings.files(&bundle, self.args.png));
 
         Ok(Rendered {
             printout: Printout::new(self.args, &bundle, self.folder.directory().path()),

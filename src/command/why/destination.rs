@@ -6,8 +6,8 @@ use serde_json::Value;
 
 use edgelag_core::base::Span;
 use edgelag_experiment::Results;
-use edgelag_report::why::{Why, is_ours};
-use edgelag_report::{Bundle, Chart, PAGE, ResultFile, manifest_json};
+use edgelag_report::why::Why;
+use edgelag_report::{Bundle, Chart, PAGE, ResultFile, is_explanation, manifest_json};
 
 use crate::args::{WhyArgs, time};
 use crate::failure::CliError;
@@ -40,7 +40,7 @@ impl Destination {
         };
         let created = missing_folders(&path);
         let foreign_files = ForeignFiles::from_force(args.force);
-        let may_write = |name: &str| name == PAGE || is_ours(name);
+        let may_write = |name: &str| name == PAGE || is_explanation(name);
         let folder =
             ResultsFolder::open(&path, foreign_files, may_write).map_err(
                 |failure| match failure {
@@ -131,12 +131,12 @@ impl Destination {
 
         // The files of another scenario keep their checksums, so that the next run replaces them.
         let mut checksums = self.folder.checksums().clone();
-        checksums.retain(|name| !is_ours(name));
+        checksums.retain(|name| !is_explanation(name));
         checksums.add(&new_files);
         checksums.store_in(&mut manifest);
 
         self.folder
-            .put(&new_files, is_ours, &manifest_json(&manifest))?;
+            .put(&new_files, is_explanation, &manifest_json(&manifest))?;
         Ok(new_files.len())
     }
 
@@ -148,7 +148,7 @@ impl Destination {
             .and_then(|manifest| manifest["files"].as_array());
         let names = listed.into_iter().flatten().filter_map(Value::as_str);
         names
-            .filter(|name| !is_ours(name))
+            .filter(|name| !is_explanation(name))
             .map(str::to_owned)
             .collect()
     }

@@ -9,7 +9,6 @@ use crate::base::{FlowIx, KeyId, LocationIx, NamespaceIx, PopulationIx, Span};
 use crate::dist::Dist;
 use crate::model::conflicts::Retries;
 use crate::model::workload::OpKind;
-use crate::observe::{Break, FlowTally};
 
 /// Steps that a user takes one after the other, all about the same *item*: a page, an account, a
 /// row. A flow whose steps write several keys of its item is a *change*.
@@ -22,6 +21,21 @@ pub struct Flow {
     /// Whether only writes, updates and deletes begin the flow, as for `read_back`. The reads of
     /// these clients are then single operations.
     pub follows_writes_only: bool,
+}
+
+crate::named! {
+    /// Why a flow broke.
+    #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+    pub enum Break {
+        /// A read found a newer version than it required, and the required one was no longer kept.
+        TooNew = "too_new",
+        /// A read found an older version than belongs to what an earlier step wrote or saw.
+        TooOld = "too_old",
+        /// A read did not find what the flow itself had written.
+        OwnMissed = "own_missed",
+        /// An operation got no answer.
+        Failed = "failed",
+    }
 }
 
 /// One request of a flow, for one key or several.
@@ -221,12 +235,6 @@ impl Case {
                 .is_some_and(|step| self.flows[step.flow].is_reported());
             !has_steps && clients.writes_per_second() > 0.0
         })
-    }
-
-    /// A tally for each flow, in which nothing is counted yet.
-    pub fn empty_flow_tallies(&self) -> Vec<FlowTally> {
-        let tally_of = |flow: &Flow| FlowTally::new(self.locations.len(), flow.steps.len());
-        self.flows.iter().map(tally_of).collect()
     }
 
     /// The step that a population takes, if it belongs to a flow.

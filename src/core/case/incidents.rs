@@ -7,11 +7,11 @@ use std::ops::Range;
 use indexmap::IndexSet;
 use thiserror::Error;
 
+use super::phase_times::{ActiveTimes, PhaseTimes, Stage};
 use super::{Case, Population};
 use crate::base::{LocationIx, Time};
 use crate::model::faults::{Fault, FaultEffect, FaultKind, Occurrence, Schedule};
 use crate::model::workload::ArrivalProcess;
-use crate::observe::{ActiveTimes, PhaseTimes, Stage};
 
 /// A fault or a peak of traffic.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -255,9 +255,7 @@ impl Case {
         }
     }
 
-    /// [`Phase::incident`] for each group of [`IncidentTally::groups`]; empty without incidents.
-    ///
-    /// [`IncidentTally::groups`]: crate::observe::IncidentTally::groups
+    /// [`Phase::incident`] for each group of `IncidentTally::groups`; empty without incidents.
     pub fn phase_groups(&self) -> Vec<Option<String>> {
         let incidents = self.incidents();
         if incidents.is_empty() {

@@ -17,6 +17,7 @@ mod metrics;
 mod namespace;
 mod needs;
 mod peaks;
+mod phase_times;
 mod population;
 mod renewal;
 mod routing;
@@ -24,6 +25,7 @@ mod sample;
 mod sessions;
 mod shortcuts;
 mod sites;
+mod slices;
 mod sweep_axis;
 mod trace;
 mod trial_limits;
@@ -37,10 +39,9 @@ use crate::model::network::Network;
 use crate::model::topology::Location;
 use crate::model::workload::{OpKind, Peak};
 
-pub use crate::observe::Stage;
 pub use change_stream::ChangeStream;
 pub use figure::{Figure, Unit, WRITE_KINDS};
-pub use flow::{Flow, FlowStep, Item, ItemKey, Requirement, StepRef};
+pub use flow::{Break, Flow, FlowStep, Item, ItemKey, Requirement, StepRef};
 pub use goals::{Cities, Goal, Objective, Operator, Period, Precision, Selection};
 pub use incidents::{Incident, IncidentKind, Phase, Timing, UnknownPhase};
 pub use key_mix::KeyMix;
@@ -49,6 +50,7 @@ pub use metrics::{
     RowSelection, Stat,
 };
 pub use namespace::{Adjustable, CacheGroup, Namespace, SystemLimits, UpperTier, VisibilityPlan};
+pub use phase_times::{ActiveTimes, ByStage, PhaseTimes, Stage};
 pub use population::{FlashCrowd, Population, PopulationKeys, Stream};
 pub use sample::{
     Band, Chooser, ItemStrata, Ranking, Sample, SampledNamespace, SampledPeriod, SamplingObstacle,
@@ -56,6 +58,7 @@ pub use sample::{
 };
 pub use sessions::{Token, TokenScope, UserSessions, WhenBehind};
 pub use sites::{LimitedCaches, LimitedTiers, ReplacedTable, Site, SitePart};
+pub use slices::{SLICES, slice_width};
 pub use sweep_axis::SweepAxis;
 pub use trace::{LocationShare, Trace, TraceCounts, TraceCoupling};
 pub use trial_limits::TrialLimits;

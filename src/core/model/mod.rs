@@ -7,6 +7,7 @@
 pub mod cache;
 pub mod conflicts;
 pub mod faults;
+pub mod hedge_delay;
 pub mod network;
 pub mod price;
 pub mod quota;

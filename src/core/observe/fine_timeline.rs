@@ -5,9 +5,9 @@ use std::ops::Range;
 use serde::{Deserialize, Serialize};
 
 use super::even::{Divisible, even_out};
-use super::timeline::SLICES;
 use super::{CompletedRead, merge_fields};
 use crate::base::{Span, Time, nanos};
+use crate::case::SLICES;
 use crate::model::workload::OpKind;
 use crate::stats::Portion;
 

@@ -2,24 +2,10 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{ByStage, Merge, PhaseTimes, Stage, merge_fields};
+use super::{Merge, merge_fields};
 use crate::base::{LocationIx, Span, Time};
+use crate::case::{Break, ByStage, Case, Flow, PhaseTimes, Stage};
 use crate::stats::{Histogram, Resolution};
-
-crate::named! {
-    /// Why a flow broke.
-    #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-    pub enum Break {
-        /// A read found a newer version than it required, and the required one was no longer kept.
-        TooNew = "too_new",
-        /// A read found an older version than belongs to what an earlier step wrote or saw.
-        TooOld = "too_old",
-        /// A read did not find what the flow itself had written.
-        OwnMissed = "own_missed",
-        /// An operation got no answer.
-        Failed = "failed",
-    }
-}
 
 /// The measured flows of one client: those that began after the warm-up. Each is followed to its
 /// end.
@@ -103,6 +89,12 @@ impl Default for StepTally {
 }
 
 impl FlowTally {
+    /// An empty tally for each flow of a case.
+    pub fn per_flow(case: &Case) -> Vec<FlowTally> {
+        let tally_of = |flow: &Flow| FlowTally::new(case.locations.len(), flow.steps.len());
+        case.flows.iter().map(tally_of).collect()
+    }
+
     /// Creates an empty tally for these numbers of locations and steps.
     pub fn new(location_count: usize, step_count: usize) -> FlowTally {
         FlowTally {

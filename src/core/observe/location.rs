@@ -2,12 +2,12 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::timeline::SLICES;
 use super::{
     AgeBins, CompletedRead, Fraction, LocationSlice, LogHistogram, Merge, RoutingTally,
     SessionTally, StaleTimes, TierTally, merge_fields, weighted,
 };
 use crate::base::{Failure, LocationIx, Span, Time, array};
+use crate::case::SLICES;
 use crate::model::workload::OpKind;
 use crate::stats::{Histogram, Resolution};
 use crate::truth::{Cause, Verdict};

@@ -9,10 +9,11 @@ use serde::{Deserialize, Serialize};
 use super::even::even_out;
 use super::{
     BoundedCacheTally, CompletedRead, EndedOperation, FineTimeline, Fraction, IncidentTally,
-    LocationTally, PhaseTimes, SiblingTally, SpreadSample, SpreadWrite, Thresholds, Timeline,
-    WeightSums, merge_fields,
+    LocationTally, SiblingTally, SpreadSample, SpreadWrite, Thresholds, Timeline, WeightSums,
+    merge_fields,
 };
 use crate::base::{Failure, LocationIx, Span, Time};
+use crate::case::PhaseTimes;
 use crate::model::workload::OpKind;
 use crate::stats::{Histogram, Resolution};
 use crate::truth::{KeptUpdates, UpdateConflict};

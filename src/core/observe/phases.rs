@@ -6,8 +6,9 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::unanswered::{Outcome, UnansweredTally, Wait};
-use super::{ByStage, CompletedRead, EndedOperation, Fraction, PhaseTimes, merge_fields};
+use super::{CompletedRead, EndedOperation, Fraction, merge_fields};
 use crate::base::{Failure, LocationIx, Span, Time, nanos};
+use crate::case::{ByStage, PhaseTimes};
 use crate::model::workload::OpKind;
 use crate::stats::{Histogram, Resolution};
 

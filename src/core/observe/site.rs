@@ -6,9 +6,10 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::even::{Divisible, even_out};
-use super::timeline::{SLICES, slice_width, with_times};
-use super::{ByStage, PhaseTimes, TimedSlice, merge_fields, weighted};
+use super::timeline::with_times;
+use super::{TimedSlice, merge_fields, weighted};
 use crate::base::{Span, Time, nanos};
+use crate::case::{ByStage, PhaseTimes, SLICES, slice_width};
 use crate::stats::{Histogram, Portion, Resolution};
 
 /// The load is followed second by second after this many starts and ends of incidents.

@@ -7,16 +7,9 @@ use serde::{Deserialize, Serialize};
 use super::even::{Divisible, even_out};
 use super::{CompletedRead, Fraction, Merge, TierOutcome, merge_fields};
 use crate::base::{Span, Time, nanos};
+use crate::case::{SLICES, slice_width};
 use crate::model::workload::OpKind;
 use crate::stats::{Histogram, Portion, Resolution};
-
-/// Number of slices per trial.
-pub const SLICES: usize = 60;
-
-/// The length of the slices of a trial, rounded up so that they reach the horizon.
-pub fn slice_width(horizon: Time) -> Span {
-    Span::from_nanos(horizon.as_nanos().div_ceil(SLICES as u64).max(1))
-}
 
 /// The counts of a slice with its place in time.
 #[derive(Debug)]

@@ -14,8 +14,9 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Merge, PhaseTimes};
+use super::Merge;
 use crate::base::{LocationIx, Span, Time, nanos};
+use crate::case::PhaseTimes;
 
 /// The number of checkpoints that are spread evenly over the measured time.
 const EVEN_CHECKPOINTS: u64 = 256;

@@ -5,8 +5,8 @@
 use itertools::izip;
 
 use edgelag_core::base::FlowIx;
-use edgelag_core::case::{Flow, MetricName};
-use edgelag_core::observe::{Break, FlowTally};
+use edgelag_core::case::{Break, Flow, MetricName};
+use edgelag_core::observe::FlowTally;
 use edgelag_core::stats::{Histogram, Resolution, SampledEstimate};
 
 use super::CurvePoint;

@@ -1,7 +1,6 @@
 //! What there is to say about a single case, the gravest first.
 
-use edgelag_core::case::{Figure, Period, Selection};
-use edgelag_core::observe::Break;
+use edgelag_core::case::{Break, Figure, Period, Selection};
 use edgelag_core::truth::Cause;
 
 use super::checks::Status;

@@ -4,8 +4,7 @@
 use std::cmp::{Ordering, Reverse};
 
 use edgelag_core::base::{FlowIx, Span};
-use edgelag_core::case::{Figure, Period, Selection};
-use edgelag_core::observe::Break;
+use edgelag_core::case::{Break, Figure, Period, Selection};
 use edgelag_core::stats::Estimate;
 
 use super::checks::longer_horizon;

@@ -2,8 +2,8 @@
 //! they repeat a step.
 
 use edgelag_core::base::Span;
-use edgelag_core::case::{Flow, Measure, MetricName, OpLabel, Stat};
-use edgelag_core::observe::{Break, FlowOutcomes, FlowTally};
+use edgelag_core::case::{Break, Flow, Measure, MetricName, OpLabel, Stat};
+use edgelag_core::observe::{FlowOutcomes, FlowTally};
 use edgelag_core::stats::Estimate;
 
 use super::durations;

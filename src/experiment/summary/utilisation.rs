@@ -13,8 +13,8 @@
 use std::ops::Range;
 
 use edgelag_core::base::LocationIx;
-use edgelag_core::case::{Case, Measure, Stage};
-use edgelag_core::observe::{SLICES, SiteTally};
+use edgelag_core::case::{Case, Measure, SLICES, Stage};
+use edgelag_core::observe::SiteTally;
 use edgelag_core::stats::{SampledEstimate, sampled_ratio};
 
 use super::incidents::CountedPhase;

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
 use edgelag_core::case::Case;
-use edgelag_core::observe::{NamespaceTally, Observations, SiteTally};
+use edgelag_core::observe::{FlowTally, NamespaceTally, Observations, SiteTally};
 use edgelag_scenario::ContentHash;
 
 /// Identifies a case by a hash of the scenario, the case number and the program version. Cases with
@@ -93,7 +93,7 @@ fn empty_trial(case: &Case) -> Observations {
 
     Observations {
         namespaces,
-        flows: case.empty_flow_tallies(),
+        flows: FlowTally::per_flow(case),
         sites,
         fingerprint: 0,
         events: 0,

@@ -11,9 +11,8 @@ use itertools::Itertools;
 use toml::Table;
 
 use edgelag_core::base::{FlowIx, NamespaceIx, Span};
-use edgelag_core::case::{Case, Flow, FlowStep};
+use edgelag_core::case::{Break, Case, Flow, FlowStep};
 use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::Break;
 use edgelag_scenario::quoted;
 use edgelag_world::History;
 

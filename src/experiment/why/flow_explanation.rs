@@ -2,8 +2,8 @@
 //! did not.
 
 use edgelag_core::base::{Time, Version};
-use edgelag_core::case::Case;
-use edgelag_core::observe::{Break, FaultPeriod};
+use edgelag_core::case::{Break, Case};
+use edgelag_core::observe::FaultPeriod;
 use edgelag_scenario::SingleCase;
 use edgelag_world::{BrokenFlow, History, Record, trace_key_until};
 

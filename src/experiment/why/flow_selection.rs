@@ -3,7 +3,8 @@
 use std::cmp::Reverse;
 
 use edgelag_core::base::{FlowIx, Span};
-use edgelag_core::observe::{Break, FlowTally};
+use edgelag_core::case::Break;
+use edgelag_core::observe::FlowTally;
 use edgelag_world::BrokenFlow;
 
 use super::selection::{ReadSelector, overdue, weighted_median};

@@ -1,8 +1,8 @@
 //! A few trials that show where a flow breaks, and how long to wait or to keep so that it does not.
 
 use edgelag_core::base::{FlowIx, Span};
-use edgelag_core::case::OpLabel;
-use edgelag_core::observe::{Break, FlowTally, Merge, StepTally};
+use edgelag_core::case::{Break, OpLabel};
+use edgelag_core::observe::{FlowTally, Merge, StepTally};
 use edgelag_core::stats::Histogram;
 use edgelag_world::{Execution, run_trial};
 

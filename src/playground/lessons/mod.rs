@@ -10,4 +10,5 @@ pub(crate) use feedback::{Guess, feedback};
 pub use lesson::{
     Choice, Control, Lesson, LessonFigure, Mistake, Prediction, QuizOption, Reading, Unit,
 };
+pub use outcome::theory_rows;
 pub(crate) use outcome::{Attempt, outcome};

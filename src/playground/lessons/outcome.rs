@@ -2,13 +2,14 @@
 
 use serde::{Deserialize, Serialize};
 
+use edgelag_api::{Options, Results};
+use edgelag_core::stats::Estimate;
+use edgelag_experiment::{Check, Decision, Status, TheoryRow, beside_theory};
+use edgelag_report::{Chart, Extent, Statement, amount, interval, limit, value_text};
+
 use super::catalogue::lesson_named;
 use super::lesson::{Lesson, Reading};
 use crate::error::RequestError;
-use edgelag_api::{Options, Results};
-use edgelag_core::stats::Estimate;
-use edgelag_experiment::{Check, Decision, Status};
-use edgelag_report::{Chart, Extent, Statement, amount, interval, limit, value_text};
 
 /// The buttons that a student has chosen.
 #[derive(Debug, Deserialize)]
@@ -95,7 +96,7 @@ pub(crate) fn outcome(attempt: &Attempt) -> Result<Outcome, RequestError> {
             .iter()
             .flat_map(|it| &it.assessment.checks);
         let answer = bundle.answer(&decision, Extent::Usual);
-        let mut charts = bundle.charts(&decision).into_iter();
+        let mut charts = results.charts(&decision).into_iter();
         let chart = charts.find(|chart| Some(&chart.name) == lesson.chart.as_ref());
 
         Outcome {
@@ -123,8 +124,18 @@ pub(super) fn run(lesson: &Lesson, settings: Vec<String>) -> Result<Results, edg
     edgelag_api::run(lesson.scenario, &options)
 }
 
+/// The estimates of a run for which a closed form is known, case by case.
+pub fn theory_rows(results: &Results) -> Vec<TheoryRow> {
+    results.with_bundle(|bundle| {
+        let runs = bundle.results.runs_with_cases(&bundle.scenario.cases);
+        runs.zip(bundle.results.summary.cases())
+            .flat_map(|((_, case), summary)| beside_theory(case, summary))
+            .collect()
+    })
+}
+
 fn formula(lesson: &Lesson, results: &Results) -> Option<FormulaText> {
-    let mut rows = results.theory().iter();
+    let mut rows = theory_rows(results).into_iter();
     let known = rows.find(|row| lesson.figure.measures(row.simulated.measure()))?;
     let formula = known.formula;
     Some(FormulaText {

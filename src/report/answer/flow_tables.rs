@@ -3,8 +3,7 @@
 
 use itertools::Itertools;
 
-use edgelag_core::case::{Figure, Selection};
-use edgelag_core::observe::Break;
+use edgelag_core::case::{Break, Figure, Selection};
 use edgelag_experiment::{FlowAdvice, Profile, StepTime, TimeSetting, TimeToChoose};
 
 use super::names::quoted;

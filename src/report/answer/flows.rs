@@ -1,8 +1,7 @@
 //! The verdict on the flows of a client, in words: how many break, why, and the time to choose.
 
-use edgelag_core::case::{Case, Figure, Flow, Period, Selection};
+use edgelag_core::case::{Break, Case, Figure, Flow, Period, Selection};
 use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::Break;
 use edgelag_experiment::{
     Effect, FigureValue, FlowAdvice, FlowDoubt, Incidents, Profile, StepBreaks, TimeSetting,
     TimeToChoose,

@@ -3,18 +3,16 @@
 pub(crate) mod checksums;
 pub(crate) mod manifest;
 
-use edgelag_core::base::parallel;
 use edgelag_experiment::{Comparison, Decision, Results};
 use edgelag_scenario::Scenario;
 
 use crate::answer::illustration::Illustrations;
 use crate::answer::junit::junit;
 use crate::answer::{Answer, DecidedRun, Extent};
-use crate::charts::Chart;
 use crate::contents::{Report, ResultFile};
+use crate::files;
 use crate::files::scenario_input::ScenarioInput;
 use crate::page::{PAGE, PageContent};
-use crate::{files, why};
 use checksums::Checksums;
 use manifest::manifest_json;
 
@@ -103,11 +101,13 @@ impl<'a> Bundle<'a> {
     ///
     /// # Panics
     /// Only by a bug: if the page cannot parse the manifest that this function writes.
-    pub fn files(&self, with_png: bool) -> (Vec<ResultFile>, Vec<u8>) {
-        let decision = self.decision();
-        let (mut files, illustrations) =
-            parallel::join(|| self.report().tables(), || self.illustrations(&decision));
-
+    pub fn files(
+        &self,
+        decision: &Decision,
+        illustrations: &Illustrations,
+        with_png: bool,
+    ) -> (Vec<ResultFile>, Vec<u8>) {
+        let mut files = self.report().tables();
         for chart in &illustrations.charts {
             files.push((format!("{}.svg", chart.name), chart.to_svg().into_bytes()));
             if with_png && let Some(png) = chart.to_png() {
@@ -120,7 +120,7 @@ impl<'a> Bundle<'a> {
             .map(|(name, _)| name.clone())
             .chain([PAGE.into()])
             .collect();
-        let mut manifest = self.manifest(&decision, &illustrations, &names);
+        let mut manifest = self.manifest(decision, illustrations, &names);
         let content = PageContent::read(&manifest_json(&manifest))
             .expect("the page reads what was just written");
         files.push((PAGE.to_owned(), content.to_html()));
@@ -131,33 +131,9 @@ impl<'a> Bundle<'a> {
         (files, manifest_json(&manifest))
     }
 
-    /// The charts of the page, in its order. `decision` must be [`Bundle::decision`].
-    pub fn charts(&self, decision: &Decision) -> Vec<Chart> {
-        self.illustrations(decision).charts
-    }
-
-    /// The charts of the page, and the sentences that stand for others.
-    fn illustrations(&self, decision: &Decision) -> Illustrations {
-        let mut illustrations = Illustrations::of(self.decided(decision));
-
-        // After an interruption, nobody wants to wait for another simulation.
-        if self.partial {
-            return illustrations;
-        }
-
-        let is_one_case = decision.profiles.len() == 1;
-        let has_story = is_one_case
-            && illustrations.add_broken_flow(|| {
-                let flow = self.results.typical_flow(self.scenario)?;
-                Some(why::typical_flow_chart(self.scenario, &flow))
-            });
-        if !has_story {
-            illustrations.add_explanation(|| {
-                let read = self.results.typical_read(self.scenario)?;
-                Some(why::typical_chart(self.scenario, &read))
-            });
-        }
-        illustrations
+    /// The charts that follow from the results alone. `decision` must be [`Bundle::decision`].
+    pub fn illustrations(&self, decision: &Decision) -> Illustrations {
+        Illustrations::of(self.decided(decision))
     }
 }
 

@@ -1,8 +1,7 @@
 //! Names of the keys and steps of a broken flow, as they appear in sentences.
 
 use edgelag_core::base::{Span, Time};
-use edgelag_core::case::{Case, Flow, FlowStep};
-use edgelag_core::observe::Break;
+use edgelag_core::case::{Break, Case, Flow, FlowStep};
 use edgelag_experiment::why::{DecisiveWrite, FlowExplanation, StepFacts};
 use edgelag_world::Record;
 

@@ -1,8 +1,8 @@
 //! The story of a broken flow: the writes that matter, what each step saw, and why that breaks.
 
 use edgelag_core::base::Span;
+use edgelag_core::case::Break;
 use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::Break;
 use edgelag_experiment::why::{DecisiveWrite, StepFacts};
 
 use super::flow_context::FlowContext;

@@ -15,18 +15,17 @@ mod remedies;
 mod replicas;
 mod sentences;
 mod terminal;
+mod typical;
 
 pub use not_stale::{without_broken_flows, without_stale_reads};
 pub use remedies::label as remedy_label;
+pub use typical::TypicalStory;
 
 use edgelag_experiment::Aspect;
-use edgelag_experiment::why::{
-    Effect, Explanation, FlowExplanation, Ranking, TrialContext, TypicalFlow, TypicalRead,
-};
-use edgelag_scenario::Scenario;
+use edgelag_experiment::why::{Effect, Explanation, FlowExplanation, Ranking, TrialContext};
 
+use crate::WHY_TABLE;
 use crate::answer::assumptions::depends_on;
-use crate::answer::illustration::STORY;
 use crate::charts::Chart;
 use crate::contents::ResultFile;
 use crate::files::csv_table::csv;
@@ -35,9 +34,6 @@ use crate::text::format::{capitalised, csv_text};
 use crate::text::names::city;
 use flow_context::FlowContext;
 use read_context::{ReadContext, format_time};
-
-/// The name of the table.
-pub const TABLE: &str = "why.csv";
 
 /// The title of the part of the page that has the remedies.
 const REMEDIES_TITLE: &str = "Remedies for stale reads";
@@ -81,36 +77,6 @@ pub struct RemedyLine {
     pub is_recommended: bool,
     /// The `--set` options that apply the remedy.
     pub options: String,
-}
-
-/// Whether `why` writes a file of this name.
-pub fn is_ours(name: &str) -> bool {
-    let number = name
-        .strip_prefix("why-")
-        .and_then(|rest| rest.strip_suffix(".svg"));
-    name == TABLE || number.is_some_and(|number| number.parse::<u32>().is_ok())
-}
-
-/// The chart of a typical stale read, for the page of a run.
-pub(crate) fn typical_chart(scenario: &Scenario, read: &TypicalRead) -> Chart {
-    let case = &scenario.cases[read.case];
-    let context = ReadContext::of(case, &read.explanation.facts);
-    let mut subtitle = format!("One typical stale read{}, to scale", context.of_namespace());
-    if case.sample.is_some() {
-        subtitle += ", without the load of other keys";
-    }
-    chart::chart(&context, STORY.to_owned(), subtitle)
-}
-
-/// The chart of a typical broken flow, for the page of a run.
-pub(crate) fn typical_flow_chart(scenario: &Scenario, flow: &TypicalFlow) -> Chart {
-    let case = &scenario.cases[flow.case];
-    let context = FlowContext::of(case, &flow.explanation);
-    let subtitle = format!(
-        "One typical \"{}\" flow that breaks, to scale",
-        context.spec().name
-    );
-    chart::flow::chart(&context, STORY.to_owned(), subtitle)
 }
 
 impl Why<'_> {
@@ -349,7 +315,7 @@ impl Why<'_> {
                 rows.push(of_all.cells(&case.label, "advice", &advice));
             }
         }
-        csv(TABLE, rows)
+        csv(WHY_TABLE, rows)
     }
 }
 

@@ -3,9 +3,9 @@
 use edgelag_core::base::{Probability, Span, Spanned};
 use edgelag_core::case::{Population, Token, WhenBehind};
 use edgelag_core::model::conflicts::{Retries, UpdatesSpec};
+use edgelag_core::model::hedge_delay::HedgeAfter;
 use edgelag_core::model::replication::{Coupling, Policy, ReadPath};
 use edgelag_core::model::workload::{Hedge, OpKind};
-use edgelag_core::stats::HedgeAfter;
 
 use crate::spec::OptionalValue;
 use crate::spec::clients::ClientSpec;

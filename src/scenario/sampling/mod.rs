@@ -15,8 +15,8 @@ mod weights;
 
 use edgelag_core::base::Span;
 use edgelag_core::case::{Case, Sample};
+use edgelag_core::model::hedge_delay::HedgeAfter;
 use edgelag_core::model::workload::ArrivalProcess;
-use edgelag_core::stats::HedgeAfter;
 
 use crate::spec::file::StartSpec;
 use crate::text::{Document, Node};

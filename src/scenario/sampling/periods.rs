@@ -3,9 +3,8 @@
 use std::ops::Range;
 
 use edgelag_core::base::{Span, Time};
-use edgelag_core::case::{Case, SampledPeriod, Timing};
+use edgelag_core::case::{Case, SLICES, SampledPeriod, Timing, slice_width};
 use edgelag_core::model::faults;
-use edgelag_core::observe::{SLICES, slice_width};
 
 use super::margin::{aftermath, margin};
 use crate::spec::file::StartSpec;

@@ -7,9 +7,8 @@
 use rand::RngExt;
 
 use edgelag_core::base::{FlowIx, Span, Version};
-use edgelag_core::case::{Flow, FlowStep};
+use edgelag_core::case::{Break, Flow, FlowStep};
 use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::Break;
 
 use crate::client::arrivals::{NextArrival, OperationSampler};
 use crate::client::retries::backoff;

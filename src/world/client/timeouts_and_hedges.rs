@@ -5,9 +5,9 @@ use rustc_hash::FxHashMap;
 use edgelag_core::base::{Failure, LocationIx, PopulationIx, Span};
 use edgelag_core::case::{Case, Population};
 use edgelag_core::model::cache::Snapshot;
+use edgelag_core::model::hedge_delay::{HedgeAfter, LatencyQuantiles};
 use edgelag_core::model::network::Leg;
 use edgelag_core::model::workload::OpKind;
-use edgelag_core::stats::{HedgeAfter, LatencyQuantiles};
 
 use crate::client::Clients;
 use crate::context::Context;

@@ -3,7 +3,7 @@
 use rustc_hash::FxHashMap;
 
 use edgelag_core::base::{FlowIx, Span};
-use edgelag_core::observe::Break;
+use edgelag_core::case::Break;
 
 use crate::World;
 use crate::flow::changes::Link;

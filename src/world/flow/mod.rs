@@ -31,7 +31,7 @@ pub(crate) struct Flows {
 impl Flows {
     pub(crate) fn new(case: &Case) -> Flows {
         Flows {
-            tallies: case.empty_flow_tallies(),
+            tallies: FlowTally::per_flow(case),
             ..Flows::default()
         }
     }

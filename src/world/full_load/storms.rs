@@ -8,7 +8,7 @@
 
 use edgelag_core::base::Span;
 use edgelag_core::case::{Case, Population};
-use edgelag_core::stats::HedgeAfter;
+use edgelag_core::model::hedge_delay::HedgeAfter;
 
 use crate::full_load::queue::{Interval, Queue, QueueLimit};
 use crate::trial::congestion::Course;

@@ -32,12 +32,12 @@ use edgelag_core::base::{
 use edgelag_core::case::{CacheGroup, Case, Namespace, Population};
 use edgelag_core::model::cache::Snapshot;
 use edgelag_core::model::conflicts::{Clocks, ConflictsSpec, UpdatesSpec};
+use edgelag_core::model::hedge_delay::LatencyQuantiles;
 use edgelag_core::model::price::CostItem;
 use edgelag_core::model::quota::Quota;
 use edgelag_core::model::replication::{Contacts, Placement, Replicas, VersionHistory};
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::NamespaceTally;
-use edgelag_core::stats::LatencyQuantiles;
 use edgelag_core::truth::{CausalLedger, CommitHistory, CommitReader, Ledger, Updates};
 
 use crate::event::{ExchangeId, WaitingPurgeId};

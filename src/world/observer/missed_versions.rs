@@ -190,7 +190,7 @@ impl Observers {
 impl MissedVersions {
     pub(super) fn new(case: &Case) -> MissedVersions {
         let mut missed = MissedVersions::default();
-        missed.waits.tallies = case.empty_flow_tallies();
+        missed.waits.tallies = FlowTally::per_flow(case);
         missed
     }
 

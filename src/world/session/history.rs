@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use edgelag_core::base::{Failure, FlowIx, KeyId, LocationIx, NamespaceIx, Span, Time, Version};
+use edgelag_core::case::Break;
 use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::Break;
 use edgelag_core::truth::{
     Cause, ClientId, Place, SessionOp, ViolatedGuarantees, WriteOrder, find_violations,
 };

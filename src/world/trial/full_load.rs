@@ -1,8 +1,7 @@
 //! What a sampled trial knows about the full load of its servers, links and quotas.
 
 use edgelag_core::base::{RngStream, Time};
-use edgelag_core::case::Case;
-use edgelag_core::observe::PhaseTimes;
+use edgelag_core::case::{Case, PhaseTimes};
 
 use crate::trial::Trial;
 use crate::trial::congestion::{Congestion, Course, Resource, Turn};

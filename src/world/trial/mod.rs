@@ -19,11 +19,10 @@ use rustc_hash::FxHashSet;
 use edgelag_core::base::{
     Freeing, KeyId, LocationIx, NamespaceIx, ReplicaIx, RngStream, Span, Time,
 };
-use edgelag_core::case::{Case, Namespace, Stream};
+use edgelag_core::case::{Case, Namespace, PhaseTimes, Stream};
 use edgelag_core::model::faults::{Fault, Occurrence};
 use edgelag_core::model::network::{Leg, Network};
 use edgelag_core::model::replication::{Message, Participant};
-use edgelag_core::observe::PhaseTimes;
 
 use crate::trial::full_load::FullLoad;
 use crate::trial::key_choice::ClientKeys;

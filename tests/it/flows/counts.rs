@@ -1,6 +1,7 @@
 //! Reads the raw counts of flows, and compares them with expected values.
 
-use edgelag_core::observe::{Break, FlowTally, Merge, Observations, StepTally};
+use edgelag_core::case::Break;
+use edgelag_core::observe::{FlowTally, Merge, Observations, StepTally};
 use edgelag_core::stats::{self, Histogram};
 
 use crate::lab::agrees_within;

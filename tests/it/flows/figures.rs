@@ -1,14 +1,14 @@
 //! The rows and figures of flows, and their place in goals, comparisons and files.
 
+use indoc::{formatdoc, indoc};
+
 use edgelag::{Metric, Options};
-use edgelag_core::case::{Cities, Figure, Measure, Period, Selection, Stat};
-use edgelag_core::observe::Break;
+use edgelag_core::case::{Break, Cities, Figure, Measure, Period, Selection, Stat};
 use edgelag_experiment::{
     self as experiment, Check, Doubt, FigureValue, Figures, Lack, Missing, Results, Scope, Status,
 };
 use edgelag_scenario::{Scenario, why_no_value};
 use edgelag_world::Execution;
-use indoc::{formatdoc, indoc};
 
 use crate::edgelag::{Folder, SMALL};
 use crate::lab;

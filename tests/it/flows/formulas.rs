@@ -1,10 +1,12 @@
 //! Flows whose broken share is known from a formula.
 
+use indoc::{formatdoc, indoc};
+
+use edgelag_core::case::Break;
 use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::{Break, Observations};
+use edgelag_core::observe::Observations;
 use edgelag_experiment::summarise;
 use edgelag_world::Execution;
-use indoc::{formatdoc, indoc};
 
 use super::counts::{
     MS, all_broken, assert_ratio, begun, broken, count_above, last_flow, last_step,

@@ -1,6 +1,7 @@
 //! Laws of flows, over random scenarios.
 
-use edgelag_core::observe::{Break, FlowTally, Observations};
+use edgelag_core::case::Break;
+use edgelag_core::observe::{FlowTally, Observations};
 use edgelag_core::stats::Histogram;
 
 use super::counts::{MS, all_broken, begun, broken, count_above, last_flow, last_step};

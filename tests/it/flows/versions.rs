@@ -1,7 +1,8 @@
 //! Which version a read requires when changes overlap, keys vanish, or steps have several keys.
 
-use edgelag_core::observe::Break;
 use indoc::formatdoc;
+
+use edgelag_core::case::Break;
 
 use crate::edgelag::Folder;
 use crate::lab;

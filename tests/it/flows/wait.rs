@@ -2,8 +2,10 @@
 //!
 //! Messages between two locations take 5 ms, and those within a location no time.
 
-use edgelag_core::observe::{Break, Observations, StepTally};
 use indoc::{formatdoc, indoc};
+
+use edgelag_core::case::Break;
+use edgelag_core::observe::{Observations, StepTally};
 
 use super::counts::{MS, all_broken, assert_ratio, begun, broken, last_step};
 use crate::lab::{trial, trials};

@@ -1,14 +1,15 @@
 //! `why` explains a broken flow: what it records agrees with the counts of the trial, and its story
 //! with the scenario.
 
+use indoc::formatdoc;
+use serde_json::Value;
+
 use edgelag_core::base::Span;
-use edgelag_core::observe::Break;
+use edgelag_core::case::Break;
 use edgelag_experiment::why::{FlowExplanation, RecordedTrial, WhyQuery, check_recordable};
 use edgelag_report::why::Why;
 use edgelag_scenario::Scenario;
 use edgelag_world::record_trial;
-use indoc::formatdoc;
-use serde_json::Value;
 
 use crate::edgelag::Folder;
 use crate::generator::{Feature, READS_AND_WRITES, Scenarios};

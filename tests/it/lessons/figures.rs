@@ -3,7 +3,7 @@
 use edgelag::Results;
 use edgelag_core::case::Figure;
 use edgelag_experiment::Row;
-use edgelag_playground::{Lesson, Prediction, Reading, Unit, lessons};
+use edgelag_playground::{Lesson, Prediction, Reading, Unit, lessons, theory_rows};
 use edgelag_report::amount;
 
 use super::{lesson, run};
@@ -59,7 +59,7 @@ fn each_figure_is_what_the_report_and_the_formulas_say() {
             assert_eq!(found, Some(lesson.figure.text()), "{}", lesson.name);
         }
 
-        let theory = results.theory();
+        let theory = theory_rows(&results);
         let has_formula = theory.iter().any(|known| known.simulated.key == row.key);
         assert_eq!(has_formula, with_formula.contains(&number), "{number}");
         for known in theory {
@@ -154,7 +154,7 @@ fn the_ttl_of_lesson_6_is_the_longest_that_keeps_the_limit() {
     let lesson = lesson(6);
     let by_formula = |seconds: f64| {
         let results = run(lesson, &[&format!("ttl={seconds}s"), "trials=2"]);
-        let mut theory = results.theory().iter();
+        let mut theory = theory_rows(&results).into_iter();
         let stale = theory.find(|known| lesson.figure.measures(known.simulated.measure()));
         stale.expect("a formula is known").theory
     };

@@ -3,18 +3,18 @@
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicU32, Ordering};
 
+use indoc::formatdoc;
+
 use edgelag_core::base::Failure;
-use edgelag_core::case::Case;
+use edgelag_core::case::{Break, Case};
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::{
-    Break, FlowTally, NamespaceTally, Observations, SpreadSample, StaleTimes, Thresholds,
-    WeightSums,
+    FlowTally, NamespaceTally, Observations, SpreadSample, StaleTimes, Thresholds, WeightSums,
 };
 use edgelag_core::stats::Histogram;
 use edgelag_core::truth::Guarantee;
 use edgelag_world::inspect::run_with_weight;
 use edgelag_world::{Execution, run_trial};
-use indoc::formatdoc;
 
 use crate::generator::{Feature, Sample, Scenarios};
 use crate::lab::{load, trial, try_load};

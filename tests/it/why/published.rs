@@ -7,7 +7,7 @@
 use std::fs;
 
 use edgelag_core::case::Case;
-use edgelag_experiment::why;
+use edgelag_experiment::why::pick;
 use edgelag_experiment::why::{Explanation, ReadSelector, Selection, TrialContext};
 use edgelag_report::WriteEnd;
 use edgelag_report::why::Why;
@@ -280,7 +280,7 @@ fn assert_explanations_hold(text: &str, settings: &[&str], cases: usize) {
     let mut with_stale_reads = 0;
     for (position, case) in scenario.cases.iter().enumerate() {
         let history = first_history(case);
-        let Selection::Stale(picks) = why::pick(&history, &ReadSelector::default()) else {
+        let Selection::Stale(picks) = pick(&history, &ReadSelector::default()) else {
             continue;
         };
         with_stale_reads += 1;

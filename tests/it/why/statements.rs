@@ -8,7 +8,7 @@ use edgelag_core::base::{LocationIx, Time, Version};
 use edgelag_core::case::Case;
 use edgelag_core::model::replication::Message;
 use edgelag_core::truth::{Cause, Loss};
-use edgelag_experiment::why::{self, Explanation, ReadSelector, Selection, TrialContext};
+use edgelag_experiment::why::{Explanation, ReadSelector, Selection, TrialContext, pick};
 use edgelag_report::why::Why;
 use edgelag_world::inspect::trace_trial;
 use edgelag_world::{Outcome, Payload, Record, Step, StepKind, record_trial};
@@ -649,7 +649,7 @@ fn assert_stories_hold(sample: &Sample, counts: &mut Counts) {
     let Ok((_, history)) = record_trial(case, 0) else {
         return;
     };
-    let Selection::Stale(picks) = why::pick(&history, &ReadSelector::default()) else {
+    let Selection::Stale(picks) = pick(&history, &ReadSelector::default()) else {
         return;
     };
 

@@ -2,10 +2,11 @@
 
 use std::fs;
 
-use edgelag_experiment::Results;
-use edgelag_experiment::why::TrialContext;
-use edgelag_report::why::Why;
 use serde_json::Value;
+
+use edgelag_experiment::Results;
+use edgelag_experiment::why::{StaleKey, TrialContext};
+use edgelag_report::why::Why;
 
 use super::with_outages_and_caches;
 use crate::edgelag::Folder;
@@ -17,7 +18,11 @@ use crate::report::pictures::assert_clear_texts;
 fn a_run_explains_a_stale_read_under_any_policy() {
     let mut explained = 0;
     with_outages_and_caches().check(150, |sample| {
-        let Some(read) = Results::of(&sample.run(1)).typical_read(sample.scenario()) else {
+        let outcomes = sample.run(1);
+        let operations = Results::of(&outcomes).operations(sample.scenario());
+        let stale_key = StaleKey::of(&outcomes[0]);
+        let Some(read) = stale_key.and_then(|key| key.explain(sample.scenario(), operations))
+        else {
             return;
         };
         let facts = &read.explanation.facts;

@@ -7,22 +7,21 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use edgelag_core::case::Case;
-use edgelag_experiment::{Validation, predict, run};
+use edgelag_experiment::{Conformity, Validation, predict, run};
 use edgelag_measurements::{Observation, Observations, Purpose, observations};
 use edgelag_report::{validation, validation_chart, validation_json};
 use edgelag_scenario::Scenario;
 
 use crate::args::{CardFormat, ExecutionArgs, ValidateArgs, places};
-use crate::execution;
-use crate::failure::{CliError, exit_code};
+use crate::failure::{CliError, FAILED, UNDECIDED};
 use crate::folder::OutputFile;
-use crate::input;
 use crate::measurement_files::{is_history, print_warnings, read_measurements};
 use crate::output::{print_document, print_json, print_message, print_results};
 use crate::progress::{Progress, ProgressDisplay};
 use crate::signals::Signals;
 use crate::source::{self, Loaded, Subject};
 use crate::terminal::results_width;
+use crate::{execution, input};
 use prediction::{Locator, Prediction};
 use replay::Replay;
 
@@ -164,5 +163,14 @@ fn write_card(
         CardFormat::Human => print_results(&(card.to_text(results_width()) + "\n")),
         CardFormat::Json => print_json(&validation_json(compared)),
         CardFormat::Markdown => print_document(&card.to_markdown()),
+    }
+}
+
+/// The exit code of a verdict on measurements or on a history.
+fn exit_code(verdict: Conformity) -> ExitCode {
+    match verdict {
+        Conformity::Pass => ExitCode::SUCCESS,
+        Conformity::Fail => ExitCode::from(FAILED),
+        Conformity::Inconclusive => ExitCode::from(UNDECIDED),
     }
 }

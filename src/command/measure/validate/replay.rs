@@ -5,14 +5,17 @@ use std::path::Path;
 
 use serde_json::json;
 
+use edgelag_core::case::Case;
 use edgelag_core::stats::Estimate;
 use edgelag_measurements::{History, Observation, judged};
+use edgelag_report::{HistoryColumns, WriteEnd, write_history};
 use edgelag_scenario::{Scenario, quoted};
+use edgelag_world::History as Trial;
 
 use super::prediction::{Locator, Prediction};
 use crate::args::{OverrideArgs, TrialArgs};
 use crate::failure::CliError;
-use crate::history::recording::{as_history, record};
+use crate::history::recording::record;
 use crate::measurement_files::read_history;
 use crate::output::{display_path, print_message};
 use crate::source::Source;
@@ -157,4 +160,19 @@ fn without_variation(estimate: Estimate) -> Estimate {
         n: 0,
         ..estimate
     }
+}
+
+/// The operations of a trial as they are read from its export, so that the same rules judge trials
+/// and files. Writes end at their commit.
+fn as_history(case: &Case, trial: &Trial) -> Result<History, CliError> {
+    let mut text = Vec::new();
+    write_history(
+        &mut text,
+        case,
+        trial,
+        WriteEnd::Commit,
+        HistoryColumns::Observed,
+    )
+    .map_err(CliError::user)?;
+    History::read(text).map_err(CliError::user)
 }

@@ -1,9 +1,9 @@
 //! What a row of the summary measures, apart from where.
 
 use super::{Metric, MetricName, MetricUnit, OpLabel, Stat};
+use crate::case::Break;
 use crate::model::price::CostItem;
 use crate::model::workload::OpKind;
-use crate::observe::Break;
 
 /// A statistic of a metric for an operation, such as the p99 of the latency of reads.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]

@@ -7,7 +7,7 @@ use super::exchange::Exchange;
 use super::log::{Log, LogTarget};
 use super::placement::Placement;
 use crate::base::{KeyId, LocationIx, ReplicaIx, RngStream, Span, Time, Version};
-use crate::stats::LatencyQuantiles;
+use crate::model::hedge_delay::LatencyQuantiles;
 
 /// The state of a namespace's replicas at an instant, and the buffer for the effects of the policy.
 #[derive(Debug)]

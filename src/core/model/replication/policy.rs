@@ -26,7 +26,7 @@ use super::single::{Single, SingleSpec};
 use super::stores::{Stores, StoresSpec};
 use crate::base::{KeyId, LocationIx, ReplicaIx, Span};
 use crate::dist::Dist;
-use crate::stats::HedgeAfter;
+use crate::model::hedge_delay::HedgeAfter;
 
 /// Replication policy of a namespace.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]

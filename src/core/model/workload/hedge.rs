@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::stats::HedgeAfter;
+use crate::model::hedge_delay::HedgeAfter;
 
 /// Hedged reads: a read without a response is sent again to another location, and the first
 /// response counts (hedged requests: Dean, Barroso, The tail at scale, CACM 56(2), 2013;

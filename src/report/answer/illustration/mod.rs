@@ -46,9 +46,9 @@ pub(crate) const CHART_NAMES: [&str; 14] = [
 
 /// The charts of a run.
 #[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct Illustrations {
+pub struct Illustrations {
     /// At most four, in the order of the page.
-    pub(crate) charts: Vec<Chart>,
+    pub charts: Vec<Chart>,
     /// A sentence for each chart whose values would not differ.
     pub(crate) sentences: Vec<String>,
 }
@@ -87,7 +87,7 @@ impl Illustrations {
 
     /// Adds the story of a broken flow after the charts of flows and incidents, if need be in place
     /// of the last chart. Returns whether it did. `explain` is only called if there is room.
-    pub(crate) fn add_broken_flow(&mut self, explain: impl FnOnce() -> Option<Chart>) -> bool {
+    pub fn add_broken_flow(&mut self, explain: impl FnOnce() -> Option<Chart>) -> bool {
         let comes_first = |chart: &Chart| {
             let name = chart.name.as_str();
             flows::NAMES.contains(&name) || [incidents::FAILURES, incidents::LOAD].contains(&name)
@@ -110,7 +110,7 @@ impl Illustrations {
 
     /// Adds a chart that explains the one on old and new values, beside it. Explaining takes a
     /// simulation, so `explain` is only called if there is room for its chart.
-    pub(crate) fn add_explanation(&mut self, explain: impl FnOnce() -> Option<Chart>) {
+    pub fn add_explanation(&mut self, explain: impl FnOnce() -> Option<Chart>) {
         let mut names = self.charts.iter().map(|chart| &chart.name);
         if let Some(position) = names.position(|name| name == one_case::VISIBILITY)
             && self.charts.len() < MAX_CHARTS

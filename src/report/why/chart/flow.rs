@@ -2,8 +2,8 @@
 //! got it, and the steps of the user.
 
 use edgelag_core::base::{Span, Time};
+use edgelag_core::case::Break;
 use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::Break;
 use edgelag_experiment::fault_label;
 use edgelag_experiment::why::{DecisiveWrite, ReadHistory, StepFacts};
 use edgelag_world::Record;

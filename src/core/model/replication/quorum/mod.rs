@@ -30,7 +30,7 @@ use super::protocol::Protocol;
 use super::replica_set::ReplicaSet;
 use super::sampling::SelectionSampler;
 use crate::base::{KeyId, LocationIx, ReplicaIx, Span, Time, Version};
-use crate::stats::HedgeAfter;
+use crate::model::hedge_delay::HedgeAfter;
 use regions::Regions;
 
 /// The three numbers that define a quorum.

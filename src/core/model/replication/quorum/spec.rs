@@ -4,10 +4,10 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::hints::HintsSpec;
+use crate::model::hedge_delay::HedgeAfter;
 use crate::model::replication::config::ConfigError;
 use crate::model::replication::contacts::ContactsSpec;
 use crate::model::replication::replica_set::ReplicaSet;
-use crate::stats::HedgeAfter;
 
 /// Leaderless quorum replication with N, R and W.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]

@@ -10,8 +10,8 @@ use serde::Deserialize;
 use serde::de::value::{F64Deserializer, I64Deserializer, MapAccessDeserializer, StrDeserializer};
 use serde::de::{Deserializer, Error, MapAccess, Visitor};
 
-use super::{Histogram, Resolution};
 use crate::base::{Probability, Span};
+use crate::stats::{Histogram, Resolution};
 
 /// The hedging delay: a fixed time or a measured quantile.
 #[derive(Clone, Copy, PartialEq, Debug)]

@@ -64,7 +64,7 @@ impl ActiveTimes {
 
     /// The stage of an instant.
     #[inline]
-    pub(super) fn stage_at(&self, time: Time) -> Stage {
+    pub fn stage_at(&self, time: Time) -> Stage {
         let begun = self.periods.partition_point(|period| period.start <= time);
         match self.periods[..begun].last() {
             None => Stage::Before,
@@ -74,7 +74,7 @@ impl ActiveTimes {
     }
 
     /// How much of an interval lies in each stage.
-    pub(super) fn split(&self, interval: &Range<Time>) -> ByStage<Span> {
+    pub fn split(&self, interval: &Range<Time>) -> ByStage<Span> {
         let first_start = self
             .periods
             .first()
@@ -135,7 +135,7 @@ impl PhaseTimes {
         }
     }
 
-    pub(super) fn groups(&self) -> &[ActiveTimes] {
+    pub fn groups(&self) -> &[ActiveTimes] {
         &self.groups
     }
 
@@ -145,18 +145,18 @@ impl PhaseTimes {
     }
 
     /// The time from the end of the warm-up to the horizon.
-    pub(super) fn measured(&self) -> Range<Time> {
+    pub fn measured(&self) -> Range<Time> {
         self.warmup..self.horizon
     }
 
     /// The instant before the horizon. What happens later belongs to its phases, because the
     /// incidents are cut at the horizon only to let the last operations end.
-    pub(super) fn last_instant(&self) -> Time {
+    pub fn last_instant(&self) -> Time {
         self.horizon.earlier_by(Span::from_nanos(1))
     }
 
     /// When the last incident ends; `None` if none occurs in this trial.
-    pub(super) fn last_end(&self) -> Option<Time> {
+    pub fn last_end(&self) -> Option<Time> {
         let last = self.groups.first()?.periods.last()?;
         Some(last.end)
     }
