@@ -4,9 +4,10 @@ use std::collections::VecDeque;
 
 use divan::counter::ItemsCount;
 use divan::{Bencher, black_box};
-use edgelag_core::base::{Rng, RngStream, Span, Time};
-use edgelag_core::dist::standard_exponential;
-use edgelag_core::engine::{Pending, Priority};
+
+use edgelag_base::dist::standard_exponential;
+use edgelag_base::{Rng, RngStream, Span, Time};
+use edgelag_sim::event_queue::{Pending, Priority};
 
 fn main() {
     check();

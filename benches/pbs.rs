@@ -2,9 +2,10 @@
 
 use divan::counter::ItemsCount;
 use divan::{Bencher, black_box};
+
 use edgelag_scenario as scenario;
 use edgelag_scenario::Setting;
-use edgelag_world::{Execution, run_trial};
+use edgelag_sim::{Execution, run_trial};
 
 const EXPONENTIAL: &str = include_str!("../scenarios/bench/pbs.toml");
 const LNKD_SSD: &str = include_str!("../scenarios/bench/pbs-lnkd-ssd.toml");

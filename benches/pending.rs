@@ -3,15 +3,16 @@
 //! cost should grow slowly; benches/README.md lists measurements.
 
 use divan::Bencher;
-use edgelag_core::base::{Rng, RngStream, Span};
-use edgelag_core::dist::standard_exponential;
-use edgelag_core::engine::{Pending, Priority};
+
+use edgelag_base::dist::standard_exponential;
+use edgelag_base::{Rng, RngStream, Span};
+use edgelag_sim::event_queue::{Pending, Priority};
 
 fn main() {
     divan::main();
 }
 
-/// As large as an event of a trial; `world` asserts that size.
+/// As large as an event of a trial; `sim` asserts that size.
 type Event = [u64; 3];
 
 /// A power of two, because a division per delay would affect the measurement.

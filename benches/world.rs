@@ -2,9 +2,10 @@
 
 use divan::counter::ItemsCount;
 use divan::{Bencher, black_box};
-use edgelag_core::case::Case;
+
+use edgelag_model::case::Case;
 use edgelag_scenario::{self as scenario, Scenario, Setting};
-use edgelag_world::{Execution, run_trial};
+use edgelag_sim::{Execution, run_trial};
 
 const GLOBAL_KV: &str = include_str!("../scenarios/bench/global-kv.toml");
 const QUORUM: &str = include_str!("../scenarios/bench/quorum.toml");
@@ -30,7 +31,7 @@ fn operations(case: &Case) -> u64 {
     let rate: f64 = case
         .populations
         .iter()
-        .map(edgelag_core::case::Population::operations_per_second)
+        .map(edgelag_model::case::Population::operations_per_second)
         .sum();
     (rate * case.horizon.as_nanos() as f64 / 1e9) as u64
 }

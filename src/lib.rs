@@ -164,8 +164,13 @@
 //!
 //! | Feature | Adds |
 //! |---|---|
-//! | `command` | the program `edgelag`; on by default |
-//! | `png` | PNG charts among the files of the results; part of `command` |
+//! | `cli` | the program `edgelag` |
+//! | `measure` | its commands `probe`, `calibrate` and `validate` |
+//! | `serve` | its command `serve` |
+//! | `teach` | its command `play` |
+//! | `png` | PNG charts among the files of the results; part of `cli` |
+//!
+//! All are on by default.
 
 #[doc(inline)]
 pub use edgelag_api::{

@@ -1,4 +1,4 @@
-//! The `edgelag` program: its arguments, and which part answers them.
+//! The `edgelag` program: its arguments, and which crate handles them.
 
 use std::io::ErrorKind;
 use std::process::ExitCode;
@@ -7,12 +7,10 @@ use anstream::ColorChoice;
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand, ValueEnum};
 use clap_complete::Shell;
 
-use edgelag_classroom::PlayArgs;
-use edgelag_command::failure::{IO_ERROR, USER_ERROR};
-use edgelag_command::output::print_json;
-use edgelag_command::signals::{end_with_parent, signal_exit_code};
-use edgelag_command::{CliError, handle_limits, print_bytes, write_message};
-use edgelag_serve::ServeArgs;
+use edgelag_cli::failure::{IO_ERROR, USER_ERROR};
+use edgelag_cli::output::print_json;
+use edgelag_cli::signals::{end_with_parent, signal_exit_code};
+use edgelag_cli::{CliError, handle_limits, print_bytes, write_message};
 
 /// Simulate staleness and latency of a geo-distributed key-value store.
 #[derive(Debug, Parser)]
@@ -50,26 +48,31 @@ const GROUPS: [(&str, &[&str]); 4] = [
     ("Learn and look up", &["play", "list", "generate"]),
 ];
 
-/// The commands that simulate and explain, and those that other parts add.
+/// The commands that simulate and explain, and those of the add-ons.
 #[derive(Debug, Subcommand)]
 enum Command {
     #[command(flatten)]
-    Simulate(edgelag_command::Command),
+    Simulate(edgelag_cli::Command),
+    #[cfg(feature = "measure")]
+    #[command(flatten)]
+    Measure(edgelag_measure::Command),
     /// Serve the simulated store to Workers, wrangler and tests
     ///
     /// The server has the protocol of Workers KV, for workerd, miniflare and `wrangler dev`, and
     /// the REST API that `wrangler kv` uses. Your code runs against a store that is as stale and as
     /// slow as the scenario says: a value put at one location is read late at another. All values
     /// come from outside; none exists at first.
-    #[command(after_help = ServeArgs::EXAMPLES)]
-    Serve(ServeArgs),
+    #[cfg(feature = "serve")]
+    #[command(after_help = edgelag_serve::ServeArgs::EXAMPLES)]
+    Serve(edgelag_serve::ServeArgs),
     /// Catch an old value, take lessons and try scenarios in the browser
     ///
     /// The playground gives the same results as `edgelag run`, without a network connection. Its
     /// address contains the scenario, so a link shows the same results wherever the playground
     /// runs. Its list of scenarios starts with the lessons.
-    #[command(after_help = PlayArgs::EXAMPLES)]
-    Play(PlayArgs),
+    #[cfg(feature = "teach")]
+    #[command(after_help = edgelag_teach::PlayArgs::EXAMPLES)]
+    Play(edgelag_teach::PlayArgs),
     /// Print a JSON Schema, shell completions or manual pages
     #[command(subcommand)]
     Generate(Generated),
@@ -164,17 +167,24 @@ fn with_grouped_commands(program: clap::Command) -> clap::Command {
 
     let mut groups = Vec::new();
     for (heading, names) in GROUPS {
-        let mut group = format!("{heading_style}{heading}:{heading_style:#}");
-        for name in names {
-            let about = program
-                .find_subcommand(name)
-                .and_then(clap::Command::get_about);
-            let about = about.map(ToString::to_string).unwrap_or_default();
-            group.push_str(&format!(
+        // The commands of an add-on are missing if the program was built without it.
+        let mut lines = String::new();
+        for command in names
+            .iter()
+            .filter_map(|name| program.find_subcommand(name))
+        {
+            let name = command.get_name();
+            let about = command
+                .get_about()
+                .map(ToString::to_string)
+                .unwrap_or_default();
+            lines.push_str(&format!(
                 "\n  {name_style}{name:width$}{name_style:#}  {about}"
             ));
         }
-        groups.push(group);
+        if !lines.is_empty() {
+            groups.push(format!("{heading_style}{heading}:{heading_style:#}{lines}"));
+        }
     }
     program.before_help(groups.join("\n\n"))
 }
@@ -194,8 +204,12 @@ fn print_help_or_usage(error: &clap::Error) -> ExitCode {
 fn run(command: &Command) -> Result<ExitCode, CliError> {
     match command {
         Command::Simulate(command) => command.run(),
+        #[cfg(feature = "measure")]
+        Command::Measure(command) => command.run(),
+        #[cfg(feature = "serve")]
         Command::Serve(args) => edgelag_serve::serve(args),
-        Command::Play(args) => edgelag_classroom::play(args),
+        #[cfg(feature = "teach")]
+        Command::Play(args) => edgelag_teach::play(args),
         Command::Generate(generated) => generate(generated).map(|()| ExitCode::SUCCESS),
     }
 }

@@ -132,7 +132,7 @@ class Run:
     def saved_trials(self) -> list[bytes]:
         """The complete entries of the journal after its header.
 
-        src/command/run/journal/entries.rs has the format.
+        src/cli/run/journal/entries.rs has the format.
         """
         try:
             journal = (self.out / JOURNAL).read_bytes()

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Generates src/classroom/common/land.js, the outline of the continents for maps.
+"""Generates src/teach/pages/common/land.js, the outline of the continents for maps.
 
     npm pack world-atlas@2.0.2 && tar xzf world-atlas-2.0.2.tgz
     python3 tools/land.py package/land-110m.json
@@ -23,7 +23,7 @@ import operator
 import sys
 from pathlib import Path
 
-LAND = Path(__file__).resolve().parent.parent / "src/classroom/common/land.js"
+LAND = Path(__file__).resolve().parent.parent / "src/teach/pages/common/land.js"
 # Minimum areas in square degrees: of a triangle, and of an island.
 LEAST_TRIANGLE = 0.09
 LEAST_ISLAND = 0.8

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Generates src/core/model/topology/places.csv, the built-in locations of scenarios.
+"""Generates src/model/topology/places.csv, the built-in locations of scenarios.
 
     pip install airportsdata==20260905
     python3 tools/places.py
@@ -29,7 +29,7 @@ import airportsdata
 
 PACKAGE = "20260905"
 SOURCES = Path(__file__).resolve().parent / "places"
-PLACES = SOURCES.parent.parent / "src/core/model/topology/places.csv"
+PLACES = SOURCES.parent.parent / "src/model/topology/places.csv"
 
 # Codes that edge networks use but the package does not list as IATA codes, with the ICAO code of
 # the same airport.

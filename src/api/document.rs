@@ -3,8 +3,8 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use edgelag_core::case::Selection;
 use edgelag_experiment::{Compared, Decision, FigureValue, Missing, Profile, Status};
+use edgelag_model::case::Selection;
 use edgelag_report::{Bundle, Extent, Statement};
 
 use crate::estimate::Estimate;

@@ -3,7 +3,7 @@
 use thiserror::Error;
 
 use edgelag_experiment::RunError;
-use edgelag_experiment::why::WhyError;
+use edgelag_explain::WhyError;
 use edgelag_scenario::text::{Diagnostic, LoadError, SourceMap};
 
 /// The reason why there are no results. Messages are plain text; those that quote the scenario have

@@ -5,10 +5,10 @@ use std::fmt;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use edgelag_core::case::Measure;
-use edgelag_core::stats;
 use edgelag_experiment::Row;
+use edgelag_model::case::Measure;
 use edgelag_report::with_unit;
+use edgelag_stats as stats;
 
 /// One estimate over all trials, a row of `summary.csv`.
 ///

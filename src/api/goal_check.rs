@@ -3,8 +3,8 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use edgelag_core::case::Unit;
 use edgelag_experiment::{Assessment, Check, FigureValue, Status};
+use edgelag_model::case::Unit;
 
 /// How one case does against one goal, as in `goals.csv`. Of several namespaces or locations, it
 /// has the worst.

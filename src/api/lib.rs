@@ -19,14 +19,14 @@ mod why;
 pub use document::results_schema;
 #[doc(hidden)]
 pub use document::{RESULTS_SCHEMA, ResultsDocument};
-pub use edgelag_core::case::Stage;
-pub use edgelag_core::case::{MetricName as Metric, Stat};
-pub use edgelag_core::model::price::CostItem as CostPart;
-pub use edgelag_core::model::replication::{Operation, ReplicationPolicy};
-pub use edgelag_core::model::workload::OpKind as Op;
 pub use edgelag_experiment::Status;
-pub use edgelag_experiment::why::{Effect, NameKind, WhyError, WhyQuery};
-pub use edgelag_report::why::Story;
+pub use edgelag_explain::Story;
+pub use edgelag_explain::{Effect, NameKind, WhyError, WhyQuery};
+pub use edgelag_model::case::Stage;
+pub use edgelag_model::case::{MetricName as Metric, Stat};
+pub use edgelag_model::price::CostItem as CostPart;
+pub use edgelag_model::replication::{Operation, ReplicationPolicy};
+pub use edgelag_model::workload::OpKind as Op;
 #[doc(hidden)]
 pub use edgelag_scenario::SCHEMA as SCENARIO_SCHEMA;
 #[doc(hidden)]

@@ -5,8 +5,8 @@ use std::num::NonZero;
 use std::sync::Arc;
 use std::{fmt, io};
 
-use edgelag_core::base::SourceFile;
-use edgelag_core::model::replication::{CustomPolicies, ReplicationPolicy};
+use edgelag_base::SourceFile;
+use edgelag_model::replication::{CustomPolicies, ReplicationPolicy};
 use edgelag_scenario::Scenario;
 
 use crate::edits::{Edits, quote};

@@ -2,8 +2,8 @@
 
 use std::fmt;
 
-use edgelag_core::case::{Case, OpLabel, Phase, RowSelection};
 use edgelag_experiment::{Row, Scope, Summary};
+use edgelag_model::case::{Case, OpLabel, Phase, RowSelection};
 
 use crate::error::Error;
 use crate::estimate::Estimate;

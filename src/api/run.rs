@@ -4,11 +4,11 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
 
-use edgelag_core::base::SourceFile;
+use edgelag_base::SourceFile;
 use edgelag_experiment::Plan;
 use edgelag_report::{InputContent, ScenarioInput};
 use edgelag_scenario::{Scenario, is_scenario_file, load_with_policies};
-use edgelag_world::Execution;
+use edgelag_sim::Execution;
 
 use crate::error::Error;
 use crate::options::Options;

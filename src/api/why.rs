@@ -1,14 +1,14 @@
 //! Ranks the remedies for stale reads or broken flows, and explains some of these.
 
-use edgelag_core::base::parallel::Pool;
-use edgelag_core::case::Figure;
+use edgelag_base::parallel::Pool;
 use edgelag_experiment::RunError;
-use edgelag_experiment::why::{Effect, FigureChange, TestedRemedy, WhyQuery};
-use edgelag_report::why::{Story, remedy_label};
+use edgelag_explain::{
+    Effect, Explained, FigureChange, Inquiry, Stopped, Story, TestedRemedy, WhyQuery, remedy_label,
+};
+use edgelag_model::case::Figure;
 
 use crate::error::Error;
 use crate::options::Options;
-use crate::pipeline::{Explained, Inquiry, Stopped};
 use crate::run::{Progress, load};
 
 /// Why reads are stale or flows break, and what helps. It prints as `edgelag why` does.

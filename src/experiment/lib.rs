@@ -1,19 +1,13 @@
 //! Runs many trials in parallel and computes estimates with confidence intervals.
-//!
-//! Each module uses only those before it in `tests/it/tidy/order.rs`.
 
 mod curves;
 mod decision;
 mod faults;
-pub mod recording;
 mod results;
 mod run;
 mod scope;
 mod summary;
-mod theory;
 mod trials;
-mod validation;
-pub mod why;
 
 pub use curves::{
     CausePoint, CurvePoint, Curves, FlowCurve, LatencyClass, StepTime, TimelineMetric,
@@ -27,6 +21,7 @@ pub use decision::choice::{Choice, Drawback, MAX_NAMED, Miss, Pick};
 pub use decision::compare::{Compared, Comparison, DifferenceVerdict, compare};
 pub use decision::conclusion::Decision;
 pub use decision::decisive_values::Assumption;
+pub use decision::decisive_values::{Staleness, SystemValues};
 pub use decision::differences::{Extremes, Trend, TrendStep, is_clearly_worse, unbeaten};
 pub use decision::figures::{FigureValue, Figures, Lack, Missing};
 pub use decision::findings::{CaseVerdict, Finding, NamespaceFinding};
@@ -38,8 +33,8 @@ pub use decision::rounding::{Bound, MAX_EXTRA_DIGITS, Rounded, TimeUnit};
 pub use decision::search::{Search, SearchResult};
 pub use decision::shown::Shown;
 pub use decision::verdict::Verdict;
-pub use edgelag_measurements::Observation;
 pub use faults::Faults;
+pub use faults::intervals::fault_locations;
 pub use faults::intervals::{FaultInterval, fault_label};
 pub use faults::recovery::{Recovery, RecoveryMetric};
 pub use results::{CaseRun, Results};
@@ -49,9 +44,8 @@ pub use summary::{
     CaseSummary, FailureMetrics, Row, RowKey, ServerTimeline, Summary, TrialRows, summarise,
     summarise_overall,
 };
-pub use theory::{Formula, TheoryRow, beside_theory};
 pub use trials::{
     CaseId, CaseTrials, DecodedTrial, MAX_ANALYSES, Plan, RunError, TrialId, decode, each_trial,
     encode, matches_case,
 };
-pub use validation::{Conformity, Validated, Validation, predict};
+pub use trials::{TimeLimit, per_trial};

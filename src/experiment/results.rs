@@ -3,10 +3,10 @@
 
 use rustc_hash::FxHashMap;
 
-use edgelag_core::base::parallel;
-use edgelag_core::case::Case;
+use edgelag_base::parallel;
+use edgelag_model::case::Case;
 use edgelag_scenario::Scenario;
-use edgelag_world::Execution;
+use edgelag_sim::Execution;
 
 use crate::curves::{Curves, FlowCurve, curves, flow_curves};
 use crate::decision::assessment::Assessment;

@@ -2,8 +2,8 @@
 
 use std::sync::{Mutex, PoisonError};
 
-use edgelag_core::case::Case;
-use edgelag_world::{Execution, OnProgress};
+use edgelag_model::case::Case;
+use edgelag_sim::{Execution, OnProgress};
 
 use crate::trials::{CaseTrials, Plan, RunError, TrialId, each_trial};
 

@@ -1,6 +1,6 @@
 //! Which part of a case an estimate covers.
 
-use edgelag_core::case::Phase;
+use edgelag_model::case::Phase;
 
 /// How files write all namespaces, all locations, or the whole run. No name in a scenario can be this.
 const STAR: &str = "*";
@@ -63,7 +63,7 @@ impl Scope {
         }
     }
 
-    /// Narrows the scope to one phase. [`Case::phase`](edgelag_core::case::Case::phase) finds the
+    /// Narrows the scope to one phase. [`Case::phase`](edgelag_model::case::Case::phase) finds the
     /// phases of an incident by its name.
     #[must_use]
     pub fn in_phase(self, phase: Phase) -> Scope {

@@ -1,7 +1,7 @@
 //! The data from which tables and charts are made.
 
-use edgelag_core::case::{Case, SweepAxis};
 use edgelag_experiment::{Comparison, Results};
+use edgelag_model::case::{Case, SweepAxis};
 
 /// A result file: its name and its content.
 pub type ResultFile = (String, Vec<u8>);

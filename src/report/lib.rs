@@ -1,6 +1,4 @@
 //! Words the answer of a run, and creates its files: tables, charts and the report page.
-//!
-//! Each module uses only those before it in `tests/it/tidy/order.rs`.
 
 mod answer;
 mod bundle;
@@ -9,11 +7,11 @@ mod contents;
 mod files;
 mod page;
 mod part;
-mod text;
-mod validation;
-pub mod why;
+pub mod text;
 
+pub use answer::assumptions::depends_on;
 pub use answer::illustration::Illustrations;
+pub use answer::illustration::STORY;
 pub use answer::live_figures::live_figures;
 pub use answer::sample::sample_in_words;
 pub use answer::{
@@ -25,6 +23,7 @@ pub use bundle::manifest::manifest_json;
 pub use charts::{Chart, Tone};
 pub use contents::{Report, ResultFile};
 pub use files::columns::{Column, TABLES, TableFile};
+pub use files::csv_table::csv;
 pub use files::history::{HistoryColumns, WriteEnd, write_history};
 pub use files::scenario_input::{InputContent, ScenarioInput};
 pub use page::{Excerpt, PAGE, PageContent, PageError, THEME, csp_hash, head};
@@ -32,7 +31,6 @@ pub use part::Part;
 pub use text::format::with_unit;
 pub use text::numbers::{amount, interval, limit, value_text, with_separators};
 pub use text::shell::{seed_and_trials, shell_quote};
-pub use validation::{validation, validation_chart, validation_json};
 
 /// The name of the table that `why` writes.
 pub const WHY_TABLE: &str = "why.csv";

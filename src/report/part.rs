@@ -10,16 +10,16 @@ use crate::text::grid::{Grid, escape_markdown};
 #[serde(default)]
 pub struct Part {
     /// Its heading.
-    pub(crate) title: String,
+    pub title: String,
     /// Sentences and other lines of text.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub(crate) lines: Vec<String>,
+    pub lines: Vec<String>,
     /// A table below the text.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) table: Option<Grid>,
+    pub table: Option<Grid>,
     /// A chart that illustrates the text.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) chart: Option<Chart>,
+    pub chart: Option<Chart>,
 }
 
 impl Part {

@@ -1,4 +1,4 @@
-//! Parses scenario text into [`Case`](edgelag_core::case::Case)s. A `Case` is always valid, so
+//! Parses scenario text into [`Case`](edgelag_model::case::Case)s. A `Case` is always valid, so
 //! later stages need no checks.
 
 mod check;

@@ -3,11 +3,11 @@
 
 use std::cell::LazyCell;
 
-use edgelag_core::base::{KeyId, LocationIx, Probability, RngStream, Time};
-use edgelag_core::case::{Case, Namespace, Population, Stream};
-use edgelag_core::model::replication::{ExchangeKind, PossibleRoute, Route};
-use edgelag_core::model::site::ServiceKind;
-use edgelag_core::model::workload::{ArrivalProcess, OpKind};
+use edgelag_base::{KeyId, LocationIx, Probability, RngStream, Time};
+use edgelag_model::case::{Case, Namespace, Population, Stream};
+use edgelag_model::replication::{ExchangeKind, PossibleRoute, Route};
+use edgelag_model::site::ServiceKind;
+use edgelag_model::workload::{ArrivalProcess, OpKind};
 
 /// A queue with this load or more grows without bound. The value is 1, less a margin for rounding
 /// errors.

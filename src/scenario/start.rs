@@ -7,14 +7,13 @@
 
 use std::collections::BTreeMap;
 
-use edgelag_core::base::{LocationIx, NamespaceIx, RngStream, Span, Time};
-use edgelag_core::case::KeyMix;
-use edgelag_core::case::{Case, Namespace, Population, Stream};
-use edgelag_core::dist::Dist;
-use edgelag_core::model::cache::{EvictionSpec, PurgeSpec, Tier};
-use edgelag_core::model::faults::Schedule;
-use edgelag_core::model::quota::QuotaSpec;
-use edgelag_core::model::workload::{ArrivalProcess, OpKind};
+use edgelag_base::dist::Dist;
+use edgelag_base::{LocationIx, NamespaceIx, RngStream, Span, Time};
+use edgelag_model::cache::{EvictionSpec, PurgeSpec, Tier};
+use edgelag_model::case::{Case, KeyMix, Namespace, Population, Stream};
+use edgelag_model::faults::Schedule;
+use edgelag_model::quota::QuotaSpec;
+use edgelag_model::workload::{ArrivalProcess, OpKind};
 
 use crate::check::warnings::Warning;
 use crate::spec::file::StartSpec;

@@ -6,13 +6,10 @@ use std::sync::{Arc, OnceLock};
 use serde::Serialize;
 use tokio::sync::{Semaphore, oneshot};
 
-use edgelag_command::failure::CliError;
-use edgelag_command::{cores, on_threads};
-use edgelag_experiment::why::{
-    Budget, Explanation, Reason, RemedyPlan, SelectedRead, TrialContext,
-};
-use edgelag_report::why::Why;
-use edgelag_world::{Record, TrialError, record_trial_while};
+use edgelag_cli::failure::CliError;
+use edgelag_cli::{cores, on_threads};
+use edgelag_explain::{Budget, Explanation, Reason, RemedyPlan, SelectedRead, TrialContext, Why};
+use edgelag_sim::{Record, TrialError, record_trial_while};
 
 use crate::scenario::{OUTSIDE, ServedScenario};
 use crate::store::{MemoryLimit, StaleRead, StoreClient, StoreError};

@@ -5,9 +5,9 @@ use std::path::PathBuf;
 
 use clap::{Args as ClapArgs, ValueHint};
 
-use edgelag_command::args::ForceArg;
-use edgelag_command::{Hosts, ScenarioArgs};
-use edgelag_core::base::Span;
+use edgelag_base::Span;
+use edgelag_cli::args::ForceArg;
+use edgelag_cli::{Hosts, ScenarioArgs};
 
 use crate::clock::Pace;
 
@@ -25,7 +25,7 @@ pub struct ServeArgs {
     #[arg(long, value_name = "PACE", default_value = "real")]
     pub(crate) clock: Pace,
     /// Simulated time after which the session ends
-    #[arg(long, value_name = "TIME", default_value = "1d", value_parser = edgelag_command::time)]
+    #[arg(long, value_name = "TIME", default_value = "1d", value_parser = edgelag_cli::time)]
     pub(crate) horizon: Span,
     /// Remove the clients of the scenario. By default they read the keys that you have put, which
     /// keeps caches warm

@@ -8,7 +8,7 @@
 use std::str::FromStr;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
-use edgelag_core::base::{Span, Time};
+use edgelag_base::{Span, Time};
 
 /// How simulated time passes.
 #[derive(Clone, Copy, PartialEq, Debug)]

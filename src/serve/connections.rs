@@ -18,7 +18,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore};
 use tokio::time::{sleep, timeout};
 
-use edgelag_core::base::LocationIx;
+use edgelag_base::LocationIx;
 
 use crate::control;
 use crate::http::rejection::Rejection;

@@ -5,8 +5,8 @@ use std::net::SocketAddr;
 use hyper::{Method, Request};
 use serde_json::json;
 
-use edgelag_command::output::print_message;
-use edgelag_core::base::Span;
+use edgelag_base::Span;
+use edgelag_cli::output::print_message;
 
 use crate::clock::Pace;
 use crate::http::rejection::Rejection;

@@ -28,11 +28,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 pub use args::ServeArgs;
+use edgelag_base::LocationIx;
+use edgelag_cli::failure::CliError;
+use edgelag_cli::output::{print_document, print_message};
+use edgelag_cli::signals::Signals;
+
 use connections::{Connections, accept};
-use edgelag_command::failure::CliError;
-use edgelag_command::output::{print_document, print_message};
-use edgelag_command::signals::Signals;
-use edgelag_core::base::LocationIx;
 use http::server::Server;
 use scenario::ServedScenario;
 use store::{Log, Sessions};

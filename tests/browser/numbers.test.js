@@ -10,7 +10,7 @@ import { csvRows, repositoryFile } from "./support/edgelag.js";
 // which the engine sends as text.
 test("the script formats numbers like the command line", () => {
   const script = {};
-  runInNewContext(repositoryFile("src/classroom/common/format.js"), script);
+  runInNewContext(repositoryFile("src/teach/pages/common/format.js"), script);
 
   const samples = csvRows(repositoryFile("src/report/text/samples.csv")).filter(
     ({ writer, lo, hi }) => ["seconds", "short"].includes(writer) && !lo && !hi,

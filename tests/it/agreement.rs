@@ -1,7 +1,7 @@
 //! Compares independent measurements of the same quantity: sampled thresholds, propagation of
 //! writes, and probes.
 
-use edgelag_core::stats::Estimate;
+use edgelag_stats::Estimate;
 
 use crate::lab::{Finding, RESOLUTION, run, standard_error};
 use crate::scenario_text::scenario;

@@ -1,12 +1,13 @@
 //! Arrival times of operations, compared with closed forms and invariants. Uses the streams of
 //! arrivals alone if possible.
 
-use edgelag_core::base::{LocationIx, RngStream, Span, Time};
-use edgelag_core::case::{Case, Stream};
-use edgelag_core::model::workload::{ArrivalGenerator, ArrivalProcess, OpKind};
-use edgelag_scenario as scenario;
 use indoc::{formatdoc, indoc};
 use snapbox::str;
+
+use edgelag_base::{LocationIx, RngStream, Span, Time};
+use edgelag_model::case::{Case, Stream};
+use edgelag_model::workload::{ArrivalGenerator, ArrivalProcess, OpKind};
+use edgelag_scenario as scenario;
 
 use crate::edgelag::Folder;
 use crate::lab::{first_history, load, try_load};

@@ -1,10 +1,11 @@
 //! Worked examples: operations at fixed times from a trace, with results calculated by hand.
 
-use edgelag_core::base::{Failure, Span};
-use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::Observations;
-use edgelag_world::{Outcome, Record, record_trial};
 use indoc::{formatdoc, indoc};
+
+use edgelag_base::{Failure, Span};
+use edgelag_model::workload::OpKind;
+use edgelag_sim::counters::Observations;
+use edgelag_sim::{Outcome, Record, record_trial};
 
 use crate::lab::load_with_file;
 

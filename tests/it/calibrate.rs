@@ -8,13 +8,14 @@ mod hostile;
 mod specimens;
 mod variations;
 
-use edgelag_core::base::{RngStream, Span, math};
-use edgelag_core::dist::{Dist, DistSpec, WeightedSpec};
-use edgelag_measurements::{Fragment, MeasurementFile, Places, Purpose, ReadError, fragment};
 use indoc::formatdoc;
 use rand::RngExt;
 use rand::seq::SliceRandom;
 use snapbox::str;
+
+use edgelag_base::dist::{Dist, DistSpec, WeightedSpec};
+use edgelag_base::{RngStream, Span, math};
+use edgelag_measure::{Fragment, MeasurementFile, Places, Purpose, ReadError, fragment};
 
 use crate::edgelag::Folder;
 

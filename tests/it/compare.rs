@@ -6,13 +6,14 @@ mod mistakes;
 mod one_answer;
 mod systems;
 
-use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::NamespaceTally;
-use edgelag_experiment::{self as experiment, CaseTrials};
-use edgelag_scenario::{self as scenario, Scenario, Workloads};
 use indoc::{formatdoc, indoc};
 use serde_json::Value;
 use snapbox::str;
+
+use edgelag_experiment::{self as experiment, CaseTrials};
+use edgelag_model::workload::OpKind;
+use edgelag_scenario::{self as scenario, Scenario, Workloads};
+use edgelag_sim::counters::NamespaceTally;
 
 use crate::edgelag::{Folder, SMALL, TableRow};
 use crate::lab::{self, outcomes};

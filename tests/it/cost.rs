@@ -5,15 +5,16 @@ mod mistakes;
 mod servers;
 mod systems;
 
-use edgelag_core::base::RngStream;
-use edgelag_core::case::MetricName;
-use edgelag_core::model::price::{CostItem, ItemPrice, PriceSpec};
-use edgelag_core::model::workload::OpKind;
-use edgelag_experiment::{self as experiment, CaseTrials, Summary};
-use edgelag_scenario::Scenario;
-use edgelag_world::Execution;
 use indoc::{formatdoc, indoc};
 use rand::RngExt;
+
+use edgelag_base::RngStream;
+use edgelag_experiment::{self as experiment, CaseTrials, Summary};
+use edgelag_model::case::MetricName;
+use edgelag_model::price::{CostItem, ItemPrice, PriceSpec};
+use edgelag_model::workload::OpKind;
+use edgelag_scenario::Scenario;
+use edgelag_sim::Execution;
 
 use crate::edgelag::Folder;
 use crate::generator::{Sample, Scenarios};

@@ -6,9 +6,9 @@
 mod seldom;
 
 use edgelag_api::pipeline::{Detail, MemoryStore, Pipeline};
-use edgelag_core::stats::Estimate;
 use edgelag_experiment::{self as experiment, Compared, Scope, Summary};
-use edgelag_world::Execution;
+use edgelag_sim::Execution;
+use edgelag_stats::Estimate;
 
 use crate::lab::{FindByName, load_with, measure, outcomes};
 use crate::scenario_text::{ScenarioText, scenario};

@@ -1,11 +1,11 @@
 //! Random draws follow the distributions that scenarios name.
 
-use edgelag_core::base::math::erfc;
-use edgelag_core::base::{Probability, RngStream, Span, Time};
-use edgelag_core::dist::{
+use edgelag_base::dist::{
     Dist, DistSpec, QuantileSpec, WeightedSpec, standard_exponential, standard_normal,
 };
-use edgelag_core::model::workload::PopularitySpec;
+use edgelag_base::math::erfc;
+use edgelag_base::{Probability, RngStream, Span, Time};
+use edgelag_model::workload::PopularitySpec;
 
 /// χ² over the values of `share`, the distribution function, in 1,000 equal parts. Its mean is 999
 /// and its standard deviation 44.7; five of them are allowed. Then the test of Kolmogorov and

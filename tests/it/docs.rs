@@ -127,7 +127,7 @@ fn architecture_names_existing_files() {
             .all(|c| c.is_ascii_lowercase() || "._/-".contains(c));
         is_plain && name.contains('/') && !name.contains("//")
     });
-    let bases = ["", "src", "src/world", "tests/it"].map(|base| root().join(base));
+    let bases = ["", "src", "src/sim", "tests/it"].map(|base| root().join(base));
 
     let mut missing = Vec::new();
     let mut count = 0;

@@ -3,13 +3,14 @@
 mod settings;
 mod shortcuts;
 
+use indoc::{formatdoc, indoc};
+use serde_json::Value;
+
 use edgelag_experiment as experiment;
 use edgelag_report::{Bundle, Extent};
 use edgelag_scenario::Scenario;
-use edgelag_world::Execution;
-use edgelag_world::inspect::run_by_location;
-use indoc::{formatdoc, indoc};
-use serde_json::Value;
+use edgelag_sim::Execution;
+use edgelag_sim::inspect::run_by_location;
 
 use crate::edgelag::Folder;
 use crate::generator::Scenarios;

@@ -1,8 +1,9 @@
 //! Values that expire, by hand and under every replication policy.
 
-use edgelag_world::{Outcome, Record};
 use indoc::formatdoc;
 use snapbox::str;
+
+use edgelag_sim::{Outcome, Record};
 
 use crate::generator::part::set;
 use crate::generator::{Feature, READS_AND_WRITES, Scenarios};

@@ -11,8 +11,9 @@ mod untested;
 
 use std::collections::BTreeSet;
 
-use edgelag_core::case::METRICS;
 use snapbox::{IntoData, str};
+
+use edgelag_model::case::METRICS;
 
 use crate::edgelag::{Folder, SMALL, TableRow};
 use crate::snapshot::{Transcript, assert_text, stored};
@@ -325,6 +326,6 @@ fn goals_can_name_every_row_of_a_summary() {
     assert_eq!(
         wrong,
         BTreeSet::new(),
-        "src/core/case/metrics/table.rs does not list these"
+        "src/model/case/metrics/table.rs does not list these"
     );
 }

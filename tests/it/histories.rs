@@ -6,10 +6,11 @@ mod guarantees;
 
 use std::collections::BTreeMap;
 
-use edgelag_core::case::Case;
-use edgelag_report::{HistoryColumns, WriteEnd, write_history};
-use edgelag_world::{Execution, record_trial, run_trial};
 use indoc::formatdoc;
+
+use edgelag_model::case::Case;
+use edgelag_report::{HistoryColumns, WriteEnd, write_history};
+use edgelag_sim::{Execution, record_trial, run_trial};
 
 use crate::generator::part::{Part, fields, maybe, one_of, set};
 use crate::generator::policy::Reads;

@@ -3,8 +3,9 @@
 
 use std::sync::Mutex;
 
-use edgelag_world::{Execution, run_trial};
 use indoc::formatdoc;
+
+use edgelag_sim::{Execution, run_trial};
 
 use crate::lab::{Finding, TRIALS, agrees, load, run, standard_error};
 

@@ -1,14 +1,15 @@
 //! Runs scenarios through the library and compares results with expected values.
 
-use edgelag_core::case::{Case, Measure, Metric, MetricName, Stat};
-use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::{NamespaceTally, Observations, SiteTally};
-use edgelag_core::stats;
-use edgelag_core::stats::Estimate;
-use edgelag_experiment::{self as experiment, CaseTrials, CurvePoint, Curves, Row, Scope, Summary};
-use edgelag_scenario::{self as scenario, Scenario, Setting};
-use edgelag_world::{Execution, History, record_trial};
 use indoc::indoc;
+
+use edgelag_experiment::{self as experiment, CaseTrials, CurvePoint, Curves, Row, Scope, Summary};
+use edgelag_model::case::{Case, Measure, Metric, MetricName, Stat};
+use edgelag_model::workload::OpKind;
+use edgelag_scenario::{self as scenario, Scenario, Setting};
+use edgelag_sim::counters::{NamespaceTally, Observations, SiteTally};
+use edgelag_sim::{Execution, History, record_trial};
+use edgelag_stats as stats;
+use edgelag_stats::Estimate;
 
 /// Number of trials for comparisons with expected values.
 pub(crate) const TRIALS: u32 = 20;

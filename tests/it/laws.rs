@@ -6,11 +6,11 @@ mod purge;
 mod stale_for;
 mod unrelated;
 
-use edgelag_core::case::MetricName;
-use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::{LocationTally, NamespaceTally, Observations};
 use edgelag_experiment::{self as experiment, Row};
+use edgelag_model::case::MetricName;
+use edgelag_model::workload::OpKind;
 use edgelag_report::Bundle;
+use edgelag_sim::counters::{LocationTally, NamespaceTally, Observations};
 
 use crate::generator::part::{all, fields, millis, one_of, set};
 use crate::generator::policy::{self, Mode, ReadFrom};

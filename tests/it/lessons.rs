@@ -5,9 +5,10 @@ mod figures;
 mod moments;
 mod tasks;
 
-use edgelag::{Options, Results};
-use edgelag_playground::{Lesson, lessons};
 use serde_json::Value;
+
+use edgelag::{Options, Results};
+use edgelag_teach::playground::{Lesson, lessons};
 
 /// The lesson with this number, from 1.
 fn lesson(number: usize) -> &'static Lesson {
@@ -26,6 +27,6 @@ fn run(lesson: &Lesson, settings: &[&str]) -> Results {
 
 /// Sends a request as the page does.
 fn ask(request: &Value) -> Value {
-    let answer = edgelag_playground::answer(request.to_string().as_bytes());
+    let answer = edgelag_teach::playground::answer(request.to_string().as_bytes());
     serde_json::from_slice(&answer).expect("the answer is JSON")
 }

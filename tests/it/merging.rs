@@ -1,8 +1,9 @@
 //! Replicas that merge writes: invariants over random scenarios, and exact error messages for
 //! unsupported combinations.
 
-use edgelag_core::model::workload::OpKind;
 use indoc::formatdoc;
+
+use edgelag_model::workload::OpKind;
 
 use crate::edgelag::{Folder, SMALL};
 use crate::generator::part::{fields, one_of};

@@ -2,7 +2,7 @@
 
 mod users;
 
-use edgelag_core::case::{METRICS, Metric};
+use edgelag_model::case::{METRICS, Metric};
 
 use crate::edgelag::Folder;
 

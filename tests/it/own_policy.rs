@@ -11,11 +11,12 @@ mod example;
 use std::sync::Arc;
 use std::time::Duration;
 
-use edgelag::{Metric, Op, Operation, Options, ReplicationPolicy, Results, Stat, run};
-use edgelag_core::model::replication::CustomPolicies;
-use edgelag_world::{Execution, run_trial};
 use indoc::formatdoc;
 use snapbox::str;
+
+use edgelag::{Metric, Op, Operation, Options, ReplicationPolicy, Results, Stat, run};
+use edgelag_model::replication::CustomPolicies;
+use edgelag_sim::{Execution, run_trial};
 
 use crate::edgelag::Folder;
 

@@ -7,8 +7,8 @@
 
 use std::collections::BTreeMap;
 
-use edgelag_core::model::workload::OpKind;
-use edgelag_core::stats::Estimate;
+use edgelag_model::workload::OpKind;
+use edgelag_stats::Estimate;
 
 use crate::lab::{
     Finding, TRIALS, agrees, complement, load_with, millis, reads, run_all, standard_error,

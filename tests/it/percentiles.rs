@@ -3,10 +3,10 @@
 
 use std::collections::BTreeMap;
 
-use edgelag_core::model::network::Profile;
-use edgelag_core::stats::Estimate;
 use edgelag_experiment::{self as experiment, Summary};
-use edgelag_world::Execution;
+use edgelag_model::network::Profile;
+use edgelag_sim::Execution;
+use edgelag_stats::Estimate;
 
 use crate::edgelag::{Folder, SMALL};
 use crate::lab::{FindByName, load, load_with, run};

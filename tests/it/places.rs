@@ -7,11 +7,12 @@ pub(crate) mod tables;
 
 use std::collections::BTreeMap;
 
-use edgelag_core::base::{LocationIx, Time};
-use edgelag_core::case::Case;
-use edgelag_core::model::network::Leg;
-use edgelag_core::observe::LogHistogram;
 use indoc::indoc;
+
+use edgelag_base::{LocationIx, Time};
+use edgelag_model::case::Case;
+use edgelag_model::network::Leg;
+use edgelag_sim::counters::LogHistogram;
 
 use crate::generator::Scenarios;
 use crate::lab::{load, load_with_file, trials};

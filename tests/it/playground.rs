@@ -16,7 +16,7 @@ use crate::snapshot::assert_text;
 
 /// The answer of the native engine.
 fn ask(request: &Value) -> Value {
-    let answer = edgelag_playground::answer(request.to_string().as_bytes());
+    let answer = edgelag_teach::playground::answer(request.to_string().as_bytes());
     serde_json::from_slice(&answer).expect("answers are JSON")
 }
 
@@ -34,7 +34,7 @@ fn text_of(value: &Value) -> &str {
 }
 
 fn library() -> Value {
-    serde_json::to_value(edgelag_playground::library()).expect("it is JSON")
+    serde_json::to_value(edgelag_teach::playground::library()).expect("it is JSON")
 }
 
 /// The part of a text at the place of an error. Places count in UTF-16, as strings of JavaScript do.

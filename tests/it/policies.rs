@@ -7,7 +7,7 @@ mod elsewhere;
 mod linearizable;
 mod updates;
 
-use edgelag_core::model::workload::OpKind;
+use edgelag_model::workload::OpKind;
 
 use crate::generator::part::{all, number, set};
 use crate::generator::{ALL_OPERATIONS, Feature, READS_AND_WRITES, Sample, Scenarios, policy};

@@ -13,7 +13,7 @@ mod workers_kv;
 
 use std::collections::BTreeMap;
 
-use edgelag_core::model::workload::OpKind;
+use edgelag_model::workload::OpKind;
 use edgelag_scenario::{self as scenario, Preset, Scenario, Setting};
 
 use crate::edgelag::{Folder, SMALL};

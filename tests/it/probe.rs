@@ -2,9 +2,10 @@
 
 mod damaged;
 
-use edgelag_measurements::{History, visibility};
-use edgelag_report::{HistoryColumns, WriteEnd, write_history};
 use snapbox::str;
+
+use edgelag_measure::{History, visibility};
+use edgelag_report::{HistoryColumns, WriteEnd, write_history};
 
 use crate::edgelag::{Edgelag, Folder, Ran, SMALL, interrupted, signal, until};
 use crate::histories::checker::{Op, is_linearizable, missed, parse};

@@ -2,10 +2,10 @@
 
 mod refused;
 
-use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::Observations;
 use edgelag_experiment::{self as experiment, RunError};
-use edgelag_world::Execution;
+use edgelag_model::workload::OpKind;
+use edgelag_sim::Execution;
+use edgelag_sim::counters::Observations;
 
 use crate::generator::part::fields;
 use crate::generator::{Feature, Scenarios, policy};

@@ -1,15 +1,16 @@
 //! Recordings of one key: they show what the trace of the trial has, and judge reads as the trial
 //! does.
 
-use edgelag_core::base::{KeyId, NamespaceIx, Span, Time};
-use edgelag_core::case::Case;
-use edgelag_core::truth::Cause;
-use edgelag_experiment::recording::{
+use indoc::indoc;
+
+use edgelag_base::{KeyId, NamespaceIx, Span, Time};
+use edgelag_model::case::Case;
+use edgelag_sim::inspect::trace_trial;
+use edgelag_sim::oracle::Cause;
+use edgelag_sim::{Step, StepKind};
+use edgelag_teach::recording::{
     MAX_STEPS, Recording, RecordingError, RecordingSelector, StoreKind, record,
 };
-use edgelag_world::inspect::trace_trial;
-use edgelag_world::{Step, StepKind};
-use indoc::indoc;
 
 use crate::generator::part::set;
 use crate::generator::{Feature, Scenarios};
@@ -328,7 +329,7 @@ fn merging_replicas_have_no_newest_version() {
 /// Each cause of stale reads has a sentence in the moving world.
 #[test]
 fn every_cause_is_explained() {
-    let script = edgelag_classroom::playback_script();
+    let script = edgelag_teach::playback_script();
     let has_sentence = |cause: &Cause| script.contains(&format!("\n  {}: \"", cause.name()));
     assert_eq!(
         Cause::ALL.into_iter().find(|cause| !has_sentence(cause)),

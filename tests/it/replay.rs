@@ -11,13 +11,14 @@ use std::process::Command;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use edgelag_core::base::SourceFile;
-use edgelag_scenario::{self as scenario, Scenario};
-use edgelag_world::{History, Outcome, Record, record_trial};
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use indoc::{formatdoc, indoc};
 use snapbox::str;
+
+use edgelag_base::SourceFile;
+use edgelag_scenario::{self as scenario, Scenario};
+use edgelag_sim::{History, Outcome, Record, record_trial};
 
 use crate::edgelag::Folder;
 use crate::lab::{first_history, load, load_with_file, try_load};

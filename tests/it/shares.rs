@@ -1,9 +1,9 @@
 //! Shares lie between 0 and 1 and within their intervals, in all tables of many random scenarios
 //! with updates, retries, faults and warm-ups. Each operation is counted exactly once.
 
-use edgelag_core::base::Failure;
-use edgelag_core::model::workload::OpKind;
+use edgelag_base::Failure;
 use edgelag_experiment as experiment;
+use edgelag_model::workload::OpKind;
 
 use crate::generator::part::{fields, one_of};
 use crate::generator::{Feature, READS_AND_UPDATES, READS_AND_WRITES, Sample, Scenarios};

@@ -7,8 +7,9 @@ mod names;
 mod shards;
 mod slurm;
 
-use edgelag_core::base::RngStream;
 use rand::RngExt;
+
+use edgelag_base::RngStream;
 
 use crate::edgelag::{Edgelag, Folder, Ran, until};
 

@@ -1,7 +1,8 @@
 //! Formulas beside the results. Expected values were computed independently of this program, from
 //! the formulas of the literature that `closed_forms/` states. Rates are per second unless stated.
 
-use edgelag_experiment::{self as experiment, TheoryRow, beside_theory};
+use edgelag_experiment as experiment;
+use edgelag_teach::theory::{TheoryRow, beside_theory};
 
 use crate::lab::{self, load, measure};
 use crate::scenario_text::{ScenarioText, scenario};

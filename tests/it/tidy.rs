@@ -41,7 +41,7 @@ fn files(folder: &str, extensions: &[&str]) -> Vec<(String, String)> {
 fn source_files_are_found() {
     for (folder, extension) in [
         ("src", "rs"),
-        ("src/core/model", "rs"),
+        ("src/model", "rs"),
         ("tests", "rs"),
         ("scenarios", "toml"),
     ] {
@@ -80,7 +80,7 @@ fn the_simulation_has_no_interior_mutability() {
     const WAYS: [&str; 3] = ["std::cell", "Mutex", "RwLock"];
 
     let mut wrong = Vec::new();
-    for folder in ["src/core/model", "src/core/truth", "src/world"] {
+    for folder in ["src/model", "src/sim/oracle", "src/sim"] {
         for (name, text) in files(folder, &["rs"]) {
             for (number, line) in code(&text) {
                 if WAYS.iter().any(|way| line.contains(way)) {
@@ -99,7 +99,7 @@ fn the_simulation_has_no_interior_mutability() {
 fn independent_chances_are_counted_in_one_module() {
     let mut makers_of_shares = Vec::new();
     for (name, text) in files("src", &["rs"]) {
-        if name.starts_with("src/core/stats") || name.starts_with("src/measurements") {
+        if name.starts_with("src/stats") || name.starts_with("src/measure") {
             continue;
         }
         if names_from_stats(&text).any(|used| used == "share" || used == "sampled_share") {

@@ -2,12 +2,13 @@
 
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use edgelag_core::case::Case;
-use edgelag_core::model::workload::OpKind;
-use edgelag_experiment as experiment;
-use edgelag_world::{Execution, TrialError, record_trial, record_trial_while, run_trial};
 use indoc::{formatdoc, indoc};
 use snapbox::str;
+
+use edgelag_experiment as experiment;
+use edgelag_model::case::Case;
+use edgelag_model::workload::OpKind;
+use edgelag_sim::{Execution, TrialError, record_trial, record_trial_while, run_trial};
 
 use crate::edgelag::Folder;
 use crate::lab::{load, trial};
@@ -355,7 +356,7 @@ fn long_random_generation_can_be_interrupted() {
 /// four minutes.
 #[test]
 fn thousands_of_client_populations_are_checked_quickly() {
-    let edges: Vec<_> = edgelag_core::model::topology::names().take(16).collect();
+    let edges: Vec<_> = edgelag_model::topology::names().take(16).collect();
     let access = r#"access.lognormal = { median = "0.2ms", sigma = 0.5 }"#;
     let clients: String = (0..1900)
         .map(|number| {

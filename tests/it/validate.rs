@@ -1,10 +1,12 @@
 //! Predictions beside measurements, which follow laws with known quantiles.
 
-use edgelag_core::stats::Estimate;
-use edgelag_experiment::{Conformity, Validated};
-use edgelag_measurements::{MeasurementFile, Observation, Places, Purpose, observations};
 use indoc::indoc;
 use snapbox::str;
+
+use edgelag_measure::{
+    Conformity, MeasurementFile, Observation, Places, Purpose, Validated, observations,
+};
+use edgelag_stats::Estimate;
 
 use crate::edgelag::{Folder, Ran, interrupted};
 use crate::snapshot::{assert_text, stored};

@@ -2,11 +2,12 @@
 
 use std::sync::Mutex;
 
+use indoc::formatdoc;
+
 use edgelag_experiment::{self as experiment, CaseTrials, Row, Summary, TrialId};
 use edgelag_report::live_figures;
 use edgelag_scenario::Scenario;
-use edgelag_world::Execution;
-use indoc::formatdoc;
+use edgelag_sim::Execution;
 
 use crate::edgelag::{Folder, SMALL};
 use crate::lab::{self, all_rows};

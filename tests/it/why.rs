@@ -13,9 +13,9 @@ mod remedies;
 mod statements;
 mod typical;
 
-use edgelag_core::base::{KeyId, NamespaceIx};
-use edgelag_world::inspect::trace_trial;
-use edgelag_world::record_trial;
+use edgelag_base::{KeyId, NamespaceIx};
+use edgelag_sim::inspect::trace_trial;
+use edgelag_sim::record_trial;
 
 use crate::generator::{Feature, READS_AND_UPDATES, READS_AND_WRITES, Sample, Scenarios};
 

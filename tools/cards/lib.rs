@@ -5,15 +5,16 @@ mod published;
 use comfy_table::presets::UTF8_HORIZONTAL_ONLY;
 use comfy_table::{CellAlignment, ContentArrangement, Table};
 
-use edgelag_command::terminal::wrap;
-use edgelag_command::{CliError, cores};
-use edgelag_core::case::{Case, MetricName};
-use edgelag_core::model::topology;
-use edgelag_core::stats::Estimate;
+use edgelag_cli::terminal::wrap;
+use edgelag_cli::{CliError, cores};
 use edgelag_experiment::{self as experiment, Check, Results};
+use edgelag_model::case::{Case, MetricName};
+use edgelag_model::topology;
 use edgelag_report::with_unit;
 use edgelag_scenario::{Preset, Scenario, Setting};
-use edgelag_world::Execution;
+use edgelag_sim::Execution;
+use edgelag_stats::Estimate;
+
 use published::{PublishedFigure, PublishedFigures, published_for};
 
 /// The width of a card, in columns.

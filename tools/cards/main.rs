@@ -6,7 +6,7 @@
 
 use std::process::ExitCode;
 
-use edgelag_command::{CliError, print_bytes};
+use edgelag_cli::{CliError, print_bytes};
 use edgelag_scenario::{preset_named, presets};
 
 fn main() -> ExitCode {

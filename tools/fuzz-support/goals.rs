@@ -1,8 +1,9 @@
 //! Generates goals with any figure or metric, statistic and bound. Most of them can hold.
 
-use edgelag_core::base::Rng;
-use edgelag_core::case::{Figure, METRICS};
 use rand::RngExt;
+
+use edgelag_base::Rng;
+use edgelag_model::case::{Figure, METRICS};
 
 use crate::random::one_of;
 

@@ -1,9 +1,10 @@
 //! Damages scenarios: changes their TOML tree, inserts pieces of other scenarios, and sometimes
 //! changes single bytes.
 
-use edgelag_core::base::Rng;
 use rand::RngExt;
 use toml::{Table, Value};
+
+use edgelag_base::Rng;
 
 use crate::input::Input;
 use crate::random::{damage_text, one_of};

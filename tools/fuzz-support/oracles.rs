@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use edgelag_core::base::SourceFile;
-use edgelag_core::case::MetricName;
+use edgelag_base::SourceFile;
 use edgelag_experiment::{Summary, run, summarise};
+use edgelag_model::case::MetricName;
 use edgelag_scenario::{Scenario, Setting, load};
-use edgelag_world::Execution;
+use edgelag_sim::Execution;
 
 use crate::input::Input;
 use crate::process::{cpu_time, peak_memory_kib, reset_peak_memory};

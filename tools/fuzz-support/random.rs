@@ -1,9 +1,10 @@
 //! Random choices and damage that all kinds of input share.
 
-use edgelag_core::base::{Rng, RngStream};
 use proptest::proptest;
 use proptest::test_runner::{Config, RngSeed};
 use rand::RngExt;
+
+use edgelag_base::{Rng, RngStream};
 
 pub fn seeded_rng(seed: u64) -> Rng {
     RngStream::of_trial(seed, 0).named("fuzz").rng()

@@ -1,7 +1,8 @@
 //! Damages CSV tables: traces and round trips.
 
-use edgelag_core::base::Rng;
 use rand::RngExt;
+
+use edgelag_base::Rng;
 
 use crate::random::{damage_text, one_of};
 

@@ -1,8 +1,9 @@
 //! Generates invalid values and valid extreme values.
 
-use edgelag_core::base::Rng;
 use rand::RngExt;
 use toml::Value;
+
+use edgelag_base::Rng;
 
 use crate::random::one_of;
 

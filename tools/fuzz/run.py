@@ -37,13 +37,13 @@ SEEDS = {
     ],
     "measurements": [
         "scenarios/measured/*",
-        "src/measurements/**/*.rs",
+        "src/measure/**/*.rs",
         "tests/it/calibrate*.rs",
         "tests/it/calibrate/**/*",
         "tools/fuzz/seeds/trace/*",
     ],
     "history": [
-        "src/measurements/history/*.rs",
+        "src/measure/history/*.rs",
         "tests/it/histories/**/*.rs",
         "tools/fuzz/seeds/history/*",
     ],

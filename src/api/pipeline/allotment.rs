@@ -4,11 +4,11 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-use edgelag_core::base::parallel;
-use edgelag_core::case::{Case, Objective};
-use edgelag_core::observe::Observations;
-use edgelag_core::stats::InterimAnalyses;
+use edgelag_base::parallel;
 use edgelag_experiment::{CaseTrials, Plan, Search, SearchResult, TrialId, is_precise};
+use edgelag_model::case::{Case, Objective};
+use edgelag_sim::counters::Observations;
+use edgelag_stats::InterimAnalyses;
 
 use super::{Pipeline, TrialStore};
 

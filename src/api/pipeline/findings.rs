@@ -1,8 +1,8 @@
 //! Computes the results from finished trials. Each thread holds the trials of one case at a time.
 
-use edgelag_core::base::parallel;
+use edgelag_base::parallel;
 use edgelag_experiment::{Comparison, FailureMetrics, Results, TrialId};
-use edgelag_report::why::TypicalStory;
+use edgelag_explain::TypicalStory;
 use edgelag_report::{Bundle, ResultFile};
 use edgelag_scenario::Scenario;
 

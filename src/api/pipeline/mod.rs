@@ -12,25 +12,21 @@
 //! [`TrialStore`]: in memory for the library; in a journal, shards or other machines for the
 //! command. Decisions are made between rounds and only from the trials that were asked for, so
 //! neither threads nor trials that a store happens to have influence the results.
-//!
-//! [`Inquiry`] is the shared way to the answer of `why`.
 
 mod allotment;
 mod findings;
-mod inquiry;
 mod store;
 
-use edgelag_core::base::parallel::Pool;
-use edgelag_core::case::Precision;
+use edgelag_base::parallel::Pool;
 use edgelag_experiment::{Plan, RunError};
+use edgelag_model::case::Precision;
 use edgelag_scenario::{Scenario, why_no_value};
-use edgelag_world::Execution;
+use edgelag_sim::Execution;
 
 use crate::error::Error;
 
 pub use allotment::Allotment;
 pub use findings::{Detail, Findings};
-pub use inquiry::{Explained, Inquiry, Stopped};
 pub use store::{MemoryStore, TrialStore};
 
 /// A scenario that is ready to run.

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use edgelag_core::observe::Observations;
 use edgelag_experiment::{Plan, RunError, TrialId, each_trial};
-use edgelag_world::OnProgress;
+use edgelag_sim::OnProgress;
+use edgelag_sim::counters::Observations;
 
 /// Runs trials and keeps them.
 pub trait TrialStore: Sync {

@@ -1,9 +1,9 @@
 //! Stale reads by cause.
 
-use edgelag_core::case::MetricName;
-use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::LocationTally;
-use edgelag_core::truth::Cause;
+use edgelag_model::case::MetricName;
+use edgelag_model::workload::OpKind;
+use edgelag_sim::counters::LocationTally;
+use edgelag_sim::oracle::Cause;
 
 use super::CausePoint;
 use crate::trials::EffectiveSample;

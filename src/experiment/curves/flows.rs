@@ -4,16 +4,16 @@
 
 use itertools::izip;
 
-use edgelag_core::base::FlowIx;
-use edgelag_core::case::{Break, Flow, MetricName};
-use edgelag_core::observe::FlowTally;
-use edgelag_core::stats::{Histogram, Resolution, SampledEstimate};
+use edgelag_base::FlowIx;
+use edgelag_model::case::{Break, Flow, MetricName};
+use edgelag_sim::counters::FlowTally;
+use edgelag_stats::{Histogram, Resolution, SampledEstimate};
 
 use super::CurvePoint;
 use super::grid::grid;
 use crate::trials::{CaseTrials, EffectiveSample, changes_per_trial, per_trial};
 
-edgelag_core::named! {
+edgelag_base::named! {
     /// A time of a step that decides whether flows break.
     #[derive(Clone, Copy, PartialEq, Eq, Debug)]
     pub enum StepTime {

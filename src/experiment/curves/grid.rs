@@ -1,8 +1,8 @@
 //! The times at which cumulative distributions of durations have their points.
 
-use edgelag_core::base::math::{log10, pow};
-use edgelag_core::observe::Fraction;
-use edgelag_core::stats::{Histogram, Resolution};
+use edgelag_base::math::{log10, pow};
+use edgelag_sim::counters::Fraction;
+use edgelag_stats::{Histogram, Resolution};
 
 use crate::trials::per_trial;
 

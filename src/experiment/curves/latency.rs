@@ -2,11 +2,11 @@
 
 use std::iter::zip;
 
-use edgelag_core::base::math::{log10, pow};
-use edgelag_core::case::{OpLabel, Stat};
-use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::LocationTally;
-use edgelag_core::stats::weighted_quantiles;
+use edgelag_base::math::{log10, pow};
+use edgelag_model::case::{OpLabel, Stat};
+use edgelag_model::workload::OpKind;
+use edgelag_sim::counters::LocationTally;
+use edgelag_stats::weighted_quantiles;
 
 use super::CurvePoint;
 use crate::trials::{EffectiveSample, per_trial};

@@ -2,10 +2,10 @@
 
 use std::ops::RangeInclusive;
 
-use edgelag_core::case::{MetricName, WRITE_KINDS};
-use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::LocationTally;
-use edgelag_core::stats::Estimate;
+use edgelag_model::case::{MetricName, WRITE_KINDS};
+use edgelag_model::workload::OpKind;
+use edgelag_sim::counters::LocationTally;
+use edgelag_stats::Estimate;
 
 use crate::trials::EffectiveSample;
 

@@ -11,11 +11,11 @@ mod staleness;
 mod timeline;
 mod visibility;
 
-use edgelag_core::case::MetricUnit;
-use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::NamespaceTally;
-use edgelag_core::stats::Estimate;
-use edgelag_core::truth::Cause;
+use edgelag_model::case::MetricUnit;
+use edgelag_model::workload::OpKind;
+use edgelag_sim::counters::NamespaceTally;
+use edgelag_sim::oracle::Cause;
+use edgelag_stats::Estimate;
 
 use crate::scope::Scope;
 use crate::trials::{CaseTrials, EffectiveSample, per_trial};
@@ -99,7 +99,7 @@ pub struct CausePoint {
     pub count: u64,
 }
 
-edgelag_core::named! {
+edgelag_base::named! {
     /// A metric of `timeline.csv`. Single locations have only the first three, and servers the last
     /// two.
     #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use edgelag_core::base::{LocationIx, Span};
-use edgelag_core::case::MetricName;
-use edgelag_core::observe::LogHistogram;
-use edgelag_core::stats::{Histogram, Redistribution, Resolution};
+use edgelag_base::{LocationIx, Span};
+use edgelag_model::case::MetricName;
+use edgelag_sim::counters::LogHistogram;
+use edgelag_stats::{Histogram, Redistribution, Resolution};
 
 use super::CurvePoint;
 use super::grid::grid;

@@ -4,9 +4,9 @@
 use std::collections::BTreeSet;
 use std::iter::zip;
 
-use edgelag_core::case::MetricName;
-use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::{Fraction, LocationTally, LogHistogram, NamespaceTally};
+use edgelag_model::case::MetricName;
+use edgelag_model::workload::OpKind;
+use edgelag_sim::counters::{Fraction, LocationTally, LogHistogram, NamespaceTally};
 
 use super::CurvePoint;
 use super::grid::{GridPoint, counts_on_grid};

@@ -1,10 +1,10 @@
 //! Metrics in intervals of simulated time.
 
-use edgelag_core::case::{MetricName, OpLabel};
-use edgelag_core::observe::{
+use edgelag_model::case::{MetricName, OpLabel};
+use edgelag_sim::counters::{
     LocationSlice, LocationTally, Merge, NamespaceSlice, NamespaceTally, TimedSlice, Timeline,
 };
-use edgelag_core::stats::{Estimate, ratio, weighted_quantiles};
+use edgelag_stats::{Estimate, ratio, weighted_quantiles};
 
 use super::{TimelineMetric, TimelinePoint};
 use crate::trials::{EffectiveSample, per_trial};

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use edgelag_core::case::{MetricName, Namespace};
-use edgelag_core::observe::{Fraction, LocationTally, NamespaceTally, ProbeOrigin, Thresholds};
+use edgelag_model::case::{MetricName, Namespace};
+use edgelag_sim::counters::{Fraction, LocationTally, NamespaceTally, ProbeOrigin, Thresholds};
 
 use super::VisibilityPoint;
 use super::grid::counts_on_grid;

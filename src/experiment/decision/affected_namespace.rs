@@ -1,7 +1,7 @@
 //! Cases that differ in only one of their namespaces. A figure of a case is that of its worst
 //! namespace, which can be another one, and then hides the difference.
 
-use edgelag_core::case::{Case, Figure, Selection};
+use edgelag_model::case::{Case, Figure, Selection};
 
 use super::profile::Profile;
 use super::shown::Shown;

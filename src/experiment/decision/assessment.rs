@@ -1,7 +1,7 @@
 //! How one case does against all its goals, its objective and the limits of its system.
 
-use edgelag_core::base::NamespaceIx;
-use edgelag_core::case::{Case, Figure, Objective};
+use edgelag_base::NamespaceIx;
+use edgelag_model::case::{Case, Figure, Objective};
 use edgelag_scenario::{ExceededLimit, exceeded_limits};
 
 use super::checks::{Check, Doubt, Status};

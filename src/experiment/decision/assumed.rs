@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use indexmap::IndexMap;
 
-use edgelag_core::case::{Figure, Objective, Selection};
+use edgelag_model::case::{Figure, Objective, Selection};
 use edgelag_scenario::SystemValue;
 
 use super::choice::Choice;

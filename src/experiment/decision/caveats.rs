@@ -2,8 +2,8 @@
 
 use std::mem::discriminant;
 
-use edgelag_core::base::Span;
-use edgelag_core::case::{Figure, Objective, Unit};
+use edgelag_base::Span;
+use edgelag_model::case::{Figure, Objective, Unit};
 
 use super::assumed::{Aspect, Assuming};
 use super::checks::{Check, Status};

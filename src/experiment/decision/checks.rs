@@ -3,9 +3,9 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use edgelag_core::base::{NamespaceIx, Span, Time};
-use edgelag_core::case::{Case, Cities, Figure, Goal, Operator, Period, Selection};
-use edgelag_core::stats::additional_trials_needed;
+use edgelag_base::{NamespaceIx, Span, Time};
+use edgelag_model::case::{Case, Cities, Figure, Goal, Operator, Period, Selection};
+use edgelag_stats::additional_trials_needed;
 
 use super::few_writes::Writes;
 use super::figures::{FigureValue, Figures, Lack, Missing};
@@ -16,7 +16,7 @@ use super::untested::{
 /// If a time outlasts the run, a horizon of this many times the length is suggested.
 const HORIZON_FACTOR: u64 = 4;
 
-edgelag_core::named! {
+edgelag_base::named! {
     /// Whether a case meets a goal. The greatest of several is the worst.
     #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, JsonSchema)]
     #[serde(rename_all = "lowercase")]

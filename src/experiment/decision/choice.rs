@@ -1,6 +1,6 @@
 //! Which of several cases to choose, if the user has stated goals or an objective.
 
-use edgelag_core::case::{Cities, Figure, Goal, Objective, Period, Selection};
+use edgelag_model::case::{Cities, Figure, Goal, Objective, Period, Selection};
 
 use super::checks::Status;
 use super::differences::drawback;

@@ -1,8 +1,8 @@
 //! Compares variants: the difference of each estimate from that of the first variant, paired by
 //! trial.
 
-use edgelag_core::case::Case;
-use edgelag_core::stats::{Difference, Outcomes, difference};
+use edgelag_model::case::Case;
+use edgelag_stats::{Difference, Outcomes, difference};
 
 use crate::summary::{CaseSummary, Row, Summary};
 use crate::trials::CaseTrials;
@@ -28,7 +28,7 @@ pub struct Compared {
     pub verdict: DifferenceVerdict,
 }
 
-edgelag_core::named! {
+edgelag_base::named! {
     /// The direction of a difference. It calls neither variant better: one that fails operations
     /// can have the lower latency and fewer stale reads.
     #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -1,6 +1,6 @@
 //! All that is decided about a run, as data without words.
 
-use edgelag_core::case::{Cities, Figure, Goal, Objective, Selection};
+use edgelag_model::case::{Cities, Figure, Goal, Objective, Selection};
 
 use super::affected_namespace::{figures_by_namespace, show_affected_namespace};
 use super::assumed::assumed_aspects;

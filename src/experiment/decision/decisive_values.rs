@@ -6,12 +6,12 @@
 
 use itertools::Itertools;
 
-use edgelag_core::base::{Failure, Probability, Span};
-use edgelag_core::case::{Case, Figure, Measure, Selection, Stat};
-use edgelag_core::dist::Dist;
-use edgelag_core::model::price::CostItem;
-use edgelag_core::truth::Cause;
+use edgelag_base::dist::Dist;
+use edgelag_base::{Failure, Probability, Span};
+use edgelag_model::case::{Case, Figure, Measure, Selection, Stat};
+use edgelag_model::price::CostItem;
 use edgelag_scenario::{SystemValue, Topic};
+use edgelag_sim::oracle::Cause;
 
 use super::figures::{FigureValue, Figures};
 use super::profile::{CaseResults, Profile};
@@ -73,18 +73,18 @@ pub struct Assumption {
 
 /// For how long reads are stale.
 #[derive(Clone, Copy)]
-pub(crate) struct Staleness {
-    pub(crate) seconds: f64,
+pub struct Staleness {
+    pub seconds: f64,
     /// The quantile of a random delay that corresponds to a staleness of this length.
-    pub(crate) quantile: f64,
+    pub quantile: f64,
     /// Whether it may be much longer.
-    pub(crate) is_at_least: bool,
+    pub is_at_least: bool,
     /// The main cause; `None` if only probes were stale.
-    pub(crate) cause: Option<Cause>,
+    pub cause: Option<Cause>,
 }
 
 /// The values of a system that bear on one namespace, or on all.
-pub(crate) struct SystemValues<'a> {
+pub struct SystemValues<'a> {
     values: Vec<&'a SystemValue>,
 }
 
@@ -121,7 +121,7 @@ impl Staleness {
 }
 
 impl<'a> SystemValues<'a> {
-    pub(crate) fn new(all: &'a [SystemValue], namespace: Option<&str>) -> SystemValues<'a> {
+    pub fn new(all: &'a [SystemValue], namespace: Option<&str>) -> SystemValues<'a> {
         let values = all.iter().filter(|value| {
             namespace.is_none()
                 || value
@@ -202,7 +202,7 @@ impl<'a> SystemValues<'a> {
     }
 
     /// The assumptions that decide for how long reads are stale.
-    pub(crate) fn of_staleness(&self, staleness: Staleness) -> Vec<Assumption> {
+    pub fn of_staleness(&self, staleness: Staleness) -> Vec<Assumption> {
         let mut topics = STALE_TIMES.to_vec();
         match staleness.cause {
             // A lost write is missed until its key is written again.

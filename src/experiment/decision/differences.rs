@@ -1,6 +1,6 @@
 //! How several cases differ, if the user has stated no goals.
 
-use edgelag_core::case::{Figure, Selection};
+use edgelag_model::case::{Figure, Selection};
 
 use super::checks::Status;
 use super::figures::FigureValue;

@@ -1,7 +1,7 @@
 //! Goals on staleness that hold only because the trials had too few writes.
 
-use edgelag_core::base::{NamespaceIx, Span, Time};
-use edgelag_core::case::{Case, Cities, Figure, Goal};
+use edgelag_base::{NamespaceIx, Span, Time};
+use edgelag_model::case::{Case, Cities, Figure, Goal};
 
 use super::unseen_staleness::{delays_of_write, expected_writes, rare_lag};
 use crate::trials::{TIME_TO_COMMIT, TtlStaleness};

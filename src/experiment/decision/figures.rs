@@ -3,13 +3,13 @@
 use std::borrow::Cow;
 use std::ops::Range;
 
-use edgelag_core::base::NamespaceIx;
-use edgelag_core::case::{
+use edgelag_base::NamespaceIx;
+use edgelag_model::case::{
     Better, Case, Cities, Figure, Flow, Incident, Independent, Measure, MetricName, OpLabel,
     Period, Phase, Selection, Stage, Stat,
 };
-use edgelag_core::model::workload::OpKind;
-use edgelag_core::stats::{Estimate, InterimAnalyses, SampledEstimate, TrialVariation};
+use edgelag_model::workload::OpKind;
+use edgelag_stats::{Estimate, InterimAnalyses, SampledEstimate, TrialVariation};
 
 use super::unseen_staleness::unseen_staleness;
 use super::unseen_time::unseen_seconds;
@@ -323,7 +323,7 @@ impl<'a> Figures<'a> {
     }
 
     /// A rate, added up over the selected namespaces.
-    pub(crate) fn sum(&self, selection: &Selection) -> Result<FigureValue, Missing> {
+    pub fn sum(&self, selection: &Selection) -> Result<FigureValue, Missing> {
         total(self.parts(selection))
     }
 

@@ -1,7 +1,7 @@
 //! What there is to say about a single case, the gravest first.
 
-use edgelag_core::case::{Break, Figure, Period, Selection};
-use edgelag_core::truth::Cause;
+use edgelag_model::case::{Break, Figure, Period, Selection};
+use edgelag_sim::oracle::Cause;
 
 use super::checks::Status;
 use super::figures::{Lack, Missing};

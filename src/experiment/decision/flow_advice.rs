@@ -3,9 +3,9 @@
 
 use std::cmp::{Ordering, Reverse};
 
-use edgelag_core::base::{FlowIx, Span};
-use edgelag_core::case::{Break, Figure, Period, Selection};
-use edgelag_core::stats::Estimate;
+use edgelag_base::{FlowIx, Span};
+use edgelag_model::case::{Break, Figure, Period, Selection};
+use edgelag_stats::Estimate;
 
 use super::checks::longer_horizon;
 use super::figures::Figures;

@@ -4,10 +4,10 @@
 //! scenario sets, rounded up. With a goal for broken flows, it is the shortest round time that
 //! meets the goal.
 
-use edgelag_core::base::{FlowIx, Span};
-use edgelag_core::case::{Case, Cities, Figure, FlowStep, Goal, Operator, Period, Selection};
-use edgelag_core::model::workload::OpKind;
-use edgelag_core::stats::additional_trials_needed;
+use edgelag_base::{FlowIx, Span};
+use edgelag_model::case::{Case, Cities, Figure, FlowStep, Goal, Operator, Period, Selection};
+use edgelag_model::workload::OpKind;
+use edgelag_stats::additional_trials_needed;
 
 use super::figures::{FigureValue, Figures};
 use super::rounding::round_up_time;

@@ -1,6 +1,6 @@
 //! Decides whether the figures of a case are as precise as `--until` requests.
 
-use edgelag_core::case::{Figure, Precision};
+use edgelag_model::case::{Figure, Precision};
 
 use super::figures::{FigureValue, Figures};
 use crate::summary::CaseSummary;

@@ -1,12 +1,12 @@
 //! Everything about one case that a verdict can rest on.
 
-use edgelag_core::base::{Failure, NamespaceIx, Span};
-use edgelag_core::case::{
+use edgelag_base::{Failure, NamespaceIx, Span};
+use edgelag_model::case::{
     Case, Cities, Figure, Measure, MetricName, OpLabel, Period, Selection, Stat, Timing,
 };
-use edgelag_core::model::workload::OpKind;
-use edgelag_core::truth::Cause;
+use edgelag_model::workload::OpKind;
 use edgelag_scenario::{SystemValue, horizon_to_fill_caches};
+use edgelag_sim::oracle::Cause;
 
 use super::assessment::Assessment;
 use super::figures::{CaseIncidents, FigureValue, Figures, Missing};

@@ -2,8 +2,8 @@
 
 use std::cmp::Ordering;
 
-use edgelag_core::case::{Better, Figure, Objective, Selection, Unit};
-use edgelag_core::stats::{Outcomes, difference};
+use edgelag_model::case::{Better, Figure, Objective, Selection, Unit};
+use edgelag_stats::{Outcomes, difference};
 
 use super::figures::FigureValue;
 use super::profile::Profile;

@@ -1,8 +1,8 @@
 //! The digits of a figure that a reader gets to see. Values with the same digits are tied, so
 //! rounding is part of the decision.
 
-use edgelag_core::base::math::{log10, pow};
-use edgelag_core::case::{Figure, Unit};
+use edgelag_base::math::{log10, pow};
+use edgelag_model::case::{Figure, Unit};
 
 /// Shares and seconds below this are too small to show: 0.01 % and 0.1 ms.
 pub(super) const RESOLUTION: f64 = 1e-4;

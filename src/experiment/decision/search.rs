@@ -8,8 +8,8 @@
 //!
 //! The search only allots trials. The verdict follows from the results of these trials.
 
-use edgelag_core::case::Objective;
-use edgelag_core::stats::{InterimAnalyses, interim_difference};
+use edgelag_model::case::Objective;
+use edgelag_stats::{InterimAnalyses, interim_difference};
 
 use super::assessment::Assessment;
 use super::checks::{Check, Status};

@@ -2,7 +2,7 @@
 
 use std::cmp::Ordering;
 
-use edgelag_core::case::{Figure, Goal, Objective, Selection};
+use edgelag_model::case::{Figure, Goal, Objective, Selection};
 
 use super::checks::Status;
 use super::choice::{MAX_NAMED, covers_all};

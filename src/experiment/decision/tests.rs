@@ -1,8 +1,8 @@
 //! Verdicts on cases whose figures are made up, so that each expected result follows by hand.
 
-use edgelag_core::case::{Cities, Figure, Goal, Objective, Operator, Selection};
-use edgelag_core::stats::{Estimate, TrialVariation};
+use edgelag_model::case::{Cities, Figure, Goal, Objective, Operator, Selection};
 use edgelag_scenario::ExceededLimit;
+use edgelag_stats::{Estimate, TrialVariation};
 
 use super::assessment::Assessment;
 use super::caveats::Caveat;

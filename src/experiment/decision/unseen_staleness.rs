@@ -1,9 +1,9 @@
 //! How much longer than in a sample an old value can last in the full traffic. A sample has few of
 //! the writes, and misses those that meet a rare delay or an entry that has just been stored.
 
-use edgelag_core::base::{NamespaceIx, Span};
-use edgelag_core::case::{Case, Namespace, Population};
-use edgelag_core::model::cache::{Tier, TtlFrom};
+use edgelag_base::{NamespaceIx, Span};
+use edgelag_model::cache::{Tier, TtlFrom};
+use edgelag_model::case::{Case, Namespace, Population};
 
 /// A delay is taken to occur if its chance in the full traffic of all trials is above this.
 const RISK: f64 = 0.05;

@@ -1,11 +1,11 @@
 //! How much of a time without answers can pass unseen. Only operations show it, so it may begin
 //! before the first one that gets no answer, and end after the last one.
 
-use edgelag_core::base::{LocationIx, NamespaceIx, Span, Time};
-use edgelag_core::case::{Case, Incident, Measure, OpLabel, Population, Stat, Timing};
-use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::ThinTraffic;
-use edgelag_core::stats::Estimate;
+use edgelag_base::{LocationIx, NamespaceIx, Span, Time};
+use edgelag_model::case::{Case, Incident, Measure, OpLabel, Population, Stat, Timing};
+use edgelag_model::workload::OpKind;
+use edgelag_sim::counters::ThinTraffic;
+use edgelag_stats::Estimate;
 
 /// −ln 0.05, for a confidence of 95 %.
 const LOG_OF_RISK: f64 = 3.0;

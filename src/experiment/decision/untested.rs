@@ -1,11 +1,11 @@
 //! Values that are within their limit only because the run never put them to the test.
 
-use edgelag_core::base::{NamespaceIx, Span};
-use edgelag_core::case::{
+use edgelag_base::{NamespaceIx, Span};
+use edgelag_model::case::{
     Figure, Goal, Measure, MetricName, Namespace, Operator, Period, Phase, Selection, Stage, Stat,
     Timing,
 };
-use edgelag_core::model::workload::OpKind;
+use edgelag_model::workload::OpKind;
 
 use super::figures::{FigureValue, Figures, Lack};
 use crate::scope::Scope;

@@ -1,6 +1,6 @@
 //! The verdict of a run: which kind it is, and what it states.
 
-use edgelag_core::case::{Figure, Objective};
+use edgelag_model::case::{Figure, Objective};
 
 use super::checks::Status;
 use super::choice::Choice;

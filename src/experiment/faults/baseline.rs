@@ -7,10 +7,10 @@
 
 use rustc_hash::FxHashSet;
 
-use edgelag_core::base::{NamespaceIx, Time};
-use edgelag_core::case::{Case, TypicalWeights};
-use edgelag_core::observe::{FaultPeriod, FineSlice, FineTimeline, Fraction, Merge, Observations};
-use edgelag_core::stats::CensoredDuration;
+use edgelag_base::{NamespaceIx, Time};
+use edgelag_model::case::{Case, TypicalWeights};
+use edgelag_sim::counters::{FaultPeriod, FineSlice, FineTimeline, Fraction, Merge, Observations};
+use edgelag_stats::CensoredDuration;
 
 use crate::trials::unless_luck;
 

@@ -1,9 +1,9 @@
 //! The times of faults, and their labels.
 
-use edgelag_core::base::{LocationIx, NamespaceIx, Span};
-use edgelag_core::case::{Case, Namespace};
-use edgelag_core::model::faults::{Fault, FaultEffect, FaultKind, Schedule};
-use edgelag_core::observe::{FaultPeriod, Observations};
+use edgelag_base::{LocationIx, NamespaceIx, Span};
+use edgelag_model::case::{Case, Namespace};
+use edgelag_model::faults::{Fault, FaultEffect, FaultKind, Schedule};
+use edgelag_sim::counters::{FaultPeriod, Observations};
 
 use crate::trials::{CaseTrials, per_trial};
 
@@ -125,11 +125,7 @@ fn name_list(case: &Case, locations: &[LocationIx]) -> String {
 
 /// The locations that a fault strikes, as one namespace sees it: a fault of several whole stores
 /// strikes only the replicas of this one.
-pub(crate) fn fault_locations(
-    case: &Case,
-    fault: &Fault,
-    namespace: &Namespace,
-) -> Vec<LocationIx> {
+pub fn fault_locations(case: &Case, fault: &Fault, namespace: &Namespace) -> Vec<LocationIx> {
     match fault.effect {
         FaultEffect::Store(_)
         | FaultEffect::StoreErrors { .. }

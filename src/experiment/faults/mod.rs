@@ -4,7 +4,7 @@ mod baseline;
 pub(crate) mod intervals;
 pub(crate) mod recovery;
 
-use edgelag_core::base::NamespaceIx;
+use edgelag_base::NamespaceIx;
 
 use crate::trials::CaseTrials;
 use intervals::{FaultInterval, fault_intervals};

@@ -3,17 +3,15 @@
 
 use indexmap::IndexMap;
 
-use edgelag_core::base::NamespaceIx;
-use edgelag_core::case::{MetricName, MetricUnit, Stat};
-use edgelag_core::model::faults::Fault;
-use edgelag_core::stats::{
-    CensoredDuration, Estimate, SampledEstimate, sampled_censored, sampled_ratio,
-};
+use edgelag_base::NamespaceIx;
+use edgelag_model::case::{MetricName, MetricUnit, Stat};
+use edgelag_model::faults::Fault;
+use edgelag_stats::{CensoredDuration, Estimate, SampledEstimate, sampled_censored, sampled_ratio};
 
 use super::baseline::{FaultRecovery, fault_recoveries};
 use crate::trials::{CaseTrials, EffectiveSample, per_trial};
 
-edgelag_core::named! {
+edgelag_base::named! {
     /// A metric of `recovery.csv`.
     #[derive(Clone, Copy, PartialEq, Eq, Debug)]
     pub enum RecoveryMetric {

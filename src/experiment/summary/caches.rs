@@ -1,9 +1,9 @@
 //! Caches: their hits, purges and capacity, and the load that they leave to the replicas.
 
-use edgelag_core::case::{Case, Measure, MetricName, OpLabel, Stat};
-use edgelag_core::model::cache::Tier;
-use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::{BoundedCacheTally, LocationTally, Merge, NamespaceTally};
+use edgelag_model::cache::Tier;
+use edgelag_model::case::{Case, Measure, MetricName, OpLabel, Stat};
+use edgelag_model::workload::OpKind;
+use edgelag_sim::counters::{BoundedCacheTally, LocationTally, Merge, NamespaceTally};
 
 use super::scope_table::{ScopeTable, per_second};
 use crate::trials::{peaks, per_trial};

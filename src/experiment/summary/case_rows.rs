@@ -1,11 +1,11 @@
 //! Which rows a case has, in the order of `summary.csv`. A subject adds no row where nothing was
 //! counted.
 
-use edgelag_core::base::{LocationIx, NamespaceIx};
-use edgelag_core::case::Namespace;
-use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::{LocationTally, NamespaceTally};
-use edgelag_core::stats::Resolution;
+use edgelag_base::{LocationIx, NamespaceIx};
+use edgelag_model::case::Namespace;
+use edgelag_model::workload::OpKind;
+use edgelag_sim::counters::{LocationTally, NamespaceTally};
+use edgelag_stats::Resolution;
 
 use super::failures::{FailureMetrics, NamespaceFailures};
 use super::row::Row;

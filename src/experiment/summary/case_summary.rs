@@ -2,7 +2,7 @@
 
 use rustc_hash::FxHashMap;
 
-use edgelag_core::case::{Measure, MetricName, Phase, RowSelection};
+use edgelag_model::case::{Measure, MetricName, Phase, RowSelection};
 
 use super::case_rows::{Detail, case_rows};
 use super::failures::FailureMetrics;
@@ -39,7 +39,7 @@ pub struct TrialRows {
 impl CaseSummary {
     /// Everything that reports show. `failure_metrics` must cover all cases of the run, so that all
     /// of them report the same metrics.
-    pub(crate) fn of(outcome: &CaseTrials, failure_metrics: &FailureMetrics) -> CaseSummary {
+    pub fn of(outcome: &CaseTrials, failure_metrics: &FailureMetrics) -> CaseSummary {
         let rows = all_rows(outcome, failure_metrics);
         CaseSummary {
             server_timelines: server_timelines(outcome),

@@ -1,9 +1,9 @@
 //! Concurrent writes: lost updates, siblings, and timestamps in the wrong order.
 
-use edgelag_core::case::{Measure, MetricName, Namespace, Stat};
-use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::{LocationTally, NamespaceTally};
-use edgelag_core::stats::Estimate;
+use edgelag_model::case::{Measure, MetricName, Namespace, Stat};
+use edgelag_model::workload::OpKind;
+use edgelag_sim::counters::{LocationTally, NamespaceTally};
+use edgelag_stats::Estimate;
 
 use super::scope_table::ScopeTable;
 use crate::trials::per_trial;

@@ -2,13 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use edgelag_core::base::geography::great_circle_km;
-use edgelag_core::case::{Case, Measure, Namespace};
-use edgelag_core::model::price::{CostItem, MONTH, Price};
-use edgelag_core::model::topology::Location;
-use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::NamespaceTally;
-use edgelag_core::stats::{SampledEstimate, sampled_ratio};
+use edgelag_base::geography::great_circle_km;
+use edgelag_model::case::{Case, Measure, Namespace};
+use edgelag_model::price::{CostItem, MONTH, Price};
+use edgelag_model::topology::Location;
+use edgelag_model::workload::OpKind;
+use edgelag_sim::counters::NamespaceTally;
+use edgelag_stats::{SampledEstimate, sampled_ratio};
 
 use super::row::Row;
 use super::scope_table::ScopeTable;

@@ -5,10 +5,10 @@
 
 use std::iter::zip;
 
-use edgelag_core::case::{Measure, MetricName, OpLabel, Stat, WRITE_KINDS};
-use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::LocationTally;
-use edgelag_core::stats::{Estimate, Histogram, SampledEstimate, weighted_quantiles};
+use edgelag_model::case::{Measure, MetricName, OpLabel, Stat, WRITE_KINDS};
+use edgelag_model::workload::OpKind;
+use edgelag_sim::counters::LocationTally;
+use edgelag_stats::{Estimate, Histogram, SampledEstimate, weighted_quantiles};
 
 use super::scope_table::{NANOS_PER_SECOND, ScopeTable};
 use crate::trials::per_trial;

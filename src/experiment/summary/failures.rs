@@ -3,10 +3,10 @@
 
 use std::collections::BTreeMap;
 
-use edgelag_core::base::Failure;
-use edgelag_core::case::{Case, Measure, MetricName};
-use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::{LocationTally, NamespaceTally, OpTally};
+use edgelag_base::Failure;
+use edgelag_model::case::{Case, Measure, MetricName};
+use edgelag_model::workload::OpKind;
+use edgelag_sim::counters::{LocationTally, NamespaceTally, OpTally};
 
 use super::scope_table::ScopeTable;
 use crate::faults::recovery::recovery_estimates;

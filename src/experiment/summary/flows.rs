@@ -1,10 +1,10 @@
 //! The flows of each client with steps: how many break and why, how long they take, and how often
 //! they repeat a step.
 
-use edgelag_core::base::Span;
-use edgelag_core::case::{Break, Flow, Measure, MetricName, OpLabel, Stat};
-use edgelag_core::observe::{FlowOutcomes, FlowTally};
-use edgelag_core::stats::Estimate;
+use edgelag_base::Span;
+use edgelag_model::case::{Break, Flow, Measure, MetricName, OpLabel, Stat};
+use edgelag_sim::counters::{FlowOutcomes, FlowTally};
+use edgelag_stats::Estimate;
 
 use super::durations;
 use super::incidents::{CountedPhase, phase_lengths, phases};

@@ -1,13 +1,11 @@
 //! What faults and peaks do to the operations of a namespace: the rows of each phase, the failures
 //! long after the last incident, and the longest time without an answer.
 
-use edgelag_core::base::{Failure, Span};
-use edgelag_core::case::{Case, Measure, MetricName, OpLabel, Phase, Stage, Stat};
-use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::{IncidentTally, NamespaceTally, PhaseTally, UnansweredTime};
-use edgelag_core::stats::{
-    CensoredDuration, Estimate, SampledEstimate, sampled_censored, sampled_ratio,
-};
+use edgelag_base::{Failure, Span};
+use edgelag_model::case::{Case, Measure, MetricName, OpLabel, Phase, Stage, Stat};
+use edgelag_model::workload::OpKind;
+use edgelag_sim::counters::{IncidentTally, NamespaceTally, PhaseTally, UnansweredTime};
+use edgelag_stats::{CensoredDuration, Estimate, SampledEstimate, sampled_censored, sampled_ratio};
 
 use super::durations;
 use super::failures::{NamespaceFailures, metric_of};

@@ -23,7 +23,7 @@ mod utilisation;
 
 use rustc_hash::FxHashMap;
 
-use edgelag_core::case::{Measure, MetricName};
+use edgelag_model::case::{Measure, MetricName};
 
 use crate::scope::Scope;
 use crate::trials::CaseTrials;

@@ -1,9 +1,9 @@
 //! The price of fresh reads at replicas: reads that go to the primary, and reads that wait.
 
-use edgelag_core::base::NamespaceIx;
-use edgelag_core::case::{Measure, MetricName};
-use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::LocationTally;
+use edgelag_base::NamespaceIx;
+use edgelag_model::case::{Measure, MetricName};
+use edgelag_model::workload::OpKind;
+use edgelag_sim::counters::LocationTally;
 
 use super::scope_table::{NANOS_PER_SECOND, ScopeTable};
 use crate::trials::per_trial;

@@ -1,9 +1,9 @@
 //! One estimate of the summary, and what identifies it.
 
-use edgelag_core::case::{
+use edgelag_model::case::{
     EACH_LOCATION, Measure, MetricName, MetricUnit, OpLabel, Phase, RowSelection, Stat,
 };
-use edgelag_core::stats::{Estimate, SampledEstimate, TrialVariation};
+use edgelag_stats::{Estimate, SampledEstimate, TrialVariation};
 
 use crate::scope::Scope;
 

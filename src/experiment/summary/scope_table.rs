@@ -1,7 +1,7 @@
 //! Turns the counts of trials into the rows of one scope.
 
-use edgelag_core::case::{Case, Measure, MetricName, OpLabel, Stat};
-use edgelag_core::stats::{Estimate, SampledEstimate, sampled_ratio};
+use edgelag_model::case::{Case, Measure, MetricName, OpLabel, Stat};
+use edgelag_stats::{Estimate, SampledEstimate, sampled_ratio};
 
 use super::row::Row;
 use crate::scope::Scope;

@@ -1,9 +1,9 @@
 //! The servers and the outgoing link of a location, which all namespaces share.
 
-use edgelag_core::case::{Measure, MetricName, OpLabel, Stat};
-use edgelag_core::model::site::StationSpec;
-use edgelag_core::observe::{SiteTally, TimedSlice};
-use edgelag_core::stats::{Estimate, ratio};
+use edgelag_model::case::{Measure, MetricName, OpLabel, Stat};
+use edgelag_model::site::StationSpec;
+use edgelag_sim::counters::{SiteTally, TimedSlice};
+use edgelag_stats::{Estimate, ratio};
 
 use super::row::Row;
 use super::scope_table::{NANOS_PER_SECOND, ScopeTable};

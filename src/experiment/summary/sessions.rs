@@ -1,9 +1,9 @@
 //! Session guarantees and read-backs.
 
-use edgelag_core::case::{Measure, MetricName};
-use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::{GuaranteeTally, LocationTally};
-use edgelag_core::truth::Guarantee;
+use edgelag_model::case::{Measure, MetricName};
+use edgelag_model::workload::OpKind;
+use edgelag_sim::counters::{GuaranteeTally, LocationTally};
+use edgelag_sim::oracle::Guarantee;
 
 use super::scope_table::ScopeTable;
 use crate::trials::per_trial;

@@ -1,8 +1,8 @@
 //! What reads return: how many are stale, and by how many versions.
 
-use edgelag_core::case::{Measure, MetricName};
-use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::{LocationTally, NamespaceTally};
+use edgelag_model::case::{Measure, MetricName};
+use edgelag_model::workload::OpKind;
+use edgelag_sim::counters::{LocationTally, NamespaceTally};
 
 use super::scope_table::ScopeTable;
 use crate::trials::per_trial;

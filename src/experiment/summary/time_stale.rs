@@ -1,9 +1,9 @@
 //! How long values stay stale.
 
-use edgelag_core::case::{Measure, MetricName, OpLabel, Stat};
-use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::{LocationTally, NamespaceTally, WeightSums};
-use edgelag_core::stats::{Estimate, Histogram, Redistribution, Resolution};
+use edgelag_model::case::{Measure, MetricName, OpLabel, Stat};
+use edgelag_model::workload::OpKind;
+use edgelag_sim::counters::{LocationTally, NamespaceTally, WeightSums};
+use edgelag_stats::{Estimate, Histogram, Redistribution, Resolution};
 
 use super::durations::{self, Percentile};
 use super::scope_table::{NANOS_PER_SECOND, ScopeTable};

@@ -12,10 +12,10 @@
 
 use std::ops::Range;
 
-use edgelag_core::base::LocationIx;
-use edgelag_core::case::{Case, Measure, SLICES, Stage};
-use edgelag_core::observe::SiteTally;
-use edgelag_core::stats::{SampledEstimate, sampled_ratio};
+use edgelag_base::LocationIx;
+use edgelag_model::case::{Case, Measure, SLICES, Stage};
+use edgelag_sim::counters::SiteTally;
+use edgelag_stats::{SampledEstimate, sampled_ratio};
 
 use super::incidents::CountedPhase;
 use super::scope_table::{NANOS_PER_SECOND, ScopeTable};

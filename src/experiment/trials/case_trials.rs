@@ -1,9 +1,9 @@
 //! The finished trials of a case, from which all estimates are made.
 
-use edgelag_core::case::Case;
-use edgelag_core::observe::{LocationTally, NamespaceTally, Observations, SiteTally};
-use edgelag_core::stats::InterimAnalyses;
-use edgelag_world::Execution;
+use edgelag_model::case::Case;
+use edgelag_sim::Execution;
+use edgelag_sim::counters::{LocationTally, NamespaceTally, Observations, SiteTally};
+use edgelag_stats::InterimAnalyses;
 
 use super::plan::Plan;
 
@@ -67,7 +67,7 @@ impl<'a> CaseTrials<'a> {
 
     /// What each trial counted in a namespace at one location; `None` unless all trials have counts
     /// there.
-    pub(crate) fn location_tallies(
+    pub fn location_tallies(
         &self,
         namespace: usize,
         location: usize,
@@ -88,6 +88,6 @@ impl<'a> CaseTrials<'a> {
 }
 
 /// One value for each trial, from what was counted in it.
-pub(crate) fn per_trial<'t, T, V>(trials: &'t [T], value: impl FnMut(&'t T) -> V) -> Vec<V> {
+pub fn per_trial<'t, T, V>(trials: &'t [T], value: impl FnMut(&'t T) -> V) -> Vec<V> {
     trials.iter().map(value).collect()
 }

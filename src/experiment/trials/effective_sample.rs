@@ -3,12 +3,12 @@
 //! independent, because the bound for an event that never occurred would otherwise be too tight.
 //! For the same reason, an operation of a weighted sample does not count with its weight here.
 
-use edgelag_core::base::{NamespaceIx, Span, Time};
-use edgelag_core::case::{Case, Flow, Independent, MetricName, OpLabel, Stage, TypicalWeights};
-use edgelag_core::dist::{Dist, LagCycles};
-use edgelag_core::model::faults::{FaultEffect, LinkImpairment, Schedule};
-use edgelag_core::observe::{LocationTally, SiteTally, WeightSums};
-use edgelag_core::stats::{Estimate, SampledEstimate, sampled_ratio, sampled_share};
+use edgelag_base::dist::{Dist, LagCycles};
+use edgelag_base::{NamespaceIx, Span, Time};
+use edgelag_model::case::{Case, Flow, Independent, MetricName, OpLabel, Stage, TypicalWeights};
+use edgelag_model::faults::{FaultEffect, LinkImpairment, Schedule};
+use edgelag_sim::counters::{LocationTally, SiteTally, WeightSums};
+use edgelag_stats::{Estimate, SampledEstimate, sampled_ratio, sampled_share};
 
 use super::case_trials::{CaseTrials, per_trial};
 

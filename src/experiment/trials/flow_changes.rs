@@ -1,8 +1,8 @@
 //! Counts the changes that put a flow to the test. A read can miss the version that it requires
 //! only after one, however many flows there are.
 
-use edgelag_core::case::{Case, Flow, ItemKey};
-use edgelag_core::observe::{FlowTally, Observations};
+use edgelag_model::case::{Case, Flow, ItemKey};
+use edgelag_sim::counters::{FlowTally, Observations};
 
 use super::case_trials::{CaseTrials, per_trial};
 

@@ -1,10 +1,10 @@
 //! The longest time for which an old value could be read, from all that the trials saw.
 
-use edgelag_core::base::{LocationIx, Span};
-use edgelag_core::case::{Case, Namespace};
-use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::{LocationTally, NamespaceTally, StaleTimes, WeightSums};
-use edgelag_core::stats::Redistribution;
+use edgelag_base::{LocationIx, Span};
+use edgelag_model::case::{Case, Namespace};
+use edgelag_model::workload::OpKind;
+use edgelag_sim::counters::{LocationTally, NamespaceTally, StaleTimes, WeightSums};
+use edgelag_stats::Redistribution;
 
 use super::case_trials::per_trial;
 use super::too_short::{has_longer_ttl, has_unfinished_fault, is_clearly_longer};

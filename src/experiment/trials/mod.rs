@@ -12,7 +12,7 @@ mod time_limits;
 mod too_short;
 
 pub use case_trials::CaseTrials;
-pub(crate) use case_trials::per_trial;
+pub use case_trials::per_trial;
 pub(crate) use effective_sample::EffectiveSample;
 pub(crate) use flow_changes::changes_per_trial;
 pub(crate) use longest_stale::LongestStale;
@@ -20,5 +20,6 @@ pub(crate) use peaks::{peaks, unless_luck};
 pub use plan::{MAX_ANALYSES, Plan, TrialId};
 pub use running::{RunError, each_trial};
 pub use saved::{CaseId, DecodedTrial, decode, encode, matches_case};
-pub(crate) use time_limits::{Enough, TimeLimit};
+pub(crate) use time_limits::Enough;
+pub use time_limits::TimeLimit;
 pub(crate) use too_short::{TIME_TO_COMMIT, TtlStaleness, has_unfinished_fault};

@@ -1,8 +1,8 @@
 //! Which trials a run needs.
 
-use edgelag_core::case::{Case, Precision};
-use edgelag_core::stats::InterimAnalyses;
-use edgelag_world::Execution;
+use edgelag_model::case::{Case, Precision};
+use edgelag_sim::Execution;
+use edgelag_stats::InterimAnalyses;
 
 /// How often a run with a precision analyses its trials at most. Their number doubles in between.
 pub const MAX_ANALYSES: u32 = 5;

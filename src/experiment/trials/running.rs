@@ -4,10 +4,10 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use thiserror::Error;
 
-use edgelag_core::base::parallel::{self, Pool, ThreadError};
-use edgelag_core::case::Case;
-use edgelag_core::observe::Observations;
-use edgelag_world::{Execution, OnProgress, Overrun, TrialError, run_trial};
+use edgelag_base::parallel::{self, Pool, ThreadError};
+use edgelag_model::case::Case;
+use edgelag_sim::counters::Observations;
+use edgelag_sim::{Execution, OnProgress, Overrun, TrialError, run_trial};
 
 use super::plan::{Plan, TrialId};
 

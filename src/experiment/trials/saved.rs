@@ -8,9 +8,9 @@ use flate2::bufread::{DeflateDecoder, DeflateEncoder};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-use edgelag_core::case::Case;
-use edgelag_core::observe::{FlowTally, NamespaceTally, Observations, SiteTally};
+use edgelag_model::case::Case;
 use edgelag_scenario::ContentHash;
+use edgelag_sim::counters::{FlowTally, NamespaceTally, Observations, SiteTally};
 
 /// Identifies a case by a hash of the scenario, the case number and the program version. Cases with
 /// equal ids give equal trials.

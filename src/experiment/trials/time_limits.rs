@@ -3,10 +3,10 @@
 //! The longest time in a sample lies just below such a limit, and would be bad advice. So `run` and
 //! `why` name the limit if flows come near it.
 
-use edgelag_core::base::{LocationIx, NamespaceIx, Span};
-use edgelag_core::case::{Case, Flow, FlowStep};
-use edgelag_core::dist::Dist;
-use edgelag_core::model::workload::OpKind;
+use edgelag_base::dist::Dist;
+use edgelag_base::{LocationIx, NamespaceIx, Span};
+use edgelag_model::case::{Case, Flow, FlowStep};
+use edgelag_model::workload::OpKind;
 
 /// Flows that stay below this part of a limit are held back by something else, such as purges.
 const NEAR: f64 = 2.0 / 3.0;
@@ -15,7 +15,7 @@ const NEGLIGIBLE: f64 = 0.01;
 
 /// The most that flows can need of `keep`, or of a further wait, at one step.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct TimeLimit {
+pub struct TimeLimit {
     /// For how long after a commit reads can return the old value.
     stale: Span,
     /// The time of the messages that this takes besides.
@@ -30,15 +30,15 @@ pub(crate) struct TimeLimit {
 
 /// A time that is enough for the flows that were observed.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Enough {
-    pub(crate) time: Span,
+pub struct Enough {
+    pub time: Span,
     /// Whether the scenario lets no other flow need more.
-    pub(crate) is_limit: bool,
+    pub is_limit: bool,
 }
 
 impl TimeLimit {
     /// Of the further wait before the step at this position.
-    pub(crate) fn of_wait(case: &Case, flow: &Flow, index: usize) -> TimeLimit {
+    pub fn of_wait(case: &Case, flow: &Flow, index: usize) -> TimeLimit {
         let step = &flow.steps[index];
         let by_version = step.requirement.is_some_and(|it| it.by_version);
 
@@ -58,7 +58,7 @@ impl TimeLimit {
     }
 
     /// Of `keep` of the step at this position.
-    pub(crate) fn of_keep(case: &Case, flow: &Flow, index: usize) -> TimeLimit {
+    pub fn of_keep(case: &Case, flow: &Flow, index: usize) -> TimeLimit {
         let step = &flow.steps[index];
         let earlier = &flow.steps[step.requirement.map_or(index, |it| it.step)];
 
@@ -77,7 +77,7 @@ impl TimeLimit {
     }
 
     /// The time to advise if a flow has `needed` this one; `None` if that is far from the limit.
-    pub(crate) fn cover(self, needed: Span) -> Option<Enough> {
+    pub fn cover(self, needed: Span) -> Option<Enough> {
         let nanos = |span: Span| span.as_nanos() as f64;
 
         let mut whole = self.stale + self.added;

@@ -1,10 +1,10 @@
 //! What a scenario allows, but its trials may have been too short to show. The longest time that
 //! they did show is then only a lower bound.
 
-use edgelag_core::base::{LocationIx, Probability, Span};
-use edgelag_core::case::{Case, Namespace};
-use edgelag_core::model::cache::{Tier, TierSpec, TtlFrom};
-use edgelag_core::model::faults::Schedule;
+use edgelag_base::{LocationIx, Probability, Span};
+use edgelag_model::cache::{Tier, TierSpec, TtlFrom};
+use edgelag_model::case::{Case, Namespace};
+use edgelag_model::faults::Schedule;
 
 /// A time is clearly longer than another if it exceeds it by this factor.
 const CLEARLY_LONGER: f64 = 1.2;

@@ -57,7 +57,7 @@ pub(super) fn warning(wording: &Wording, aspect: Aspect, groups: &[Assuming]) ->
 }
 
 /// Such as `staleness depends on the TTL (60 s), which the preset assumes for lack of data`.
-pub(crate) fn depends_on(aspect: Aspect, assumptions: &[Assumption]) -> String {
+pub fn depends_on(aspect: Aspect, assumptions: &[Assumption]) -> String {
     let start = subject_and_verb(aspect);
     let values = values(assumptions);
     format!("{start} on the {values}, which the preset assumes for lack of data")

@@ -2,10 +2,10 @@
 
 use unicode_width::UnicodeWidthStr;
 
-use edgelag_core::case::{Cities, Figure, Objective, Unit};
 use edgelag_experiment::{
     Choice, Drawback, MAX_NAMED, Miss, Pick, Profile, Status, is_clearly_worse,
 };
+use edgelag_model::case::{Cities, Figure, Objective, Unit};
 
 use super::statement::Statement;
 use super::text::{WIDTH, list};

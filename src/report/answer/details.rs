@@ -6,7 +6,7 @@ use indexmap::IndexMap;
 use itertools::Itertools;
 use serde::{Deserialize, Serialize};
 
-use edgelag_core::case::{Better, Case};
+use edgelag_model::case::{Better, Case};
 use edgelag_scenario::{Scenario, SystemValue};
 
 use super::DecidedRun;

@@ -3,8 +3,8 @@
 
 use itertools::Itertools;
 
-use edgelag_core::case::{Break, Figure, Selection};
 use edgelag_experiment::{FlowAdvice, Profile, StepTime, TimeSetting, TimeToChoose};
+use edgelag_model::case::{Break, Figure, Selection};
 
 use super::names::quoted;
 use super::table::{Table, TableCell, TableColumn, TableRow};

@@ -1,11 +1,11 @@
 //! The verdict on the flows of a client, in words: how many break, why, and the time to choose.
 
-use edgelag_core::case::{Break, Case, Figure, Flow, Period, Selection};
-use edgelag_core::model::workload::OpKind;
 use edgelag_experiment::{
     Effect, FigureValue, FlowAdvice, FlowDoubt, Incidents, Profile, StepBreaks, TimeSetting,
     TimeToChoose,
 };
+use edgelag_model::case::{Break, Case, Figure, Flow, Period, Selection};
+use edgelag_model::workload::OpKind;
 use edgelag_scenario::text::escape;
 
 use super::names::{key_of_step, place, quoted};

@@ -3,8 +3,8 @@
 use comfy_table::presets::NOTHING;
 use comfy_table::{CellAlignment, Table};
 
-use edgelag_core::case::Figure;
 use edgelag_experiment::{CaseSummary, CaseTrials, Figures, summarise_overall};
+use edgelag_model::case::Figure;
 use edgelag_scenario::text::escape;
 
 use crate::text::numbers::{interval, value_text};

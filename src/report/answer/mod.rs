@@ -29,8 +29,8 @@ mod wording;
 
 use serde::{Deserialize, Serialize};
 
-use edgelag_core::case::{Case, Figure};
 use edgelag_experiment::{Decision, Profile, Results, Verdict};
+use edgelag_model::case::{Case, Figure};
 use edgelag_scenario::Scenario;
 
 use legend::symbols;

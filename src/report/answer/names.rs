@@ -2,9 +2,9 @@
 
 use itertools::Itertools;
 
-use edgelag_core::case::{Case, FlowStep, Population, Stream, SweepAxis};
-use edgelag_core::model::topology;
 use edgelag_experiment::{Decision, MAX_NAMED};
+use edgelag_model::case::{Case, FlowStep, Population, Stream, SweepAxis};
+use edgelag_model::topology;
 use edgelag_scenario::text::escape;
 use edgelag_scenario::{Scenario, preset_named};
 

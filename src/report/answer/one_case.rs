@@ -1,7 +1,7 @@
 //! The verdict on a single case, in words.
 
-use edgelag_core::case::{Case, Figure, Period, Selection};
 use edgelag_experiment::{CaseVerdict, Check, Finding, Incidents, MAX_NAMED, Profile, Status};
+use edgelag_model::case::{Case, Figure, Period, Selection};
 
 use super::flows::FlowWording;
 use super::names::{place, quoted};

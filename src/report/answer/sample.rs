@@ -2,7 +2,7 @@
 
 use itertools::Itertools;
 
-use edgelag_core::case::{Case, Figure};
+use edgelag_model::case::{Case, Figure};
 
 use crate::text::numbers::{amount, count, range};
 

@@ -3,8 +3,8 @@
 use indexmap::IndexSet;
 use serde::{Deserialize, Serialize};
 
-use edgelag_core::case::Selection;
 use edgelag_experiment::Status;
+use edgelag_model::case::Selection;
 
 use super::table::{Mark, TableCell, TableColumn, TableRow};
 use super::tables::{is_constant, table_of_cases};

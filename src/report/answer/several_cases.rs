@@ -2,8 +2,8 @@
 
 use indexmap::IndexMap;
 
-use edgelag_core::case::{Figure, Selection};
 use edgelag_experiment::{Extremes, Incidents, Trend, TrendStep};
+use edgelag_model::case::{Figure, Selection};
 
 use super::statement::{Leaders, Statement};
 use super::wording::Wording;

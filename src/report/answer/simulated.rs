@@ -7,17 +7,17 @@ use indexmap::IndexMap;
 use itertools::Itertools;
 use serde::{Deserialize, Serialize};
 
-use edgelag_core::base::{LocationIx, Span, Time};
-use edgelag_core::case::{
+use edgelag_base::{LocationIx, Span, Time};
+use edgelag_experiment::{Choice, FigureValue, Verdict};
+use edgelag_model::cache::{Tier, TierSpec};
+use edgelag_model::case::{
     Case, Figure, Flow, FlowStep, Incident, IncidentKind, Namespace, Stream, Timing,
 };
-use edgelag_core::model::cache::{Tier, TierSpec};
-use edgelag_core::model::faults::{FaultEffect, FaultKind};
-use edgelag_core::model::price::{CostItem, Price};
-use edgelag_core::model::replication::Policy;
-use edgelag_core::model::topology;
-use edgelag_core::model::workload::ArrivalProcess;
-use edgelag_experiment::{Choice, FigureValue, Verdict};
+use edgelag_model::faults::{FaultEffect, FaultKind};
+use edgelag_model::price::{CostItem, Price};
+use edgelag_model::replication::Policy;
+use edgelag_model::topology;
+use edgelag_model::workload::ArrivalProcess;
 
 use super::names::{
     CaseKind, arriving_clients, clients, key_of_step, place, quoted, regular_rate,

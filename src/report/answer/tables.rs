@@ -2,8 +2,8 @@
 
 use itertools::Itertools;
 
-use edgelag_core::case::{Figure, Period, Selection};
 use edgelag_experiment::{FigureValue, Incidents, Profile, Shown, Status, Verdict};
+use edgelag_model::case::{Figure, Period, Selection};
 use edgelag_scenario::text::escape;
 
 use super::flow_tables::TimeColumn;

@@ -1,7 +1,7 @@
 //! The warnings below the verdict, in words.
 
-use edgelag_core::case::Figure;
 use edgelag_experiment::{Caveat, MAX_NAMED};
+use edgelag_model::case::Figure;
 
 use super::choice::with_objective;
 use super::names::CaseKind;

@@ -2,13 +2,13 @@
 
 use itertools::Itertools;
 
-use edgelag_core::base::Failure;
-use edgelag_core::case::{Cities, Figure, Goal, Operator, Period, Selection};
-use edgelag_core::truth::Cause;
+use edgelag_base::Failure;
 use edgelag_experiment::{
     Check, Decision, Doubt, FigureValue, FlowAdvice, Incidents, Lack, MainCause, Missing, Profile,
 };
+use edgelag_model::case::{Cities, Figure, Goal, Operator, Period, Selection};
 use edgelag_scenario::text::escape;
+use edgelag_sim::oracle::Cause;
 
 use super::names::{Names, place, quoted};
 use super::text::list;

@@ -2,9 +2,9 @@
 
 use serde_json::{Value, json};
 
-use edgelag_core::base::Time;
-use edgelag_core::case::{Case, Population, TraceCounts};
+use edgelag_base::Time;
 use edgelag_experiment::{CaseRun, Decision, Results, Status};
+use edgelag_model::case::{Case, Population, TraceCounts};
 use edgelag_scenario::Variant;
 
 use super::Bundle;

@@ -7,9 +7,9 @@ use std::ops::Range;
 
 use plotters::coord::ranged1d::{KeyPointHint, NoDefaultFormatting, Ranged, ValueFormatter};
 
-use edgelag_core::base::math::{log10, pow};
-use edgelag_core::case::Unit;
+use edgelag_base::math::{log10, pow};
 use edgelag_experiment::Rounded;
+use edgelag_model::case::Unit;
 
 use super::style::{PX, SOFT};
 use super::typography::Font;

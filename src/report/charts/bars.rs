@@ -17,7 +17,7 @@ const GAP: i32 = 8 * PX;
 
 /// Bars from zero, in the order of their list.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
-pub(crate) struct Bars {
+pub struct Bars {
     pub(crate) tone: Tone,
     pub(crate) bars: Vec<Bar>,
 }

@@ -12,7 +12,7 @@ use super::typography::{Font, LINE, Label};
 use super::values::Value;
 
 /// Whoever has more pairs chooses among them, and says so in [`Fit::footnote`].
-pub(crate) const MAX_PAIRS: usize = 24;
+pub const MAX_PAIRS: usize = 24;
 
 const LEGEND_ROW: i32 = 30 * PX;
 const PAIR_ROW: i32 = 2 * LINE + GAP;
@@ -22,22 +22,22 @@ const MAX_FOOTNOTE_LINES: usize = 3;
 
 /// Pairs in the order of their list.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
-pub(crate) struct Fit {
-    pub(crate) pairs: Vec<Pair>,
+pub struct Fit {
+    pub pairs: Vec<Pair>,
     /// What is not shown; empty if everything is.
-    pub(crate) footnote: String,
+    pub footnote: String,
 }
 
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
-pub(crate) struct Pair {
-    pub(crate) name: String,
+pub struct Pair {
+    pub name: String,
     /// Neighbours in the same block share a scale. Lines divide the blocks.
-    pub(crate) block: usize,
-    pub(crate) measured: Value,
-    pub(crate) predicted: Value,
+    pub block: usize,
+    pub measured: Value,
+    pub predicted: Value,
     /// Stands below the name, such as `differs`.
-    pub(crate) remark: String,
-    pub(crate) tone: Tone,
+    pub remark: String,
+    pub tone: Tone,
 }
 
 /// The columns between which the bars lie.

@@ -19,7 +19,7 @@ const HEAD: i32 = 46 * PX;
 
 /// Histograms below one another, all on one scale.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
-pub(crate) struct Latency {
+pub struct Latency {
     pub(crate) histograms: Vec<Histogram>,
 }
 

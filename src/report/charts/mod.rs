@@ -8,19 +8,19 @@ mod axis;
 pub(crate) mod bars;
 mod canvas;
 mod document;
-pub(crate) mod fit;
+pub mod fit;
 pub(crate) mod latency;
 mod layout;
 pub(crate) mod needed_time;
 #[cfg(feature = "png")]
 mod raster;
 pub(crate) mod setting;
-pub(crate) mod story;
+pub mod story;
 mod style;
 pub(crate) mod timeline;
 pub(crate) mod trade_off;
 mod typography;
-pub(crate) mod values;
+pub mod values;
 pub(crate) mod visibility;
 
 use plotters::prelude::DrawingBackend;
@@ -40,13 +40,13 @@ pub struct Chart {
     pub title: String,
     /// How to read it.
     pub subtitle: String,
-    pub(crate) plot: Plot,
+    pub plot: Plot,
 }
 
 /// The kinds of charts.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum Plot {
+pub enum Plot {
     Visibility(visibility::Visibility),
     Latency(latency::Latency),
     Bars(bars::Bars),

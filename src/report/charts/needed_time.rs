@@ -18,7 +18,7 @@ const TOP: i32 = 28 * PX;
 const BOTTOM: i32 = 250 * PX;
 
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
-pub(crate) struct NeededTime {
+pub struct NeededTime {
     /// The title of the horizontal axis, such as `Wait before step 2`.
     pub(crate) name: String,
     /// The share by seconds, in ascending order. Beyond its end, it stays the same.

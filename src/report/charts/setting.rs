@@ -4,7 +4,7 @@ use plotters::prelude::*;
 use plotters::style::text_anchor::HPos;
 use serde::{Deserialize, Serialize};
 
-use edgelag_core::base::math::log10;
+use edgelag_base::math::log10;
 
 use super::axis::{Axis, TWO_DECADES, Tick};
 use super::canvas::{Canvas, Draw, Drawn, Panel, TICK_ROW, TITLE_ROW, at_most, band};
@@ -23,7 +23,7 @@ const BOTTOM: i32 = 250 * PX;
 const REACH: f64 = 1.5;
 
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
-pub(crate) struct Setting {
+pub struct Setting {
     /// The title of the horizontal axis, such as `TTL`.
     pub(crate) name: String,
     pub(crate) quantity: Quantity,

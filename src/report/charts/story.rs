@@ -36,41 +36,41 @@ const BEFORE: Spot = Spot::new(-7, 0);
 
 /// Times are seconds since the story began.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
-pub(crate) struct Story {
+pub struct Story {
     /// When it ends.
-    pub(crate) length: f64,
+    pub length: f64,
     /// The length in words, such as `10 s`.
-    pub(crate) length_text: String,
-    pub(crate) lanes: Vec<Lane>,
+    pub length_text: String,
+    pub lanes: Vec<Lane>,
     /// In the order of their numbers.
-    pub(crate) steps: Vec<Step>,
+    pub steps: Vec<Step>,
 }
 
 /// A place, such as a cache or a client.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
-pub(crate) struct Lane {
-    pub(crate) name: String,
-    pub(crate) periods: Vec<Period>,
+pub struct Lane {
+    pub name: String,
+    pub periods: Vec<Period>,
 }
 
 /// It may begin before the story and end after it.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
-pub(crate) struct Period {
-    pub(crate) from: f64,
-    pub(crate) to: f64,
-    pub(crate) tone: Tone,
+pub struct Period {
+    pub from: f64,
+    pub to: f64,
+    pub tone: Tone,
     /// Stands at the period if there is room, such as `old value`.
-    pub(crate) label: String,
+    pub label: String,
 }
 
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
-pub(crate) struct Step {
-    pub(crate) at: f64,
+pub struct Step {
+    pub at: f64,
     /// The position of the lane in which it happens.
-    pub(crate) lane: usize,
+    pub lane: usize,
     /// A step that is not neutral stands out.
-    pub(crate) tone: Tone,
-    pub(crate) text: String,
+    pub tone: Tone,
+    pub text: String,
 }
 
 /// The number of a step at its lane.

@@ -3,7 +3,7 @@
 use plotters::style::{Color, RGBColor, ShapeStyle};
 use serde::{Deserialize, Serialize};
 
-use edgelag_core::case::Figure;
+use edgelag_model::case::Figure;
 
 /// Units in a pixel. plotters rounds to whole units, so whole pixels would make curves wobble.
 pub(super) const PX: i32 = 10;

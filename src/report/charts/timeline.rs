@@ -26,7 +26,7 @@ const PADDING: i32 = 11 * PX;
 
 /// One panel for each case, all on one scale.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
-pub(crate) struct Timeline {
+pub struct Timeline {
     pub(crate) quantity: Quantity,
     pub(crate) cases: Vec<Course>,
 }

@@ -38,7 +38,7 @@ const BESIDE: [Spot; 15] = [
 ];
 
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
-pub(crate) struct TradeOff {
+pub struct TradeOff {
     pub(crate) x: Dimension,
     pub(crate) y: Dimension,
     /// The most important first.

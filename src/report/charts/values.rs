@@ -2,8 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use edgelag_core::case::Unit;
-use edgelag_core::stats::Estimate;
+use edgelag_model::case::Unit;
+use edgelag_stats::Estimate;
 
 /// What the numbers of an axis mean.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -18,17 +18,17 @@ pub(crate) enum Quantity {
 
 /// A value that stands at its mark, in the words of the answer.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
-pub(crate) struct Value {
+pub struct Value {
     /// `None` if it is infinite.
-    pub(crate) number: Option<f64>,
+    pub number: Option<f64>,
     /// Whether the true value may be any greater.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub(crate) is_at_least: bool,
+    pub is_at_least: bool,
     /// Such as `4.8 ms`.
-    pub(crate) text: String,
+    pub text: String,
     /// Such as `4.7 to 4.8 ms`; empty if the interval is unknown or within rounding.
     #[serde(default, skip_serializing_if = "String::is_empty")]
-    pub(crate) interval: String,
+    pub interval: String,
 }
 
 /// The limit of a goal.
@@ -96,7 +96,7 @@ impl Value {
 }
 
 /// A finite number with the four digits that a chart can show. More would only fill `run.json`.
-pub(crate) fn for_drawing(number: f64) -> f64 {
+pub fn for_drawing(number: f64) -> f64 {
     if !number.is_finite() {
         return 0.0;
     }

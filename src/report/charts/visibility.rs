@@ -20,7 +20,7 @@ const BOTTOM: i32 = 250 * PX;
 
 /// The share of the cities that return the new value.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
-pub(crate) struct Visibility {
+pub struct Visibility {
     /// By seconds since the commit, in ascending order.
     pub(crate) curve: Vec<Sample>,
     /// The longest time for which an old value was seen.

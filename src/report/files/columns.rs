@@ -1,7 +1,7 @@
 //! The tables of a results folder and their columns. Headers and the guide's reference are made
 //! from this list.
 
-use edgelag_core::case::SweepAxis;
+use edgelag_model::case::SweepAxis;
 
 use crate::text::format::csv_text;
 

@@ -1,6 +1,6 @@
 //! Writes tables as CSV: RFC 4180, UTF-8, `.` as decimal point.
 
-use edgelag_core::case::SweepAxis;
+use edgelag_model::case::SweepAxis;
 
 use super::columns::header;
 use crate::contents::ResultFile;
@@ -48,7 +48,7 @@ impl CsvTable {
 }
 
 /// Writes a whole table at once.
-pub(crate) fn csv(
+pub fn csv(
     name: &str,
     lines: impl IntoIterator<Item = impl IntoIterator<Item = String>>,
 ) -> ResultFile {

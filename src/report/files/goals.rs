@@ -1,7 +1,7 @@
 //! `goals.csv`: how each case does against each goal, and its objective.
 
-use edgelag_core::case::{Objective, Selection};
 use edgelag_experiment::{Assessment, Check, FigureValue};
+use edgelag_model::case::{Objective, Selection};
 
 use super::csv_table::CsvTable;
 use super::line::Line;

@@ -5,10 +5,10 @@ use std::io::{Error, Result, Write};
 
 use itertools::Itertools;
 
-use edgelag_core::base::Time;
-use edgelag_core::case::Case;
-use edgelag_core::truth::{Guarantee, ViolatedGuarantees};
-use edgelag_world::{History, Outcome, Record, Status};
+use edgelag_base::Time;
+use edgelag_model::case::Case;
+use edgelag_sim::oracle::{Guarantee, ViolatedGuarantees};
+use edgelag_sim::{History, Outcome, Record, Status};
 
 use super::columns::header;
 use super::line::Line;

@@ -2,9 +2,9 @@
 
 use std::fmt::Display;
 
-use edgelag_core::case::{Measure, MetricUnit};
-use edgelag_core::stats::Estimate;
 use edgelag_experiment::Scope;
+use edgelag_model::case::{Measure, MetricUnit};
+use edgelag_stats::Estimate;
 
 use crate::text::format::{NumberFormat, csv_number, csv_text};
 

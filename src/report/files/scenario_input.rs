@@ -5,7 +5,7 @@ use std::io;
 
 use serde::{Deserialize, Serialize};
 
-use edgelag_core::base::SourceFile;
+use edgelag_base::SourceFile;
 
 /// A file that a scenario names.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]

@@ -2,7 +2,7 @@
 
 use indexmap::IndexMap;
 
-use edgelag_core::case::SweepAxis;
+use edgelag_model::case::SweepAxis;
 
 use super::line::Line;
 use crate::contents::Report;

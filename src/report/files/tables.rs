@@ -1,6 +1,6 @@
 //! Which tables a report has, and those that list the rows of its summary.
 
-use edgelag_core::base::parallel;
+use edgelag_base::parallel;
 use edgelag_experiment::Row;
 
 use super::csv_table::CsvTable;

@@ -1,9 +1,9 @@
 //! Number formats for tables and text.
 
-use edgelag_core::base::math::{log10, power_of_ten};
-use edgelag_core::base::words::format_trimmed;
-use edgelag_core::case::{MetricUnit, Stat};
-use edgelag_core::stats::Estimate;
+use edgelag_base::math::{log10, power_of_ten};
+use edgelag_base::words::format_trimmed;
+use edgelag_model::case::{MetricUnit, Stat};
+use edgelag_stats::Estimate;
 
 /// Turns a value into text, with its unit if it has one.
 pub(crate) type NumberFormat = fn(f64) -> String;
@@ -24,7 +24,7 @@ pub(crate) fn csv_instant(seconds: f64) -> String {
 }
 
 /// For CSV: a name from the scenario, escaped so that spreadsheets do not run it as a formula.
-pub(crate) fn csv_text(name: &str) -> String {
+pub fn csv_text(name: &str) -> String {
     if name.starts_with(['=', '+', '-', '@', '\t', '\r', '\'']) {
         format!("'{name}")
     } else {
@@ -56,7 +56,7 @@ fn round_to_significant(value: f64, digits: usize) -> f64 {
 }
 
 /// A time with a suitable unit and three digits: `1.23 ms`.
-pub(crate) fn seconds(value: f64) -> String {
+pub fn seconds(value: f64) -> String {
     const MINUTE: f64 = 60.0;
     const HOUR: f64 = 60.0 * MINUTE;
     const DAY: f64 = 24.0 * HOUR;
@@ -83,7 +83,7 @@ pub(crate) fn percent(share: f64) -> String {
 }
 
 /// A difference of shares in percentage points with three digits.
-pub(crate) fn percentage_points(value: f64) -> String {
+pub fn percentage_points(value: f64) -> String {
     format!("{} points", short(value * 100.0))
 }
 
@@ -157,7 +157,7 @@ fn decimal_exponent(value: f64) -> i32 {
 }
 
 /// The format in which people read a statistic of a metric with this unit.
-pub(crate) fn formatter(unit: MetricUnit, stat: Stat) -> NumberFormat {
+pub fn formatter(unit: MetricUnit, stat: Stat) -> NumberFormat {
     match unit {
         MetricUnit::Seconds => seconds,
         MetricUnit::Number if stat == Stat::Rate => percent,
@@ -176,7 +176,7 @@ pub fn with_unit(estimate: &Estimate, unit: MetricUnit, stat: Stat) -> String {
 
 /// A value with its confidence interval: the half-width if it is symmetric, otherwise both ends, or
 /// the single bound of a share of 0 or 1.
-pub(crate) fn format_estimate(estimate: &Estimate, format_value: NumberFormat) -> String {
+pub fn format_estimate(estimate: &Estimate, format_value: NumberFormat) -> String {
     let value = estimate.value;
     let text = format_value(value);
     let Some((low, high)) = estimate.interval else {
@@ -253,7 +253,7 @@ fn plus_minus(value: &str, margin: &str) -> String {
 }
 
 /// The text with a capital first letter.
-pub(crate) fn capitalised(text: &str) -> String {
+pub fn capitalised(text: &str) -> String {
     let mut characters = text.chars();
     match characters.next() {
         Some(first) => first.to_uppercase().chain(characters).collect(),

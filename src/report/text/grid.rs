@@ -17,7 +17,7 @@ const STYLE: TableStyle = TableStyle::new().header_separator(LineStyle::none().f
 /// widths are measured.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 #[serde(transparent)]
-pub(crate) struct Cell {
+pub struct Cell {
     pub(crate) text: String,
 }
 
@@ -38,13 +38,13 @@ impl From<&str> for Cell {
 /// A table. The first row is the header; the first column names the rows.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(transparent)]
-pub(crate) struct Grid {
+pub struct Grid {
     pub(crate) rows: Vec<Vec<Cell>>,
 }
 
 impl Grid {
     /// A table with rows of equal length.
-    pub(crate) fn new(rows: Vec<Vec<Cell>>) -> Grid {
+    pub fn new(rows: Vec<Vec<Cell>>) -> Grid {
         Grid { rows }
     }
 

@@ -1,7 +1,7 @@
 //! What all output is made of: formats of numbers, names, and tables of text.
 
-pub(crate) mod format;
-pub(crate) mod grid;
-pub(crate) mod names;
-pub(crate) mod numbers;
-pub(crate) mod shell;
+pub mod format;
+pub mod grid;
+pub mod names;
+pub mod numbers;
+pub mod shell;

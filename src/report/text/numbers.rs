@@ -1,9 +1,9 @@
 //! Values as text: few digits, each in its natural unit.
 
-use edgelag_core::base::Span;
-use edgelag_core::case::{Figure, Goal, Operator, Unit};
-use edgelag_core::stats::Estimate;
+use edgelag_base::Span;
 use edgelag_experiment::{Bound, FigureValue, MAX_EXTRA_DIGITS, Missing, Rounded};
+use edgelag_model::case::{Figure, Goal, Operator, Unit};
+use edgelag_stats::Estimate;
 
 /// What follows an amount of money.
 pub(crate) const PER_MONTH: &str = " USD/month";
@@ -12,7 +12,7 @@ pub(crate) const AT_LEAST: &str = "≥";
 /// Stands between the time that was seen and the longest that is possible.
 pub(crate) const BETWEEN: &str = "–";
 /// Stands before a value whose interval is very wide.
-pub(crate) const UNCERTAIN: &str = "~";
+pub const UNCERTAIN: &str = "~";
 /// Stands for a figure that the case does not simulate.
 pub(crate) const NOT_SIMULATED: &str = "n/a";
 
@@ -31,7 +31,7 @@ pub(crate) fn number(value: f64) -> String {
 }
 
 /// A share from 0 to 1, in percent.
-pub(crate) fn percent(share: f64) -> String {
+pub fn percent(share: f64) -> String {
     with_unit(Rounded::new(Unit::Share, share, 0), Unit::Share)
 }
 
@@ -80,7 +80,7 @@ pub(crate) fn is_uncertain(figure: Figure, value: &FigureValue) -> bool {
 }
 
 /// Whether the interval is wider than ± 50 % of a value that is shown with digits of its own.
-pub(crate) fn has_wide_interval(figure: Figure, estimate: &Estimate) -> bool {
+pub fn has_wide_interval(figure: Figure, estimate: &Estimate) -> bool {
     let Some((low, high)) = estimate.interval else {
         return false;
     };

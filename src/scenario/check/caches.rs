@@ -1,7 +1,7 @@
 //! Checks the cache tiers of a namespace.
 
-use edgelag_core::base::{Span, Spanned};
-use edgelag_core::model::cache::{PurgeBy, Tier, TierSpec};
+use edgelag_base::{Span, Spanned};
+use edgelag_model::cache::{PurgeBy, Tier, TierSpec};
 
 use crate::spec::file::ScenarioFile;
 use crate::spec::namespaces::CacheSpec;

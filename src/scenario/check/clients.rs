@@ -1,11 +1,11 @@
 //! Checks the options of clients, among themselves and against the namespace that they use.
 
-use edgelag_core::base::{Probability, Span, Spanned};
-use edgelag_core::case::{Population, Token, WhenBehind};
-use edgelag_core::model::conflicts::{Retries, UpdatesSpec};
-use edgelag_core::model::hedge_delay::HedgeAfter;
-use edgelag_core::model::replication::{Coupling, Policy, ReadPath};
-use edgelag_core::model::workload::{Hedge, OpKind};
+use edgelag_base::{Probability, Span, Spanned};
+use edgelag_model::case::{Population, Token, WhenBehind};
+use edgelag_model::conflicts::{Retries, UpdatesSpec};
+use edgelag_model::hedge_delay::HedgeAfter;
+use edgelag_model::replication::{Coupling, Policy, ReadPath};
+use edgelag_model::workload::{Hedge, OpKind};
 
 use crate::spec::OptionalValue;
 use crate::spec::clients::ClientSpec;

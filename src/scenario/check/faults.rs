@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use edgelag_core::base::{LocationIx, NamespaceIx, Time};
-use edgelag_core::case::{Case, Namespace};
-use edgelag_core::model::faults::{ClientsOfSite, Disk, Fault, FaultEffect, LinkEnds, Schedule};
-use edgelag_core::model::replication::ExchangeKind;
+use edgelag_base::{LocationIx, NamespaceIx, Time};
+use edgelag_model::case::{Case, Namespace};
+use edgelag_model::faults::{ClientsOfSite, Disk, Fault, FaultEffect, LinkEnds, Schedule};
+use edgelag_model::replication::ExchangeKind;
 
 use crate::spec::NO_PLACE;
 use crate::spec::file::ScenarioFile;

@@ -3,12 +3,12 @@
 
 use indexmap::IndexMap;
 
-use edgelag_core::base::{LocationIx, NamespaceIx, Probability};
-use edgelag_core::case::{
+use edgelag_base::{LocationIx, NamespaceIx, Probability};
+use edgelag_model::case::{
     Break, Case, Cities, EACH_LOCATION, Figure, Flow, Measure, Metric, MetricName, OpLabel,
     Population, RowSelection, Selection, Stat, Stream,
 };
-use edgelag_core::model::workload::{Mix, OpKind};
+use edgelag_model::workload::{Mix, OpKind};
 
 /// The metrics of servers and links, which cover all namespaces together.
 const SITE_METRICS: [MetricName; 4] = [

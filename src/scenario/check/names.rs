@@ -1,6 +1,6 @@
 //! Checks the names of a scenario's tables, and the references to them.
 
-use edgelag_core::base::{NamespaceIx, Spanned};
+use edgelag_base::{NamespaceIx, Spanned};
 
 use crate::spec::NO_PLACE;
 use crate::spec::file::ScenarioFile;

@@ -1,9 +1,9 @@
 //! Checks the options of a namespace against one another and against its replication policy.
 
-use edgelag_core::base::Spanned;
-use edgelag_core::model::conflicts::{ConflictsSpec, UpdatesSpec};
-use edgelag_core::model::replication::{CatchUp, Placement, Policy, ReplicaLags};
-use edgelag_core::model::workload::OpKind;
+use edgelag_base::Spanned;
+use edgelag_model::conflicts::{ConflictsSpec, UpdatesSpec};
+use edgelag_model::replication::{CatchUp, Placement, Policy, ReplicaLags};
+use edgelag_model::workload::OpKind;
 
 use crate::check::clients::{
     ResolvedClients, check_clients_of_namespace, check_retry_count, check_timeout,

@@ -1,6 +1,6 @@
 //! Limits on the size of a scenario, checked before the work that they bound.
 
-use edgelag_core::base::limits::{ENTRIES, LIST_LIMITS, PAIRS, VALUES_OF_A_CASE};
+use edgelag_base::limits::{ENTRIES, LIST_LIMITS, PAIRS, VALUES_OF_A_CASE};
 
 use crate::spec::file::ScenarioFile;
 use crate::text::{Diagnostic, Diagnostics, Document, Node, SourceRange, Value};

@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 
 use itertools::Itertools;
 
-use edgelag_core::base::limits::STEPS;
-use edgelag_core::base::{Span, Spanned};
-use edgelag_core::case::{Case, Flow, FlowStep};
-use edgelag_core::model::conflicts::Retries;
-use edgelag_core::model::workload::OpKind;
+use edgelag_base::limits::STEPS;
+use edgelag_base::{Span, Spanned};
+use edgelag_model::case::{Case, Flow, FlowStep};
+use edgelag_model::conflicts::Retries;
+use edgelag_model::workload::OpKind;
 
 use crate::check::clients::check_retry_count;
 use crate::spec::OptionalValue;

@@ -1,7 +1,7 @@
 //! Finds the published limits of systems that a scenario exceeds.
 
-use edgelag_core::base::{Bytes, NamespaceIx, Rate, Span};
-use edgelag_core::case::{Adjustable, Case, Namespace, Population};
+use edgelag_base::{Bytes, NamespaceIx, Rate, Span};
+use edgelag_model::case::{Adjustable, Case, Namespace, Population};
 
 use crate::check::warnings::Warning;
 

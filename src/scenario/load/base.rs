@@ -2,8 +2,8 @@
 
 use std::path::{Component, Path, PathBuf};
 
-use edgelag_core::base::Problem;
-use edgelag_core::base::limits::EXTENDS_DEPTH;
+use edgelag_base::Problem;
+use edgelag_base::limits::EXTENDS_DEPTH;
 
 use super::choices::keys_not_merged;
 use super::goal_keys::remove_replaced_objective;
@@ -239,7 +239,7 @@ pub fn is_scenario_file(path: &str) -> bool {
 mod tests {
     use std::io::Cursor;
 
-    use edgelag_core::base::SourceFile;
+    use edgelag_base::SourceFile;
 
     use super::*;
 

@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 
 use indexmap::IndexSet;
 
-use edgelag_core::base::{Spanned, Time};
-use edgelag_core::case::Case;
-use edgelag_core::model::replication::CustomPolicies;
+use edgelag_base::{Spanned, Time};
+use edgelag_model::case::Case;
+use edgelag_model::replication::CustomPolicies;
 
 use super::content::FileHashes;
 use super::goal_keys::check_same_objective;

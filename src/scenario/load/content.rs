@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 
 use sha2::{Digest, Sha256};
 
-use edgelag_core::base::SourceFile;
-use edgelag_core::case::Case;
+use edgelag_base::SourceFile;
+use edgelag_model::case::Case;
 
 use crate::text::Files;
 

@@ -6,8 +6,8 @@
 
 use indexmap::IndexSet;
 
-use edgelag_core::model::replication::CustomPolicies;
-use edgelag_core::model::topology::locations_named;
+use edgelag_model::replication::CustomPolicies;
+use edgelag_model::topology::locations_named;
 
 use super::choices::CHOICES;
 use super::comparison::{COMPARE_ON_HELP, VariantDraft};

@@ -1,6 +1,6 @@
 //! The top-level keys for goals and the objective, before the document is deserialised.
 
-use edgelag_core::case::Case;
+use edgelag_model::case::Case;
 
 use crate::text::{Diagnostic, Document};
 

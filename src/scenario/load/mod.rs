@@ -37,10 +37,10 @@ use std::collections::BTreeMap;
 use indexmap::IndexSet;
 use itertools::Itertools;
 
-use edgelag_core::base::Bytes;
-use edgelag_core::base::limits::{COUNTED_IN_CASE, COUNTED_IN_TRIAL};
-use edgelag_core::case::{Case, SweepAxis};
-use edgelag_core::model::replication::CustomPolicies;
+use edgelag_base::Bytes;
+use edgelag_base::limits::{COUNTED_IN_CASE, COUNTED_IN_TRIAL};
+use edgelag_model::case::{Case, SweepAxis};
+use edgelag_model::replication::CustomPolicies;
 
 use crate::check::size_limits::{check_counts, check_total_size};
 use crate::check::warnings::flows::flow_warnings;

@@ -1,7 +1,7 @@
 //! Numbers with units, read without knowing which key they belong to. Ranges in sweeps
 //! interpolate between such numbers, and write the results in the notation that the user chose.
 
-use edgelag_core::base::{Bytes, Rate, Span};
+use edgelag_base::{Bytes, Rate, Span};
 
 use crate::text::{Node, Value, parse_quantity};
 

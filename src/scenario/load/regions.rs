@@ -11,8 +11,8 @@ use std::collections::BTreeMap;
 use indexmap::IndexMap;
 use itertools::Itertools;
 
-use edgelag_core::base::geography::{Area, Coordinates, great_circle_km};
-use edgelag_core::model::topology;
+use edgelag_base::geography::{Area, Coordinates, great_circle_km};
+use edgelag_model::topology;
 
 use super::base::PRESET_PREFIX;
 use super::choices::CHOICES;

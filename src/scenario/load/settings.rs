@@ -1,6 +1,6 @@
 //! Changes from outside the scenario text, such as `--set horizon=60s`.
 
-use edgelag_core::base::Problem;
+use edgelag_base::Problem;
 
 use super::base::remove_switched_off_cases;
 use super::choices::CHOICES;

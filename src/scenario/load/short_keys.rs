@@ -5,7 +5,7 @@ use itertools::Itertools;
 use serde::de::{self, Deserialize, Deserializer, Visitor};
 use serde_json::Value as Json;
 
-use edgelag_core::base::Problem;
+use edgelag_base::Problem;
 
 use super::sweep::{swept_paths, unquoted_keys};
 use super::workloads::SYSTEM_KEYS;

@@ -2,7 +2,7 @@
 
 use serde::de::DeserializeOwned;
 
-use edgelag_core::case::Case;
+use edgelag_model::case::Case;
 
 use super::choices::CHOICES;
 use super::settings::Setting;

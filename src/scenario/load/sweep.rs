@@ -6,7 +6,7 @@ mod range;
 
 use std::collections::BTreeMap;
 
-use edgelag_core::case::SweepAxis;
+use edgelag_model::case::SweepAxis;
 
 use super::SWEEP;
 use super::choices::CHOICES;

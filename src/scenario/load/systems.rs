@@ -6,8 +6,8 @@ use std::slice;
 
 use serde::Deserialize;
 
-use edgelag_core::base::{Problem, Spanned};
-use edgelag_core::model::replication::CustomPolicies;
+use edgelag_base::{Problem, Spanned};
+use edgelag_model::replication::CustomPolicies;
 
 use super::base::{Chain, PRESET_PREFIX, is_scenario_file, read_base};
 use super::choices::keys_not_merged;

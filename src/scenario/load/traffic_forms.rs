@@ -7,7 +7,7 @@
 
 use std::iter::zip;
 
-use edgelag_core::model::workload::OpKind;
+use edgelag_model::workload::OpKind;
 
 use super::quantity::BaseQuantity;
 use crate::spec::clients::TOTAL_RATE_KEYS;

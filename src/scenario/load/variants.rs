@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use edgelag_core::model::replication::CustomPolicies;
+use edgelag_model::replication::CustomPolicies;
 
 use super::base::{Chain, merge_into_base, read_base};
 use super::choices::{CHOICES, keys_not_merged};

@@ -1,6 +1,6 @@
 //! `--vary KEY=A,B`: an axis of the sweep that is written on the command line.
 
-use edgelag_core::base::Problem;
+use edgelag_base::Problem;
 
 use super::SWEEP;
 use super::choices::CHOICES;

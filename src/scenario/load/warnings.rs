@@ -4,8 +4,8 @@ use indexmap::IndexMap;
 use indexmap::map::Entry;
 use itertools::Itertools;
 
-use edgelag_core::base::Span;
-use edgelag_core::case::Case;
+use edgelag_base::Span;
+use edgelag_model::case::Case;
 
 use super::Scenario;
 use crate::check::missing_results::goals_without_results;

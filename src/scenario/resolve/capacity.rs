@@ -1,8 +1,8 @@
 //! Resolves the capacity that a `[site.NAME]` table gives to the caches of its locations.
 
-use edgelag_core::base::{LocationIx, Problem, Spanned};
-use edgelag_core::case::{Case, Namespace};
-use edgelag_core::model::cache::{Capacity, EvictionSpec, Limit, TierSpec};
+use edgelag_base::{LocationIx, Problem, Spanned};
+use edgelag_model::cache::{Capacity, EvictionSpec, Limit, TierSpec};
+use edgelag_model::case::{Case, Namespace};
 
 use crate::spec::OptionalValue;
 use crate::spec::sites::{CapacitySpec, SiteSpec};

@@ -2,9 +2,9 @@
 
 use std::borrow::Cow;
 
-use edgelag_core::base::limits::{POPULATIONS, RECEIVERS};
-use edgelag_core::base::{NamespaceIx, Probability};
-use edgelag_core::case::{Case, ChangeStream, Namespace, Population};
+use edgelag_base::limits::{POPULATIONS, RECEIVERS};
+use edgelag_base::{NamespaceIx, Probability};
+use edgelag_model::case::{Case, ChangeStream, Namespace, Population};
 
 use crate::check::names::find_namespace;
 use crate::spec::OptionalValue;

@@ -4,10 +4,10 @@
 use std::fmt::Display;
 use std::sync::Arc;
 
-use edgelag_core::base::limits::COMPACT_TRACE_ROWS;
-use edgelag_core::base::{LocationIx, Problem, Span, Time};
-use edgelag_core::case::{Trace, TraceCounts};
-use edgelag_core::model::workload::{
+use edgelag_base::limits::COMPACT_TRACE_ROWS;
+use edgelag_base::{LocationIx, Problem, Span, Time};
+use edgelag_model::case::{Trace, TraceCounts};
+use edgelag_model::workload::{
     BadRow, CompactRows, Mix, ReplayedRow, RowBlock, TraceKeys, TraceReader, TraceRow, TraceRows,
 };
 

@@ -4,10 +4,10 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use edgelag_core::base::limits::CLIENT_LOCATIONS;
-use edgelag_core::base::{LocationIx, Probability, Problem, Spanned};
-use edgelag_core::case::{Flow, Namespace, Population, PopulationKeys, UserSessions};
-use edgelag_core::model::workload::{HomeKeys, OpKind, Popularity, PopularitySpec};
+use edgelag_base::limits::CLIENT_LOCATIONS;
+use edgelag_base::{LocationIx, Probability, Problem, Spanned};
+use edgelag_model::case::{Flow, Namespace, Population, PopulationKeys, UserSessions};
+use edgelag_model::workload::{HomeKeys, OpKind, Popularity, PopularitySpec};
 
 use crate::check::clients::check_client_timeouts;
 use crate::check::names::find_namespace;

@@ -1,7 +1,7 @@
 //! Resolves the `[fault.NAME]` tables.
 
-use edgelag_core::base::{LocationIx, NamespaceIx, Problem, Rate, Span, Spanned, Time};
-use edgelag_core::model::faults::{
+use edgelag_base::{LocationIx, NamespaceIx, Problem, Rate, Span, Spanned, Time};
+use edgelag_model::faults::{
     ClientsOfSite, Disk, Fault, FaultEffect, FaultKind, LinkEnds, LinkImpairment, Schedule,
 };
 

@@ -4,9 +4,9 @@
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
-use edgelag_core::base::{FlowIx, LocationIx, NamespaceIx, PopulationIx, Span};
-use edgelag_core::case::{Flow, FlowStep, ItemKey, Population, Requirement, StepRef, Stream};
-use edgelag_core::model::workload::{Mix, OpKind};
+use edgelag_base::{FlowIx, LocationIx, NamespaceIx, PopulationIx, Span};
+use edgelag_model::case::{Flow, FlowStep, ItemKey, Population, Requirement, StepRef, Stream};
+use edgelag_model::workload::{Mix, OpKind};
 
 use crate::check::names::find_namespace;
 use crate::resolve::change_streams::original_source;

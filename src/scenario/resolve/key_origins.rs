@@ -1,7 +1,7 @@
 //! Where the keys of a namespace are created, for policies that store each key near its users.
 
-use edgelag_core::model::replication::KeyOrigins;
-use edgelag_core::model::workload::{HomeKeys, Keys, PopularitySpec};
+use edgelag_model::replication::KeyOrigins;
+use edgelag_model::workload::{HomeKeys, Keys, PopularitySpec};
 
 use crate::check::clients::ResolvedClients;
 use crate::resolve::clients::regular_rates;

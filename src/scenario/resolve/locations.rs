@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 
 use indexmap::{IndexMap, IndexSet};
 
-use edgelag_core::base::geography::{Area, Coordinates};
-use edgelag_core::base::limits::LOCATIONS;
-use edgelag_core::base::{LocationIx, Problem, Spanned};
-use edgelag_core::model::network::PathEnd;
-use edgelag_core::model::topology::{self, BuiltInLocation, Location};
+use edgelag_base::geography::{Area, Coordinates};
+use edgelag_base::limits::LOCATIONS;
+use edgelag_base::{LocationIx, Problem, Spanned};
+use edgelag_model::network::PathEnd;
+use edgelag_model::topology::{self, BuiltInLocation, Location};
 
 use crate::spec::locations::{EdgesSpec, LargestSpec, LocationNames, LocationsSpec, OwnLocation};
 use crate::text::{Diagnostic, SimilarNames, SourceRange, check_name, nearest};

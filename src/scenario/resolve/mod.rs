@@ -32,12 +32,12 @@ mod weights;
 
 use std::sync::Arc;
 
-use edgelag_core::base::limits::TRIALS;
-use edgelag_core::base::{NamespaceIx, PopulationIx};
-use edgelag_core::case::{Case, Namespace, Population};
-use edgelag_core::model::network::Network;
-use edgelag_core::model::replication::CustomPolicies;
-use edgelag_core::model::workload::{Peak, TraceKeys};
+use edgelag_base::limits::TRIALS;
+use edgelag_base::{NamespaceIx, PopulationIx};
+use edgelag_model::case::{Case, Namespace, Population};
+use edgelag_model::network::Network;
+use edgelag_model::replication::CustomPolicies;
+use edgelag_model::workload::{Peak, TraceKeys};
 
 use crate::check::caches::check_ttls;
 use crate::check::faults::check_faults;

@@ -2,16 +2,14 @@
 
 use std::borrow::Cow;
 
-use edgelag_core::base::{LocationIx, NamespaceIx, PopulationIx, ReplicaIx, Span, Time};
-use edgelag_core::case::{Namespace, Population, UpperTier};
-use edgelag_core::model::cache::TierSpec;
-use edgelag_core::model::conflicts::UpdatesSpec;
-use edgelag_core::model::network::Network;
-use edgelag_core::model::replication::{
-    ConfigError, CustomPolicies, Placement, Policy, PolicyNames,
-};
-use edgelag_core::model::topology::{Location, locations_named};
-use edgelag_core::model::workload::{Keys, TraceKeys};
+use edgelag_base::{LocationIx, NamespaceIx, PopulationIx, ReplicaIx, Span, Time};
+use edgelag_model::cache::TierSpec;
+use edgelag_model::case::{Namespace, Population, UpperTier};
+use edgelag_model::conflicts::UpdatesSpec;
+use edgelag_model::network::Network;
+use edgelag_model::replication::{ConfigError, CustomPolicies, Placement, Policy, PolicyNames};
+use edgelag_model::topology::{Location, locations_named};
+use edgelag_model::workload::{Keys, TraceKeys};
 
 use crate::check::caches::check_caches;
 use crate::check::clients::ResolvedClients;

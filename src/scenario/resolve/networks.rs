@@ -4,13 +4,13 @@ use std::sync::Arc;
 
 use indexmap::IndexMap;
 
-use edgelag_core::base::limits::{LINKED_PAIRS, LINKS};
-use edgelag_core::base::{LocationIx, Problem, Span, Spanned};
-use edgelag_core::dist::{Dist, DistSpec};
-use edgelag_core::model::network::{
+use edgelag_base::dist::{Dist, DistSpec};
+use edgelag_base::limits::{LINKED_PAIRS, LINKS};
+use edgelag_base::{LocationIx, Problem, Span, Spanned};
+use edgelag_model::network::{
     GeoSpec, HubDistances, HubGraph, Leg, Network, PathEnd, Profile, RoundTrips, Route,
 };
-use edgelag_core::model::topology::Location;
+use edgelag_model::topology::Location;
 
 use crate::resolve::locations::{LocationTable, names_without_coordinates};
 use crate::spec::file::ScenarioFile;

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use indexmap::IndexMap;
 
-use edgelag_core::base::{LocationIx, NamespaceIx, ReplicaIx, Span, Spanned, Time};
-use edgelag_core::model::faults::{Fault, FaultEffect, FaultKind, Schedule};
+use edgelag_base::{LocationIx, NamespaceIx, ReplicaIx, Span, Spanned, Time};
+use edgelag_model::faults::{Fault, FaultEffect, FaultKind, Schedule};
 
 use crate::resolve::locations::LocationTable;
 use crate::spec::file::ScenarioFile;

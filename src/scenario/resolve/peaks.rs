@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use edgelag_core::base::limits::PEAK_STREAMS;
-use edgelag_core::base::{Problem, Time};
-use edgelag_core::case::{Population, Stream};
-use edgelag_core::model::workload::Peak;
+use edgelag_base::limits::PEAK_STREAMS;
+use edgelag_base::{Problem, Time};
+use edgelag_model::case::{Population, Stream};
+use edgelag_model::workload::Peak;
 
 use crate::check::names::check_table_names;
 use crate::spec::clients::PeakSpec;

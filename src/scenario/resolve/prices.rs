@@ -1,9 +1,9 @@
 //! Resolves the prices of a namespace: a published price list, own figures, or both.
 
-use edgelag_core::base::Spanned;
-use edgelag_core::base::geography::great_circle_km;
-use edgelag_core::model::price::{CostItem, Price, PriceList, PriceSpec, price_lists};
-use edgelag_core::model::topology::{self, Location};
+use edgelag_base::Spanned;
+use edgelag_base::geography::great_circle_km;
+use edgelag_model::price::{CostItem, Price, PriceList, PriceSpec, price_lists};
+use edgelag_model::topology::{self, Location};
 
 use crate::text::{Diagnostic, suggestion};
 

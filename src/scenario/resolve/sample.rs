@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use edgelag_core::case::Case;
+use edgelag_model::case::Case;
 
 use crate::sampling::advice::refusal;
 use crate::sampling::{DEFAULT_OPERATIONS, SAMPLED_ABOVE, is_off, plan};

@@ -2,10 +2,10 @@
 
 use indexmap::IndexMap;
 
-use edgelag_core::base::{LocationIx, Span, Spanned};
-use edgelag_core::case::{Case, ReplacedTable, Site, SitePart};
-use edgelag_core::model::cache::Capacity;
-use edgelag_core::model::site::{ServiceKind, StationSpec};
+use edgelag_base::{LocationIx, Span, Spanned};
+use edgelag_model::cache::Capacity;
+use edgelag_model::case::{Case, ReplacedTable, Site, SitePart};
+use edgelag_model::site::{ServiceKind, StationSpec};
 
 use crate::check::faults::has_replica_at;
 use crate::check::names::check_table_names;

@@ -5,10 +5,10 @@
 
 use std::sync::Arc;
 
-use edgelag_core::base::{LocationIx, NamespaceIx, Spanned};
-use edgelag_core::case::{Case, Population};
-use edgelag_core::model::topology::names_of;
-use edgelag_core::model::workload::{TraceKeys, TraceReader, TraceSpec};
+use edgelag_base::{LocationIx, NamespaceIx, Spanned};
+use edgelag_model::case::{Case, Population};
+use edgelag_model::topology::names_of;
+use edgelag_model::workload::{TraceKeys, TraceReader, TraceSpec};
 
 use crate::resolve::change_streams::original_source;
 use crate::resolve::checked_traces::{CheckedTrace, TraceCache, TraceRequest};

@@ -1,10 +1,10 @@
 //! Resolves the traffic of a population into streams of arrivals: one for each location, and one
 //! more for each location and flash crowd.
 
-use edgelag_core::base::geography::Coordinates;
-use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, Problem, Rate, Span, Spanned, Time};
-use edgelag_core::case::{FlashCrowd, LocationShare, Stream, Trace};
-use edgelag_core::model::workload::{
+use edgelag_base::geography::Coordinates;
+use edgelag_base::{KeyId, LocationIx, NamespaceIx, Problem, Rate, Span, Spanned, Time};
+use edgelag_model::case::{FlashCrowd, LocationShare, Stream, Trace};
+use edgelag_model::workload::{
     ArrivalProcess, ArrivalsSpec, BurstsSpec, DailyVariation, Keys, Mix, MixSpec, OpKind,
     PopularitySpec, Pulses, TraceSpec,
 };

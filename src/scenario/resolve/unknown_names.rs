@@ -4,7 +4,7 @@
 //! second attempt. This module therefore works on the untyped document, and skips each value that
 //! has an unexpected type.
 
-use edgelag_core::base::Spanned;
+use edgelag_base::Spanned;
 
 use crate::check::names::unknown_namespace_error;
 use crate::resolve::goals::{GoalContext, parse_goals};

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use edgelag_core::base::{LocationIx, Probability, Span, Spanned, Time};
-use edgelag_core::case::{Population, VisibilityPlan};
-use edgelag_core::model::cache::TierSpec;
-use edgelag_core::model::replication::{Policy, ReadPath};
-use edgelag_core::model::workload::OpKind;
+use edgelag_base::{LocationIx, Probability, Span, Spanned, Time};
+use edgelag_model::cache::TierSpec;
+use edgelag_model::case::{Population, VisibilityPlan};
+use edgelag_model::replication::{Policy, ReadPath};
+use edgelag_model::workload::OpKind;
 
 use crate::spec::namespaces::VisibilitySpec;
 use crate::text::Diagnostic;

@@ -2,9 +2,9 @@
 
 use indexmap::IndexMap;
 
-use edgelag_core::base::{LocationIx, Problem, Spanned};
-use edgelag_core::model::topology::metropolitan_area;
-use edgelag_core::model::workload::ArrivalsSpec;
+use edgelag_base::{LocationIx, Problem, Spanned};
+use edgelag_model::topology::metropolitan_area;
+use edgelag_model::workload::ArrivalsSpec;
 
 use crate::resolve::locations::{LocationTable, shorten_name};
 use crate::spec::OptionalValue;

@@ -2,9 +2,9 @@
 
 use std::cmp::Reverse;
 
-use edgelag_core::base::NamespaceIx;
-use edgelag_core::base::words::quoted;
-use edgelag_core::case::{Case, Population, SamplingObstacle};
+use edgelag_base::NamespaceIx;
+use edgelag_base::words::quoted;
+use edgelag_model::case::{Case, Population, SamplingObstacle};
 
 use super::capacities::Capacities;
 use super::{DEFAULT_OPERATIONS, SAMPLED_ABOVE, is_off, work_for_hedges};

@@ -5,9 +5,9 @@
 //! unequal rates of sampling). A cache then behaves as with all keys if many such entries fit into
 //! it, and if thinned hits still keep the hot ones there.
 
-use edgelag_core::base::{LocationIx, NamespaceIx, Span};
-use edgelag_core::case::{CacheGroup, Case, KeyMix, LimitedCaches, Namespace};
-use edgelag_core::model::cache::{Capacity, EvictionSpec, Limit, Tier};
+use edgelag_base::{LocationIx, NamespaceIx, Span};
+use edgelag_model::cache::{Capacity, EvictionSpec, Limit, Tier};
+use edgelag_model::case::{CacheGroup, Case, KeyMix, LimitedCaches, Namespace};
 
 use crate::start::{TURNOVERS, requests_to_fill};
 

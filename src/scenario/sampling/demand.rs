@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use edgelag_core::base::{KeyId, NamespaceIx, PopulationIx, Time};
-use edgelag_core::case::{Case, Chooser, Population};
-use edgelag_core::model::workload::{HomeKeys, OpKind, Popularity};
+use edgelag_base::{KeyId, NamespaceIx, PopulationIx, Time};
+use edgelag_model::case::{Case, Chooser, Population};
+use edgelag_model::workload::{HomeKeys, OpKind, Popularity};
 
 /// The traffic of a case, by the items that it uses.
 pub(super) struct Demands<'a> {

@@ -6,14 +6,14 @@
 //! another, so the margin is their sum. If one were missing, the results would be silently wrong.
 //! Therefore the structs that hold times are taken apart without `..`.
 
-use edgelag_core::base::{NamespaceIx, Span, Time};
-use edgelag_core::case::{Case, ChangeStream, Flow, Namespace, Population};
-use edgelag_core::dist::Dist;
-use edgelag_core::model::cache::PurgeSpec;
-use edgelag_core::model::conflicts::{ConflictsSpec, Retries, UpdatesSpec};
-use edgelag_core::model::faults::{Fault, FaultEffect, LinkImpairment};
-use edgelag_core::model::replication::Policy;
-use edgelag_core::model::workload::OpKind;
+use edgelag_base::dist::Dist;
+use edgelag_base::{NamespaceIx, Span, Time};
+use edgelag_model::cache::PurgeSpec;
+use edgelag_model::case::{Case, ChangeStream, Flow, Namespace, Population};
+use edgelag_model::conflicts::{ConflictsSpec, Retries, UpdatesSpec};
+use edgelag_model::faults::{Fault, FaultEffect, LinkImpairment};
+use edgelag_model::replication::Policy;
+use edgelag_model::workload::OpKind;
 
 use crate::start::longest_stationary_lead;
 

@@ -13,10 +13,10 @@ mod periods;
 mod strata;
 mod weights;
 
-use edgelag_core::base::Span;
-use edgelag_core::case::{Case, Sample};
-use edgelag_core::model::hedge_delay::HedgeAfter;
-use edgelag_core::model::workload::ArrivalProcess;
+use edgelag_base::Span;
+use edgelag_model::case::{Case, Sample};
+use edgelag_model::hedge_delay::HedgeAfter;
+use edgelag_model::workload::ArrivalProcess;
 
 use crate::spec::file::StartSpec;
 use crate::text::{Document, Node};

@@ -2,9 +2,9 @@
 
 use std::ops::Range;
 
-use edgelag_core::base::{Span, Time};
-use edgelag_core::case::{Case, SLICES, SampledPeriod, Timing, slice_width};
-use edgelag_core::model::faults;
+use edgelag_base::{Span, Time};
+use edgelag_model::case::{Case, SLICES, SampledPeriod, Timing, slice_width};
+use edgelag_model::faults;
 
 use super::margin::{aftermath, margin};
 use crate::spec::file::StartSpec;
@@ -17,7 +17,7 @@ const LONGEST_DAILY_PERIOD: Span = Span::from_nanos(2 * 3_600_000_000_000);
 
 /// Which parts of the horizon of a case are calm.
 pub(super) struct Calendar {
-    /// See [`Sample::margin`](edgelag_core::case::Sample::margin).
+    /// See [`Sample::margin`](edgelag_model::case::Sample::margin).
     pub(super) margin: Span,
     /// When the first clients begin.
     begins: Time,

@@ -8,8 +8,8 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use edgelag_core::base::{LocationIx, NamespaceIx, Span};
-use edgelag_core::case::{Band, Case, Chooser, ItemStrata, Ranking, Sample, SampledNamespace};
+use edgelag_base::{LocationIx, NamespaceIx, Span};
+use edgelag_model::case::{Band, Case, Chooser, ItemStrata, Ranking, Sample, SampledNamespace};
 
 use super::capacities::Capacities;
 use super::demand::{Demands, Group, OrderedDemands, Rates};

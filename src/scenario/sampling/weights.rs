@@ -1,6 +1,6 @@
 //! The weights that the operations of a planned sample can be expected to have.
 
-use edgelag_core::case::{Sample, TypicalWeights, WeightMeans};
+use edgelag_model::case::{Sample, TypicalWeights, WeightMeans};
 
 use super::demand::Demands;
 

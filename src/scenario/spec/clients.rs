@@ -7,11 +7,11 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use edgelag_core::base::{Probability, Rate, Span, Spanned, defaults};
-use edgelag_core::case::{Token, WRITE_KINDS};
-use edgelag_core::dist::Dist;
-use edgelag_core::model::conflicts::Retries;
-use edgelag_core::model::workload::{
+use edgelag_base::dist::Dist;
+use edgelag_base::{Probability, Rate, Span, Spanned, defaults};
+use edgelag_model::case::{Token, WRITE_KINDS};
+use edgelag_model::conflicts::Retries;
+use edgelag_model::workload::{
     ArrivalsSpec, DaySpec, Hedge, Mix, OpKind, PopularitySpec, TraceSpec,
 };
 

@@ -3,9 +3,9 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use edgelag_core::base::{Probability, Rate, Span, Spanned, defaults};
-use edgelag_core::dist::Dist;
-use edgelag_core::model::faults::{ClientsOfSite, Disk, FaultKind};
+use edgelag_base::dist::Dist;
+use edgelag_base::{Probability, Rate, Span, Spanned, defaults};
+use edgelag_model::faults::{ClientsOfSite, Disk, FaultKind};
 
 use crate::spec::locations::LocationNames;
 

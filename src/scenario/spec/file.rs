@@ -4,8 +4,8 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use edgelag_core::base::{Bytes, NamespaceIx, Span, Spanned, Time, defaults};
-use edgelag_core::case::TrialLimits;
+use edgelag_base::{Bytes, NamespaceIx, Span, Spanned, Time, defaults};
+use edgelag_model::case::TrialLimits;
 
 use crate::spec::NO_PLACE;
 use crate::spec::clients::{ClientSpec, PeakSpec};

@@ -12,7 +12,7 @@ use serde::Deserialize;
 use serde::de::value::{MapAccessDeserializer, SeqAccessDeserializer};
 use serde::de::{Deserializer, Error, MapAccess, SeqAccess, Visitor};
 
-use edgelag_core::base::Spanned;
+use edgelag_base::Spanned;
 
 use crate::text::SourceRange;
 

@@ -13,7 +13,7 @@ pub(crate) mod network;
 pub(crate) mod sites;
 pub(crate) mod steps;
 
-use edgelag_core::base::Spanned;
+use edgelag_base::Spanned;
 
 use crate::text::SourceRange;
 

@@ -3,16 +3,16 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use edgelag_core::base::{Probability, Span, Spanned, defaults};
-use edgelag_core::case::SystemLimits;
-use edgelag_core::dist::Dist;
-use edgelag_core::model::cache::{Tier, TierSpec};
-use edgelag_core::model::conflicts::{ConflictsSpec, UpdatesSpec};
-use edgelag_core::model::faults::Disk;
-use edgelag_core::model::price::PriceSpec;
-use edgelag_core::model::quota::QuotaSpec;
-use edgelag_core::model::replication::{CatchUp, ReplicationSpec};
-use edgelag_core::model::workload::Keys;
+use edgelag_base::dist::Dist;
+use edgelag_base::{Probability, Span, Spanned, defaults};
+use edgelag_model::cache::{Tier, TierSpec};
+use edgelag_model::case::SystemLimits;
+use edgelag_model::conflicts::{ConflictsSpec, UpdatesSpec};
+use edgelag_model::faults::Disk;
+use edgelag_model::price::PriceSpec;
+use edgelag_model::quota::QuotaSpec;
+use edgelag_model::replication::{CatchUp, ReplicationSpec};
+use edgelag_model::workload::Keys;
 
 use crate::spec::locations::{CombinationsSpec, LocationNames};
 use crate::spec::{NO_PLACE, OptionalValue};

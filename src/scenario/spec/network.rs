@@ -4,9 +4,9 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use edgelag_core::base::{Span, Spanned};
-use edgelag_core::dist::Dist;
-use edgelag_core::model::network::{GeoSpec, LegsSpec};
+use edgelag_base::dist::Dist;
+use edgelag_base::{Span, Spanned};
+use edgelag_model::network::{GeoSpec, LegsSpec};
 
 use crate::spec::locations::LocationNames;
 

@@ -3,9 +3,9 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use edgelag_core::base::{Bandwidth, Bytes, Spanned};
-use edgelag_core::model::cache::EvictionSpec;
-use edgelag_core::model::site::ServiceTimes;
+use edgelag_base::{Bandwidth, Bytes, Spanned};
+use edgelag_model::cache::EvictionSpec;
+use edgelag_model::site::ServiceTimes;
 
 use crate::spec::locations::LocationNames;
 

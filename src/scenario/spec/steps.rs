@@ -3,10 +3,10 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use edgelag_core::base::{Span, Spanned};
-use edgelag_core::dist::Dist;
-use edgelag_core::model::conflicts::Retries;
-use edgelag_core::model::workload::OpKind;
+use edgelag_base::dist::Dist;
+use edgelag_base::{Span, Spanned};
+use edgelag_model::conflicts::Retries;
+use edgelag_model::workload::OpKind;
 
 use crate::spec::locations::LocationNames;
 use crate::text::SourceRange;

@@ -11,7 +11,7 @@ use serde::de::{
 use serde::{Deserializer, forward_to_deserialize_any};
 use serde_spanned::de::{SpannedDeserializer, is_spanned};
 
-use edgelag_core::base::Problem;
+use edgelag_base::Problem;
 
 use super::read_error::{ReadError, ReadErrorKind};
 use super::skipped::Skipped;

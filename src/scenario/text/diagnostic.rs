@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use edgelag_core::base::Problem;
+use edgelag_base::Problem;
 
 /// A range of offsets in a [`SourceMap`](super::SourceMap).
 pub type SourceRange = Range<usize>;

@@ -289,7 +289,7 @@ impl Document {
     ///
     /// # Errors
     /// Reports as many errors at once as possible. Unknown keys are errors in every struct. If a
-    /// `TryFrom` fails with a [`Problem`](edgelag_core::base::Problem), its help is kept.
+    /// `TryFrom` fails with a [`Problem`](edgelag_base::Problem), its help is kept.
     pub fn deserialize<T: DeserializeOwned>(&self) -> Result<T, Diagnostics> {
         self.root.deserialize()
     }

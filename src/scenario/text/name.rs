@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 
-use edgelag_core::base::Problem;
-pub use edgelag_core::base::words::quoted;
+use edgelag_base::Problem;
+pub use edgelag_base::words::quoted;
 
 /// Maximum length of a name, in characters.
 const LENGTH_LIMIT: usize = 64;

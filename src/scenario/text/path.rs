@@ -1,7 +1,7 @@
 //! Dotted paths into the tree, such as `namespace."my keys".cache.edge.ttl` and
 //! `client.visitors.steps.2.keep`. The elements of an array count from 1.
 
-use edgelag_core::dist::PercentileKey;
+use edgelag_base::dist::PercentileKey;
 
 use super::diagnostic::{Diagnostic, SourceRange};
 use super::syntax::parse_value;

@@ -4,7 +4,7 @@ use std::fmt;
 
 use serde::de::{Error, Expected, Unexpected};
 
-use edgelag_core::base::Problem;
+use edgelag_base::Problem;
 
 use super::diagnostic::{Diagnostic, SourceRange, TEXT_START, nearest, suggestion};
 

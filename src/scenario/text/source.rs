@@ -3,8 +3,8 @@
 use std::ops::Range;
 use std::sync::Arc;
 
-use edgelag_core::base::SourceFile;
-use edgelag_core::base::limits::SCENARIO_BYTES;
+use edgelag_base::SourceFile;
+use edgelag_base::limits::SCENARIO_BYTES;
 
 use super::diagnostic::{Diagnostic, Diagnostics, SourceRange, TEXT_START};
 

@@ -2,8 +2,8 @@
 
 use hyper::StatusCode;
 
-use edgelag_command::failure::CliError;
-use edgelag_core::base::Failure;
+use edgelag_base::Failure;
+use edgelag_cli::failure::CliError;
 
 use crate::analysis::AnalysisError;
 use crate::scenario::UnknownName;

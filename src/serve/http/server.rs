@@ -5,8 +5,8 @@ use std::sync::Arc;
 use hyper::Request;
 use hyper::header::HeaderName;
 
-use edgelag_command::Hosts;
-use edgelag_core::base::LocationIx;
+use edgelag_base::LocationIx;
+use edgelag_cli::Hosts;
 
 use super::rejection::Rejection;
 use super::request::{Query, header_text};

@@ -1,7 +1,7 @@
 //! Scenarios that cannot be served.
 
-use edgelag_command::failure::CliError;
-use edgelag_core::case::{Case, Population};
+use edgelag_cli::failure::CliError;
+use edgelag_model::case::{Case, Population};
 use edgelag_scenario::Scenario;
 
 use crate::args::ServeArgs;

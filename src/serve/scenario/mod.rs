@@ -7,10 +7,10 @@ mod settings;
 
 use indexmap::IndexSet;
 
-use edgelag_command::failure::CliError;
-use edgelag_command::source::{self, Loaded};
-use edgelag_core::base::{LocationIx, PopulationIx, SourceFile};
-use edgelag_core::case::Case;
+use edgelag_base::{LocationIx, PopulationIx, SourceFile};
+use edgelag_cli::failure::CliError;
+use edgelag_cli::source::{self, Loaded};
+use edgelag_model::case::Case;
 use edgelag_scenario::{Scenario, Setting, load};
 
 use crate::args::ServeArgs;

@@ -1,8 +1,8 @@
 //! Finds locations and namespaces by the names in requests.
 
-use edgelag_core::base::{LocationIx, NamespaceIx};
-use edgelag_core::case::Case;
-use edgelag_core::model::topology::locations_named;
+use edgelag_base::{LocationIx, NamespaceIx};
+use edgelag_model::case::Case;
+use edgelag_model::topology::locations_named;
 
 /// An error names at most this many locations.
 const LISTED_LOCATIONS: usize = 30;

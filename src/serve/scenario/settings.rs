@@ -1,7 +1,7 @@
 //! The settings that turn the user's scenario into the served one.
 
-use edgelag_core::base::NamespaceIx;
-use edgelag_core::case::Population;
+use edgelag_base::NamespaceIx;
+use edgelag_model::case::Population;
 use edgelag_scenario::{Scenario, quoted};
 
 use crate::args::ServeArgs;

@@ -6,7 +6,7 @@ use std::sync::mpsc::{Receiver, Sender, channel};
 use serde::Serialize;
 use tokio::sync::oneshot;
 
-use edgelag_core::base::{Failure, Span};
+use edgelag_base::{Failure, Span};
 
 use super::error::StoreError;
 use super::log::LogEntry;

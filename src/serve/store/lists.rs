@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use edgelag_core::base::Time;
+use edgelag_base::Time;
 
 use super::client::{ListQuery, Page};
 

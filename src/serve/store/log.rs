@@ -8,9 +8,9 @@ use std::sync::Arc;
 use serde::Serialize;
 use serde_json::json;
 
-use edgelag_command::failure::CliError;
-use edgelag_command::folder::OutputFile;
-use edgelag_core::base::Time;
+use edgelag_base::Time;
+use edgelag_cli::failure::CliError;
+use edgelag_cli::folder::OutputFile;
 
 /// An operation that has ended.
 #[derive(Clone, Debug, Serialize)]

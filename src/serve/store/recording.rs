@@ -5,12 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 
-use edgelag_command::failure::CliError;
-use edgelag_core::base::{KeyId, NamespaceIx, PopulationIx, Span, Time};
-use edgelag_core::case::Population;
-use edgelag_core::model::workload::{ArrivalProcess, OpKind};
+use edgelag_base::{KeyId, NamespaceIx, PopulationIx, Span, Time};
+use edgelag_cli::failure::CliError;
+use edgelag_model::case::Population;
+use edgelag_model::workload::{ArrivalProcess, OpKind};
 use edgelag_scenario::Scenario;
-use edgelag_world::OutsideOperation;
+use edgelag_sim::OutsideOperation;
 
 use super::resources::MemoryLimit;
 use crate::scenario::{Files, Place, ServedScenario, clients_with};

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use edgelag_command::allocated;
+use edgelag_cli::allocated;
 
 use super::error::StoreError;
 

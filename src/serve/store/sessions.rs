@@ -6,9 +6,9 @@ use std::thread::{self, JoinHandle};
 
 use indexmap::IndexMap;
 
-use edgelag_command::failure::CliError;
-use edgelag_command::output::print_message;
-use edgelag_world::live;
+use edgelag_cli::failure::CliError;
+use edgelag_cli::output::print_message;
+use edgelag_sim::live;
 
 use super::client::StoreClient;
 use super::error::StoreError;

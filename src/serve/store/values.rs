@@ -6,8 +6,8 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 
-use edgelag_core::base::{KeyId, Span, Time, Version};
-use edgelag_core::case::Namespace;
+use edgelag_base::{KeyId, Span, Time, Version};
+use edgelag_model::case::Namespace;
 
 use super::error::StoreError;
 use super::resources::{Quota, Reservation};

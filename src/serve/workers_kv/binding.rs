@@ -5,7 +5,7 @@ use hyper::header::{HeaderName, HeaderValue};
 use hyper::{Method, Request, StatusCode};
 use serde_json::json;
 
-use edgelag_core::base::LocationIx;
+use edgelag_base::LocationIx;
 
 use super::limits::VALUE_BYTES;
 use super::miniflare;

@@ -5,8 +5,8 @@
 
 use hyper::StatusCode;
 
-use edgelag_core::base::Span;
-use edgelag_core::case::SystemLimits;
+use edgelag_base::Span;
+use edgelag_model::case::SystemLimits;
 
 use crate::http::rejection::Rejection;
 

@@ -7,7 +7,7 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
-use edgelag_core::base::Span;
+use edgelag_base::Span;
 
 use super::limits::{self, Expiration, LIST_KEYS, Limits, VALUE_BYTES};
 use crate::clock::unix_seconds;

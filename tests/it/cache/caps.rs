@@ -1,7 +1,7 @@
 //! `ttl_capped` is a second limit beside the TTL that the user has set. Messages take no time. A
 //! key is read λ times a second, and written μ times.
 
-use edgelag_core::stats::Estimate;
+use edgelag_stats::Estimate;
 
 use super::rules::{stale, twenty_keys};
 use crate::edgelag::Folder;

@@ -1,8 +1,9 @@
 //! A store that is up, but answers with errors.
 
-use edgelag_core::model::workload::OpKind;
-use edgelag_world::Execution;
 use indoc::indoc;
+
+use edgelag_model::workload::OpKind;
+use edgelag_sim::Execution;
 
 use crate::edgelag::Folder;
 use crate::lab::{self, TRIALS, agrees_within};

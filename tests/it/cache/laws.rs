@@ -2,9 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use edgelag_core::base::{Bytes, RngStream};
-use edgelag_core::model::cache::{BoundedCache, Capacity, Limit, Object};
 use rand::RngExt;
+
+use edgelag_base::{Bytes, RngStream};
+use edgelag_model::cache::{BoundedCache, Capacity, Limit, Object};
 
 use super::traces::{Request, Trace, traces};
 use super::{POLICIES, ask, eviction, object, room};

@@ -16,8 +16,8 @@ mod start;
 mod tier_ttls;
 mod traces;
 
-use edgelag_core::base::{Bytes, KeyId, NamespaceIx};
-use edgelag_core::model::cache::{BoundedCache, Capacity, EvictionSpec, Limit, Object};
+use edgelag_base::{Bytes, KeyId, NamespaceIx};
+use edgelag_model::cache::{BoundedCache, Capacity, EvictionSpec, Limit, Object};
 
 use self::traces::Request;
 

@@ -1,8 +1,9 @@
 //! A naive simulation of one key behind caches, which shares only random numbers with edgelag.
 //! Reads and writes are Poisson processes, and fetches and purges take no time. Times are seconds.
 
-use edgelag_core::base::RngStream;
 use rand::RngExt;
+
+use edgelag_base::RngStream;
 
 /// The rules of one cache.
 #[derive(Clone, Copy, Debug)]

@@ -1,6 +1,6 @@
 //! The polls of followers count as load and as cost.
 
-use edgelag_world::Execution;
+use edgelag_sim::Execution;
 
 use crate::lab;
 

@@ -1,7 +1,8 @@
 //! Trials whose operations are recorded have the same measurements as others.
 
-use edgelag_world::{Execution, record_trial, run_trial};
 use indoc::formatdoc;
+
+use edgelag_sim::{Execution, record_trial, run_trial};
 
 use super::POLICIES;
 use crate::lab::{load, without_events};

@@ -1,10 +1,10 @@
 //! Rules of caches in every tier: no TTL, a sliding TTL, a capped TTL and timers; and the cause of
 //! stale reads. Messages take no time. A key is read λ times a second, and written μ times.
 
-use edgelag_core::case::MetricName;
-use edgelag_core::stats::Estimate;
-use edgelag_core::truth::Cause;
-use edgelag_world::Execution;
+use edgelag_model::case::MetricName;
+use edgelag_sim::Execution;
+use edgelag_sim::oracle::Cause;
+use edgelag_stats::Estimate;
 
 use super::naive::{self, Rules};
 use crate::lab::{Finding, agrees, agrees_within, load, rows, run, run_by, try_load};

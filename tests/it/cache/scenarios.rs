@@ -1,9 +1,9 @@
 //! Caches of limited capacity in whole scenarios.
 
-use edgelag_core::case::MetricName;
-use edgelag_core::observe::Observations;
 use edgelag_experiment::{self as experiment, CaseTrials, Row};
-use edgelag_world::Execution;
+use edgelag_model::case::MetricName;
+use edgelag_sim::Execution;
+use edgelag_sim::counters::Observations;
 
 use crate::edgelag::Folder;
 use crate::generator::part::{all, fields, one_of, set};

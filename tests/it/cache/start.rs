@@ -1,8 +1,9 @@
 //! Caches start in their steady state, so no warm-up is needed.
 
-use edgelag_core::base::Time;
 use indoc::{formatdoc, indoc};
 use snapbox::str;
+
+use edgelag_base::Time;
 
 use crate::lab::{self, Finding, TRIALS, agrees_within, load, standard_error};
 use crate::scenario_text::{ScenarioText, scenario};

@@ -1,6 +1,6 @@
 //! TTLs of two cache tiers: set together by a sweep, and checked against each other.
 
-use edgelag_core::case::Case;
+use edgelag_model::case::Case;
 use edgelag_scenario::Scenario;
 
 use crate::lab::{load, try_load};

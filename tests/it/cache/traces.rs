@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use edgelag_core::base::{Rng, RngStream};
 use rand::RngExt;
+
+use edgelag_base::{Rng, RngStream};
 
 /// A request for an object. Keys are numbered from 1, and sizes are in bytes.
 #[derive(Clone, Copy)]

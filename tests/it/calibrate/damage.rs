@@ -6,8 +6,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use edgelag_measurements::{LineCount, MeasurementFile, Places, Purpose, fragment};
 use toml::{Table, Value};
+
+use edgelag_measure::{LineCount, MeasurementFile, Places, Purpose, fragment};
 
 use super::specimens::specimens;
 use super::try_calibrate;
@@ -191,7 +192,7 @@ fn number(value: &Value) -> f64 {
 fn typical_time(value: &Value) -> Option<f64> {
     if let Some(text) = value.as_str() {
         let has_unit = text.ends_with('s');
-        return edgelag_core::base::parse_measured_nanos(text, 1.0).filter(|_| has_unit);
+        return edgelag_base::parse_measured_nanos(text, 1.0).filter(|_| has_unit);
     }
     let Some(knots) = value.get("quantiles") else {
         return typical_time(value.get("p50").or_else(|| value.get("by"))?);

@@ -1,7 +1,8 @@
 //! Files that can be read in two ways. The file decides, or the terminal says what was assumed.
 
-use edgelag_measurements::{MeasurementFile, Places, Purpose, fragment, observations};
 use serde_json::{Value, json};
+
+use edgelag_measure::{MeasurementFile, Places, Purpose, fragment, observations};
 
 use super::accounting::{assert_has, line};
 use super::{calibrated, try_calibrate};

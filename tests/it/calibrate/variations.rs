@@ -2,11 +2,12 @@
 
 use std::io::Write;
 
-use edgelag_measurements::{MeasurementFile, Places, Purpose, fragment};
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use indoc::indoc;
 use snapbox::str;
+
+use edgelag_measure::{MeasurementFile, Places, Purpose, fragment};
 
 use super::calibrated;
 use super::formats::{lines, millis, samples};

@@ -4,9 +4,10 @@
 //! replacement algorithms, 1973), and with Che's approximation of LRU (H. Che, Y. Tung, Z. Wang,
 //! Hierarchical Web caching systems, JSAC 20(7), 2002).
 
+use edgelag_sim::Execution;
+
 use super::edge_and_origin;
 use crate::lab::{Finding, agrees, agrees_but_for, run, run_by};
-use edgelag_world::Execution;
 
 fn scenario(keys: u32, exponent: f64, entries: u32, eviction: &str) -> String {
     edge_and_origin("4000s", "ttl = '1000000s'")

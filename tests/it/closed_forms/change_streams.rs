@@ -1,10 +1,11 @@
 //! Namespaces whose writes arrive over a stream of changes. All locations are one, so only the
 //! stream and caches delay them. λ is the rate of writes per key.
 
-use edgelag_core::truth::Cause;
-use edgelag_world::Outcome;
 use indoc::{formatdoc, indoc};
 use snapbox::str;
+
+use edgelag_sim::Outcome;
+use edgelag_sim::oracle::Cause;
 
 use crate::lab::{agrees_within, first_history, load, load_with_file, run, try_load};
 use crate::snapshot::{Transcript, assert_text, stored};

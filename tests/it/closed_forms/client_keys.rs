@@ -3,9 +3,10 @@
 //! exp(−mT))/m)/(1 + lT), as in `staleness`. Here 50 keys with popularities p ~ 1/i are read 20
 //! times per second in total and written twice; T = 10.
 
+use edgelag_sim::Execution;
+
 use super::edge_and_origin;
 use crate::lab::{agrees_within, run, run_by};
-use edgelag_world::Execution;
 
 /// The scenario with these additional fields of the writers.
 fn text(horizon: &str, writers: &str) -> String {

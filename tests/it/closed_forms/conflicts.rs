@@ -1,9 +1,10 @@
 //! Lost updates, and conflicts of writes decided by clocks, compared with exact results.
 
-use edgelag_core::base::{LocationIx, RngStream, Span, Time};
-use edgelag_core::model::conflicts::{Clocks, ConflictsSpec};
-use edgelag_core::stats::Estimate;
 use rand::RngExt;
+
+use edgelag_base::{LocationIx, RngStream, Span, Time};
+use edgelag_model::conflicts::{Clocks, ConflictsSpec};
+use edgelag_stats::Estimate;
 
 use super::blind_updates;
 use crate::lab::{Finding, agrees, run};

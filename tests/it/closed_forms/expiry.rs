@@ -2,9 +2,9 @@
 
 use std::fmt::Write;
 
-use edgelag_core::truth::Cause;
 use edgelag_scenario::Scenario;
-use edgelag_world::Execution;
+use edgelag_sim::Execution;
+use edgelag_sim::oracle::Cause;
 
 use crate::lab::{Finding, agrees_within, load_with_file, reads, run_all, run_by};
 use crate::scenario_text::scenario;

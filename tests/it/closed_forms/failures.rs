@@ -1,7 +1,7 @@
 //! Failures, retries and hedged reads, compared with exact results.
 
 use edgelag_experiment::{self as experiment, Status};
-use edgelag_world::Execution;
+use edgelag_sim::Execution;
 
 use crate::lab::{RESOLUTION, agrees, agrees_in_resolution, agrees_within, load, millis, run};
 use crate::scenario_text::{ScenarioText, scenario};

@@ -1,10 +1,10 @@
 //! The effects of faults, compared with exact results.
 
-use edgelag_core::base::{RngStream, Time};
-use edgelag_core::case::Case;
-use edgelag_core::model::workload::OpKind;
+use edgelag_base::{RngStream, Time};
 use edgelag_experiment::{self as experiment, Status};
-use edgelag_world::Execution;
+use edgelag_model::case::Case;
+use edgelag_model::workload::OpKind;
+use edgelag_sim::Execution;
 
 use crate::lab::{self, FindByName, agrees, load, millis, run, run_by};
 use crate::scenario_text::{ScenarioText, scenario};

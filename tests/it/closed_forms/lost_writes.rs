@@ -1,8 +1,8 @@
 //! Writes that are lost when a primary with asynchronous backups loses its disk.
 
-use edgelag_core::base::{Span, Time};
-use edgelag_core::truth::Cause;
-use edgelag_world::Record;
+use edgelag_base::{Span, Time};
+use edgelag_sim::Record;
+use edgelag_sim::oracle::Cause;
 
 use crate::lab::{Finding, agrees, agrees_within, first_history, load, run};
 use crate::scenario_text::{ScenarioText, scenario};

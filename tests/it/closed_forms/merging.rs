@@ -1,8 +1,8 @@
 //! Replicas that merge writes, compared with exact results. Two replicas accept λ = 1 writes per
 //! second each and exchange them with a delay of δ = 0.5 s.
 
-use edgelag_core::stats;
-use edgelag_world::{Status, record_trial};
+use edgelag_sim::{Status, record_trial};
+use edgelag_stats as stats;
 
 use super::blind_updates;
 use crate::lab::{Finding, agrees, load, metric_named, rows, run};

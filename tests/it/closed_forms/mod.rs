@@ -23,7 +23,7 @@ mod tiers;
 mod ttl;
 mod visibility;
 
-use edgelag_core::stats::Estimate;
+use edgelag_stats::Estimate;
 
 use crate::lab::Finding;
 use crate::scenario_text::{ScenarioText, scenario};

@@ -1,10 +1,11 @@
 //! Propagation of writes under the replication policies, compared with exact results.
 
+use edgelag_model::case::{MetricName, Stat};
+use edgelag_sim::Execution;
+use edgelag_stats::Estimate;
+
 use crate::lab::{Finding, agrees, agrees_but_for, agrees_in_resolution, rows, run, run_by};
 use crate::scenario_text::{ScenarioText, scenario};
-use edgelag_core::case::{MetricName, Stat};
-use edgelag_core::stats::Estimate;
-use edgelag_world::Execution;
 
 /// A backup that pulls changes every T = 30 has a copy with uniform age in [0, T). With μ = 0.05 it
 /// is stale with probability 1 − (1 − exp(−μT))/(μT), and μT/2 versions behind on average (entry

@@ -11,11 +11,12 @@
 //!
 //! stale = λ/(λ + μ') · ((1 − a)/(2 − p) + pa), with a = exp(−μ(2 − p)δ).
 
+use edgelag_sim::Execution;
+use edgelag_sim::oracle::Cause;
+
 use super::edge_and_origin;
 use crate::lab::{Finding, agrees, agrees_but_for, agrees_within, run, run_by};
 use crate::scenario_text::ScenarioText;
-use edgelag_core::truth::Cause;
-use edgelag_world::Execution;
 
 /// A purge takes 250 ms of network delay from the origin. Requests and answers take no time.
 const NETWORK: &str = "rtt.constant = '0s', link = [{ from = ['origin'], to = ['edge'], legs = { \

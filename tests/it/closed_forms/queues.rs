@@ -1,7 +1,7 @@
 //! Queueing results for one replica with all clients nearby, so only its servers take time. The
 //! mean service time is 1 ms; times are in milliseconds.
 
-use edgelag_core::stats::Estimate;
+use edgelag_stats::Estimate;
 
 use crate::lab::{Finding, RESOLUTION, agrees_within, millis, run};
 use crate::scenario_text::scenario;

@@ -1,6 +1,6 @@
 //! Latencies of quorums: the k-th fastest of n round trips. Times are milliseconds.
 
-use edgelag_core::model::workload::OpKind;
+use edgelag_model::workload::OpKind;
 
 use super::names;
 use crate::lab::{RESOLUTION, TRIALS, agrees, agrees_in_resolution, agrees_within, millis, run};

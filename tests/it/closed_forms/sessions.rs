@@ -1,9 +1,9 @@
 //! Session guarantees of users who read at another location than they write, or continue reading.
 
-use edgelag_core::stats;
-use edgelag_core::truth::Guarantee;
 use edgelag_scenario::Scenario;
-use edgelag_world::{History, record_trial};
+use edgelag_sim::oracle::Guarantee;
+use edgelag_sim::{History, record_trial};
+use edgelag_stats as stats;
 
 use super::{edge_and_origin, random_quorums};
 use crate::lab::{agrees, agrees_within, load, run};

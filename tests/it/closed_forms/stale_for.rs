@@ -1,9 +1,10 @@
 //! How long old values can be read: `stale_for`.
 
-use edgelag_core::case::{MetricName, Stat};
-use edgelag_core::stats::Estimate;
-use edgelag_experiment::Row;
 use indoc::indoc;
+
+use edgelag_experiment::Row;
+use edgelag_model::case::{MetricName, Stat};
+use edgelag_stats::Estimate;
 
 use crate::lab::{rows, run};
 

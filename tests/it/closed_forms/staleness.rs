@@ -3,9 +3,9 @@
 //! x − (1 − exp(−μx))/μ be the expected stale part of the time x after a fetch. All values follow
 //! by integration over the cycle in `ttl`.
 
-use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::NamespaceTally;
-use edgelag_core::truth::Cause;
+use edgelag_model::workload::OpKind;
+use edgelag_sim::counters::NamespaceTally;
+use edgelag_sim::oracle::Cause;
 
 use super::edge_and_origin;
 use crate::lab::{Finding, agrees, agrees_but_for, reads, run};

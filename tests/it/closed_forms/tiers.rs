@@ -6,8 +6,8 @@
 //! the replica at every multiple of 27 s. All 27 reads of such a cycle return the value that the
 //! replica held at its start.
 
-use edgelag_core::truth::Cause;
-use edgelag_world::Execution;
+use edgelag_sim::Execution;
+use edgelag_sim::oracle::Cause;
 
 use super::edge_and_origin;
 use crate::lab::{agrees_within, run, run_by};

@@ -3,9 +3,10 @@
 //! This is a renewal process with 1 + λ(D + T) reads per cycle (J. Jung, A. Berger, H.
 //! Balakrishnan, Modeling TTL-based Internet caches, INFOCOM 2003).
 
-use edgelag_core::stats::Estimate;
-use edgelag_world::Execution;
 use indoc::formatdoc;
+
+use edgelag_sim::Execution;
+use edgelag_stats::Estimate;
 
 use super::edge_and_origin;
 use crate::lab::{agrees, agrees_in_resolution, agrees_within, run, run_by};

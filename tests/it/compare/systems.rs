@@ -1,11 +1,12 @@
 //! One workload on several systems, and comparisons of unlike scenarios.
 
-use edgelag_core::case::Case;
-use edgelag_core::model::workload::OpKind;
-use edgelag_scenario as scenario;
-use edgelag_scenario::Setting;
 use indoc::{formatdoc, indoc};
 use snapbox::str;
+
+use edgelag_model::case::Case;
+use edgelag_model::workload::OpKind;
+use edgelag_scenario as scenario;
+use edgelag_scenario::Setting;
 
 use crate::edgelag::{Folder, SMALL};
 use crate::snapshot::{Transcript, assert_text, stored};

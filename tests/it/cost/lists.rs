@@ -1,10 +1,11 @@
 //! Public price lists, compared with their sources.
 
-use edgelag_core::model::price::CostItem::{
+use snapbox::str;
+
+use edgelag_model::price::CostItem::{
     self, Deletes, Egress, OriginBytes, OriginRequests, Reads, Servers, Storage, Transfer, Writes,
 };
-use edgelag_core::model::price::price_lists;
-use snapbox::str;
+use edgelag_model::price::price_lists;
 
 use crate::edgelag::Folder;
 use crate::snapshot::assert_text;

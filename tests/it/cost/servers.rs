@@ -1,11 +1,12 @@
 //! The servers that are billed are the servers that are simulated, at the prices of their regions.
 
-use edgelag_core::model::price::price_lists;
-use edgelag_core::model::topology;
-use edgelag_experiment::{self as experiment, Summary};
-use edgelag_scenario as scenario;
-use edgelag_world::Execution;
 use indoc::{formatdoc, indoc};
+
+use edgelag_experiment::{self as experiment, Summary};
+use edgelag_model::price::price_lists;
+use edgelag_model::topology;
+use edgelag_scenario as scenario;
+use edgelag_sim::Execution;
 
 use super::{cost, run};
 use crate::lab::{load, load_with};

@@ -1,8 +1,8 @@
 //! Coverage of intervals for rare events. A single event affects many operations, and most seeds
 //! see few events.
 
-use edgelag_core::stats::Estimate;
 use edgelag_experiment::{Scope, Summary};
+use edgelag_stats::Estimate;
 
 use super::{SEEDS, behind_a_ttl, held};
 use crate::lab::{FindByName, measure};

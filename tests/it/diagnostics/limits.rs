@@ -3,10 +3,11 @@
 
 use std::io::Read;
 
-use edgelag_core::base::SourceFile;
-use edgelag_scenario as scenario;
 use indoc::formatdoc;
 use snapbox::str;
+
+use edgelag_base::SourceFile;
+use edgelag_scenario as scenario;
 
 use super::small;
 use crate::edgelag::{Folder, SMALL};

@@ -70,8 +70,8 @@ fn invalid_clients() {
 /// Times as dashboards show them.
 #[test]
 fn mistakes_in_percentiles() {
-    let error = edgelag_core::dist::Percentiles::new(
-        vec![edgelag_core::dist::Quantile::new(0.99, 1.0)],
+    let error = edgelag_base::dist::Percentiles::new(
+        vec![edgelag_base::dist::Quantile::new(0.99, 1.0)],
         None,
     )
     .unwrap_err();

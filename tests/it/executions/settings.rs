@@ -3,10 +3,11 @@
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use edgelag_core::case::Case;
-use edgelag_core::observe::Observations;
-use edgelag_world::{Execution, run_trial};
 use serde_json::Value;
+
+use edgelag_model::case::Case;
+use edgelag_sim::counters::Observations;
+use edgelag_sim::{Execution, run_trial};
 
 use super::run;
 use crate::generator::{Feature, Sample, Scenarios};

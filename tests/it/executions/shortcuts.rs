@@ -1,10 +1,11 @@
 //! Cases at the limits of how the direct execution splits a trial. Unless a test says otherwise,
 //! the general execution is the reference.
 
-use edgelag_core::base::Failure;
-use edgelag_core::model::workload::OpKind;
-use edgelag_world::{Execution, run_trial};
 use indoc::{formatdoc, indoc};
+
+use edgelag_base::Failure;
+use edgelag_model::workload::OpKind;
+use edgelag_sim::{Execution, run_trial};
 
 use super::settings::assert_executions_agree;
 use crate::lab::{load, load_with_file};

@@ -1,8 +1,9 @@
 //! Central stores that return after a fault receive the writes that they missed.
 
-use edgelag_scenario::{self as scenarios, Scenario};
-use edgelag_world::Outcome;
 use indoc::formatdoc;
+
+use edgelag_scenario::{self as scenarios, Scenario};
+use edgelag_sim::Outcome;
 
 use crate::lab::{first_history, load, load_with_file};
 use crate::scenario_text::scenario;

@@ -1,11 +1,12 @@
 //! Outages of replicas: missed writes, and requests that avoid failed replicas.
 
-use edgelag_core::base::{Failure, Span};
-use edgelag_core::model::workload::OpKind;
-use edgelag_experiment::Results;
-use edgelag_report::Bundle;
-use edgelag_world::Outcome;
 use indoc::{formatdoc, indoc};
+
+use edgelag_base::{Failure, Span};
+use edgelag_experiment::Results;
+use edgelag_model::workload::OpKind;
+use edgelag_report::Bundle;
+use edgelag_sim::Outcome;
 
 use crate::generator::part::{self, all, one_of, set};
 use crate::generator::{READS_AND_WRITES, Sample, Scenarios};

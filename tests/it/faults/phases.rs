@@ -1,16 +1,17 @@
 //! Results before, during and after faults and peaks; the peak load; the longest time without an
 //! answer. `goals::incidents` checks the figures that goals select from these results.
 
-use edgelag_core::base::Span;
-use edgelag_core::case::{
+use indoc::{formatdoc, indoc};
+
+use edgelag_base::Span;
+use edgelag_experiment::{self as experiment, CaseSummary, Scope};
+use edgelag_model::case::{
     IncidentKind, Measure, MetricName, Phase, Stage, Stat, Timing, UnknownPhase,
 };
-use edgelag_core::model::workload::OpKind::{self, Read, Write};
-use edgelag_core::observe::{Merge, Observations};
-use edgelag_core::stats::Estimate;
-use edgelag_experiment::{self as experiment, CaseSummary, Scope};
-use edgelag_world::{Execution, run_trial};
-use indoc::{formatdoc, indoc};
+use edgelag_model::workload::OpKind::{self, Read, Write};
+use edgelag_sim::counters::{Merge, Observations};
+use edgelag_sim::{Execution, run_trial};
+use edgelag_stats::Estimate;
 
 use crate::edgelag::Folder;
 use crate::generator::{Feature, Scenarios};

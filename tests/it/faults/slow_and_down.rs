@@ -1,10 +1,11 @@
 //! Worked examples of slow sites, and of requests lost with a failed site.
 
-use edgelag_core::base::Failure;
-use edgelag_core::model::workload::OpKind;
-use edgelag_experiment as experiment;
-use edgelag_world::Execution;
 use snapbox::str;
+
+use edgelag_base::Failure;
+use edgelag_experiment as experiment;
+use edgelag_model::workload::OpKind;
+use edgelag_sim::Execution;
 
 use crate::lab::{load, trial};
 use crate::scenario_text::scenario;

@@ -1,8 +1,8 @@
 //! Reads the raw counts of flows, and compares them with expected values.
 
-use edgelag_core::case::Break;
-use edgelag_core::observe::{FlowTally, Merge, Observations, StepTally};
-use edgelag_core::stats::{self, Histogram};
+use edgelag_model::case::Break;
+use edgelag_sim::counters::{FlowTally, Merge, Observations, StepTally};
+use edgelag_stats::{self as stats, Histogram};
 
 use crate::lab::agrees_within;
 

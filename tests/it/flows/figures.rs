@@ -3,12 +3,12 @@
 use indoc::{formatdoc, indoc};
 
 use edgelag::{Metric, Options};
-use edgelag_core::case::{Break, Cities, Figure, Measure, Period, Selection, Stat};
 use edgelag_experiment::{
     self as experiment, Check, Doubt, FigureValue, Figures, Lack, Missing, Results, Scope, Status,
 };
+use edgelag_model::case::{Break, Cities, Figure, Measure, Period, Selection, Stat};
 use edgelag_scenario::{Scenario, why_no_value};
-use edgelag_world::Execution;
+use edgelag_sim::Execution;
 
 use crate::edgelag::{Folder, SMALL};
 use crate::lab;

@@ -2,11 +2,11 @@
 
 use indoc::{formatdoc, indoc};
 
-use edgelag_core::case::Break;
-use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::Observations;
 use edgelag_experiment::summarise;
-use edgelag_world::Execution;
+use edgelag_model::case::Break;
+use edgelag_model::workload::OpKind;
+use edgelag_sim::Execution;
+use edgelag_sim::counters::Observations;
 
 use super::counts::{
     MS, all_broken, assert_ratio, begun, broken, count_above, last_flow, last_step,

@@ -1,9 +1,10 @@
 //! Flows in settings, sweeps and bases, their warnings, and what else follows from their steps.
 
-use edgelag_core::base::Time;
-use edgelag_core::case::Case;
-use edgelag_scenario::presets;
 use indoc::{formatdoc, indoc};
+
+use edgelag_base::Time;
+use edgelag_model::case::Case;
+use edgelag_scenario::presets;
 
 use crate::edgelag::Folder;
 use crate::lab::{load, load_with, load_with_file, reads, run};

@@ -1,8 +1,8 @@
 //! Laws of flows, over random scenarios.
 
-use edgelag_core::case::Break;
-use edgelag_core::observe::{FlowTally, Observations};
-use edgelag_core::stats::Histogram;
+use edgelag_model::case::Break;
+use edgelag_sim::counters::{FlowTally, Observations};
+use edgelag_stats::Histogram;
 
 use super::counts::{MS, all_broken, begun, broken, count_above, last_flow, last_step};
 use crate::generator::part::{Part, fields, set};

@@ -1,12 +1,14 @@
 //! `why` tests the usual remedies for a broken flow. Each helps where theory says so, and is
 //! reported as useless elsewhere.
 
-use edgelag_core::base::FlowIx;
-use edgelag_core::case::{Case, Figure};
-use edgelag_experiment::why::{Budget, Effect, Ranking, RemedyPlan, TestedRemedy, TrialContext};
-use edgelag_report::why::remedy_label;
-use edgelag_world::record_trial;
 use indoc::{formatdoc, indoc};
+
+use edgelag_base::FlowIx;
+use edgelag_explain::{
+    Budget, Effect, Ranking, RemedyPlan, TestedRemedy, TrialContext, remedy_label,
+};
+use edgelag_model::case::{Case, Figure};
+use edgelag_sim::record_trial;
 
 use crate::edgelag::Folder;
 

@@ -2,7 +2,7 @@
 
 use indoc::formatdoc;
 
-use edgelag_core::case::Break;
+use edgelag_model::case::Break;
 
 use crate::edgelag::Folder;
 use crate::lab;

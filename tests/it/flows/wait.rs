@@ -4,8 +4,8 @@
 
 use indoc::{formatdoc, indoc};
 
-use edgelag_core::case::Break;
-use edgelag_core::observe::{Observations, StepTally};
+use edgelag_model::case::Break;
+use edgelag_sim::counters::{Observations, StepTally};
 
 use super::counts::{MS, all_broken, assert_ratio, begun, broken, last_step};
 use crate::lab::{trial, trials};

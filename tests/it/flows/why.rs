@@ -4,12 +4,11 @@
 use indoc::formatdoc;
 use serde_json::Value;
 
-use edgelag_core::base::Span;
-use edgelag_core::case::Break;
-use edgelag_experiment::why::{FlowExplanation, RecordedTrial, WhyQuery, check_recordable};
-use edgelag_report::why::Why;
+use edgelag_base::Span;
+use edgelag_explain::{FlowExplanation, RecordedTrial, Why, WhyQuery, check_recordable};
+use edgelag_model::case::Break;
 use edgelag_scenario::Scenario;
-use edgelag_world::record_trial;
+use edgelag_sim::record_trial;
 
 use crate::edgelag::Folder;
 use crate::generator::{Feature, READS_AND_WRITES, Scenarios};

@@ -4,8 +4,9 @@
 use std::collections::BTreeMap;
 use std::fs;
 
-use edgelag_core::case::Case;
 use serde::Serialize;
+
+use edgelag_model::case::Case;
 
 use super::engine::{self, COMPARISON, Cost};
 use crate::edgelag::Folder;
@@ -39,7 +40,7 @@ fn the_page_contains_what_the_engine_gives() {
 
     let stored =
         format!("{{\n\"reads\": {reads},\n\"systems\": {systems},\n\"yours\": {yours}\n}}\n");
-    assert_generated("src/classroom/catch/stored.json", &stored);
+    assert_generated("src/teach/pages/catch/stored.json", &stored);
 }
 
 fn real_systems(comparison: &str) -> BTreeMap<String, Store> {

@@ -3,12 +3,13 @@
 use std::cell::OnceCell;
 use std::fmt;
 
-use edgelag_core::case::Case;
-use edgelag_core::observe::Observations;
-use edgelag_experiment::{self as experiment, CaseTrials, Row};
-use edgelag_scenario::{self as scenario, Scenario};
-use edgelag_world::Execution;
 use toml::Value;
+
+use edgelag_experiment::{self as experiment, CaseTrials, Row};
+use edgelag_model::case::Case;
+use edgelag_scenario::{self as scenario, Scenario};
+use edgelag_sim::Execution;
+use edgelag_sim::counters::Observations;
 
 use super::client::TRACE_FILE;
 use super::network::{RTT_FILE, rtt_file};

@@ -1,8 +1,8 @@
 //! Runs scenarios through the library, up to the checks of their goals.
 
-use edgelag_core::case::Figure;
 use edgelag_experiment::{self as experiment, Assessment, Check, FigureValue, Results};
-use edgelag_world::Execution;
+use edgelag_model::case::Figure;
+use edgelag_sim::Execution;
 
 use crate::lab;
 

@@ -1,8 +1,9 @@
 //! Checks of goals in scenarios with known results. What is unknown or forbidden never meets one.
 
-use edgelag_core::case::Figure;
-use edgelag_experiment::{Doubt, Lack, Missing, Status};
 use indoc::indoc;
+
+use edgelag_experiment::{Doubt, Lack, Missing, Status};
+use edgelag_model::case::Figure;
 
 use super::assessed::{EXACT, assess, assess_all, check, check_of, requiring, value_of};
 use crate::edgelag::SMALL;

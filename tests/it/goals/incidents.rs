@@ -1,8 +1,9 @@
 //! Goals in scenarios with faults and peaks, which a long run must not dilute.
 
-use edgelag_core::case::{Figure, Phase, Stage};
-use edgelag_experiment::{Check, Status};
 use indoc::indoc;
+
+use edgelag_experiment::{Check, Status};
+use edgelag_model::case::{Figure, Phase, Stage};
 
 use super::assessed::{EXACT, assess, check, requiring, value_of};
 use crate::edgelag::Folder;

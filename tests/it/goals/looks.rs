@@ -1,8 +1,9 @@
 //! The error rate of verdicts under interim analyses stays within its limit.
 
-use edgelag_core::base::RngStream;
-use edgelag_core::stats::{InterimAnalyses, Outcomes, SampledEstimate, difference, sampled_ratio};
 use rand::RngExt;
+
+use edgelag_base::RngStream;
+use edgelag_stats::{InterimAnalyses, Outcomes, SampledEstimate, difference, sampled_ratio};
 
 /// The rounds of a search of 64 trials.
 const TRIALS: [usize; 5] = [4, 8, 16, 32, 64];

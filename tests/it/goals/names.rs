@@ -1,7 +1,7 @@
 //! What the names in goals stand for.
 
-use edgelag_core::case::{Cities, Figure, Goal, METRICS, Measure, MetricName, Operator, Stat};
-use edgelag_core::model::workload::OpKind;
+use edgelag_model::case::{Cities, Figure, Goal, METRICS, Measure, MetricName, Operator, Stat};
+use edgelag_model::workload::OpKind;
 use edgelag_scenario::{Scenario, Setting};
 
 use super::assessed::{EXACT, requiring};

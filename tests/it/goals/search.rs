@@ -1,11 +1,12 @@
 //! Which cases the search gives its trials to, in scenarios with a known best case.
 
-use edgelag_core::case::Case;
+use indoc::formatdoc;
+
 use edgelag_experiment::{
     self as experiment, Assessment, CaseTrials, Missing, Plan, Results, Search, Status, TrialId,
 };
-use edgelag_world::Execution;
-use indoc::formatdoc;
+use edgelag_model::case::Case;
+use edgelag_sim::Execution;
 
 use super::assessed::requiring;
 use crate::edgelag::Folder;

@@ -1,11 +1,12 @@
 //! The search for violated session guarantees, against their plain definition.
 
-use edgelag_core::base::{KeyId, LocationIx, PopulationIx, Span, Time};
-use edgelag_core::truth::{
-    ClientId, Guarantee, SessionOp, ViolatedGuarantees, find_violations, find_violations_within,
-};
 use rand::rngs::Xoshiro256PlusPlus;
 use rand::{RngExt, SeedableRng};
+
+use edgelag_base::{KeyId, LocationIx, PopulationIx, Span, Time};
+use edgelag_sim::oracle::{
+    ClientId, Guarantee, SessionOp, ViolatedGuarantees, find_violations, find_violations_within,
+};
 
 /// The shape of a random history. One operation begins about every nanosecond.
 #[derive(Clone, Copy, Debug)]

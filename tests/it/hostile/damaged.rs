@@ -5,9 +5,10 @@ use std::ffi::OsStr;
 use std::fs;
 use std::path::Path;
 
-use edgelag_core::base::Rng;
-use edgelag_fuzz_support::{damage_binary, for_each_seed, one_of};
 use rand::RngExt;
+
+use edgelag_base::Rng;
+use edgelag_fuzz_support::{damage_binary, for_each_seed, one_of};
 
 use super::forged::{entries, joined};
 use crate::edgelag::Folder;

@@ -2,13 +2,14 @@
 
 use std::fs;
 
-use edgelag_command::JournalHeader;
-use edgelag_command::args::Shard;
-use edgelag_core::base::LocationIx;
-use edgelag_core::observe::Observations;
-use edgelag_experiment::{DecodedTrial, decode, encode};
 use sha2::{Digest, Sha256};
 use snapbox::str;
+
+use edgelag_base::LocationIx;
+use edgelag_cli::JournalHeader;
+use edgelag_cli::args::Shard;
+use edgelag_experiment::{DecodedTrial, decode, encode};
+use edgelag_sim::counters::Observations;
 
 use crate::edgelag::{Folder, Ran};
 use crate::snapshot::assert_text;

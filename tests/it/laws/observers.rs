@@ -1,12 +1,13 @@
 //! Measurement does not affect the simulation: all results of clients are identical with every
 //! observer and without any.
 
-use edgelag_core::base::{KeyId, NamespaceIx};
-use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::{LocationTally, Observations};
-use edgelag_world::inspect::trace_trial;
-use edgelag_world::{Execution, run_trial};
 use indoc::indoc;
+
+use edgelag_base::{KeyId, NamespaceIx};
+use edgelag_model::workload::OpKind;
+use edgelag_sim::counters::{LocationTally, Observations};
+use edgelag_sim::inspect::trace_trial;
+use edgelag_sim::{Execution, run_trial};
 
 use crate::generator::{Feature, Sample, Scenarios};
 use crate::lab::load;

@@ -1,8 +1,8 @@
 //! `stale_for` agrees with the reads of clients, whatever the system does.
 
-use edgelag_core::case::{MetricName, Stat};
-use edgelag_core::model::workload::OpKind;
 use edgelag_experiment::{self as experiment, Row};
+use edgelag_model::case::{MetricName, Stat};
+use edgelag_model::workload::OpKind;
 
 use crate::generator::{Feature, Scenarios};
 

@@ -2,7 +2,7 @@
 //! draws follow from names, not from positions.
 
 use edgelag_experiment::{self as experiment, Row};
-use edgelag_world::Execution;
+use edgelag_sim::Execution;
 
 use super::observers::coupled;
 use crate::generator::{Sample, fault};

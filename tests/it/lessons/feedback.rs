@@ -1,7 +1,8 @@
 //! The feedback on a prediction.
 
-use edgelag_playground::{Lesson, Prediction, Reading, lessons};
 use serde_json::{Value, json};
+
+use edgelag_teach::playground::{Lesson, Prediction, Reading, lessons};
 
 use super::{ask, lesson};
 

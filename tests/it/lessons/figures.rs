@@ -1,10 +1,10 @@
 //! The figure of each lesson has one value, and the other numbers in its texts are true.
 
 use edgelag::Results;
-use edgelag_core::case::Figure;
 use edgelag_experiment::Row;
-use edgelag_playground::{Lesson, Prediction, Reading, Unit, lessons, theory_rows};
+use edgelag_model::case::Figure;
 use edgelag_report::amount;
+use edgelag_teach::playground::{Lesson, Prediction, Reading, Unit, lessons, theory_rows};
 
 use super::{lesson, run};
 

@@ -1,8 +1,9 @@
 //! The three moments of each lesson, which the teacher tells beside the map, happen in its first
 //! trial.
 
-use edgelag_playground::{Lesson, lessons};
 use serde_json::{Value, json};
+
+use edgelag_teach::playground::{Lesson, lessons};
 
 use super::{ask, lesson};
 use crate::edgelag::Folder;

@@ -1,8 +1,9 @@
 //! Each task is solved with its controls.
 
-use edgelag_playground::{Control, Lesson, Reading, lessons};
-use edgelag_scenario::{Setting, load};
 use serde_json::{Value, json};
+
+use edgelag_scenario::{Setting, load};
+use edgelag_teach::playground::{Control, Lesson, Reading, lessons};
 
 use super::{ask, lesson, run};
 

@@ -1,8 +1,8 @@
 //! Metrics in the terms of users, counted again from the history of a trial.
 
-use edgelag_core::base::Span;
-use edgelag_core::truth::Guarantee;
-use edgelag_world::{History, Record, Status};
+use edgelag_base::Span;
+use edgelag_sim::oracle::Guarantee;
+use edgelag_sim::{History, Record, Status};
 
 use crate::lab::{first_history, load, run};
 

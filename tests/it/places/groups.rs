@@ -1,13 +1,14 @@
 //! Groups and regions wherever a scenario lists locations.
 
-use edgelag_core::base::geography::Area;
-use edgelag_core::base::{LocationIx, ReplicaIx};
-use edgelag_core::case::Case;
-use edgelag_core::model::faults::FaultEffect;
-use edgelag_core::model::topology;
-use edgelag_scenario as scenario;
 use indoc::{formatdoc, indoc};
 use snapbox::str;
+
+use edgelag_base::geography::Area;
+use edgelag_base::{LocationIx, ReplicaIx};
+use edgelag_model::case::Case;
+use edgelag_model::faults::FaultEffect;
+use edgelag_model::topology;
+use edgelag_scenario as scenario;
 
 use crate::lab::{load, try_load};
 use crate::snapshot::assert_text;

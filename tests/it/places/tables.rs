@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use edgelag_experiment as experiment;
 use edgelag_report::{Bundle, TABLES};
-use edgelag_world::Execution;
+use edgelag_sim::Execution;
 
 use crate::lab::load_with_file;
 

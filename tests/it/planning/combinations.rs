@@ -1,7 +1,8 @@
 //! `{ choose = …, from = […] }`. Expected cases are listed by hand.
 
-use edgelag_core::case::Case;
 use indoc::indoc;
+
+use edgelag_model::case::Case;
 
 use super::errors_of;
 use crate::lab::{load, load_with};

@@ -1,8 +1,9 @@
 //! The scenario of `edgelag new`, on every preset.
 
-use edgelag_core::model::workload::OpKind;
-use edgelag_scenario::presets;
 use snapbox::str;
+
+use edgelag_model::workload::OpKind;
+use edgelag_scenario::presets;
 
 use crate::edgelag::Folder;
 use crate::lab::{count_stale, load, load_with, trials};

@@ -1,8 +1,9 @@
 //! Users who read their own writes, and guarantees that no operation tests.
 
-use edgelag_core::truth::Guarantee;
-use edgelag_world::{Record, Status, record_trial};
 use indoc::indoc;
+
+use edgelag_sim::oracle::Guarantee;
+use edgelag_sim::{Record, Status, record_trial};
 
 use super::FOUR_CITIES;
 use crate::generator::{Feature, Scenarios};

@@ -1,9 +1,10 @@
 //! Peaks of traffic. Expected counts are areas of rectangles and trapezoids, found by hand.
 
-use edgelag_core::base::Time;
-use edgelag_core::case::Case;
-use edgelag_world::{Execution, record_trial, run_trial};
 use indoc::{formatdoc, indoc};
+
+use edgelag_base::Time;
+use edgelag_model::case::Case;
+use edgelag_sim::{Execution, record_trial, run_trial};
 
 use super::{FOUR_CITIES, assert_close, errors_of};
 use crate::lab::{first_history, load};

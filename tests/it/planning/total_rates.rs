@@ -1,8 +1,9 @@
 //! `reads`, `writes` and the other total rates. All expected rates follow from the text by hand.
 
-use edgelag_core::case::Case;
-use edgelag_core::model::workload::OpKind;
 use indoc::formatdoc;
+
+use edgelag_model::case::Case;
+use edgelag_model::workload::OpKind;
 
 use super::{FOUR_CITIES, assert_close, errors_of};
 use crate::lab::{load, load_with, load_with_file, trial};

@@ -1,6 +1,6 @@
 //! All replicas converge when clients stop and faults end.
 
-use edgelag_world::inspect::final_versions;
+use edgelag_sim::inspect::final_versions;
 
 use super::failing;
 use crate::generator::policy::{self, ALL_MODES, ReadFrom, Reads};

@@ -1,6 +1,6 @@
 //! Worked examples of replicas that are cut off or lose their disks.
 
-use edgelag_core::base::Time;
+use edgelag_base::Time;
 use edgelag_scenario::Scenario;
 
 use crate::generator::part::{Part, fields, set};

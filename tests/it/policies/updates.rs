@@ -1,6 +1,6 @@
 //! Updates that cannot be lost.
 
-use edgelag_core::model::workload::OpKind;
+use edgelag_model::workload::OpKind;
 
 use crate::generator::part::{Part, one_of};
 use crate::generator::policy::{self, ALL_MODES, ALL_READS, ReadFrom};

@@ -1,8 +1,9 @@
 //! Presets of Durable Objects, Cassandra, DynamoDB and Riak, held against statements of their
 //! sources.
 
-use edgelag_core::base::Span;
 use indoc::indoc;
+
+use edgelag_base::Span;
 
 use super::{find, load, show};
 use crate::lab::{self, Finding};

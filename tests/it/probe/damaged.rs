@@ -1,11 +1,12 @@
 //! Each line of a history is checked, or counted as skipped, or named as the reason for a refusal.
 
-use edgelag_measurements::{History, visibility};
 use indoc::{formatdoc, indoc};
 use rand::rngs::Xoshiro256PlusPlus;
 use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
 use snapbox::str;
+
+use edgelag_measure::{History, visibility};
 
 use crate::edgelag::Folder;
 

@@ -1,7 +1,8 @@
 //! Writes that a replica rejects because its queue is full.
 
-use edgelag_world::Outcome;
 use indoc::indoc;
+
+use edgelag_sim::Outcome;
 
 use crate::lab::{first_history, load_with_file};
 

@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use edgelag_core::case::{Better, Independent, METRICS, Metric, Stat};
+use edgelag_model::case::{Better, Independent, METRICS, Metric, Stat};
 use edgelag_report::TABLES;
 
 use crate::edgelag::Folder;
@@ -125,7 +125,7 @@ pub(super) fn metrics() -> String {
 
     let mut page = head("Metrics", about);
     page += "\n| Figure | Label in tables | With a fault or a peak |\n|---|---|---|\n";
-    for figure in edgelag_core::case::Figure::all_named() {
+    for figure in edgelag_model::case::Figure::all_named() {
         let period = if figure.is_taken_during_incidents() {
             "during it"
         } else {

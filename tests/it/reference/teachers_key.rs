@@ -1,6 +1,6 @@
 //! The teacher's key: for each lesson its answers, common mistakes and ideas for the discussion.
 
-use edgelag_playground::{Lesson, Prediction, lessons};
+use edgelag_teach::playground::{Lesson, Prediction, lessons};
 
 use super::pages::head;
 

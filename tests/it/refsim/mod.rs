@@ -12,8 +12,8 @@
 mod edge;
 mod leaderless;
 
-use edgelag_core::model::workload::OpKind;
-use edgelag_core::stats::Estimate;
+use edgelag_model::workload::OpKind;
+use edgelag_stats::Estimate;
 
 use crate::lab::{Finding, RESOLUTION, millis, reads, standard_error};
 use crate::scenario_text::{ScenarioText, scenario};

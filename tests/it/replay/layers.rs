@@ -5,11 +5,12 @@ use std::io::Cursor;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use edgelag_core::base::SourceFile;
-use edgelag_core::case::Case;
-use edgelag_scenario::{self as scenario, Scenario};
 use indoc::{formatdoc, indoc};
 use snapbox::str;
+
+use edgelag_base::SourceFile;
+use edgelag_model::case::Case;
+use edgelag_scenario::{self as scenario, Scenario};
 
 use crate::edgelag::Folder;
 use crate::snapshot::assert_text;

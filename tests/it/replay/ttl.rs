@@ -1,8 +1,9 @@
 //! Traces with a TTL per row.
 
-use edgelag_world::{Outcome, record_trial};
 use indoc::indoc;
 use snapbox::str;
+
+use edgelag_sim::{Outcome, record_trial};
 
 use crate::edgelag::Folder;
 use crate::lab::{first_history, load_with_file, try_load};

@@ -4,10 +4,10 @@
 use std::fmt;
 use std::ops::RangeInclusive;
 
-use edgelag_core::base::{KeyId, Time};
-use edgelag_core::case::{Case, Cities, Figure, Period, Sample, Selection, Stat};
+use edgelag_base::{KeyId, Time};
 use edgelag_experiment::{self as experiment, FigureValue, Figures, Missing, Summary};
-use edgelag_world::Execution;
+use edgelag_model::case::{Case, Cities, Figure, Period, Sample, Selection, Stat};
+use edgelag_sim::Execution;
 
 use crate::lab::{RESOLUTION, load_with};
 use crate::repository;

@@ -118,7 +118,7 @@ fn why_leaves_out_a_remedy_that_needs_a_far_larger_sample() {
 }
 
 fn ask(request: &Value) -> Value {
-    let answer = edgelag_playground::answer(request.to_string().as_bytes());
+    let answer = edgelag_teach::playground::answer(request.to_string().as_bytes());
     serde_json::from_slice(&answer).expect("answers are JSON")
 }
 

@@ -1,6 +1,6 @@
 //! Runs a scenario in full and sampled, and compares their estimates.
 
-use edgelag_core::stats::Estimate;
+use edgelag_stats::Estimate;
 
 use crate::lab::{Finding, load, run, standard_error};
 

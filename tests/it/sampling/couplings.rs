@@ -1,8 +1,9 @@
 //! Features that couple keys: a sample makes up for the absent ones, or is refused with the reason.
 
-use edgelag_core::base::{RngStream, Span};
-use edgelag_core::dist::{Dist, DistSpec, Stragglers};
 use indoc::formatdoc;
+
+use edgelag_base::dist::{Dist, DistSpec, Stragglers};
+use edgelag_base::{RngStream, Span};
 
 use super::comparison::Comparison;
 use crate::lab::{load, try_load};

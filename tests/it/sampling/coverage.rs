@@ -2,10 +2,10 @@
 //! contain the true stale reads, 99th percentile of reads, and origin load. That is three standard
 //! deviations of the binomial distribution below 95 %.
 
-use edgelag_core::case::{Case, Figure};
-use edgelag_core::stats::Estimate;
 use edgelag_experiment::{self as experiment, Figures};
-use edgelag_world::Execution;
+use edgelag_model::case::{Case, Figure};
+use edgelag_sim::Execution;
+use edgelag_stats::Estimate;
 
 use crate::lab::{self, load_with};
 

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::{NamespaceTally, Observations};
+use edgelag_model::workload::OpKind;
+use edgelag_sim::counters::{NamespaceTally, Observations};
 
 use crate::generator::Scenarios;
 

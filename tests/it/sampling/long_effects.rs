@@ -1,8 +1,9 @@
 //! What acts for longer than a short stretch: waits of clients, lags, purges, the age of values.
 //! Each scenario is compared with a full run, from which its sample once differed grossly.
 
-use edgelag_world::{Execution, run_trial};
 use indoc::formatdoc;
+
+use edgelag_sim::{Execution, run_trial};
 
 use super::comparison::Comparison;
 use crate::lab::{complement, load, run, try_load};

@@ -1,11 +1,11 @@
 //! Memory follows the keys that are touched, and does not grow with the horizon. `limits.memory`
 //! stops a run by the count of its allocated bytes, so it serves as the measure.
 
-use edgelag_core::base::Freeing;
-use edgelag_core::case::Case;
-use edgelag_core::observe::Observations;
-use edgelag_world::inspect::{freed_commits, run_with_freeing};
-use edgelag_world::{Execution, run_trial};
+use edgelag_base::Freeing;
+use edgelag_model::case::Case;
+use edgelag_sim::counters::Observations;
+use edgelag_sim::inspect::{freed_commits, run_with_freeing};
+use edgelag_sim::{Execution, run_trial};
 
 use crate::edgelag::Folder;
 use crate::generator::{Feature, Scenarios};

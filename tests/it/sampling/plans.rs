@@ -1,8 +1,9 @@
 //! The plans of samples: when there is one, what it costs, and that it leaves nothing out.
 
-use edgelag_core::base::{Span, Time};
-use edgelag_core::case::{Band, Case, Sample};
 use indoc::indoc;
+
+use edgelag_base::{Span, Time};
+use edgelag_model::case::{Band, Case, Sample};
 
 use crate::edgelag::Folder;
 use crate::lab::{load, load_with, run, try_load};

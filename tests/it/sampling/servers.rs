@@ -2,9 +2,10 @@
 
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use edgelag_core::stats::Estimate;
-use edgelag_world::{Execution, record_trial, run_trial};
 use indoc::{formatdoc, indoc};
+
+use edgelag_sim::{Execution, record_trial, run_trial};
+use edgelag_stats::Estimate;
 
 use crate::lab::{Finding, load, run};
 

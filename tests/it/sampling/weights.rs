@@ -5,16 +5,16 @@ use std::sync::atomic::{AtomicU32, Ordering};
 
 use indoc::formatdoc;
 
-use edgelag_core::base::Failure;
-use edgelag_core::case::{Break, Case};
-use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::{
+use edgelag_base::Failure;
+use edgelag_model::case::{Break, Case};
+use edgelag_model::workload::OpKind;
+use edgelag_sim::counters::{
     FlowTally, NamespaceTally, Observations, SpreadSample, StaleTimes, Thresholds, WeightSums,
 };
-use edgelag_core::stats::Histogram;
-use edgelag_core::truth::Guarantee;
-use edgelag_world::inspect::run_with_weight;
-use edgelag_world::{Execution, run_trial};
+use edgelag_sim::inspect::run_with_weight;
+use edgelag_sim::oracle::Guarantee;
+use edgelag_sim::{Execution, run_trial};
+use edgelag_stats::Histogram;
 
 use crate::generator::{Feature, Sample, Scenarios};
 use crate::lab::{load, trial, try_load};

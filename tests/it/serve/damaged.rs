@@ -4,9 +4,10 @@ use std::io::{self, Read, Write};
 use std::net::{Shutdown, TcpStream};
 use std::time::Duration;
 
-use edgelag_core::base::Rng;
-use edgelag_fuzz_support::{damage_text, for_each_seed, one_of};
 use rand::RngExt;
+
+use edgelag_base::Rng;
+use edgelag_fuzz_support::{damage_text, for_each_seed, one_of};
 
 use super::server::{MANUAL, Server};
 

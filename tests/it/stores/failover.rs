@@ -5,8 +5,8 @@
 
 mod laws;
 
-use edgelag_core::stats::Estimate;
-use edgelag_world::inspect::final_versions;
+use edgelag_sim::inspect::final_versions;
+use edgelag_stats::Estimate;
 
 use crate::lab::{Finding, agrees_within, load, run, try_load};
 use crate::scenario_text::{ScenarioText, scenario};

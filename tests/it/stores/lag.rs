@@ -2,8 +2,8 @@
 
 use rand::RngExt;
 
-use edgelag_core::base::RngStream;
-use edgelag_core::dist::Dist;
+use edgelag_base::RngStream;
+use edgelag_base::dist::Dist;
 use edgelag_scenario::Setting;
 
 use crate::lab::{Finding, agrees_in_resolution, agrees_within, load, load_with, run, try_load};

@@ -2,9 +2,9 @@
 
 use std::ops::Range;
 
-use edgelag_core::base::{Span, Time};
-use edgelag_core::case::Case;
-use edgelag_world::Record;
+use edgelag_base::{Span, Time};
+use edgelag_model::case::Case;
+use edgelag_sim::Record;
 
 use crate::generator::policy::{self, ALL_MODES, ReadFrom, Reads};
 use crate::generator::{Feature, READS_AND_WRITES, Sample, Scenarios};

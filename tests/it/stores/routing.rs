@@ -1,7 +1,8 @@
 //! Which replica answers a read.
 
-use edgelag_core::stats::Estimate;
 use indoc::{formatdoc, indoc};
+
+use edgelag_stats::Estimate;
 
 use crate::generator::{Feature, Sample, Scenarios};
 use crate::lab::{self, Finding, TRIALS, agrees_within};

@@ -3,8 +3,9 @@
 //! Estimates agree within four standard errors of their 20 trials. Round trips of 1 ms and requests
 //! that are under way at a fault move the values by less than `SLACK`.
 
-use edgelag_core::stats::Estimate;
 use indoc::{formatdoc, indoc};
+
+use edgelag_stats::Estimate;
 
 use crate::lab::{agrees_within, run};
 

@@ -2,12 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use edgelag_core::observe::NamespaceTally;
-use edgelag_core::truth::Cause;
-use edgelag_report::WriteEnd;
-use edgelag_world::record_trial;
 use indoc::{formatdoc, indoc};
 use serde_json::Value;
+
+use edgelag_report::WriteEnd;
+use edgelag_sim::counters::NamespaceTally;
+use edgelag_sim::oracle::Cause;
+use edgelag_sim::record_trial;
 
 use crate::edgelag::Folder;
 use crate::generator::{Feature, READS_AND_WRITES, Scenarios};

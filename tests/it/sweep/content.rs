@@ -2,9 +2,10 @@
 
 use std::fs;
 
-use edgelag_core::base::SourceFile;
-use edgelag_scenario::{Scenario, Setting, load, presets};
 use snapbox::str;
+
+use edgelag_base::SourceFile;
+use edgelag_scenario::{Scenario, Setting, load, presets};
 
 use super::undisturbed;
 use crate::edgelag::Folder;

@@ -4,7 +4,7 @@ use super::{assert_none, files};
 
 const CHARTS: &str = include_str!("../../../src/report/charts/style.rs");
 const THEME: &str = include_str!("../../../src/report/page/theme.css");
-const GAME: &str = include_str!("../../../src/classroom/catch/page.css");
+const GAME: &str = include_str!("../../../src/teach/pages/catch/page.css");
 
 /// The text between the first `start` and the next `end`.
 fn between<'a>(text: &'a str, start: &str, end: char) -> &'a str {
@@ -45,10 +45,10 @@ fn style_sheets_use_only_variables_that_their_page_defines() {
         &["src/report/page"],
         &[
             "src/report/page",
-            "src/classroom/play",
-            "src/classroom/playback",
+            "src/teach/pages/play",
+            "src/teach/pages/playback",
         ],
-        &["src/classroom/catch"],
+        &["src/teach/pages/catch"],
     ];
 
     let mut wrong = Vec::new();

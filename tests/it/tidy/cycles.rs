@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::{assert_none, files, without_tests};
 
 /// Files that define each other's types: a distribution may consist of distributions.
-const MUTUAL: [&str; 2] = ["core/dist/sampler", "core/dist/spec"];
+const MUTUAL: [&str; 2] = ["base/dist/sampler", "base/dist/spec"];
 
 /// The modules of its own crate that a file imports, as paths below `src`.
 fn imports(own: &str, text: &str, modules: &BTreeSet<String>) -> BTreeSet<String> {

@@ -1,8 +1,8 @@
 //! Reads the output of `edgelag history export` without the program's own types.
 
-use edgelag_core::case::Case;
+use edgelag_model::case::Case;
 use edgelag_report::{HistoryColumns, WriteEnd, write_history};
-use edgelag_world::History;
+use edgelag_sim::History;
 
 /// Offset in nanoseconds that makes all times positive.
 pub(crate) const ZERO: u64 = 1 << 62;

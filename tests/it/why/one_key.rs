@@ -1,8 +1,8 @@
 //! Questions about one key are answered without the reads of other keys. The answers are those of
 //! the whole trial.
 
-use edgelag_world::inspect::trace_trial;
-use edgelag_world::{Record, Step, StepKind, trace_key};
+use edgelag_sim::inspect::trace_trial;
+use edgelag_sim::{Record, Step, StepKind, trace_key};
 
 use super::{popular_key, with_outages_and_caches};
 use crate::generator::{Feature, Sample, Scenarios};

@@ -6,12 +6,10 @@
 
 use std::fs;
 
-use edgelag_core::case::Case;
-use edgelag_experiment::why::pick;
-use edgelag_experiment::why::{Explanation, ReadSelector, Selection, TrialContext};
+use edgelag_explain::{Explanation, ReadSelector, Selection, TrialContext, Why, pick};
+use edgelag_model::case::Case;
 use edgelag_report::WriteEnd;
-use edgelag_report::why::Why;
-use edgelag_world::History;
+use edgelag_sim::History;
 
 use super::exported::{Row, ZERO, rows};
 use crate::lab::{first_history, load_with};

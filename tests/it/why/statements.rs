@@ -4,15 +4,15 @@
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
-use edgelag_core::base::{LocationIx, Time, Version};
-use edgelag_core::case::Case;
-use edgelag_core::model::replication::Message;
-use edgelag_core::truth::{Cause, Loss};
-use edgelag_experiment::why::{Explanation, ReadSelector, Selection, TrialContext, pick};
-use edgelag_report::why::Why;
-use edgelag_world::inspect::trace_trial;
-use edgelag_world::{Outcome, Payload, Record, Step, StepKind, record_trial};
 use serde_json::Value;
+
+use edgelag_base::{LocationIx, Time, Version};
+use edgelag_explain::{Explanation, ReadSelector, Selection, TrialContext, Why, pick};
+use edgelag_model::case::Case;
+use edgelag_model::replication::Message;
+use edgelag_sim::inspect::trace_trial;
+use edgelag_sim::oracle::{Cause, Loss};
+use edgelag_sim::{Outcome, Payload, Record, Step, StepKind, record_trial};
 
 use crate::generator::part::fields;
 use crate::generator::{Feature, READS_AND_WRITES, Sample, Scenarios, policy};

@@ -5,8 +5,7 @@ use std::fs;
 use serde_json::Value;
 
 use edgelag_experiment::Results;
-use edgelag_experiment::why::{StaleKey, TrialContext};
-use edgelag_report::why::Why;
+use edgelag_explain::{StaleKey, TrialContext, Why};
 
 use super::with_outages_and_caches;
 use crate::edgelag::Folder;

@@ -2,7 +2,7 @@
 
 #![no_main]
 
-use edgelag_measurements::{History, visibility};
+use edgelag_measure::{History, visibility};
 
 libfuzzer_sys::fuzz_target!(|input: &[u8]| {
     let Ok(history) = History::read(input) else {

@@ -2,7 +2,7 @@
 
 #![no_main]
 
-use edgelag_measurements::{MeasurementFile, Places, Purpose, fragment, observations};
+use edgelag_measure::{MeasurementFile, Places, Purpose, fragment, observations};
 
 libfuzzer_sys::fuzz_target!(|input: &[u8]| {
     if let Ok(file) = MeasurementFile::read("FRA.log", input, Purpose::Validation) {

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use edgelag_fuzz_support::{Input, check_load, check_run, peak_memory_kib};
 use edgelag_scenario::Scenario;
-use edgelag_world::{Execution, run_trial};
+use edgelag_sim::{Execution, run_trial};
 
 /// A scenario may ask for any amount of work by raising its limits. These take their place.
 const LIMITS: [&str; 3] = [

@@ -1,4 +1,4 @@
-"""Runs trials on an executor. src/command/run/executor.rs describes the protocol."""
+"""Runs trials on an executor. src/cli/run/executor.rs describes the protocol."""
 
 import contextlib
 import subprocess

@@ -20,7 +20,7 @@ pub extern "C" fn input(length: usize) -> *mut u8 {
 pub extern "C" fn answer() -> usize {
     let request = std::mem::take(&mut *REQUEST.lock().unwrap_or_else(PoisonError::into_inner));
     let mut answer = ANSWER.lock().unwrap_or_else(PoisonError::into_inner);
-    *answer = edgelag_playground::answer(&request);
+    *answer = edgelag_teach::playground::answer(&request);
     answer.len()
 }
 

@@ -1,7 +1,7 @@
 //! A figure in each city of a case.
 
-use edgelag_core::case::{Better, Cities, Figure, Period, Selection};
 use edgelag_experiment::{FigureValue, Incidents, is_clearly_worse};
+use edgelag_model::case::{Better, Cities, Figure, Period, Selection};
 
 use super::source::{Shown, Source};
 use crate::answer::names::replica_locations;

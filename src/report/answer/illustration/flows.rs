@@ -1,8 +1,8 @@
 //! The charts of the times to choose for the flows of a single case.
 
-use edgelag_core::base::Span;
-use edgelag_core::case::{Figure, Period, Selection};
+use edgelag_base::Span;
 use edgelag_experiment::{Effect, Incidents, TimeSetting, TimeToChoose};
+use edgelag_model::case::{Figure, Period, Selection};
 
 use super::source::Source;
 use crate::answer::flows::FlowWording;

@@ -1,7 +1,7 @@
 //! The timelines of faults and peaks.
 
-use edgelag_core::case::{Figure, Timing};
 use edgelag_experiment::{Incidents, TimelineMetric, TimelinePoint};
+use edgelag_model::case::{Figure, Timing};
 
 use super::source::{Shown, Source};
 use crate::answer::sample::omits_time;

@@ -13,8 +13,8 @@ mod trade_off;
 
 use serde::{Deserialize, Serialize};
 
-use edgelag_core::case::{Cities, Figure};
 use edgelag_experiment::{Incidents, Verdict};
+use edgelag_model::case::{Cities, Figure};
 
 use super::DecidedRun;
 use crate::charts::Chart;
@@ -24,7 +24,7 @@ use source::{Shown, Source};
 const MAX_CHARTS: usize = 4;
 
 /// The name of the chart of a typical stale read or broken flow.
-pub(crate) const STORY: &str = "story";
+pub const STORY: &str = "story";
 
 /// The names that charts of a run can have, which are also those of their files.
 pub(crate) const CHART_NAMES: [&str; 14] = [

@@ -1,8 +1,8 @@
 //! The charts of a single case: old and new value, latency, and the causes of stale reads.
 
-use edgelag_core::case::{Figure, Selection};
-use edgelag_core::stats::Estimate;
 use edgelag_experiment::{CurvePoint, Curves, LatencyClass, Profile};
+use edgelag_model::case::{Figure, Selection};
+use edgelag_stats::Estimate;
 
 use super::source::{Shown, Source};
 use crate::answer::names::quoted;

@@ -1,7 +1,7 @@
 //! Two figures over the values of the one number that varies.
 
-use edgelag_core::case::{Figure, Selection};
 use edgelag_experiment::{Status, Verdict};
+use edgelag_model::case::{Figure, Selection};
 
 use super::source::Source;
 use crate::charts::setting::{Setting, SettingPoint};

@@ -1,7 +1,7 @@
 //! What charts are made from: the decision with its words, and the curves of its cases.
 
-use edgelag_core::case::{Case, Figure, Goal, Selection, Unit};
 use edgelag_experiment::{CaseSummary, Curves, FigureValue, Figures, Profile};
+use edgelag_model::case::{Case, Figure, Goal, Selection, Unit};
 
 use crate::answer::DecidedRun;
 use crate::answer::wording::Wording;

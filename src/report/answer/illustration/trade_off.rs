@@ -4,8 +4,8 @@ use std::cmp::Reverse;
 
 use itertools::Itertools;
 
-use edgelag_core::case::{Figure, Goal, Selection};
 use edgelag_experiment::{Decision, Status, unbeaten};
+use edgelag_model::case::{Figure, Goal, Selection};
 
 use super::source::Source;
 use crate::answer::names::CaseKind;

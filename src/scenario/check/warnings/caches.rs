@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 
 use indexmap::IndexMap;
 
-use edgelag_core::base::{KeyId, LocationIx, Span, Time, Version};
-use edgelag_core::case::{Case, Namespace, Population, UpperTier};
-use edgelag_core::model::cache::{Snapshot, TierSpec};
-use edgelag_core::model::network::{Leg, MeanDelays};
-use edgelag_core::model::replication::{ExchangeKind, Route};
-use edgelag_core::model::site::ServiceKind;
+use edgelag_base::{KeyId, LocationIx, Span, Time, Version};
+use edgelag_model::cache::{Snapshot, TierSpec};
+use edgelag_model::case::{Case, Namespace, Population, UpperTier};
+use edgelag_model::network::{Leg, MeanDelays};
+use edgelag_model::replication::{ExchangeKind, Route};
+use edgelag_model::site::ServiceKind;
 
 use crate::check::warnings::Warning;
 use crate::offered_load::{FULL_LOAD, mean_service_seconds, replicas_on_route};

@@ -2,11 +2,11 @@
 
 use indexmap::{IndexMap, IndexSet};
 
-use edgelag_core::base::geography::great_circle_km;
-use edgelag_core::base::{LocationIx, NamespaceIx, Span};
-use edgelag_core::case::{Case, Namespace};
-use edgelag_core::model::faults::{Disk, FaultEffect, LinkImpairment, Schedule};
-use edgelag_core::model::topology::Location;
+use edgelag_base::geography::great_circle_km;
+use edgelag_base::{LocationIx, NamespaceIx, Span};
+use edgelag_model::case::{Case, Namespace};
+use edgelag_model::faults::{Disk, FaultEffect, LinkImpairment, Schedule};
+use edgelag_model::topology::Location;
 
 use crate::check::faults::has_replica_at;
 use crate::check::warnings::Warning;

@@ -1,7 +1,7 @@
 //! Warnings about flows that cannot break in the way that their author probably expects.
 
-use edgelag_core::case::{Case, Flow, FlowStep, ItemKey};
-use edgelag_core::model::workload::OpKind;
+use edgelag_model::case::{Case, Flow, FlowStep, ItemKey};
+use edgelag_model::workload::OpKind;
 
 use crate::spec::OptionalValue;
 use crate::spec::file::ScenarioFile;

@@ -3,10 +3,10 @@
 
 use indexmap::{IndexMap, IndexSet};
 
-use edgelag_core::base::LocationIx;
-use edgelag_core::case::{Case, ReplacedTable, SitePart};
-use edgelag_core::model::faults::FaultEffect;
-use edgelag_core::model::site::StationSpec;
+use edgelag_base::LocationIx;
+use edgelag_model::case::{Case, ReplacedTable, SitePart};
+use edgelag_model::faults::FaultEffect;
+use edgelag_model::site::StationSpec;
 
 use super::Warning;
 use super::situations::{Situation, situations};

@@ -1,7 +1,7 @@
 //! Warns of distributions whose shape is uncertain, because only a few percentiles are given.
 
-use edgelag_core::base::{Quantity, Span};
-use edgelag_core::dist::{PercentileKey, Percentiles, Quantile};
+use edgelag_base::dist::{PercentileKey, Percentiles, Quantile};
+use edgelag_base::{Quantity, Span};
 
 use crate::text::{Node, Table, element_key};
 

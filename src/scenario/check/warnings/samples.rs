@@ -1,7 +1,7 @@
 //! Warnings about what the sample of a case shows only roughly.
 
-use edgelag_core::base::{NamespaceIx, Time};
-use edgelag_core::case::{Case, Figure, Namespace, Population};
+use edgelag_base::{NamespaceIx, Time};
+use edgelag_model::case::{Case, Figure, Namespace, Population};
 
 use super::Warning;
 

@@ -3,9 +3,9 @@
 
 use std::ops::Range;
 
-use edgelag_core::base::{LocationIx, NamespaceIx, Span, Time};
-use edgelag_core::case::{Case, IncidentKind, Stream, Timing};
-use edgelag_core::model::faults::{ClientsOfSite, Fault, FaultEffect, Schedule};
+use edgelag_base::{LocationIx, NamespaceIx, Span, Time};
+use edgelag_model::case::{Case, IncidentKind, Stream, Timing};
+use edgelag_model::faults::{ClientsOfSite, Fault, FaultEffect, Schedule};
 
 /// At most this many peaks, and as many faults, are examined, because each estimate takes time.
 const MAX_SITUATIONS: usize = 32;

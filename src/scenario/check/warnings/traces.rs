@@ -1,8 +1,8 @@
 //! Warnings about traces that are replayed only in part, or probably not as their author means.
 
-use edgelag_core::base::Time;
-use edgelag_core::case::{Trace, TraceCounts};
-use edgelag_core::model::workload::MANY_ROWS;
+use edgelag_base::Time;
+use edgelag_model::case::{Trace, TraceCounts};
+use edgelag_model::workload::MANY_ROWS;
 
 use crate::text::escape;
 

@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use edgelag_core::case::{Case, Namespace, Population};
-use edgelag_core::model::price::CostItem;
-use edgelag_core::model::workload::Popularity;
+use edgelag_model::case::{Case, Namespace, Population};
+use edgelag_model::price::CostItem;
+use edgelag_model::workload::Popularity;
 
 use crate::check::warnings::Warning;
 use crate::spec::file::ScenarioFile;

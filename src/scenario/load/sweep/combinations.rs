@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 
 use itertools::Itertools;
 
-use edgelag_core::base::Spanned;
-use edgelag_core::base::limits::COMBINED_LOCATIONS;
+use edgelag_base::Spanned;
+use edgelag_base::limits::COMBINED_LOCATIONS;
 
 use crate::load::workloads::namespace_paths;
 use crate::spec::locations::CombinationsSpec;

@@ -2,7 +2,7 @@
 
 use std::ops::RangeInclusive;
 
-use edgelag_core::base::math::pow;
+use edgelag_base::math::pow;
 
 use crate::load::quantity::{Notation, WrittenQuantity};
 use crate::text::{Diagnostic, Diagnostics, Node, SourceRange, Table, Value};

@@ -2,8 +2,8 @@
 
 use std::ops::Range;
 
-use edgelag_core::base::{Bytes, Problem, Rate, Span};
-use edgelag_core::case::{Operator, Unit};
+use edgelag_base::{Bytes, Problem, Rate, Span};
+use edgelag_model::case::{Operator, Unit};
 
 use crate::resolve::goals::subject::GoalSubject;
 use crate::resolve::goals::syntax::{GoalError, Lexeme, Scanner};

@@ -1,9 +1,9 @@
 //! Resolves the labels in the braces of a goal: `{namespace="kv", location="Frankfurt"}`.
 
-use edgelag_core::case::{
+use edgelag_model::case::{
     Case, Cities, EACH_LOCATION, Figure, Period, Selection, Stage, UnknownPhase,
 };
-use edgelag_core::model::topology::locations_named;
+use edgelag_model::topology::locations_named;
 
 use crate::resolve::goals::syntax::{GoalError, LabelMatcher, Lexeme};
 use crate::text::nearest;

@@ -11,8 +11,8 @@ mod syntax;
 
 use std::collections::BTreeMap;
 
-use edgelag_core::base::Spanned;
-use edgelag_core::case::{Case, Figure, Goal, Objective, Period, Precision, Unit};
+use edgelag_base::Spanned;
+use edgelag_model::case::{Case, Figure, Goal, Objective, Period, Precision, Unit};
 
 use crate::spec::file::ScenarioFile;
 use crate::text::{Diagnostic, Diagnostics, Document, Node, SourceRange};

@@ -1,6 +1,6 @@
 //! Finds what the name in a goal stands for, and suggests the right name for a wrong one.
 
-use edgelag_core::case::{Figure, METRICS, Measure, Metric, MetricName, OpLabel, Stat};
+use edgelag_model::case::{Figure, METRICS, Measure, Metric, MetricName, OpLabel, Stat};
 
 use crate::resolve::goals::labels::GoalContext;
 use crate::resolve::goals::syntax::{GoalError, Lexeme};

@@ -3,10 +3,10 @@
 //! It may also name a metric of `summary.csv`. If a figure shows that metric, the result is the
 //! figure, so that both names mean the same.
 
-use edgelag_core::case::{
+use edgelag_model::case::{
     Figure, Measure, Metric, MetricName, OpLabel, Selection, Stat, Unit, WRITE_KINDS,
 };
-use edgelag_core::model::workload::OpKind;
+use edgelag_model::workload::OpKind;
 
 use crate::resolve::goals::labels::{GoalContext, GoalLabels};
 use crate::resolve::goals::names::{

@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use edgelag_core::base::Spanned;
+use edgelag_base::Spanned;
 
 use crate::text::{Diagnostic, Document};
 

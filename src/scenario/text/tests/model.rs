@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use serde::Deserialize;
 use toml::Spanned;
 
-use edgelag_core::base::Problem;
+use edgelag_base::Problem;
 
 #[derive(Debug, Deserialize, PartialEq)]
 pub(super) struct ToyScenario {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use edgelag_core::case::SystemLimits;
+use edgelag_model::case::SystemLimits;
 
 use super::Simulation;
 use crate::scenario::Place;

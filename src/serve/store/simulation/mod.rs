@@ -9,9 +9,9 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, RecvTimeoutError};
 
-use edgelag_command::failure::CliError;
-use edgelag_core::base::{KeyId, NamespaceIx, Span, Time};
-use edgelag_world::Live;
+use edgelag_base::{KeyId, NamespaceIx, Span, Time};
+use edgelag_cli::failure::CliError;
+use edgelag_sim::Live;
 
 use crate::clock::{Clock, Pace};
 use crate::scenario::{Place, ServedScenario};

@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use edgelag_command::failure::CliError;
-use edgelag_core::base::{Failure, KeyId, NamespaceIx, Time};
-use edgelag_core::model::workload::OpKind;
-use edgelag_world::{Holder, Outcome, OutsideOperation, Record};
+use edgelag_base::{Failure, KeyId, NamespaceIx, Time};
+use edgelag_cli::failure::CliError;
+use edgelag_model::workload::OpKind;
+use edgelag_sim::{Holder, Outcome, OutsideOperation, Record};
 
 use super::{Batch, Begun, POLL, Simulation, Unnumbered};
 use crate::clock::Pace;

@@ -1,7 +1,7 @@
 //! Questions about the state of a store, which begin no operation in the simulation.
 
-use edgelag_core::base::{LocationIx, Span};
-use edgelag_world::Holder;
+use edgelag_base::{LocationIx, Span};
+use edgelag_sim::Holder;
 
 use super::Simulation;
 use crate::scenario::Place;

@@ -3,8 +3,8 @@
 
 use std::time::Duration;
 
-use edgelag_command::failure::CliError;
-use edgelag_core::base::{Span, Time};
+use edgelag_base::{Span, Time};
+use edgelag_cli::failure::CliError;
 
 use super::{Advance, Batch, Simulation};
 use crate::clock::Pace;

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use edgelag_core::base::{KeyId, NamespaceIx, ReplicaIx, Span, Time};
-use edgelag_core::case::Case;
-use edgelag_core::model::faults::{Disk, FaultEffect, LinkImpairment};
-use edgelag_world::inspect::{TracedTrial, final_versions, trace_trial};
-use edgelag_world::{Payload, StepKind};
+use edgelag_base::{KeyId, NamespaceIx, ReplicaIx, Span, Time};
+use edgelag_model::case::Case;
+use edgelag_model::faults::{Disk, FaultEffect, LinkImpairment};
+use edgelag_sim::inspect::{TracedTrial, final_versions, trace_trial};
+use edgelag_sim::{Payload, StepKind};
 
 use crate::generator::part::{Part, all, fields, one_of, set};
 use crate::generator::policy::{self, ALL_MODES, ReadFrom, Reads};

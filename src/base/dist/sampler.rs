@@ -1,0 +1,598 @@
+//! Checked distributions and their sampling. The algorithms are those of `rand_distr`.
+
+use std::f64::consts::{SQRT_2, TAU};
+use std::marker::PhantomData;
+
+use rand::RngExt;
+use rand_distr::weighted::WeightedIndex;
+use rand_distr::{
+    Distribution, Exp1, Gamma, LogNormal, Normal, Pareto, StandardNormal, Uniform, Weibull,
+};
+
+use super::percentiles::{Percentiles, interpolate};
+use super::spec::{DistSpec, QuantileSpec, WeightedSpec};
+use crate::math::{erfc, exp, ln, ln_gamma};
+use crate::{Problem, Quantity, Rng, RngStream};
+
+/// Sample size for estimated means and medians; estimates need no more precision.
+const ESTIMATE_DRAWS: usize = 1_000;
+/// Why the constructors of `rand_distr` cannot fail: our ranges are narrower than theirs.
+const CHECKED: &str = "the parameters were checked";
+
+/// Draws from the exponential distribution with mean 1.
+#[inline]
+pub fn standard_exponential(rng: &mut Rng) -> f64 {
+    Exp1.sample(rng)
+}
+
+/// Draws from the normal distribution with mean 0 and standard deviation 1.
+#[inline]
+pub fn standard_normal(rng: &mut Rng) -> f64 {
+    StandardNormal.sample(rng)
+}
+
+/// A checked distribution of a quantity. Samples are never negative.
+#[derive(Clone, Debug)]
+pub struct Dist<Q> {
+    sampler: Sampler,
+    /// In the base unit; infinite for the heaviest tails.
+    mean: f64,
+    quantity: PhantomData<Q>,
+}
+
+impl<Q: Quantity> Dist<Q> {
+    /// Checks the parameters of a distribution.
+    ///
+    /// # Errors
+    /// A parameter is out of range; the message gives the valid range.
+    pub fn new(spec: DistSpec<Q>) -> Result<Dist<Q>, Problem> {
+        let mean = mean_of(&spec);
+        let family = match spec {
+            DistSpec::Constant(value) => Family::Constant(value.to_base()),
+            DistSpec::Uniform { min, max } => Family::uniform(min.to_base(), max.to_base())?,
+            DistSpec::Exponential { mean } => Family::Exponential {
+                mean: mean.to_base(),
+            },
+            DistSpec::Normal { mean, sd } => Family::normal(mean.to_base(), sd.to_base()),
+            DistSpec::Lognormal { median, sigma } => Family::lognormal(median.to_base(), sigma)?,
+            DistSpec::Gamma { shape, mean } => Family::gamma(mean.to_base(), shape)?,
+            DistSpec::Weibull { shape, scale } => Family::weibull(scale.to_base(), shape)?,
+            DistSpec::Pareto { min, shape } => Family::pareto(min.to_base(), shape)?,
+            DistSpec::Mixture(parts) => Family::mixture(parts)?,
+            DistSpec::Quantiles(points) => Family::quantiles(&points)?,
+            DistSpec::Shifted { by, mut rest } => {
+                rest.sampler.shift += by.to_base();
+                rest.mean = mean;
+                return Ok(*rest);
+            }
+        };
+        Ok(Dist::of_family(family, mean))
+    }
+
+    /// The distribution through the given percentiles, in the base unit.
+    pub fn through(percentiles: Percentiles) -> Dist<Q> {
+        let mean = percentiles.mean();
+        Dist::of_family(Family::Percentiles(percentiles), mean)
+    }
+
+    /// The distribution that always returns `value`.
+    pub fn constant(value: Q) -> Dist<Q> {
+        Dist::of_family(Family::Constant(value.to_base()), value.to_base())
+    }
+
+    /// Half of each value, such as the time that one of two equal messages takes.
+    #[must_use]
+    pub fn halved(&self) -> Dist<Q> {
+        Dist::of_family(
+            Family::Half(Box::new(self.sampler.clone())),
+            self.mean / 2.0,
+        )
+    }
+
+    fn of_family(family: Family, mean: f64) -> Dist<Q> {
+        Dist {
+            sampler: Sampler { shift: 0.0, family },
+            mean,
+            quantity: PhantomData,
+        }
+    }
+
+    /// Whether this is the result of [`Dist::halved`].
+    pub fn is_half(&self) -> bool {
+        matches!(self.sampler.family, Family::Half(_))
+    }
+
+    /// Draws one value.
+    #[inline]
+    pub fn sample(&self, rng: &mut Rng) -> Q {
+        Q::from_base(self.sampler.sample(rng))
+    }
+
+    /// Draws the first value of a stream.
+    #[inline]
+    pub fn first_of(&self, rng_stream: RngStream) -> Q {
+        self.sample(&mut rng_stream.rng())
+    }
+
+    /// Fills `values` with draws in the base unit, which are not rounded.
+    pub fn sample_each(&self, rng: &mut Rng, values: &mut [f64]) {
+        values.fill_with(|| self.sampler.sample(rng));
+    }
+
+    /// The exact mean in the base unit. If that is infinite, the mean of some draws.
+    pub fn mean(&self) -> f64 {
+        if self.mean.is_finite() {
+            self.mean
+        } else {
+            self.clamped_mean(Q::from_base(f64::MAX))
+        }
+    }
+
+    /// Estimates the mean in the base unit, with values clamped to `max`.
+    pub fn clamped_mean(&self, max: Q) -> f64 {
+        let sample = self.fixed_sample();
+        let sum: f64 = sample.iter().map(|value| value.min(max.to_base())).sum();
+        sum / sample.len() as f64
+    }
+
+    /// Estimates the length-biased mean, `E[X²] / E[X]`, in the base unit, with values clamped to
+    /// `max`: the mean length of the interval that contains a random instant.
+    pub fn length_biased_mean(&self, max: Q) -> f64 {
+        let mut sum = 0.0;
+        let mut sum_of_squares = 0.0;
+        for value in self.fixed_sample() {
+            let clamped = value.min(max.to_base());
+            sum += clamped;
+            sum_of_squares += clamped * clamped;
+        }
+
+        if sum > 0.0 { sum_of_squares / sum } else { 0.0 }
+    }
+
+    /// Estimates the median.
+    pub fn median(&self) -> Q {
+        self.quantile(0.5)
+    }
+
+    /// Estimates the quantile at a level from 0 to 1. Beyond 0.99999, the estimate is too low.
+    pub fn quantile(&self, level: f64) -> Q {
+        /// With fewer draws above a quantile, its estimate would be a matter of luck.
+        const DRAWS_ABOVE: f64 = 10.0;
+        const MOST_DRAWS: usize = 100_000;
+
+        if let Some(value) = self.as_constant() {
+            return value;
+        }
+        let draws = ((DRAWS_ABOVE / (1.0 - level)) as usize).clamp(ESTIMATE_DRAWS, MOST_DRAWS);
+        let rank = ((level * draws as f64) as usize).min(draws - 1);
+
+        let mut sample = self.fixed_draws(draws);
+        let (_, &mut value, _) = sample.select_nth_unstable_by(rank, f64::total_cmp);
+        Q::from_base(value)
+    }
+
+    /// Estimates the share of samples that are less than `limit`, from 0 to 1.
+    pub fn share_below(&self, limit: Q) -> f64 {
+        let sample = self.fixed_sample();
+        let below = sample.iter().filter(|&&value| value < limit.to_base());
+        below.count() as f64 / sample.len() as f64
+    }
+
+    fn fixed_sample(&self) -> Vec<f64> {
+        self.fixed_draws(ESTIMATE_DRAWS)
+    }
+
+    /// Draws for estimates. They have their own random stream, so an estimate depends on no seed
+    /// and changes no draw of a trial.
+    fn fixed_draws(&self, draws: usize) -> Vec<f64> {
+        let mut sample = vec![0.0; draws];
+        self.sample_each(&mut RngStream::of_trial(0, 0).rng(), &mut sample);
+        sample
+    }
+
+    /// No value is smaller than this one.
+    pub fn least(&self) -> Q {
+        Q::from_base(self.sampler.ends().least)
+    }
+
+    /// No value is greater than this one. If the tail has no end, it is the greatest that the quantity
+    /// has.
+    pub fn most(&self) -> Q {
+        Q::from_base(self.sampler.ends().most)
+    }
+
+    /// A value that at most one of this many `draws` exceeds. Unlike [`Dist::quantile`], it reaches
+    /// far into the tail, and errs on the high side.
+    pub fn rare(&self, draws: f64) -> Q {
+        Q::from_base(self.sampler.rare(ln(draws.max(2.0))))
+    }
+
+    /// The value of a constant distribution, otherwise `None`.
+    pub fn as_constant(&self) -> Option<Q> {
+        match self.sampler.family {
+            Family::Constant(value) => Some(Q::from_base(self.sampler.shift + value)),
+            _ => None,
+        }
+    }
+
+    /// The mean of an exponential distribution in the base unit, otherwise `None`.
+    pub fn exponential_mean(&self) -> Option<f64> {
+        match self.sampler.family {
+            Family::Exponential { mean } if self.sampler.shift == 0.0 => Some(mean),
+            _ => None,
+        }
+    }
+}
+
+/// The mean of a distribution in the base unit. It means nothing if a parameter is out of range.
+fn mean_of<Q: Quantity>(spec: &DistSpec<Q>) -> f64 {
+    match spec {
+        DistSpec::Constant(mean)
+        | DistSpec::Exponential { mean }
+        | DistSpec::Gamma { mean, .. } => mean.to_base(),
+        DistSpec::Uniform { min, max } => f64::midpoint(min.to_base(), max.to_base()),
+        DistSpec::Normal { mean, sd } => {
+            // Cut off at 0.
+            let score = mean.to_base() / sd.to_base().max(f64::MIN_POSITIVE);
+            let density = exp(-score * score / 2.0) / TAU.sqrt();
+            mean.to_base() + sd.to_base() * density / (erfc(-score / SQRT_2) / 2.0)
+        }
+        DistSpec::Lognormal { median, sigma } => median.to_base() * exp(sigma * sigma / 2.0),
+        DistSpec::Weibull { shape, scale } => scale.to_base() * exp(ln_gamma(1.0 + 1.0 / shape)),
+        DistSpec::Pareto { min, shape } => min.to_base() * shape / (shape - 1.0).max(0.0),
+        DistSpec::Mixture(parts) => {
+            let sum: f64 = parts.iter().map(|part| part.weight * part.of.mean).sum();
+            sum / parts.iter().map(|part| part.weight).sum::<f64>()
+        }
+        DistSpec::Quantiles(points) => points
+            .array_windows()
+            .map(|[low, high]| {
+                let middle = f64::midpoint(low.value.to_base(), high.value.to_base());
+                (high.at.as_f64() - low.at.as_f64()) * middle
+            })
+            .sum(),
+        DistSpec::Shifted { by, rest } => by.to_base() + rest.mean,
+    }
+}
+
+/// A distribution in the base unit (nanoseconds, bytes): a constant plus a random part.
+#[derive(Clone, Debug)]
+struct Sampler {
+    shift: f64,
+    family: Family,
+}
+
+impl Sampler {
+    fn sample(&self, rng: &mut Rng) -> f64 {
+        let random = match &self.family {
+            Family::Constant(value) => *value,
+            Family::Uniform { uniform, .. } => uniform.sample(rng),
+            Family::Exponential { mean } => mean * standard_exponential(rng),
+            Family::TruncatedNormal(normal) => loop {
+                let value = normal.sample(rng);
+                if value >= 0.0 {
+                    break value;
+                }
+            },
+            Family::Lognormal(lognormal) => lognormal.sample(rng),
+            Family::Gamma { gamma, .. } => gamma.sample(rng),
+            Family::Weibull { weibull, .. } => weibull.sample(rng),
+            Family::Pareto { pareto, .. } => pareto.sample(rng),
+            Family::Mixture { choice, parts } => parts[choice.sample(rng)].sample(rng),
+            Family::Quantiles(points) => interpolate(points, rng.random()),
+            Family::Percentiles(percentiles) => percentiles.at_score(standard_normal(rng)),
+            Family::Half(whole) => whole.sample(rng) / 2.0,
+        };
+        self.shift + random
+    }
+
+    /// A value that is exceeded with a probability of at most exp(−`rarity`).
+    fn rare(&self, rarity: f64) -> f64 {
+        // Both tails of a normal distribution together have at most exp(−z² / 2) beyond a score z.
+        let score = (2.0 * rarity).sqrt();
+
+        let random = match &self.family {
+            Family::Constant(_) | Family::Uniform { .. } | Family::Quantiles(_) => {
+                return self.ends().most;
+            }
+            Family::Exponential { mean } => mean * rarity,
+            Family::TruncatedNormal(normal) => normal.from_zscore(score),
+            Family::Lognormal(lognormal) => lognormal.from_zscore(score),
+            // Boucheron, Lugosi and Massart, Concentration Inequalities, 2013, section 2.4.
+            Family::Gamma { scale, shape, .. } => scale * (shape + shape.sqrt() * score + rarity),
+            Family::Weibull { scale, shape, .. } => scale * exp(ln(rarity) / shape),
+            Family::Pareto { min, shape, .. } => min * exp(rarity / shape),
+            Family::Mixture { parts, .. } => {
+                let of_parts = parts.iter().map(|part| part.rare(rarity));
+                of_parts.fold(0.0, f64::max)
+            }
+            Family::Percentiles(percentiles) => percentiles.at_score(score),
+            Family::Half(whole) => whole.rare(rarity) / 2.0,
+        };
+        self.shift + random
+    }
+
+    fn ends(&self) -> Ends {
+        let ends = match &self.family {
+            &Family::Constant(value) => Some(Ends::only(value)),
+            &Family::Uniform { ends, .. } => Some(ends),
+            Family::Mixture { parts, .. } => {
+                parts.iter().map(Sampler::ends).reduce(Ends::around_both)
+            }
+            Family::Quantiles(points) => points
+                .iter()
+                .map(|&(_, value)| Ends::only(value))
+                .reduce(Ends::around_both),
+            Family::Half(whole) => {
+                let Ends { least, most } = whole.ends();
+                Some(Ends {
+                    least: least / 2.0,
+                    most: most / 2.0,
+                })
+            }
+            _ => None,
+        };
+
+        let Ends { least, most } = ends.unwrap_or(Ends::UNBOUNDED);
+        Ends {
+            least: self.shift + least,
+            most: self.shift + most,
+        }
+    }
+}
+
+/// Two values outside of which a distribution has none.
+#[derive(Clone, Copy, Debug)]
+struct Ends {
+    least: f64,
+    /// Infinite if the tail has no end.
+    most: f64,
+}
+
+impl Ends {
+    const UNBOUNDED: Ends = Ends {
+        least: 0.0,
+        most: f64::INFINITY,
+    };
+
+    fn only(value: f64) -> Ends {
+        Ends {
+            least: value,
+            most: value,
+        }
+    }
+
+    fn around_both(self, other: Ends) -> Ends {
+        Ends {
+            least: self.least.min(other.least),
+            most: self.most.max(other.most),
+        }
+    }
+}
+
+/// The random part of a distribution.
+///
+/// A scenario may give 0 as a median, mean, scale or minimum. `rand_distr` refuses that, so the
+/// constructors below return the constant 0 instead.
+#[derive(Clone, Debug)]
+enum Family {
+    Constant(f64),
+    Uniform {
+        uniform: Uniform<f64>,
+        ends: Ends,
+    },
+    Exponential {
+        mean: f64,
+    },
+    /// Negative values are drawn again. The mean is not negative, so at most every second one is.
+    TruncatedNormal(Normal<f64>),
+    Lognormal(LogNormal<f64>),
+    Gamma {
+        gamma: Gamma<f64>,
+        scale: f64,
+        shape: f64,
+    },
+    Weibull {
+        weibull: Weibull<f64>,
+        scale: f64,
+        shape: f64,
+    },
+    Pareto {
+        pareto: Pareto<f64>,
+        min: f64,
+        shape: f64,
+    },
+    Mixture {
+        choice: WeightedIndex<f64>,
+        parts: Vec<Sampler>,
+    },
+    /// Shares of samples from 0 to 1, each with the value that they do not exceed.
+    Quantiles(Vec<(f64, f64)>),
+    Percentiles(Percentiles),
+    Half(Box<Sampler>),
+}
+
+impl Family {
+    fn uniform(min: f64, max: f64) -> Result<Family, Problem> {
+        if max < min {
+            return Err(Problem::new("`max` is less than `min`"));
+        }
+        Ok(Family::Uniform {
+            uniform: Uniform::new_inclusive(min, max).expect(CHECKED),
+            ends: Ends {
+                least: min,
+                most: max,
+            },
+        })
+    }
+
+    fn normal(mean: f64, sd: f64) -> Family {
+        Family::TruncatedNormal(Normal::new(mean, sd).expect(CHECKED))
+    }
+
+    fn lognormal(median: f64, sigma: f64) -> Result<Family, Problem> {
+        if !(0.0..=10.0).contains(&sigma) {
+            return Err(Problem::new(format!(
+                "`sigma` is {sigma}; it must lie between 0 and 10"
+            )));
+        }
+        if median == 0.0 {
+            return Ok(Family::Constant(0.0));
+        }
+        Ok(Family::Lognormal(
+            LogNormal::new(ln(median), sigma).expect(CHECKED),
+        ))
+    }
+
+    fn gamma(mean: f64, shape: f64) -> Result<Family, Problem> {
+        check_positive("shape", shape)?;
+        if mean == 0.0 {
+            return Ok(Family::Constant(0.0));
+        }
+        let scale = mean / shape;
+        let gamma = Gamma::new(shape, scale).expect(CHECKED);
+        Ok(Family::Gamma {
+            gamma,
+            scale,
+            shape,
+        })
+    }
+
+    fn weibull(scale: f64, shape: f64) -> Result<Family, Problem> {
+        check_positive("shape", shape)?;
+        if scale == 0.0 {
+            return Ok(Family::Constant(0.0));
+        }
+        let weibull = Weibull::new(scale, shape).expect(CHECKED);
+        Ok(Family::Weibull {
+            weibull,
+            scale,
+            shape,
+        })
+    }
+
+    fn pareto(min: f64, shape: f64) -> Result<Family, Problem> {
+        check_positive("shape", shape)?;
+        if min == 0.0 {
+            return Ok(Family::Constant(0.0));
+        }
+        let pareto = Pareto::new(min, shape).expect(CHECKED);
+        Ok(Family::Pareto { pareto, min, shape })
+    }
+
+    fn mixture<Q>(parts: Vec<WeightedSpec<Q>>) -> Result<Family, Problem> {
+        if parts.is_empty() {
+            return Err(Problem::new("a mixture needs at least one part"));
+        }
+        for part in &parts {
+            check_positive("weight", part.weight)?;
+        }
+
+        let weights = parts.iter().map(|part| part.weight);
+        Ok(Family::Mixture {
+            choice: WeightedIndex::new(weights).expect(CHECKED),
+            parts: parts.into_iter().map(|part| part.of.sampler).collect(),
+        })
+    }
+
+    fn quantiles<Q: Quantity>(quantiles: &[QuantileSpec<Q>]) -> Result<Family, Problem> {
+        let points: Vec<(f64, f64)> = quantiles
+            .iter()
+            .map(|quantile| (quantile.at.as_f64(), quantile.value.to_base()))
+            .collect();
+
+        let is_increasing = points.is_sorted_by(|(share, value), (next_share, next_value)| {
+            share < next_share && value <= next_value
+        });
+        let is_complete = matches!(points[..], [(0.0, _), .., (1.0, _)]);
+        if !is_increasing || !is_complete {
+            return Err(Problem::new(
+                "quantiles must increase from `at = 0` to `at = 1`, and `value` must not decrease",
+            ));
+        }
+        Ok(Family::Quantiles(points))
+    }
+}
+
+/// Checks a shape or a weight.
+fn check_positive(name: &str, value: f64) -> Result<(), Problem> {
+    if !(1e-6..=1e6).contains(&value) {
+        return Err(Problem::new(format!(
+            "`{name}` is {value}; it must lie between 0.000001 and 1,000,000"
+        )));
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::Span;
+
+    fn millis(ms: f64) -> Span {
+        Span::from_millis_f64(ms)
+    }
+
+    #[test]
+    fn parameters_out_of_range_are_rejected() {
+        let one_ms = millis(1.0);
+        for spec in [
+            DistSpec::Uniform {
+                min: millis(2.0),
+                max: one_ms,
+            },
+            DistSpec::Lognormal {
+                median: one_ms,
+                sigma: f64::NAN,
+            },
+            DistSpec::Gamma {
+                shape: 0.0,
+                mean: one_ms,
+            },
+            DistSpec::Weibull {
+                shape: -1.0,
+                scale: one_ms,
+            },
+            DistSpec::Pareto {
+                min: one_ms,
+                shape: f64::INFINITY,
+            },
+            DistSpec::Mixture(Vec::new()),
+            DistSpec::Quantiles(Vec::new()),
+        ] {
+            assert!(Dist::new(spec.clone()).is_err(), "{spec:?}");
+        }
+    }
+
+    /// Every value that passes our checks must be accepted by `rand_distr`, which would otherwise
+    /// cause a panic.
+    #[test]
+    fn parameters_at_their_limits_can_be_sampled() {
+        let mut specs = Vec::new();
+        for size in [Span::ZERO, Span::from_nanos(1), Span::MAX] {
+            for min in [Span::ZERO, size] {
+                specs.push(DistSpec::Uniform { min, max: size });
+                specs.push(DistSpec::Normal {
+                    mean: min,
+                    sd: size,
+                });
+            }
+            for sigma in [0.0, 10.0] {
+                specs.push(DistSpec::Lognormal {
+                    median: size,
+                    sigma,
+                });
+            }
+            for shape in [1e-6, 1.0, 1e6] {
+                specs.push(DistSpec::Gamma { shape, mean: size });
+                specs.push(DistSpec::Weibull { shape, scale: size });
+                specs.push(DistSpec::Pareto { min: size, shape });
+            }
+        }
+
+        for spec in specs {
+            let sample = Dist::new(spec.clone()).unwrap().fixed_sample();
+            assert!(sample.iter().all(|&value| value >= 0.0), "{spec:?}");
+        }
+    }
+}

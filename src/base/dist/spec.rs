@@ -1,0 +1,195 @@
+//! Distributions as a scenario specifies them.
+
+use std::borrow::Cow;
+use std::fmt;
+use std::marker::PhantomData;
+
+use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
+use serde::Deserialize;
+use serde::de::value::{F64Deserializer, I64Deserializer, MapAccessDeserializer, StrDeserializer};
+use serde::de::{Deserializer, Error, MapAccess, Visitor};
+
+use super::percentiles::{PercentileKey, Percentiles, Quantile};
+use super::sampler::Dist;
+use crate::{Probability, Problem, Quantity};
+
+/// A distribution of times or sizes. Each message, request or value draws its own sample.
+/// Percentiles can replace it: `{ p50 = …, p99 = … }`, with `mean` if it is known.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case", deny_unknown_fields)]
+#[serde(bound(deserialize = "Q: Quantity + Deserialize<'de>"))]
+pub enum DistSpec<Q> {
+    /// A constant value.
+    Constant(Q),
+    /// Uniform between `min` and `max`.
+    Uniform {
+        /// Minimum.
+        min: Q,
+        /// Maximum; at least `min`.
+        max: Q,
+    },
+    /// Exponential.
+    Exponential {
+        /// Mean.
+        mean: Q,
+    },
+    /// Normal, truncated at 0: negative samples are drawn again.
+    Normal {
+        /// Mean before truncation.
+        mean: Q,
+        /// Standard deviation before truncation.
+        sd: Q,
+    },
+    /// Log-normal.
+    Lognormal {
+        /// Median.
+        median: Q,
+        /// Standard deviation of the natural logarithm; 0 to 10.
+        sigma: f64,
+    },
+    /// Gamma.
+    Gamma {
+        /// Shape, 0.000001 to 1,000,000. An integer gives an Erlang distribution.
+        shape: f64,
+        /// Mean.
+        mean: Q,
+    },
+    /// Weibull.
+    Weibull {
+        /// Shape, 0.000001 to 1,000,000.
+        shape: f64,
+        /// Scale.
+        scale: Q,
+    },
+    /// Pareto: P(X > x) = (min / x)^shape for x ≥ `min`.
+    Pareto {
+        /// Minimum.
+        min: Q,
+        /// Shape, 0.000001 to 1,000,000. The mean is infinite for shapes up to 1.
+        shape: f64,
+    },
+    /// Another distribution plus a constant.
+    Shifted {
+        /// The constant to add.
+        by: Q,
+        /// The distribution to shift.
+        rest: Box<Dist<Q>>,
+    },
+    /// A mixture: each sample comes from one part, chosen by weight.
+    Mixture(Vec<WeightedSpec<Q>>),
+    /// Empirical distribution, interpolated linearly between the given quantiles.
+    Quantiles(Vec<QuantileSpec<Q>>),
+}
+
+/// One part of a mixture.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[serde(
+    deny_unknown_fields,
+    bound(deserialize = "Q: Quantity + Deserialize<'de>")
+)]
+pub struct WeightedSpec<Q> {
+    /// Weight, 0.000001 to 1,000,000. Weights need not sum to 1.
+    pub weight: f64,
+    /// Distribution of this part.
+    pub of: Dist<Q>,
+}
+
+/// One quantile of an empirical distribution.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct QuantileSpec<Q> {
+    /// Share of samples at or below `value`, 0 to 1. The first quantile is at 0, the last at 1.
+    pub at: Probability,
+    /// Value of this quantile.
+    pub value: Q,
+}
+
+/// Reads a constant, a table of percentiles, or a [`DistSpec`].
+struct DistVisitor<Q>(PhantomData<Q>);
+
+impl<'de, Q: Quantity + Deserialize<'de>> Visitor<'de> for DistVisitor<Q> {
+    type Value = Dist<Q>;
+
+    fn expecting(&self, formatter: &mut fmt::Formatter) -> fmt::Result {
+        formatter.write_str("a quantity or a distribution such as { exponential = { mean = … } }")
+    }
+
+    fn visit_str<E: Error>(self, text: &str) -> Result<Dist<Q>, E> {
+        Q::deserialize(StrDeserializer::new(text)).map(Dist::constant)
+    }
+
+    fn visit_i64<E: Error>(self, number: i64) -> Result<Dist<Q>, E> {
+        Q::deserialize(I64Deserializer::new(number)).map(Dist::constant)
+    }
+
+    fn visit_f64<E: Error>(self, number: f64) -> Result<Dist<Q>, E> {
+        Q::deserialize(F64Deserializer::new(number)).map(Dist::constant)
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Dist<Q>, A::Error> {
+        // This only peeks: the reader of scenarios returns the same key until its value is read.
+        let first_key = map.next_key::<String>()?;
+        if first_key.is_some_and(|key| PercentileKey::parse(&key).is_some()) {
+            return read_percentiles(map);
+        }
+
+        let spec = DistSpec::deserialize(MapAccessDeserializer::new(&mut map))?;
+        if let Some(second_key) = map.next_key::<String>()? {
+            return Err(A::Error::custom(format!(
+                "more than one distribution: `{second_key}`"
+            )));
+        }
+        Dist::new(spec).map_err(A::Error::custom)
+    }
+}
+
+/// Reads a table such as `{ p50 = "12ms", p99 = "80ms" }`.
+fn read_percentiles<'de, Q, A>(mut map: A) -> Result<Dist<Q>, A::Error>
+where
+    Q: Quantity + Deserialize<'de>,
+    A: MapAccess<'de>,
+{
+    let mut given = Vec::new();
+    let mut mean = None;
+    while let Some(name) = map.next_key::<String>()? {
+        let Some(key) = PercentileKey::parse(&name) else {
+            let problem = Problem::new(format!("`{name}` is no percentile"))
+                .help("write `p50`, `\"p99.9\"` or `mean`");
+            return Err(A::Error::custom(problem));
+        };
+
+        let value = map.next_value::<Q>()?.to_base();
+        match key {
+            PercentileKey::At(share) => given.push(Quantile { share, value }),
+            PercentileKey::Mean => mean = Some(value),
+        }
+    }
+
+    let percentiles = Percentiles::new(given, mean).map_err(A::Error::custom)?;
+    Ok(Dist::through(percentiles))
+}
+
+impl<'de, Q: Quantity + Deserialize<'de>> Deserialize<'de> for Dist<Q> {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Dist<Q>, D::Error> {
+        deserializer.deserialize_any(DistVisitor(PhantomData))
+    }
+}
+
+impl<Q: JsonSchema> JsonSchema for Dist<Q> {
+    fn schema_name() -> Cow<'static, str> {
+        format!("DistributionOf{}", Q::schema_name()).into()
+    }
+
+    fn json_schema(generator: &mut SchemaGenerator) -> Schema {
+        let constant = generator.subschema_for::<Q>();
+        let shape = generator.subschema_for::<DistSpec<Q>>();
+        let percentiles = json_schema!({
+            "description": "Percentiles such as `{ p50 = …, p99 = … }`, and `mean` if it is known.",
+            "type": "object",
+            "patternProperties": { r"^(p[0-9]+(\.[0-9]+)?|mean)$": constant },
+            "additionalProperties": false,
+            "minProperties": 2,
+        });
+        json_schema!({ "anyOf": [constant, shape, percentiles] })
+    }
+}

@@ -1,0 +1,40 @@
+//! What all other crates use: time, quantities with units, typed indices, random streams and
+//! distributions.
+
+pub mod array;
+pub mod defaults;
+pub mod dist;
+mod failure;
+mod freeing;
+pub mod geography;
+mod id;
+mod initial_versions;
+mod key_map;
+mod key_set;
+pub mod limits;
+pub mod math;
+mod named;
+pub mod nanos;
+pub mod parallel;
+mod parse;
+mod problem;
+mod quantity;
+mod rng_stream;
+mod source_file;
+mod spanned;
+mod time;
+pub mod words;
+
+pub use failure::Failure;
+pub use freeing::Freeing;
+pub use id::{FlowIx, KeyId, LocationIx, NamespaceIx, PopulationIx, ReplicaIx, Version};
+pub use initial_versions::InitialVersions;
+pub use key_map::{KeyMap, KeyRows};
+pub use key_set::KeySet;
+pub use parse::parse_measured_nanos;
+pub use problem::Problem;
+pub use quantity::{Bandwidth, Bytes, Probability, Quantity, Rate, format_memory};
+pub use rng_stream::{Rng, RngStream};
+pub use source_file::SourceFile;
+pub use spanned::Spanned;
+pub use time::{NextPeriod, Span, Time};

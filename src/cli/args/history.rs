@@ -1,0 +1,61 @@
+//! Arguments of `edgelag history`.
+
+use std::path::PathBuf;
+
+use clap::{Args as ClapArgs, Subcommand, ValueEnum, ValueHint};
+
+use super::force::ForceArg;
+use super::scenario::ScenarioArgs;
+
+#[derive(Debug, Subcommand)]
+pub enum HistoryCommand {
+    /// Write every operation of one trial as CSV, for a consistency checker
+    ///
+    /// Columns: client; op (read, write, delete; an update appears as a read and a write of
+    /// the same client); key; value (empty for "not found" and for the initial value); start_ns;
+    /// end_ns; ok (ok, fail, info); version (position in the key's write order). A client is
+    /// population/location/user. Without sessions, each operation is a client of its own. Includes
+    /// the operations of the warm-up, but no probes.
+    Export(ExportArgs),
+}
+
+#[derive(Debug, ClapArgs)]
+pub struct ExportArgs {
+    #[command(flatten)]
+    pub(crate) scenario: ScenarioArgs,
+    #[command(flatten)]
+    pub(crate) trial: TrialArgs,
+    /// File to write [default: standard output]
+    #[arg(short, long, value_name = "FILE", value_hint = ValueHint::FilePath)]
+    pub(crate) out: Option<PathBuf>,
+    #[command(flatten)]
+    pub(crate) force: ForceArg,
+    /// Meaning of end_ns for writes: use `commit` to check staleness, `return` to check sessions
+    /// and linearizability
+    #[arg(long, value_enum, default_value_t = WriteEndArg::Return, value_name = "WHICH")]
+    pub(crate) write_end: WriteEndArg,
+    /// Add the columns behind, overdue_ns and broken (violated session guarantees), as computed by
+    /// edgelag
+    #[arg(long)]
+    pub(crate) judged: bool,
+}
+
+/// Selects one trial of a scenario.
+#[derive(Debug, ClapArgs)]
+pub struct TrialArgs {
+    /// Case of a sweep or variant of a comparison, as listed by `edgelag check`
+    #[arg(long, value_name = "LABEL")]
+    pub case: Option<String>,
+    /// Number of the trial; the first one is 0
+    #[arg(long, value_name = "N", default_value_t = 0)]
+    pub trial: u32,
+}
+
+/// Meaning of the end of a write.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
+pub enum WriteEndArg {
+    /// The client receives the answer
+    Return,
+    /// The write commits
+    Commit,
+}

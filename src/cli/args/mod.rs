@@ -1,0 +1,79 @@
+//! The command-line arguments. Their doc comments are the help texts.
+
+mod force;
+mod history;
+mod list;
+mod output;
+mod run;
+mod scenario;
+mod shard;
+mod time;
+mod why;
+
+use std::path::PathBuf;
+
+use clap::{Args as ClapArgs, Subcommand, ValueHint};
+
+pub use force::ForceArg;
+pub use history::{ExportArgs, HistoryCommand, TrialArgs, WriteEndArg};
+pub use list::ListCommand;
+pub use output::{OutputArgs, ResultFormat};
+pub use run::{CheckArgs, ReportArgs, RunArgs};
+pub use scenario::{CasesArgs, ExecutionArgs, OverrideArgs, ScenarioArgs};
+pub use shard::{Shard, ShardArg, ShardError};
+pub use time::{TimeError, interval, time};
+pub use why::{Format, WhyArgs};
+
+#[derive(Debug, Subcommand)]
+pub enum Command {
+    /// Write a commented scenario to start from
+    New(NewArgs),
+    /// Validate a scenario and show what it would run
+    Check(CheckArgs),
+    /// Simulate a scenario, compare systems or settings, check goals
+    ///
+    /// The scenario and the options say how many cases there are: one, or one for each system,
+    /// variant and value. The n-th trials of all cases use the same random numbers. Finished trials
+    /// are saved in the results folder, so the same command resumes an interrupted run.
+    #[command(after_help = run::RUN_HELP)]
+    Run(Box<RunArgs>),
+    /// Run trials for `--executor`
+    #[command(hide = true)]
+    Worker(ExecutionArgs),
+    /// Explain stale reads: their cause, and what prevents them
+    ///
+    /// Simulates each remedy and ranks them. A remedy gets at most --trials trials; for a results
+    /// folder, by default at most those of its run, or 4.
+    ///
+    /// Then explains the most overdue stale read of one trial: the missed write, and the version
+    /// that each cache and replica held. --location, --key, --namespace and --at select others.
+    /// Writes why.csv and a chart of each read (why-1.svg, ...) into the results folder.
+    ///
+    /// If flows break, explains a typical broken flow instead, unless an option selects reads.
+    Why(WhyArgs),
+    /// Combine shards or saved trials into results; recreate the page
+    ///
+    /// Folders with saved trials, of `run --shard` or of an interrupted run, give the files and the
+    /// answer of `run`. For a folder with finished results, report.html is made again from
+    /// run.json.
+    #[command(after_help = run::REPORT_HELP)]
+    Report(ReportArgs),
+    /// Export the operations of one trial
+    #[command(subcommand)]
+    History(HistoryCommand),
+    /// Show the built-in presets, prices, places or metrics
+    #[command(subcommand)]
+    List(ListCommand),
+}
+
+#[derive(Debug, ClapArgs)]
+pub struct NewArgs {
+    /// File to write [default: standard output]
+    #[arg(value_hint = ValueHint::FilePath)]
+    pub(super) file: Option<PathBuf>,
+    #[command(flatten)]
+    pub(super) force: ForceArg,
+    /// Run the workload on this preset, such as workers-kv [default: a small store in the file]
+    #[arg(long, value_name = "SYSTEM")]
+    pub(super) on: Option<String>,
+}

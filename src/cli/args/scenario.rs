@@ -1,0 +1,163 @@
+//! Arguments that name scenarios and change them.
+
+use std::path::PathBuf;
+
+use clap::builder::{PossibleValuesParser, TypedValueParser};
+use clap::{Args as ClapArgs, ValueHint};
+
+use edgelag_api::Edits;
+use edgelag_scenario::Workloads;
+use edgelag_sim::Execution;
+
+const CHANGES: &str = "Change the scenario";
+pub(super) const EXECUTION: &str = "Execution";
+
+/// One scenario with changes.
+#[derive(Debug, ClapArgs)]
+pub struct ScenarioArgs {
+    /// A scenario file, `preset:NAME`, or `-` for standard input
+    #[arg(value_hint = ValueHint::FilePath)]
+    pub(crate) scenario: PathBuf,
+    #[command(flatten)]
+    pub(crate) edits: OverrideArgs,
+}
+
+/// Changes to a scenario.
+#[derive(Clone, Debug, ClapArgs)]
+pub struct OverrideArgs {
+    /// Change a value: ttl=30s; repeatable
+    ///
+    /// The end of a key is enough if only one key has it. Cache tiers and namespaces with the same
+    /// value change together; NAME.ttl selects one namespace. A table in braces replaces the whole
+    /// table, and `off` removes it.
+    #[arg(long, value_name = "KEY=VALUE", help_heading = CHANGES)]
+    pub set: Vec<String>,
+    /// Number of independent trials of each case
+    #[arg(long, value_name = "N", help_heading = CHANGES)]
+    pub trials: Option<u32>,
+    /// Seed of the random numbers
+    #[arg(
+        long,
+        value_name = "N",
+        value_parser = clap::value_parser!(u64).range(..=i64::MAX as u64),
+        help_heading = CHANGES
+    )]
+    pub seed: Option<u64>,
+    /// Skip and count invalid rows of traces, instead of reporting an error
+    #[arg(long, help_heading = CHANGES, hide_short_help = true)]
+    pub skip_bad_rows: bool,
+}
+
+impl OverrideArgs {
+    pub(crate) fn to_edits(&self) -> Edits {
+        Edits {
+            set: self.set.clone(),
+            trials: self.trials,
+            seed: self.seed,
+            skip_bad_rows: self.skip_bad_rows,
+            ..Edits::default()
+        }
+    }
+}
+
+/// The cases of a run and the question about them, for `run` and `check`.
+#[derive(Debug, ClapArgs)]
+pub struct CasesArgs {
+    /// A scenario file, `preset:NAME`, or `-` for standard input; several are compared
+    #[arg(required = true, value_name = "SCENARIO", value_hint = ValueHint::FilePath)]
+    pub(crate) scenarios: Vec<PathBuf>,
+    /// Run the workload on these presets or files
+    #[arg(long, value_name = "SYSTEM,...", value_delimiter = ',')]
+    on: Vec<String>,
+    /// Put the replicas of every system in these places
+    ///
+    /// The primary or leader goes to the first one. Zones keep their distances, and a quorum stays
+    /// one, a majority or all. A note names each system that does not fit these places.
+    #[arg(long, value_name = "PLACE,...", value_delimiter = ',')]
+    regions: Vec<String>,
+    /// Try these values: ttl=5s,30s,60s; repeatable
+    ///
+    /// All combinations run. Keys are written as for --set. Values can be lists and tables:
+    /// `replicas=["FRA"],["FRA","IAD"]`. A range is one table: `ttl={from="1s",to="9s",steps=5}`.
+    #[arg(long, value_name = "KEY=A,B,...")]
+    vary: Vec<String>,
+    /// A limit: 'stale_for < 5s', 'failed < 1%'; repeatable
+    ///
+    /// These goals replace those of the scenario. `edgelag list metrics` shows the figures.
+    #[arg(long, value_name = "GOAL")]
+    require: Vec<String>,
+    /// Choose the lowest: cost, stale, read.p99
+    ///
+    /// Cases that miss a goal, or are clearly worse than one that meets all, get fewer trials.
+    #[arg(
+        long,
+        alias = "minimize",
+        value_name = "FIGURE",
+        conflicts_with = "maximise"
+    )]
+    minimise: Option<String>,
+    /// Choose the highest: load, hits
+    #[arg(long, alias = "maximize", value_name = "FIGURE")]
+    maximise: Option<String>,
+    /// Simulated time of each trial: 10min
+    #[arg(long, value_name = "TIME", help_heading = CHANGES)]
+    horizon: Option<String>,
+    #[command(flatten)]
+    overrides: OverrideArgs,
+    /// Compare scenarios although their clients, keys, locations, networks or faults differ
+    #[arg(long, conflicts_with = "on", help_heading = CHANGES, hide_short_help = true)]
+    pub(crate) allow_different_workloads: bool,
+}
+
+impl CasesArgs {
+    pub(crate) fn edits(&self) -> Edits {
+        Edits {
+            on: self.on.clone(),
+            regions: self.regions.clone(),
+            vary: self.vary.clone(),
+            require: self.require.clone(),
+            minimise: self.minimise.clone(),
+            maximise: self.maximise.clone(),
+            horizon: self.horizon.clone(),
+            ..self.overrides.to_edits()
+        }
+    }
+
+    pub(crate) fn workloads(&self) -> Workloads {
+        if self.allow_different_workloads {
+            Workloads::Any
+        } else {
+            Workloads::Equal
+        }
+    }
+}
+
+/// How trials are simulated. It never changes the results.
+#[derive(Debug, ClapArgs)]
+pub struct ExecutionArgs {
+    /// Number of threads; does not change the results [default: number of cores]
+    #[arg(
+        long,
+        value_name = "N",
+        value_parser = clap::value_parser!(u16).range(1..=1024),
+        help_heading = EXECUTION
+    )]
+    pub(crate) threads: Option<u16>,
+    /// How trials are simulated: `direct`, or `general` for every message in order of time. Does
+    /// not change the results [default: direct]
+    #[arg(
+        long,
+        value_parser = execution(),
+        value_name = "HOW",
+        help_heading = EXECUTION,
+        hide_short_help = true
+    )]
+    pub(crate) execution: Option<Execution>,
+}
+
+fn execution() -> impl TypedValueParser<Value = Execution> {
+    PossibleValuesParser::new(["direct", "general"]).map(|name| match name.as_str() {
+        "general" => Execution::General,
+        _ => Execution::Direct,
+    })
+}

@@ -1,0 +1,40 @@
+//! Times on the command line. They are written as in scenarios: `50ms`, `1min`.
+
+use std::time::Duration;
+
+use thiserror::Error;
+
+use edgelag_base::{Problem, Span};
+use edgelag_scenario::text::parse_quantity;
+
+/// Commands of the user cannot be timed more precisely.
+const MIN_INTERVAL: Duration = Duration::from_millis(1);
+
+/// Why a text is not the time that an option needs.
+#[derive(Clone, PartialEq, Eq, Debug, Error)]
+pub enum TimeError {
+    /// It is no duration. clap quotes the message in a line of its own, so the help joins it.
+    #[error("{}", .0.on_one_line())]
+    Malformed(Problem),
+    #[error("it must be at least {minimum:?}")]
+    TooShort { minimum: Duration },
+}
+
+/// Parses a time of the command line.
+///
+/// # Errors
+/// The text is no duration.
+pub fn time(text: &str) -> Result<Span, TimeError> {
+    parse_quantity(text).map_err(TimeError::Malformed)
+}
+
+/// Parses a span of real time.
+pub fn interval(text: &str) -> Result<Duration, TimeError> {
+    let interval = Duration::from_nanos(time(text)?.as_nanos());
+    if interval < MIN_INTERVAL {
+        return Err(TimeError::TooShort {
+            minimum: MIN_INTERVAL,
+        });
+    }
+    Ok(interval)
+}

@@ -1,0 +1,89 @@
+//! `edgelag check`: validates a scenario, and shows what it would run.
+
+use std::cmp::Ordering;
+
+use edgelag_model::case::{Case, Population};
+use edgelag_report::{sample_in_words, with_separators};
+
+use crate::args::CheckArgs;
+use crate::failure::CliError;
+use crate::output::{pluralize, print, print_scenario};
+use crate::source::{Loaded, Request};
+
+/// Loads the cases that `run` would simulate, and prints their size.
+pub(super) fn check(args: &CheckArgs) -> Result<(), CliError> {
+    let request = Request::of(&args.cases)?;
+    if args.resolved {
+        return print_scenario(&request.resolved()?);
+    }
+
+    let Loaded { name, scenario, .. } = request.load()?.with_remaining_warnings();
+
+    let mut lines = vec![format!("{name}: valid")];
+    if !scenario.title.is_empty() {
+        lines.push(scenario.title.clone());
+    }
+    lines.push(size_of_run(&scenario.cases));
+    lines.extend(size_of_sample(&scenario.cases));
+
+    for case in scenario.cases.iter().filter(|case| !case.label.is_empty()) {
+        lines.push(format!("  {}", case.label));
+    }
+    print(&format!("{}\n", lines.join("\n")))
+}
+
+fn size_of_run(cases: &[Case]) -> String {
+    let trials = cases.iter().map(|case| case.trials as usize).sum();
+    format!(
+        "seed {} · {} · {} · {} · {} operations/s in total",
+        format_range(cases.iter().map(|case| case.seed), |seed| seed.to_string()),
+        pluralize(cases.len(), "case"),
+        pluralize(trials, "trial"),
+        count_locations(cases),
+        format_range(cases.iter().map(operations_per_second), with_separators),
+    )
+}
+
+fn size_of_sample(cases: &[Case]) -> Option<String> {
+    let sample = sample_in_words(&Vec::from_iter(cases))?;
+    Some(format!("each trial simulates a weighted sample: {sample}"))
+}
+
+/// The rate of all clients at all locations, rounded to four digits.
+fn operations_per_second(case: &Case) -> f64 {
+    let rate: f64 = case
+        .populations
+        .iter()
+        .map(Population::operations_per_second)
+        .sum();
+    format!("{rate:.3e}").parse().unwrap_or(rate)
+}
+
+/// The value that all cases share, or the range of their values: `5`, or `3 to 8`.
+fn format_range<T: PartialOrd + Copy>(
+    values: impl Iterator<Item = T>,
+    format: fn(T) -> String,
+) -> String {
+    let mut values: Vec<T> = values.collect();
+    values.sort_by(|a, b| a.partial_cmp(b).unwrap_or(Ordering::Equal));
+    values.dedup();
+    match values[..] {
+        [] => String::new(),
+        [only] => format(only),
+        [least, .., most] => format!("{} to {}", format(least), format(most)),
+    }
+}
+
+/// The number of locations of cases: `5 locations`, or `3 to 8 locations`.
+fn count_locations(cases: &[Case]) -> String {
+    let count = format_range(
+        cases.iter().map(|case| case.locations.len() as f64),
+        with_separators,
+    );
+    let noun = if count == "1" {
+        "location"
+    } else {
+        "locations"
+    };
+    format!("{count} {noun}")
+}

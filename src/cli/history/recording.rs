@@ -1,0 +1,57 @@
+//! Runs one trial of a scenario and keeps all its operations.
+
+use edgelag_explain::{NameKind, WhyError, check_recordable};
+use edgelag_model::case::Case;
+use edgelag_scenario::Scenario;
+use edgelag_sim::{History as Trial, record_trial};
+
+use crate::args::TrialArgs;
+use crate::failure::CliError;
+use crate::output::pluralize;
+use crate::source::check_traces;
+
+/// Runs the trial that the arguments select. Returns its case and its operations.
+pub fn record<'a>(scenario: &'a Scenario, args: &TrialArgs) -> Result<(&'a Case, Trial), CliError> {
+    let case = select_case(scenario, args.case.as_deref())?;
+    if case.sample.is_some() {
+        return Err(CliError::user(
+            "a history needs all operations, but the trials of this scenario simulate a \
+             weighted sample",
+        )
+        .with_help(
+            "simulate all of them for a shorter time: --set sample=off --set horizon=TIME",
+        ));
+    }
+    check_recordable(scenario, case, args.trial)?;
+
+    let (_, trial) = record_trial(case, args.trial).map_err(CliError::user)?;
+    check_traces(scenario)?;
+    Ok((case, trial))
+}
+
+/// The case that `--case` names. The option may be left out if there is only one.
+fn select_case<'a>(scenario: &'a Scenario, label: Option<&str>) -> Result<&'a Case, CliError> {
+    let cases = &scenario.cases;
+    let Some(label) = label else {
+        if let [only] = &cases[..] {
+            return Ok(only);
+        }
+        return Err(CliError::user(format!(
+            "the scenario has {}",
+            pluralize(cases.len(), "case")
+        ))
+        .with_help(format!(
+            "select one with --case, e.g. --case '{}'",
+            cases[0].label
+        )));
+    };
+    if let Some(case) = cases.iter().find(|case| case.label == label) {
+        return Ok(case);
+    }
+
+    Err(CliError::from(WhyError::UnknownName {
+        kind: NameKind::Case,
+        name: label.to_owned(),
+        known: cases.iter().map(|case| case.label.clone()).collect(),
+    }))
+}

@@ -1,0 +1,125 @@
+//! `edgelag list places`: a table of the built-in locations.
+
+use comfy_table::presets::NOTHING;
+use comfy_table::{CellAlignment, Table};
+
+use edgelag_model::topology::{self, BuiltInLocation, MetropolitanArea};
+
+use crate::failure::CliError;
+use crate::output::print;
+
+const NOTES: &str = "
+CC: country code. PEOPLE: urban agglomeration in 2020, United Nations, World Urbanization \
+        Prospects 2018; ~: estimate or other source.
+Use a code or a name, in upper or lower case: at = [\"FRA\", \"London\", \"NYC\"]
+";
+
+/// Prints the locations that match `filter` in upper or lower case; all without a filter.
+pub(super) fn list(filter: Option<&str>) -> Result<(), CliError> {
+    let wanted = filter.unwrap_or_default().to_lowercase();
+    let found = search(&wanted);
+    if found.is_empty() {
+        let help = "search for a part of a code, a city, a country code (DE) or a region (Europe)";
+        return Err(CliError::user(format!(
+            "no built-in location matches `{}`",
+            wanted.escape_debug()
+        ))
+        .with_help(help));
+    }
+
+    let mut rows = vec![PlaceRow::heading()];
+    rows.extend(found.into_iter().map(PlaceRow::of));
+    print(&(format_table(&rows) + NOTES))
+}
+
+/// The locations with a property that equals `wanted`, or else those with one that contains it. So
+/// `de` finds Germany, and not also Denver.
+fn search(wanted: &str) -> Vec<&'static BuiltInLocation> {
+    let mut equal = Vec::new();
+    let mut containing = Vec::new();
+    for location in topology::all() {
+        let properties = properties(location);
+        if !wanted.is_empty() && properties.iter().any(|property| property == wanted) {
+            equal.push(location);
+        }
+        if properties.iter().any(|property| property.contains(wanted)) {
+            containing.push(location);
+        }
+    }
+
+    if equal.is_empty() { containing } else { equal }
+}
+
+/// The texts that a filter is compared with, in lower case.
+fn properties(location: &BuiltInLocation) -> Vec<String> {
+    let mut properties = vec![location.name, location.country, location.region.name()];
+    properties.extend(names(location));
+    properties.into_iter().map(str::to_lowercase).collect()
+}
+
+/// The city, and for the main location of an area the other names of the area.
+fn names(location: &BuiltInLocation) -> Vec<&'static str> {
+    match &topology::names_of(location.name)[..] {
+        [_code, names @ ..] if !names.is_empty() => names.to_vec(),
+        _ => vec![location.city],
+    }
+}
+
+/// The cells of a line of the table.
+struct PlaceRow {
+    code: &'static str,
+    country: &'static str,
+    region: &'static str,
+    people: String,
+    names: String,
+}
+
+impl PlaceRow {
+    fn heading() -> PlaceRow {
+        PlaceRow {
+            code: "CODE",
+            country: "CC",
+            region: "REGION",
+            people: "PEOPLE".to_owned(),
+            names: "CITY AND OTHER NAMES".to_owned(),
+        }
+    }
+
+    fn of(location: &BuiltInLocation) -> PlaceRow {
+        let area = topology::metropolitan_area(location.name);
+        PlaceRow {
+            code: location.name,
+            country: location.country,
+            region: location.region.name(),
+            people: area.map_or_else(String::new, format_population),
+            names: names(location).join(", "),
+        }
+    }
+}
+
+fn format_table(rows: &[PlaceRow]) -> String {
+    const PEOPLE_COLUMN: usize = 3;
+
+    let mut table = Table::new();
+    table.load_style(NOTHING);
+    for row in rows {
+        table.add_row([row.code, row.country, row.region, &row.people, &row.names]);
+    }
+    for column in table.column_iter_mut() {
+        column.set_padding((0, 2));
+        if column.index == PEOPLE_COLUMN {
+            column.set_cell_alignment(CellAlignment::Right);
+        }
+    }
+    table.trim_fmt() + "\n"
+}
+
+/// Millions with one decimal, below that thousands.
+fn format_population(area: &MetropolitanArea) -> String {
+    let mark = if area.is_estimated { "~" } else { "" };
+    if area.thousands >= 1_000 {
+        format!("{mark}{:.1} M", f64::from(area.thousands) / 1e3)
+    } else {
+        format!("{mark}{} k", area.thousands)
+    }
+}

@@ -1,0 +1,292 @@
+//! The first entry of a journal: everything that is needed to load the run's cases again, on any
+//! machine, and to tell which trials belong into the journal.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+use serde::{Deserialize, Serialize};
+
+use edgelag_api::Edits;
+use edgelag_base::SourceFile;
+use edgelag_experiment::{CaseId, Plan, TrialId};
+use edgelag_scenario::{Workloads, is_scenario_file};
+use edgelag_sim::Execution;
+
+use crate::args::Shard;
+use crate::failure::CliError;
+use crate::input::{self, IoFailureFlag};
+use crate::output::display_path;
+use crate::source::{InputFile, Loaded, Request, Source};
+
+/// Describes the run to which saved trials belong. It may come from a stranger.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct JournalHeader {
+    /// The version of edgelag.
+    pub version: String,
+    /// The name of the results.
+    pub scenario: String,
+    /// The command that repeats the run.
+    pub command: String,
+    /// The scenario, or those that are compared side by side, as the user wrote them.
+    pub texts: Vec<StoredText>,
+    /// The changes to them.
+    pub edits: Edits,
+    /// The text of `--until`.
+    pub until: Option<String>,
+    /// The part of the trials that the journal is for; `None` for all.
+    pub shard: Option<Shard>,
+    /// The cases in order.
+    pub cases: Vec<PlannedCase>,
+}
+
+/// A case of a journal.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct PlannedCase {
+    /// What its saved trials call it.
+    pub id: CaseId,
+    /// The most trials that it can get.
+    pub max_trials: u32,
+}
+
+/// The text of a scenario with the files that it names.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct StoredText {
+    name: String,
+    origin: String,
+    bytes: Vec<u8>,
+    files: Vec<StoredFile>,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+struct StoredFile {
+    /// What the scenario calls it.
+    name: String,
+    /// The path of the original, relative to the folder of the original command.
+    path: String,
+    content: StoredContent,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+enum StoredContent {
+    Copy(Vec<u8>),
+    /// The SHA-256 of an original that is too large to copy.
+    Hash([u8; 32]),
+}
+
+/// Where a header is read.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum ReadOn {
+    /// Where it was written, so large traces need no copy.
+    ThisMachine,
+    /// Anywhere: shards and tasks of executors.
+    OtherMachines,
+}
+
+/// The largest file that is copied for [`ReadOn::ThisMachine`], in bytes.
+const SMALL_FILE_BYTES: u64 = 1 << 20;
+
+impl JournalHeader {
+    /// Whether a header from a file describes a possible run.
+    pub(crate) fn is_valid(&self) -> bool {
+        !self.texts.is_empty() && self.shard.is_none_or(Shard::is_valid)
+    }
+
+    /// Loads the cases again. `origin` names the header in errors.
+    pub(crate) fn load(&self, origin: &str) -> Result<Loaded, CliError> {
+        let sources = self.texts.iter().map(StoredText::to_source);
+        let request = Request {
+            sources: sources.collect::<Result<_, _>>()?,
+            edits: self.edits.clone(),
+            // They were checked when the header was written.
+            workloads: Workloads::Any,
+        };
+        let mut loaded = request.load()?;
+        loaded.name.clone_from(&self.scenario);
+
+        let plan = Plan {
+            cases: &loaded.scenario.cases,
+            execution: Execution::Direct,
+            until: None,
+        };
+        let planned = PlannedCase::all_of(&loaded, &plan);
+        let loaded_ids = planned.iter().map(|case| case.id);
+        let saved_ids = self.cases.iter().map(|case| case.id);
+        if !loaded_ids.eq(saved_ids) {
+            return Err(CliError::user(format!(
+                "{origin} was written by another build of edgelag {}",
+                self.version
+            ))
+            .with_help("use the same program on all machines"));
+        }
+        Ok(loaded)
+    }
+}
+
+impl PlannedCase {
+    pub(crate) fn all_of(loaded: &Loaded, plan: &Plan) -> Vec<PlannedCase> {
+        let mut planned = Vec::new();
+        for (index, case) in plan.cases.iter().enumerate() {
+            planned.push(PlannedCase {
+                id: CaseId::of(loaded.scenario.content, index),
+                max_trials: plan.max_trials(case),
+            });
+        }
+        planned
+    }
+}
+
+impl StoredText {
+    /// Stores a scenario that has been loaded, and so has opened its files.
+    pub(crate) fn of(source: &Source, read_on: ReadOn) -> Result<StoredText, CliError> {
+        let mut files = Vec::new();
+        for file in source.opened_files() {
+            let content = StoredContent::of(&file, read_on);
+            files.push(StoredFile {
+                content: content.map_err(|error| file.read_error(&error))?,
+                path: file.path.display().to_string(),
+                name: file.name,
+            });
+        }
+
+        Ok(StoredText {
+            name: source.name.clone(),
+            origin: source.origin.clone(),
+            bytes: source.bytes.clone(),
+            files,
+        })
+    }
+
+    fn to_source(&self) -> Result<Source, CliError> {
+        let files = self
+            .files
+            .iter()
+            .map(StoredFile::open)
+            .collect::<Result<_, _>>()?;
+        Ok(Source::with_files(
+            &self.name,
+            &self.origin,
+            self.bytes.clone(),
+            files,
+        ))
+    }
+}
+
+impl StoredContent {
+    fn of(file: &InputFile, read_on: ReadOn) -> std::io::Result<StoredContent> {
+        let copy = if read_on == ReadOn::OtherMachines || is_scenario_file(&file.name) {
+            file.content.read_if_within_limit()?
+        } else {
+            file.content.read_up_to(SMALL_FILE_BYTES)?
+        };
+        if let Some(bytes) = copy {
+            return Ok(StoredContent::Copy(bytes));
+        }
+
+        match file.content.sha256_as_read() {
+            Some(hash) => Ok(StoredContent::Hash(hash)),
+            None => file.content.sha256().map(StoredContent::Hash),
+        }
+    }
+}
+
+impl StoredFile {
+    /// Opens the copy, or the original if it has not changed.
+    fn open(&self) -> Result<InputFile, CliError> {
+        let path = PathBuf::from(&self.path);
+        let content = match &self.content {
+            StoredContent::Copy(bytes) => bytes.clone().into(),
+            StoredContent::Hash(hash) => open_original(&path, hash).map_err(|problem| {
+                CliError::user(problem).with_help(
+                    "the file is too large to be stored with the trials: use the machine that \
+                     ran them, or copy it to this path",
+                )
+            })?,
+        };
+        Ok(InputFile::new(&self.name, path, content))
+    }
+}
+
+fn open_original(path: &Path, expected: &[u8; 32]) -> Result<SourceFile, String> {
+    let shown = display_path(path);
+    let content = input::open_source(path, &IoFailureFlag::default())
+        .map_err(|reason| format!("cannot read {shown}: {reason}"))?;
+    let hash = content
+        .sha256()
+        .map_err(|error| format!("cannot read {shown}: {error}"))?;
+
+    if hash != *expected {
+        return Err(format!("{shown} has changed since the trials were run"));
+    }
+    Ok(content)
+}
+
+/// Answers questions about the trials of a header without a pass over its cases.
+#[derive(Clone, Debug)]
+pub(crate) struct TrialIndex {
+    cases: Vec<PlannedCase>,
+    case_with_id: BTreeMap<CaseId, usize>,
+    /// For each case, the number of trials of all cases before it.
+    earlier_trials: Vec<u64>,
+    shard: Option<Shard>,
+}
+
+impl TrialIndex {
+    pub(crate) fn of(header: &JournalHeader) -> TrialIndex {
+        let mut case_with_id = BTreeMap::new();
+        let mut earlier_trials = Vec::new();
+        let mut trials = 0;
+        for (index, case) in header.cases.iter().enumerate() {
+            case_with_id.insert(case.id, index);
+            earlier_trials.push(trials);
+            trials += u64::from(case.max_trials);
+        }
+
+        TrialIndex {
+            cases: header.cases.clone(),
+            case_with_id,
+            earlier_trials,
+            shard: header.shard,
+        }
+    }
+
+    pub(crate) fn case_id(&self, trial: TrialId) -> CaseId {
+        self.cases[trial.case].id
+    }
+
+    /// The trial that a saved one is; `None` if it does not belong into the journal.
+    pub(crate) fn find(&self, case: CaseId, trial: u32) -> Option<TrialId> {
+        let case = *self.case_with_id.get(&case)?;
+        let id = TrialId { case, trial };
+        self.contains(id).then_some(id)
+    }
+
+    /// Whether the run can have this trial, and it belongs to the shard.
+    pub(crate) fn contains(&self, id: TrialId) -> bool {
+        let Some(case) = self.cases.get(id.case) else {
+            return false;
+        };
+        if id.trial >= case.max_trials {
+            return false;
+        }
+        self.shard
+            .is_none_or(|shard| self.shard_of(id) == shard.number)
+    }
+
+    /// All trials that belong into the journal.
+    pub(crate) fn trials(&self) -> impl Iterator<Item = TrialId> {
+        self.cases
+            .iter()
+            .enumerate()
+            .flat_map(|(case, planned)| {
+                (0..planned.max_trials).map(move |trial| TrialId { case, trial })
+            })
+            .filter(|&trial| self.contains(trial))
+    }
+
+    /// The number of a trial's shard, from 1. Trials are dealt out in turn over all cases.
+    pub(crate) fn shard_of(&self, id: TrialId) -> u32 {
+        let shards = self.shard.map_or(1, |shard| shard.count);
+        let position = self.earlier_trials[id.case] + u64::from(id.trial);
+        (position % u64::from(shards)) as u32 + 1
+    }
+}

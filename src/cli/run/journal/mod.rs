@@ -1,0 +1,249 @@
+//! The file in which a run saves its finished trials. It is append-only, so a crash loses only the
+//! trials that were running. Damaged entries are skipped, and their trials run again.
+
+mod entries;
+mod header;
+
+use std::collections::BTreeMap;
+use std::io::{self, BufReader, Cursor, ErrorKind, Seek, SeekFrom, Write};
+use std::path::{Path, PathBuf};
+use std::sync::{Mutex, PoisonError};
+
+use edgelag_experiment::{DecodedTrial, TrialId, decode, encode, matches_case};
+use edgelag_model::case::Case;
+use edgelag_sim::counters::Observations;
+
+use crate::failure::CliError;
+use crate::folder::{Directory, IfMissing, JOURNAL, PlainFile, UNFINISHED_JOURNAL};
+use crate::output::display_path;
+use entries::{EntryReader, frame};
+
+pub use header::JournalHeader;
+pub(super) use header::{PlannedCase, ReadOn, StoredText, TrialIndex};
+
+/// An open file of saved trials.
+#[derive(Debug)]
+pub(super) struct Journal {
+    folder: Directory,
+    /// Locked while it is read, because all threads share its position.
+    file: Mutex<PlainFile>,
+    header: JournalHeader,
+    index: TrialIndex,
+    /// The offset of each saved trial.
+    offsets: BTreeMap<TrialId, u64>,
+    /// The offset of the next entry, after the last complete one.
+    end: u64,
+}
+
+/// What a folder contains under the name of a journal.
+#[derive(Debug)]
+pub(super) enum OpenedJournal {
+    /// No file, or an empty one.
+    Nothing,
+    /// Another file, or a damaged one.
+    Invalid,
+    Trials(Box<Journal>),
+}
+
+impl Journal {
+    /// Creates a new file and replaces an existing one.
+    pub(super) fn create(folder: &Directory, header: JournalHeader) -> io::Result<Journal> {
+        let entry = frame(&postcard::to_stdvec(&header).map_err(io::Error::other)?);
+        let mut file = folder.new_file(UNFINISHED_JOURNAL)?;
+
+        let written = file
+            .write_all(&entry)
+            .and_then(|()| file.sync())
+            .and_then(|()| folder.rename(UNFINISHED_JOURNAL, JOURNAL));
+        if let Err(error) = written {
+            // The file is incomplete; a failure to remove it has no consequences.
+            let _ = folder.remove(UNFINISHED_JOURNAL);
+            return Err(error);
+        }
+
+        Ok(Journal {
+            folder: folder.clone(),
+            file: Mutex::new(file),
+            index: TrialIndex::of(&header),
+            header,
+            offsets: BTreeMap::new(),
+            end: entry.len() as u64,
+        })
+    }
+
+    /// Opens the journal of a folder to add trials.
+    pub(super) fn open_to_write(folder: &Directory) -> io::Result<OpenedJournal> {
+        Journal::from_file(folder, folder.file_in_place(JOURNAL, IfMissing::Fail))
+    }
+
+    pub(super) fn open_to_read(folder: &Directory, name: &str) -> io::Result<OpenedJournal> {
+        Journal::from_file(folder, folder.file(name))
+    }
+
+    fn from_file(folder: &Directory, opened: io::Result<PlainFile>) -> io::Result<OpenedJournal> {
+        let file = match opened {
+            Err(error) if error.kind() == ErrorKind::NotFound => return Ok(OpenedJournal::Nothing),
+            opened => opened?,
+        };
+        let length = file.as_file().metadata()?.len();
+        if length == 0 {
+            return Ok(OpenedJournal::Nothing);
+        }
+
+        let mut reader = EntryReader::new(BufReader::new(file.as_file()), length);
+        let Some(first) = reader.next_entry()?.filter(|entry| entry.start == 0) else {
+            return Ok(OpenedJournal::Invalid);
+        };
+        let header = postcard::from_bytes(&first.content).ok();
+        let Some(header) = header.filter(JournalHeader::is_valid) else {
+            return Ok(OpenedJournal::Invalid);
+        };
+
+        let index = TrialIndex::of(&header);
+        let mut offsets = BTreeMap::new();
+        let mut end = first.end();
+        while let Some(entry) = reader.next_entry()? {
+            if let Some(trial) = identify(&index, &entry.content) {
+                offsets.insert(trial, entry.start);
+                end = entry.end();
+            }
+        }
+        drop(reader);
+
+        Ok(OpenedJournal::Trials(Box::new(Journal {
+            folder: folder.clone(),
+            file: Mutex::new(file),
+            header,
+            index,
+            offsets,
+            end,
+        })))
+    }
+
+    pub(super) fn folder(&self) -> &Path {
+        self.folder.path()
+    }
+
+    pub(super) fn path(&self) -> PathBuf {
+        self.folder().join(JOURNAL)
+    }
+
+    pub(super) fn remove(&self) -> io::Result<()> {
+        self.folder.remove(JOURNAL)
+    }
+
+    pub(super) fn header(&self) -> &JournalHeader {
+        &self.header
+    }
+
+    pub(super) fn index(&self) -> &TrialIndex {
+        &self.index
+    }
+
+    /// The saved trials, ordered by case.
+    pub(super) fn trials(&self) -> impl Iterator<Item = TrialId> {
+        self.offsets.keys().copied()
+    }
+
+    pub(super) fn trial_count(&self) -> usize {
+        self.offsets.len()
+    }
+
+    pub(super) fn has(&self, trial: TrialId) -> bool {
+        self.offsets.contains_key(&trial)
+    }
+
+    /// Appends an entry of [`encode_entry`]. Overwrites an incomplete entry at the end.
+    pub(super) fn add(&mut self, trial: TrialId, entry: &[u8]) -> io::Result<()> {
+        let file = self.file.get_mut().unwrap_or_else(PoisonError::into_inner);
+        file.as_file().seek(SeekFrom::Start(self.end))?;
+        file.write_all(entry)?;
+
+        self.offsets.insert(trial, self.end);
+        self.end += entry.len() as u64;
+        Ok(())
+    }
+
+    /// Flushes the data to the disk.
+    pub(super) fn sync(&mut self) -> io::Result<()> {
+        let file = self.file.get_mut().unwrap_or_else(PoisonError::into_inner);
+        file.sync()
+    }
+
+    /// Reads a saved trial of this case.
+    pub(super) fn read(&self, id: TrialId, case: &Case) -> Result<Observations, CliError> {
+        let content = self.content_of(id)?;
+        let Some(DecodedTrial { observations, .. }) = content.and_then(|content| decode(&content))
+        else {
+            let damage = io::Error::other("a saved trial is missing or damaged");
+            return Err(self.read_error(damage));
+        };
+
+        // Its checksum is valid, so this is no damage.
+        if !matches_case(&observations, case) {
+            return Err(CliError::user(format!(
+                "trial {} in {} does not match its scenario and was not written by edgelag\n  = \
+                 help: delete the file, and run its trials again",
+                id.trial,
+                display_path(&self.path())
+            )));
+        }
+        Ok(observations)
+    }
+
+    /// Reads an encoded trial; `None` if it is not saved, or no longer intact.
+    pub(super) fn content_of(&self, trial: TrialId) -> Result<Option<Vec<u8>>, CliError> {
+        let Some(&offset) = self.offsets.get(&trial) else {
+            return Ok(None);
+        };
+        self.content_at(offset)
+            .map_err(|error| self.read_error(error))
+    }
+
+    fn content_at(&self, offset: u64) -> io::Result<Option<Vec<u8>>> {
+        let file = self.file.lock().unwrap_or_else(PoisonError::into_inner);
+        let length = file.as_file().metadata()?.len();
+        let entry = EntryReader::new(BufReader::new(file.as_file()), length).entry_at(offset)?;
+        Ok(entry.map(|entry| entry.content))
+    }
+
+    fn read_error(&self, error: io::Error) -> CliError {
+        CliError::on_path("reading", self.path())(error)
+    }
+}
+
+/// The error for a file with the name of a journal, but without a valid header.
+pub(super) fn invalid_journal(folder: &Directory, then: &str) -> CliError {
+    CliError::user(format!(
+        "{} is damaged, or is not a file of saved trials",
+        display_path(&folder.path().join(JOURNAL))
+    ))
+    .with_help(format!("move or delete it, {then}"))
+}
+
+/// Encodes a trial as an entry.
+pub(super) fn encode_entry(
+    index: &TrialIndex,
+    id: TrialId,
+    observations: &Observations,
+) -> Vec<u8> {
+    frame(&encode(index.case_id(id), id.trial, observations))
+}
+
+/// The complete entries among these bytes that are trials of the run.
+pub(super) fn trials_in(index: &TrialIndex, bytes: &[u8]) -> io::Result<Vec<(TrialId, Vec<u8>)>> {
+    let mut reader = EntryReader::new(Cursor::new(bytes), bytes.len() as u64);
+    let mut trials = Vec::new();
+    while let Some(entry) = reader.next_entry()? {
+        if let Some(trial) = identify(index, &entry.content) {
+            trials.push((trial, frame(&entry.content)));
+        }
+    }
+    Ok(trials)
+}
+
+/// The trial that the content of an entry is; `None` if the run has no such trial.
+fn identify(index: &TrialIndex, content: &[u8]) -> Option<TrialId> {
+    let DecodedTrial { case, trial, .. } = decode(content)?;
+    index.find(case, trial)
+}

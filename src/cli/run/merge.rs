@@ -1,0 +1,248 @@
+//! Computes results from saved trials: those of shards, or those of an interrupted run.
+
+use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+
+use itertools::Itertools;
+
+use edgelag_api::pipeline::{Pipeline, TrialStore};
+use edgelag_experiment::{Plan, TrialId};
+use edgelag_model::case::Case;
+use edgelag_sim::Execution;
+use edgelag_sim::counters::Observations;
+
+use super::journal::{Journal, JournalHeader, OpenedJournal, invalid_journal};
+use super::precision;
+use super::writer::ResultsWriter;
+use crate::args::{OutputArgs, Shard};
+use crate::execution::cores;
+use crate::failure::{CliError, PARTIAL};
+use crate::folder::{Directory, JOURNAL, MANIFEST, default_folder};
+use crate::output::{display_path, pluralize, print_message};
+use crate::signals::Signals;
+
+/// Whether a folder has saved trials, or is no results folder and has them in a subfolder.
+pub(crate) fn has_saved_trials(path: &Path) -> bool {
+    let Ok(folder) = Directory::open(path) else {
+        return false;
+    };
+
+    // A folder that cannot be read counts as empty: the command reports the error when it reads.
+    let has_journal = |folder: &Directory| folder.contains(JOURNAL).unwrap_or(false);
+    if has_journal(&folder) {
+        return true;
+    }
+    if folder.contains(MANIFEST).unwrap_or(false) {
+        return false;
+    }
+    folder.folders().unwrap_or_default().iter().any(has_journal)
+}
+
+/// Writes the results of the trials in these folders; they are partial if trials are missing.
+pub(crate) fn merge(folders: &[PathBuf], args: &OutputArgs) -> Result<ExitCode, CliError> {
+    let journals = open_all(folders)?;
+    check_same_run(&journals)?;
+
+    let first = &journals[0];
+    let header = first.header();
+    let loaded = header.load(&display_path(&first.path()))?;
+    let until = precision(header.until.as_deref(), &loaded.scenario)?;
+    let pipeline = Pipeline::new(&loaded.scenario, Execution::Direct, until.as_ref(), cores())?;
+
+    let mut store = SavedTrials::new(&journals, &loaded.scenario.cases)?;
+    let allotment = pipeline.allot(&mut store)?;
+    let how_to_complete = how_to_complete(first, &pipeline.plan(), &store);
+    if allotment.trial_count() == 0 {
+        // Variants count only the trials that all of them have.
+        let problem = if store.journal_of.is_empty() {
+            "no trial has finished"
+        } else {
+            "no trial has finished in all variants"
+        };
+        return Err(CliError::user(format!("{problem}\n{how_to_complete}")));
+    }
+
+    let folder = match (&args.out, header.shard) {
+        (Some(out), _) => out.clone(),
+        (None, Some(_)) => default_folder(&loaded.name)?,
+        (None, None) => first.folder().to_owned(),
+    };
+    let mut writer = ResultsWriter::open(&loaded, header.command.clone(), args, &folder)?;
+    let signals = Signals::listen()?;
+
+    let on_signal = || print_message("interrupted; no results written");
+    let exit_code = writer.write(&pipeline, &allotment, &store, &signals, on_signal)?;
+    if !allotment.is_partial {
+        return Ok(exit_code);
+    }
+
+    let finished = allotment.trial_count();
+    let plan = pipeline.plan();
+    let planned: u64 = plan
+        .cases
+        .iter()
+        .map(|case| u64::from(plan.max_trials(case)))
+        .sum();
+    print_message(&format!(
+        "warning: the results are partial: {finished} of {planned} trials\n{how_to_complete}"
+    ));
+    Ok(ExitCode::from(PARTIAL))
+}
+
+/// The trials of several journals. It runs none.
+struct SavedTrials<'a> {
+    cases: &'a [Case],
+    journal_of: BTreeMap<TrialId, &'a Journal>,
+}
+
+impl<'a> SavedTrials<'a> {
+    /// Fails if several journals have a trial and differ in it. Each copy is compared with the
+    /// first, because journals may lack any of their trials.
+    fn new(journals: &'a [Journal], cases: &'a [Case]) -> Result<SavedTrials<'a>, CliError> {
+        let mut journal_of = BTreeMap::new();
+        for journal in journals {
+            for trial in journal.trials() {
+                match journal_of.entry(trial) {
+                    Entry::Vacant(entry) => {
+                        entry.insert(journal);
+                    }
+                    Entry::Occupied(entry) => check_same_trial(entry.get(), journal, trial)?,
+                }
+            }
+        }
+        Ok(SavedTrials { cases, journal_of })
+    }
+}
+
+impl TrialStore for SavedTrials<'_> {
+    type Error = CliError;
+
+    fn run_missing(&mut self, _trials: &[TrialId]) -> Result<(), CliError> {
+        Ok(())
+    }
+
+    fn has(&self, trial: TrialId) -> bool {
+        self.journal_of.contains_key(&trial)
+    }
+
+    fn read(&self, trial: TrialId) -> Result<Observations, CliError> {
+        self.journal_of[&trial].read(trial, &self.cases[trial.case])
+    }
+}
+
+/// Says how to get the missing trials. Shards are listed as schedulers read them: `2,7`.
+fn how_to_complete(first: &Journal, plan: &Plan, store: &SavedTrials) -> String {
+    let Some(Shard { count, .. }) = first.header().shard else {
+        return format!("  = help: resume the run: {}", first.header().command);
+    };
+
+    let missing = plan.jobs().filter(|&trial| !store.has(trial));
+    let shards: BTreeSet<u32> = missing.map(|trial| first.index().shard_of(trial)).collect();
+    format!(
+        "  = note: {} missing or incomplete: {} of {count}\n  = help: run these shards again with \
+         --shard I/{count}, or in a job array with --shard auto/{count}\n  = help: or add their \
+         folders to the command",
+        pluralize(shards.len(), "shard"),
+        shards.iter().join(","),
+    )
+}
+
+/// Opens the journals in these folders, in the order of their shards. There is at least one.
+fn open_all(folders: &[PathBuf]) -> Result<Vec<Journal>, CliError> {
+    let mut journals = Vec::new();
+    for folder in folders {
+        journals.extend(open_in(folder)?);
+    }
+    journals.sort_by_key(|journal| (journal.header().shard, journal.path()));
+    journals.dedup_by_key(|journal| journal.path());
+    Ok(journals)
+}
+
+/// Opens the journal in a folder, or else those in its subfolders.
+fn open_in(path: &Path) -> Result<Vec<Journal>, CliError> {
+    let read_error = &CliError::on_path("reading", path);
+    let folder = Directory::open(path).map_err(read_error)?;
+    if let Some(journal) = journal_in(&folder, path)? {
+        return Ok(vec![journal]);
+    }
+
+    let mut journals = Vec::new();
+    for subfolder in folder.folders().map_err(read_error)? {
+        journals.extend(journal_in(&subfolder, path)?);
+    }
+    if journals.is_empty() {
+        return Err(CliError::user(format!(
+            "{} contains no shard: {JOURNAL} is missing there and in its subfolders",
+            display_path(path)
+        ))
+        .with_help("run a shard: edgelag run FILE --shard I/N"));
+    }
+    Ok(journals)
+}
+
+/// The journal in `folder`, if it has one. I/O errors name `argument`, the path that the user gave.
+fn journal_in(folder: &Directory, argument: &Path) -> Result<Option<Journal>, CliError> {
+    let opened =
+        Journal::open_to_read(folder, JOURNAL).map_err(CliError::on_path("reading", argument))?;
+    match opened {
+        OpenedJournal::Trials(journal) => Ok(Some(*journal)),
+        OpenedJournal::Invalid => Err(invalid_journal(folder, "and run this shard again")),
+        OpenedJournal::Nothing => Ok(None),
+    }
+}
+
+fn check_same_run(journals: &[Journal]) -> Result<(), CliError> {
+    let first = &journals[0];
+    for journal in &journals[1..] {
+        if let Some(difference) = why_not_same_run(first.header(), journal.header()) {
+            return Err(CliError::user(format!(
+                "{} and {} are not shards of the same run: {difference}",
+                display_path(&first.path()),
+                display_path(&journal.path())
+            )));
+        }
+    }
+    Ok(())
+}
+
+/// Why two journals cannot be combined; `None` if they can.
+fn why_not_same_run(a: &JournalHeader, b: &JournalHeader) -> Option<String> {
+    let shard_count = |header: &JournalHeader| header.shard.map_or(1, |shard| shard.count);
+
+    if a.version != b.version {
+        Some(format!(
+            "they were written by versions {} and {} of edgelag",
+            a.version, b.version
+        ))
+    } else if shard_count(a) != shard_count(b) {
+        Some(format!(
+            "one is of {} shards, the other of {}",
+            shard_count(a),
+            shard_count(b)
+        ))
+    } else if a.cases != b.cases {
+        Some("their scenarios, seeds or settings differ".to_owned())
+    } else if a.command != b.command || a.scenario != b.scenario {
+        Some(format!(
+            "they were written by `{}` and `{}`",
+            a.command, b.command
+        ))
+    } else {
+        None
+    }
+}
+
+/// Checks that two copies of a shard agree in a trial that both have.
+fn check_same_trial(first: &Journal, second: &Journal, id: TrialId) -> Result<(), CliError> {
+    if first.content_of(id)? == second.content_of(id)? {
+        return Ok(());
+    }
+    Err(CliError::user(format!(
+        "{} and {} contain the same shard, but differ in trial {}",
+        display_path(&first.path()),
+        display_path(&second.path()),
+        id.trial
+    )))
+}

@@ -1,0 +1,267 @@
+//! `edgelag run`, and the results of saved trials for `edgelag report`.
+//!
+//! The library's [`Pipeline`] decides which trials run, and computes the results. This module adds
+//! what the library must not touch: the folder, the journal of finished trials, signals and
+//! progress.
+
+mod executor;
+mod journal;
+pub(crate) mod merge;
+mod resume;
+mod stdout;
+mod trials;
+pub(crate) mod worker;
+mod writer;
+
+use std::path::PathBuf;
+use std::process::ExitCode;
+
+use edgelag_api::pipeline::{Allotment, Pipeline, TrialStore, read_precision};
+use edgelag_experiment::{Plan, TrialId};
+use edgelag_model::case::Precision;
+use edgelag_scenario::Scenario;
+
+use crate::args::{RunArgs, Shard, ShardArg};
+use crate::execution;
+use crate::failure::CliError;
+use crate::folder::{ForeignFiles, default_folder};
+use crate::output::{display_path, pluralize, print, print_message};
+use crate::progress::{LiveTable, Progress};
+use crate::signals::Signals;
+use crate::source::{Loaded, Request, rerun};
+use journal::{Journal, PlannedCase, ReadOn, StoredText};
+use resume::open_journal;
+use trials::{Runner, Simulator, Stop};
+use writer::ResultsWriter;
+
+pub use journal::JournalHeader;
+
+/// Runs the trials that are not yet saved, and writes the results.
+pub(crate) fn run(args: &RunArgs) -> Result<ExitCode, CliError> {
+    let request = Request::of(&args.cases)?;
+    let loaded = request.load()?;
+    let until = precision(args.until.as_deref(), &loaded.scenario)?;
+
+    let threads = execution::threads(&args.execution_args);
+    let execution = args.execution_args.execution.unwrap_or_default();
+    let pipeline = Pipeline::new(&loaded.scenario, execution, until.as_ref(), threads)?;
+    let plan = pipeline.plan();
+
+    let header = header(args, &request, &loaded, &plan)?;
+    let folder = results_path(args, &loaded.name)?;
+    let mut writer = ResultsWriter::open(&loaded, header.command.clone(), &args.results, &folder)?;
+    let signals = Signals::listen()?.with_max_memory(loaded.scenario.max_memory);
+
+    let mut simulator = Simulator::Threads(threads);
+    if args.executor {
+        simulator = Simulator::Executor;
+        executor::send_plan(&header)?;
+    }
+    let foreign_files = ForeignFiles::from_force(args.results.force);
+    let journal = open_journal(writer.folder.directory(), header, foreign_files)?;
+
+    let progress = start_progress(&journal, args);
+    let mut runner = Runner {
+        plan,
+        journal,
+        simulator,
+        signals: &signals,
+        progress: &progress,
+        live_table: LiveTable::new(&progress, &plan),
+    };
+    if runner.journal.trial_count() > 0 && !args.results.quiet {
+        print_message(&format!(
+            "resuming: {} already finished",
+            runner.saved_count()
+        ));
+    }
+
+    let outcome = match args.shard {
+        Some(ShardArg { shard, .. }) => run_shard(&mut runner, shard, args),
+        None => run_whole(&pipeline, &mut runner, &mut writer),
+    };
+    progress.finish();
+    outcome.or_else(|stop| end_early(stop, &runner))
+}
+
+/// Reads the text of `--until`.
+fn precision(text: Option<&str>, scenario: &Scenario) -> Result<Option<Precision>, CliError> {
+    Ok(text
+        .map(|text| read_precision(text, scenario))
+        .transpose()?)
+}
+
+fn header(
+    args: &RunArgs,
+    request: &Request,
+    loaded: &Loaded,
+    plan: &Plan,
+) -> Result<JournalHeader, CliError> {
+    let mut command = rerun::command(
+        "run",
+        &args.cases.scenarios,
+        &args.cases.edits(),
+        &loaded.scenario,
+    );
+    if args.cases.allow_different_workloads {
+        command.push_str(" --allow-different-workloads");
+    }
+    if let Some(until) = &args.until {
+        command.push_str(&format!(" --until {}", rerun::quote(until)));
+    }
+
+    let read_on = if args.shard.is_some() || args.executor {
+        ReadOn::OtherMachines
+    } else {
+        ReadOn::ThisMachine
+    };
+    let texts = request
+        .sources
+        .iter()
+        .map(|source| StoredText::of(source, read_on));
+
+    Ok(JournalHeader {
+        version: env!("CARGO_PKG_VERSION").to_owned(),
+        scenario: loaded.name.clone(),
+        command,
+        texts: texts.collect::<Result<_, _>>()?,
+        edits: request.edits.clone(),
+        until: args.until.clone(),
+        shard: args.shard.map(|arg| arg.shard),
+        cases: PlannedCase::all_of(loaded, plan),
+    })
+}
+
+/// The folder of the results, or of the shard.
+fn results_path(args: &RunArgs, name: &str) -> Result<PathBuf, CliError> {
+    let out = args.results.out.clone();
+    let Some(ShardArg {
+        shard,
+        is_automatic,
+    }) = args.shard
+    else {
+        return out.map_or_else(|| default_folder(name), Ok);
+    };
+
+    let parent = match out {
+        // All tasks of a job array have the same command line, so each needs a subfolder.
+        Some(out) if is_automatic => out,
+        Some(out) => return Ok(out),
+        None => default_folder(&format!("{name}-shards"))?,
+    };
+    Ok(parent.join(format!("{}-of-{}", shard.number, shard.count)))
+}
+
+fn start_progress(journal: &Journal, args: &RunArgs) -> Progress {
+    let missing = journal
+        .index()
+        .trials()
+        .filter(|&trial| !journal.has(trial));
+    Progress::new(missing.count() as u64, args.results.progress_display())
+}
+
+/// Runs all trials of a shard, also if there is an objective: only the merged shards can tell which
+/// of them the search needs.
+fn run_shard(runner: &mut Runner, shard: Shard, args: &RunArgs) -> Result<ExitCode, Stop> {
+    let trials: Vec<TrialId> = runner.journal.index().trials().collect();
+    runner.run_missing(&trials)?;
+    runner.progress.finish();
+
+    if !args.results.quiet {
+        print(&format!(
+            "shard {} of {} is complete: {} in {}\n",
+            shard.number,
+            shard.count,
+            pluralize(trials.len(), "trial"),
+            display_path(runner.journal.folder())
+        ))?;
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+fn run_whole(
+    pipeline: &Pipeline,
+    runner: &mut Runner,
+    writer: &mut ResultsWriter,
+) -> Result<ExitCode, Stop> {
+    let allotment = pipeline.allot(runner)?;
+    runner.live_table = None;
+    runner.progress.finish();
+    if runner.plan.until.is_some() {
+        report_precision(&allotment, writer.args.quiet);
+    }
+
+    let runner = &*runner;
+    let exit_code = writer.write(pipeline, &allotment, runner, runner.signals, || {
+        report_interruption(runner);
+    })?;
+
+    // The exit code of a signal promises that the same command resumes.
+    runner.check_signals()?;
+    let journal = &runner.journal;
+    journal
+        .remove()
+        .map_err(CliError::on_path("removing", journal.path()))?;
+    Ok(exit_code)
+}
+
+/// Says how many trials the requested precision took, or that they did not give it.
+fn report_precision(allotment: &Allotment, is_quiet: bool) {
+    let trials = pluralize(allotment.trial_count(), "trial");
+    if allotment.imprecise_cases == 0 {
+        if !is_quiet {
+            print_message(&format!("{trials} gave the requested precision"));
+        }
+        return;
+    }
+
+    let mut warning = format!("warning: {trials} did not give the requested precision");
+    let cases = allotment.trials().len();
+    if cases > 1 {
+        warning.push_str(&format!(
+            " for {} of {cases} cases",
+            allotment.imprecise_cases
+        ));
+    }
+    print_message(&format!(
+        "{warning}\n  = help: use a longer horizon, or more --trials"
+    ));
+}
+
+/// Ends a run without results. Its journal stays if it has any trials.
+fn end_early(stop: Stop, runner: &Runner) -> Result<ExitCode, CliError> {
+    if runner.journal.trial_count() == 0 {
+        // An empty journal that stays behind does no harm.
+        let _ = runner.journal.remove();
+    }
+
+    match stop {
+        Stop::Failed(error) => Err(error),
+        Stop::Interrupted => {
+            report_interruption(runner);
+            let code = runner.signals.exit_code();
+            Ok(code.map_or(ExitCode::FAILURE, ExitCode::from))
+        }
+    }
+}
+
+fn report_interruption(runner: &Runner) {
+    let journal = &runner.journal;
+    if journal.trial_count() == 0 {
+        print_message("interrupted before the first trial finished; no results written");
+        return;
+    }
+
+    let mut message = format!(
+        "interrupted: {} saved in {}; rerun the command to resume",
+        runner.saved_count(),
+        display_path(&journal.path())
+    );
+    if journal.header().shard.is_none() {
+        let folder = rerun::quote(&journal.folder().display().to_string());
+        message.push_str(&format!(
+            "\n  = help: for the results so far: edgelag report {folder}"
+        ));
+    }
+    print_message(&message);
+}

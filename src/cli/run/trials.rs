@@ -1,0 +1,195 @@
+//! Runs the trials that the pipeline asks for, and saves each one when it finishes.
+
+#![expect(
+    clippy::disallowed_methods,
+    reason = "the interval of disk flushes does not affect results"
+)]
+
+use std::io;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+
+use edgelag_api::pipeline::TrialStore;
+use edgelag_experiment::{Plan, TrialId, each_trial};
+use edgelag_sim::OnProgress;
+use edgelag_sim::counters::Observations;
+
+use super::executor;
+use super::journal::{Journal, encode_entry};
+use crate::failure::CliError;
+use crate::output::{display_path, pluralize};
+use crate::progress::{LiveTable, Progress};
+use crate::signals::Signals;
+use crate::source::check_traces_of;
+
+/// The time between disk flushes: work that a power failure can lose.
+const SYNC_EVERY: Duration = Duration::from_secs(2);
+
+/// Who simulates the trials.
+#[derive(Clone, Copy)]
+pub(super) enum Simulator {
+    /// This number of threads of this process.
+    Threads(usize),
+    /// The caller of this process, see [`executor`].
+    Executor,
+}
+
+/// Why a run ends early.
+pub(super) enum Stop {
+    /// A signal has arrived, or the memory is exhausted.
+    Interrupted,
+    Failed(CliError),
+}
+
+impl From<CliError> for Stop {
+    fn from(error: CliError) -> Stop {
+        Stop::Failed(error)
+    }
+}
+
+/// The trials of a run in its journal.
+pub(super) struct Runner<'a> {
+    pub(super) plan: Plan<'a>,
+    pub(super) journal: Journal,
+    pub(super) simulator: Simulator,
+    pub(super) signals: &'a Signals,
+    pub(super) progress: &'a Progress,
+    pub(super) live_table: Option<LiveTable<'a>>,
+}
+
+impl Runner<'_> {
+    /// How many trials are saved: `3 of 10 trials`.
+    pub(super) fn saved_count(&self) -> String {
+        let saved = self.journal.trial_count();
+        if self.plan.until.is_some() {
+            return pluralize(saved, "trial");
+        }
+        let planned = self.journal.index().trials().count();
+        format!("{saved} of {}", pluralize(planned, "trial"))
+    }
+
+    pub(super) fn check_signals(&self) -> Result<(), Stop> {
+        match self.signals.exit_code() {
+            Some(_) => Err(Stop::Interrupted),
+            None => Ok(()),
+        }
+    }
+}
+
+impl TrialStore for Runner<'_> {
+    type Error = Stop;
+
+    fn run_missing(&mut self, trials: &[TrialId]) -> Result<(), Stop> {
+        let mut missing = trials.to_vec();
+        missing.retain(|&trial| !self.journal.has(trial));
+
+        let index = self.journal.index().clone();
+        let writer = TrialWriter::new(&mut self.journal);
+        let on_progress = |fraction: f64| {
+            self.progress.add(fraction);
+            // Only the start of a trial asks the writer, whose lock may be held by a slow disk.
+            let is_start = fraction == 0.0;
+            self.signals.exit_code().is_none() && !(is_start && writer.has_failed())
+        };
+
+        match self.simulator {
+            Simulator::Executor => {
+                let save = |trial, entry: &[u8]| writer.save(trial, entry);
+                executor::request(&index, &missing, &on_progress, &save)
+                    .map_err(|error| CliError::io("running trials on the executor", &error))?;
+            }
+            Simulator::Threads(threads) => {
+                let save = |trial, observations| {
+                    writer.save(trial, &encode_entry(&index, trial, &observations));
+                    if let Some(table) = &self.live_table {
+                        table.add(trial, observations);
+                    }
+                };
+                simulate(&self.plan, &missing, threads, &on_progress, &save)?;
+            }
+        }
+
+        if let Err(error) = writer.finish() {
+            let path = display_path(&self.journal.path());
+            let action = format!("writing {path} ({} saved)", self.saved_count());
+            return Err(CliError::io(action, &error).into());
+        }
+        for case in self.plan.cases {
+            check_traces_of(case)?;
+        }
+        self.check_signals()
+    }
+
+    fn has(&self, trial: TrialId) -> bool {
+        self.journal.has(trial)
+    }
+
+    fn read(&self, trial: TrialId) -> Result<Observations, Stop> {
+        self.check_signals()?;
+        Ok(self.journal.read(trial, &self.plan.cases[trial.case])?)
+    }
+}
+
+/// Runs trials in this process, and passes each one to `save`.
+pub(super) fn simulate(
+    plan: &Plan,
+    trials: &[TrialId],
+    threads: usize,
+    on_progress: &OnProgress,
+    save: &(dyn Fn(TrialId, Observations) + Sync),
+) -> Result<(), CliError> {
+    let save_if_valid = |trial: TrialId, observations| {
+        // The results of a trace that has changed belong to another case.
+        if check_traces_of(&plan.cases[trial.case]).is_ok() {
+            save(trial, observations);
+        }
+    };
+    each_trial(plan, trials, threads, on_progress, &save_if_valid).map_err(CliError::from_run)
+}
+
+/// Saves the trials that several threads finish.
+struct TrialWriter<'j>(Mutex<WriterState<'j>>);
+
+struct WriterState<'j> {
+    journal: &'j mut Journal,
+    last_sync: Instant,
+    /// The first error; later trials are not saved.
+    result: io::Result<()>,
+}
+
+impl<'j> TrialWriter<'j> {
+    fn new(journal: &'j mut Journal) -> Self {
+        TrialWriter(Mutex::new(WriterState {
+            journal,
+            last_sync: Instant::now(),
+            result: Ok(()),
+        }))
+    }
+
+    fn state(&self) -> MutexGuard<'_, WriterState<'j>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn save(&self, trial: TrialId, entry: &[u8]) {
+        let mut state = self.state();
+        if state.result.is_err() {
+            return;
+        }
+
+        state.result = state.journal.add(trial, entry);
+        if state.result.is_ok() && state.last_sync.elapsed() > SYNC_EVERY {
+            state.result = state.journal.sync();
+            state.last_sync = Instant::now();
+        }
+    }
+
+    fn has_failed(&self) -> bool {
+        self.state().result.is_err()
+    }
+
+    /// Flushes the saved trials to the disk.
+    fn finish(self) -> io::Result<()> {
+        let state = self.0.into_inner().unwrap_or_else(PoisonError::into_inner);
+        state.result.and_then(|()| state.journal.sync())
+    }
+}

@@ -1,0 +1,75 @@
+//! The files that a scenario names. They are stored with its results, so that `why` works without
+//! the originals. Large files are not copied: only their path and hash are stored.
+
+use std::io;
+use std::path::{Path, PathBuf};
+
+use edgelag_base::SourceFile;
+use edgelag_report::{InputContent, ScenarioInput};
+
+use crate::failure::CliError;
+use crate::input::{self, IoFailureFlag};
+use crate::output::display_path;
+
+/// A file that a scenario names, with its path.
+#[derive(Clone, Debug)]
+pub struct InputFile {
+    /// The variant that names it, if several scenarios are compared.
+    variant: Option<String>,
+    /// What the scenario calls it.
+    pub name: String,
+    pub(crate) path: PathBuf,
+    pub content: SourceFile,
+}
+
+impl InputFile {
+    pub(crate) fn new(name: &str, path: PathBuf, content: SourceFile) -> InputFile {
+        InputFile {
+            variant: None,
+            name: name.to_owned(),
+            path,
+            content,
+        }
+    }
+
+    pub(super) fn of_variant(self, variant: &str) -> InputFile {
+        InputFile {
+            variant: Some(variant.to_owned()),
+            ..self
+        }
+    }
+
+    pub(crate) fn read_error(&self, error: &io::Error) -> CliError {
+        CliError::user(format!("cannot read {}: {error}", display_path(&self.path)))
+    }
+
+    /// What `run.json` stores of the file.
+    pub(super) fn for_manifest(&self) -> Result<ScenarioInput, CliError> {
+        let content = InputContent::of(&self.path.display().to_string(), &self.content)
+            .map_err(|error| self.read_error(&error))?;
+        Ok(ScenarioInput {
+            variant: self.variant.clone(),
+            name: self.name.clone(),
+            content,
+        })
+    }
+}
+
+/// Opens a file that is described in `run.json`. The error is a reason to show to the user.
+pub(super) fn open_input(
+    content: &InputContent,
+    io_failure: &IoFailureFlag,
+) -> Result<SourceFile, String> {
+    let path = match content {
+        InputContent::Text(text) => return Ok(text.as_str().into()),
+        InputContent::File { path, .. } => Path::new(path),
+    };
+
+    let shown = display_path(path);
+    let file = input::open_source(path, io_failure)
+        .map_err(|reason| format!("{shown}: {reason}; it is too large for run.json"))?;
+    if !content.matches(&file).map_err(|error| error.to_string())? {
+        return Err(format!("{shown} has changed since the run"));
+    }
+    Ok(file)
+}

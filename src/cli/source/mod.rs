@@ -1,0 +1,272 @@
+//! Loads scenarios from files, presets and standard input, with the changes of the command line.
+
+mod files;
+pub(crate) mod rerun;
+mod subject;
+mod text;
+
+use edgelag_api::Edits;
+use edgelag_model::case::Case;
+use edgelag_report::ScenarioInput;
+use edgelag_scenario::text::{LoadError, escape};
+use edgelag_scenario::{
+    Scenario, SourceText, Workloads, is_scenario_file, load, load_side_by_side,
+    merged_toml_with_sources,
+};
+
+use crate::args::{CasesArgs, OverrideArgs, ScenarioArgs};
+use crate::failure::CliError;
+use crate::output::print_message;
+use crate::terminal::message_width;
+
+pub use files::InputFile;
+pub use subject::Subject;
+pub use text::Source;
+pub(crate) use text::find_preset;
+
+/// A scenario and the name of its results.
+pub struct Loaded {
+    pub name: String,
+    pub scenario: Scenario,
+    pub(crate) warnings: Vec<String>,
+    /// The files that the scenario names, without other scenarios: these are part of the merged
+    /// text.
+    pub files: Vec<InputFile>,
+}
+
+impl Loaded {
+    /// Prints the notes of the scenario, and the warnings that an answer would not repeat.
+    fn new(name: String, scenario: Scenario, mut files: Vec<InputFile>) -> Loaded {
+        let warnings = scenario.warnings_besides_answer();
+        for warning in &warnings {
+            print_message(&format!("warning: {warning}"));
+        }
+        for note in &scenario.notes {
+            print_message(&format!("note: {note}"));
+        }
+
+        files.retain(|file| !is_scenario_file(&file.name));
+        Loaded {
+            name,
+            scenario,
+            warnings,
+            files,
+        }
+    }
+
+    /// Prints the other warnings, for commands that give no answer.
+    pub(crate) fn with_remaining_warnings(self) -> Loaded {
+        for warning in self.scenario.warnings() {
+            if !self.warnings.contains(&warning) {
+                print_message(&format!("warning: {warning}"));
+            }
+        }
+        self
+    }
+
+    /// What `run.json` stores of the files that the scenario names.
+    pub(crate) fn stored_inputs(&self) -> Result<Vec<ScenarioInput>, CliError> {
+        self.files.iter().map(InputFile::for_manifest).collect()
+    }
+}
+
+/// Loads the scenario of the arguments and applies their settings.
+///
+/// # Errors
+/// The scenario cannot be read, or is invalid with these settings.
+pub fn scenario(args: &ScenarioArgs) -> Result<Loaded, CliError> {
+    Source::read(&args.scenario)?.load(&args.edits)
+}
+
+/// Loads several texts as the variants of a comparison, and applies the settings to each.
+fn load_variants(
+    sources: &[Source],
+    edits: &OverrideArgs,
+    workloads: Workloads,
+) -> Result<Loaded, CliError> {
+    load_several(sources, &edits.to_edits(), workloads).map(Loaded::with_remaining_warnings)
+}
+
+impl Source {
+    /// Parses the scenario and applies settings.
+    pub(crate) fn load(&self, edits: &OverrideArgs) -> Result<Loaded, CliError> {
+        load_one(self, &edits.to_edits()).map(Loaded::with_remaining_warnings)
+    }
+
+    /// Loads a scenario that edgelag has changed: its warnings say nothing to the user.
+    pub fn load_changed(&self, edits: &OverrideArgs) -> Result<Scenario, CliError> {
+        load_quietly(self, &edits.to_edits())
+    }
+}
+
+/// Everything from which the cases of a run follow.
+pub(crate) struct Request {
+    /// One scenario, or several that are compared side by side.
+    pub(crate) sources: Vec<Source>,
+    pub(crate) edits: Edits,
+    /// Whether scenarios side by side may have different workloads.
+    pub(crate) workloads: Workloads,
+}
+
+impl Request {
+    /// Reads the texts of the scenarios.
+    pub(crate) fn of(args: &CasesArgs) -> Result<Request, CliError> {
+        let paths = &args.scenarios;
+        let mut edits = args.edits();
+        if paths.len() > 1 && !edits.on.is_empty() {
+            return Err(CliError::user(
+                "`--on` needs exactly one scenario, which defines the workload",
+            ));
+        }
+        let sources = paths
+            .iter()
+            .map(|path| Source::read(path))
+            .collect::<Result<Vec<_>, _>>()?;
+
+        // A scenario names files relative to its own folder, but the command line relative to the
+        // current one.
+        for system in &mut edits.on {
+            if is_scenario_file(system) && !sources[0].is_in_current_folder() {
+                let path = std::path::absolute(&*system)
+                    .map_err(|error| CliError::io("finding the current folder", &error))?;
+                *system = path.display().to_string();
+            }
+        }
+
+        Ok(Request {
+            sources,
+            edits,
+            workloads: args.workloads(),
+        })
+    }
+
+    /// Loads the cases, and prints their warnings and notes.
+    pub(crate) fn load(&self) -> Result<Loaded, CliError> {
+        match &self.sources[..] {
+            [source] => load_one(source, &self.edits),
+            several => load_several(several, &self.edits, self.workloads),
+        }
+    }
+
+    /// The merged scenarios, each value with its source.
+    pub(crate) fn resolved(&self) -> Result<String, CliError> {
+        let settings = self.edits.settings();
+        let mut texts = Vec::new();
+        for source in &self.sources {
+            let open = |name: &str| source.open_file(name);
+            let text = merged_toml_with_sources(&source.origin, &source.bytes, &settings, &open);
+            texts.push(text.map_err(|errors| load_failure(&errors, &self.sources))?);
+        }
+        Ok(texts.join("\n"))
+    }
+}
+
+fn load_one(source: &Source, edits: &Edits) -> Result<Loaded, CliError> {
+    let scenario = load_quietly(source, edits)?;
+    let name = edits.results_name(&source.name);
+    Ok(Loaded::new(name, scenario, source.opened_files()))
+}
+
+fn load_quietly(source: &Source, edits: &Edits) -> Result<Scenario, CliError> {
+    let open = |name: &str| source.open_file(name);
+    load(&source.origin, &source.bytes, &edits.settings(), &open)
+        .map_err(|errors| load_failure(&errors, std::slice::from_ref(source)))
+}
+
+fn load_several(
+    sources: &[Source],
+    edits: &Edits,
+    workloads: Workloads,
+) -> Result<Loaded, CliError> {
+    let names = distinct_names(sources);
+    let openers: Vec<_> = sources
+        .iter()
+        .map(|source| |name: &str| source.open_file(name))
+        .collect();
+
+    let mut texts = Vec::new();
+    for (index, source) in sources.iter().enumerate() {
+        texts.push(SourceText {
+            name: &names[index],
+            path: &source.origin,
+            bytes: &source.bytes,
+            files: &openers[index],
+        });
+    }
+    let scenario = load_side_by_side(&texts, &edits.settings(), workloads)
+        .map_err(|errors| load_failure(&errors, sources))?;
+
+    let mut files = Vec::new();
+    for (source, name) in sources.iter().zip(&names) {
+        // `--vary` makes several variants of a scenario, and adds their values to its name.
+        let varied_prefix = format!("{name} ");
+        for variant in &scenario.variants {
+            if variant.name == *name || variant.name.starts_with(&varied_prefix) {
+                let of_variant = source
+                    .opened_files()
+                    .into_iter()
+                    .map(|file| file.of_variant(&variant.name));
+                files.extend(of_variant);
+            }
+        }
+    }
+
+    let name = edits.results_name(&comparison_name(&names));
+    Ok(Loaded::new(name, scenario, files))
+}
+
+/// The names of the scenarios. Equal ones are numbered: `kv`, `kv-2`.
+fn distinct_names(sources: &[Source]) -> Vec<String> {
+    let mut names = Vec::new();
+    for source in sources {
+        let mut name = source.name.clone();
+        let mut number = 1;
+        while names.contains(&name) {
+            number += 1;
+            name = format!("{}-{number}", source.name);
+        }
+        names.push(name);
+    }
+    names
+}
+
+/// The most scenarios that the name of a comparison lists.
+const NAMED_SCENARIOS: usize = 3;
+
+fn comparison_name(names: &[String]) -> String {
+    match names.split_at_checked(NAMED_SCENARIOS) {
+        Some((named, others)) if !others.is_empty() => {
+            format!("{}-and-{}-more", named.join("-vs-"), others.len())
+        }
+        _ => names.join("-vs-"),
+    }
+}
+
+/// An invalid scenario is a user error, unless reading a file failed.
+fn load_failure(errors: &LoadError, sources: &[Source]) -> CliError {
+    let rendered = errors.render_for_terminal(message_width());
+    let message = format!("{}\n", rendered.trim_end());
+    if sources.iter().any(Source::has_io_failure) {
+        CliError::Io(message)
+    } else {
+        CliError::User(message)
+    }
+}
+
+/// Checks that no trace has changed since the scenario was loaded.
+pub fn check_traces(scenario: &Scenario) -> Result<(), CliError> {
+    scenario.cases.iter().try_for_each(check_traces_of)
+}
+
+/// Checks that no trace of one case has changed since it was loaded.
+pub(crate) fn check_traces_of(case: &Case) -> Result<(), CliError> {
+    for population in &case.populations {
+        if let Some(trace) = &population.trace
+            && let Some(reason) = trace.broken_reason()
+        {
+            let action = format!("replaying {}", escape(&trace.file));
+            return Err(CliError::io(action, &std::io::Error::other(reason)));
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,219 @@
+//! The text of a scenario before it is parsed, and the files that it names.
+
+use std::collections::BTreeMap;
+use std::io::{self, ErrorKind, Read};
+use std::path::{Path, PathBuf};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use edgelag_base::SourceFile;
+use edgelag_base::limits::SCENARIO_BYTES;
+use edgelag_report::{InputContent, ScenarioInput};
+use edgelag_scenario::text::escape;
+use edgelag_scenario::{Preset, is_scenario_file, load, preset_named, presets, suggest_preset};
+
+use super::files::{InputFile, open_input};
+use crate::failure::CliError;
+use crate::input::{self, IoFailureFlag};
+use crate::output::display_path;
+
+/// The text of a scenario, before parsing.
+pub struct Source {
+    /// The name of its results: that of the file without the extension, or that of the preset.
+    pub(crate) name: String,
+    /// The path as given, or the name of a text in memory.
+    pub(crate) origin: String,
+    pub(crate) bytes: Vec<u8>,
+    /// Where the files are that it names. `None` for a text that comes with all its files, and must
+    /// not open others.
+    folder: Option<PathBuf>,
+    /// The files that are stored with the results from which the text comes; opened instead of
+    /// those in the folder.
+    stored: Vec<ScenarioInput>,
+    /// The files opened so far, by name.
+    opened: Mutex<BTreeMap<String, InputFile>>,
+    /// Whether reading a named file failed.
+    io_failure: IoFailureFlag,
+}
+
+impl Source {
+    /// Reads a scenario file, a preset (`preset:NAME`) or standard input (`-`), without parsing it.
+    ///
+    /// # Errors
+    /// The preset is unknown, or the text cannot be read or is too large.
+    pub fn read(path: &Path) -> Result<Source, CliError> {
+        let origin = path.display().to_string();
+        let current_folder = Path::new("");
+        if origin == "-" {
+            return Ok(Source::in_folder(
+                "stdin",
+                &origin,
+                read_stdin()?,
+                current_folder,
+            ));
+        }
+        if let Some(preset) = origin.strip_prefix("preset:") {
+            let text = find_preset(preset)?.text;
+            return Ok(Source::in_folder(
+                preset,
+                &origin,
+                text.into(),
+                current_folder,
+            ));
+        }
+
+        let bytes =
+            input::read(path, SCENARIO_BYTES as u64).map_err(|error| read_error(path, &error))?;
+        let name = escape(&path.file_stem().unwrap_or_default().to_string_lossy());
+        let folder = path.parent().unwrap_or(current_folder);
+        Ok(Source::in_folder(&name, &origin, bytes, folder))
+    }
+
+    /// A text from a results folder, with the files that are stored there.
+    pub(crate) fn of_results(
+        name: &str,
+        text: &str,
+        folder: &Path,
+        stored: Vec<ScenarioInput>,
+    ) -> Source {
+        Source {
+            stored,
+            ..Source::in_folder(name, name, text.into(), folder)
+        }
+    }
+
+    /// A text that can open these files and no others.
+    pub(crate) fn with_files(
+        name: &str,
+        origin: &str,
+        bytes: Vec<u8>,
+        files: Vec<InputFile>,
+    ) -> Source {
+        let by_name = files.into_iter().map(|file| (file.name.clone(), file));
+        Source {
+            name: name.to_owned(),
+            origin: origin.to_owned(),
+            bytes,
+            folder: None,
+            stored: Vec::new(),
+            opened: Mutex::new(by_name.collect()),
+            io_failure: IoFailureFlag::default(),
+        }
+    }
+
+    fn in_folder(name: &str, origin: &str, bytes: Vec<u8>, folder: &Path) -> Source {
+        Source {
+            folder: Some(folder.to_owned()),
+            ..Source::with_files(name, origin, bytes, Vec::new())
+        }
+    }
+
+    /// Adds a file that is only in memory.
+    pub fn add_file(&mut self, name: String, text: String) {
+        self.stored.push(ScenarioInput {
+            variant: None,
+            name,
+            content: InputContent::Text(text),
+        });
+    }
+
+    /// The name of the results, and the text as it is.
+    pub fn name_and_text(&self) -> (&str, String) {
+        let text = String::from_utf8_lossy(&self.bytes);
+        (&self.name, text.into_owned())
+    }
+
+    /// Opens a file that the scenario names: the stored one, or else one relative to the folder of
+    /// the scenario. The error is a reason to show to the user.
+    pub(crate) fn open_file(&self, name: &str) -> Result<SourceFile, String> {
+        let mut opened = self.opened();
+        if let Some(file) = opened.get(name) {
+            return Ok(file.content.clone());
+        }
+        let Some(folder) = &self.folder else {
+            return Err("it is not stored with the trials".to_owned());
+        };
+
+        let stored = self.stored.iter().find(|input| input.name == name);
+        let stored = stored.map(|input| &input.content);
+        let path = match stored {
+            Some(InputContent::File { path, .. }) => PathBuf::from(path),
+            _ => folder.join(name),
+        };
+        let content = match stored {
+            Some(stored) => open_input(stored, &self.io_failure)?,
+            None => input::open_source(&path, &self.io_failure)?,
+        };
+
+        opened.insert(name.to_owned(), InputFile::new(name, path, content.clone()));
+        Ok(content)
+    }
+
+    /// The files that the scenario names. If the scenario is invalid, only other scenarios: it may
+    /// name private files by mistake.
+    pub fn named_files(&self) -> BTreeMap<String, SourceFile> {
+        let open = |name: &str| self.open_file(name);
+        let is_valid = load(&self.origin, &self.bytes, &[], &open).is_ok();
+
+        self.opened_files()
+            .into_iter()
+            .filter(|file| is_valid || is_scenario_file(&file.name))
+            .map(|file| (file.name, file.content))
+            .collect()
+    }
+
+    /// The files that have been opened, including other scenarios.
+    pub(crate) fn opened_files(&self) -> Vec<InputFile> {
+        self.opened().values().cloned().collect()
+    }
+
+    pub(super) fn is_in_current_folder(&self) -> bool {
+        self.folder.as_deref() == Some(Path::new(""))
+    }
+
+    pub(super) fn has_io_failure(&self) -> bool {
+        self.io_failure.is_set()
+    }
+
+    fn opened(&self) -> MutexGuard<'_, BTreeMap<String, InputFile>> {
+        self.opened.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// The built-in scenario with this name. The error suggests similar ones.
+pub(crate) fn find_preset(name: &str) -> Result<&'static Preset, CliError> {
+    preset_named(name).ok_or_else(|| {
+        CliError::user(format!("unknown preset `{}`", name.escape_debug()))
+            .with_help(suggest_preset(name, ""))
+    })
+}
+
+fn read_error(path: &Path, error: &io::Error) -> CliError {
+    let action = format!("cannot read the scenario {}", display_path(path));
+    if input::is_io_failure(error) {
+        return CliError::io(action, error);
+    }
+
+    let failure = CliError::user(format!("{action}: {error}"));
+    if error.kind() == ErrorKind::InvalidInput {
+        return failure.with_help("to read from a pipe, use `-` and standard input");
+    }
+
+    let names_preset = presets()
+        .iter()
+        .any(|preset| Path::new(preset.name) == path);
+    if names_preset {
+        let name = path.display();
+        return failure.with_help(format!("for the built-in scenario, write preset:{name}"));
+    }
+    failure
+}
+
+fn read_stdin() -> Result<Vec<u8>, CliError> {
+    // One more byte than the limit lets the parser report that the text is too long.
+    let mut bytes = Vec::new();
+    input::stdin()
+        .take(SCENARIO_BYTES as u64 + 1)
+        .read_to_end(&mut bytes)
+        .map_err(|error| CliError::io("reading standard input", &error))?;
+    Ok(bytes)
+}

@@ -1,0 +1,234 @@
+//! Reconstructs what happened to a stale read, from the trace of its key and the history of its
+//! trial.
+
+use edgelag_base::{Span, Time, Version};
+use edgelag_model::cache::Snapshot;
+use edgelag_model::case::{Case, Namespace};
+use edgelag_scenario::{SingleCase, quoted};
+use edgelag_sim::oracle::{AnswerSource, Cause};
+use edgelag_sim::{History, Outcome, Record, RequestTrace, Step, StepKind};
+
+use super::holdings::{Miss, ReplicaReceipt};
+use super::missed_write::{MissedWrite, RequiredReplies, committed, keep_first};
+use super::numbers::VersionNumbers;
+use super::routing::ServingLocation;
+use super::selection::overdue;
+use super::value_path::{ServedValue, ValuePath};
+
+/// The reconstructed events.
+#[derive(Clone, Debug)]
+pub struct ReadHistory {
+    /// The read, or the get of an update.
+    pub read: Record,
+    pub key_name: String,
+    /// The trace id of the read.
+    pub trace_id: RequestTrace,
+    pub served: ServingLocation,
+    /// The source of the answer: cache, fetch or coalesced fetch.
+    pub source: AnswerSource,
+    /// The returned value.
+    pub snapshot: Snapshot,
+    /// The cause of staleness.
+    pub cause: Cause,
+    /// The number of versions behind.
+    pub behind: u32,
+    /// The time between the commit of the first missed write and the start of the read.
+    pub overdue: Span,
+    /// The first missed write, or the one that a flow required.
+    pub missed: MissedWrite,
+    /// The newest version that was committed when the read started.
+    pub newest: Version,
+    /// For each replica, when it received the missed write or a newer one.
+    pub holders: Vec<ReplicaReceipt>,
+    /// The path of the value from the replicas to the read.
+    pub value_path: ValuePath,
+    /// The first later read of the key at the same location that returned the missed write or a
+    /// newer one.
+    pub later_read: Option<Record>,
+    /// The trace of the key.
+    pub steps: Vec<Step>,
+    /// The numbers by which the story calls the versions.
+    pub numbers: VersionNumbers,
+    /// A setting of the policy that decides what reads return, and that the trace does not show.
+    pub read_rule: Option<ReadRule>,
+}
+
+/// How a policy answers reads.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum ReadRule {
+    /// With the state of this long ago.
+    Past(Span),
+    /// At a random replica.
+    RandomReplica,
+    /// At a random backup.
+    RandomBackup,
+}
+
+impl ReadRule {
+    fn of(namespace: &Namespace, single_case: &SingleCase) -> Option<ReadRule> {
+        let policy = format!("namespace.{}.replication", quoted(&namespace.name));
+        if let Some(age) = single_case.read(&format!("{policy}.consensus.reads.past")) {
+            return Some(ReadRule::Past(age));
+        }
+
+        let read_from: String = single_case.read(&format!("{policy}.primary-backup.read_from"))?;
+        match read_from.as_str() {
+            "random" => Some(ReadRule::RandomReplica),
+            "random-backup" => Some(ReadRule::RandomBackup),
+            _ => None,
+        }
+    }
+}
+
+impl ReadHistory {
+    /// Whether a read that returns this version does not miss the write.
+    pub fn is_seen_by(&self, returned: Version) -> bool {
+        self.numbers.sees(returned, self.missed.record.version)
+    }
+
+    /// Reconstructs a stale read of a history. `steps` is the trace of its key.
+    pub(super) fn of(
+        case: &Case,
+        single_case: &SingleCase,
+        history: &History,
+        read: &Record,
+        steps: &[Step],
+    ) -> ReadHistory {
+        let Outcome::Read { first_missed, .. } = read.outcome else {
+            unreachable!("only reads are selected");
+        };
+        ReadHistory::of_missed(case, single_case, history, read, first_missed, steps)
+    }
+
+    /// Reconstructs a stale read with respect to any of the writes that the read missed, given by
+    /// the time of its commit.
+    pub(super) fn of_missed(
+        case: &Case,
+        single_case: &SingleCase,
+        history: &History,
+        read: &Record,
+        commit: Time,
+        steps: &[Step],
+    ) -> ReadHistory {
+        let Outcome::Read { behind, .. } = read.outcome else {
+            unreachable!("only reads are selected");
+        };
+        let namespace = &case.namespaces[read.namespace];
+        let required = RequiredReplies::of(namespace, single_case);
+        let of_key = history.of_key(read.namespace, read.key);
+
+        let value = find_served_value(read, steps);
+        let served = ServingLocation::of(read, value.request, steps);
+        let mut value_path = ValuePath::of(namespace, &served, value, steps);
+        keep_first(
+            &mut value_path.answers,
+            |answer| answer.replica,
+            required.answers,
+        );
+
+        let numbers = VersionNumbers::new(case, read.namespace, history, &of_key);
+        let mut missed = MissedWrite::find(&of_key, read, commit, &numbers, steps);
+        missed.find_acknowledgements(steps, required);
+        missed.find_purges(steps, &value_path);
+        let miss = Miss {
+            numbers: &numbers,
+            version: missed.record.version,
+            read_at: value.snapshot.read_at,
+        };
+
+        ReadHistory {
+            read: *read,
+            key_name: case.key_name(read.namespace, read.key),
+            trace_id: value.request,
+            served,
+            source: value.source,
+            snapshot: value.snapshot,
+            cause: read.cause.expect("the read is stale"),
+            behind,
+            overdue: overdue(read).expect("the read is stale"),
+            missed,
+            newest: newest_before(read, behind, &of_key, miss),
+            holders: receipts(namespace, read, miss, steps),
+            value_path,
+            later_read: first_later_read(read, &of_key, miss),
+            steps: steps.to_vec(),
+            numbers,
+            read_rule: ReadRule::of(namespace, single_case),
+        }
+    }
+}
+
+pub(super) fn find_served_value(read: &Record, steps: &[Step]) -> ServedValue {
+    for step in steps {
+        if let StepKind::Answered {
+            trace_id,
+            location,
+            sub,
+            begun,
+            source,
+            snapshot,
+            ..
+        } = step.what
+            && step.at == read.ended
+            && begun == read.begun
+            && location == read.location
+            && snapshot.version == read.version
+        {
+            return ServedValue {
+                request: trace_id,
+                sub,
+                source,
+                snapshot,
+            };
+        }
+    }
+    unreachable!("tracing does not change a trial")
+}
+
+/// The newest version that had committed when a read began, which was `behind` by this many. It
+/// is at least the missed version.
+fn newest_before(read: &Record, behind: u32, of_key: &[&Record], miss: Miss) -> Version {
+    let number = |version: Version| miss.numbers.of(version);
+    let mut missed: Vec<&Record> = of_key.to_vec();
+    missed.retain(|write| {
+        committed(write).is_some_and(|time| time <= read.begun)
+            && number(write.version) > number(read.version)
+    });
+
+    // Others may have committed at the same instant, but after the answer.
+    missed.sort_by_key(|write| committed(write));
+    missed.truncate(behind as usize);
+
+    let newest = missed
+        .iter()
+        .map(|write| write.version)
+        .max_by_key(|&one| number(one));
+    newest
+        .filter(|&newest| number(newest) > number(miss.version))
+        .unwrap_or(miss.version)
+}
+
+fn first_later_read(read: &Record, of_key: &[&Record], miss: Miss) -> Option<Record> {
+    of_key
+        .iter()
+        .filter(|record| !record.writes() && record.failure.is_none())
+        .filter(|record| record.location == read.location && record.begun > read.begun)
+        .filter(|record| miss.numbers.sees(record.version, miss.version))
+        .min_by_key(|record| record.begun)
+        .map(|&&record| record)
+}
+
+/// What became of the missed version at each replica that may store the key of a read.
+fn receipts(
+    namespace: &Namespace,
+    read: &Record,
+    miss: Miss,
+    steps: &[Step],
+) -> Vec<ReplicaReceipt> {
+    let placement = &namespace.placement;
+    placement
+        .replicas()
+        .filter(|&replica| namespace.policy.may_store(replica, read.key, placement))
+        .map(|replica| ReplicaReceipt::of(replica, placement.at[replica], miss, steps))
+        .collect()
+}

@@ -1,0 +1,98 @@
+//! What is known about a read that failed.
+
+use edgelag_base::{Span, Time};
+use edgelag_sim::counters::FaultPeriod;
+use edgelag_sim::{History, Record};
+
+use super::selection::{ReadSelector, TIME_TOLERANCE};
+
+/// One of the failed reads of a trial.
+#[derive(Clone, Debug)]
+pub struct FailedRead {
+    /// The read; its `failure` is set.
+    pub read: Record,
+    /// Whether it began at the time that was asked for.
+    pub is_requested: bool,
+    /// The number of selected reads that failed; of a sample, those that it stands for.
+    pub failed: u64,
+    /// The number of selected reads, answered or not.
+    pub reads: u64,
+    /// The faults that were active while it waited.
+    pub faults: Vec<ActiveFault>,
+    /// The start of the next answered read of the key at the same location, if there is one.
+    pub next_answered: Option<Time>,
+}
+
+/// A period in which a fault was active.
+#[derive(Clone, Copy, Debug)]
+pub struct ActiveFault {
+    /// The position of the fault in the case's list.
+    pub fault: usize,
+    /// When it began.
+    pub from: Time,
+    /// When it ended.
+    pub until: Time,
+}
+
+impl FailedRead {
+    /// The failed read that began nearest to the selected time, or else the one in the middle of
+    /// all; `None` if no selected read failed.
+    pub(super) fn select(
+        history: &History,
+        selector: &ReadSelector,
+        faults: &[FaultPeriod],
+    ) -> Option<FailedRead> {
+        let mut failed = Vec::new();
+        let mut answered = Vec::new();
+        let mut all_failed = 0;
+        let mut reads = 0;
+        for (position, read) in history.records.iter().enumerate() {
+            let weight = history.weight(position);
+            if weight == 0 || !selector.covers(read) {
+                continue;
+            }
+
+            reads += weight;
+            if read.failure.is_some() {
+                failed.push(read);
+                all_failed += weight;
+            } else {
+                answered.push(read);
+            }
+        }
+
+        let middle = failed.get(failed.len() / 2)?;
+        let time = selector.at.unwrap_or(middle.begun);
+        let distance = |read: &Record| read.begun.since(time).max(time.since(read.begun));
+        let read = *failed.iter().min_by_key(|read| distance(read))?;
+
+        let next_answered = answered
+            .iter()
+            .filter(|other| other.namespace == read.namespace && other.key == read.key)
+            .filter(|other| other.location == read.location && other.begun > read.begun)
+            .map(|other| other.begun)
+            .min();
+
+        Some(FailedRead {
+            read: *read,
+            is_requested: selector.at.is_some() && distance(read) <= TIME_TOLERANCE,
+            failed: all_failed,
+            reads,
+            faults: active_during(read, faults),
+            next_answered,
+        })
+    }
+}
+
+/// The faults that were active while an operation waited.
+pub(super) fn active_during(read: &Record, periods: &[FaultPeriod]) -> Vec<ActiveFault> {
+    periods
+        .iter()
+        .map(|period| ActiveFault {
+            fault: usize::from(period.fault),
+            from: Time::ZERO + Span::from_nanos(period.from),
+            until: Time::ZERO + Span::from_nanos(period.until),
+        })
+        .filter(|active| active.from <= read.ended && read.begun <= active.until)
+        .collect()
+}

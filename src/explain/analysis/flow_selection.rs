@@ -1,0 +1,94 @@
+//! Selects the broken flows to explain.
+
+use std::cmp::Reverse;
+
+use edgelag_base::{FlowIx, Span};
+use edgelag_model::case::Break;
+use edgelag_sim::BrokenFlow;
+use edgelag_sim::counters::FlowTally;
+
+use super::selection::{ReadSelector, overdue, weighted_median};
+
+/// A selected broken flow.
+#[derive(Clone, Debug)]
+pub struct SelectedFlow {
+    /// What the trial has recorded of it.
+    pub record: BrokenFlow,
+    /// Whether it began nearest to a requested time. Otherwise it is typical of its cause.
+    pub is_nearest: bool,
+    /// The number of flows that it was selected from; of a sample, those that it stands for.
+    pub among: u64,
+}
+
+/// The client with the greatest share of broken flows; `None` if none broke.
+pub(super) fn most_broken(tallies: &[FlowTally]) -> Option<FlowIx> {
+    let mut shares = Vec::new();
+    for (position, tally) in tallies.iter().enumerate() {
+        let outcomes = tally.outcomes();
+        if outcomes.all_broken() > 0 {
+            let share = outcomes.all_broken() as f64 / outcomes.count() as f64;
+            shares.push((FlowIx::from_position(position), share));
+        }
+    }
+
+    let worst = shares.into_iter().max_by(|(_, a), (_, b)| a.total_cmp(b));
+    worst.map(|(flow, _)| flow)
+}
+
+/// Selects from the broken flows of a client: the one nearest to the time of `selector`, or else a
+/// typical one for each cause, the most frequent cause first.
+pub(super) fn pick_flows(
+    broken: &[BrokenFlow],
+    client: FlowIx,
+    selector: &ReadSelector,
+) -> Vec<SelectedFlow> {
+    let mut matching: Vec<&BrokenFlow> = broken
+        .iter()
+        .filter(|flow| flow.flow == client && flow.weight > 0 && is_covered(flow, selector))
+        .collect();
+
+    if let Some(time) = selector.at {
+        let nearest = matching.iter().min_by_key(|flow| {
+            let begun = flow.first().begun;
+            begun.since(time).max(time.since(begun))
+        });
+        let Some(&nearest) = nearest else {
+            return Vec::new();
+        };
+        return vec![SelectedFlow {
+            record: nearest.clone(),
+            is_nearest: true,
+            among: matching.iter().map(|flow| flow.weight).sum(),
+        }];
+    }
+
+    matching.sort_by_key(|flow| lateness(flow));
+    let mut picks = Vec::new();
+    for cause in Break::ALL {
+        let mut with_cause = matching.clone();
+        with_cause.retain(|flow| flow.cause == cause);
+        if !with_cause.is_empty() {
+            let weights = with_cause.iter().map(|flow| flow.weight);
+            picks.push(SelectedFlow {
+                record: with_cause[weighted_median(weights.clone())].clone(),
+                is_nearest: false,
+                among: weights.sum(),
+            });
+        }
+    }
+    picks.sort_by_key(|pick| Reverse(pick.among));
+    picks
+}
+
+/// Whether one of the steps of a flow has the selected namespace, location and key.
+fn is_covered(flow: &BrokenFlow, selector: &ReadSelector) -> bool {
+    flow.attempts
+        .iter()
+        .flatten()
+        .any(|operation| selector.has_subject_of(operation))
+}
+
+/// For how long the version had been replaced that a flow needed, or else that it got.
+fn lateness(flow: &BrokenFlow) -> Option<Span> {
+    flow.keep_needed.or_else(|| overdue(flow.last()))
+}

@@ -1,0 +1,163 @@
+//! The write that a stale read missed.
+
+use std::collections::BTreeSet;
+
+use edgelag_base::{LocationIx, ReplicaIx, Time};
+use edgelag_model::case::Namespace;
+use edgelag_model::replication::{Ack, Message, ReplicationSpec, Scope};
+use edgelag_scenario::{SingleCase, quoted};
+use edgelag_sim::{Outcome, Payload, Record, RequestTrace, Step, StepKind};
+
+use super::numbers::VersionNumbers;
+use super::value_path::ValuePath;
+
+/// The first write that a read missed.
+#[derive(Clone, Debug)]
+pub struct MissedWrite {
+    /// The write.
+    pub record: Record,
+    /// The trace id of the write.
+    pub trace_id: RequestTrace,
+    pub coordinator: LocationIx,
+    /// The time of commit.
+    pub committed: Time,
+    /// The purges to the caches that answered the read: destination and time of arrival; `None` if
+    /// dropped.
+    pub purges: Vec<(LocationIx, Option<Time>)>,
+    /// The locations whose acknowledgements the coordinator had received at the commit, in order.
+    pub acknowledged: Vec<LocationIx>,
+}
+
+/// The number of replies that an operation waits for, if fixed. Further replies at the same instant
+/// do not count.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct RequiredReplies {
+    pub(super) answers: Option<u16>,
+    acknowledgements: Option<u16>,
+}
+
+impl RequiredReplies {
+    pub(super) fn of(namespace: &Namespace, single_case: &SingleCase) -> RequiredReplies {
+        let path = format!("namespace.{}.replication", quoted(&namespace.name));
+
+        match single_case.read(&path) {
+            Some(ReplicationSpec::Quorum(quorum)) if quorum.scope == Scope::All => {
+                RequiredReplies {
+                    answers: Some(quorum.r),
+                    acknowledgements: Some(quorum.w),
+                }
+            }
+            Some(ReplicationSpec::Stores(stores)) => RequiredReplies {
+                answers: None,
+                acknowledgements: match stores.ack {
+                    Ack::First => Some(1),
+                    Ack::K(some) => Some(some),
+                    Ack::All => None,
+                },
+            },
+            _ => RequiredReplies::default(),
+        }
+    }
+}
+
+/// Keeps the first item of each replica, up to `needed` replicas. Simultaneous items are in the
+/// order of sending.
+pub(super) fn keep_first<T>(
+    items: &mut Vec<T>,
+    replica: impl Fn(&T) -> ReplicaIx,
+    needed: Option<u16>,
+) {
+    let Some(needed) = needed else { return };
+    let mut seen = BTreeSet::new();
+    items.retain(|item| seen.insert(replica(item)));
+    items.truncate(usize::from(needed));
+}
+
+/// When a write committed, if it did.
+pub(super) fn committed(record: &Record) -> Option<Time> {
+    match record.outcome {
+        Outcome::Write { committed } if committed != Time::NEVER => Some(committed),
+        _ => None,
+    }
+}
+
+impl MissedWrite {
+    /// Finds the write that committed at the time `first_missed`.
+    /// `of_key` are the operations on the key of the read. Acknowledgements and purges stay empty.
+    pub(super) fn find(
+        of_key: &[&Record],
+        read: &Record,
+        first_missed: Time,
+        numbers: &VersionNumbers,
+        steps: &[Step],
+    ) -> MissedWrite {
+        let record = **of_key
+            .iter()
+            .filter(|record| committed(record) == Some(first_missed))
+            .filter(|record| numbers.of(record.version) > numbers.of(read.version))
+            .min_by_key(|record| numbers.of(record.version))
+            .expect("the missed write is in the history");
+
+        let issued = steps.iter().find_map(|step| match step.what {
+            StepKind::Issued {
+                trace_id,
+                at,
+                version,
+            } if version.number() == record.version.number() => Some((trace_id, at)),
+            _ => None,
+        });
+        let (trace_id, coordinator) = issued.expect("a committed write was issued");
+
+        MissedWrite {
+            record,
+            trace_id,
+            coordinator,
+            committed: first_missed,
+            purges: Vec::new(),
+            acknowledged: Vec::new(),
+        }
+    }
+
+    pub(super) fn find_acknowledgements(&mut self, steps: &[Step], required: RequiredReplies) {
+        let mut received = Vec::new();
+        for step in steps {
+            if let StepKind::Sent {
+                trace_id,
+                from,
+                arrives: Some(arrived),
+                payload: Payload::Member(Message::Stored { by }),
+                ..
+            } = step.what
+                && trace_id == self.trace_id
+                && arrived <= self.committed
+            {
+                received.push((by, from, arrived));
+            }
+        }
+
+        received.sort_by_key(|&(_, _, arrived)| arrived);
+        keep_first(&mut received, |&(by, ..)| by, required.acknowledgements);
+        self.acknowledged = received.into_iter().map(|(_, from, _)| from).collect();
+    }
+
+    /// Finds the purges to the caches on the path of the stale value.
+    pub(super) fn find_purges(&mut self, steps: &[Step], path: &ValuePath) {
+        for step in steps {
+            let StepKind::Sent {
+                trace_id,
+                to,
+                arrives,
+                payload: Payload::Purge(tier),
+                ..
+            } = step.what
+            else {
+                continue;
+            };
+
+            let entry = path.entry(tier);
+            if trace_id == self.trace_id && entry.is_some_and(|entry| entry.at == to) {
+                self.purges.push((to, arrives));
+            }
+        }
+    }
+}

@@ -1,0 +1,85 @@
+//! Numbers for the versions of a key, in the order of writes. Versions that clocks order contain
+//! time stamps, which are hard to read and not always in that order.
+
+use rustc_hash::FxHashMap;
+
+use edgelag_base::{NamespaceIx, Version};
+use edgelag_model::case::Case;
+use edgelag_sim::oracle::Place;
+use edgelag_sim::{History, Record};
+
+/// The numbers by which a story calls the versions of its key: 0 for the initial value, then 1, 2,
+/// 3, …
+#[derive(Clone, Debug, Default)]
+pub struct VersionNumbers {
+    /// The places of all writes in ascending order; empty unless clocks order them.
+    places: Vec<Place>,
+    by_stamp: FxHashMap<u32, u32>,
+}
+
+impl VersionNumbers {
+    /// `of_key` are all operations on a key of the namespace.
+    pub(super) fn new(
+        case: &Case,
+        namespace: NamespaceIx,
+        history: &History,
+        of_key: &[&Record],
+    ) -> VersionNumbers {
+        if !has_time_stamps(case, namespace) {
+            return VersionNumbers::default();
+        }
+
+        // Writes that failed before a replica accepted them have no version.
+        let with_version = of_key.iter().filter(|record| record.version.number() > 0);
+        let mut places: Vec<Place> = with_version.map(|record| history.place(record)).collect();
+        places.sort_unstable();
+        places.dedup();
+
+        let stamps = places.iter().map(|place| place.number());
+        let by_stamp = stamps.zip(1..).collect();
+        VersionNumbers { places, by_stamp }
+    }
+
+    /// The number of a version. A greater number is newer.
+    pub fn of(&self, version: Version) -> u32 {
+        if self.places.is_empty() {
+            return version.number();
+        }
+        match self.by_stamp.get(&version.number()) {
+            Some(&number) => number,
+            None => self.places.partition_point(|&one| one < Place::of(version)) as u32,
+        }
+    }
+
+    /// Whether `returned` is the version `written`, that version after its expiry, or newer.
+    pub(super) fn sees(&self, returned: Version, written: Version) -> bool {
+        (self.of(returned), returned) >= (self.of(written), written)
+    }
+
+    /// What the version with this number is called in a history.
+    ///
+    /// # Panics
+    /// Clocks order the writes, and no version has this number.
+    pub fn in_history(&self, number: u32) -> u32 {
+        if self.places.is_empty() || number == 0 {
+            return number;
+        }
+        self.places[number as usize - 1].number()
+    }
+
+    /// If replicas discard a version: the number of the older version with a later time stamp.
+    pub fn outranking(&self, version: Version) -> Option<u32> {
+        let number = *self.by_stamp.get(&version.number())?;
+        let stamp = self.places[number as usize - 1].outranked_by()?;
+        self.by_stamp.get(&stamp).copied()
+    }
+}
+
+/// Whether clocks order the writes of a namespace, or of the one from which they come.
+fn has_time_stamps(case: &Case, namespace: NamespaceIx) -> bool {
+    let mut origin = &case.namespaces[namespace];
+    while let Some(stream) = &origin.change_stream {
+        origin = &case.namespaces[stream.source];
+    }
+    origin.conflicts.uses_clocks()
+}

@@ -1,0 +1,287 @@
+//! From a query to its answer: repeats a trial, selects reads or flows of it, explains them, and
+//! plans the remedies. The command and the library both take this way.
+
+use edgelag_base::{FlowIx, Time};
+use edgelag_model::case::Case;
+use edgelag_model::workload::OpKind;
+use edgelag_scenario::{Scenario, SingleCase};
+use edgelag_sim::counters::{FaultPeriod, FlowTally};
+use edgelag_sim::{History, Record, record_trial};
+
+use super::error::WhyError;
+use super::explanation::{Explanation, FilesOfAny, TrialContext};
+use super::failed_read::FailedRead;
+use super::flow_explanation::{Evidence, FlowExplanation};
+use super::flow_selection::{SelectedFlow, most_broken, pick_flows};
+use super::query::WhyQuery;
+use super::ranking::{Budget, RemedyPlan};
+use super::selection::{ReadSelector, SelectedRead, Selection, pick};
+
+/// Memory for each operation of a trial while it is recorded, in bytes.
+const BYTES_PER_OPERATION: f64 = 300.0;
+
+/// A trial with all its operations, and the reads or flows that a query selects from them.
+pub struct RecordedTrial<'a> {
+    /// The case that the trial simulates.
+    pub case: &'a Case,
+    /// The position of the case in the scenario.
+    pub position: usize,
+    /// The fingerprint of the trial, to compare it with that of an earlier run.
+    pub fingerprint: u64,
+    /// What the query selects.
+    pub finding: Finding,
+    /// One of the selected reads that failed, if any did.
+    pub failed: Option<FailedRead>,
+    /// How the flows ended, in the order of the case; empty if the query asks for reads.
+    pub flows: Vec<FlowTally>,
+    faults: Vec<FaultPeriod>,
+    single_case: SingleCase,
+    trial: u32,
+    history: History,
+    events: u64,
+    budget: Budget,
+}
+
+/// What a query selects in a trial.
+#[derive(Clone, Debug)]
+pub enum Finding {
+    /// Broken flows of one client; at least one.
+    Broken(Vec<SelectedFlow>),
+    /// Stale reads; at least one.
+    Stale(Vec<SelectedRead>),
+    /// The read at the requested time is fresh.
+    Fresh {
+        read: Record,
+        /// The last read of the key that had returned a newer version before it began, if any.
+        ahead: Option<Record>,
+    },
+    /// The read at the requested time failed, or all selected reads did.
+    Failed,
+    /// No selected read is stale.
+    NoneStale {
+        /// The number of selected reads that were simulated and answered.
+        reads: usize,
+    },
+}
+
+impl<'a> RecordedTrial<'a> {
+    /// Records the trial of the case that the query names, or else of one case after another until
+    /// one has broken flows. If none has, or the query asks for reads, returns the first case with
+    /// stale reads, or else the last.
+    ///
+    /// # Errors
+    /// The query selects something that the scenario lacks, or the trial cannot be recorded.
+    pub fn find(scenario: &'a Scenario, query: &WhyQuery) -> Result<RecordedTrial<'a>, WhyError> {
+        let positions = query.cases(scenario)?;
+
+        let mut recorded = RecordedTrial::of_case(scenario, positions.start, query)?;
+        let mut first_stale = None;
+        for position in positions.skip(1) {
+            match recorded.finding {
+                Finding::Broken(_) => break,
+                Finding::Stale(_) => first_stale = first_stale.or(Some(recorded.position)),
+                _ => {}
+            }
+            let has_flows = scenario.cases[position].reported_flows().next().is_some();
+            if first_stale.is_none() || has_flows && query.asks_for_flows() {
+                // Two histories may not fit into the memory.
+                drop(recorded);
+                recorded = RecordedTrial::of_case(scenario, position, query)?;
+            }
+        }
+
+        if let Some(position) = first_stale
+            && position != recorded.position
+            && !matches!(recorded.finding, Finding::Broken(_))
+        {
+            drop(recorded);
+            recorded = RecordedTrial::of_case(scenario, position, query)?;
+        }
+
+        let criteria = query.criteria();
+        if matches!(recorded.finding, Finding::NoneStale { reads: 0 }) && !criteria.is_empty() {
+            let trial = query.trial;
+            if recorded.case.sample.is_some() && query.key.is_some() {
+                return Err(WhyError::NotInSample { criteria, trial });
+            }
+            return Err(WhyError::NoMatchingRead { criteria, trial });
+        }
+        Ok(recorded)
+    }
+
+    fn of_case(
+        scenario: &'a Scenario,
+        position: usize,
+        query: &WhyQuery,
+    ) -> Result<RecordedTrial<'a>, WhyError> {
+        let case = &scenario.cases[position];
+        check_recordable(scenario, case, query.trial)?;
+        let selector = query.selector(case)?;
+        let named_flow = query.named_flow(case)?;
+
+        let (observations, history) =
+            record_trial(case, query.trial).map_err(|error| WhyError::Overrun {
+                message: error.to_string(),
+            })?;
+        let failed = FailedRead::select(&history, &selector, &observations.faults);
+        let mut flows = observations.flows;
+        if !query.asks_for_flows() {
+            flows.clear();
+        }
+
+        let client = named_flow.or_else(|| most_broken(&flows));
+        let mut finding = find_flows(&history, client, &selector)
+            .unwrap_or_else(|| find_reads(&history, &selector, failed.as_ref()));
+
+        let usual_count = if query.each_cause { usize::MAX } else { 1 };
+        let count = query.count.unwrap_or(usual_count).max(1);
+        match &mut finding {
+            Finding::Broken(picks) => picks.truncate(count),
+            Finding::Stale(picks) => picks.truncate(count),
+            _ => {}
+        }
+
+        Ok(RecordedTrial {
+            case,
+            position,
+            fingerprint: observations.fingerprint,
+            finding,
+            failed,
+            flows,
+            faults: observations.faults,
+            single_case: scenario.single_case(position),
+            trial: query.trial,
+            history,
+            events: observations.events,
+            budget: Budget::for_query(query),
+        })
+    }
+
+    /// The trial, with a way to open the files that its scenario names.
+    pub fn context<'c>(&'c self, files: &'c FilesOfAny<'c>) -> TrialContext<'c> {
+        TrialContext {
+            case: self.case,
+            single_case: &self.single_case,
+            trial: self.trial,
+            files,
+        }
+    }
+
+    /// The story of each selected stale read. Each repeats the trial for its key.
+    pub fn explain(&self, context: &TrialContext) -> Vec<Explanation> {
+        let Finding::Stale(picks) = &self.finding else {
+            return Vec::new();
+        };
+        picks
+            .iter()
+            .map(|&pick| Explanation::of(context, &self.history, pick))
+            .collect()
+    }
+
+    /// The story of each selected broken flow. Each repeats the trial if one of its reads is stale.
+    pub fn explain_flows(&self) -> Vec<FlowExplanation> {
+        let Finding::Broken(picks) = &self.finding else {
+            return Vec::new();
+        };
+        let evidence = Evidence {
+            case: self.case,
+            single_case: &self.single_case,
+            trial: self.trial,
+            history: &self.history,
+            faults: &self.faults,
+            until: Time::NEVER,
+        };
+        picks
+            .iter()
+            .cloned()
+            .map(|pick| FlowExplanation::of(evidence, pick))
+            .collect()
+    }
+
+    /// The remedies for the namespace of an explained read.
+    pub fn plan_remedies(&self, context: &TrialContext, read: &Explanation) -> RemedyPlan {
+        RemedyPlan::new(
+            context,
+            &self.history,
+            &read.facts,
+            self.events,
+            self.budget,
+        )
+    }
+
+    /// The remedies for the client of an explained flow.
+    pub fn plan_flow_remedies(&self, context: &TrialContext, flow: &FlowExplanation) -> RemedyPlan {
+        let flow = flow.flow().flow;
+        RemedyPlan::for_flow(context, &self.history, flow, self.events, self.budget)
+    }
+}
+
+/// Checks that a trial of a case can be recorded with all its operations.
+///
+/// # Errors
+/// The case has no such trial, its versions have no total order, or its operations do not fit into
+/// the memory that the scenario allows.
+pub fn check_recordable(scenario: &Scenario, case: &Case, trial: u32) -> Result<(), WhyError> {
+    if trial >= case.trials {
+        return Err(WhyError::UnknownTrial {
+            trial,
+            trials: case.trials,
+        });
+    }
+
+    if let Some(namespace) = case.namespaces.iter().find(|one| one.conflicts.merges()) {
+        return Err(WhyError::UnorderedVersions {
+            namespace: namespace.name.clone(),
+        });
+    }
+
+    let operations = case.simulated_operations();
+    let needed = (operations * BYTES_PER_OPERATION) as u64;
+    let limit = scenario.max_memory.as_u64();
+    if needed > limit {
+        return Err(WhyError::TooLarge {
+            operations: operations as u64,
+            needed,
+            limit,
+        });
+    }
+    Ok(())
+}
+
+/// `None` without a client, or if none of its selected flows broke.
+fn find_flows(
+    history: &History,
+    client: Option<FlowIx>,
+    selector: &ReadSelector,
+) -> Option<Finding> {
+    let picks = pick_flows(&history.broken_flows, client?, selector);
+    if picks.is_empty() {
+        return None;
+    }
+    Some(Finding::Broken(picks))
+}
+
+fn find_reads(history: &History, selector: &ReadSelector, failed: Option<&FailedRead>) -> Finding {
+    match (pick(history, selector), failed) {
+        (_, Some(failed)) if failed.is_requested => Finding::Failed,
+        (Selection::Nothing(0), Some(_)) => Finding::Failed,
+        (Selection::Nothing(reads), _) => Finding::NoneStale { reads },
+        (Selection::Fresh(record), _) => fresh_read(history, history.records[record]),
+        (Selection::Stale(picks), _) => Finding::Stale(picks),
+    }
+}
+
+fn fresh_read(history: &History, read: Record) -> Finding {
+    let ahead = history
+        .records
+        .iter()
+        .filter(|other| other.namespace == read.namespace && other.key == read.key)
+        .filter(|other| other.kind == OpKind::Read && other.failure.is_none())
+        .filter(|other| other.ended <= read.begun && other.version > read.version)
+        .max_by_key(|other| other.ended);
+
+    Finding::Fresh {
+        read,
+        ahead: ahead.copied(),
+    }
+}

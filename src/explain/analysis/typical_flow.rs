@@ -1,0 +1,121 @@
+//! Explains one typical broken flow for the report page of a run. It takes little time compared
+//! with the run: it tests no remedies, and may repeat only the beginning of a trial.
+
+use edgelag_base::{FlowIx, Span, Time};
+use edgelag_experiment::CaseTrials;
+use edgelag_scenario::Scenario;
+use edgelag_sim::counters::FaultPeriod;
+use edgelag_sim::record_trial_until;
+
+use super::flow_explanation::{Evidence, FlowExplanation};
+use super::flow_selection::{most_broken, pick_flows};
+use super::selection::ReadSelector;
+
+/// The explanation may simulate this share of the operations of the run.
+const MAX_SHARE: f64 = 0.1;
+/// It may always simulate this many operations, which take about a tenth of a second.
+const MIN_OPERATIONS: f64 = 100_000.0;
+/// One run records the flows, and one traces a key.
+const RUNS: f64 = 2.0;
+
+/// A finished trial in which flows broke.
+#[derive(Clone, Debug)]
+pub struct BreakingTrial {
+    /// The label of the case.
+    case: String,
+    /// The number of the trial.
+    trial: u32,
+    /// The client with the greatest share of broken flows.
+    flow: FlowIx,
+    faults: Vec<FaultPeriod>,
+}
+
+/// An explained flow.
+#[derive(Debug)]
+pub struct TypicalFlow {
+    /// The position of its case in the scenario.
+    pub case: usize,
+    /// The number of its trial.
+    pub trial: u32,
+    /// Its story.
+    pub explanation: FlowExplanation,
+}
+
+impl BreakingTrial {
+    /// The first trial with a broken flow; `None` if there is none, or if replicas merge versions.
+    pub fn of(outcome: &CaseTrials) -> Option<BreakingTrial> {
+        let has_merging = outcome
+            .case
+            .namespaces
+            .iter()
+            .any(|namespace| namespace.conflicts.merges());
+        if has_merging {
+            return None;
+        }
+
+        outcome
+            .trials
+            .iter()
+            .zip(&outcome.numbers)
+            .find_map(|(observations, &trial)| {
+                Some(BreakingTrial {
+                    flow: most_broken(&observations.flows)?,
+                    case: outcome.case.label.clone(),
+                    trial,
+                    faults: observations.faults.clone(),
+                })
+            })
+    }
+
+    /// Explains a typical broken flow; `None` if this would take too long for a run with this many
+    /// operations.
+    pub fn explain(&self, scenario: &Scenario, operations: f64) -> Option<TypicalFlow> {
+        let position = scenario
+            .cases
+            .iter()
+            .position(|case| case.label == self.case)?;
+        let case = &scenario.cases[position];
+
+        let part = (operations * MAX_SHARE).max(MIN_OPERATIONS) / (RUNS * case.operations());
+
+        // The beginning of a sampled trial may have no measured flows.
+        let until = if part < 1.0 && case.sample.is_none() {
+            let nanos = case.simulated_span().as_nanos() as f64 * part;
+            case.begins() + Span::from_nanos_f64(nanos)
+        } else {
+            Time::NEVER
+        };
+
+        let history = record_trial_until(case, self.trial, until);
+        let picks = pick_flows(&history.broken_flows, self.flow, &ReadSelector::default());
+        let evidence = Evidence {
+            case,
+            single_case: &scenario.single_case(position),
+            trial: self.trial,
+            history: &history,
+            faults: &self.faults,
+            until,
+        };
+        let explanation = FlowExplanation::of(evidence, picks.into_iter().next()?);
+
+        if until == Time::NEVER || is_complete(&explanation) {
+            Some(TypicalFlow {
+                case: position,
+                trial: self.trial,
+                explanation,
+            })
+        } else {
+            None
+        }
+    }
+}
+
+/// Whether the decisive writes have committed, and all replicas have the one that a read missed.
+/// Otherwise the recording may have ended too early to say that they never do.
+fn is_complete(explanation: &FlowExplanation) -> bool {
+    explanation.earlier.is_none()
+        || explanation.steps().all(|step| {
+            let mut holders = step.stale.iter().flat_map(|stale| &stale.holders);
+            step.write.is_some() && holders.all(|holder| holder.since().is_some())
+        })
+}

@@ -1,0 +1,310 @@
+//! Follows the value that a read returned back through the caches to the replicas.
+
+use edgelag_base::{LocationIx, ReplicaIx, Span, Time, Version};
+use edgelag_model::cache::Snapshot;
+use edgelag_model::case::Namespace;
+use edgelag_model::replication::Message;
+use edgelag_sim::oracle::AnswerSource;
+use edgelag_sim::{Payload, RequestTrace, Step, StepKind, Tier};
+
+use super::routing::ServingLocation;
+
+/// The path of a value from the replicas to a read.
+#[derive(Clone, Debug, Default)]
+pub struct ValuePath {
+    /// The entry of the local cache, if that answered the read.
+    pub local: Option<CacheEntry>,
+    /// The entry of the edge cache, if that answered the read or the fetch of a local cache.
+    pub edge: Option<CacheEntry>,
+    /// The fetch of another operation that the read joined at its first cache (request coalescing).
+    pub joined: Option<RequestTrace>,
+    /// The entry of the upper-tier cache, if that answered the fetch of another cache.
+    pub upper: Option<CacheEntry>,
+    /// The request that read the value from the replicas; `None` if a write left it in a cache.
+    pub origin: Option<RequestTrace>,
+    /// The answer of the coordinator to this request.
+    pub replied: Option<Reply>,
+    /// The upper tier served an expired entry after a failed fetch (stale-if-error).
+    pub upper_failed: bool,
+    /// The replica answers that the coordinator had received, in order; empty if it holds the value
+    /// itself.
+    pub answers: Vec<ReplicaAnswer>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct CacheEntry {
+    /// The location of the cache.
+    pub at: LocationIx,
+    /// The number of the sub-cache.
+    pub sub: u16,
+    pub version: Version,
+    /// When it was stored.
+    pub since: Time,
+    /// When it expires.
+    pub expires: Time,
+    /// The fetch that stored it; `None` if a write did (write-through).
+    pub by: Option<RequestTrace>,
+}
+
+/// The answer of a replica to a coordinator.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct ReplicaAnswer {
+    /// The number of the replica.
+    pub replica: ReplicaIx,
+    /// The location of the replica.
+    pub at: LocationIx,
+    /// The version that it held.
+    pub version: Version,
+    /// When the replica read it.
+    pub read_at: Time,
+    /// When the answer arrived.
+    pub arrived: Time,
+}
+
+/// The answer of a coordinator to a cache or a client.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Reply {
+    /// The location of the coordinator.
+    pub at: LocationIx,
+    /// When it sent the answer.
+    pub sent: Time,
+}
+
+/// How the serving location answered a read.
+#[derive(Clone, Copy)]
+pub(super) struct ServedValue {
+    /// The request that the location answered.
+    pub(super) request: RequestTrace,
+    /// The number of the sub-cache that it reached.
+    pub(super) sub: u16,
+    pub(super) source: AnswerSource,
+    pub(super) snapshot: Snapshot,
+}
+
+impl ValuePath {
+    pub(super) fn of(
+        namespace: &Namespace,
+        served: &ServingLocation,
+        mut value: ServedValue,
+        steps: &[Step],
+    ) -> ValuePath {
+        value.request = served.trace_id;
+
+        let mut path = ValuePath::default();
+        let mut tier = namespace.first_tier();
+        path.begin_at(tier, served, value, steps);
+        while let Some(behind) = namespace.tier_behind(tier) {
+            path.follow_through(namespace, behind, served, value.snapshot, steps);
+            tier = behind;
+        }
+
+        if let Some(origin) = path.origin {
+            path.replied = find_reply(steps, origin, value.snapshot);
+            let until = path.replied.map_or(served.left, |reply| reply.sent);
+            path.answers = find_answers(steps, origin, until);
+
+            // If neither has the value, a cache on the way has answered with that of another fetch.
+            let returned = value.snapshot.version.number();
+            let has_value = |answer: &ReplicaAnswer| answer.version.number() == returned;
+            if path.replied.is_none() && !path.answers.iter().any(has_value) {
+                path.answers.clear();
+            }
+        }
+        path
+    }
+
+    /// The entry of a tier that has passed the value on, if any.
+    pub fn entry(&self, tier: Tier) -> Option<CacheEntry> {
+        match tier {
+            Tier::Local => self.local,
+            Tier::Edge => self.edge,
+            Tier::Upper => self.upper,
+        }
+    }
+
+    /// The entries that have passed the value on, from the replicas to the reader.
+    pub fn entries(&self) -> impl Iterator<Item = (Tier, CacheEntry)> {
+        Tier::ALL
+            .into_iter()
+            .rev()
+            .filter_map(|tier| Some((tier, self.entry(tier)?)))
+    }
+
+    fn set_entry(&mut self, tier: Tier, entry: Option<CacheEntry>) {
+        match tier {
+            Tier::Local => self.local = entry,
+            Tier::Edge => self.edge = entry,
+            Tier::Upper => self.upper = entry,
+        }
+    }
+
+    /// Begins the path with the first tier, which has answered the read.
+    fn begin_at(
+        &mut self,
+        first: Tier,
+        served: &ServingLocation,
+        value: ServedValue,
+        steps: &[Step],
+    ) {
+        match value.source {
+            AnswerSource::Hit | AnswerSource::Revalidating | AnswerSource::StaleIfError => {
+                let is_this_cache =
+                    |tier, at, sub| (tier, at, sub) == (first, served.at, value.sub);
+                let mut entry = find_entry(steps, value.snapshot, served.left, is_this_cache);
+
+                // The refresh may have stored the same value again while the answer travelled.
+                if value.source == AnswerSource::Revalidating
+                    && let Some(begun) = find_start(steps, value.request)
+                {
+                    let before = begun.earlier_by(Span::from_nanos(1));
+                    entry = find_entry(steps, value.snapshot, before, is_this_cache).or(entry);
+                }
+                self.set_entry(first, entry);
+                self.origin = entry.and_then(|entry| entry.by);
+            }
+            AnswerSource::Coalesced => {
+                self.joined = find_joined_fetch(steps, value.request, first);
+                self.origin = self.joined.or(Some(value.request));
+            }
+            AnswerSource::Fetched => self.origin = Some(value.request),
+        }
+    }
+
+    /// Continues the path with the tier that has answered its latest fetch.
+    fn follow_through(
+        &mut self,
+        namespace: &Namespace,
+        tier: Tier,
+        served: &ServingLocation,
+        snapshot: Snapshot,
+        steps: &[Step],
+    ) {
+        let Some(fetch) = self.origin else { return };
+        let location = match (tier, &namespace.upper) {
+            (Tier::Upper, Some(upper)) => upper.location_for(served.at),
+            _ => served.at,
+        };
+
+        let joined = find_joined_fetch(steps, fetch, tier);
+        let own_fetch = joined.unwrap_or(fetch);
+        if tier == Tier::Upper {
+            self.upper_failed = steps.iter().any(|step| {
+                matches!(step.what, StepKind::StaleIfError { trace_id, tier: Tier::Upper }
+                    if trace_id == own_fetch)
+            });
+        }
+
+        // An entry that this very fetch has filled has only passed the value through.
+        let was_cached = snapshot.relayed_at > snapshot.read_at;
+        let is_this_cache = |other, at, _| (other, at) == (tier, location);
+        let entry = find_entry(steps, snapshot, snapshot.relayed_at, is_this_cache)
+            .filter(|entry| was_cached && entry.by != Some(own_fetch));
+
+        self.set_entry(tier, entry);
+        self.origin = match entry {
+            Some(entry) => entry.by,
+            None => Some(own_fetch),
+        };
+    }
+}
+
+/// The last matching cache entry with the returned value that was stored by `until`.
+fn find_entry(
+    steps: &[Step],
+    snapshot: Snapshot,
+    until: Time,
+    is_this_cache: impl Fn(Tier, LocationIx, u16) -> bool,
+) -> Option<CacheEntry> {
+    steps
+        .iter()
+        .rev()
+        .filter(|step| step.at <= until)
+        .find_map(|step| match step.what {
+            StepKind::Filled {
+                trace_id: by,
+                tier,
+                at,
+                sub,
+                snapshot: stored,
+                expires: Some(expires),
+            } if is_this_cache(tier, at, sub)
+                && (stored.version.number(), stored.read_at)
+                    == (snapshot.version.number(), snapshot.read_at) =>
+            {
+                Some(CacheEntry {
+                    at,
+                    sub,
+                    version: stored.version,
+                    since: step.at,
+                    expires,
+                    by,
+                })
+            }
+            _ => None,
+        })
+}
+
+/// When an answered read began.
+fn find_start(steps: &[Step], read: RequestTrace) -> Option<Time> {
+    steps.iter().find_map(|step| match step.what {
+        StepKind::Answered {
+            trace_id, begun, ..
+        } if trace_id == read => Some(begun),
+        _ => None,
+    })
+}
+
+fn find_joined_fetch(steps: &[Step], request: RequestTrace, cache: Tier) -> Option<RequestTrace> {
+    steps.iter().find_map(|step| match step.what {
+        StepKind::Joined {
+            trace_id,
+            fetch,
+            tier,
+        } if (trace_id, tier) == (request, cache) => Some(fetch),
+        _ => None,
+    })
+}
+
+fn find_reply(steps: &[Step], origin: RequestTrace, snapshot: Snapshot) -> Option<Reply> {
+    steps.iter().find_map(|step| match step.what {
+        StepKind::Replied {
+            trace_id,
+            at,
+            snapshot: reply,
+        } if trace_id == origin && reply.version.number() == snapshot.version.number() => {
+            Some(Reply { at, sent: step.at })
+        }
+        _ => None,
+    })
+}
+
+/// The answers of replicas to a request that had arrived at time `by`.
+fn find_answers(steps: &[Step], origin: RequestTrace, by: Time) -> Vec<ReplicaAnswer> {
+    let mut answers: Vec<ReplicaAnswer> = steps
+        .iter()
+        .filter_map(|step| match step.what {
+            StepKind::Sent {
+                trace_id,
+                from: at,
+                arrives: Some(arrived),
+                payload:
+                    Payload::Member(Message::ReadReply {
+                        by: replica,
+                        version,
+                        read_at,
+                    }),
+                ..
+            } if trace_id == origin && arrived <= by => Some(ReplicaAnswer {
+                replica,
+                at,
+                version,
+                read_at,
+                arrived,
+            }),
+            _ => None,
+        })
+        .collect();
+
+    answers.sort_by_key(|answer| answer.arrived);
+    answers
+}

@@ -1,0 +1,103 @@
+//! Names of the keys and steps of a broken flow, as they appear in sentences.
+
+use edgelag_base::{Span, Time};
+use edgelag_model::case::{Break, Case, Flow, FlowStep};
+use edgelag_sim::Record;
+
+use crate::analysis::{DecisiveWrite, FlowExplanation, StepFacts};
+
+/// The context of all sentences about one flow.
+#[derive(Clone, Copy)]
+pub(super) struct FlowContext<'a> {
+    pub(super) case: &'a Case,
+    pub(super) facts: &'a FlowExplanation,
+}
+
+impl<'a> FlowContext<'a> {
+    pub(super) const fn of(case: &'a Case, facts: &'a FlowExplanation) -> FlowContext<'a> {
+        FlowContext { case, facts }
+    }
+
+    /// The flow as the scenario defines it.
+    pub(super) fn spec(&self) -> &'a Flow {
+        &self.case.flows[self.facts.flow().flow]
+    }
+
+    pub(super) fn cause(&self) -> Break {
+        self.facts.flow().cause
+    }
+
+    /// For how long the last step can still have a version that was replaced.
+    pub(super) fn keep(&self) -> Span {
+        let requirement = self.spec().steps[self.facts.last.step].requirement;
+        let keep = requirement.and_then(|requirement| requirement.keep);
+        keep.unwrap_or(Span::ZERO)
+    }
+
+    /// When a cache fetched too new a version, if that was before the last step began.
+    pub(super) fn fetched_earlier(&self) -> Option<Time> {
+        let last = &self.facts.last;
+        let age = self.facts.flow().keep_needed?;
+        let fetched = last.write?.committed + age;
+        if age > Span::ZERO && fetched < last.operation.begun {
+            Some(fetched)
+        } else {
+            None
+        }
+    }
+
+    /// Whether the last step is held against another key than its own.
+    pub(super) fn has_two_keys(&self) -> bool {
+        self.facts.flow().change.is_some()
+    }
+
+    /// What the key of a step is called: by its name in the scenario if that is unambiguous, or by
+    /// its namespace.
+    pub(super) fn key(&self, step: usize) -> String {
+        let steps = &self.spec().steps;
+        let own = &steps[step];
+        let namespace = &self.case.namespaces[own.namespace].name;
+        let is_namesake =
+            |other: &FlowStep| other.key_name == own.key_name && other.namespace != own.namespace;
+
+        match &own.key_name {
+            None => namespace.clone(),
+            Some(name) if steps.iter().any(is_namesake) => format!("{namespace}/{name}"),
+            Some(name) => name.clone(),
+        }
+    }
+
+    /// The name of the location of an operation.
+    pub(super) fn location(&self, operation: &Record) -> &'a str {
+        &self.case.locations[operation.location].name
+    }
+
+    /// The `NAME` of the `[client.NAME]` that has sent an operation.
+    pub(super) fn client(&self, operation: &Record) -> &'a str {
+        &self.case.populations[operation.client.population].name
+    }
+
+    /// A step for each key with its decisive write, in the order of the commits. A write that never
+    /// committed comes last.
+    pub(super) fn keys(&self) -> Vec<(&'a StepFacts, Option<DecisiveWrite>)> {
+        let mut keys = Vec::new();
+        if let Some(earlier) = &self.facts.earlier
+            && self.has_two_keys()
+        {
+            keys.push((earlier, earlier.write));
+        }
+        keys.push((&self.facts.last, self.facts.last.write));
+
+        keys.sort_by_key(|&(step, write)| match write {
+            Some(write) => (write.committed, self.writing_step(step, &write.record)),
+            None => (Time::NEVER, None),
+        });
+        keys
+    }
+
+    /// The position of a write in its change, which orders commits at the same instant.
+    fn writing_step(&self, step: &StepFacts, write: &Record) -> Option<usize> {
+        let writer = self.case.populations[write.client.population].step?;
+        self.case.flows[writer.flow].step_that_writes(self.spec().steps[step.step].key)
+    }
+}

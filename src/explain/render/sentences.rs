@@ -1,0 +1,266 @@
+//! The events that made a read stale, in chronological order.
+
+use itertools::Itertools;
+
+use edgelag_base::{Failure, Time, Version};
+use edgelag_model::workload::OpKind;
+use edgelag_sim::oracle::AnswerSource;
+use edgelag_sim::{HypotheticalRead, Payload, StepKind, Tier};
+
+use super::caches::cache_sentences;
+use super::detour::{cache_location, detours};
+use super::read_context::{
+    ReadContext, format_duration, format_time, format_version_count, join_with_and,
+};
+use super::replicas::replica_sentences;
+use crate::analysis::{CacheEntry, MissedWrite, ReadHistory};
+
+/// The most locations that are named for each result of the probes.
+const MAX_NAMED: usize = 12;
+
+/// The sentences below the heading.
+pub(super) fn sentences(context: &ReadContext, elsewhere: &[HypotheticalRead]) -> Vec<String> {
+    let mut sentences = vec![write_sentence(context), commit_sentence(context)];
+    sentences.extend(way_of_the_old_value(context));
+
+    sentences.push(read_sentence(context));
+    sentences.push(result_sentence(context));
+    sentences.push(later_read_sentence(context));
+    sentences.extend(other_locations_sentence(context, elsewhere));
+    sentences
+}
+
+/// How the old value came from the replicas through the caches to the read.
+pub(super) fn way_of_the_old_value(context: &ReadContext) -> Vec<String> {
+    let mut sentences = replica_sentences(context);
+    sentences.extend(cache_sentences(context));
+    sentences.extend(detours(context));
+    sentences
+}
+
+/// How a cache answered the read; `None` if the replicas did.
+pub(super) fn cache_answer_sentence(context: &ReadContext) -> Option<String> {
+    let facts = context.facts;
+    let has_entry = facts.value_path.entries().next().is_some();
+    if has_entry || facts.source != AnswerSource::Fetched {
+        Some(format!("The read {}.", how_it_was_answered(context)))
+    } else {
+        None
+    }
+}
+
+fn write_sentence(context: &ReadContext) -> String {
+    let MissedWrite { record, .. } = &context.facts.missed;
+    let deleted = if record.kind == OpKind::Delete {
+        " (a delete)"
+    } else {
+        ""
+    };
+    let location = context.location_name(record.location);
+    let number = context.number(record.version);
+    format!(
+        "{} wrote version {number} of key {}{deleted} in {location} at {}.",
+        context.client_name(record),
+        context.key_name(),
+        format_time(record.begun)
+    )
+}
+
+fn commit_sentence(context: &ReadContext) -> String {
+    let missed = &context.facts.missed;
+    let committed = format_time(missed.committed);
+
+    let coordinator = context.location_name(missed.coordinator);
+    let acknowledged: Vec<String> = missed
+        .acknowledged
+        .iter()
+        .map(|&location| context.location_name(location).to_owned())
+        .unique()
+        .collect();
+    let event = match &acknowledged[..] {
+        [] => "accepted it".to_owned(),
+        [only] if only == coordinator => "had stored it".to_owned(),
+        [only] => format!("received the acknowledgement from {only}"),
+        several => format!(
+            "received the acknowledgements from {}",
+            join_with_and(several)
+        ),
+    };
+
+    let answer = match (missed.record.failure, missed.record.ended) {
+        (Some(Failure::TimedOut | Failure::Unavailable), _) => {
+            "; the client received no answer in time".to_owned()
+        }
+        (Some(_), _) | (None, Time::NEVER) => String::new(),
+        (None, ended) => format!("; the client received the answer at {}", format_time(ended)),
+    };
+    format!("It committed at {committed}, when the coordinator in {coordinator} {event}{answer}.")
+}
+
+fn read_sentence(context: &ReadContext) -> String {
+    let read = &context.facts.read;
+    format!(
+        "The read in {} began at {} and {}; the answer arrived at {}.",
+        context.client_location(),
+        format_time(read.begun),
+        how_it_was_answered(context),
+        format_time(read.ended)
+    )
+}
+
+fn how_it_was_answered(context: &ReadContext) -> String {
+    let facts = context.facts;
+    let path = &facts.value_path;
+    let location = cache_location(context);
+    let first = context.namespace().first_tier();
+    let cache = match first {
+        Tier::Local => "a local cache",
+        Tier::Edge | Tier::Upper => "the edge cache",
+    };
+    let entry = format!(
+        "an entry of {cache}{location}{}",
+        how_it_expired(path.entry(first), facts.read.begun)
+    );
+
+    match facts.source {
+        AnswerSource::Hit => format!("was answered by {cache}{location}"),
+        AnswerSource::Revalidating => {
+            format!("was answered from {entry}, while the cache refreshed it")
+        }
+        AnswerSource::StaleIfError if asks_replicas(context) => {
+            format!("was answered from {entry}, because the refresh failed")
+        }
+        AnswerSource::StaleIfError => {
+            format!("was answered from {entry}, because the replicas were known to be unavailable")
+        }
+        AnswerSource::Coalesced => {
+            format!("was coalesced{location} with a fetch that another read had started")
+        }
+        AnswerSource::Fetched if path.edge.is_some() => {
+            format!("was answered by the edge cache{location}")
+        }
+        AnswerSource::Fetched if path.upper.is_none() => "returned this value".to_owned(),
+        AnswerSource::Fetched if facts.snapshot.past_ttl => format!(
+            "was answered from an entry of the upper cache{}, while the cache refreshed it",
+            how_it_expired(path.upper, facts.read.begun)
+        ),
+        AnswerSource::Fetched => "was answered by the upper cache".to_owned(),
+    }
+}
+
+/// A relative clause for an entry that a read found expired when it began.
+fn how_it_expired(entry: Option<CacheEntry>, begun: Time) -> String {
+    match entry {
+        None => String::new(),
+        Some(entry) if entry.expires > begun => " that a purge had marked as expired".to_owned(),
+        Some(entry) => format!(" that had expired at {}", format_time(entry.expires)),
+    }
+}
+
+/// Whether a read, or its fetch, sent a request to a coordinator, or waited for another fetch.
+/// Within one location, the trace has no message, but only the reply.
+fn asks_replicas(context: &ReadContext) -> bool {
+    let ReadHistory {
+        steps,
+        trace_id: read,
+        ..
+    } = context.facts;
+    steps.iter().any(|step| match step.what {
+        StepKind::Sent {
+            trace_id,
+            payload: Payload::ToCoordinator,
+            ..
+        }
+        | StepKind::Lost { trace_id, .. }
+        | StepKind::Replied { trace_id, .. }
+        | StepKind::Joined { trace_id, .. } => trace_id == *read,
+        _ => false,
+    })
+}
+
+fn result_sentence(context: &ReadContext) -> String {
+    let ReadHistory {
+        read,
+        behind,
+        newest,
+        missed,
+        overdue,
+        ..
+    } = context.facts;
+
+    let newest = if context.number(*newest) > context.number(missed.record.version) {
+        format!(
+            " (version {} had committed by then)",
+            context.number(*newest)
+        )
+    } else {
+        String::new()
+    };
+    let initial_note = if read.version == Version::present(0) {
+        " Version 0 is the initial value."
+    } else {
+        ""
+    };
+
+    format!(
+        "It returned {}: {} behind{newest}, overdue by {}.{initial_note}",
+        context.format_version(read.version),
+        format_version_count(*behind),
+        format_duration(*overdue)
+    )
+}
+
+fn later_read_sentence(context: &ReadContext) -> String {
+    let location = context.client_location();
+    let missed = context.missed_value();
+    let Some(later) = &context.facts.later_read else {
+        return format!(
+            "No later read of the key in {location} returned {missed} or newer before the trial \
+             ended."
+        );
+    };
+
+    format!(
+        "The first later read of the key in {location} that returned {missed} or newer began at \
+         {}, {} after this one.",
+        format_time(later.begun),
+        format_duration(later.begun.since(context.facts.read.begun)),
+    )
+}
+
+fn other_locations_sentence(context: &ReadContext, probes: &[HypotheticalRead]) -> Option<String> {
+    if probes.is_empty() {
+        return None;
+    }
+
+    let mut fresh = Vec::new();
+    let mut stale = Vec::new();
+    let mut unanswered = Vec::new();
+    for probe in probes {
+        let name = context.location_name(probe.location).to_owned();
+        match probe.result {
+            Some(answer) if answer.verdict.behind == 0 => fresh.push(name),
+            Some(_) => stale.push(name),
+            None => unanswered.push(name),
+        }
+    }
+
+    let mut groups = Vec::new();
+    for (result, mut names) in [
+        ("fresh", fresh),
+        ("stale", stale),
+        ("no answer", unanswered),
+    ] {
+        if names.len() > MAX_NAMED {
+            let more = names.split_off(MAX_NAMED).len();
+            names.push(format!("{more} more"));
+        }
+        if !names.is_empty() {
+            groups.push(format!("{result} in {}", join_with_and(&names)));
+        }
+    }
+    Some(format!(
+        "Probes at other locations at the same moment: {}.",
+        groups.join("; ")
+    ))
+}

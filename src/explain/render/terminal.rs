@@ -1,0 +1,120 @@
+//! The answer of `why` as text: the verdict; then the remedies and the story of each read, or the
+//! story of each flow and the remedies.
+
+use edgelag_report::{sample_in_words, shell_quote};
+use edgelag_scenario::text::escape;
+
+use super::not_stale::{failed_read, trial_name};
+use super::{Why, remedies};
+use crate::analysis::{Ranking, RecordedTrial};
+
+impl Why<'_> {
+    /// All that there is to say about the stale reads or broken flows of `trial`, under the title
+    /// of its scenario. Sentences are not broken into lines; the table fits into 80 columns.
+    pub fn to_text(&self, title: &str, trial: &RecordedTrial) -> String {
+        let remedies = self.remedies.map(|ranking| self.remedies_text(ranking));
+        let remedies = remedies.unwrap_or_default();
+
+        let text = match self.flows {
+            [] => remedies + &self.stories_text() + &failed_read(trial),
+            _ => self.stories_text() + &remedies + &self.other_broken_flows(trial),
+        };
+        let verdict = self.verdict().map(|verdict| verdict + "\n\n");
+        verdict.unwrap_or_default() + &text + &self.what_was_simulated(title)
+    }
+
+    fn stories_text(&self) -> String {
+        let mut text = String::new();
+        for (position, story) in self.stories().enumerate() {
+            text += &format!("{}. {}\n", position + 1, escape(&story.heading));
+            for sentence in &story.sentences {
+                text += &format!("   {}\n", escape(sentence));
+            }
+            text.push('\n');
+        }
+        text
+    }
+
+    /// A paragraph with the options that explain the other causes and clients; empty without any.
+    fn other_broken_flows(&self, trial: &RecordedTrial) -> String {
+        let mut text = String::new();
+        for (index, flow) in trial.case.reported_flows() {
+            let explained = self
+                .flows
+                .iter()
+                .filter(|one| one.flow().flow == index)
+                .count();
+            let broken = trial.flows[index].outcomes().broken;
+            let causes = broken.iter().filter(|&&count| count > 0).count();
+
+            let name = escape(&flow.name);
+            let option = format!("--client {}", shell_quote(&name));
+            if explained == 0 && causes > 0 {
+                text += &format!("Flows of {name} break, too: {option}\n");
+            } else if explained < causes {
+                text += &format!(
+                    "Flows of {name} break for other causes, too: {option} --each-cause\n"
+                );
+            }
+        }
+
+        if !text.is_empty() {
+            text.push('\n');
+        }
+        text
+    }
+
+    fn remedies_text(&self, ranking: &Ranking) -> String {
+        let mut text = remedies::table(ranking);
+
+        let mut notes = remedies::without_use(ranking);
+        notes.extend(remedies::basis(ranking));
+        notes.extend(remedies::left_out(ranking));
+        if !notes.is_empty() {
+            text += &format!("{}\n\n", notes.join("\n"));
+        }
+
+        let advice = self.advice();
+        if !advice.is_empty() {
+            text += &format!(
+                "What your application can do:\n- {}\n\n",
+                advice.join("\n- ")
+            );
+        }
+        text
+    }
+
+    fn what_was_simulated(&self, title: &str) -> String {
+        let context = self.trial_context;
+        let case = context.case;
+
+        let mut text = String::new();
+        if !title.is_empty() {
+            text += &format!("{}\n", escape(title));
+        }
+        text += &format!("seed {} · {}\n", case.seed, trial_name(case, context.trial));
+
+        if let Some(sample) = sample_in_words(&[case]) {
+            text += &format!("A weighted sample: {sample}\n");
+        }
+
+        let dated = case
+            .populations
+            .iter()
+            .filter_map(|one| one.trace.as_ref())
+            .find_map(|trace| Some((trace.describe_start()?, &trace.file)));
+        if let Some((start, file)) = dated {
+            text += &format!("0 s is {start} in {}\n", escape(file));
+        }
+
+        let settings = &context.single_case.settings;
+        if !settings.is_empty() {
+            text += "To run this case alone, use";
+            for setting in settings {
+                text += &format!(" --set '{}'", escape(setting));
+            }
+            text.push('\n');
+        }
+        text
+    }
+}

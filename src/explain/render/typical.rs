@@ -1,0 +1,90 @@
+//! Adds one typical stale read or failed flow to the charts of a run.
+
+use edgelag_experiment::{CaseTrials, Decision};
+use edgelag_report::charts::Chart;
+use edgelag_report::{Bundle, Illustrations, STORY};
+use edgelag_scenario::Scenario;
+
+use super::chart;
+use super::flow_context::FlowContext;
+use super::read_context::ReadContext;
+use crate::analysis::{BreakingTrial, StaleKey, TypicalFlow, TypicalRead};
+
+/// Where to find a typical stale read or failed flow. It is noted while the trials are in memory,
+/// and simulated again only if the report has room for its chart.
+#[derive(Debug, Default)]
+pub struct TypicalStory {
+    stale_key: Option<StaleKey>,
+    breaking_trial: Option<BreakingTrial>,
+}
+
+impl TypicalStory {
+    /// Looks for a story in the trials of one case.
+    pub fn from_trials(trials: &CaseTrials) -> TypicalStory {
+        TypicalStory {
+            stale_key: StaleKey::of(trials),
+            breaking_trial: BreakingTrial::of(trials),
+        }
+    }
+
+    /// Takes what this case lacks from a later one.
+    #[must_use]
+    pub fn or(self, later: TypicalStory) -> TypicalStory {
+        TypicalStory {
+            stale_key: self.stale_key.or(later.stale_key),
+            breaking_trial: self.breaking_trial.or(later.breaking_trial),
+        }
+    }
+
+    /// The charts of a run, including the story. This may repeat part of a trial. `decision` must
+    /// be [`Bundle::decision`].
+    pub fn illustrate(&self, bundle: &Bundle, decision: &Decision) -> Illustrations {
+        let mut illustrations = bundle.illustrations(decision);
+
+        // After an interruption, nobody wants to wait for another simulation.
+        if bundle.partial {
+            return illustrations;
+        }
+
+        let scenario = bundle.scenario;
+        let operations = bundle.results.operations(scenario);
+        let is_one_case = decision.profiles.len() == 1;
+        let has_story = is_one_case
+            && illustrations.add_broken_flow(|| {
+                let flow = self
+                    .breaking_trial
+                    .as_ref()?
+                    .explain(scenario, operations)?;
+                Some(typical_flow_chart(scenario, &flow))
+            });
+        if !has_story {
+            illustrations.add_explanation(|| {
+                let read = self.stale_key.as_ref()?.explain(scenario, operations)?;
+                Some(typical_chart(scenario, &read))
+            });
+        }
+        illustrations
+    }
+}
+
+/// The chart of a typical stale read, for the page of a run.
+fn typical_chart(scenario: &Scenario, read: &TypicalRead) -> Chart {
+    let case = &scenario.cases[read.case];
+    let context = ReadContext::of(case, &read.explanation.facts);
+    let mut subtitle = format!("One typical stale read{}, to scale", context.of_namespace());
+    if case.sample.is_some() {
+        subtitle += ", without the load of other keys";
+    }
+    chart::chart(&context, STORY.to_owned(), subtitle)
+}
+
+/// The chart of a typical broken flow, for the page of a run.
+fn typical_flow_chart(scenario: &Scenario, flow: &TypicalFlow) -> Chart {
+    let case = &scenario.cases[flow.case];
+    let context = FlowContext::of(case, &flow.explanation);
+    let subtitle = format!(
+        "One typical \"{}\" flow that breaks, to scale",
+        context.spec().name
+    );
+    chart::flow::chart(&context, STORY.to_owned(), subtitle)
+}

@@ -1,0 +1,62 @@
+//! Arguments of `edgelag probe`.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use clap::{Args as ClapArgs, ValueHint};
+
+use edgelag_cli::args::{ForceArg, interval};
+
+use super::store_command::StoreCommand;
+
+pub(super) const PROBE_EXAMPLES: &str = "Examples:
+  edgelag probe --put 'redis-cli -p 7001 set {key} {value}' --get 'redis-cli -p 7002 get {key}'
+  edgelag probe --put 'FRA=curl -sf -X PUT -d {value} https://fra.example/{key}' \\
+    --get 'FRA=curl -sf https://fra.example/{key}' --get 'SIN=curl -sf https://sin.example/{key}'
+
+Commands run without a shell. A write counts from its answer, so start the probe near the place \
+        that accepts writes.";
+
+#[derive(Debug, ClapArgs)]
+pub struct ProbeArgs {
+    /// Command that writes {value} to {key}
+    #[arg(long, value_name = "[LOCATION=]COMMAND", value_parser = StoreCommand::parse_put)]
+    pub(crate) put: StoreCommand,
+    /// Command that prints the value of {key}, perhaps among other text; repeatable for several
+    /// locations. If it succeeds without the value, the key counts as missing
+    #[arg(
+        long,
+        required = true,
+        value_name = "[LOCATION=]COMMAND",
+        value_parser = StoreCommand::parse_get
+    )]
+    pub(crate) get: Vec<StoreCommand>,
+    /// Number of writes, at random times
+    #[arg(
+        long,
+        value_name = "N",
+        default_value_t = 100,
+        value_parser = clap::value_parser!(u32).range(1..=1_000_000)
+    )]
+    pub(crate) writes: u32,
+    /// Mean time between two writes
+    #[arg(long, value_name = "TIME", default_value = "1s", value_parser = interval)]
+    pub(crate) write_every: Duration,
+    /// Time between two reads at each location. Results cannot be more precise
+    #[arg(long, value_name = "TIME", default_value = "50ms", value_parser = interval)]
+    pub(crate) read_every: Duration,
+    /// Time after which a command is stopped, and after which the first write must be visible
+    #[arg(long, value_name = "TIME", default_value = "1min", value_parser = interval)]
+    pub(crate) limit: Duration,
+    /// File for all reads and writes, in the format of `edgelag history export`
+    #[arg(
+        short,
+        long,
+        value_name = "FILE",
+        default_value = "probe.csv",
+        value_hint = ValueHint::FilePath
+    )]
+    pub(crate) out: PathBuf,
+    #[command(flatten)]
+    pub(crate) force: ForceArg,
+}

@@ -1,0 +1,53 @@
+//! Arguments of `edgelag validate`.
+
+use std::path::PathBuf;
+
+use clap::{Args as ClapArgs, ValueEnum, ValueHint};
+
+use edgelag_cli::args::{ExecutionArgs, ForceArg, OverrideArgs};
+
+use super::place::PlaceArg;
+
+pub(super) const VALIDATE_EXAMPLES: &str = "Examples:
+  edgelag validate my.toml latencies.csv
+  edgelag validate my.toml k6-fra.csv k6-sin.csv --format markdown
+
+Files are tables with columns such as location, operation, count, p50_ms, mean_ms, hit_ratio and \
+        stale_rate;
+the results of load generators; and those of `edgelag probe`.";
+
+#[derive(Debug, ClapArgs)]
+pub struct ValidateArgs {
+    /// A results folder, a scenario file, `preset:NAME`, or `-` for standard input
+    #[arg(value_name = "DIR|SCENARIO", value_hint = ValueHint::AnyPath)]
+    pub(crate) scenario: PathBuf,
+    /// Files with what you measured, also packed by gzip
+    #[arg(required = true, value_name = "MEASURED", value_hint = ValueHint::FilePath)]
+    pub(crate) files: Vec<PathBuf>,
+    /// The location that a file, or a name or an address in it, stands for; repeatable
+    #[arg(long, value_name = "NAME=LOCATION")]
+    pub(crate) place: Vec<PlaceArg>,
+    #[command(flatten)]
+    pub(crate) edits: OverrideArgs,
+    #[command(flatten)]
+    pub(crate) execution_args: ExecutionArgs,
+    /// File for a chart of measured against predicted values, as SVG
+    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
+    pub(crate) chart: Option<PathBuf>,
+    #[command(flatten)]
+    pub(crate) force: ForceArg,
+    /// Output format
+    #[arg(long, value_enum, default_value_t = CardFormat::Human)]
+    pub(crate) format: CardFormat,
+}
+
+/// Output formats of a comparison with measurements.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
+pub enum CardFormat {
+    /// The verdict and a table
+    Human,
+    /// All values with their intervals
+    Json,
+    /// The verdict and a table, for a document or the summary of a CI job
+    Markdown,
+}

@@ -1,0 +1,250 @@
+//! What explains that latencies differ from measured ones, by their pattern over percentiles,
+//! locations and operations.
+
+use std::ops::Range;
+
+use indexmap::IndexMap;
+use itertools::Itertools;
+
+use edgelag_model::case::{MetricName, Stat};
+use edgelag_report::text::format::seconds;
+
+use super::groups::{ComparedPercentiles, Group, share_of};
+use crate::validation::{Conformity, Validated};
+
+/// A smaller difference of latencies shows nothing, in seconds.
+const NOTICEABLE: f64 = 0.001;
+/// A measured median that is not within these multiples of its prediction suggests another unit.
+const PLAUSIBLE_RATIOS: Range<f64> = 0.003..300.0;
+/// Requests that are faster or slower than predicted by this factor were answered somewhere else.
+const OTHER_PLACE_FACTOR: f64 = 2.0;
+
+/// What differs, and which assumption of the scenario explains it. At least one group must differ.
+pub(super) fn differences(groups: &[Group]) -> Vec<String> {
+    if let Some(queue) = CommonQueue::find(groups) {
+        return queue.sentences();
+    }
+
+    let differing: Vec<Group> = groups
+        .iter()
+        .copied()
+        .filter(|group| group.differs())
+        .collect();
+    let names = differing.iter().map(|group| group.name()).join(", ");
+    let verdict = if is_one_place(&differing) && !is_one_place(groups) {
+        format!("The simulation does not fit in one place only: {names}.")
+    } else {
+        format!("The simulation does not fit: {names}.")
+    };
+
+    let mut names_by_cause: IndexMap<String, Vec<String>> = IndexMap::new();
+    for group in differing {
+        let names = names_by_cause.entry(cause(group, groups)).or_default();
+        names.push(group.name());
+    }
+
+    let mut sentences = vec![verdict];
+    let has_one_cause = names_by_cause.len() == 1;
+    for (cause, names) in names_by_cause {
+        if has_one_cause {
+            sentences.push(cause);
+        } else {
+            sentences.push(format!("{}: {cause}", names.join(", ")));
+        }
+    }
+    sentences
+}
+
+fn is_one_place(groups: &[Group]) -> bool {
+    groups.iter().map(|group| group.location()).all_equal()
+}
+
+/// A queue at the store that the scenario lacks. The wait in it varies, but its mean does not
+/// depend on where requests come from and what they do.
+struct CommonQueue {
+    /// The least mean wait of any group, in seconds.
+    shortest_wait: f64,
+    /// The greatest one.
+    longest_wait: f64,
+    /// Whether the wait is longer than the whole latency that is predicted for the fastest group.
+    is_saturated: bool,
+}
+
+impl CommonQueue {
+    /// `None` unless a latency differs, and all latencies look as if they had about the same wait.
+    fn find(groups: &[Group]) -> Option<CommonQueue> {
+        let mut any_differs = false;
+        let mut shortest_wait = f64::INFINITY;
+        let mut longest_wait = 0.0;
+        let mut fastest_prediction = f64::INFINITY;
+        for &group in groups {
+            if !group.is_of(MetricName::Latency) {
+                continue;
+            }
+
+            let percentiles = group.percentiles()?;
+            let typical = group.stat(Stat::Mean).unwrap_or(percentiles.median);
+            let wait = excess(typical);
+            if !looks_like_queueing(&percentiles, wait) {
+                return None;
+            }
+
+            any_differs |= group.differs();
+            shortest_wait = wait.min(shortest_wait);
+            longest_wait = wait.max(longest_wait);
+            fastest_prediction = typical.predicted.value.min(fastest_prediction);
+        }
+
+        if !any_differs || longest_wait >= 2.0 * shortest_wait {
+            return None;
+        }
+        Some(CommonQueue {
+            shortest_wait,
+            longest_wait,
+            is_saturated: shortest_wait > fastest_prediction,
+        })
+    }
+
+    fn sentences(&self) -> Vec<String> {
+        let load = if self.is_saturated {
+            "saturated"
+        } else {
+            "busy"
+        };
+        let shortest = seconds(self.shortest_wait);
+        let longest = seconds(self.longest_wait);
+        let wait = if shortest == longest {
+            shortest
+        } else {
+            format!("{shortest} to {longest}")
+        };
+        vec![
+            format!("The store was {load} while you measured, so the simulation does not fit."),
+            format!("Requests waited there for {wait} on average."),
+            "Measure with less traffic, or give the scenario that traffic and the real number of \
+             `servers`."
+                .to_owned(),
+        ]
+    }
+}
+
+/// A queue makes no request faster, delays most of them, and delays them by different times.
+fn looks_like_queueing(percentiles: &ComparedPercentiles, mean_wait: f64) -> bool {
+    let of_fastest = excess(percentiles.lowest);
+    let of_slowest = excess(percentiles.highest);
+
+    let none_is_faster = of_fastest > -NOTICEABLE;
+    let most_wait = excess(percentiles.median) > mean_wait / 10.0;
+    let waits_vary = of_fastest < mean_wait / 2.0 || of_slowest > 2.0 * mean_wait;
+    mean_wait > NOTICEABLE && none_is_faster && most_wait && waits_vary
+}
+
+/// What explains that the values of a group differ, and which part of the scenario to check.
+fn cause(group: Group, groups: &[Group]) -> String {
+    if group.is_of(MetricName::Latency)
+        && let Some(percentiles) = group.percentiles()
+    {
+        return cause_of_latency(group, &percentiles, groups);
+    }
+
+    if group.is_of(MetricName::StaleRate) || group.is_of(MetricName::TVisibility) {
+        "Writes spread at another speed: check `replication`, `network` and the TTLs.".to_owned()
+    } else if group.is_of(MetricName::Availability) {
+        "Another share of the requests fails: check the faults (`fault`), timeouts and retries."
+            .to_owned()
+    } else {
+        "Check the TTLs and keys of caches (`cache`, `keys`).".to_owned()
+    }
+}
+
+/// The first explanation that fits, from the most specific to the most general.
+fn cause_of_latency(group: Group, percentiles: &ComparedPercentiles, groups: &[Group]) -> String {
+    let operation = group.operation();
+    let median = percentiles.median;
+    // The lowest percentiles, as far as they are much faster than predicted.
+    let much_faster: Vec<&Validated> = percentiles
+        .all
+        .iter()
+        .copied()
+        .take_while(|value| ratio(value) < 1.0 / OTHER_PLACE_FACTOR)
+        .collect();
+
+    let is_predicted_nearby = if much_faster.is_empty() {
+        let lowest = percentiles.lowest;
+        lowest.verdict == Conformity::Fail && lowest.predicted.value == 0.0
+    } else {
+        ratio(median) > OTHER_PLACE_FACTOR
+    };
+    if is_predicted_nearby {
+        return format!(
+            "The simulation answers these {operation}s from a nearby cache or replica, but your \
+             system does not: check `cache` and `replicas`."
+        );
+    }
+
+    if !PLAUSIBLE_RATIOS.contains(&ratio(median)) {
+        return "Another unit? Write it into the names of the columns, such as `p50_us` or `p50_s`."
+            .to_owned();
+    }
+
+    if let Some(last) = much_faster.last()
+        && much_faster.len() < percentiles.all.len()
+    {
+        let percent = &last.measured.stat["p".len()..];
+        return format!(
+            "Something nearer answers a part of the {operation}s, {percent} % or more: a cache or \
+             a replica that the scenario lacks."
+        );
+    }
+
+    if median.verdict != Conformity::Fail {
+        return "Only the slowest requests differ: check rare delays, such as pauses, lost packets \
+                and retries."
+            .to_owned();
+    }
+
+    let shift = excess(median);
+    if !is_shifted_by(percentiles, shift) {
+        return "The shape of their distribution differs: check the service times (`service`)."
+            .to_owned();
+    }
+
+    let direction = if shift > 0.0 { "longer" } else { "shorter" };
+    let advice = if fits_only_elsewhere(group.location(), groups) {
+        "check the round trips from there (`network`)"
+    } else {
+        "check how long the store needs (`service`)"
+    };
+    format!("All take {direction} than predicted, by the same time: {advice}.")
+}
+
+/// Whether all percentiles up to p90 exceed their prediction by about `shift` seconds. Higher ones
+/// are too noisy to tell.
+fn is_shifted_by(percentiles: &ComparedPercentiles, shift: f64) -> bool {
+    let tolerance = (shift.abs() / 4.0).max(NOTICEABLE);
+    percentiles
+        .all
+        .iter()
+        .filter(|value| share_of(value).is_some_and(|share| share <= 0.9))
+        .all(|value| (excess(value) - shift).abs() < tolerance)
+}
+
+/// Whether some group fits, but none at this location.
+fn fits_only_elsewhere(location: &str, groups: &[Group]) -> bool {
+    let fitting: Vec<&str> = groups
+        .iter()
+        .filter(|group| !group.differs())
+        .map(|group| group.location())
+        .collect();
+    !fitting.is_empty() && !fitting.contains(&location)
+}
+
+/// How much longer requests take than predicted, in seconds.
+fn excess(value: &Validated) -> f64 {
+    value.measured.estimate.value - value.predicted.value
+}
+
+/// How many times as long as predicted they take.
+fn ratio(value: &Validated) -> f64 {
+    value.measured.estimate.value / value.predicted.value
+}

@@ -1,0 +1,110 @@
+//! Which of the compared values the chart shows, and its words.
+
+use std::cmp::Reverse;
+use std::iter::repeat_n;
+
+use edgelag_model::case::{MetricUnit, Stat};
+use edgelag_report::charts::fit::{Fit, MAX_PAIRS, Pair};
+use edgelag_report::charts::values::{Value, for_drawing};
+use edgelag_report::charts::{Chart, Plot, Tone};
+use edgelag_report::text::format::formatter;
+use edgelag_stats::Estimate;
+
+use super::groups::{groups, measured_name};
+use crate::validation::{Conformity, Validated};
+
+/// The measured values against the predicted ones, below the `verdict`.
+pub(super) fn chart(verdict: String, scenario_title: &str, values: &[Validated]) -> Chart {
+    let mut blocks = Vec::new();
+    for (block, group) in groups(values).into_iter().enumerate() {
+        blocks.extend(repeat_n(block, group.values.len()));
+    }
+
+    let mut worst_first: Vec<usize> = (0..values.len()).collect();
+    worst_first.sort_by_key(|&at| Reverse(values[at].verdict));
+    let (shown, omitted) = worst_first.split_at_mut(values.len().min(MAX_PAIRS));
+    shown.sort_unstable();
+
+    let pairs = shown.iter().map(|&at| pair(blocks[at], &values[at]));
+    let omitted: Vec<Conformity> = omitted.iter().map(|&at| values[at].verdict).collect();
+
+    let mut subtitle = "Each block has its own scale.".to_owned();
+    if !scenario_title.is_empty() {
+        subtitle += &format!(" Scenario: {scenario_title}");
+    }
+    Chart {
+        name: "validation".to_owned(),
+        title: verdict,
+        subtitle,
+        plot: Plot::Fit(Fit {
+            pairs: pairs.collect(),
+            footnote: footnote(&omitted),
+        }),
+    }
+}
+
+fn pair(block: usize, value: &Validated) -> Pair {
+    let (remark, tone) = match value.verdict {
+        Conformity::Pass => ("", Tone::Neutral),
+        Conformity::Inconclusive => ("undecided", Tone::Neutral),
+        Conformity::Fail => ("differs", Tone::Failed),
+    };
+
+    Pair {
+        name: measured_name(&value.measured),
+        block,
+        measured: at_mark(&value.measured.estimate, value.unit),
+        predicted: at_mark(&value.predicted, value.unit),
+        remark: remark.to_owned(),
+        tone,
+    }
+}
+
+fn at_mark(estimate: &Estimate, unit: MetricUnit) -> Value {
+    let format_value = formatter(unit, Stat::Rate);
+    let mut text = format_value(estimate.value);
+
+    let mut interval = String::new();
+    if estimate.is_lower_bound() {
+        text = format!("at least {text}");
+    } else if let Some((low, high)) = estimate.interval {
+        let from = format_value(low);
+        if high.is_infinite() {
+            interval = format!("above {from}");
+        } else if from != format_value(high) {
+            interval = format!("{from} to {}", format_value(high));
+        }
+    }
+
+    Value {
+        is_at_least: false,
+        number: if estimate.value.is_finite() {
+            Some(for_drawing(estimate.value))
+        } else {
+            None
+        },
+        text,
+        interval,
+    }
+}
+
+/// `Only in the table: 3 differing and 40 agreeing values.`
+fn footnote(omitted: &[Conformity]) -> String {
+    let mut counts = Vec::new();
+    for (verdict, adjective) in [
+        (Conformity::Fail, "differing"),
+        (Conformity::Inconclusive, "undecided"),
+        (Conformity::Pass, "agreeing"),
+    ] {
+        let count = omitted.iter().filter(|&&other| other == verdict).count();
+        if count > 0 {
+            counts.push(format!("{count} {adjective}"));
+        }
+    }
+
+    match omitted.len() {
+        0 => String::new(),
+        1 => format!("Only in the table: {} value.", counts[0]),
+        _ => format!("Only in the table: {} values.", counts.join(" and ")),
+    }
+}

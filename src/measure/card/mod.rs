@@ -1,0 +1,150 @@
+//! What a simulation predicts beside what a user measured: the verdict, what explains the
+//! differences, and all values.
+
+mod causes;
+mod chart;
+mod groups;
+
+use itertools::Itertools;
+use serde_json::json;
+
+use edgelag_model::case::{MetricUnit, Stat};
+use edgelag_report::Part;
+use edgelag_report::charts::Chart;
+use edgelag_report::text::format::{format_estimate, formatter, percentage_points};
+use edgelag_report::text::grid::{Cell, Grid};
+
+use crate::observation::Observation;
+use crate::validation::{Conformity, Validated, Validation};
+use groups::{groups, measured_name};
+
+/// The sentences and the table of a comparison with measurements.
+pub fn validation(title: &str, validation: &Validation) -> Part {
+    let headings = ["", "measured", "predicted", "difference"];
+    let mut rows = vec![headings.into_iter().map(Cell::from).collect()];
+    rows.extend(validation.values.iter().map(table_row));
+    rows.extend(validation.unpredicted.iter().map(row_without_prediction));
+
+    Part {
+        title: title.to_owned(),
+        lines: sentences(validation),
+        table: Some(Grid::new(rows)),
+        ..Part::default()
+    }
+}
+
+/// The measured values against the predicted ones, with the verdict as title. Of many values it
+/// shows those that fit worst, and counts the others.
+pub fn validation_chart(title: &str, validation: &Validation) -> Chart {
+    let verdict = sentences(validation).swap_remove(0);
+    chart::chart(verdict, title, &validation.values)
+}
+
+/// The verdict, its sentences and all values as JSON.
+pub fn validation_json(validation: &Validation) -> String {
+    let document = json!({
+        "verdict": validation.verdict(),
+        "sentences": sentences(validation),
+        "values": validation.values,
+        "unpredicted": validation.unpredicted,
+    });
+    format!("{document:#}\n")
+}
+
+/// The verdict, followed by causes or advice.
+fn sentences(validation: &Validation) -> Vec<String> {
+    let counts = agreement_counts(&validation.values);
+
+    match validation.verdict() {
+        Conformity::Pass => vec![format!("The simulation fits your measurements: {counts}.")],
+        Conformity::Inconclusive if !validation.unpredicted.is_empty() => vec![
+            format!(
+                "It is unknown whether the simulation fits: it does not predict {}. Of the rest, \
+                 {counts}.",
+                first_names(&validation.unpredicted)
+            ),
+            "Give the scenario clients that do these operations there, and more than one trial."
+                .to_owned(),
+        ],
+        Conformity::Inconclusive => vec![
+            format!("Too few samples to tell whether the simulation fits: {counts}."),
+            "Measure for longer; if the predicted intervals are wide, add `--trials`.".to_owned(),
+        ],
+        Conformity::Fail => causes::differences(&groups(&validation.values)),
+    }
+}
+
+/// `SIN write p50, SIN write p90 and 4 more`.
+fn first_names(values: &[Observation]) -> String {
+    const MAX_NAMES: usize = 2;
+
+    let names = values.iter().take(MAX_NAMES).map(measured_name).join(", ");
+    if values.len() <= MAX_NAMES {
+        return names;
+    }
+    format!("{names} and {} more", values.len() - MAX_NAMES)
+}
+
+/// `5 values agree, too few samples for 2`.
+fn agreement_counts(values: &[Validated]) -> String {
+    let count = |verdict| {
+        values
+            .iter()
+            .filter(|value| value.verdict == verdict)
+            .count()
+    };
+
+    let mut text = match count(Conformity::Pass) {
+        1 => "1 value agrees".to_owned(),
+        agreeing => format!("{agreeing} values agree"),
+    };
+    let undecided = count(Conformity::Inconclusive);
+    if undecided > 0 {
+        text += &format!(", too few samples for {undecided}");
+    }
+    text
+}
+
+fn table_row(value: &Validated) -> Vec<Cell> {
+    let format_value = formatter(value.unit, Stat::Rate);
+    vec![
+        measured_name(&value.measured).into(),
+        format_estimate(&value.measured.estimate, format_value).into(),
+        format_estimate(&value.predicted, format_value).into(),
+        format!("{} {}", difference(value), value.verdict.symbol()).into(),
+    ]
+}
+
+fn row_without_prediction(measured: &Observation) -> Vec<Cell> {
+    let format_value = formatter(measured.unit(), Stat::Rate);
+    vec![
+        measured_name(measured).into(),
+        format_estimate(&measured.estimate, format_value).into(),
+        "none".into(),
+        Conformity::Inconclusive.symbol().into(),
+    ]
+}
+
+/// How far the prediction is from the measurement: `3 points`, `+12 %` or `× 40`.
+fn difference(value: &Validated) -> String {
+    /// Beyond this ratio, a factor is easier to read than a percentage.
+    const MAX_RATIO_IN_PERCENT: f64 = 10.0;
+
+    let measured = value.measured.estimate.value;
+    let predicted = value.predicted.value;
+    if value.unit == MetricUnit::Number {
+        return percentage_points(predicted - measured);
+    }
+    if measured == 0.0 {
+        return formatter(value.unit, Stat::Rate)(predicted);
+    }
+
+    let ratio = predicted / measured;
+    if predicted > MAX_RATIO_IN_PERCENT * measured {
+        return format!("× {ratio:.0}");
+    }
+
+    // An integer has no negative zero.
+    let percent = (100.0 * (ratio - 1.0)).round() as i64;
+    format!("{percent:+} %")
+}

@@ -1,0 +1,328 @@
+//! Writes numbered versions to a new key of a real store, and reads the key at the same time.
+
+#![expect(
+    clippy::disallowed_methods,
+    reason = "the time of reads and writes is the result"
+)]
+
+use std::hash::{BuildHasher, RandomState};
+use std::process::Stdio;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::{Duration, Instant};
+use std::{io, thread};
+
+use edgelag_cli::failure::CliError;
+use edgelag_cli::signals::Signals;
+use edgelag_model::workload::OpKind;
+
+use super::mark::Mark;
+use super::operation::{Measurement, TimedOperation, Value};
+use super::process::{Failure, Output, Process};
+use crate::args::{ProbeArgs, StoreCommand};
+
+/// The greatest number of simultaneous reads at a location.
+pub(super) const READERS: u32 = 8;
+/// How soon the probe notices a signal.
+const SIGNAL_INTERVAL: Duration = Duration::from_millis(50);
+/// How much of an unexpected output a message shows.
+const MAX_QUOTED_CHARACTERS: usize = 200;
+
+/// A measurement with the commands of the user. Dropping it kills what they have left running.
+pub(super) struct Probe<'a> {
+    args: &'a ProbeArgs,
+    signals: &'a Signals,
+    /// A random key, so that no data of the user is overwritten.
+    pub(super) key: String,
+    /// How long the measurement takes unless a signal ends it.
+    pub(super) length: Duration,
+    mark: Mark,
+    /// How many commands have been started.
+    commands: AtomicU64,
+}
+
+/// The reads at one location. They are numbered, and due at multiples of `--read-every`.
+struct ReadSchedule<'a> {
+    get: &'a StoreCommand,
+    /// The number of the first read that no reader has taken.
+    next: AtomicU64,
+    /// How many reads began before the next one was due.
+    punctual: AtomicU64,
+}
+
+impl<'a> Probe<'a> {
+    pub(super) fn new(args: &'a ProbeArgs, signals: &'a Signals) -> Probe<'a> {
+        let key = format!("edgelag-probe-{:016x}", random());
+        Probe {
+            args,
+            signals,
+            mark: Mark::new(&key),
+            commands: AtomicU64::new(0),
+            key,
+            length: args.write_every * args.writes,
+        }
+    }
+
+    /// Writes version 0 and waits until all readers see it, which shows that the commands work.
+    /// After a signal it returns at once, with or without an error.
+    pub(super) fn write_first_value(&self) -> Result<TimedOperation<'a>, CliError> {
+        let put = &self.args.put;
+        let start = Instant::now();
+        let output = self
+            .start_first(put, Stdio::inherit())?
+            .finish(self.args.limit, self.signals)
+            .map_err(|failure| CliError::user(format!("the command of --put {failure}")))?;
+
+        for get in &self.args.get {
+            self.wait_for_first_value(get, start, &output.text)?;
+        }
+        Ok(TimedOperation {
+            location: &put.location,
+            kind: OpKind::Write,
+            value: Value::Version(0),
+            start,
+            end: Ok(output.ended),
+        })
+    }
+
+    fn wait_for_first_value(
+        &self,
+        get: &StoreCommand,
+        written: Instant,
+        put_output: &str,
+    ) -> Result<(), CliError> {
+        // Only the first attempt shows its errors; the others would repeat them.
+        let mut errors = Stdio::inherit();
+
+        loop {
+            let process = self.start_first(get, errors)?;
+            let result = match process.finish(self.args.limit, self.signals) {
+                Ok(output) if self.version_in(&output.text).is_some() => return Ok(()),
+                Ok(output) => format!("printed {:?}", beginning_of(&output.text)),
+                Err(failure) => failure.to_string(),
+            };
+
+            if written.elapsed() > self.args.limit {
+                return Err(CliError::user(format!(
+                    "the first value is not visible at {} after {:?}\n  = note: --put printed \
+                     {:?}, --get {result}",
+                    get.location,
+                    self.args.limit,
+                    beginning_of(put_output),
+                )));
+            }
+            if !self.sleep_until(Instant::now() + self.args.read_every) {
+                return Ok(());
+            }
+            errors = Stdio::null();
+        }
+    }
+
+    /// Starts a command for the first value. Unlike later, it is an error if that is impossible.
+    fn start_first(&self, command: &StoreCommand, errors: Stdio) -> Result<Process, CliError> {
+        self.start(command, 0, errors)
+            .map_err(|error| CliError::user(format!("cannot run `{}`: {error}", command.program())))
+    }
+
+    /// Writes and reads until the time is over, or a signal arrives.
+    pub(super) fn measure(&self, first_write: TimedOperation<'a>) -> Measurement<'a> {
+        let mut schedules = Vec::new();
+        for get in &self.args.get {
+            schedules.push(ReadSchedule {
+                get,
+                next: AtomicU64::new(0),
+                punctual: AtomicU64::new(0),
+            });
+        }
+
+        let start = Instant::now();
+        let mut operations = thread::scope(|scope| {
+            let mut readers = Vec::new();
+            for schedule in &schedules {
+                for _ in 0..READERS {
+                    readers.push(scope.spawn(move || self.read_repeatedly(schedule, start)));
+                }
+            }
+
+            let mut operations = self.write_at_random_times(start);
+            for reader in readers {
+                operations.extend(reader.join().expect("it does not panic"));
+            }
+            operations
+        });
+        operations.sort_by_key(|operation| operation.start);
+
+        let mut length = self.length;
+        if self.signals.exit_code().is_some() {
+            length = length.min(start.elapsed());
+        }
+        Measurement {
+            first_write,
+            start,
+            operations,
+            due_reads: self.intervals_in(length) * schedules.len() as u64,
+            punctual_reads: schedules
+                .into_iter()
+                .map(|schedule| schedule.punctual.into_inner())
+                .sum(),
+        }
+    }
+
+    /// The times are independent, so that they have no relation to the times of reads and of
+    /// expiring caches.
+    fn write_at_random_times(&self, start: Instant) -> Vec<TimedOperation<'a>> {
+        let mut times = Vec::new();
+        for _ in 0..self.args.writes {
+            let share = random() as f64 / u64::MAX as f64;
+            times.push(self.length.mul_f64(share));
+        }
+        times.sort();
+
+        let mut writes = Vec::new();
+        for (version, time) in (1..).zip(times) {
+            if start.elapsed() >= self.length || !self.sleep_until(start + time) {
+                break;
+            }
+            writes.push(self.write(version));
+        }
+        writes
+    }
+
+    /// Reads in turn with the other readers of a location. One reader alone would skip reads while
+    /// the store is slow, as in a miss of a cache, when answers are fresh (coordinated omission).
+    fn read_repeatedly(
+        &self,
+        schedule: &ReadSchedule<'a>,
+        start: Instant,
+    ) -> Vec<TimedOperation<'a>> {
+        let interval = self.args.read_every;
+
+        let mut reads = Vec::new();
+        loop {
+            // Missed reads are skipped. To catch up would give too much weight to this moment.
+            let current = self.intervals_in(start.elapsed());
+            schedule.next.fetch_max(current, Ordering::Relaxed);
+            let number = schedule.next.fetch_add(1, Ordering::Relaxed);
+
+            let due = interval.mul_f64(number as f64);
+            if due >= self.length || !self.sleep_until(start + due) {
+                return reads;
+            }
+
+            let read_start = Instant::now();
+            let process = self.start(schedule.get, 0, Stdio::null());
+            // On a busy machine, starting the process can take longer than waking up.
+            if start.elapsed() < due + interval {
+                schedule.punctual.fetch_add(1, Ordering::Relaxed);
+            }
+            reads.push(self.finish_read(schedule.get, read_start, process));
+        }
+    }
+
+    /// How many whole intervals between reads a time has.
+    fn intervals_in(&self, time: Duration) -> u64 {
+        (time.as_nanos() / self.args.read_every.as_nanos()) as u64
+    }
+
+    /// Returns `false` as soon as a signal arrives.
+    fn sleep_until(&self, time: Instant) -> bool {
+        while self.signals.exit_code().is_none() {
+            let remaining = time.saturating_duration_since(Instant::now());
+            if remaining.is_zero() {
+                return true;
+            }
+            thread::sleep(remaining.min(SIGNAL_INTERVAL));
+        }
+        false
+    }
+
+    fn write(&self, version: u64) -> TimedOperation<'a> {
+        let put = &self.args.put;
+        let start = Instant::now();
+        let process = self.start(put, version, Stdio::null());
+
+        TimedOperation {
+            location: &put.location,
+            kind: OpKind::Write,
+            value: Value::Version(version),
+            start,
+            end: self.finish(process).map(|output| output.ended),
+        }
+    }
+
+    fn finish_read(
+        &self,
+        get: &'a StoreCommand,
+        start: Instant,
+        process: io::Result<Process>,
+    ) -> TimedOperation<'a> {
+        let answer = self.finish(process);
+        let value = match &answer {
+            Ok(output) => self.value_in(&output.text),
+            Err(_) => Value::Unknown,
+        };
+
+        TimedOperation {
+            location: &get.location,
+            kind: OpKind::Read,
+            value,
+            start,
+            end: answer.map(|output| output.ended),
+        }
+    }
+
+    /// Starts a command on the key. If it writes, its value is that of `version`.
+    fn start(&self, command: &StoreCommand, version: u64, errors: Stdio) -> io::Result<Process> {
+        let value = format!("{}{version}", self.value_prefix());
+        let words = command.words_for(&self.key, &value);
+        let number = self.commands.fetch_add(1, Ordering::Relaxed);
+        Process::start(&words, self.mark.part(number), errors)
+    }
+
+    /// During the measurement, a command that could not be started is a failed operation.
+    fn finish(&self, process: io::Result<Process>) -> Result<Output, Failure> {
+        process?.finish(self.args.limit, self.signals)
+    }
+
+    /// What a read that has succeeded with this output has found.
+    fn value_in(&self, output: &str) -> Value {
+        match self.version_in(output) {
+            Some(version) => Value::Version(version),
+            None => Value::Missing {
+                output: beginning_of(output),
+            },
+        }
+    }
+
+    /// The newest version in an output. It may contain other text, and earlier versions, as the
+    /// answer of a store with siblings or with a log does.
+    fn version_in(&self, output: &str) -> Option<u64> {
+        let prefix = self.value_prefix();
+        let after_prefixes = output.split(&prefix).skip(1);
+        after_prefixes.filter_map(leading_number).max()
+    }
+
+    /// A value is this text, followed by its version.
+    fn value_prefix(&self) -> String {
+        format!("{}-version-", self.key)
+    }
+}
+
+impl Drop for Probe<'_> {
+    fn drop(&mut self) {
+        self.mark.kill_processes();
+    }
+}
+
+fn leading_number(text: &str) -> Option<u64> {
+    let digits = text.split(|c: char| !c.is_ascii_digit()).next()?;
+    digits.parse().ok()
+}
+
+fn beginning_of(output: &str) -> String {
+    output.trim().chars().take(MAX_QUOTED_CHARACTERS).collect()
+}
+
+/// The standard library has random numbers only for hash tables.
+fn random() -> u64 {
+    RandomState::new().hash_one(())
+}

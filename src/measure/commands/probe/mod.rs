@@ -1,0 +1,122 @@
+//! `edgelag probe`: measures with commands of the user how stale the reads of a real store are.
+
+mod mark;
+mod measurement;
+mod operation;
+mod problems;
+mod process;
+
+use std::process::ExitCode;
+
+use edgelag_cli::failure::CliError;
+use edgelag_cli::output::{display_path, print, print_message};
+use edgelag_cli::signals::Signals;
+use edgelag_model::case::{MetricUnit, Stat};
+use edgelag_report::with_unit;
+use edgelag_stats::Estimate;
+
+use crate::args::ProbeArgs;
+use crate::history::History;
+use crate::visibility::{Visibility, visibility};
+use measurement::Probe;
+
+/// Measures, writes all operations to a file, and prints a summary.
+pub(crate) fn probe(args: &ProbeArgs) -> Result<ExitCode, CliError> {
+    let out = args.force.claim(&args.out)?;
+
+    let signals = Signals::listen()?;
+    let probe = Probe::new(args, &signals);
+    let first_write = probe.write_first_value();
+    if let Some(code) = signals.exit_code() {
+        print_message(&format!(
+            "interrupted before the measurement; {} may remain in the store",
+            probe.key
+        ));
+        return Ok(ExitCode::from(code));
+    }
+    let first_write = first_write?;
+
+    print_message(&format!(
+        "measuring for {:?}; Ctrl-C ends it earlier",
+        probe.length
+    ));
+    let measurement = probe.measure(first_write);
+    let csv = measurement.to_csv(&probe.key);
+    out.write(&csv)?;
+    print_message(&format!(
+        "created {}; {} remains in the store",
+        display_path(&args.out),
+        probe.key
+    ));
+
+    problems::warn_of_answers(&measurement, args);
+    problems::warn_of_late_reads(&measurement);
+    if let Some(code) = signals.exit_code() {
+        if problems::check_writes(&measurement).is_ok() {
+            // After a hangup, the terminal is gone. The file has everything.
+            let _ = print_summary(&csv);
+        }
+        return Ok(ExitCode::from(code));
+    }
+
+    problems::warn_of_unsent_writes(&measurement, args.writes);
+    problems::check_writes(&measurement)?;
+    print_summary(&csv)?;
+    problems::check_reads(&measurement, args)?;
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Judges the text of the file, so that `edgelag validate` later finds the same numbers in it.
+fn print_summary(csv: &str) -> Result<(), CliError> {
+    let history = History::read(csv).map_err(CliError::user)?;
+    let locations = visibility(&history).map_err(CliError::user)?;
+
+    if locations.is_empty() {
+        return Ok(());
+    }
+
+    let mut text = String::new();
+    for (location, reads) in &locations {
+        text.push_str(&summary_of(location, reads));
+    }
+    text.push_str("Intervals: 95 % confidence\n");
+    print(&text)
+}
+
+/// What the reads at a location show, for people.
+fn summary_of(location: &str, reads: &Visibility) -> String {
+    let stale = match reads.stale() {
+        Some(share) => with_unit(&share, MetricUnit::Number, Stat::Rate),
+        None => String::new(),
+    };
+    let latency = format_seconds(reads.latency(0.5));
+
+    let mut text = format!("{location}\n");
+    text.push_str(&format!("  stale reads        {stale}\n"));
+    text.push_str(&format!("  read p50           {latency}\n"));
+    for (percentile, share) in [("p50", 0.5), ("p95", 0.95), ("p99", 0.99)] {
+        let delay = format_delay(reads, share);
+        text.push_str(&format!("  write visible {percentile}  {delay}\n"));
+    }
+    text
+}
+
+/// The bounds of the time after which this share of the writes is visible.
+fn format_delay(reads: &Visibility, share: f64) -> String {
+    match reads.delay(share) {
+        (0.0, f64::INFINITY) => "needs more writes".to_owned(),
+        (0.0, high) => format!("< {}", format_seconds(high)),
+        (low, f64::INFINITY) => format!("> {}", format_seconds(low)),
+        (low, high) => format!("{} to {}", format_seconds(low), format_seconds(high)),
+    }
+}
+
+fn format_seconds(value: f64) -> String {
+    let exact = Estimate {
+        value,
+        interval: None,
+        trials: 1,
+        n: 1,
+    };
+    with_unit(&exact, MetricUnit::Seconds, Stat::Mean)
+}

@@ -1,0 +1,114 @@
+//! What makes a measurement doubtful or useless.
+
+use itertools::Itertools;
+
+use edgelag_cli::failure::CliError;
+use edgelag_cli::output::print_message;
+
+use super::measurement::READERS;
+use super::operation::{Measurement, TimedOperation, Value};
+use super::process::Failure;
+use crate::args::ProbeArgs;
+
+/// A smaller share of late reads hardly moves the results, and occurs on any machine.
+const TOLERATED_LATE_SHARE: f64 = 0.1;
+
+/// Warns of failed operations and of missing values, each with a count and the first example.
+pub(super) fn warn_of_answers(measurement: &Measurement, args: &ProbeArgs) {
+    warn_of_failures(&measurement.writes(), "writes");
+
+    for location in args.get.iter().map(|get| &get.location).unique() {
+        let reads = measurement.reads_at(location);
+        warn_of_failures(&reads, &format!("reads at {location}"));
+        warn_of_missing_values(&reads, location);
+    }
+}
+
+fn warn_of_failures(operations: &[&TimedOperation], name: &str) {
+    let mut failures = Vec::new();
+    for operation in operations {
+        match &operation.end {
+            // The store is not to blame for a signal.
+            Ok(_) | Err(Failure::Interrupted) => {}
+            Err(failure) => failures.push(failure),
+        }
+    }
+
+    if let Some(first) = failures.first() {
+        print_message(&format!(
+            "warning: {} of {} {name} failed; the first {first}",
+            failures.len(),
+            operations.len()
+        ));
+    }
+}
+
+fn warn_of_missing_values(reads: &[&TimedOperation], location: &str) {
+    let mut outputs = Vec::new();
+    for read in reads {
+        if let Value::Missing { output } = &read.value {
+            outputs.push(output);
+        }
+    }
+
+    if let Some(first) = outputs.first() {
+        print_message(&format!(
+            "warning: {} of {} reads at {location} found no value; the first printed {first:?}\n  \
+             = note: the store has lost the key, or --get reports errors with exit code 0",
+            outputs.len(),
+            reads.len()
+        ));
+    }
+}
+
+/// Reads that wait for the machine or for one another miss the moments in which the store is slow.
+pub(super) fn warn_of_late_reads(measurement: &Measurement) {
+    let due = measurement.due_reads;
+    let late = due.saturating_sub(measurement.punctual_reads);
+
+    // A single read can be late on any machine, or be cut off by a signal.
+    if late > 1 && late as f64 > due as f64 * TOLERATED_LATE_SHARE {
+        print_message(&format!(
+            "warning: {late} of {due} reads were late or not sent, so the results may be wrong\n  \
+             = note: this machine is too busy, or --get takes more than {READERS} times \
+             --read-every\n  = help: raise --read-every, or use an idle machine"
+        ));
+    }
+}
+
+/// Writes run one after the other, so slow ones can leave no time for the last.
+pub(super) fn warn_of_unsent_writes(measurement: &Measurement, planned: u32) {
+    let sent = measurement.writes().len();
+    if sent < planned as usize {
+        print_message(&format!(
+            "warning: {sent} of {planned} writes sent: --put takes too long for --write-every"
+        ));
+    }
+}
+
+/// Fails if no measured write has succeeded: then no read can be stale, whatever the store does.
+pub(super) fn check_writes(measurement: &Measurement) -> Result<(), CliError> {
+    if has_answer(&measurement.writes()) {
+        return Ok(());
+    }
+    Err(CliError::user(
+        "nothing was measured: no write succeeded after the first value",
+    ))
+}
+
+/// Fails if a location has no successful read.
+pub(super) fn check_reads(measurement: &Measurement, args: &ProbeArgs) -> Result<(), CliError> {
+    for get in &args.get {
+        if !has_answer(&measurement.reads_at(&get.location)) {
+            return Err(CliError::user(format!(
+                "nothing was measured at {}: no read succeeded",
+                get.location
+            )));
+        }
+    }
+    Ok(())
+}
+
+fn has_answer(operations: &[&TimedOperation]) -> bool {
+    operations.iter().any(|operation| operation.end.is_ok())
+}

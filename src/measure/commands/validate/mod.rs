@@ -1,0 +1,180 @@
+//! `edgelag validate`: compares what a scenario predicts with what the user has measured.
+
+mod prediction;
+mod replay;
+
+use std::path::PathBuf;
+use std::process::ExitCode;
+
+use edgelag_cli::args::ExecutionArgs;
+use edgelag_cli::failure::{CliError, FAILED, UNDECIDED};
+use edgelag_cli::folder::OutputFile;
+use edgelag_cli::output::{print_document, print_json, print_message, print_results};
+use edgelag_cli::progress::{Progress, ProgressDisplay};
+use edgelag_cli::signals::Signals;
+use edgelag_cli::source::{self, Loaded, Subject};
+use edgelag_cli::terminal::results_width;
+use edgelag_cli::{execution, input};
+use edgelag_experiment::run;
+use edgelag_model::case::Case;
+use edgelag_scenario::Scenario;
+
+use crate::args::{CardFormat, ValidateArgs, places};
+use crate::card::{validation, validation_chart, validation_json};
+use crate::commands::files::{is_history, print_warnings, read_measurements};
+use crate::measured::Purpose;
+use crate::observation::Observation;
+use crate::observations::{Observations, observations};
+use crate::validation::{Conformity, Validation, predict};
+use prediction::{Locator, Prediction};
+use replay::Replay;
+
+/// Prints measured and predicted values side by side. The exit code says whether they agree.
+pub(crate) fn validate(args: &ValidateArgs) -> Result<ExitCode, CliError> {
+    let mut subject = Subject::read(&args.scenario, &args.edits)?;
+    input::register(&args.files);
+    let chart = args.force.claim_if_given(args.chart.as_deref())?;
+
+    let scenario = &subject.loaded.scenario;
+    let case = only_case(scenario)?;
+    let places = places(&args.place);
+    let mut locator = Locator::new(case, &places);
+
+    let (histories, other_files): (Vec<PathBuf>, Vec<PathBuf>) = args
+        .files
+        .iter()
+        .cloned()
+        .partition(|path| is_history(path));
+    let files = read_measurements(&other_files, Purpose::Validation)?;
+    let Observations {
+        values: mut observations,
+        warnings,
+    } = observations(files, &places).map_err(CliError::user)?;
+    for observation in &mut observations {
+        // A value without a location is about all locations together.
+        if !observation.location.is_empty() {
+            observation.location = locator.locate(&observation.location)?;
+        }
+    }
+
+    let signals = Signals::listen()?.with_max_memory(scenario.max_memory);
+    let progress = Progress::new(u64::from(case.trials), ProgressDisplay::Bar);
+    let mut replay = Replay {
+        scenario,
+        source: &mut subject.sources[0],
+        edits: &args.edits,
+        locator: &mut locator,
+    };
+
+    let predict_all = || -> Result<Vec<Prediction>, CliError> {
+        let mut predictions =
+            predict_values(scenario, observations, &args.execution_args, &progress)?;
+        for path in &histories {
+            predictions.extend(replay.predict(path)?);
+        }
+        Ok(predictions)
+    };
+    let predictions = signals.exit_on_signal_during(predict_all, || {
+        progress.finish();
+        print_message("interrupted; nothing was compared");
+    })?;
+    progress.finish();
+    let predictions = predictions?;
+
+    print_warnings(&warnings);
+    print_warnings(&locator.warnings());
+    let compared = compare(predictions)?;
+    write_card(args, chart.as_ref(), &subject.loaded, &compared)?;
+    Ok(exit_code(compared.verdict()))
+}
+
+/// Measurements name neither a case nor a namespace, so there must be no choice.
+fn only_case(scenario: &Scenario) -> Result<&Case, CliError> {
+    match &scenario.cases[..] {
+        [case] if case.namespaces.len() == 1 => Ok(case),
+        _ => Err(CliError::user(
+            "`validate` needs a scenario with one namespace and without a sweep",
+        )),
+    }
+}
+
+/// Predicts measured values by the trials of the scenario as it is written.
+fn predict_values(
+    scenario: &Scenario,
+    observations: Vec<Observation>,
+    args: &ExecutionArgs,
+    progress: &Progress,
+) -> Result<Vec<Prediction>, CliError> {
+    if observations.is_empty() {
+        return Ok(Vec::new());
+    }
+
+    let plan = execution::plan(args, scenario);
+    let threads = execution::threads(args);
+    let on_progress = |fraction| {
+        progress.add(fraction);
+        true
+    };
+    let outcomes =
+        run(plan.cases, threads, plan.execution, &on_progress).map_err(CliError::from_run)?;
+    source::check_traces(scenario)?;
+
+    let counterpart_of = predict(&outcomes[0]);
+    let mut predictions = Vec::new();
+    for measured in observations {
+        predictions.push(Prediction {
+            predicted: counterpart_of(&measured),
+            measured,
+        });
+    }
+    Ok(predictions)
+}
+
+/// Compares each measured value with its prediction. At least one must have a prediction.
+fn compare(predictions: Vec<Prediction>) -> Result<Validation, CliError> {
+    let mut compared = Validation::default();
+    for prediction in predictions {
+        compared.add(prediction.measured, prediction.predicted);
+    }
+
+    if compared.values.is_empty() {
+        let help = "give it clients that do the measured operations, at the measured locations";
+        return Err(
+            CliError::user("the files have no value that the scenario predicts").with_help(help),
+        );
+    }
+    Ok(compared)
+}
+
+/// Prints the comparison, and writes its chart if the arguments ask for one.
+fn write_card(
+    args: &ValidateArgs,
+    chart: Option<&OutputFile>,
+    loaded: &Loaded,
+    compared: &Validation,
+) -> Result<(), CliError> {
+    if let Some(chart) = chart {
+        chart.write(validation_chart(&loaded.scenario.title, compared).to_svg())?;
+    }
+
+    let title = match args.format {
+        CardFormat::Markdown if loaded.scenario.title.is_empty() => &loaded.name[..],
+        CardFormat::Markdown => &loaded.scenario.title,
+        _ => "",
+    };
+    let card = validation(title, compared);
+    match args.format {
+        CardFormat::Human => print_results(&(card.to_text(results_width()) + "\n")),
+        CardFormat::Json => print_json(&validation_json(compared)),
+        CardFormat::Markdown => print_document(&card.to_markdown()),
+    }
+}
+
+/// The exit code of a verdict on measurements or on a history.
+fn exit_code(verdict: Conformity) -> ExitCode {
+    match verdict {
+        Conformity::Pass => ExitCode::SUCCESS,
+        Conformity::Fail => ExitCode::from(FAILED),
+        Conformity::Inconclusive => ExitCode::from(UNDECIDED),
+    }
+}

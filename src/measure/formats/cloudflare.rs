@@ -1,0 +1,100 @@
+//! HTTP requests from Cloudflare's Logpush, one JSON object on each line.
+
+use serde_json::Value;
+
+use edgelag_model::workload::CloudflareLine;
+
+use crate::error::Defect;
+use crate::measured::{Measured, Operation};
+use crate::outcome::{CacheStatus, Outcome};
+use crate::reading::{Format, Input, Reading};
+use crate::request_log::{Recorder, Request, RequestLog};
+use crate::text::number::{MILLISECOND, SECOND, timestamp, unix_seconds};
+use crate::text::{Skip, json};
+
+pub(super) const FORMAT: Format = Format {
+    name: "Cloudflare log",
+    recognizes: |text| json::has_key(text, "EdgeStartTimestamp"),
+    read,
+};
+
+type Line = CloudflareLine<u32>;
+
+fn read(input: &Input) -> Result<Reading, Defect> {
+    let mut requests = RequestLog::new(Recorder::Edge);
+    let mut has_locations = false;
+    let lines = json::read_values(input.text, |line: Line| {
+        let key = line.cache_key();
+        requests.add(request(&line, key.as_deref())?);
+        has_locations |= line.edge_colo_code.is_some();
+        Ok(())
+    })?;
+
+    let mut measured = Measured::default();
+    if !has_locations {
+        measured.warn("this log has no locations; add `EdgeColoCode` to its fields");
+    }
+    if !requests.has_times() {
+        measured.note("this log has no times; add `EdgeTimeToFirstByteMs` to its fields");
+    }
+    Ok(Reading::new(lines, measured).with_requests(requests))
+}
+
+fn request<'a>(line: &'a Line, key: Option<&'a str>) -> Result<Request<&'a str>, Skip> {
+    let at = seconds(&line.edge_start_timestamp)?;
+    let method = line.client_request_method.as_deref();
+    let operation = method.map_or(Operation::Any, Operation::named);
+    let outcome = match line.edge_response_status {
+        Some(status) => outcome_of(status)?,
+        None => Outcome::Answered,
+    };
+
+    let bytes = line.edge_response_body_bytes.or(line.edge_response_bytes);
+    let cache = line.cache_cache_status.as_deref();
+    Ok(Request {
+        place: line.edge_colo_code.as_deref(),
+        key,
+        bytes: bytes.map(f64::from),
+        time: nanos_taken(line, at)?,
+        cache: cache.and_then(CacheStatus::named),
+        ..Request::new(at, operation, outcome)
+    })
+}
+
+fn outcome_of(status: u32) -> Result<Outcome, Skip> {
+    match u16::try_from(status) {
+        Ok(status) => Ok(Outcome::of_status(status)),
+        Err(_) => Err(Skip::invalid(&status.to_string(), "a status")),
+    }
+}
+
+fn nanos_taken(line: &Line, start: f64) -> Result<Option<f64>, Skip> {
+    let millis = line.edge_time_to_first_byte_ms;
+    if let Some(millis) = millis.or(line.origin_response_duration_ms) {
+        return Ok(Some(f64::from(millis) * MILLISECOND));
+    }
+    let Some(end) = &line.edge_end_timestamp else {
+        return Ok(None);
+    };
+
+    let end = seconds(end)?;
+    if end < start {
+        return Err(Skip::unreadable("the request ends before it starts"));
+    }
+    let is_in_whole_seconds = start.fract() == 0.0 && end.fract() == 0.0;
+    if is_in_whole_seconds {
+        return Ok(None);
+    }
+    Ok(Some((end - start) * SECOND))
+}
+
+/// Seconds since 1970. A job writes seconds or nanoseconds since then, or dates.
+fn seconds(time: &Value) -> Result<f64, Skip> {
+    if let Some(text) = time.as_str() {
+        return timestamp(text);
+    }
+    match time.as_u64() {
+        Some(number) => unix_seconds(number as f64),
+        None => Err(Skip::invalid(&time.to_string(), "a date")),
+    }
+}

@@ -1,0 +1,90 @@
+//! The answer of `aws cloudwatch get-metric-statistics`.
+
+use std::collections::BTreeMap;
+
+use serde::Deserialize;
+
+use edgelag_base::dist::PercentileKey;
+
+use super::windows::{Measure, Weight, Window, Windows};
+use crate::error::Defect;
+use crate::measured::{Group, Measured, Operation};
+use crate::reading::{Format, Input, Reading};
+use crate::text::number::{MICROSECOND, MILLISECOND, SECOND, is_amount};
+use crate::text::{Skip, json};
+
+pub(in crate::formats) const FORMAT: Format = Format {
+    name: "CloudWatch",
+    recognizes: |text| json::has_key(text, "Datapoints"),
+    read,
+};
+
+#[derive(Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct Statistics {
+    datapoints: Vec<Datapoint>,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct Datapoint {
+    unit: TimeUnit,
+    average: Option<f64>,
+    sample_count: Option<f64>,
+    /// By names such as `p99.9`.
+    #[serde(default)]
+    extended_statistics: BTreeMap<String, f64>,
+}
+
+#[derive(Clone, Copy, Deserialize)]
+enum TimeUnit {
+    Seconds,
+    Milliseconds,
+    Microseconds,
+}
+
+fn read(input: &Input) -> Result<Reading, Defect> {
+    let mut windows = Windows::default();
+    let lines = json::read_values(input.text, |statistics: Statistics| {
+        for point in &statistics.datapoints {
+            windows.add(Group::anywhere(Operation::Any), point.window()?);
+        }
+        Ok(())
+    })?;
+
+    let mut measured = Measured::default();
+    windows.add_to(&mut measured);
+    Ok(Reading::new(lines, measured))
+}
+
+impl Datapoint {
+    fn window(&self) -> Result<Window, Skip> {
+        let unit = match self.unit {
+            TimeUnit::Seconds => SECOND,
+            TimeUnit::Milliseconds => MILLISECOND,
+            TimeUnit::Microseconds => MICROSECOND,
+        };
+
+        let mut values = BTreeMap::new();
+        values.extend(self.average.map(|mean| (Measure::Mean, mean * unit)));
+        for (name, value) in &self.extended_statistics {
+            let Some(PercentileKey::At(share)) = PercentileKey::parse(name) else {
+                return Err(Skip::invalid(name, "a percentile below p100"));
+            };
+            values.insert(Measure::percentile(share), value * unit);
+        }
+        if !values
+            .values()
+            .copied()
+            .chain(self.sample_count)
+            .all(is_amount)
+        {
+            return Err(Skip::unreadable("a statistic is negative or too large"));
+        }
+
+        let weight = self.sample_count.map_or(Weight::Unknown, Weight::Count);
+        let window = Window { values, weight };
+        window.check()?;
+        Ok(window)
+    }
+}

@@ -1,0 +1,111 @@
+//! Matrices of round trips, as clouds publish them. Scenarios read the same files, so the parser is
+//! that of `model`, which refuses a file with any invalid row.
+
+use std::collections::BTreeSet;
+
+use edgelag_model::network::parse_measured_pairs;
+
+use crate::distribution::Distribution;
+use crate::error::Defect;
+use crate::measured::Measured;
+use crate::places::Ends;
+use crate::reading::{Format, Input, Reading};
+use crate::text::table::{Table, words};
+use crate::text::{LineCount, Skip, read_lines};
+
+pub(super) const FORMAT: Format = Format {
+    name: "matrix of round trips",
+    recognizes,
+    read,
+};
+
+fn recognizes(text: &str) -> bool {
+    const OF_REQUESTS: [&str; 12] = [
+        "operation",
+        "op",
+        "method",
+        "requests",
+        "p50",
+        "p95",
+        "p99",
+        "median",
+        "mean",
+        "hit",
+        "hits",
+        "stale",
+    ];
+
+    let Some(table) = Table::new(text) else {
+        return false;
+    };
+    let has_origins = table.has_word(&["from", "source", "src", "origin"]);
+    if has_origins && table.has_word(&["to", "target", "destination", "dst", "dest"]) {
+        return true;
+    }
+    if table.has_word(&OF_REQUESTS) {
+        return false;
+    }
+
+    // A matrix has the same names in its first row and column; a dashboard has times there.
+    let names: BTreeSet<&str> = table.columns.iter().skip(1).collect();
+    let is_column = |name: &str| names.contains(name.to_lowercase().as_str());
+    if let Ok(pairs) = parse_measured_pairs(text.as_bytes()) {
+        return pairs
+            .iter()
+            .any(|pair| is_column(&pair.from) || !is_column(&pair.to));
+    }
+
+    // A matrix with a mistake gets the message about that mistake.
+    let mut is_matrix = false;
+    table.read_rows(|row| {
+        is_matrix |= is_column(&row.fields[0]);
+        Ok(())
+    });
+    is_matrix
+}
+
+fn read(input: &Input) -> Result<Reading, Defect> {
+    let pairs = parse_measured_pairs(input.text.as_bytes())
+        .map_err(|error| Defect::Invalid(error.to_string()))?;
+
+    let mut measured = Measured::default();
+    for pair in pairs {
+        let times = Distribution::of_percentiles(pair.percentiles, None, None);
+        let ends = Ends {
+            from: pair.from,
+            to: pair.to,
+        };
+        measured.add_round_trips(ends, times);
+    }
+
+    let header = input.text.lines().next().unwrap_or_default().to_lowercase();
+    if ["owd", "one way", "one-way"]
+        .iter()
+        .any(|mark| header.contains(mark))
+    {
+        measured.note("the file has times of one way; they are doubled");
+    }
+    let has_unit = matches!(words(&header).next_back(), Some("us" | "µs" | "s"));
+    if !has_unit && !input.text.contains("ms") {
+        measured.note("the file has no unit; edgelag assumes round trips in ms");
+    }
+    Ok(Reading::new(count_lines(input.text), measured))
+}
+
+/// The parser takes any line of a single field for a row without values. Only a triangle has such
+/// a row, and there it is the name of a column.
+fn count_lines(text: &str) -> LineCount {
+    let table = Table::new(text);
+    let columns: BTreeSet<&str> = table.iter().flat_map(|table| &table.columns).collect();
+
+    let mut is_in_quotes = false;
+    read_lines(text, |line| {
+        // A name in quotes can have several lines.
+        is_in_quotes ^= line.matches('"').count() % 2 == 1;
+        let name = line.trim().trim_matches('"').to_lowercase();
+        if is_in_quotes || line.contains([',', ';', '\t']) || columns.contains(name.as_str()) {
+            return Ok(());
+        }
+        Err(Skip::unreadable("the row has a single field"))
+    })
+}

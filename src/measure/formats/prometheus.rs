@@ -1,0 +1,565 @@
+//! Histograms in answers of Prometheus's query API:
+//! <https://prometheus.io/docs/prometheus/latest/querying/api/>.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use itertools::Itertools;
+use serde::Deserialize;
+use serde::de::IgnoredAny;
+
+use edgelag_base::words::pluralize;
+
+use crate::distribution::Frequency;
+use crate::error::Defect;
+use crate::histograms::{Histogram, Histograms};
+use crate::measured::{Group, Measured, Operation, Purpose};
+use crate::outcome::{CacheStatus, Outcome};
+use crate::reading::{Format, Input, Reading};
+use crate::text::number::{MICROSECOND, MILLISECOND, SECOND, is_amount};
+use crate::text::{LineCount, excerpt, json};
+
+pub(super) const FORMAT: Format = Format {
+    name: "Prometheus query",
+    recognizes: |text| json::has_key(text, "resultType"),
+    read,
+};
+
+#[derive(Deserialize)]
+struct Response {
+    data: Data,
+}
+
+#[derive(Deserialize)]
+struct Data {
+    result: Vec<Series>,
+}
+
+#[derive(Deserialize)]
+struct Series {
+    metric: Labels,
+    /// Of an instant query.
+    value: Option<Sample>,
+    /// Of a range query.
+    #[serde(default)]
+    values: Vec<Sample>,
+    /// A native histogram of an instant query, after its time.
+    histogram: Option<(IgnoredAny, NativeHistogram)>,
+}
+
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
+struct Labels(BTreeMap<String, String>);
+
+#[derive(Clone, Copy, Deserialize)]
+struct Sample {
+    /// Seconds since 1970.
+    at: f64,
+    value: Number,
+}
+
+/// Prometheus writes numbers as text, because JSON has neither infinity nor NaN.
+#[derive(Clone, Copy, Deserialize)]
+#[serde(try_from = "String")]
+struct Number(f64);
+
+impl TryFrom<String> for Number {
+    type Error = std::num::ParseFloatError;
+
+    fn try_from(text: String) -> Result<Number, Self::Error> {
+        text.parse().map(Number)
+    }
+}
+
+#[derive(Deserialize)]
+struct NativeHistogram {
+    sum: Option<Number>,
+    #[serde(default)]
+    buckets: Vec<NativeBucket>,
+}
+
+#[derive(Deserialize)]
+struct NativeBucket {
+    _boundary_rule: IgnoredAny,
+    lower: Number,
+    upper: Number,
+    count: Number,
+}
+
+/// What a series contributes to a histogram.
+enum Role<'s> {
+    /// The number of requests up to this bound.
+    Bucket(f64),
+    Sum,
+    /// The number of all requests. It is not needed, because the last bucket has the same number.
+    Count,
+    Native(&'s NativeHistogram),
+    Other,
+}
+
+impl Labels {
+    const NAME: &str = "__name__";
+    const BOUND: &str = "le";
+
+    /// The value of the first of these labels that is present.
+    fn any_of(&self, names: &[&str]) -> Option<&str> {
+        names
+            .iter()
+            .find_map(|name| Some(self.0.get(*name)?.as_str()))
+    }
+
+    /// The name of the histogram; `None` if a function of the query has removed it.
+    fn family(&self) -> Option<&str> {
+        let name = self.any_of(&[Labels::NAME])?;
+        let stem = ["_bucket", "_sum", "_count"]
+            .iter()
+            .find_map(|end| name.strip_suffix(end));
+        Some(stem.unwrap_or(name))
+    }
+
+    /// The labels that all series of one histogram share.
+    fn of_histogram(&self) -> Labels {
+        let mut labels = self.clone();
+        labels.0.remove(Labels::NAME);
+        labels.0.remove(Labels::BOUND);
+        labels
+    }
+
+    /// From a label such as `cache` or `upstream_cache_status`.
+    fn cache_status(&self) -> Option<CacheStatus> {
+        self.0
+            .iter()
+            .filter(|(name, _)| name.contains("cache"))
+            .find_map(|(_, value)| CacheStatus::named(value))
+    }
+
+    fn histogram(&self, buckets: Vec<Frequency>, sum: Option<f64>) -> Histogram {
+        let place = self.any_of(&["pop", "region", "location", "zone", "datacenter", "dc"]);
+        let word = self.any_of(&["method", "http_request_method", "operation", "op", "verb"]);
+        let status = self.any_of(&["code", "status", "status_code", "http_response_status_code"]);
+        // Some exporters only keep the class: `5xx`.
+        let status = status.and_then(|text| text.replace('x', "0").parse().ok());
+
+        Histogram {
+            group: Group::new(place, word.map_or(Operation::Any, Operation::named)),
+            outcome: status
+                .filter(|&status| status >= 100)
+                .map_or(Outcome::Answered, Outcome::of_status),
+            cache: self.cache_status(),
+            buckets,
+            sum,
+        }
+    }
+}
+
+impl Series {
+    fn role(&self) -> Role<'_> {
+        if let Some((_, histogram)) = &self.histogram {
+            return Role::Native(histogram);
+        }
+        if let Some(bound) = self.metric.any_of(&[Labels::BOUND]) {
+            return match bound.parse() {
+                Ok(bound) if is_amount(bound) || bound == f64::INFINITY => Role::Bucket(bound),
+                _ => Role::Other,
+            };
+        }
+        match self.metric.any_of(&[Labels::NAME]) {
+            Some(name) if name.ends_with("_sum") => Role::Sum,
+            Some(name) if name.ends_with("_count") => Role::Count,
+            _ => Role::Other,
+        }
+    }
+
+    /// The samples that have a number. NaN means that there was no data.
+    fn samples(&self) -> impl Iterator<Item = &Sample> + Clone {
+        let all = self.value.iter().chain(&self.values);
+        all.filter(|sample| is_amount(sample.value.0))
+    }
+
+    /// The numbers of requests in this series.
+    fn counts(&self) -> Vec<f64> {
+        match self.role() {
+            Role::Bucket(_) => self.samples().map(|sample| sample.value.0).collect(),
+            Role::Native(native) => native.buckets.iter().map(|one| one.count.0).collect(),
+            Role::Sum | Role::Count | Role::Other => Vec::new(),
+        }
+    }
+
+    /// From each sample to the next.
+    fn steps(&self) -> impl Iterator<Item = Step> {
+        self.samples().tuple_windows().map(|(before, after)| Step {
+            end: after.at,
+            before: before.value.0,
+            after: after.value.0,
+        })
+    }
+
+    /// A decrease of a counter is a restart from 0, as in Prometheus's own `increase`.
+    fn increase(&self) -> f64 {
+        let increases = self.steps().map(|step| {
+            if step.falls() {
+                step.after
+            } else {
+                step.after - step.before
+            }
+        });
+        increases.sum()
+    }
+
+    fn restarts(&self) -> usize {
+        self.steps().filter(Step::falls).count()
+    }
+}
+
+/// Two successive values of a series.
+struct Step {
+    /// The time of the second one.
+    end: f64,
+    before: f64,
+    after: f64,
+}
+
+impl Step {
+    fn falls(&self) -> bool {
+        self.after < self.before
+    }
+}
+
+/// Sums of counters, as from `sum by (le)`. If one of the counters restarts, a sum falls, but not to
+/// 0. So that step shows nothing, and is left out of all series.
+struct Sums {
+    /// The bits of the times at which those steps end.
+    restarts: BTreeSet<u64>,
+    /// The length of the other steps.
+    seconds: f64,
+}
+
+impl Sums {
+    /// `None` unless the series nearly always rise, which neither rates nor increases do.
+    fn of(all: &[&Series], times: &[f64]) -> Option<Sums> {
+        const MIN_RISES_PER_RESTART: usize = 4;
+
+        let mut restarts = BTreeSet::new();
+        let mut rises = BTreeSet::new();
+        for step in all.iter().flat_map(|series| series.steps()) {
+            if step.falls() {
+                restarts.insert(step.end.to_bits());
+            } else if step.after > step.before {
+                rises.insert(step.end.to_bits());
+            }
+        }
+        let rises = rises.difference(&restarts).count();
+        if times.len() <= 2 || rises == 0 || rises < MIN_RISES_PER_RESTART * restarts.len() {
+            return None;
+        }
+
+        let mut seconds = 0.0;
+        for (start, end) in times.iter().tuple_windows() {
+            if !restarts.contains(&end.to_bits()) {
+                seconds += end - start;
+            }
+        }
+        Some(Sums { restarts, seconds })
+    }
+
+    fn increase(&self, series: &Series) -> f64 {
+        let steps = series.steps();
+        let steps = steps.filter(|step| !self.restarts.contains(&step.end.to_bits()));
+        steps.map(|step| step.after - step.before).sum()
+    }
+}
+
+/// What the values of an answer are. The query is not in the file.
+enum Query {
+    /// Counters since the start of the server, at one instant.
+    Totals,
+    /// Counters at many instants.
+    Counters { seconds: f64 },
+    /// Sums of counters at many instants.
+    Sums(Sums),
+    /// `rate(…[5m])`, at this many instants.
+    Rates { instants: usize },
+    /// `increase(…[1h])`, at this many instants.
+    Increases { instants: usize },
+}
+
+impl Query {
+    const RATE_WINDOW: f64 = 300.0;
+    const INCREASE_WINDOW: f64 = 3600.0;
+
+    fn guess(family: Option<&str>, all: &[&Series]) -> Query {
+        /// Values count as rates if all are below this, and some are not whole numbers.
+        const MAX_RATE: f64 = 1000.0;
+
+        let samples = all.iter().flat_map(|series| series.samples());
+        let times = samples.map(|sample| sample.at).sorted_by(f64::total_cmp);
+        let times: Vec<f64> = times.dedup().collect();
+
+        // A function removes the name, but so does `sum by (le)` of counters.
+        let counts: Vec<f64> = all.iter().flat_map(|series| series.counts()).collect();
+        let are_whole = counts.iter().all(|count| count.fract() == 0.0);
+        if family.is_none()
+            && are_whole
+            && let Some(sums) = Sums::of(all, &times)
+        {
+            return Query::Sums(sums);
+        }
+
+        let instants = times.len().max(1);
+        match times[..] {
+            [first, .., last] if family.is_some() => Query::Counters {
+                seconds: last - first,
+            },
+            _ if family.is_some() => Query::Totals,
+            _ if !are_whole && counts.iter().all(|&count| count < MAX_RATE) => {
+                Query::Rates { instants }
+            }
+            _ => Query::Increases { instants },
+        }
+    }
+
+    /// How long the counted requests took to arrive.
+    fn seconds(&self) -> Option<f64> {
+        match self {
+            Query::Totals => None,
+            Query::Counters { seconds } => Some(*seconds),
+            Query::Sums(sums) => Some(sums.seconds),
+            Query::Rates { .. } => Some(Query::RATE_WINDOW),
+            Query::Increases { .. } => Some(Query::INCREASE_WINDOW),
+        }
+    }
+
+    /// What a series has counted in that time.
+    fn amount(&self, series: &Series) -> f64 {
+        let sum: f64 = series.samples().map(|sample| sample.value.0).sum();
+        match self {
+            Query::Totals => sum,
+            Query::Counters { .. } => series.increase(),
+            Query::Sums(sums) => sums.increase(series),
+            Query::Rates { instants } => sum / *instants as f64 * Query::RATE_WINDOW,
+            Query::Increases { instants } => sum / *instants as f64,
+        }
+    }
+
+    fn explain(&self, all: &[&Series], measured: &mut Measured) {
+        match self {
+            Query::Totals => measured.note(
+                "counters at one instant have no duration, so there is no rate; query \
+                 increase(…[1h])",
+            ),
+            Query::Rates { .. } => {
+                measured.warn("these seem to be rates; edgelag assumes rate(…[5m])");
+            }
+            Query::Increases { .. } => {
+                measured.warn("rates assume increase(…[1h]); the file does not name the window");
+            }
+            Query::Sums(sums) => {
+                measured.warn("these seem to be sums of counters, not rates or increases");
+                if !sums.restarts.is_empty() {
+                    measured.warn(format!(
+                        "the sums show {}; the step to each is left out",
+                        pluralize(sums.restarts.len(), "restart")
+                    ));
+                }
+            }
+            Query::Counters { .. } => {
+                let restarts = all.iter().map(|series| series.restarts()).max();
+                if let Some(restarts @ 1..) = restarts {
+                    measured.warn(format!(
+                        "the counters show {}; requests between the last sample and a restart are \
+                         missing",
+                        pluralize(restarts, "restart")
+                    ));
+                }
+            }
+        }
+    }
+}
+
+fn read(input: &Input) -> Result<Reading, Defect> {
+    let response: Response = json::read_document(input.text)?;
+    let is_in_order = |series: &Series| series.values.is_sorted_by_key(|sample| sample.at);
+    if !response.data.result.iter().all(is_in_order) {
+        let reason = "a sample of a series is earlier than the one before it";
+        return Err(Defect::Invalid(reason.to_owned()));
+    }
+
+    let mut measured = Measured::default();
+    let (family, used) = first_histogram(&response.data.result, &mut measured);
+    if !used.is_empty() {
+        let query = Query::guess(family, &used);
+        query.explain(&used, &mut measured);
+        let unit = unit_in_name(family).unwrap_or_else(|| guess_unit(&used, &mut measured));
+
+        let histograms = collect(&used, &query, unit, input.purpose)?;
+        histograms.add_to(&mut measured, query.seconds());
+    }
+    Ok(Reading::new(LineCount::all_read(input.text), measured))
+}
+
+/// The name and the series of the first histogram. Warns about all other series.
+fn first_histogram<'s>(
+    all: &'s [Series],
+    measured: &mut Measured,
+) -> (Option<&'s str>, Vec<&'s Series>) {
+    let is_of_times = |series: &Series| {
+        let is_of_sizes = series
+            .metric
+            .family()
+            .is_some_and(|name| name.ends_with("bytes"));
+        !is_of_sizes && !series.counts().is_empty()
+    };
+    let first = all.iter().find(|series| is_of_times(series));
+    let family = first.and_then(|series| series.metric.family());
+
+    let (used, others): (Vec<&Series>, Vec<&Series>) = all.iter().partition(|series| {
+        first.is_some() && series.metric.family() == family && !matches!(series.role(), Role::Other)
+    });
+    if let Some(example) = others.first() {
+        let labels = example
+            .metric
+            .0
+            .iter()
+            .map(|(name, value)| format!("{name}={value}"))
+            .join(", ");
+        measured.warn(format!(
+            "{} of {} series are left out, such as {{{}}}: only one histogram is read",
+            others.len(),
+            all.len(),
+            excerpt(&labels)
+        ));
+    }
+    if used.is_empty() {
+        measured.note(
+            "export the series `…_bucket`; `histogram_quantile` interpolates within a bucket and \
+             can be 30 % too high",
+        );
+    }
+    (family, used)
+}
+
+/// The unit of the bounds in nanoseconds, if the name of the metric has it.
+fn unit_in_name(family: Option<&str>) -> Option<f64> {
+    family?.rsplit('_').find_map(|word| match word {
+        "seconds" => Some(SECOND),
+        "milliseconds" | "ms" => Some(MILLISECOND),
+        "microseconds" | "us" => Some(MICROSECOND),
+        _ => None,
+    })
+}
+
+/// The unit of the bounds in nanoseconds, by their size.
+fn guess_unit(all: &[&Series], measured: &mut Measured) -> f64 {
+    /// No histogram of requests goes up to this many seconds.
+    const MAX_SECONDS: f64 = 1000.0;
+
+    let has_high_bounds = all.iter().any(|series| {
+        matches!(series.role(), Role::Bucket(bound) if bound.is_finite() && bound >= MAX_SECONDS)
+    });
+    let (unit, name) = if has_high_bounds {
+        (MILLISECOND, "milliseconds")
+    } else {
+        (SECOND, "seconds")
+    };
+    measured.warn(format!(
+        "the file does not name the unit of the buckets; edgelag assumes {name}"
+    ));
+    unit
+}
+
+/// The series of one classic histogram.
+#[derive(Default)]
+struct Classic {
+    /// Upper bounds in nanoseconds, each with the number of requests up to there.
+    cumulative: Vec<Frequency>,
+    sum: Option<f64>,
+}
+
+fn collect(
+    all: &[&Series],
+    query: &Query,
+    unit: f64,
+    purpose: Purpose,
+) -> Result<Histograms, Defect> {
+    let mut histograms = Histograms::new(purpose);
+    let mut classics: BTreeMap<Labels, Classic> = BTreeMap::new();
+    for series in all {
+        let labels = series.metric.of_histogram();
+        match series.role() {
+            Role::Bucket(bound) => classics
+                .entry(labels)
+                .or_default()
+                .cumulative
+                .push(Frequency {
+                    value: bound * unit,
+                    count: query.amount(series),
+                }),
+            Role::Sum => {
+                classics.entry(labels).or_default().sum = Some(query.amount(series) * unit);
+            }
+            Role::Native(native) => histograms.add(native.to_histogram(&labels, query, unit)?),
+            Role::Count | Role::Other => {}
+        }
+    }
+
+    for (labels, classic) in classics {
+        let sum = classic.sum;
+        histograms.add(labels.histogram(classic.into_buckets()?, sum));
+    }
+    Ok(histograms)
+}
+
+impl Classic {
+    /// Each bound with the count of its own bucket.
+    fn into_buckets(mut self) -> Result<Vec<Frequency>, Defect> {
+        /// Prometheus extrapolates each series alone, so their counts can cross a little.
+        const MAX_DECREASE: f64 = 0.01;
+
+        self.cumulative.sort_by(|a, b| a.value.total_cmp(&b.value));
+        if self
+            .cumulative
+            .last()
+            .is_some_and(|last| last.value.is_finite())
+        {
+            let reason =
+                "a histogram lacks the bucket `le=\"+Inf\"`, which has the slowest requests";
+            return Err(Defect::Invalid(reason.to_owned()));
+        }
+
+        let mut buckets = Vec::new();
+        let mut below = 0.0;
+        for Frequency { value, count } in self.cumulative {
+            if count < below * (1.0 - MAX_DECREASE) {
+                let reason = "a bucket has fewer requests than the one below it, which it includes";
+                return Err(Defect::Invalid(reason.to_owned()));
+            }
+            let own = f64::max(count - below, 0.0);
+            buckets.push(Frequency { value, count: own });
+            below += own;
+        }
+        Ok(buckets)
+    }
+}
+
+impl NativeHistogram {
+    fn to_histogram(&self, labels: &Labels, query: &Query, unit: f64) -> Result<Histogram, Defect> {
+        let scale = match query {
+            Query::Rates { .. } => Query::RATE_WINDOW,
+            _ => 1.0,
+        };
+
+        let mut buckets = Vec::new();
+        for bucket in &self.buckets {
+            let Number(count) = bucket.count;
+            if !is_amount(count) || bucket.lower.0.is_nan() || bucket.upper.0.is_nan() {
+                return Err(Defect::Invalid("a native histogram is invalid".to_owned()));
+            }
+            // Empty buckets are not listed, so each needs its lower bound, too.
+            for (bound, count) in [(bucket.lower.0, 0.0), (bucket.upper.0, count * scale)] {
+                let value = bound * unit;
+                buckets.push(Frequency { value, count });
+            }
+        }
+
+        let sum = self.sum.map(|Number(sum)| sum * scale * unit);
+        Ok(labels.histogram(buckets, sum.filter(|sum| sum.is_finite())))
+    }
+}

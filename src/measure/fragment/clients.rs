@@ -1,0 +1,168 @@
+//! The populations of clients: one for each location, and one for all requests from elsewhere.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use itertools::Itertools;
+
+use edgelag_base::words::pluralize;
+use edgelag_model::topology::find;
+
+use super::writer::{Writer, toml_string};
+use crate::file::Source;
+use crate::measured::{RequestCounts, Traffic};
+use crate::places::{Places, known_location, location};
+use crate::text::number::rounded;
+
+/// A place that is no known location gets a population if it sends this share of the requests.
+const MIN_SHARE_OF_UNKNOWN_PLACE: f64 = 0.05;
+
+/// The traffic of one source, by location.
+struct Populations<'s> {
+    source: &'s Source,
+    traffic: &'s Traffic,
+    located: BTreeMap<String, RequestCounts>,
+    /// The requests without a location.
+    rest: RequestCounts,
+    /// How many names or addresses have sent the rest.
+    places_of_rest: usize,
+}
+
+/// Several files can have the same requests, so their rates are not added: the first source with
+/// a location gives its traffic. Traffic without any location only counts if no source has one.
+pub(super) fn write(sources: &[Source], writer: &mut Writer) {
+    let mut all: Vec<Populations> = sources
+        .iter()
+        .filter_map(|source| Populations::of(source, writer.places))
+        .collect();
+    all.sort_by_key(|populations| populations.located.is_empty());
+
+    let mut written: BTreeSet<&str> = BTreeSet::new();
+    for (rank, populations) in all.iter().enumerate() {
+        let mut unused = 0.0;
+        for (location, counts) in &populations.located {
+            if written.insert(location) {
+                populations.write_located(location, counts, writer);
+            } else {
+                unused += counts.total();
+            }
+        }
+
+        if rank > 0 {
+            unused += populations.rest.total();
+        } else if populations.rest.total() > 0.0 {
+            populations.write_rest(writer);
+        }
+        if unused > 0.0 {
+            writer.warn(format!(
+                "{}: its {} requests/s are not added, because another file may have the same ones",
+                populations.source.name(),
+                rounded(populations.traffic.rate_of(unused))
+            ));
+        }
+    }
+}
+
+impl<'s> Populations<'s> {
+    fn of(source: &'s Source, places: &Places) -> Option<Populations<'s>> {
+        let traffic = source.measured.traffic.as_ref()?;
+        let min_requests = MIN_SHARE_OF_UNKNOWN_PLACE * traffic.total();
+        let mut populations = Populations {
+            source,
+            traffic,
+            located: BTreeMap::new(),
+            rest: RequestCounts::default(),
+            places_of_rest: 0,
+        };
+
+        for (place, counts) in &traffic.by_place {
+            if counts.total() == 0.0 {
+                continue;
+            }
+            let location = match place {
+                Some(name) if counts.total() >= min_requests => Some(location(name, places)),
+                Some(name) => known_location(name, places),
+                None => None,
+            };
+
+            if let Some(location) = location {
+                populations
+                    .located
+                    .entry(location)
+                    .or_default()
+                    .merge(counts);
+            } else {
+                populations.rest.merge(counts);
+                populations.places_of_rest += usize::from(place.is_some());
+            }
+        }
+        Some(populations)
+    }
+
+    fn write_located(&self, location: &str, counts: &RequestCounts, writer: &mut Writer) {
+        writer.begin_table("client", location);
+        writer.uses_location(location);
+        self.write_arrivals(location, counts, writer);
+        write_mix(counts, writer);
+
+        if let Some(known) = find(location)
+            && !counts.by_hour.is_empty()
+        {
+            // Scenarios have the hours of local solar time.
+            let hours_ahead = (known.coordinates.longitude_deg() / 15.0).round() as i32;
+            let mut local = counts.by_hour.clone();
+            local.rotate_right(hours_ahead.rem_euclid(24) as usize);
+            let weights = local.into_iter().map(rounded).join(", ");
+            writer.line(format!("day.hourly.weights = [{weights}]"));
+        }
+    }
+
+    fn write_rest(&self, writer: &mut Writer) {
+        writer.begin_table("client", "users");
+        self.write_arrivals("edges", &self.rest, writer);
+        writer.line(
+            "weights = \"population\"    # the rate is the total of all edges, because the places \
+             are not known",
+        );
+        write_mix(&self.rest, writer);
+
+        if self.places_of_rest > 0 {
+            writer.warn(format!(
+                "{}: the requests of {} without a location ({} %) are spread over all edges; name \
+                 locations with --place",
+                self.source.name(),
+                pluralize(self.places_of_rest, "sender"),
+                rounded(100.0 * self.rest.total() / self.traffic.total())
+            ));
+        }
+    }
+
+    fn write_arrivals(&self, at: &str, counts: &RequestCounts, writer: &mut Writer) {
+        let requests = counts.total();
+        let rate = rounded(self.traffic.rate_of(requests));
+        let basis = match self.traffic.seconds {
+            Some(seconds) => format!("{requests:.0} requests in {seconds:.0} s"),
+            None => "the mean of the rates in the file".to_owned(),
+        };
+
+        writer.line(format!("at = {}", toml_string(at)));
+        writer.line("namespace = \"store\"");
+        writer.line(format!("arrivals.poisson = \"{rate}/s\"    # {basis}"));
+    }
+}
+
+fn write_mix(counts: &RequestCounts, writer: &mut Writer) {
+    let known = counts.reads + counts.writes;
+    if known == 0.0 {
+        writer.comment("mix = { read = …, write = … }    # not in the file");
+        return;
+    }
+
+    let read = rounded(counts.reads / known);
+    let write = rounded(counts.writes / known);
+    let mut line = format!("mix = {{ read = {read}, write = {write} }}");
+    let others = counts.total() - known;
+    if others >= 0.5 {
+        line += &format!("    # {others:.0} requests are neither, and count for the rate only");
+    }
+    writer.line(line);
+}

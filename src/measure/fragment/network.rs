@@ -1,0 +1,87 @@
+//! The table of round trips.
+
+use std::collections::BTreeMap;
+
+use edgelag_base::words::quoted;
+
+use super::writer::Writer;
+use crate::distribution::{Distribution, Unit};
+use crate::file::Source;
+use crate::places::{Ends, UNNAMED_CLIENT, UNNAMED_SERVER, location};
+
+struct Candidate<'s> {
+    source: &'s Source,
+    values: &'s Distribution,
+}
+
+/// Of several measurements of the same pair of locations, the first one counts.
+pub(super) fn write(sources: &[Source], writer: &mut Writer) {
+    let mut by_pair: BTreeMap<Ends, Vec<Candidate>> = BTreeMap::new();
+    for source in sources {
+        for trips in &source.measured.round_trips {
+            let ends = Ends {
+                from: location(&trips.ends.from, writer.places),
+                to: location(&trips.ends.to, writer.places),
+            };
+            let values = &trips.values;
+            by_pair
+                .entry(ends)
+                .or_default()
+                .push(Candidate { source, values });
+        }
+    }
+    if by_pair.is_empty() {
+        return;
+    }
+
+    writer.line(
+        "\n[network.rtt.between]    # round trips; each of two messages takes half, also of the \
+         variation",
+    );
+    for name in [UNNAMED_CLIENT, UNNAMED_SERVER] {
+        if by_pair
+            .keys()
+            .any(|ends| ends.from == name || ends.to == name)
+        {
+            writer.comment(format!(
+                "The file does not say where `{name}` is: --place {name}=LOCATION"
+            ));
+        }
+    }
+
+    for (ends, candidates) in by_pair {
+        write_pair(&ends, candidates[0].values, writer);
+        for unused in &candidates[1..] {
+            writer.warn(format!(
+                "{}: its round trips from {} to {} are not used, because that pair is measured \
+                 already",
+                unused.source.name(),
+                ends.from,
+                ends.to
+            ));
+        }
+    }
+}
+
+fn write_pair(ends: &Ends, values: &Distribution, writer: &mut Writer) {
+    if values.count().is_some() {
+        let mut description = values.describe(Unit::Nanoseconds);
+        if let Some(median) = values.quantile(0.5) {
+            let jitter = Unit::Nanoseconds.format((median - values.least()) / 2.0);
+            description += &format!("; jitter of a message: median {jitter}");
+        }
+        writer.comment(description);
+    }
+
+    let key = format!("{}.{}", quoted(&ends.from), quoted(&ends.to));
+    let Some(assignment) = values.assignment(&key, Unit::Nanoseconds) else {
+        writer.warn(format!(
+            "the percentiles from {} to {} form no distribution, and are not used",
+            ends.from, ends.to
+        ));
+        return;
+    };
+    writer.line(assignment);
+    writer.uses_location(&ends.from);
+    writer.uses_location(&ends.to);
+}

@@ -1,0 +1,286 @@
+//! A history of operations, as `edgelag history export` and `edgelag probe` write it.
+//!
+//! One missing row can hide a stale read or feign one. So a line that cannot be read is never
+//! skipped: the whole file is refused.
+
+mod rows;
+mod versions;
+
+use std::fmt;
+
+use indexmap::IndexSet;
+use thiserror::Error;
+
+use edgelag_base::words::pluralize;
+use edgelag_model::workload::OpKind;
+
+use rows::{Row, RowReader, Status};
+
+/// Limits the memory that a file can claim, to about 5 GB.
+const MAX_OPERATIONS: usize = 10_000_000;
+
+/// A client, a key or a value; [`History::name`] has its text.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Hash)]
+pub struct Name(pub(crate) u32);
+
+impl Name {
+    /// The value of a key before its first write and after a delete.
+    pub const EMPTY: Name = Name(0);
+}
+
+/// A row of a history.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Record {
+    /// Its line in the file, from 1. It identifies the operation.
+    pub line: u64,
+    /// The client whose session it belongs to.
+    pub client: Name,
+    /// A read, a write or a delete.
+    pub kind: OpKind,
+    /// The key that it reads or changes.
+    pub key: Name,
+    /// The value that it wrote or returned.
+    pub value: Name,
+    /// Position of the value in the key's order of writes, if known; 0 is the initial value.
+    pub version: Option<u64>,
+    /// Start in nanoseconds.
+    pub start: i64,
+    /// End in nanoseconds; [`Record::NEVER`] without an answer.
+    pub end: i64,
+    /// Whether it is a read with an answer, or a write that has not certainly failed.
+    has_effect: bool,
+}
+
+impl Record {
+    /// The end of an operation without an answer. Such a write can take effect at any time after
+    /// its start, or never.
+    pub const NEVER: i64 = i64::MAX;
+
+    /// Whether it is a write or a delete.
+    pub fn writes(&self) -> bool {
+        self.kind != OpKind::Read
+    }
+
+    /// Whether its client has received a successful response.
+    pub fn has_succeeded(&self) -> bool {
+        self.end != Record::NEVER
+    }
+}
+
+/// Why a file is no valid history.
+#[derive(Clone, PartialEq, Eq, Debug, Error)]
+#[error("line {line}: {problem}")]
+pub struct HistoryError {
+    /// The line that shows it, from 1.
+    pub line: u64,
+    problem: Problem,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug, Error)]
+enum Problem {
+    #[error("it is not text in UTF-8")]
+    Encoding,
+    #[error("it is longer than {} MiB", rows::MAX_LINE_BYTES >> 20)]
+    LongLine,
+    #[error("a quote is not closed in this line")]
+    OpenQuote,
+    #[error("the column `{0}` is missing")]
+    MissingColumn(&'static str),
+    #[error("the column `{0}` appears twice")]
+    RepeatedColumn(&'static str),
+    #[error("it has {}, but there are {columns} columns", pluralize(*.fields, "field"))]
+    FieldCount { fields: usize, columns: usize },
+    #[error("`op` must be read, write or delete")]
+    Op,
+    #[error("`start_ns` must be a whole number")]
+    Start,
+    #[error("`end_ns` must be a whole number, at least `start_ns`")]
+    End,
+    #[error("`ok` must be ok, fail or info")]
+    Status,
+    #[error("`version` must be a whole number from 0, or empty")]
+    Version,
+    #[error("version {version} has another value in line {other_line}")]
+    TwoValues { version: u64, other_line: u64 },
+    #[error("line {other_line} writes version {version} too; keep only one row")]
+    TwoWrites { version: u64, other_line: u64 },
+    #[error("more than ten million operations; a part of them is enough")]
+    TooManyOperations,
+}
+
+impl Problem {
+    fn in_line(self, line: u64) -> HistoryError {
+        HistoryError {
+            line,
+            problem: self,
+        }
+    }
+}
+
+/// Valid lines of a history that say nothing about the store.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct SkippedRows {
+    /// Why they say nothing.
+    reason: SkipReason,
+    /// How many there are; at least 1.
+    pub count: usize,
+    /// The first of them, from 1.
+    pub first_line: u64,
+}
+
+/// Why a valid line is not used.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum SkipReason {
+    /// The line is empty.
+    Empty,
+    /// The operation has failed, or has no answer.
+    Unsuccessful,
+}
+
+impl SkipReason {
+    /// Counts one more line.
+    fn count(self, skipped: &mut Option<SkippedRows>, line: u64) {
+        let skipped = skipped.get_or_insert(SkippedRows {
+            reason: self,
+            count: 0,
+            first_line: line,
+        });
+        skipped.count += 1;
+        skipped.first_line = skipped.first_line.min(line);
+    }
+}
+
+/// `2 empty lines (first: line 7)`.
+impl fmt::Display for SkippedRows {
+    fn fmt(&self, f: &mut fmt::Formatter) -> fmt::Result {
+        let noun = match self.reason {
+            SkipReason::Empty => "empty line",
+            SkipReason::Unsuccessful => "failed or unanswered operation",
+        };
+        let lines = pluralize(self.count, noun);
+        write!(f, "{lines} (first: line {})", self.first_line)
+    }
+}
+
+/// Operations of clients on keys.
+#[derive(Clone, Debug)]
+pub struct History {
+    /// All operations in order of their start.
+    pub operations: Vec<Record>,
+    /// The default hasher is random, so no file can make its names collide.
+    names: IndexSet<String>,
+    empty_lines: Option<SkippedRows>,
+}
+
+impl History {
+    /// Reads a table with the columns `client,op,key,value,start_ns,end_ns,ok` and optionally
+    /// `version`, in any order. Each further line is one operation, or empty.
+    ///
+    /// # Errors
+    /// A column is missing, a line is invalid, a version has two values or two writes, or there are
+    /// more than ten million rows.
+    pub fn read(text: impl AsRef<[u8]>) -> Result<History, HistoryError> {
+        let mut history = History {
+            operations: Vec::new(),
+            names: IndexSet::from_iter([String::new()]),
+            empty_lines: None,
+        };
+
+        let mut lines = rows::numbered_lines(text.as_ref());
+        let mut reader = RowReader::from_header(&mut lines)?;
+        for (number, line) in lines {
+            if line.trim_ascii().is_empty() {
+                SkipReason::Empty.count(&mut history.empty_lines, number);
+                continue;
+            }
+            reader
+                .read(line)
+                .and_then(|row| history.add(number, &row))
+                .map_err(|problem| problem.in_line(number))?;
+        }
+
+        history.operations.sort_by_key(|operation| operation.start);
+        versions::check(&history.operations)?;
+        Ok(history)
+    }
+
+    /// Whether a text begins with the columns of a history. Its first two lines are enough.
+    pub fn has_header(text: &[u8]) -> bool {
+        RowReader::from_header(&mut rows::numbered_lines(text)).is_ok()
+    }
+
+    fn add(&mut self, line: u64, row: &Row) -> Result<(), Problem> {
+        if self.operations.len() == MAX_OPERATIONS {
+            return Err(Problem::TooManyOperations);
+        }
+
+        let kind = OpKind::from(row.op.ok_or(Problem::Op)?);
+        let start = row.start_ns.filter(|&start| is_time(start));
+        let start = start.ok_or(Problem::Start)?;
+        let status = row.ok.ok_or(Problem::Status)?;
+
+        let end = match (status, row.end_ns) {
+            (Status::Ok, Some(end)) if is_time(end) && end >= start => end,
+            (Status::Ok, _) => return Err(Problem::End),
+            (Status::Fail | Status::Info, _) => Record::NEVER,
+        };
+        let has_effect = match status {
+            Status::Ok => true,
+            Status::Info => kind != OpKind::Read,
+            Status::Fail => false,
+        };
+
+        let record = Record {
+            line,
+            client: self.intern(row.client),
+            kind,
+            key: self.intern(row.key),
+            value: match kind {
+                OpKind::Delete => Name::EMPTY,
+                _ => self.intern(row.value),
+            },
+            version: row.version,
+            start,
+            end,
+            has_effect,
+        };
+        self.operations.push(record);
+        Ok(())
+    }
+
+    fn intern(&mut self, text: &str) -> Name {
+        let index = match self.names.get_index_of(text) {
+            Some(index) => index,
+            None => self.names.insert_full(text.to_owned()).0,
+        };
+        Name(index as u32)
+    }
+
+    /// The lines after the header that [`visibility`](crate::visibility()) does not use.
+    pub fn skipped(&self) -> Vec<SkippedRows> {
+        let mut unsuccessful = None;
+        for operation in &self.operations {
+            if !operation.has_succeeded() {
+                SkipReason::Unsuccessful.count(&mut unsuccessful, operation.line);
+            }
+        }
+        unsuccessful.into_iter().chain(self.empty_lines).collect()
+    }
+
+    /// The text of a client, key or value of this history.
+    pub fn name(&self, name: Name) -> &str {
+        &self.names[name.0 as usize]
+    }
+
+    /// The location of an operation. A simulated client is named population/location/user, that of
+    /// a probe by its location.
+    pub fn location(&self, operation: &Record) -> &str {
+        let client = self.name(operation.client);
+        client.split('/').nth(1).unwrap_or(client)
+    }
+}
+
+/// The two extreme numbers stand for "before all operations" and "never".
+fn is_time(nanos: i64) -> bool {
+    i64::MIN < nanos && nanos < Record::NEVER
+}

@@ -1,0 +1,169 @@
+//! The text of a history: a header, and one row of CSV in each line.
+
+use std::io::{Cursor, SeekFrom};
+
+use csv::{Position, Reader, ReaderBuilder, StringRecord};
+use serde::Deserialize;
+
+use edgelag_model::workload::OpKind;
+
+use super::{HistoryError, Problem};
+
+/// A line of nothing but separators takes eight times its length in memory.
+pub(super) const MAX_LINE_BYTES: usize = 16 << 20;
+
+const BYTE_ORDER_MARK: &[u8] = "\u{feff}".as_bytes();
+
+const REQUIRED_COLUMNS: [&str; 7] = ["client", "op", "key", "value", "start_ns", "end_ns", "ok"];
+const VERSION: &str = "version";
+
+/// A row as it is written. A field with `invalid_option` is `None` if it cannot be parsed, so that
+/// the error can say what its column needs.
+#[derive(Debug, Deserialize)]
+pub(super) struct Row<'r> {
+    pub(super) client: &'r str,
+    #[serde(deserialize_with = "csv::invalid_option")]
+    pub(super) op: Option<Op>,
+    pub(super) key: &'r str,
+    pub(super) value: &'r str,
+    #[serde(deserialize_with = "csv::invalid_option")]
+    pub(super) start_ns: Option<i64>,
+    /// Only a successful operation needs one.
+    #[serde(deserialize_with = "csv::invalid_option")]
+    pub(super) end_ns: Option<i64>,
+    #[serde(deserialize_with = "csv::invalid_option")]
+    pub(super) ok: Option<Status>,
+    pub(super) version: Option<u64>,
+}
+
+#[derive(Clone, Copy, Debug, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(super) enum Op {
+    Read,
+    Write,
+    Delete,
+}
+
+impl From<Op> for OpKind {
+    fn from(op: Op) -> OpKind {
+        match op {
+            Op::Read => OpKind::Read,
+            Op::Write => OpKind::Write,
+            Op::Delete => OpKind::Delete,
+        }
+    }
+}
+
+/// How an operation has ended, in the words of Jepsen.
+#[derive(Clone, Copy, Debug, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(super) enum Status {
+    Ok,
+    /// It certainly had no effect.
+    Fail,
+    /// It has no answer.
+    Info,
+}
+
+/// The lines of a text without their ends, numbered from 1. A line ends with `\n`, `\r\n` or `\r`.
+pub(super) fn numbered_lines(text: &[u8]) -> impl Iterator<Item = (u64, &[u8])> {
+    let text = text.strip_prefix(BYTE_ORDER_MARK).unwrap_or(text);
+    let lines = text
+        .split_inclusive(|&byte| byte == b'\n')
+        .flat_map(|line| {
+            let line = line.strip_suffix(b"\n").unwrap_or(line);
+            let line = line.strip_suffix(b"\r").unwrap_or(line);
+            line.split(|&byte| byte == b'\r')
+        });
+    (1..).zip(lines)
+}
+
+/// Parses each line by itself. A reader of the whole text would let a stray quote join lines, and
+/// would pass over empty lines without counting them.
+pub(super) struct RowReader<'t> {
+    csv: Reader<Cursor<&'t [u8]>>,
+    /// Their names, in lower case.
+    columns: StringRecord,
+    /// Those of the last line.
+    fields: StringRecord,
+}
+
+impl<'t> RowReader<'t> {
+    /// Takes the header from the lines.
+    pub(super) fn from_header(
+        lines: &mut impl Iterator<Item = (u64, &'t [u8])>,
+    ) -> Result<RowReader<'t>, HistoryError> {
+        // Spreadsheets can name the separator in a line of its own.
+        let header = lines.find(|(number, line)| *number > 1 || !line.starts_with(b"sep="));
+        let (number, header) = header.unwrap_or((1, b""));
+        RowReader::new(header).map_err(|problem| problem.in_line(number))
+    }
+
+    fn new(header: &'t [u8]) -> Result<RowReader<'t>, Problem> {
+        let delimiter = [b'\t', b';', b'|']
+            .into_iter()
+            .find(|byte| header.contains(byte));
+        let csv = ReaderBuilder::new()
+            .delimiter(delimiter.unwrap_or(b','))
+            .has_headers(false)
+            .flexible(true)
+            .from_reader(Cursor::new(header));
+
+        let mut reader = RowReader {
+            csv,
+            columns: StringRecord::new(),
+            fields: StringRecord::new(),
+        };
+        reader.split(header)?;
+        for name in &reader.fields {
+            reader.columns.push_field(&name.trim().to_lowercase());
+        }
+
+        for name in REQUIRED_COLUMNS.into_iter().chain([VERSION]) {
+            match reader.columns.iter().filter(|&own| own == name).count() {
+                0 if name != VERSION => return Err(Problem::MissingColumn(name)),
+                0 | 1 => {}
+                _ => return Err(Problem::RepeatedColumn(name)),
+            }
+        }
+        Ok(reader)
+    }
+
+    /// Parses a line that is not empty.
+    pub(super) fn read(&mut self, line: &'t [u8]) -> Result<Row<'_>, Problem> {
+        self.split(line)?;
+
+        let columns = self.columns.len();
+        if self.fields.len() == columns - 1 && &self.columns[columns - 1] == VERSION {
+            self.fields.push_field("");
+        }
+        // Surplus fields are usually a second row, whose line end is lost.
+        if self.fields.len() != columns {
+            let fields = self.fields.len();
+            return Err(Problem::FieldCount { fields, columns });
+        }
+
+        // All other fields accept any text.
+        let row = self.fields.deserialize(Some(&self.columns));
+        row.map_err(|_| Problem::Version)
+    }
+
+    /// Splits a line into `self.fields`.
+    fn split(&mut self, line: &'t [u8]) -> Result<(), Problem> {
+        if line.len() > MAX_LINE_BYTES {
+            return Err(Problem::LongLine);
+        }
+        let text = str::from_utf8(line).map_err(|_| Problem::Encoding)?;
+        if text.matches('"').count() % 2 == 1 {
+            return Err(Problem::OpenQuote);
+        }
+
+        // Seeking resets the parser; building a new one for each line takes much longer.
+        *self.csv.get_mut() = Cursor::new(line);
+        self.csv
+            .seek_raw(SeekFrom::Start(0), Position::new())
+            .and_then(|()| self.csv.read_record(&mut self.fields))
+            .map_err(|_| Problem::Encoding)?;
+        Ok(())
+    }
+}

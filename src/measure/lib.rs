@@ -1,0 +1,49 @@
+//! Reads what users have measured: dashboards, histograms, traces, logs, and the output of load
+//! generators and network tools. Writes it as a part of a scenario, or as values to compare with a
+//! simulation. Judges histories of operations.
+//!
+//! ```
+//! use edgelag_measure::{MeasurementFile, Places, Purpose, fragment};
+//!
+//! let table = b"operation,p50_ms,p99_ms\nread,12,80\n";
+//! let file = MeasurementFile::read("dashboard.csv", table, Purpose::Calibration)?;
+//! assert_eq!(file.lines().read(), 2);
+//!
+//! let scenario = fragment(vec![file], &Places::new())?.text;
+//! assert!(scenario.contains(r#"service.replica_read = { p50 = "12ms", p99 = "80ms" }"#));
+//! # Ok::<(), edgelag_measure::ReadError>(())
+//! ```
+
+mod args;
+mod card;
+mod commands;
+mod distribution;
+mod error;
+mod file;
+mod formats;
+mod fragment;
+mod histograms;
+mod history;
+mod measured;
+mod observation;
+mod observations;
+mod outcome;
+mod places;
+mod reading;
+mod request_log;
+mod text;
+mod validation;
+mod visibility;
+
+pub use args::Command;
+pub use error::ReadError;
+pub use file::{MeasurementFile, unused_places};
+pub use fragment::{Fragment, fragment, toml_string};
+pub use history::{History, HistoryError, Name, Record, SkippedRows};
+pub use measured::Purpose;
+pub use observation::Observation;
+pub use observations::{Observations, judged, observations};
+pub use places::{Places, location};
+pub use text::LineCount;
+pub use validation::{Conformity, Validated};
+pub use visibility::{Visibility, visibility};

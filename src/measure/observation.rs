@@ -1,0 +1,74 @@
+//! A measured value that a simulation can predict.
+
+use serde::Serialize;
+
+use edgelag_model::case::{Metric, MetricName, MetricUnit};
+use edgelag_model::workload::OpKind;
+use edgelag_stats::Estimate;
+
+/// A measured value of a metric.
+#[derive(Clone, PartialEq, Debug, Serialize)]
+pub struct Observation {
+    /// The location; empty for all together.
+    pub location: String,
+    /// `read` or `write`.
+    pub operation: &'static str,
+    /// The metric, as in `edgelag list metrics`.
+    pub metric: &'static str,
+    /// The statistic: `p50`, `mean`, `rate`, …
+    pub stat: String,
+    /// The value in the unit of the metric. It has no interval if the number of samples is unknown.
+    pub estimate: Estimate,
+}
+
+impl Observation {
+    /// Whether both have the same metric, location and operation.
+    pub fn is_alike(&self, other: &Observation) -> bool {
+        self.metric == other.metric
+            && self.operation == other.operation
+            && self.location == other.location
+    }
+
+    /// The unit of the value, as in `edgelag list metrics`.
+    pub fn unit(&self) -> MetricUnit {
+        Metric::from_name(self.metric).map_or(MetricUnit::Seconds, |metric| metric.unit)
+    }
+
+    /// The statistic `rate` of a metric of reads.
+    pub(crate) fn of_reads(
+        metric: MetricName,
+        place: Option<&str>,
+        estimate: Estimate,
+    ) -> Observation {
+        Observation {
+            location: place.unwrap_or_default().to_owned(),
+            operation: OpKind::Read.name(),
+            metric: metric.name(),
+            stat: "rate".to_owned(),
+            estimate,
+        }
+    }
+}
+
+/// A share of `count` requests with the interval of Wilson (JASA 22, 1927), which also holds near 0
+/// and 1.
+pub(crate) fn share_estimate(share: f64, count: Option<f64>) -> Estimate {
+    let mut estimate = plain_estimate(share, count);
+    if let Some(count) = count {
+        let weight = 1.96 * 1.96 / count;
+        let middle = (share + weight / 2.0) / (1.0 + weight);
+        let margin = (weight * (share * (1.0 - share) + weight / 4.0)).sqrt() / (1.0 + weight);
+        estimate.interval = Some(((middle - margin).min(share), (middle + margin).max(share)));
+    }
+    estimate
+}
+
+/// A value without an interval that rests on `count` requests.
+pub(crate) fn plain_estimate(value: f64, count: Option<f64>) -> Estimate {
+    Estimate {
+        value,
+        interval: None,
+        trials: 1,
+        n: count.unwrap_or(0.0) as u64,
+    }
+}

@@ -1,0 +1,139 @@
+//! What files and histories have measured that a simulation can predict.
+
+use std::collections::BTreeSet;
+
+use edgelag_model::case::MetricName;
+use edgelag_stats::{Estimate, SampledEstimate};
+
+use crate::error::ReadError;
+use crate::file::{MeasurementFile, Source, sources};
+use crate::history::History;
+use crate::measured::{Operation, Purpose, TimeKind, Times};
+use crate::observation::Observation;
+use crate::places::{FilePath, Places};
+use crate::visibility::visibility;
+
+/// What clients have measured.
+#[derive(Clone, Debug, Default)]
+pub struct Observations {
+    /// Locations are named as in the files. Values that are alike follow each other.
+    pub values: Vec<Observation>,
+    /// What was left out or assumed. They contain no hidden characters.
+    pub warnings: Vec<String>,
+}
+
+/// The values of files that were read for a [`Purpose::Validation`]. A file without places has the
+/// location in its name, or the one that `places` gives to its name.
+///
+/// # Errors
+/// A file has nothing to compare.
+pub fn observations(
+    files: Vec<MeasurementFile>,
+    places: &Places,
+) -> Result<Observations, ReadError> {
+    let mut all = Observations::default();
+    for mut source in sources(files, places, Purpose::Validation) {
+        let mut values = values_of(&mut source);
+        if values.is_empty() {
+            source.measured.note(
+                "a validation needs latencies of clients, hit ratios or shares of stale reads",
+            );
+            return Err(source.nothing_usable());
+        }
+
+        if let Some(place) = FilePath(&source.path).place(places) {
+            for value in values.iter_mut().filter(|value| value.location.is_empty()) {
+                place.clone_into(&mut value.location);
+            }
+        }
+        all.values.extend(values);
+        all.warnings.extend(source.warnings());
+    }
+    Ok(all)
+}
+
+/// Adds what it assumes to the warnings of the source.
+fn values_of(source: &mut Source) -> Vec<Observation> {
+    let measured = &mut source.measured;
+    let mut values = Vec::new();
+    let mut assumptions = BTreeSet::new();
+
+    for times in &measured.times {
+        if times.kind == TimeKind::Service {
+            assumptions.insert("its times are not compared, because the network is not in them");
+            continue;
+        }
+        if times.kind == TimeKind::Unknown {
+            assumptions.insert("edgelag assumes that clients measured these times");
+        }
+        if times.of.operation == Operation::Any {
+            assumptions.insert("edgelag assumes that requests without an operation are reads");
+        }
+        values.extend(latencies(times));
+    }
+
+    for assumption in assumptions {
+        measured.warn(assumption);
+    }
+    values.extend(measured.observations.iter().cloned());
+    values
+}
+
+fn latencies(times: &Times) -> impl Iterator<Item = Observation> {
+    times.values.statistics().into_iter().map(|statistic| {
+        let nanos = SampledEstimate::without_variation(statistic.estimate);
+        Observation {
+            location: times.of.place.clone().unwrap_or_default(),
+            operation: times.of.operation.simulated().name(),
+            metric: MetricName::Latency.name(),
+            stat: statistic.name,
+            estimate: nanos.in_unit(1e9).estimate,
+        }
+    })
+}
+
+/// What the reads at each location of a history saw of its writes.
+///
+/// # Errors
+/// An operation has no version; see [`visibility`].
+pub fn judged(history: &History) -> Result<Vec<Observation>, String> {
+    let mut values = Vec::new();
+    for (location, reads) in visibility(history)? {
+        let location = Some(location.as_str());
+        if let Some(stale) = reads.stale() {
+            values.push(Observation::of_reads(
+                MetricName::StaleRate,
+                location,
+                stale,
+            ));
+        }
+
+        for (stat, share) in [("p50", 0.5), ("p90", 0.9)] {
+            let (low, high) = reads.delay(share);
+            if let Some(delay) = estimate_between(low, high) {
+                values.push(Observation {
+                    stat: stat.to_owned(),
+                    ..Observation::of_reads(MetricName::TVisibility, location, delay)
+                });
+            }
+        }
+    }
+    Ok(values)
+}
+
+/// `None` if the bounds say nothing.
+fn estimate_between(low: f64, high: f64) -> Option<Estimate> {
+    if low == 0.0 && high.is_infinite() {
+        return None;
+    }
+    Some(Estimate {
+        value: if high.is_finite() {
+            f64::midpoint(low, high)
+        } else {
+            low
+        },
+        interval: Some((low, high)),
+        trials: 1,
+        n: 0,
+    })
+}

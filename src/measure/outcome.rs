@@ -1,0 +1,117 @@
+//! How requests ended. Errors and cache hits are answered fast, so their times describe no store.
+
+use std::collections::BTreeMap;
+
+use edgelag_model::case::MetricName;
+
+use crate::measured::{Group, Measured, Purpose};
+use crate::observation::{Observation, share_estimate};
+
+/// How a request ended.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Outcome {
+    Answered,
+    /// The store works, but the request was wrong or its key is missing.
+    ClientError,
+    /// The store failed, refused the load, or did not answer in time.
+    Failed,
+}
+
+impl Outcome {
+    /// By the status of HTTP. Tools write 0 for no answer, and nginx 499 if the client gave up.
+    pub(crate) fn of_status(status: u16) -> Outcome {
+        match status {
+            0..100 | 408 | 429 | 499.. => Outcome::Failed,
+            400.. => Outcome::ClientError,
+            _ => Outcome::Answered,
+        }
+    }
+}
+
+/// Whether a cache answered a request without waiting for the store.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum CacheStatus {
+    Hit,
+    Miss,
+}
+
+impl CacheStatus {
+    /// From the words of nginx (`$upstream_cache_status`), Cloudflare (`CacheCacheStatus`) and
+    /// CloudFront (`x-edge-result-type`). A revalidation waits for the store, so it is a miss.
+    pub(crate) fn named(word: &str) -> Option<CacheStatus> {
+        const HITS: [&str; 4] = ["hit", "stale", "updating", "originshieldhit"];
+        const MISSES: [&str; 6] = [
+            "miss",
+            "expired",
+            "revalidated",
+            "refreshhit",
+            "bypass",
+            "dynamic",
+        ];
+
+        if HITS.iter().any(|hit| word.eq_ignore_ascii_case(hit)) {
+            Some(CacheStatus::Hit)
+        } else if MISSES.iter().any(|miss| word.eq_ignore_ascii_case(miss)) {
+            Some(CacheStatus::Miss)
+        } else {
+            None
+        }
+    }
+}
+
+/// Numbers of requests by their outcome.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct OutcomeCounts {
+    pub(crate) answered: f64,
+    client_errors: f64,
+    failed: f64,
+}
+
+impl OutcomeCounts {
+    pub(crate) fn add(&mut self, outcome: Outcome, count: f64) {
+        match outcome {
+            Outcome::Answered => self.answered += count,
+            Outcome::ClientError => self.client_errors += count,
+            Outcome::Failed => self.failed += count,
+        }
+    }
+
+    pub(crate) fn total(&self) -> f64 {
+        self.answered + self.client_errors + self.failed
+    }
+
+    /// Says how many requests have errors. For a validation, failures become a value of their own:
+    /// a simulation must not fit only because the worst requests have no time.
+    pub(crate) fn report(
+        by_group: &BTreeMap<Group, OutcomeCounts>,
+        measured: &mut Measured,
+        purpose: Purpose,
+    ) {
+        let total: f64 = by_group.values().map(OutcomeCounts::total).sum();
+        let failed: f64 = by_group.values().map(|counts| counts.failed).sum();
+        let client_errors: f64 = by_group.values().map(|counts| counts.client_errors).sum();
+
+        for (count, what) in [(failed, "failed"), (client_errors, "have a status 4xx")] {
+            if count > 0.0 {
+                measured.warn(format!(
+                    "{count:.0} of {total:.0} requests {what}; their times are left out"
+                ));
+            }
+        }
+        if purpose == Purpose::Calibration {
+            return;
+        }
+
+        for (group, counts) in by_group {
+            if counts.failed == 0.0 {
+                continue;
+            }
+            let share = 1.0 - counts.failed / counts.total();
+            let estimate = share_estimate(share, Some(counts.total()));
+            measured.observations.push(Observation {
+                operation: group.operation.simulated().name(),
+                ..Observation::of_reads(MetricName::Availability, group.place.as_deref(), estimate)
+            });
+        }
+    }
+}

@@ -1,0 +1,56 @@
+//! What a log shows of the caches before the store.
+
+use std::collections::BTreeMap;
+
+use edgelag_model::case::MetricName;
+
+use super::RequestLog;
+use super::period::Period;
+use crate::measured::{Measured, Operation};
+use crate::observation::{Observation, plain_estimate, share_estimate};
+use crate::outcome::CacheStatus;
+
+#[derive(Default)]
+struct Lookups {
+    reads: f64,
+    hits: f64,
+}
+
+/// Adds the hit ratio of each cache, and the rate of the reads that pass it.
+pub(super) fn add_hit_ratios(log: &RequestLog, period: &Period, measured: &mut Measured) {
+    let mut by_place: BTreeMap<Option<&str>, Lookups> = BTreeMap::new();
+    for entry in &log.entries {
+        if entry.operation == Operation::Read
+            && let Some(status) = entry.cache
+        {
+            let lookups = by_place.entry(log.measured_at(entry)).or_default();
+            lookups.reads += 1.0;
+            if status == CacheStatus::Hit {
+                lookups.hits += 1.0;
+            }
+        }
+    }
+    if by_place.is_empty() {
+        return;
+    }
+
+    let reads: f64 = by_place.values().map(|lookups| lookups.reads).sum();
+    let hits: f64 = by_place.values().map(|lookups| lookups.hits).sum();
+    measured.note(format!(
+        "a cache answered {:.1} % of the reads; the rates include them, but the times of the store \
+         do not",
+        hits / reads * 100.0
+    ));
+
+    for (place, Lookups { reads, hits }) in by_place {
+        let ratio = share_estimate(hits / reads, Some(reads));
+        let observation = Observation::of_reads(MetricName::HitRatio, place, ratio);
+        measured.observations.push(observation);
+
+        if period.seconds() > 0.0 {
+            let rate = plain_estimate((reads - hits) / period.seconds(), Some(reads));
+            let observation = Observation::of_reads(MetricName::OriginRequests, place, rate);
+            measured.observations.push(observation);
+        }
+    }
+}

@@ -1,0 +1,289 @@
+//! Measured values beside those that the simulation predicts.
+
+use serde::Serialize;
+
+use edgelag_base::NamespaceIx;
+use edgelag_base::dist::PercentileKey;
+use edgelag_base::math::hypot;
+use edgelag_experiment::{CaseSummary, CaseTrials, FailureMetrics, per_trial};
+use edgelag_model::case::{Metric, MetricName, MetricUnit, OpLabel};
+use edgelag_model::workload::OpKind;
+use edgelag_stats::{Estimate, weighted_quantiles};
+
+use crate::observation::Observation;
+
+edgelag_base::named! {
+    /// Whether measurements conform to a simulation, or a history to a guarantee. The greatest of
+    /// several is the worst.
+    #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, serde::Serialize)]
+    #[serde(rename_all = "lowercase")]
+    pub enum Conformity {
+        /// They conform.
+        Pass = "pass",
+        /// The data do not decide it.
+        Inconclusive = "inconclusive",
+        /// They do not conform.
+        Fail = "fail",
+    }
+}
+
+impl Conformity {
+    /// A symbol for tables.
+    pub fn symbol(self) -> &'static str {
+        match self {
+            Conformity::Pass => "✓",
+            Conformity::Fail => "✗",
+            Conformity::Inconclusive => "?",
+        }
+    }
+}
+
+/// The tolerated difference of anything but a share, relative to the prediction.
+const RELATIVE_TOLERANCE: f64 = 0.05;
+const SHARE_TOLERANCE: f64 = 0.005;
+const LATENCY_TOLERANCE_SECONDS: f64 = 0.001;
+/// Larger than that of latencies, because time passes between two reads.
+const VISIBILITY_TOLERANCE_SECONDS: f64 = 0.05;
+
+/// A measured value with its prediction.
+#[derive(Clone, Debug, Serialize)]
+pub struct Validated {
+    /// The measured value.
+    pub measured: Observation,
+    /// The predicted value.
+    pub predicted: Estimate,
+    /// The unit of both, as in `edgelag list metrics`.
+    pub unit: MetricUnit,
+    /// Whether they agree; inconclusive if there are too few samples.
+    pub verdict: Conformity,
+}
+
+impl Validated {
+    /// Compares two values as `tools/validation` does: a difference of 1 ms or 5 % for latencies,
+    /// 50 ms or 5 % for times to visibility, and 0.5 percentage points for shares is tolerated.
+    /// They differ if the whole 99.9 % interval of the difference is beyond that: users compare
+    /// dozens of values at once. They agree if the difference is tolerated, or if their 95 %
+    /// intervals overlap.
+    pub fn new(measured: Observation, predicted: Estimate) -> Validated {
+        let tolerance = tolerance(&measured, &predicted);
+        Validated {
+            unit: measured.unit(),
+            verdict: judge(&measured.estimate, &predicted, tolerance),
+            measured,
+            predicted,
+        }
+    }
+
+    /// Whether the values would differ, had enough operations been simulated to bound the prediction.
+    fn awaits_more_trials(&self) -> bool {
+        if is_bounded(&self.predicted) {
+            return false;
+        }
+        let as_it_stands = Estimate {
+            interval: None,
+            ..self.predicted
+        };
+        let tolerance = tolerance(&self.measured, &self.predicted);
+        judge(&self.measured.estimate, &as_it_stands, tolerance) == Conformity::Fail
+    }
+}
+
+/// The difference that does not matter, in the unit of the values.
+fn tolerance(measured: &Observation, predicted: &Estimate) -> f64 {
+    let relative = RELATIVE_TOLERANCE * predicted.value;
+    match measured.unit() {
+        MetricUnit::Number => SHARE_TOLERANCE,
+        MetricUnit::Seconds if measured.metric == MetricName::Latency.name() => {
+            relative.max(LATENCY_TOLERANCE_SECONDS)
+        }
+        MetricUnit::Seconds => relative.max(VISIBILITY_TOLERANCE_SECONDS),
+        _ => relative,
+    }
+}
+
+/// Whether two estimates agree, if they may differ by `tolerance`.
+fn judge(measured: &Estimate, predicted: &Estimate, tolerance: f64) -> Conformity {
+    /// The width of a 99.9 % interval over ten trials, in that of a 95 % interval.
+    const WIDENING: f64 = 2.1;
+    /// Agreement means little if the margin exceeds both this many tolerances and the value.
+    const MAX_MARGIN_IN_TOLERANCES: f64 = 5.0;
+
+    let measured_margin = margin_towards(measured, predicted.value);
+    let predicted_margin = margin_towards(predicted, measured.value);
+
+    // Percentiles hide how rare and long the longest times are. If the simulation is right, it
+    // knows how much a mean of as many samples varies.
+    let expected_margin = if measured.n > 0 {
+        predicted_margin * (predicted.n as f64 / measured.n as f64).sqrt()
+    } else {
+        0.0
+    };
+    let joint_margin = WIDENING * hypot(measured_margin.max(expected_margin), predicted_margin);
+
+    let difference = (measured.value - predicted.value).abs();
+    if difference > tolerance + joint_margin {
+        return Conformity::Fail;
+    }
+
+    let max_margin = (MAX_MARGIN_IN_TOLERANCES * tolerance).max(predicted.value);
+    let is_precise = joint_margin <= max_margin && is_bounded(measured) && is_bounded(predicted);
+    if is_precise && difference <= tolerance.max(measured_margin + predicted_margin) {
+        Conformity::Pass
+    } else {
+        Conformity::Inconclusive
+    }
+}
+
+/// How far the interval of an estimate reaches in the direction of `other`; 0 if it has none.
+fn margin_towards(estimate: &Estimate, other: f64) -> f64 {
+    let Some((low, high)) = estimate.interval else {
+        return 0.0;
+    };
+    if other < estimate.value {
+        estimate.value - low
+    } else {
+        high - estimate.value
+    }
+}
+
+fn is_bounded(estimate: &Estimate) -> bool {
+    estimate.interval.is_none_or(|(_, high)| high.is_finite())
+}
+
+/// Predicts a measured value; `None` if the simulation does not have it.
+pub fn predict(outcome: &CaseTrials) -> impl Fn(&Observation) -> Option<Estimate> {
+    let summary = CaseSummary::of(outcome, &FailureMetrics::of(std::slice::from_ref(outcome)));
+
+    let weights = outcome.case.typical_weights(NamespaceIx(0));
+
+    move |measured| {
+        let mut estimate = match PercentileKey::parse(&measured.stat) {
+            Some(PercentileKey::At(share)) if measured.metric == MetricName::Latency.name() => {
+                latency_percentile(outcome, measured, share)
+            }
+            _ => from_summary(&summary, measured)
+                .or_else(|| by_construction(outcome, &summary, measured)),
+        }?;
+
+        // The interval is as wide as that of the simulated operations, whatever they stand for.
+        let op = kind_of(measured).map_or(OpLabel::All, OpLabel::Op);
+        estimate.n = (estimate.n as f64 / weights.of(op)).ceil() as u64;
+        Some(estimate)
+    }
+}
+
+fn kind_of(measured: &Observation) -> Option<OpKind> {
+    OpKind::ALL
+        .into_iter()
+        .find(|op| op.name() == measured.operation)
+}
+
+fn from_summary(summary: &CaseSummary, measured: &Observation) -> Option<Estimate> {
+    let metric = Metric::from_name(measured.metric)?.id;
+    let names = [measured.operation, measured.metric, &measured.stat];
+
+    let row = summary.of_metric(metric).find(|row| {
+        row.location().unwrap_or_default() == measured.location && row.measure().names() == names
+    })?;
+
+    // A mean of a single trial, or a maximum, says too little about the latency.
+    if metric == MetricName::Latency && row.estimate.interval.is_none() {
+        return None;
+    }
+    Some(row.estimate)
+}
+
+/// Summaries leave out what cannot vary, but a measurement can still contradict it: without caches
+/// no read is a hit, and if nothing can fail, each request is answered.
+fn by_construction(
+    outcome: &CaseTrials,
+    summary: &CaseSummary,
+    measured: &Observation,
+) -> Option<Estimate> {
+    let metric = Metric::from_name(measured.metric)?.id;
+    let value = match metric {
+        MetricName::HitRatio if !outcome.case.namespaces[0].has_caches() => 0.0,
+        MetricName::Availability if summary.of_metric(metric).next().is_none() => 1.0,
+        _ => return None,
+    };
+    Some(Estimate::without_interval(value, outcome.trials.len(), 0))
+}
+
+/// A percentile of the latency, also one that the summary does not have, such as p75.
+fn latency_percentile(
+    outcome: &CaseTrials,
+    measured: &Observation,
+    share: f64,
+) -> Option<Estimate> {
+    let op = kind_of(measured)?;
+
+    let case = outcome.case;
+    let location = case
+        .locations
+        .iter()
+        .position(|location| location.name == measured.location);
+    let tallies = match location {
+        Some(location) => outcome.location_tallies(0, location)?,
+        None => per_trial(&outcome.trials, |trial| &trial.namespaces[0].all),
+    };
+
+    let latencies = per_trial(&tallies, |tally| &tally.op(op).latency);
+    let weight = case.typical_weights(NamespaceIx(0)).of(OpLabel::Op(op));
+    let nanos = weighted_quantiles(&latencies, weight, &[share]).pop()?;
+
+    // If too few operations were simulated, the percentile neither agrees nor differs. Only a
+    // single trial is taken as it is, as for all other metrics.
+    let mut estimate = nanos.estimate.in_unit(1e9);
+    if estimate.interval.is_none() && estimate.trials > 1 {
+        estimate.interval = Some((0.0, f64::INFINITY));
+    }
+    Some(estimate)
+}
+
+/// All that was measured, beside what the simulation predicts.
+#[derive(Clone, Debug, Default)]
+pub struct Validation {
+    /// The values with a prediction. Those that are alike follow each other.
+    pub values: Vec<Validated>,
+    /// The values without one, such as the latency at a location without clients.
+    pub unpredicted: Vec<Observation>,
+}
+
+impl Validation {
+    /// Compares a measured value with its prediction, if it has one.
+    pub fn add(&mut self, measured: Observation, predicted: Option<Estimate>) {
+        match predicted {
+            Some(predicted) => self.values.push(Validated::new(measured, predicted)),
+            None => self.unpredicted.push(measured),
+        }
+    }
+
+    /// A simulation fits if it predicts each value, nothing differs or looks as if it did, and at
+    /// least half of the values of each metric, operation and location have enough samples.
+    pub fn verdict(&self) -> Conformity {
+        let values = &self.values;
+        if values.iter().any(|value| value.verdict == Conformity::Fail) {
+            return Conformity::Fail;
+        }
+        if values.is_empty() || !self.unpredicted.is_empty() {
+            return Conformity::Inconclusive;
+        }
+        if values.iter().any(Validated::awaits_more_trials) {
+            return Conformity::Inconclusive;
+        }
+
+        let mut groups = values.chunk_by(|a, b| a.measured.is_alike(&b.measured));
+        if groups.all(mostly_agree) {
+            Conformity::Pass
+        } else {
+            Conformity::Inconclusive
+        }
+    }
+}
+
+fn mostly_agree(values: &[Validated]) -> bool {
+    let agreeing = values
+        .iter()
+        .filter(|value| value.verdict == Conformity::Pass);
+    2 * agreeing.count() >= values.len()
+}

@@ -1,0 +1,408 @@
+//! A compact hash table for the entries of one cache, with open addressing and linear probing
+//! (Knuth, TAOCP 3, section 6.4, algorithm L). A slot takes half a cache line of the processor, so
+//! that most lookups access one line.
+
+use edgelag_base::{KeyId, Time, Version};
+
+use super::snapshot::{Snapshot, TierEntry};
+
+const SLOTS_PER_LINE: usize = 2;
+
+/// The size of a table after its first insertion.
+const MIN_LINES: usize = 8;
+
+/// Cache entries by key.
+#[derive(Debug, Default)]
+pub(super) struct EntryTable {
+    /// The length is 0 at first, and then a power of two. A length of 1 marks the mode of
+    /// [`EntryTable::keep_last_only`], in which the table never grows.
+    lines: Vec<SlotLine>,
+    /// The number of slots that belong to a key, with or without an entry.
+    used_slots: usize,
+}
+
+/// A cache line of slots. The search for a key begins with the first slot of a line.
+#[derive(Clone, Copy, Debug)]
+#[repr(align(64))]
+struct SlotLine {
+    slots: [EntrySlot; SLOTS_PER_LINE],
+}
+
+const _: () = assert!(size_of::<SlotLine>() == 64);
+
+impl SlotLine {
+    const EMPTY: SlotLine = SlotLine {
+        slots: [EntrySlot::EMPTY; SLOTS_PER_LINE],
+    };
+}
+
+/// A key and its [`TierEntry`], packed into 32 bytes.
+///
+/// A slot is *empty*, *reserved* for a key whose entry was removed, or filled with an entry. There
+/// is no room for an enum tag, so the sentinels [`NO_KEY`] and [`NO_ENTRY`] mark the first two
+/// states.
+#[derive(Clone, Copy, Debug)]
+struct EntrySlot {
+    /// [`NO_KEY`] in an empty slot.
+    key: KeyId,
+    version: Version,
+    read_at: Time,
+    /// The ordinal of [`Snapshot::relayed_at`] in the upper 63 bits, and [`Snapshot::past_ttl`] in
+    /// the lowest; or [`NO_ENTRY`].
+    relay: u64,
+    expires: Time,
+}
+
+/// Marks an empty slot; no key has this number.
+const NO_KEY: KeyId = KeyId(u32::MAX);
+/// Marks a slot without an entry.
+const NO_ENTRY: u64 = u64::MAX;
+/// The largest ordinal of a time that cannot be taken for [`NO_ENTRY`].
+const MAX_ORDINAL: u64 = (NO_ENTRY >> 1) - 1;
+
+impl EntrySlot {
+    const EMPTY: EntrySlot = EntrySlot::reserved(NO_KEY);
+
+    fn new(key: KeyId, entry: TierEntry) -> EntrySlot {
+        let TierEntry { snapshot, expires } = entry;
+        let relayed_at = snapshot.relayed_at.ordinal().min(MAX_ORDINAL);
+
+        EntrySlot {
+            key,
+            version: snapshot.version,
+            read_at: snapshot.read_at,
+            relay: (relayed_at << 1) | u64::from(snapshot.past_ttl),
+            expires,
+        }
+    }
+
+    /// A slot that belongs to a key, but has no entry.
+    const fn reserved(key: KeyId) -> EntrySlot {
+        EntrySlot {
+            key,
+            version: Version::absent(0),
+            read_at: Time::MIN,
+            relay: NO_ENTRY,
+            expires: Time::MIN,
+        }
+    }
+
+    fn is_empty(&self) -> bool {
+        self.key == NO_KEY
+    }
+
+    fn has_entry(&self) -> bool {
+        self.relay != NO_ENTRY
+    }
+
+    /// Unpacks the entry, which must exist.
+    fn entry(&self) -> TierEntry {
+        let snapshot = Snapshot {
+            relayed_at: Time::from_ordinal(self.relay >> 1),
+            past_ttl: self.relay & 1 == 1,
+            ..Snapshot::of_replica(self.version, self.read_at)
+        };
+        TierEntry {
+            snapshot,
+            expires: self.expires,
+        }
+    }
+}
+
+impl EntryTable {
+    #[expect(clippy::inline_always, reason = "every read of a cache runs this")]
+    #[inline(always)]
+    pub(super) fn get(&self, key: KeyId) -> Option<TierEntry> {
+        if self.lines.is_empty() {
+            return None;
+        }
+
+        let slot = self.slot(self.probe(key));
+        if slot.key == key && slot.has_entry() {
+            Some(slot.entry())
+        } else {
+            None
+        }
+    }
+
+    #[inline]
+    pub(super) fn insert(&mut self, key: KeyId, entry: TierEntry) {
+        if self.is_full() {
+            self.make_room(|_, _| true);
+        }
+
+        let index = self.probe(key);
+        self.used_slots += usize::from(self.slot(index).is_empty());
+        *self.slot_mut(index) = EntrySlot::new(key, entry);
+    }
+
+    /// Removes an entry. Its slot remains reserved for the key, because the key will probably be
+    /// stored again.
+    pub(super) fn remove(&mut self, key: KeyId) {
+        if let Some(index) = self.index_of(key) {
+            *self.slot_mut(index) = EntrySlot::reserved(key);
+        }
+    }
+
+    /// The keys that have entries, in arbitrary order.
+    pub(super) fn keys(&self) -> impl Iterator<Item = KeyId> {
+        let slots = self.lines.iter().flat_map(|line| &line.slots);
+        slots.filter(|slot| slot.has_entry()).map(|slot| slot.key)
+    }
+
+    /// Removes an entry and frees its slot for other keys. Later entries of the probe sequence move
+    /// back to close the hole (Knuth, TAOCP 3, section 6.4, algorithm R).
+    pub(super) fn remove_slot(&mut self, key: KeyId) {
+        let Some(mut hole) = self.index_of(key) else {
+            return;
+        };
+        self.used_slots -= 1;
+
+        let mut index = self.next_index(hole);
+        while !self.slot(index).is_empty() {
+            // A search stops at the first empty slot. If the hole lies between the start of the
+            // search for this key and its slot, the key must move into the hole to be found.
+            let slot = *self.slot(index);
+            let start = self.first_line(slot.key) * SLOTS_PER_LINE;
+            if self.distance(start, index) >= self.distance(hole, index) {
+                *self.slot_mut(hole) = slot;
+                hole = index;
+            }
+            index = self.next_index(index);
+        }
+        *self.slot_mut(hole) = EntrySlot::EMPTY;
+    }
+
+    /// Removes all entries but keeps the allocated memory. This ends
+    /// [`EntryTable::keep_last_only`].
+    pub(super) fn clear(&mut self) {
+        if self.keeps_last_only() {
+            self.lines.clear();
+        }
+        if self.used_slots > 0 {
+            self.lines.fill(SlotLine::EMPTY);
+            self.used_slots = 0;
+        }
+    }
+
+    /// Removes all entries. From now on, all keys share one slot, so the table keeps only the entry
+    /// stored last.
+    pub(super) fn keep_last_only(&mut self) {
+        self.lines.clear();
+        self.lines.push(SlotLine::EMPTY);
+        self.used_slots = 0;
+    }
+
+    /// Loads the line at which the search for a key begins into the processor's cache.
+    #[inline]
+    pub(super) fn prefetch(&self, key: KeyId) -> u32 {
+        let line = self.lines.get(self.first_line(key));
+        line.map_or(0, |line| line.slots[0].key.0)
+    }
+
+    /// The size of the table, in cache lines.
+    pub(super) fn line_count(&self) -> usize {
+        self.lines.len()
+    }
+
+    fn keeps_last_only(&self) -> bool {
+        self.lines.len() == 1
+    }
+
+    fn slot_count(&self) -> usize {
+        self.lines.len() * SLOTS_PER_LINE
+    }
+
+    fn slot(&self, index: usize) -> &EntrySlot {
+        &self.lines[index / SLOTS_PER_LINE].slots[index % SLOTS_PER_LINE]
+    }
+
+    fn slot_mut(&mut self, index: usize) -> &mut EntrySlot {
+        &mut self.lines[index / SLOTS_PER_LINE].slots[index % SLOTS_PER_LINE]
+    }
+
+    /// The next slot of a search. The first slot follows the last.
+    fn next_index(&self, index: usize) -> usize {
+        (index + 1) & (self.slot_count() - 1)
+    }
+
+    /// The number of steps that a search takes from one slot to another.
+    fn distance(&self, from: usize, to: usize) -> usize {
+        to.wrapping_sub(from) & (self.slot_count() - 1)
+    }
+
+    /// The line at which the search for a key begins, by multiplicative hashing (Knuth, TAOCP 3,
+    /// section 6.4).
+    fn first_line(&self, key: KeyId) -> usize {
+        // 2⁶⁴ divided by the golden ratio.
+        const MULTIPLIER: u64 = 0x9E37_79B9_7F4A_7C15;
+
+        // Use the highest bits of the product: only they spread consecutive keys evenly.
+        let hash = u64::from(key.0).wrapping_mul(MULTIPLIER) >> 32;
+        ((hash * self.lines.len() as u64) >> 32) as usize
+    }
+
+    /// The index of the key's slot, or of the slot where the key would be inserted. The table must
+    /// have at least one line.
+    #[expect(clippy::inline_always, reason = "every read of a cache runs this")]
+    #[inline(always)]
+    fn probe(&self, key: KeyId) -> usize {
+        if self.keeps_last_only() {
+            return 0;
+        }
+
+        let mut index = self.first_line(key) * SLOTS_PER_LINE;
+        while self.slot(index).key != key && !self.slot(index).is_empty() {
+            index = self.next_index(index);
+        }
+        index
+    }
+
+    /// The slot of a key, if it has one.
+    fn index_of(&self, key: KeyId) -> Option<usize> {
+        if self.lines.is_empty() {
+            return None;
+        }
+        let index = self.probe(key);
+        (self.slot(index).key == key).then_some(index)
+    }
+
+    /// Whether the next insertion needs more room. The load factor is at most 5/8, so the search
+    /// for a missing key reads about one additional line.
+    #[inline]
+    pub(super) fn is_full(&self) -> bool {
+        self.used_slots * 8 >= self.slot_count() * 5 && !self.keeps_last_only()
+    }
+
+    /// Frees reserved slots, and the entries that `is_needed` rejects by key and expiry. Doubles
+    /// the number of lines if more than half of the room remains in use.
+    pub(super) fn make_room(&mut self, is_needed: impl Fn(KeyId, Time) -> bool) {
+        if self.keeps_last_only() {
+            return;
+        }
+        let is_kept = |slot: &EntrySlot| slot.has_entry() && is_needed(slot.key, slot.expires);
+        let slots = self.lines.iter().flat_map(|line| line.slots);
+        let kept: Vec<EntrySlot> = slots.filter(is_kept).collect();
+
+        self.used_slots = kept.len();
+        let mut line_count = self.lines.len().max(MIN_LINES);
+        if self.used_slots * 16 > line_count * SLOTS_PER_LINE * 5 {
+            line_count *= 2;
+        }
+
+        // The table keeps its memory if it can. The allocator of glibc hardly reuses aligned blocks,
+        // so a new table each time would make the process grow with the horizon.
+        if line_count == self.lines.len() {
+            self.lines.fill(SlotLine::EMPTY);
+        } else {
+            self.lines = vec![SlotLine::EMPTY; line_count];
+        }
+        for slot in kept {
+            let index = self.probe(slot.key);
+            *self.slot_mut(index) = slot;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeMap;
+
+    use rand::RngExt;
+
+    use super::*;
+    use edgelag_base::RngStream;
+
+    fn entry_with_version(number: u32) -> TierEntry {
+        TierEntry {
+            snapshot: Snapshot::of_replica(Version::present(number), Time::ZERO),
+            expires: Time::ZERO,
+        }
+    }
+
+    /// Compared with a map, for random keys with many collisions.
+    #[test]
+    fn removed_entries_do_not_hide_others() {
+        let mut table = EntryTable::default();
+        let mut expected = BTreeMap::new();
+        let mut rng = RngStream::of_trial(5, 0).rng();
+
+        for step in 0..20_000 {
+            let key = KeyId(rng.random_range(0..300));
+            if rng.random() {
+                let entry = entry_with_version(step);
+                table.insert(key, entry);
+                expected.insert(key, entry.snapshot.version);
+            } else {
+                table.remove_slot(key);
+                expected.remove(&key);
+            }
+
+            let checked = KeyId(step % 300);
+            let version = table.get(checked).map(|entry| entry.snapshot.version);
+            assert_eq!(version, expected.get(&checked).copied());
+            assert_eq!(table.used_slots, expected.len());
+        }
+    }
+
+    #[test]
+    fn freeing_entries_allocates_no_new_table() {
+        let mut table = EntryTable::default();
+        for key in 0..1_000 {
+            table.insert(KeyId(key), entry_with_version(1));
+        }
+        let address = table.lines.as_ptr();
+
+        table.make_room(|key, _| key.0 % 10 == 0);
+        assert_eq!(table.lines.as_ptr(), address);
+        for key in 0..1_000 {
+            assert_eq!(table.get(KeyId(key)).is_some(), key % 10 == 0);
+        }
+    }
+
+    /// The mean number of lines that the searches for these keys read.
+    fn mean_lines_read(table: &EntryTable, keys: &[KeyId]) -> f64 {
+        let mut lines_read = 0;
+        for &key in keys {
+            let start = table.first_line(key) * SLOTS_PER_LINE;
+            lines_read += table.distance(start, table.probe(key)) / SLOTS_PER_LINE + 1;
+        }
+        lines_read as f64 / keys.len() as f64
+    }
+
+    /// Keys are numbered by popularity or first use, so a cache mostly contains successive ones.
+    /// With random lines, a search would read 1.10 lines, and that for a missing key 1.69 lines.
+    #[test]
+    fn searches_read_hardly_more_than_one_line() {
+        // The most popular 60,000 keys, and every 20th of the others.
+        let present: Vec<KeyId> = (0..60_000)
+            .chain((60_000..800_000).step_by(20))
+            .map(KeyId)
+            .collect();
+        let missing: Vec<KeyId> = (800_000..900_000).map(KeyId).collect();
+
+        let mut table = EntryTable::default();
+        for &key in &present {
+            table.insert(key, entry_with_version(1));
+        }
+
+        assert!(mean_lines_read(&table, &present) < 1.1);
+        assert!(mean_lines_read(&table, &missing) < 1.3);
+    }
+
+    /// Removing a missing key must not use a slot. Otherwise free slots would run out, and searches
+    /// would not terminate.
+    #[test]
+    fn removing_a_missing_key_uses_no_slot() {
+        let mut table = EntryTable::default();
+        table.insert(KeyId(0), entry_with_version(1));
+        for key in 1..1_000 {
+            table.remove(KeyId(key));
+        }
+
+        assert_eq!(table.line_count(), MIN_LINES);
+        assert_eq!(table.used_slots, 1);
+        assert!(table.get(KeyId(0)).is_some());
+        assert!(table.get(KeyId(1)).is_none());
+    }
+}

@@ -1,0 +1,106 @@
+//! The results of reads and cache lookups, and the entries that caches store.
+
+use edgelag_base::{Failure, Time, Version};
+
+use super::tier::Tier;
+
+/// The result of a read, and the times at which it left the replica and the caches.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Snapshot {
+    /// The version of the key that the read found.
+    pub version: Version,
+    /// When it was read from a replica.
+    pub read_at: Time,
+    /// When one cache last answered another with an entry; equal to `read_at` if none did.
+    pub relayed_at: Time,
+    /// Whether the upper cache served it past its TTL while refreshing it.
+    pub past_ttl: bool,
+    /// The entry that is to blame, if a cache has answered with the value although it was
+    /// overwritten. `None` if the replicas still had it then, too. Caches do not store this.
+    pub kept_by: Option<KeptBy>,
+    /// Why the read failed, if it did; `version` is then meaningless.
+    pub failure: Option<Failure>,
+}
+
+/// The kind of cache entry that has kept an overwritten value.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum KeptBy {
+    /// An entry of this tier within its TTL.
+    Fresh(Tier),
+    /// An expired entry that is served while it is refreshed.
+    Revalidating,
+    /// An expired entry that is served because the fetch has failed.
+    StaleIfError,
+}
+
+impl Snapshot {
+    /// The result of reading a replica at `read_at`, before any cache has seen it.
+    pub const fn of_replica(version: Version, read_at: Time) -> Snapshot {
+        Snapshot {
+            version,
+            read_at,
+            relayed_at: read_at,
+            past_ttl: false,
+            kept_by: None,
+            failure: None,
+        }
+    }
+
+    /// A failed read at `now`.
+    pub const fn failed(failure: Failure, now: Time) -> Snapshot {
+        Snapshot {
+            failure: Some(failure),
+            ..Snapshot::of_replica(Version::absent(0), now)
+        }
+    }
+}
+
+/// The result of a cache lookup.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Lookup {
+    /// A fresh entry.
+    Hit(Snapshot),
+    /// A fresh entry that is close to expiry: use it and refresh it in the background.
+    HitRefresh(Snapshot),
+    /// An expired entry that may still be served: use it and refresh it in the background.
+    Revalidate(Snapshot),
+    /// No usable entry.
+    Miss,
+}
+
+impl Lookup {
+    /// Whether the lookup found this version or a newer one.
+    pub fn has_version(self, version: Version) -> bool {
+        self.snapshot()
+            .is_some_and(|snapshot| snapshot.version >= version)
+    }
+
+    /// Whether the entry that was found was read from a replica after `time`. Also true if the
+    /// lookup is a miss or `time` is `None`: there is then no old entry to refuse.
+    pub fn is_newer_than(self, time: Option<Time>) -> bool {
+        let (Some(snapshot), Some(time)) = (self.snapshot(), time) else {
+            return true;
+        };
+        snapshot.read_at > time
+    }
+
+    /// What the cache answers with; `None` for a miss.
+    pub fn snapshot(self) -> Option<Snapshot> {
+        match self {
+            Lookup::Hit(snapshot) | Lookup::HitRefresh(snapshot) | Lookup::Revalidate(snapshot) => {
+                Some(snapshot)
+            }
+            Lookup::Miss => None,
+        }
+    }
+}
+
+/// What a cache holds for a key.
+#[derive(Clone, Copy, Debug)]
+pub struct TierEntry {
+    /// The result of the fetch or the write that filled the entry.
+    pub snapshot: Snapshot,
+    /// The first instant at which the entry is no longer fresh. It may still be served afterwards,
+    /// as `stale_while_revalidate` and `stale_if_error` allow.
+    pub expires: Time,
+}

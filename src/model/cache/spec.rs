@@ -1,0 +1,338 @@
+//! Rules of one cache tier, as a scenario specifies them.
+
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use edgelag_base::dist::Dist;
+use edgelag_base::{KeyId, Probability, Span, Spanned, Time, Version, defaults};
+
+use super::snapshot::Snapshot;
+use super::ttl::{Ttl, TtlCap};
+
+/// The rules of one tier of caches. It needs at least one of `ttl`, `sliding_ttl` and
+/// `refresh_every`.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[expect(
+    clippy::struct_excessive_bools,
+    reason = "they are independent keys of a scenario"
+)]
+pub struct TierSpec {
+    /// Time to live of an entry. An entry is fresh while fill ≤ t < fill + TTL; hits do not extend
+    /// it. With a distribution (jitter), each entry draws its own, so that entries stored together
+    /// do not expire together. With `"never"`, the default, only a purge, a refresh, an eviction or
+    /// `sliding_ttl` ends an entry.
+    #[serde(default = "Ttl::omitted")]
+    pub ttl: Ttl,
+    /// Sliding TTL: an entry is removed when nobody has asked for it for this long, as with
+    /// `expireAfterAccess` or `max-idle`. `ttl` still limits its age. Default none.
+    pub sliding_ttl: Option<Span>,
+    /// Whether an entry expires no later than the entry of the next tier that it was fetched from,
+    /// as in DNS; default false.
+    #[serde(default)]
+    pub ttl_capped: bool,
+    /// What `ttl_capped` allows at most; see [`TierSpec::cap_by`].
+    #[serde(skip)]
+    pub cap: TtlCap,
+    /// Start of the TTL: when the entry is stored (default) or when its value was read from a
+    /// replica.
+    #[serde(default)]
+    pub ttl_from: TtlFrom,
+    /// Whether "not found" results are cached; default true.
+    #[serde(default = "defaults::yes")]
+    pub negative: bool,
+    /// TTL of cached "not found" results; default `ttl`.
+    pub negative_ttl: Option<Span>,
+    /// Request coalescing: whether a miss waits for a fetch of the same key that is in progress;
+    /// default true. If the answer cannot be stored, the requests that wait are fetched one after
+    /// another.
+    #[serde(default = "defaults::yes")]
+    pub coalesce: bool,
+    /// Refresh ahead: a hit within this time before expiry fetches the key again in the background;
+    /// default 0s, no refresh.
+    #[serde(default)]
+    pub refresh_ahead: Span,
+    /// Polling: a timer with this interval makes each cache fetch all its entries again, whether or
+    /// not anybody reads them. Each cache has its own phase. Default none.
+    pub refresh_every: Option<Span>,
+    /// For this long after expiry, an entry is still served while a background fetch refreshes it;
+    /// default 0s.
+    #[serde(default)]
+    pub stale_while_revalidate: Span,
+    /// For this long after expiry, an entry is served if fetching the key fails; default 0s.
+    #[serde(default)]
+    pub stale_if_error: Span,
+    /// Number of independent caches at each location, 1 to 1,000; default 1. Each request uses a
+    /// random one. For local caches, this is the number of processes.
+    #[serde(default = "defaults::number::<u16, 1>")]
+    pub sub_caches: u16,
+    /// Local caches only: maximum number of entries in each process, 1 or more; a full cache evicts
+    /// the least recently used one. Unlimited by default. `site.NAME.cache` limits the other tiers.
+    pub entries: Option<u32>,
+    /// Local and edge caches only: probability that a write stores its value in the cache that it
+    /// passes; default 0.
+    #[serde(default)]
+    pub write_through: Probability,
+    /// Invalidation: purge messages after writes that remove cached entries; default none.
+    pub purge: Option<PurgeSpec>,
+    /// Upper caches only: whether a background refresh by an edge cache also refreshes the upper
+    /// entry, if that entry is no newer than the edge's entry. Default false: the upper cache
+    /// answers from its entry as long as the entry is fresh.
+    #[serde(default)]
+    pub refresh_with_edge: bool,
+    /// Upper caches only: locations of this tier, or groups such as `"edges"`. Each edge cache uses
+    /// the nearest one.
+    pub at: Option<Spanned<Vec<Spanned<String>>>>,
+}
+
+impl TierSpec {
+    /// Derives the cap from the tier `behind` this one, if the TTL is capped. Not all values come
+    /// from an entry of that tier: some from a write, or straight from the replicas. They last at
+    /// most as long as a new entry there would without further requests.
+    pub fn cap_by(&mut self, behind: &TierSpec) {
+        if !self.ttl_capped {
+            return;
+        }
+
+        let until_idle = behind.sliding_ttl.unwrap_or(Span::MAX);
+        let not_found = if behind.negative {
+            behind.longest_negative_ttl()
+        } else {
+            Span::ZERO
+        };
+        self.cap = TtlCap {
+            value: behind.longest_ttl().min(until_idle),
+            not_found: not_found.min(until_idle),
+        };
+    }
+
+    /// The mean TTL of values, but no more than the cap; [`Span::MAX`] if they do not expire. With
+    /// a cap, this is only an upper bound.
+    pub fn mean_ttl(&self) -> Span {
+        self.ttl.mean.min(self.cap.value)
+    }
+
+    /// The longest TTL of values, but no more than the cap.
+    pub fn longest_ttl(&self) -> Span {
+        self.ttl.longest.min(self.cap.value)
+    }
+
+    fn longest_negative_ttl(&self) -> Span {
+        let ttl = self.negative_ttl.unwrap_or(self.ttl.longest);
+        ttl.min(self.cap.not_found)
+    }
+
+    /// The expiry time of a value with this TTL that is stored at `now`; `None` if the cache must
+    /// not store it. The cap counts from `now`, wherever the TTL starts.
+    #[inline]
+    pub fn expiry(&self, snapshot: Snapshot, now: Time, ttl: Span) -> Option<Time> {
+        let expires = self.uncapped_expiry(snapshot, now, ttl)?;
+        match self.cap.of(snapshot.version) {
+            Span::MAX => Some(expires),
+            cap => Some(expires.min(now + cap)),
+        }
+    }
+
+    /// As [`TierSpec::expiry`], without the cap.
+    pub(super) fn uncapped_expiry(
+        &self,
+        snapshot: Snapshot,
+        now: Time,
+        mut ttl: Span,
+    ) -> Option<Time> {
+        if snapshot.version.is_absent() {
+            if !self.negative {
+                return None;
+            }
+            ttl = self.negative_ttl.unwrap_or(ttl);
+        }
+
+        if ttl == Span::MAX {
+            return Some(Time::NEVER);
+        }
+        let start = match self.ttl_from {
+            TtlFrom::Fill => now,
+            TtlFrom::Origin => snapshot.read_at,
+        };
+        Some(start + ttl)
+    }
+
+    /// Whether a value that is stored at `now` with this TTL can be served right away, fresh or
+    /// under stale-while-revalidate. Only then can requests that waited for its fetch share the
+    /// result.
+    pub fn is_servable_at_once(&self, snapshot: Snapshot, now: Time, ttl: Span) -> bool {
+        self.expiry(snapshot, now, ttl)
+            .is_some_and(|expires| now < expires + self.stale_while_revalidate)
+    }
+
+    /// The mean TTL of entries with this version, which may be a "not found", but no more than the
+    /// cap.
+    pub fn mean_ttl_of(&self, version: Version) -> Span {
+        let ttl = match self.negative_ttl {
+            Some(negative_ttl) if version.is_absent() => negative_ttl,
+            _ => self.ttl.mean,
+        };
+        ttl.min(self.cap.of(version))
+    }
+
+    /// The longest time after expiry that an entry can be served, for any reason.
+    pub(super) fn max_stale_time(&self) -> Span {
+        self.stale_while_revalidate.max(self.stale_if_error)
+    }
+
+    /// The longest time for which an entry can be served after it was stored. This includes
+    /// `stale_while_revalidate`, but not `stale_if_error`.
+    pub fn max_serving_time(&self) -> Span {
+        self.longest_ttl().max(self.longest_negative_ttl()) + self.stale_while_revalidate
+    }
+
+    /// The longest time that this tier adds to the life of a value. A capped entry ends with the
+    /// entry behind it.
+    pub fn added_lifetime(&self) -> Span {
+        if self.ttl_capped {
+            return self.stale_while_revalidate;
+        }
+        self.max_serving_time()
+    }
+
+    /// The longest time until a cache replaces or gives up a value without a purge, as long as its
+    /// fetches succeed; [`Span::MAX`] if there is no limit.
+    pub fn max_time_to_renewal(&self) -> Span {
+        let until_poll = self.refresh_every.unwrap_or(Span::MAX);
+        self.max_serving_time().min(until_poll)
+    }
+
+    /// Whether entries can stay for any length of time, because they do not expire, or because a
+    /// timer renews them before they do.
+    pub fn keeps_entries_forever(&self) -> bool {
+        let is_polled_in_time = self
+            .refresh_every
+            .is_some_and(|interval| interval < self.max_serving_time());
+        self.mean_ttl() == Span::MAX || is_polled_in_time
+    }
+
+    /// The shortest time between two fetches of a key by one cache, as long as they succeed. With a
+    /// timer, all gaps have this length. `None` if the rules allow a fetch at any time.
+    pub(crate) fn shortest_gap_between_fetches(&self) -> Option<Span> {
+        let ends_early = self.purge.is_some()
+            || self.entries.is_some()
+            || self.ttl.is_random()
+            || self.ttl_from == TtlFrom::Origin;
+        if ends_early || !self.negative || !self.coalesce {
+            return None;
+        }
+
+        let until_refresh = self.mean_ttl().min(self.longest_negative_ttl()) - self.refresh_ahead;
+        match (self.refresh_every, self.sliding_ttl) {
+            (None, until_idle) => Some(until_refresh.min(until_idle.unwrap_or(Span::MAX))),
+            (Some(interval), None) if interval < until_refresh => Some(interval),
+            // A miss can come at any time between two polls.
+            (Some(_), _) => None,
+        }
+    }
+
+    /// Whether a hit within the TTL changes nothing, and nothing but a read fills an entry.
+    pub fn has_passive_entries(&self) -> bool {
+        self.sliding_ttl.is_none() && self.refresh_every.is_none()
+    }
+}
+
+/// Start of an entry's time to live.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum TtlFrom {
+    /// When the entry is stored.
+    #[default]
+    Fill,
+    /// When the value was read from a replica, as an HTTP `Age` header reports.
+    Origin,
+}
+
+/// Invalidation messages. When a write commits, its coordinator sends one to each location of the
+/// tier.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct PurgeSpec {
+    /// Which entries a message removes: the entry of the written key (default), or the entries of
+    /// all keys with the same tag. The version of an entry does not matter.
+    #[serde(default)]
+    pub by: PurgeBy,
+    /// Soft purge: whether a message marks entries as expired instead of removing them; default
+    /// false. They can then be served as `stale_while_revalidate` and `stale_if_error` allow.
+    #[serde(default)]
+    pub soft: bool,
+    /// Purges are collected and sent together at this interval, with a random phase in each trial;
+    /// default 0s, each one at once. A batch is one message to each location, with one delay and
+    /// one loss.
+    #[serde(default)]
+    pub batch: Span,
+    /// Delay added to the network delay of each message; default none.
+    pub delay: Option<Dist<Span>>,
+    /// Probability that a message is lost, independently of others; default 0.
+    #[serde(default)]
+    pub loss: Probability,
+    /// Whether a message that arrives during a fetch prevents the cache from storing the result;
+    /// default false. Requests that wait for the fetch still receive the result (R. Nishtala et
+    /// al., Scaling Memcache at Facebook, NSDI 2013, section 3.2.1).
+    #[serde(default)]
+    pub lease: bool,
+    /// Time after which each message is sent again, with a delay and a loss of its own, to remove
+    /// old values that were fetched meanwhile; default never.
+    pub repeat_after: Option<Span>,
+}
+
+impl PurgeSpec {
+    /// Whether messages can be lost.
+    pub fn may_be_lost(&self) -> bool {
+        self.loss != Probability::ZERO
+    }
+
+    /// Whether any message can reach a cache.
+    pub fn may_arrive(&self) -> bool {
+        self.loss != Probability::ONE
+    }
+
+    /// The mean of [`PurgeSpec::delay`] in nanoseconds, with delays clamped to `max`.
+    pub fn mean_delay(&self, max: Span) -> f64 {
+        self.delay
+            .as_ref()
+            .map_or(0.0, |delay| delay.clamped_mean(max))
+    }
+}
+
+/// Which entries a message removes.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case", deny_unknown_fields)]
+pub enum PurgeBy {
+    /// The entry of the written key.
+    #[default]
+    Key,
+    /// The entries of all keys that have the same tag as the written key. The value is the number
+    /// of tags, 1 or more. Keys are assigned to tags in turn, so the most popular keys have
+    /// different tags.
+    Tags(u32),
+}
+
+impl PurgeBy {
+    /// The number of tags among `key_count` keys. A purge by key behaves as if each key had its own
+    /// tag.
+    pub(super) fn tag_count(self, key_count: usize) -> usize {
+        match self {
+            PurgeBy::Key => key_count,
+            PurgeBy::Tags(tags) => tags as usize,
+        }
+    }
+
+    /// The keys, out of `key_count`, that a purge after a write of `written` removes.
+    pub(super) fn purged_keys(
+        self,
+        written: KeyId,
+        key_count: usize,
+    ) -> impl ExactSizeIterator<Item = KeyId> {
+        let tags = self.tag_count(key_count);
+        let first_with_tag = written.index() % tags;
+        (first_with_tag..key_count)
+            .step_by(tags)
+            .map(|key| KeyId(key as u32))
+    }
+}

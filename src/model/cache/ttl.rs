@@ -1,0 +1,180 @@
+//! The time to live of cache entries: a duration, a distribution, or `"never"`.
+
+use std::borrow::Cow;
+use std::fmt;
+
+use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
+use serde::de::value::MapAccessDeserializer;
+use serde::de::{Error, IntoDeserializer, MapAccess, Visitor};
+use serde::{Deserialize, Deserializer};
+
+use edgelag_base::dist::Dist;
+use edgelag_base::{KeyId, RngStream, Span, Time, Version};
+
+/// The TTL of entries that do not expire.
+const NEVER: &str = "never";
+
+/// The times to live of the entries of a tier.
+#[derive(Clone, Debug)]
+pub struct Ttl {
+    /// The mean TTL; the TTL of every entry if it is not random. [`Span::MAX`] for `"never"`.
+    pub mean: Span,
+    /// The longest TTL, as estimated from random draws.
+    pub longest: Span,
+    /// Whether the scenario sets no `ttl`, not even `"never"`.
+    pub is_omitted: bool,
+    /// The distribution from which each entry draws; `None` if all TTLs are equal.
+    random: Option<Dist<Span>>,
+}
+
+/// The longest TTL of a distribution is estimated as the maximum of this many draws.
+const DRAWS_FOR_LONGEST: usize = 1_000;
+
+impl From<Dist<Span>> for Ttl {
+    fn from(dist: Dist<Span>) -> Ttl {
+        if let Some(ttl) = dist.as_constant() {
+            return Ttl {
+                mean: ttl,
+                longest: ttl,
+                is_omitted: false,
+                random: None,
+            };
+        }
+
+        // A fixed stream gives the same estimate for all seeds and trials.
+        let mut rng = RngStream::of_trial(0, 0).rng();
+        let longest = (0..DRAWS_FOR_LONGEST)
+            .map(|_| dist.sample(&mut rng))
+            .max()
+            .unwrap_or_default();
+
+        Ttl {
+            mean: Span::from_nanos_f64(dist.clamped_mean(longest)),
+            longest,
+            is_omitted: false,
+            random: Some(dist),
+        }
+    }
+}
+
+impl Ttl {
+    /// Entries do not expire.
+    fn never() -> Ttl {
+        Ttl::from(Dist::constant(Span::MAX))
+    }
+
+    /// The default, with which other rules must end the entries.
+    pub(super) fn omitted() -> Ttl {
+        Ttl {
+            is_omitted: true,
+            ..Ttl::never()
+        }
+    }
+
+    /// Whether entries do not expire.
+    pub fn is_never(&self) -> bool {
+        self.mean == Span::MAX
+    }
+
+    /// Whether each entry draws its own TTL.
+    pub fn is_random(&self) -> bool {
+        self.random.is_some()
+    }
+
+    /// A TTL that at most one of this many `entries` exceeds.
+    pub fn rare(&self, entries: f64) -> Span {
+        self.random
+            .as_ref()
+            .map_or(self.longest, |ttl| ttl.rare(entries))
+    }
+
+    /// The time to live of the entry of a key that is stored at `now`.
+    #[inline]
+    pub(super) fn draw(&self, cache_stream: RngStream, key: KeyId, now: Time) -> Span {
+        let Some(random) = &self.random else {
+            return self.mean;
+        };
+
+        let key_stream = cache_stream.substream(u64::from(key.0));
+        random.first_of(key_stream.substream(now.label()))
+    }
+}
+
+/// How long an entry lasts at most after its fill, whatever its TTL; [`Span::MAX`] for no limit.
+#[derive(Clone, Copy, Debug)]
+pub struct TtlCap {
+    pub(super) value: Span,
+    pub(super) not_found: Span,
+}
+
+impl Default for TtlCap {
+    fn default() -> TtlCap {
+        TtlCap {
+            value: Span::MAX,
+            not_found: Span::MAX,
+        }
+    }
+}
+
+impl TtlCap {
+    /// The limit for an entry with this version.
+    #[inline]
+    pub(super) fn of(self, version: Version) -> Span {
+        if version.is_absent() {
+            self.not_found
+        } else {
+            self.value
+        }
+    }
+}
+
+/// Reads `"never"`, and leaves all else to [`Dist`], with its errors.
+struct TtlVisitor;
+
+impl<'de> Visitor<'de> for TtlVisitor {
+    type Value = Ttl;
+
+    fn expecting(&self, formatter: &mut fmt::Formatter) -> fmt::Result {
+        formatter.write_str("a duration, a distribution of durations, or \"never\"")
+    }
+
+    fn visit_str<E: Error>(self, text: &str) -> Result<Ttl, E> {
+        if text == NEVER {
+            return Ok(Ttl::never());
+        }
+        Dist::deserialize(text.into_deserializer()).map(Ttl::from)
+    }
+
+    fn visit_i64<E: Error>(self, number: i64) -> Result<Ttl, E> {
+        Dist::deserialize(number.into_deserializer()).map(Ttl::from)
+    }
+
+    fn visit_f64<E: Error>(self, number: f64) -> Result<Ttl, E> {
+        Dist::deserialize(number.into_deserializer()).map(Ttl::from)
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<Ttl, A::Error> {
+        Dist::deserialize(MapAccessDeserializer::new(map)).map(Ttl::from)
+    }
+}
+
+impl<'de> Deserialize<'de> for Ttl {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Ttl, D::Error> {
+        deserializer.deserialize_any(TtlVisitor)
+    }
+}
+
+impl JsonSchema for Ttl {
+    fn schema_name() -> Cow<'static, str> {
+        "Ttl".into()
+    }
+
+    fn json_schema(generator: &mut SchemaGenerator) -> Schema {
+        let never = json_schema!({
+            "description": "Entries do not expire.",
+            "type": "string",
+            "const": NEVER,
+        });
+        json_schema!({ "anyOf": [generator.subschema_for::<Dist<Span>>(), never] })
+    }
+}

@@ -1,0 +1,249 @@
+//! The features that depend on operations which a sample would leave out, and what users can do
+//! about each. `needs.rs` finds them in a case; `sample/permission.rs` decides whether they matter.
+
+/// What a sample can leave out.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Omission {
+    /// Most keys. Every sample does.
+    Keys,
+    /// Most reads of hot keys that start no fetch.
+    HotReads,
+    /// Most of the calm time.
+    Time,
+}
+
+edgelag_base::named! {
+    /// A feature that depends on operations which a sample would leave out. If several apply, users
+    /// see the first. Its name is its key in the table of its clients or its namespace, or else in
+    /// the scenario; `*` stands for any name.
+    #[derive(Clone, Copy, PartialEq, Eq, Debug)]
+    pub(super) enum Dependence {
+        Trace = "trace",
+        ClosedLoop = "arrivals.closed",
+        SeveralKeys = "steps",
+        ShuffledItems = "keys.shuffled",
+        LatestKeys = "keys.popularity",
+        StickyRoutes = "sessions.sticky",
+        PrimaryAfterWrite = "primary_after_write",
+        LogToken = "token",
+        RetryBudget = "retries.budget",
+        Tags = "cache.*.purge.by",
+        SharedConfirmations = "replication.consensus.reads",
+        ReadsInLog = "replication.*.reads",
+        LogPositions = "replication.*",
+        MessageOrder = "replication",
+        GroupedMessages = "replication",
+        HybridClocks = "conflicts.hybrid-clock",
+        UseCounts = "site.*.cache.eviction",
+        Stampedes = "cache.*.coalesce",
+        Sessions = "sessions",
+        Steps = "steps",
+        HedgedReads = "hedge",
+        MeasuredHedges = "replication.quorum.hedge",
+        AccessDelay = "access",
+        ReadRepair = "replication.*.read_repair",
+        UnevenArrivals = "arrivals",
+        Merging = "conflicts",
+        LastingGaps = "replication.*.writes_to",
+        ForgottenDeletes = "replication.*.anti_entropy.tombstones",
+        RandomFaults = "fault.*.rate",
+        AbsentValues = "keys",
+        LostDisks = "fault.*.disk",
+        EvictionHistory = "site.*.cache",
+    }
+}
+
+/// Words about a [`Dependence`].
+pub(super) struct Explanation {
+    /// A clause that begins with the verb. Its subject is the clients, the namespace or the
+    /// scenario.
+    pub(super) predicate: &'static str,
+    /// What to change, and what that changes.
+    pub(super) remedy: &'static str,
+}
+
+impl Dependence {
+    /// Whether it can rule out an omission.
+    pub(super) fn rules_out(self, omission: Omission) -> bool {
+        use Dependence as D;
+        use Omission::{HotReads, Keys, Time};
+
+        let ruled_out: &[Omission] = match self {
+            D::Trace
+            | D::ClosedLoop
+            | D::SeveralKeys
+            | D::ShuffledItems
+            | D::LatestKeys
+            | D::StickyRoutes
+            | D::PrimaryAfterWrite
+            | D::LogToken
+            | D::RetryBudget
+            | D::Tags
+            | D::SharedConfirmations
+            | D::LogPositions
+            | D::MessageOrder
+            | D::GroupedMessages
+            | D::HybridClocks
+            | D::UseCounts
+            | D::Stampedes => &[Keys],
+            D::ReadsInLog => &[Keys, HotReads],
+            D::Steps | D::HedgedReads | D::MeasuredHedges | D::AccessDelay | D::ReadRepair => {
+                &[HotReads]
+            }
+            D::Sessions => &[HotReads, Time],
+            D::UnevenArrivals
+            | D::Merging
+            | D::LastingGaps
+            | D::ForgottenDeletes
+            | D::RandomFaults
+            | D::AbsentValues
+            | D::LostDisks
+            | D::EvictionHistory => &[Time],
+        };
+        ruled_out.contains(&omission)
+    }
+
+    #[expect(clippy::too_many_lines, reason = "a table of texts")]
+    pub(super) fn explain(self) -> Explanation {
+        let (predicate, remedy) = match self {
+            Dependence::Trace => (
+                "replays a trace, whose keys have no known rates",
+                "fit rates and popularity with `edgelag calibrate`; they lack the bursts of the \
+                 trace",
+            ),
+            Dependence::ClosedLoop => (
+                "waits for each answer, so its rate depends on the latencies of all keys",
+                "set the rate with `arrivals.poisson`; slow answers then no longer reduce the load",
+            ),
+            Dependence::SeveralKeys => (
+                "requests several keys at once, and waits for the slowest",
+                "request one key at a time, at a rate that is as many times higher; hits and stale \
+                 reads stay the same, but latencies are those of single keys",
+            ),
+            Dependence::ShuffledItems => (
+                "shuffles keys that belong together in flows or partitions",
+                "remove `shuffled`; all clients then have the same popular keys",
+            ),
+            Dependence::LatestKeys => (
+                "has popular keys that change with time",
+                "use `popularity.zipf`; keys then stay popular, so more reads hit",
+            ),
+            Dependence::StickyRoutes => (
+                "has users who stay where an operation on any key has moved them",
+                "set `sticky = false`; users then return home after each operation",
+            ),
+            Dependence::PrimaryAfterWrite => (
+                "reads from the primary after a write of any key",
+                "remove `primary_after_write`; fewer reads then reach the primary, and more are \
+                 stale",
+            ),
+            Dependence::LogToken => (
+                "has a token with a position in the log of all keys",
+                "set `token.covers = \"key\"`; a read then waits only for the writes of its key",
+            ),
+            Dependence::RetryBudget => (
+                "has a budget for the retries of all keys",
+                "remove `retries.budget`; an outage then causes more retries",
+            ),
+            Dependence::Tags => (
+                "purges by tags, so a write removes other keys",
+                "set `purge.by = \"key\"`; more reads then hit",
+            ),
+            Dependence::SharedConfirmations => (
+                "lets the reads of all keys share confirmations of the leader",
+                "set `reads = \"lease\"`; reads stay fresh, but save one to two round trips to a \
+                 majority",
+            ),
+            Dependence::ReadsInLog => (
+                "puts the reads of all keys into its log",
+                "set `reads = \"lease\"`; reads stay fresh, but save a round trip to a majority",
+            ),
+            Dependence::LogPositions => (
+                "lets reads depend on how far a replica is behind in the log of all keys",
+                "use `reads = \"local\"` or backups without `bounds`; reads then never wait, but \
+                 nothing limits their staleness",
+            ),
+            Dependence::MessageOrder => (
+                "sends writes in order over a lossy link, where a lost write holds up all keys",
+                "replace the loss by a fault that slows the link; delays then do not vary",
+            ),
+            Dependence::GroupedMessages => (
+                "passes on writes in order, over links whose jitter is large beside their delay",
+                "set `network.jitter` to a constant, such as the p99 of the jitter; writes then no \
+                 longer wait for slow ones before them",
+            ),
+            Dependence::HybridClocks => (
+                "has hybrid clocks that are so wrong that the writes of all keys advance them",
+                "use `conflicts.clock`; more writes then lose against older ones",
+            ),
+            Dependence::UseCounts => (
+                "evicts by a policy that depends on the very next miss of any key",
+                "set `eviction = \"s3-fifo\"` or `\"lru\"`; hits then differ by some points",
+            ),
+            Dependence::Stampedes => (
+                "lets all reads of an expired entry fetch at once, and such bursts queue at servers",
+                "set `coalesce = true`; the servers then get one request instead of each burst",
+            ),
+            Dependence::Sessions => (
+                "has sessions, whose guarantees are judged by all reads since the start",
+                "remove `sessions`, and test the guarantees with a shorter horizon",
+            ),
+            Dependence::Steps => (
+                "has flows, in which even a hit leads to a further step",
+                "give most of the reads to clients without steps; only the others then count as \
+                 flows",
+            ),
+            Dependence::HedgedReads => (
+                "hedges reads, so even a quick one can change later ones",
+                "remove `hedge`; the slowest reads then take longer",
+            ),
+            Dependence::MeasuredHedges => (
+                "hedges after a quantile of the latencies of all reads",
+                "set `hedge` to a time; it then no longer follows the latencies",
+            ),
+            Dependence::AccessDelay => (
+                "has reads that a purge can overtake on their way",
+                "remove `access`; latencies then start at the location",
+            ),
+            Dependence::ReadRepair => (
+                "repairs replicas during reads",
+                "turn read repair off; more reads are then stale",
+            ),
+            Dependence::UnevenArrivals => (
+                "arrives in bursts or at fixed intervals",
+                "use `arrivals.poisson` with a `peak`, or let the horizon end after the first burst",
+            ),
+            Dependence::Merging => (
+                "merges writes, so a value depends on all earlier ones",
+                "set `conflicts = \"arrival\"`; concurrent updates are then lost",
+            ),
+            Dependence::LastingGaps => (
+                "has replicas that lack a write until its key is used again",
+                "send writes to all replicas, and add `hints` or a queue of repairs; fewer reads \
+                 are then stale",
+            ),
+            Dependence::ForgottenDeletes => (
+                "forgets deletes, so values can return at any later time",
+                "remove `tombstones`; deleted values then never return",
+            ),
+            Dependence::RandomFaults => (
+                "has faults at random times",
+                "give each fault a time with `at`; results then hold for that many faults",
+            ),
+            Dependence::AbsentValues => (
+                "has keys without a value, whose share depends on which writes were rejected, or \
+                 on the day at their home",
+                "remove `existing`, `expires` and deletes; all reads then find a value",
+            ),
+            Dependence::LostDisks => (
+                "loses disks, with writes of any age",
+                "keep the disks; no write is then lost with them",
+            ),
+            Dependence::EvictionHistory => (
+                "has caches whose evictions depend on reads of long ago",
+                "set `eviction = \"lru\"`; hits then differ by some points",
+            ),
+        };
+        Explanation { predicate, remedy }
+    }
+}

@@ -1,0 +1,397 @@
+//! The figures: what answers, tables and goals speak of, under one name each.
+
+use super::{Better, Measure, MetricName, MetricUnit, OpLabel, Stat};
+use crate::workload::OpKind;
+
+/// The kinds of operations that count as *writes* in figures.
+pub const WRITE_KINDS: [OpKind; 3] = [OpKind::Write, OpKind::Update, OpKind::Delete];
+
+/// A number that describes how a case does. Figures are ordered by gravity, the gravest first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub enum Figure {
+    /// The share of acknowledged writes that are lost with a replica, or to a wrong clock.
+    LostWrites,
+    /// The share of operations that still fail in the second half of the time after the incidents.
+    FailedAfter,
+    /// The share of reads without an answer.
+    FailedReads,
+    /// The share of writes, updates and deletes without an answer.
+    FailedWrites,
+    /// The longest time for which the reads or the writes of a city got no answer.
+    UnansweredFor,
+    /// The utilisation of the busiest servers at their busiest time.
+    Busy,
+    /// The share of flows that break.
+    Broken,
+    /// The share of read-backs that miss the user's own write.
+    OwnMissed,
+    /// The share of answered reads that are stale.
+    Stale,
+    /// A statistic of the time after a commit for which the old value could still be read.
+    StaleFor(Stat),
+    /// The share of the reads of sessions that return an older version than an earlier read.
+    WentBack,
+    /// The share of committed updates that another update undid.
+    LostUpdates,
+    /// A statistic of the time of whole, unbroken flows.
+    FlowTime(Stat),
+    /// The mean number of times that an unbroken flow repeats a step.
+    FlowRetries,
+    /// A statistic of the latency of reads.
+    Read(Stat),
+    /// A statistic of the latency of writes, updates and deletes together.
+    Write(Stat),
+    /// The bill of a month.
+    Cost,
+    /// The share of the requests to edge caches that are answered from an entry.
+    Hits,
+    /// The reads per second that reach the replicas.
+    Origin,
+    /// The requests per second that timers send to the replicas.
+    Polls,
+    /// Among the reads that reach the replicas, the share that waits for one to catch up.
+    WaitingReads,
+    /// Among the reads that reach the replicas, the share that goes to the primary or leader.
+    PrimaryReads,
+    /// The answered operations per second.
+    Load,
+    /// Any other row of `summary.csv`. If the metric has no row for [`OpLabel::All`], that stands
+    /// for each operation, and the worst one counts.
+    Other(Measure),
+}
+
+/// The unit of a figure.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Unit {
+    /// A number from 0 to 1, shown in percent.
+    Share,
+    /// A time in seconds.
+    Seconds,
+    /// Events per second.
+    PerSecond,
+    /// US dollars per month.
+    Dollars,
+    /// An amount of data in bytes.
+    Bytes,
+    /// Bytes per second.
+    BytesPerSecond,
+    /// A number without a unit.
+    Count,
+}
+
+impl Unit {
+    /// The unit as files write it, where a share is a plain number.
+    pub fn in_files(self) -> MetricUnit {
+        match self {
+            Unit::Share | Unit::Count => MetricUnit::Number,
+            Unit::Seconds => MetricUnit::Seconds,
+            Unit::PerSecond => MetricUnit::PerSecond,
+            Unit::Dollars => MetricUnit::Dollars,
+            Unit::Bytes => MetricUnit::Bytes,
+            Unit::BytesPerSecond => MetricUnit::BytesPerSecond,
+        }
+    }
+}
+
+impl Figure {
+    /// The longest time for which an old value was seen.
+    pub const MAX_STALENESS: Figure = Figure::StaleFor(Stat::Max);
+    /// The median time of whole flows.
+    pub const FLOW_P50: Figure = Figure::FlowTime(Stat::P50);
+    /// The 99th percentile of the time of whole flows.
+    pub const FLOW_P99: Figure = Figure::FlowTime(Stat::P99);
+    /// The median latency of reads.
+    pub const READ_P50: Figure = Figure::Read(Stat::P50);
+    /// The 99th percentile of the latency of reads.
+    pub const READ_P99: Figure = Figure::Read(Stat::P99);
+    /// The median latency of writes.
+    pub const WRITE_P50: Figure = Figure::Write(Stat::P50);
+    /// The 99th percentile of the latency of writes.
+    pub const WRITE_P99: Figure = Figure::Write(Stat::P99);
+
+    /// The figures that answers show without being asked, the gravest first.
+    pub const LISTED: [Figure; 25] = [
+        Figure::LostWrites,
+        Figure::FailedAfter,
+        Figure::FailedReads,
+        Figure::FailedWrites,
+        Figure::UnansweredFor,
+        Figure::Busy,
+        Figure::Broken,
+        Figure::OwnMissed,
+        Figure::Stale,
+        Figure::MAX_STALENESS,
+        Figure::WentBack,
+        Figure::LostUpdates,
+        Figure::FLOW_P50,
+        Figure::FLOW_P99,
+        Figure::FlowRetries,
+        Figure::READ_P50,
+        Figure::READ_P99,
+        Figure::WRITE_P50,
+        Figure::WRITE_P99,
+        Figure::Cost,
+        Figure::Hits,
+        Figure::Origin,
+        Figure::Polls,
+        Figure::WaitingReads,
+        Figure::PrimaryReads,
+    ];
+
+    /// The figures that describe a steady state, and are one row of the summary each.
+    pub const USUAL: [Figure; 8] = [
+        Figure::Broken,
+        Figure::Stale,
+        Figure::READ_P50,
+        Figure::READ_P99,
+        Figure::WRITE_P50,
+        Figure::WRITE_P99,
+        Figure::Cost,
+        Figure::Hits,
+    ];
+
+    /// [`Figure::LISTED`] and the load: each figure that has a name of its own.
+    pub fn all_named() -> impl Iterator<Item = Figure> {
+        Figure::LISTED.into_iter().chain([Figure::Load])
+    }
+
+    /// The first word of [`Figure::name`], without labels and statistic.
+    pub fn base_name(self) -> &'static str {
+        match self {
+            Figure::LostWrites => "lost_writes",
+            Figure::FailedAfter => "failed_after",
+            Figure::FailedReads => "failed_reads",
+            Figure::FailedWrites => "failed_writes",
+            Figure::UnansweredFor => "unanswered_for",
+            Figure::Busy => "busy",
+            Figure::Broken => "broken",
+            Figure::OwnMissed => "own_missed",
+            Figure::Stale => "stale",
+            Figure::StaleFor(_) => "stale_for",
+            Figure::WentBack => "went_back",
+            Figure::LostUpdates => "lost_updates",
+            Figure::FlowTime(_) => "flow",
+            Figure::FlowRetries => "flow_retries",
+            Figure::Read(_) => "read",
+            Figure::Write(_) => "write",
+            Figure::Cost => "cost",
+            Figure::Hits => "hits",
+            Figure::Origin => "origin",
+            Figure::Polls => "polls",
+            Figure::WaitingReads => "waiting_reads",
+            Figure::PrimaryReads => "primary_reads",
+            Figure::Load => "load",
+            Figure::Other(measure) => measure.metric.name(),
+        }
+    }
+
+    /// Its name in goals, such as `stale_for`, `read.p99` or `timed_out{op=read}`.
+    pub fn name(self) -> String {
+        let base = self.base_name();
+        if self == Figure::MAX_STALENESS {
+            return base.to_owned();
+        }
+
+        match self {
+            Figure::StaleFor(stat)
+            | Figure::FlowTime(stat)
+            | Figure::Read(stat)
+            | Figure::Write(stat) => {
+                format!("{base}.{stat}")
+            }
+            Figure::Other(measure) => name_of_measure(measure),
+            _ => base.to_owned(),
+        }
+    }
+
+    /// Its name for people, such as `max staleness`.
+    pub fn label(self) -> String {
+        let label = match self {
+            Figure::LostWrites => "lost writes",
+            Figure::FailedAfter => "failures afterwards",
+            Figure::FailedReads => "failed reads",
+            Figure::FailedWrites => "failed writes",
+            Figure::UnansweredFor => "longest time without an answer",
+            Figure::Busy => "peak server load",
+            Figure::Broken => "broken flows",
+            Figure::OwnMissed => "stale after own write",
+            Figure::Stale => "stale reads",
+            Figure::StaleFor(stat) => return format!("{stat} staleness"),
+            Figure::WentBack => "reads that went back",
+            Figure::LostUpdates => "lost updates",
+            Figure::FlowTime(stat) => return format!("flow {stat}"),
+            Figure::FlowRetries => "retries per flow",
+            Figure::Read(stat) => return format!("read {stat}"),
+            Figure::Write(stat) => return format!("write {stat}"),
+            Figure::Cost => "cost",
+            Figure::Hits => "cache hits",
+            Figure::Origin => "origin reads",
+            Figure::Polls => "polls",
+            Figure::WaitingReads => "reads that wait",
+            Figure::PrimaryReads => "reads at the primary",
+            Figure::Load => "load",
+            Figure::Other(measure) => return measure.name_in_tables().replace('_', " "),
+        };
+        label.to_owned()
+    }
+
+    /// The rows of `summary.csv` that it is computed from; at least one.
+    pub fn measures(self) -> Vec<Measure> {
+        let of_reads = |metric| vec![Measure::rate(OpKind::Read, metric)];
+        match self {
+            Figure::LostWrites => vec![Measure::rate(OpKind::Write, MetricName::LostWrites)],
+            Figure::FailedAfter => vec![Measure::FAILED_AFTER],
+            Figure::FailedReads => of_reads(MetricName::Availability),
+            Figure::FailedWrites => for_kinds(&WRITE_KINDS, MetricName::Availability, Stat::Rate),
+            Figure::UnansweredFor => for_kinds(
+                &[OpKind::Read, OpKind::Write],
+                MetricName::UnansweredFor,
+                Stat::Max,
+            ),
+            Figure::Busy => vec![Measure::PEAK_UTILISATION],
+            Figure::Broken => vec![Measure::BROKEN],
+            Figure::OwnMissed => of_reads(MetricName::StaleReadBacks),
+            Figure::Stale => vec![Measure::STALE_READS],
+            Figure::StaleFor(stat) => vec![Measure::new(OpKind::Read, MetricName::StaleFor, stat)],
+            Figure::WentBack => of_reads(MetricName::MonotonicReadsViolations),
+            Figure::LostUpdates => vec![Measure::rate(OpKind::Update, MetricName::LostUpdates)],
+            Figure::FlowTime(stat) => vec![Measure::of_all_ops(MetricName::FlowTime, stat)],
+            Figure::FlowRetries => vec![Measure::FLOW_RETRIES],
+            Figure::Read(stat) => vec![Measure::latency(OpKind::Read, stat)],
+            Figure::Write(stat) => for_kinds(&WRITE_KINDS, MetricName::Latency, stat),
+            Figure::Cost => vec![Measure::MONTHLY_COST],
+            Figure::Hits => vec![Measure::CACHE_HITS],
+            Figure::Origin => of_reads(MetricName::OriginRequests),
+            Figure::Polls => of_reads(MetricName::Polls),
+            Figure::WaitingReads => of_reads(MetricName::WaitingReads),
+            Figure::PrimaryReads => of_reads(MetricName::PrimaryReads),
+            Figure::Load => for_kinds(&OpKind::ALL, MetricName::Operations, Stat::Rate),
+            Figure::Other(measure) => {
+                let ops = measure.definition().ops;
+                if ops.contains(&measure.op) {
+                    return vec![measure];
+                }
+                ops.iter().map(|&op| Measure { op, ..measure }).collect()
+            }
+        }
+    }
+
+    /// The first of [`Figure::measures`]. It determines the unit, and where the figure is known.
+    pub fn main_measure(self) -> Measure {
+        self.measures()[0]
+    }
+
+    /// The unit of its values.
+    pub fn unit(self) -> Unit {
+        let measure = self.main_measure();
+        match measure.unit() {
+            MetricUnit::Number if measure.is_share() || self == Figure::Busy => Unit::Share,
+            MetricUnit::Number => Unit::Count,
+            MetricUnit::Seconds => Unit::Seconds,
+            MetricUnit::PerSecond => Unit::PerSecond,
+            MetricUnit::Bytes => Unit::Bytes,
+            MetricUnit::BytesPerSecond => Unit::BytesPerSecond,
+            MetricUnit::Dollars => Unit::Dollars,
+        }
+    }
+
+    /// The value up to which differences between cases do not matter, in its unit.
+    pub fn floor(self) -> f64 {
+        const ONE_PERCENT: f64 = 0.01;
+        const ONE_MILLISECOND: f64 = 0.001;
+        /// Above this utilisation, the waiting time in a queue grows steeply.
+        const SATURATION: f64 = 0.9;
+
+        match self {
+            Figure::FailedAfter
+            | Figure::FailedReads
+            | Figure::FailedWrites
+            | Figure::WentBack
+            | Figure::LostUpdates => ONE_PERCENT,
+            Figure::Busy => SATURATION,
+            Figure::UnansweredFor
+            | Figure::StaleFor(_)
+            | Figure::FlowTime(_)
+            | Figure::Read(_)
+            | Figure::Write(_) => ONE_MILLISECOND,
+            Figure::LostWrites
+            | Figure::Broken
+            | Figure::OwnMissed
+            | Figure::Stale
+            | Figure::FlowRetries
+            | Figure::Cost
+            | Figure::Hits
+            | Figure::Origin
+            | Figure::Polls
+            | Figure::WaitingReads
+            | Figure::PrimaryReads
+            | Figure::Load
+            | Figure::Other(_) => 0.0,
+        }
+    }
+
+    /// Whether lower or higher values are better.
+    pub fn better(self) -> Better {
+        match self {
+            Figure::Hits | Figure::Load => Better::Higher,
+            Figure::Other(measure) => measure.definition().better,
+            _ => Better::Lower,
+        }
+    }
+
+    /// Whether a case with a fault or a peak reports it for the time of that incident. Over the
+    /// whole run, it would depend on how long the run is.
+    pub fn is_taken_during_incidents(self) -> bool {
+        self.counts_broken_flows()
+            || matches!(
+                self.main_measure().metric,
+                MetricName::Availability | MetricName::StaleRate | MetricName::OriginRequests
+            )
+    }
+
+    /// Whether it describes the flows of a client, which belong to no single namespace.
+    pub fn is_of_flows(self) -> bool {
+        self.main_measure().definition().is_of_flows
+    }
+
+    /// Whether it is the share of broken flows, or of those with one cause.
+    pub fn counts_broken_flows(self) -> bool {
+        self.is_of_flows() && self.unit() == Unit::Share
+    }
+
+    /// Whether it is the greatest value that was observed, which has no confidence interval.
+    pub fn is_maximum(self) -> bool {
+        // The peak load is a mean over the trials, at the time when that is highest.
+        self != Figure::Busy && self.main_measure().stat == Stat::Max
+    }
+
+    /// Whether it describes the servers or the link of a location, which all namespaces share.
+    pub fn is_of_sites(self) -> bool {
+        let measure = self.main_measure();
+        let is_rejection_at_site =
+            measure.metric == MetricName::Overloaded && measure.op == OpLabel::All;
+        measure.definition().stats.is_empty() || is_rejection_at_site
+    }
+}
+
+fn for_kinds(kinds: &[OpKind], metric: MetricName, stat: Stat) -> Vec<Measure> {
+    kinds
+        .iter()
+        .map(|&kind| Measure::new(kind, metric, stat))
+        .collect()
+}
+
+/// The shortest text with which a goal selects a measure.
+fn name_of_measure(measure: Measure) -> String {
+    let metric = measure.definition();
+    let mut name = metric.name.to_owned();
+
+    if measure.op != OpLabel::All && metric.ops.len() > 1 {
+        name.push_str(&format!("{{op={}}}", measure.op));
+    }
+    // `utilisation` alone means the peak, which is the figure `busy`.
+    if measure.stat != metric.default_stat(None) || measure == Measure::UTILISATION {
+        name.push_str(&format!(".{}", measure.stat));
+    }
+    name
+}

@@ -1,0 +1,264 @@
+//! Flows: what a user does in several steps, and what a later step requires of an earlier one.
+//!
+//! Each step is a [`Population`] with one namespace, so that loads, costs and checks treat it like
+//! any other traffic. The population of the first step has the arrivals. The streams of later steps
+//! only state their rates.
+
+use edgelag_base::dist::Dist;
+use edgelag_base::{FlowIx, KeyId, LocationIx, NamespaceIx, PopulationIx, Span};
+
+use super::{Case, Population, Selection};
+use crate::conflicts::Retries;
+use crate::workload::OpKind;
+
+/// Steps that a user takes one after the other, all about the same *item*: a page, an account, a
+/// row. A flow whose steps write several keys of its item is a *change*.
+#[derive(Clone, Debug)]
+pub struct Flow {
+    /// The `NAME` of `[client.NAME]`.
+    pub name: String,
+    /// At least one.
+    pub steps: Vec<FlowStep>,
+    /// Whether only writes, updates and deletes begin the flow, as for `read_back`. The reads of
+    /// these clients are then single operations.
+    pub follows_writes_only: bool,
+}
+
+edgelag_base::named! {
+    /// Why a flow broke.
+    #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+    pub enum Break {
+        /// A read found a newer version than it required, and the required one was no longer kept.
+        TooNew = "too_new",
+        /// A read found an older version than belongs to what an earlier step wrote or saw.
+        TooOld = "too_old",
+        /// A read did not find what the flow itself had written.
+        OwnMissed = "own_missed",
+        /// An operation got no answer.
+        Failed = "failed",
+    }
+}
+
+/// One request of a flow, for one key or several.
+#[derive(Clone, Debug)]
+pub struct FlowStep {
+    /// The population that sends it.
+    pub population: PopulationIx,
+    /// The namespace of that population.
+    pub namespace: NamespaceIx,
+    /// What it does. For the first step of `read_back`, a write stands for all kinds that write.
+    pub kind: OpKind,
+    /// The locations from which its own is drawn; empty if it is where the user is.
+    pub at: Vec<LocationIx>,
+    /// The wait between the end of the step before and this one; 0 if `None`.
+    pub after: Option<Dist<Span>>,
+    /// The number of items whose keys it requests at once: that of the flow, and others.
+    pub keys: u16,
+    /// Which key of an item it uses.
+    pub key: ItemKey,
+    /// The name of that key in the scenario, if it has one.
+    pub key_name: Option<String>,
+    /// How it is repeated if it fails or finds too old a version; not at all if `None`.
+    pub retries: Option<Retries>,
+    /// The version that a read must find; any if `None`.
+    pub requirement: Option<Requirement>,
+}
+
+/// One of the keys that belong to each item.
+///
+/// If a namespace holds `of` keys of each item, they are neighbours: item `i` has the keys from
+/// `i * of` on.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub struct ItemKey {
+    /// The namespace to which clients write the key. Those that receive its changes have the same
+    /// versions.
+    pub origin: NamespaceIx,
+    /// The position among the keys of an item in that namespace.
+    pub index: u16,
+    /// The number of those keys.
+    pub of: u16,
+}
+
+/// The number of an item, from 0.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub struct Item(pub u32);
+
+impl ItemKey {
+    /// The key of a namespace in which each key is an item of its own.
+    pub const fn only(origin: NamespaceIx) -> ItemKey {
+        ItemKey {
+            origin,
+            index: 0,
+            of: 1,
+        }
+    }
+
+    /// This key of an item.
+    pub fn of_item(self, item: Item) -> KeyId {
+        KeyId(item.0 * u32::from(self.of) + u32::from(self.index))
+    }
+
+    /// The item to which a key of the namespace belongs.
+    pub fn item_of(self, key: KeyId) -> Item {
+        Item(key.0 / u32::from(self.of))
+    }
+}
+
+/// A read must find the version that an earlier step wrote or saw. If that step used another key,
+/// it must find the version that belongs to the same change.
+#[derive(Clone, Copy, Debug)]
+pub struct Requirement {
+    /// The position of the earlier step, from 0.
+    pub step: usize,
+    /// If a newer version does not do: for how long the required one can still be had after it was
+    /// replaced. `None` if any newer version will do.
+    pub keep: Option<Span>,
+    /// Whether the read names the version, so that a cache with an older one fetches anew.
+    pub by_version: bool,
+}
+
+/// The step that a population takes.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct StepRef {
+    /// Its flow in [`Case::flows`].
+    pub flow: FlowIx,
+    /// Its position in the flow, from 0.
+    pub index: usize,
+}
+
+impl Flow {
+    /// Whether results have figures of the flow. The short form `read_back` has none: the figures
+    /// of its reads say all.
+    pub const fn is_reported(&self) -> bool {
+        !self.follows_writes_only
+    }
+
+    /// The steps that write, update or delete.
+    pub fn writing_steps(&self) -> impl Iterator<Item = &FlowStep> + Clone {
+        self.steps.iter().filter(|step| step.kind != OpKind::Read)
+    }
+
+    /// The position of the first step that writes this key of its item, if any does.
+    pub fn step_that_writes(&self, key: ItemKey) -> Option<usize> {
+        self.steps
+            .iter()
+            .position(|step| step.kind != OpKind::Read && step.key == key)
+    }
+
+    /// Whether it writes both keys, so that their versions belong together.
+    pub fn changes_both(&self, a: ItemKey, b: ItemKey) -> bool {
+        self.step_that_writes(a).is_some() && self.step_that_writes(b).is_some()
+    }
+
+    /// Whether the step at this position must find what the flow itself has written.
+    pub fn requires_own_write(&self, index: usize) -> bool {
+        let step = &self.steps[index];
+        step.requirement.is_some_and(|requirement| {
+            let earlier = &self.steps[requirement.step];
+            earlier.kind != OpKind::Read && earlier.key == step.key
+        })
+    }
+
+    /// Whether any of its steps is a read.
+    pub fn has_reads(&self) -> bool {
+        self.steps.iter().any(|step| step.kind == OpKind::Read)
+    }
+
+    /// Whether any of its steps can be repeated.
+    pub fn has_retries(&self) -> bool {
+        self.steps.iter().any(|step| step.retries.is_some())
+    }
+
+    /// The greatest number of keys that one of its steps requests.
+    pub fn most_keys(&self) -> u16 {
+        self.steps.iter().map(|step| step.keys).max().unwrap_or(1)
+    }
+}
+
+impl Population {
+    /// Whether its operations begin when an earlier step has ended, and not at the arrivals of its
+    /// streams.
+    pub fn follows_a_step(&self) -> bool {
+        self.step.is_some_and(|step| step.index > 0)
+    }
+}
+
+impl Case {
+    /// The flows that results have figures of.
+    pub fn reported_flows(&self) -> impl Iterator<Item = (FlowIx, &Flow)> {
+        self.flows
+            .iter()
+            .enumerate()
+            .filter(|(_, flow)| flow.is_reported())
+            .map(|(position, flow)| (FlowIx::from_position(position), flow))
+    }
+
+    /// The reported flows, or the one that a selection names.
+    pub fn selected_flows(&self, selection: &Selection) -> Vec<&Flow> {
+        let client = selection.flow.as_ref();
+        let flows = self.reported_flows().map(|(_, flow)| flow);
+        flows
+            .filter(|flow| client.is_none_or(|name| *name == flow.name))
+            .collect()
+    }
+
+    /// Whether anything in the case can break a flow for this cause.
+    pub fn can_break(&self, flow: &Flow, cause: Break) -> bool {
+        flow.steps
+            .iter()
+            .enumerate()
+            .any(|(index, step)| match cause {
+                Break::Failed => self.namespaces[step.namespace].may_fail,
+                _ if self.compared_keys(flow, index).is_none() => false,
+                Break::TooNew => step.requirement.is_some_and(|it| it.keep.is_some()),
+                Break::TooOld => !flow.requires_own_write(index),
+                Break::OwnMissed => flow.requires_own_write(index),
+            })
+    }
+
+    /// The key of an earlier step, and that of the read at this position which is held against it.
+    /// `None` if the step requires nothing, or if nobody changes these keys.
+    pub fn compared_keys(&self, flow: &Flow, index: usize) -> Option<[ItemKey; 2]> {
+        let step = &flow.steps[index];
+        let earlier = &flow.steps[step.requirement?.step];
+
+        let mut flows = self.reported_flows();
+        let are_changed = flows.any(|(_, change)| change.changes_both(earlier.key, step.key))
+            || self.has_writers_without_steps(step.key.origin);
+        are_changed.then_some([earlier.key, step.key])
+    }
+
+    /// Whether clients without `steps` write to this namespace.
+    pub fn has_writers_without_steps(&self, namespace: NamespaceIx) -> bool {
+        self.clients(namespace).any(|clients| {
+            let has_steps = clients
+                .step
+                .is_some_and(|step| self.flows[step.flow].is_reported());
+            !has_steps && clients.writes_per_second() > 0.0
+        })
+    }
+
+    /// The step that a population takes, if it belongs to a flow.
+    pub fn step_of(&self, population: &Population) -> Option<&FlowStep> {
+        let StepRef { flow, index } = population.step?;
+        Some(&self.flows[flow].steps[index])
+    }
+
+    /// The population whose arrivals lead to the operations of this one: that of the first step of
+    /// its flow, or else itself.
+    pub fn arriving<'a>(&'a self, population: &'a Population) -> &'a Population {
+        match population.step {
+            Some(step) => &self.populations[self.flows[step.flow].steps[0].population],
+            None => population,
+        }
+    }
+
+    /// Whether users read what they have just written from this namespace.
+    pub fn reads_own_writes(&self, namespace: NamespaceIx) -> bool {
+        self.clients(namespace).any(|clients| {
+            let step = clients.step;
+            clients.operations_per_second() > 0.0
+                && step.is_some_and(|step| self.flows[step.flow].requires_own_write(step.index))
+        })
+    }
+}

@@ -1,0 +1,100 @@
+//! The combined popularity of a namespace's keys, when its populations choose keys in different
+//! ways.
+
+use edgelag_base::{NamespaceIx, Span};
+
+use super::Case;
+use crate::workload::{OpKind, Popularity};
+
+/// Smaller shares are rounding errors.
+const MIN_SHARE: f64 = 1e-9;
+
+/// The popularities by which the clients of a namespace choose their keys, each with its share of
+/// the operations.
+#[derive(Clone, Debug)]
+pub struct KeyMix<'a> {
+    /// Never empty.
+    components: Vec<WeightedPopularity<'a>>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct WeightedPopularity<'a> {
+    popularity: &'a Popularity,
+    weight: f64,
+}
+
+impl<'a> KeyMix<'a> {
+    /// The mix for the reads of a namespace, including the gets of updates.
+    pub fn of_reads(case: &'a Case, namespace: NamespaceIx) -> KeyMix<'a> {
+        // At first, the weights are operations per second.
+        let mut components = Vec::new();
+        let mut total_rate = 0.0;
+        for population in case.clients(namespace) {
+            for kind in [OpKind::Read, OpKind::Update] {
+                let rate: f64 = population
+                    .streams
+                    .iter()
+                    .map(|stream| stream.per_second * stream.mix.share(kind))
+                    .sum();
+
+                total_rate += rate;
+                if let Some(keys) = population.keys_for(kind)
+                    && rate > 0.0
+                {
+                    add_weight(&mut components, &keys.popularity, rate);
+                }
+            }
+        }
+
+        for component in &mut components {
+            component.weight /= total_rate;
+        }
+
+        // All other operations follow the popularity of the namespace.
+        let assigned: f64 = components.iter().map(|component| component.weight).sum();
+        let remainder = WeightedPopularity {
+            popularity: case.namespaces[namespace].catalogue.popularity(),
+            weight: 1.0 - assigned,
+        };
+        components.insert(0, remainder);
+
+        components.retain(|component| component.weight > MIN_SHARE);
+        KeyMix { components }
+    }
+
+    /// The expected number of distinct keys among this many operations, if all begin within
+    /// `within`. If the clients use different keys, it is an upper bound.
+    pub fn expected_distinct(&self, operations: f64, within: Span) -> f64 {
+        if let [only] = self.components[..] {
+            return only.popularity.expected_distinct(operations, within);
+        }
+
+        let without_overlap: f64 = self
+            .components
+            .iter()
+            .map(|part| {
+                part.popularity
+                    .expected_distinct(operations * part.weight, within)
+            })
+            .sum();
+        let all_keys = self.components[0].popularity.count();
+        without_overlap.min(f64::from(all_keys))
+    }
+}
+
+/// Adds `weight` to the component with this popularity, or appends a new component. Reads and
+/// updates may use the same popularity, and then share one component.
+fn add_weight<'a>(
+    components: &mut Vec<WeightedPopularity<'a>>,
+    popularity: &'a Popularity,
+    weight: f64,
+) {
+    let known = components
+        .iter_mut()
+        .find(|component| std::ptr::eq(component.popularity, popularity));
+
+    match known {
+        Some(component) => component.weight += weight,
+        None => components.push(WeightedPopularity { popularity, weight }),
+    }
+}

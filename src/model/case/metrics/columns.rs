@@ -1,0 +1,130 @@
+//! The values of the columns `op`, `stat` and `unit` of `summary.csv`.
+
+use std::fmt;
+
+use serde::{Serialize, Serializer};
+
+use crate::price::CostItem;
+use crate::workload::OpKind;
+
+/// What a row is about: the column `op` of tables, and the label `op` of goals.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub enum OpLabel {
+    /// All operations together, or none in particular. For costs, the whole bill.
+    All,
+    /// One kind of operation.
+    Op(OpKind),
+    /// Writes, updates and deletes together. Only the latency has such rows, and only if more than
+    /// one of these kinds occurs.
+    AllWrites,
+    /// One item of a bill.
+    Cost(CostItem),
+}
+
+impl OpLabel {
+    pub const READ: OpLabel = OpLabel::Op(OpKind::Read);
+    pub const WRITE: OpLabel = OpLabel::Op(OpKind::Write);
+    pub const UPDATE: OpLabel = OpLabel::Op(OpKind::Update);
+    pub const DELETE: OpLabel = OpLabel::Op(OpKind::Delete);
+
+    /// The name in files and goals; `*` for all.
+    pub const fn name(self) -> &'static str {
+        match self {
+            OpLabel::All => "*",
+            OpLabel::Op(op) => op.name(),
+            OpLabel::AllWrites => "all_writes",
+            OpLabel::Cost(item) => item.name(),
+        }
+    }
+}
+
+impl fmt::Display for OpLabel {
+    fn fmt(&self, formatter: &mut fmt::Formatter) -> fmt::Result {
+        formatter.pad(self.name())
+    }
+}
+
+edgelag_base::named! {
+    /// A statistic of a metric.
+    #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+    #[non_exhaustive]
+    pub enum Stat {
+        /// A share, or a number per second.
+        Rate = "rate",
+        /// The mean.
+        Mean = "mean",
+        /// The median.
+        P50 = "p50",
+        /// The 90th percentile.
+        P90 = "p90",
+        /// The 95th percentile.
+        P95 = "p95",
+        /// The 99th percentile.
+        P99 = "p99",
+        /// The 99.9th percentile.
+        P99_9 = "p99.9",
+        /// The 99.99th percentile.
+        P99_99 = "p99.99",
+        /// The maximum.
+        Max = "max",
+        /// A cost per month of 30 days.
+        PerMonth = "per_month",
+    }
+}
+
+impl Stat {
+    /// For a percentile, the share of the values that do not exceed it, such as 0.99 for `p99`.
+    pub const fn quantile(self) -> Option<f64> {
+        match self {
+            Stat::P50 => Some(0.5),
+            Stat::P90 => Some(0.9),
+            Stat::P95 => Some(0.95),
+            Stat::P99 => Some(0.99),
+            Stat::P99_9 => Some(0.999),
+            Stat::P99_99 => Some(0.9999),
+            Stat::Rate | Stat::Mean | Stat::Max | Stat::PerMonth => None,
+        }
+    }
+
+    /// The statistic with this name in tables, if there is one.
+    pub fn from_name(name: &str) -> Option<Stat> {
+        Stat::ALL.into_iter().find(|stat| stat.name() == name)
+    }
+}
+
+impl fmt::Display for Stat {
+    fn fmt(&self, formatter: &mut fmt::Formatter) -> fmt::Result {
+        formatter.pad(self.name())
+    }
+}
+
+edgelag_base::named! {
+    /// The unit of the values of a metric.
+    #[derive(Clone, Copy, PartialEq, Eq, Debug)]
+    pub enum MetricUnit {
+        /// A plain number. With the statistic [`Stat::Rate`], it is a share from 0 to 1.
+        Number = "1",
+        /// Seconds.
+        Seconds = "s",
+        /// Events per second.
+        PerSecond = "1/s",
+        /// Bytes.
+        Bytes = "B",
+        /// Bytes per second.
+        BytesPerSecond = "B/s",
+        /// US dollars.
+        Dollars = "USD",
+    }
+}
+
+impl fmt::Display for MetricUnit {
+    fn fmt(&self, formatter: &mut fmt::Formatter) -> fmt::Result {
+        formatter.pad(self.name())
+    }
+}
+
+impl Serialize for MetricUnit {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_str(self.name())
+    }
+}

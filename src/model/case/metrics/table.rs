@@ -1,0 +1,605 @@
+//! The table of all metrics.
+//!
+//! Each entry starts with a constructor, which takes the metric's name, unit, statistics and
+//! operations. The name of the constructor says where the metric is reported. Methods then set what
+//! differs from the defaults.
+
+use std::fmt;
+
+use edgelag_base::Failure;
+
+use super::Independent::{Bursts, Changes, Fetches, Operations, Trials, Writes};
+use super::Stat::{Max, Mean, P50, P90, P95, P99, P99_9, P99_99, PerMonth, Rate};
+use super::{Better, Independent, Metric, MetricUnit, OpLabel, Stat};
+use crate::price::CostItem;
+
+// Statistics. The first one of a list is the default in goals.
+const RATE: &[Stat] = &[Rate];
+const MEAN: &[Stat] = &[Mean];
+const STALE_TIMES: &[Stat] = &[Max, Mean, P50, P90, P95, P99, P99_9];
+const LATENCIES: &[Stat] = &[Mean, P50, P90, P95, P99, P99_9, P99_99, Max];
+const LATENCIES_OF_A_LOCATION: &[Stat] = &[Mean, P50, P95, P99, Max];
+const FLOW_TIMES: &[Stat] = &[Mean, P50, P90, P95, P99, P99_9, Max];
+const THRESHOLDS: &[Stat] = &[P99, P50, P90, P95, P99_9, P99_99];
+
+/// No means, because they would cover only the trials that recovered.
+const RECOVERIES: &[Stat] = &[P50, P90, Max];
+
+// Operations.
+const ANY: &[OpLabel] = &[
+    OpLabel::READ,
+    OpLabel::WRITE,
+    OpLabel::UPDATE,
+    OpLabel::DELETE,
+];
+const ANY_OR_ALL_WRITES: &[OpLabel] = &[
+    OpLabel::READ,
+    OpLabel::WRITE,
+    OpLabel::UPDATE,
+    OpLabel::DELETE,
+    OpLabel::AllWrites,
+];
+const ANY_OR_SITE: &[OpLabel] = &[
+    OpLabel::READ,
+    OpLabel::WRITE,
+    OpLabel::UPDATE,
+    OpLabel::DELETE,
+    OpLabel::All,
+];
+const READ: &[OpLabel] = &[OpLabel::READ];
+const WRITE: &[OpLabel] = &[OpLabel::WRITE];
+const UPDATE: &[OpLabel] = &[OpLabel::UPDATE];
+const READING: &[OpLabel] = &[OpLabel::READ, OpLabel::UPDATE];
+const READ_OR_WRITE: &[OpLabel] = &[OpLabel::READ, OpLabel::WRITE];
+const SITE: &[OpLabel] = &[OpLabel::All];
+
+/// In the rows of costs, the column for the operation holds the item of the bill instead.
+const COST_PARTS: &[OpLabel] = &[
+    OpLabel::All,
+    OpLabel::Cost(CostItem::Reads),
+    OpLabel::Cost(CostItem::Writes),
+    OpLabel::Cost(CostItem::Deletes),
+    OpLabel::Cost(CostItem::OriginRequests),
+    OpLabel::Cost(CostItem::OriginBytes),
+    OpLabel::Cost(CostItem::Egress),
+    OpLabel::Cost(CostItem::Transfer),
+    OpLabel::Cost(CostItem::Storage),
+    OpLabel::Cost(CostItem::Servers),
+    OpLabel::Cost(CostItem::Base),
+];
+
+/// A metric that is not yet reported anywhere.
+const fn with_defaults(id: MetricName, name: &'static str, unit: MetricUnit) -> Metric {
+    Metric {
+        id,
+        name,
+        meaning: "",
+        unit,
+        stats: &[],
+        at_locations: &[],
+        in_phases: &[],
+        ops: &[],
+        better: Better::Neither,
+        independent: Trials,
+        is_of_flows: false,
+    }
+}
+
+/// A metric that is reported for all locations together and for each one.
+const fn all_and_each_location(
+    id: MetricName,
+    name: &'static str,
+    unit: MetricUnit,
+    stats: &'static [Stat],
+    ops: &'static [OpLabel],
+) -> Metric {
+    Metric {
+        stats,
+        at_locations: stats,
+        ops,
+        ..with_defaults(id, name, unit)
+    }
+}
+
+/// A metric that is reported only for all locations together.
+const fn all_locations_only(
+    id: MetricName,
+    name: &'static str,
+    unit: MetricUnit,
+    stats: &'static [Stat],
+    ops: &'static [OpLabel],
+) -> Metric {
+    Metric {
+        stats,
+        ops,
+        ..with_defaults(id, name, unit)
+    }
+}
+
+/// A metric of servers and links, reported for all namespaces together.
+const fn of_sites(
+    id: MetricName,
+    name: &'static str,
+    unit: MetricUnit,
+    stats: &'static [Stat],
+) -> Metric {
+    Metric {
+        at_locations: stats,
+        ops: SITE,
+        ..with_defaults(id, name, unit)
+    }
+}
+
+/// A metric that counts operations whose results a write has made wrong.
+const fn of_anomalies(
+    id: MetricName,
+    name: &'static str,
+    unit: MetricUnit,
+    stats: &'static [Stat],
+    ops: &'static [OpLabel],
+) -> Metric {
+    all_and_each_location(id, name, unit, stats, ops)
+        .independent_events(Writes)
+        .less_is_better()
+}
+
+/// A metric that counts failed attempts.
+const fn of_failures(
+    id: MetricName,
+    name: &'static str,
+    unit: MetricUnit,
+    stats: &'static [Stat],
+    ops: &'static [OpLabel],
+) -> Metric {
+    all_and_each_location(id, name, unit, stats, ops)
+        .independent_events(Operations)
+        .less_is_better()
+}
+
+/// A metric of the flows of a client.
+const fn of_flows(
+    id: MetricName,
+    name: &'static str,
+    unit: MetricUnit,
+    stats: &'static [Stat],
+) -> Metric {
+    Metric {
+        stats,
+        ops: SITE,
+        is_of_flows: true,
+        ..with_defaults(id, name, unit)
+    }
+}
+
+/// A metric that counts broken flows.
+const fn of_breaks(
+    id: MetricName,
+    name: &'static str,
+    unit: MetricUnit,
+    independent: Independent,
+) -> Metric {
+    of_flows(id, name, unit, RATE)
+        .at_locations(RATE)
+        .in_phases(RATE)
+        .independent_events(independent)
+        .less_is_better()
+}
+
+impl Metric {
+    /// Sets the statistics for single locations.
+    const fn at_locations(self, at_locations: &'static [Stat]) -> Metric {
+        Metric {
+            at_locations,
+            ..self
+        }
+    }
+
+    /// Sets the statistics before, during and after incidents.
+    const fn in_phases(self, in_phases: &'static [Stat]) -> Metric {
+        Metric { in_phases, ..self }
+    }
+
+    const fn less_is_better(self) -> Metric {
+        Metric {
+            better: Better::Lower,
+            ..self
+        }
+    }
+
+    const fn more_is_better(self) -> Metric {
+        Metric {
+            better: Better::Higher,
+            ..self
+        }
+    }
+
+    /// Sets the independent events behind a share.
+    const fn independent_events(self, independent: Independent) -> Metric {
+        Metric {
+            independent,
+            ..self
+        }
+    }
+
+    const fn means(self, meaning: &'static str) -> Metric {
+        Metric { meaning, ..self }
+    }
+}
+
+/// Declares the table of metrics, and an enum with a variant for each. The documentation of a
+/// variant is made from the meaning and the unit, so `.means(…)` must come first.
+macro_rules! metrics {
+    ($(
+        $Variant:ident = $constructor:ident($name:expr, $unit:ident, $($argument:expr),*)
+            .means($meaning:literal)
+            $(.$method:ident($($value:expr)?))*,
+    )*) => {
+        /// All metrics, in the order of `summary.csv`.
+        pub static METRICS: &[Metric] = &[$(
+            $constructor(MetricName::$Variant, $name, MetricUnit::$unit, $($argument),*)
+                .means($meaning)
+                $(.$method($($value)?))*,
+        )*];
+
+        /// A metric. `edgelag list metrics` prints the same list.
+        #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+        #[non_exhaustive]
+        pub enum MetricName {
+            $(
+                #[doc = concat!($meaning, ". Unit: `", stringify!($unit), "`.")]
+                $Variant,
+            )*
+        }
+
+        impl MetricName {
+            /// All of them.
+            pub const ALL: &[MetricName] = &[$(MetricName::$Variant,)*];
+
+            /// The name in tables.
+            pub const fn name(self) -> &'static str {
+                self.definition().name
+            }
+
+            /// Its entry in the table of metrics.
+            #[doc(hidden)]
+            pub const fn definition(self) -> &'static Metric {
+                &METRICS[self as usize]
+            }
+        }
+    };
+}
+
+impl fmt::Display for MetricName {
+    fn fmt(&self, formatter: &mut fmt::Formatter) -> fmt::Result {
+        formatter.pad(self.name())
+    }
+}
+
+metrics! {
+    Availability = all_and_each_location("availability", Number, RATE, ANY)
+        .means("Share of operations that were answered")
+        .in_phases(RATE)
+        .independent_events(Operations)
+        .more_is_better(),
+
+    Retries = of_failures("retries", Number, MEAN, ANY)
+        .means("Mean number of retries per operation"),
+
+    TimedOut = of_failures(Failure::TimedOut.name(), Number, RATE, ANY)
+        .means("Share of operations that timed out")
+        .in_phases(RATE),
+
+    Throttled = of_failures(Failure::Throttled.name(), Number, RATE, ANY)
+        .means("Share of operations that were rejected because a quota was exceeded")
+        .in_phases(RATE),
+
+    Conflict = of_failures(Failure::Conflict.name(), Number, RATE, ANY)
+        .means("Share of operations that failed because the value had changed since it was read")
+        .in_phases(RATE),
+
+    Unavailable = of_failures(Failure::Unavailable.name(), Number, RATE, ANY)
+        .means("Share of operations that failed because a location was down")
+        .in_phases(RATE),
+
+    Overloaded = of_failures(Failure::Overloaded.name(), Number, RATE, ANY_OR_SITE)
+        .means(
+            "Share of operations (for a location: requests) that were rejected because a queue \
+             was full"
+        )
+        .in_phases(RATE),
+
+    StoreError = of_failures(Failure::StoreError.name(), Number, RATE, ANY)
+        .means("Share of operations that failed because the store answered with an error")
+        .in_phases(RATE),
+
+    Hedges = all_and_each_location("hedges", Number, MEAN, ANY)
+        .means("Mean number of hedged requests per operation")
+        .independent_events(Operations),
+
+    Operations = all_and_each_location("operations", PerSecond, RATE, ANY)
+        .means("Answered operations per second")
+        .in_phases(RATE),
+
+    StaleRate = of_anomalies("stale_rate", Number, RATE, READING)
+        .means(
+            "Share of answered reads that are stale: a newer write had committed before the read \
+             started"
+        )
+        .in_phases(RATE),
+
+    NotFound = all_locations_only("not_found", Number, RATE, READ)
+        .means("Share of answered reads that found no value")
+        .independent_events(Writes),
+
+    AheadRate = all_and_each_location("ahead_rate", Number, RATE, READING)
+        .means("Share of answered reads that returned a write before it had committed")
+        .independent_events(Writes),
+
+    Behind = all_and_each_location("behind", Number, MEAN, READING)
+        .means("Mean number of committed versions that a read is behind")
+        .less_is_better(),
+
+    StaleFor = all_and_each_location("stale_for", Seconds, STALE_TIMES, READ)
+        .means(
+            "Time from the commit of a write or delete until no read can return an older value. \
+             An interval up to infinity means \"at least\": old values outlived the trials"
+        )
+        .less_is_better(),
+
+    Latency = all_locations_only("latency", Seconds, LATENCIES, ANY_OR_ALL_WRITES)
+        .means("Time from the intended start of an operation at the client to its answer")
+        .in_phases(&[P50, P99])
+        .at_locations(LATENCIES_OF_A_LOCATION)
+        .less_is_better(),
+
+    LostUpdates = of_anomalies("lost_updates", Number, RATE, UPDATE)
+        .means(
+            "Lost updates: share of committed updates based on an outdated version (merging \
+             replicas: change missing)"
+        ),
+
+    OverwrittenUpdates = of_anomalies("overwritten_updates", Number, RATE, UPDATE)
+        .means(
+            "Share of committed updates that were overwritten by an update that had not seen them"
+        ),
+
+    HitRatio = all_and_each_location("hit_ratio", Number, RATE, READ)
+        .means(
+            "Share of reads that the first tier of caches answered from an entry: the local caches, \
+             or else the edge caches"
+        )
+        .independent_events(Fetches)
+        .more_is_better(),
+
+    CoalescedRatio = all_and_each_location("coalesced_ratio", Number, RATE, READ)
+        .means("Share of requests to edge caches that were coalesced with a fetch in progress")
+        .independent_events(Fetches),
+
+    EdgeHitRatio = all_and_each_location("edge_hit_ratio", Number, RATE, READ)
+        .means("Share of the misses of local caches that edge caches answered from an entry")
+        .independent_events(Fetches)
+        .more_is_better(),
+
+    UpperHitRatio = all_and_each_location("upper_hit_ratio", Number, RATE, READ)
+        .means("Share of requests to the upper tier that were answered from an entry")
+        .independent_events(Fetches)
+        .more_is_better(),
+
+    OriginRequests = all_and_each_location("origin_requests", PerSecond, RATE, READ)
+        .means("Reads that reached the replicas, per second")
+        .in_phases(RATE)
+        .less_is_better(),
+
+    OriginPeak = all_locations_only("origin_peak", PerSecond, RATE, READ)
+        .means(
+            "Reads that reached the replicas in the busiest of 60 equal parts of a trial, per \
+             second"
+        )
+        .less_is_better(),
+
+    OriginBytes = all_and_each_location("origin_bytes", BytesPerSecond, RATE, READ)
+        .means("Bytes of the answers of replicas to reads, per second, without late answers")
+        .less_is_better(),
+
+    Polls = all_locations_only("polls", PerSecond, RATE, READ)
+        .means("Requests that timers sent to the replicas to ask for news, per second")
+        .less_is_better(),
+
+    PrimaryReads = all_and_each_location("primary_reads", Number, RATE, READ)
+        .means(
+            "Among the reads that reached the replicas, the share that went to the primary or \
+             leader"
+        )
+        .independent_events(Writes)
+        .less_is_better(),
+
+    WaitingReads = all_and_each_location("waiting_reads", Number, RATE, READ)
+        .means(
+            "Among the reads that reached the replicas, the share that waited for a replica to \
+             catch up"
+        )
+        .independent_events(Writes)
+        .less_is_better(),
+
+    ReadWait = all_and_each_location("read_wait", Seconds, MEAN, READ)
+        .means("Mean time for which the reads of `waiting_reads` waited, until answer or timeout")
+        .less_is_better(),
+
+    RywViolations = of_anomalies("ryw_violations", Number, RATE, READ)
+        .means(
+            "Read-your-writes violations: among the reads of a key that their session has written, \
+             the share that missed such a write"
+        ),
+
+    StaleReadBacks = of_anomalies("stale_read_backs", Number, RATE, READ)
+        .means(
+            "Share of read-backs that returned an older value than the one their user had written"
+        ),
+
+    MonotonicReadsViolations = of_anomalies("monotonic_reads_violations", Number, RATE, READ)
+        .means(
+            "Monotonic-read violations: among the reads of a key of which their session has read a \
+             write, the share that returned an older version"
+        ),
+
+    MonotonicWritesViolations =
+        of_anomalies("monotonic_writes_violations", Number, RATE, READ_OR_WRITE)
+        .means(
+            "Monotonic-write violations: among the session operations that test this guarantee, \
+             the share that saw writes of a session in the wrong order"
+        ),
+
+    WritesFollowReadsViolations =
+        of_anomalies("writes_follow_reads_violations", Number, RATE, READ_OR_WRITE)
+        .means(
+            "Writes-follow-reads violations: among the session operations that test this \
+             guarantee, the share that saw a write without what its writer had read"
+        ),
+
+    Siblings = all_locations_only("siblings", Number, &[Mean, Rate, Max], READING)
+        .means(
+            "Number of versions that a read returned; `rate` is the share of reads that returned \
+             several"
+        )
+        .independent_events(Writes)
+        .less_is_better(),
+
+    EdgePurges = all_locations_only("edge_purges", PerSecond, RATE, WRITE)
+        .means("Purges sent to edge caches per second"),
+
+    IncrementsKept = all_locations_only("increments_kept", Number, RATE, UPDATE)
+        .means(
+            "Final value of a counter as a share of its correct value, if each committed update \
+             adds 1"
+        )
+        .independent_events(Writes)
+        .more_is_better(),
+
+    OutrankedWrites = all_locations_only("outranked_writes", Number, RATE, WRITE)
+        .means(
+            "Share of committed writes that are lost because a version with a later timestamp had \
+             committed before they began; a part of `lost_writes`"
+        )
+        .independent_events(Writes)
+        .less_is_better(),
+
+    LostWrites = all_locations_only("lost_writes", Number, RATE, WRITE)
+        .means(
+            "Share of committed writes that the surviving history lacks, because a disk was lost, \
+             a backup without them was promoted, or a wrong clock discarded them"
+        )
+        .independent_events(Bursts)
+        .less_is_better(),
+
+    FreshAtCommit = all_locations_only("fresh_at_commit", Number, RATE, READ)
+        .means(
+            "Probability that a read that starts at the time of a commit returns that version or \
+             a newer one"
+        )
+        .independent_events(Writes)
+        .more_is_better(),
+
+    TVisibility = all_locations_only("t_visibility", Seconds, THRESHOLDS, READ)
+        .means("Time after a commit from which a read is fresh with the given probability")
+        .less_is_better(),
+
+    Cost = all_locations_only("cost", Dollars, &[PerMonth], COST_PARTS)
+        .means("Cost of a month of 30 days with the measured load")
+        .less_is_better(),
+
+    ByteHitRatio = all_and_each_location("byte_hit_ratio", Number, RATE, READ)
+        .means("Share of the bytes requested from edge caches that were answered from entries")
+        .independent_events(Fetches)
+        .more_is_better(),
+
+    Evictions = all_and_each_location("evictions", PerSecond, RATE, SITE)
+        .means("Evictions from edge caches per second"),
+
+    CacheEntries = all_and_each_location("cache_entries", Number, MEAN, SITE)
+        .means("Entries in edge caches at the end of a trial"),
+
+    CacheBytes = all_and_each_location("cache_bytes", Bytes, MEAN, SITE)
+        .means("Bytes in edge caches at the end of a trial"),
+
+    Recovered = all_locations_only("recovered", Number, RATE, SITE)
+        .means(
+            "Share of assessed faults after which failures and stale reads returned to their \
+             level before the fault"
+        )
+        .more_is_better(),
+
+    Recovery = all_locations_only("recovery", Seconds, RECOVERIES, SITE)
+        .means(
+            "Time from the end of a fault until failures and stale reads return to their level \
+             before it; `inf` if they did not"
+        )
+        .less_is_better(),
+
+    OriginSurge = all_locations_only("origin_surge", Number, MEAN, SITE)
+        .means(
+            "Peak requests to the replicas after a fault, divided by the peak before it; 1 \
+             without an effect"
+        )
+        .less_is_better(),
+
+    FailedAfter = all_locations_only("failed_after", Number, RATE, SITE)
+        .means(
+            "Share of operations that failed in the second half of the time after the last fault \
+             or peak"
+        )
+        .independent_events(Operations)
+        .less_is_better(),
+
+    UnansweredFor = all_locations_only("unanswered_for", Seconds, &[Max, P50], READ_OR_WRITE)
+        .means(
+            "Longest time in which the clients of a location asked and got no answer; only with \
+             faults or peaks"
+        )
+        .less_is_better(),
+
+    Utilisation = of_sites("utilisation", Number, &[Rate, Max])
+        .means(
+            "Share of time that the servers of a location were busy; `max` is that of their \
+             busiest period"
+        )
+        .in_phases(RATE),
+
+    QueueWait = of_sites("queue_wait", Seconds, &[Mean, P50, P99])
+        .means("Time that a request waited for a free server")
+        .less_is_better(),
+
+    QueueLength = of_sites("queue_length", Number, &[Mean, Max])
+        .means("Number of requests that waited for a free server")
+        .less_is_better(),
+
+    Egress = of_sites("egress", BytesPerSecond, RATE)
+        .means("Bytes sent from a location per second")
+        .less_is_better(),
+
+    Broken = of_breaks("broken", Number, Changes)
+        .means("Share of flows that broke: one of their steps failed for good"),
+
+    BrokenTooNew = of_breaks("broken_too_new", Number, Changes)
+        .means("Share of flows that broke because the version they required was no longer kept"),
+
+    BrokenTooOld = of_breaks("broken_too_old", Number, Changes)
+        .means("Share of flows that broke because a read found an older version than it required"),
+
+    BrokenOwnMissed = of_breaks("broken_own_missed", Number, Changes)
+        .means("Share of flows that broke because a read missed a write of the same flow"),
+
+    BrokenFailed = of_breaks("broken_failed", Number, Operations)
+        .means("Share of flows that broke because an operation failed"),
+
+    FlowTime = of_flows("flow_time", Seconds, FLOW_TIMES)
+        .means("Time from the start of an unbroken flow to its end, with delays and retries")
+        .less_is_better(),
+
+    FlowRetries = of_flows("flow_retries", Number, &[Mean, Max])
+        .means("Number of times that an unbroken flow repeated a step")
+        .independent_events(Changes)
+        .less_is_better(),
+
+    FlowChanges = of_flows("flow_changes", PerSecond, RATE)
+        .means("Changes per second that could have broken a flow; `n` is their number"),
+}

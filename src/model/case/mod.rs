@@ -1,0 +1,305 @@
+//! One case of a scenario, with all names resolved to indices. A [`Case`] has passed all checks, so
+//! simulating it cannot reveal an error in the scenario.
+//!
+//! This file has the struct and its general methods. The methods for a single topic are in the file
+//! of that topic: `shortcuts.rs`, `incidents.rs`, `sites.rs`, `trace.rs`, `change_stream.rs`,
+//! `flow.rs`, `peaks.rs`, `renewal.rs`, `sample/`, `trial_limits.rs`.
+
+mod change_stream;
+mod dependence;
+mod figure;
+mod flow;
+mod goals;
+mod incidents;
+mod key_mix;
+mod location_groups;
+mod metrics;
+mod namespace;
+mod needs;
+mod peaks;
+mod phase_times;
+mod population;
+mod renewal;
+mod routing;
+mod sample;
+mod sessions;
+mod shortcuts;
+mod sites;
+mod slices;
+mod sweep_axis;
+mod trace;
+mod trial_limits;
+
+use std::sync::Arc;
+
+use edgelag_base::{LocationIx, NamespaceIx, Probability, Span, Time};
+
+use crate::cache::Capacity;
+use crate::faults::Fault;
+use crate::network::Network;
+use crate::topology::Location;
+use crate::workload::{OpKind, Peak};
+
+pub use change_stream::ChangeStream;
+pub use figure::{Figure, Unit, WRITE_KINDS};
+pub use flow::{Break, Flow, FlowStep, Item, ItemKey, Requirement, StepRef};
+pub use goals::{Cities, Goal, Objective, Operator, Period, Precision, Selection};
+pub use incidents::{Incident, IncidentKind, Phase, Timing, UnknownPhase};
+pub use key_mix::KeyMix;
+pub use metrics::{
+    Better, EACH_LOCATION, Independent, METRICS, Measure, Metric, MetricName, MetricUnit, OpLabel,
+    RowSelection, Stat,
+};
+pub use namespace::{Adjustable, CacheGroup, Namespace, SystemLimits, UpperTier, VisibilityPlan};
+pub use phase_times::{ActiveTimes, ByStage, PhaseTimes, Stage};
+pub use population::{FlashCrowd, Population, PopulationKeys, Stream};
+pub use sample::{
+    Band, Chooser, ItemStrata, Ranking, Sample, SampledNamespace, SampledPeriod, SamplingObstacle,
+    TypicalWeights, WeightMeans,
+};
+pub use sessions::{Token, TokenScope, UserSessions, WhenBehind};
+pub use sites::{LimitedCaches, LimitedTiers, ReplacedTable, Site, SitePart};
+pub use slices::{SLICES, slice_width};
+pub use sweep_axis::SweepAxis;
+pub use trace::{LocationShare, Trace, TraceCounts, TraceCoupling};
+pub use trial_limits::TrialLimits;
+
+/// One simulated case: a point of a sweep, a variant, or the whole scenario.
+#[derive(Clone, Debug)]
+pub struct Case {
+    /// The values of the swept keys, such as `r=1 w=2`, or the name of the variant; empty without
+    /// either.
+    pub label: String,
+    /// Seed of all random draws.
+    pub seed: u64,
+    /// Number of independent trials.
+    pub trials: u32,
+    /// End of the warm-up. Operations that start earlier are not measured.
+    pub warmup: Time,
+    /// End of the trial. Nothing arrives at this time or later; flows are followed to their end.
+    pub horizon: Time,
+    /// All locations that the scenario uses, indexed by [`LocationIx`].
+    pub locations: Vec<Location>,
+    /// Delays between the locations.
+    pub network: Arc<Network>,
+    /// The namespaces, which are simulated together, indexed by [`NamespaceIx`].
+    pub namespaces: Vec<Namespace>,
+    /// The clients of all namespaces, indexed by [`PopulationIx`](edgelag_base::PopulationIx).
+    pub populations: Vec<Population>,
+    /// The operations that follow one another, indexed by [`FlowIx`](edgelag_base::FlowIx).
+    pub flows: Vec<Flow>,
+    /// Faults, and outages of replicas.
+    pub faults: Vec<Fault>,
+    /// Peaks of traffic, in order of time. They do not overlap, and start before the horizon. The
+    /// populations already have streams for the operations that they add.
+    pub peaks: Vec<Peak>,
+    /// The part of the traffic that its trials simulate; all of it if `None`.
+    pub sample: Option<Arc<Sample>>,
+    /// What stops a trial.
+    pub limits: TrialLimits,
+    /// Servers and links of each location; empty without `[site]` tables.
+    pub sites: Vec<Option<Site>>,
+    /// Capacity of each cache at each location, `None` if unlimited; empty if no capacity is
+    /// limited.
+    pub capacities: Vec<Option<Capacity>>,
+    /// The caches that have each of these capacities.
+    pub limited_tiers: Vec<LimitedTiers>,
+    /// The `[site]` tables that a later table replaces at some location. They are kept only to warn
+    /// the user.
+    pub replaced_tables: Vec<ReplacedTable>,
+    /// The limits that the results must meet. The default goal, if the case has it, is the last.
+    pub goals: Vec<Goal>,
+    /// What decides among the cases that meet their goals; the same in all cases of a scenario.
+    pub objective: Option<Objective>,
+}
+
+impl Case {
+    /// A key that sorts locations by their distance from `from`, and equally near ones by name.
+    pub fn nearness(&self, from: LocationIx, to: LocationIx) -> (Option<Span>, &str) {
+        (self.network.distance(from, to), &self.locations[to].name)
+    }
+
+    /// The faults that affect a namespace, each with its position in [`Case::faults`].
+    pub fn faults_affecting(&self, index: NamespaceIx) -> impl Iterator<Item = (usize, &Fault)> {
+        let orders_by_clock = self.namespaces[index].conflicts.uses_clocks();
+        self.faults
+            .iter()
+            .enumerate()
+            .filter(move |(_, fault)| fault.effect.affects_namespace(index, orders_by_clock))
+    }
+
+    /// The greatest number of reads that a group of locations may have to be simulated key by key.
+    ///
+    /// Going key by key requires all reads of the group in memory, at most 100 MB. A group with
+    /// more reads is simulated in order of time. The limit matters only if writes are simulated
+    /// before reads.
+    pub const MAX_READS_BY_KEY: f64 = (1 << 21) as f64;
+
+    /// Copies the start times of the clients from `reference`, which must have the same namespaces.
+    ///
+    /// This keeps the two cases comparable. A case with a shorter TTL would otherwise start later
+    /// and omit the first writes, so all remaining writes would get lower version numbers.
+    #[must_use]
+    pub fn with_start_times_of(mut self, reference: &Case) -> Case {
+        for (namespace, reference) in self.namespaces.iter_mut().zip(&reference.namespaces) {
+            namespace.begins = reference.begins;
+        }
+        self
+    }
+
+    /// Whether an operation that begins at this time is measured. Only a later step of a flow can
+    /// begin after the horizon.
+    #[inline]
+    pub fn measures(&self, begins: Time) -> bool {
+        (self.warmup..self.horizon).contains(&begins)
+    }
+
+    /// Start time of the first clients.
+    pub fn begins(&self) -> Time {
+        self.namespaces
+            .iter()
+            .map(|namespace| namespace.begins)
+            .min()
+            .unwrap_or(Time::ZERO)
+    }
+
+    /// How long clients start operations in a trial, including the unreported time before zero.
+    pub fn simulated_span(&self) -> Span {
+        self.horizon.since(self.begins())
+    }
+
+    /// The populations that use a namespace.
+    pub fn clients(&self, namespace: NamespaceIx) -> impl Iterator<Item = &Population> + Clone {
+        self.namespaces[namespace]
+            .populations
+            .iter()
+            .map(|&index| &self.populations[index])
+    }
+
+    /// Clients in closed loops: when they start the next operation depends on the last answer.
+    pub fn closed_loop_clients(&self) -> impl Iterator<Item = &Population> {
+        self.populations
+            .iter()
+            .filter(|population| population.has_closed_loop())
+    }
+
+    /// Clients with sessions. Their operations are simulated in order of time across all locations.
+    pub fn session_clients(&self) -> impl Iterator<Item = &Population> {
+        self.populations
+            .iter()
+            .filter(|population| population.sessions.is_some())
+    }
+
+    /// Expected number of operations of a trial, with isolated writes, but without the operations
+    /// of closed loops, whose number depends on latencies.
+    pub fn operations(&self) -> f64 {
+        let by_clients: f64 = self
+            .populations
+            .iter()
+            .map(|population| self.open_loop_operations(population))
+            .sum();
+        let isolated_writes: f64 = self
+            .namespaces
+            .iter()
+            .map(|namespace| namespace.visibility.isolated_writes as f64)
+            .sum();
+
+        by_clients + isolated_writes
+    }
+
+    fn open_loop_operations(&self, population: &Population) -> f64 {
+        let begins = self.namespaces[population.namespace].begins;
+
+        let mut usual_per_second = 0.0;
+        let mut added_by_peaks = 0.0;
+        for stream in &population.streams {
+            if stream.peak.is_some() {
+                added_by_peaks += stream.per_second * self.horizon.as_secs_f64();
+            } else if !stream.is_closed_loop() {
+                usual_per_second += stream.per_second;
+            }
+        }
+        usual_per_second * self.horizon.since(begins).as_secs_f64() + added_by_peaks
+    }
+
+    /// Mean reads per second that start at a location, over all populations.
+    pub fn reads_at(&self, location: LocationIx) -> f64 {
+        self.populations
+            .iter()
+            .flat_map(|population| &population.streams)
+            .filter(|stream| stream.location == location)
+            .map(Stream::reads_per_second)
+            .sum()
+    }
+
+    /// Whether committed writes may be lost, because faults destroy disks or backups are promoted.
+    pub fn loses_writes(&self) -> bool {
+        let loses_disks = self.faults.iter().any(|fault| fault.effect.loses_disk());
+        let promotes_backups = self
+            .namespaces
+            .iter()
+            .any(|namespace| namespace.has_faults && namespace.capabilities.promotes());
+
+        loses_disks || promotes_backups
+    }
+
+    /// Whether a namespace is put to a test in which it could lose acknowledged writes: by lost
+    /// disks, by a change of its leader, or by clocks. Only then does "none lost" say anything.
+    /// Replicas that merge count the updates that they keep instead.
+    pub fn tests_for_lost_writes(&self, namespace: &Namespace) -> bool {
+        let may_change_leader = namespace.has_faults && namespace.capabilities.election.is_some();
+        let is_tested = self.loses_writes() || may_change_leader;
+
+        (is_tested && !namespace.conflicts.merges()) || namespace.conflicts.uses_clocks()
+    }
+
+    /// The caches of a namespace that its writes purge, tier by tier.
+    pub fn purged_caches(&self, namespace: NamespaceIx) -> Vec<CacheGroup> {
+        let Namespace {
+            local, edge, upper, ..
+        } = &self.namespaces[namespace];
+        let mut purged = Vec::new();
+
+        if let Some(local) = local
+            && local.purge.is_some()
+        {
+            let locations = self.filled_locations(namespace, local.write_through);
+            purged.extend(locations.into_iter().map(CacheGroup::Local));
+        }
+
+        if let Some(edge) = edge
+            && edge.purge.is_some()
+        {
+            let locations = self.filled_locations(namespace, edge.write_through);
+            purged.extend(locations.into_iter().map(CacheGroup::Edge));
+        }
+
+        if let Some(upper) = upper
+            && upper.rules.purge.is_some()
+        {
+            purged.extend((0..upper.at.len() as u16).map(CacheGroup::Upper));
+        }
+
+        purged
+    }
+
+    /// Locations where local or edge caches of a namespace store anything, in ascending order:
+    /// where its clients read or write through the cache.
+    fn filled_locations(
+        &self,
+        namespace: NamespaceIx,
+        write_through: Probability,
+    ) -> Vec<LocationIx> {
+        let mut locations = Vec::new();
+        for population in self.clients(namespace) {
+            let reads = population.mix.share(OpKind::Read) + population.mix.share(OpKind::Update);
+            if reads > 0.0 || write_through != Probability::ZERO {
+                locations.extend_from_slice(&population.at);
+            }
+        }
+
+        locations.sort_unstable();
+        locations.dedup();
+        locations
+    }
+}

@@ -1,0 +1,735 @@
+//! What each feature of a case needs from the simulation, because it makes operations depend on one
+//! another. `shortcuts.rs` allows every shortcut that no need forbids.
+//!
+//! A missing need would silently give wrong results. So the functions here take their structs apart
+//! without `..`: a new field does not compile until it is classified. Either use it to add a need,
+//! or bind it to `_` under a comment that says why it couples nothing. If in doubt, add the need:
+//! that only costs time.
+//!
+//! The same holds for samples. A field is a [`Dependence`] unless it stays true when most other
+//! keys are absent, when hits of hot keys are thinned, and when only stretches of time are
+//! simulated. A comment that speaks only of single operations or of one key says that, too. A time
+//! for which an operation keeps acting also belongs in the margin (`scenario/sampling/margin.rs`).
+
+use std::ops::BitOrAssign;
+
+use edgelag_base::Probability;
+
+use self::Need::{KeysTogether, KeysTogetherInCaches, TimeOrder, TimeOrderPerKey};
+use super::dependence::{Dependence, Omission};
+use super::{
+    Case, ChangeStream, Namespace, Population, PopulationKeys, Site, Stream, Token, TokenScope,
+    Trace, UpperTier, UserSessions,
+};
+use crate::cache::{Capacity, EvictionSpec, PurgeBy, PurgeSpec, TierSpec};
+use crate::conflicts::{ConflictsSpec, Retries};
+use crate::faults::{Fault, Schedule};
+use crate::quota::QuotaSpec;
+use crate::replication::{Capabilities, Coupling, Policy, ReadPath};
+use crate::workload::{ArrivalProcess, OpKind};
+
+/// Something that the simulation must do, at the cost of a shortcut.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Need {
+    /// Simulate the reads and writes of all keys in order of time. Writes cannot run before reads,
+    /// and `why` cannot leave out the reads of other keys.
+    TimeOrder,
+    /// Simulate the reads and writes of each key in order of time. Writes cannot run before reads.
+    TimeOrderPerKey,
+    /// Simulate all keys on one thread, because the operations on one key change what happens to
+    /// those on another.
+    KeysTogether,
+    /// As [`Need::KeysTogether`], because a request for one key can remove others from a cache. So
+    /// even the reads of one location cannot be simulated key by key.
+    KeysTogetherInCaches,
+}
+
+/// The needs of clients whose later requests depend on when an answer arrives.
+const REACTS_TO_LATENCY: &[Need] = &[TimeOrder, KeysTogether];
+
+/// The needs of a case, or of a part of it. `|=` adds those of another part.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Needs {
+    /// One bit for each [`Need`].
+    bits: u32,
+    /// One bit for each [`Dependence`].
+    dependences: u64,
+}
+
+impl Needs {
+    pub(super) fn has(self, need: Need) -> bool {
+        self.bits & (1 << need as u32) != 0
+    }
+
+    /// The features that can rule out an omission of a sample.
+    pub(super) fn against(self, omission: Omission) -> impl Iterator<Item = Dependence> {
+        Dependence::ALL.into_iter().filter(move |&dependence| {
+            self.dependences & (1 << dependence as u32) != 0 && dependence.rules_out(omission)
+        })
+    }
+
+    fn depend_on(&mut self, dependence: Dependence) {
+        self.dependences |= 1 << dependence as u32;
+    }
+
+    fn add(&mut self, needs: &[Need]) {
+        for &need in needs {
+            self.bits |= 1 << need as u32;
+        }
+    }
+}
+
+impl BitOrAssign for Needs {
+    fn bitor_assign(&mut self, other: Needs) {
+        self.bits |= other.bits;
+        self.dependences |= other.dependences;
+    }
+}
+
+// The case and its locations.
+impl Needs {
+    pub(super) fn of_case(case: &Case) -> Needs {
+        let mut needs = Needs::of_surroundings(case);
+        for namespace in &case.namespaces {
+            needs |= Needs::of_namespace(case, namespace);
+        }
+        for population in &case.populations {
+            needs |= Needs::of_population(population);
+        }
+        needs
+    }
+
+    /// The needs of all but the namespaces and the clients.
+    pub(super) fn of_surroundings(case: &Case) -> Needs {
+        let Case {
+            sites,
+            capacities,
+            faults,
+            // They follow from the capacities.
+            limited_tiers: _,
+            // `of_case` adds the needs of each.
+            namespaces,
+            populations: _,
+            // The population of each step has their needs.
+            flows: _,
+            // It decides which operations arrive; see below.
+            sample,
+            // They only add streams to the populations.
+            peaks: _,
+            // Each message draws its delay, and its loss, from a stream of its own.
+            locations: _,
+            network: _,
+            // They end a trial, and change no operation.
+            limits: _,
+            // They say which trials run, and for how long.
+            seed: _,
+            trials: _,
+            warmup: _,
+            horizon: _,
+            // They are not simulated.
+            label: _,
+            replaced_tables: _,
+            goals: _,
+            objective: _,
+        } = case;
+
+        let mut needs = Needs::of_sites(sites);
+        for capacity in capacities.iter().flatten() {
+            needs |= Needs::of_capacity(*capacity);
+        }
+        for fault in faults {
+            needs |= Needs::of_fault(fault);
+        }
+
+        // The write of an update begins when its read has returned, and can then delay the writes
+        // of other keys. So the read of one key affects other keys.
+        let keeps_order = |namespace: &Namespace| namespace.capabilities.keeps_message_order;
+        if has_updates(case) && namespaces.iter().any(keeps_order) {
+            needs.add(&[TimeOrder]);
+        }
+
+        if !capacities.is_empty() {
+            needs.add(&[KeysTogetherInCaches]);
+        }
+        // The state of the caches decides which reads of hot keys arrive.
+        if sample.is_some() {
+            needs.add(&[TimeOrderPerKey]);
+        }
+        needs
+    }
+
+    /// Each namespace knows whether a fault affects it (`has_faults`, `may_fail`).
+    fn of_fault(fault: &Fault) -> Needs {
+        let Fault {
+            effect,
+            schedule,
+            // A sample simulates the time of a fault in full, and that of the recovery.
+            detection_delay: _,
+            // They are not simulated.
+            name: _,
+            location: _,
+            kind: _,
+        } = fault;
+
+        let mut needs = Needs::default();
+        if matches!(schedule, Schedule::Drawn { .. }) {
+            needs.depend_on(Dependence::RandomFaults);
+        }
+        if effect.loses_disk() {
+            needs.depend_on(Dependence::LostDisks);
+        }
+        needs
+    }
+
+    fn of_sites(sites: &[Option<Site>]) -> Needs {
+        let mut needs = Needs::default();
+        // Reads and writes wait in the same queues.
+        if !sites.is_empty() {
+            needs.add(&[TimeOrder]);
+        }
+
+        for site in sites.iter().flatten() {
+            let Site {
+                bandwidth,
+                station,
+                // It has been moved to `Case::capacities`.
+                cache: _,
+            } = site;
+
+            // All keys share the servers and the link.
+            if station.is_some() || bandwidth.is_some() {
+                needs.add(&[KeysTogether]);
+            }
+        }
+        needs
+    }
+}
+
+// A namespace and its replicas.
+impl Needs {
+    pub(super) fn of_namespace(case: &Case, namespace: &Namespace) -> Needs {
+        let Namespace {
+            policy,
+            capabilities,
+            local,
+            edge,
+            upper,
+            change_stream,
+            conflicts,
+            quota,
+            has_faults,
+            may_fail,
+            catalogue,
+            // It acts only on updates, which `of_population` classifies.
+            updates: _,
+            // They make operations fail, which `may_fail` covers.
+            timeout: _,
+            write_timeout: _,
+            // It acts only after faults, which `has_faults` and `may_fail` cover. The missed
+            // writes of a sampled key count with its weight.
+            catch_up: _,
+            // They are fixed before the first operation.
+            placement: _,
+            begins: _,
+            // They only find the namespaces and populations that name this one.
+            receivers: _,
+            populations: _,
+            // Observers change nothing.
+            visibility: _,
+            // They are not simulated.
+            name: _,
+            limits: _,
+            price: _,
+            list_ttl: _,
+        } = namespace;
+
+        let mut needs = Needs::of_policy(policy, *has_faults);
+        needs |= Needs::of_capabilities(capabilities, *has_faults);
+        needs |= Needs::of_conflicts(conflicts);
+        if let Some(local) = local {
+            needs |= Needs::of_tier(case, local);
+        }
+        if let Some(edge) = edge {
+            needs |= Needs::of_tier(case, edge);
+        }
+        if let Some(upper) = upper {
+            needs |= Needs::of_upper_tier(case, upper);
+        }
+        if let Some(change_stream) = change_stream {
+            needs |= Needs::of_change_stream(change_stream);
+        }
+        if let Some(quota) = quota {
+            needs |= Needs::of_quota(quota);
+        }
+
+        if catalogue.popularity().changes_with_time() {
+            needs.depend_on(Dependence::LatestKeys);
+        }
+        if catalogue.existing() != Probability::ONE {
+            needs.depend_on(Dependence::AbsentValues);
+        }
+        if *may_fail {
+            needs.add(&[TimeOrder]);
+        }
+        needs
+    }
+
+    /// The needs that [`Capabilities`] does not express.
+    fn of_policy(policy: &Policy, has_faults: bool) -> Needs {
+        let mut needs = Needs::default();
+        if policy.forgets_deletes() {
+            needs.add(&[TimeOrder]);
+            needs.depend_on(Dependence::ForgottenDeletes);
+        }
+        if policy.lacks_writes_until_used(has_faults) {
+            needs.depend_on(Dependence::LastingGaps);
+        }
+        if policy.hedges_by_quantile() {
+            needs.depend_on(Dependence::MeasuredHedges);
+        }
+
+        // All keys share the measured latencies. The latencies of a sample count with their weights.
+        if policy.hedges_by_quantile() {
+            needs.add(&[KeysTogether]);
+        }
+        needs
+    }
+
+    fn of_capabilities(capabilities: &Capabilities, has_faults: bool) -> Needs {
+        let Capabilities {
+            reads,
+            coupled,
+            keeps_message_order,
+            resends_missed,
+            relays,
+            election,
+            // Reads that use these say so in `coupled`.
+            uses_log: _,
+            max_age: _,
+            // They describe the way of a write, which no read changes.
+            reaches_all: _,
+            orders_writes: _,
+            leader: _,
+            // It describes the result of a read, not what the read depends on.
+            reads_are_fresh: _,
+            // It only permits the `conflicts` that merge.
+            merges: _,
+            // They act only after faults.
+            fence_after: _,
+            wipes_backups: _,
+            survives_lost_disks: _,
+        } = *capabilities;
+
+        let mut needs = Needs::default();
+        match coupled {
+            None => {}
+            // A repair concerns only the key that was read.
+            Some(Coupling::Repairs) => needs.add(&[TimeOrder]),
+            Some(
+                Coupling::SharedConfirmations
+                | Coupling::Waits
+                | Coupling::Ordered
+                | Coupling::Past,
+            ) => {
+                needs.add(&[TimeOrder, KeysTogether]);
+            }
+        }
+
+        if let Some(coupling) = coupled {
+            needs.depend_on(match coupling {
+                Coupling::Repairs => Dependence::ReadRepair,
+                Coupling::SharedConfirmations => Dependence::SharedConfirmations,
+                Coupling::Ordered => Dependence::ReadsInLog,
+                Coupling::Waits | Coupling::Past => Dependence::LogPositions,
+            });
+        }
+
+        match reads {
+            ReadPath::Local | ReadPath::Collected => {}
+            ReadPath::AfterStep | ReadPath::OtherVersion => needs.add(&[TimeOrder]),
+        }
+
+        if keeps_message_order {
+            needs.add(&[KeysTogether]);
+            needs.depend_on(Dependence::MessageOrder);
+            // Votes and forwarded writes leave when a message in order has arrived.
+            if relays || election.is_some_and(|election| !election.is_promotion()) {
+                needs.depend_on(Dependence::GroupedMessages);
+            }
+        }
+        // A replica that returns receives the missed writes of all keys together.
+        if has_faults && resends_missed {
+            needs.add(&[KeysTogether]);
+        }
+        needs
+    }
+
+    fn of_conflicts(conflicts: &ConflictsSpec) -> Needs {
+        let mut needs = Needs::default();
+        match conflicts {
+            ConflictsSpec::Arrival => {}
+            // The margin of a sample covers the difference between the clocks.
+            ConflictsSpec::Clock(_) => needs.add(&[TimeOrder]),
+            // The writes of all keys advance the same clocks.
+            ConflictsSpec::HybridClock(_) => {
+                needs.add(&[TimeOrder, KeysTogether]);
+                needs.depend_on(Dependence::HybridClocks);
+            }
+            // Merged states are numbered across all keys, but do not depend on one another.
+            ConflictsSpec::Siblings | ConflictsSpec::Counter | ConflictsSpec::Set => {
+                needs.add(&[TimeOrder, KeysTogether]);
+                needs.depend_on(Dependence::Merging);
+            }
+        }
+        needs
+    }
+
+    fn of_change_stream(change_stream: &ChangeStream) -> Needs {
+        let ChangeStream {
+            // They only decide which changes arrive when. The lag and the batches are functions of
+            // time, whichever keys are written.
+            source: _,
+            lag: _,
+            batch: _,
+            unordered: _,
+            // It only decides which version of one key a replica keeps.
+            overwrites: _,
+        } = change_stream;
+
+        let mut needs = Needs::default();
+        needs.add(&[TimeOrder, KeysTogether]);
+        needs
+    }
+
+    /// Any quota also makes operations fail, which `Namespace::may_fail` covers.
+    fn of_quota(quota: &QuotaSpec) -> Needs {
+        let QuotaSpec {
+            requests,
+            reads,
+            writes,
+            // Each key has a limit of its own.
+            writes_per_key: _,
+            // The keys of a partition share its limits, however many partitions there are.
+            partitions: _,
+        } = quota;
+
+        let mut needs = Needs::default();
+        if requests.is_some() || reads.is_some() || writes.is_some() {
+            needs.add(&[KeysTogether]);
+        }
+        needs
+    }
+}
+
+// Caches.
+impl Needs {
+    fn of_capacity(capacity: Capacity) -> Needs {
+        let Capacity {
+            eviction,
+            // The entry of a sampled key takes the room of its whole stratum.
+            limit: _,
+        } = capacity;
+
+        let mut needs = Needs::default();
+        match eviction {
+            // Only later requests decide when an entry leaves, and a margin has all of them.
+            EvictionSpec::Fifo | EvictionSpec::Lru => {}
+            EvictionSpec::S3Fifo => needs.depend_on(Dependence::EvictionHistory),
+            // Once used entries fill the cache, a new one stays only if it is used before the next
+            // miss. A sample has far fewer misses.
+            EvictionSpec::Sieve | EvictionSpec::Lfu => needs.depend_on(Dependence::UseCounts),
+        }
+        needs
+    }
+
+    fn of_upper_tier(case: &Case, upper: &UpperTier) -> Needs {
+        let UpperTier {
+            rules,
+            // Locations that share a cache are simulated together (`Case::location_groups`).
+            at: _,
+            serving: _,
+        } = upper;
+
+        Needs::of_tier(case, rules)
+    }
+
+    fn of_tier(case: &Case, rules: &TierSpec) -> Needs {
+        let TierSpec {
+            write_through,
+            purge,
+            entries,
+            refresh_every,
+            coalesce,
+            // They decide what becomes of the entry of one key, and no write depends on that. The
+            // margins of a sample outlast the entries, and its hits keep them from becoming idle.
+            ttl: _,
+            sliding_ttl: _,
+            ttl_capped: _,
+            cap: _,
+            ttl_from: _,
+            negative: _,
+            negative_ttl: _,
+            refresh_ahead: _,
+            refresh_with_edge: _,
+            stale_while_revalidate: _,
+            stale_if_error: _,
+            // Each request draws its cache from a stream of its own.
+            sub_caches: _,
+            // It has been resolved to `UpperTier::at`.
+            at: _,
+        } = rules;
+
+        let mut needs = Needs::default();
+        if entries.is_some() {
+            needs.add(&[KeysTogetherInCaches]);
+        }
+        if !coalesce {
+            needs.depend_on(Dependence::Stampedes);
+        }
+        // Timers continue without reads, so the work of a location is not known in advance.
+        if refresh_every.is_some() {
+            needs.add(&[TimeOrderPerKey]);
+        }
+        if write_through.as_f64() > 0.0 && namespaces_share_capacity(case) {
+            needs.add(&[TimeOrder]);
+        }
+        if let Some(purge) = purge {
+            needs |= Needs::of_purge(case, purge);
+        }
+        needs
+    }
+
+    fn of_purge(case: &Case, purge: &PurgeSpec) -> Needs {
+        let PurgeSpec {
+            by,
+            // It matters only if all messages are lost; see below.
+            loss: _,
+            // The write alone determines when its messages arrive.
+            batch: _,
+            delay: _,
+            repeat_after: _,
+            // They decide what a message does to the entries that it purges.
+            soft: _,
+            lease: _,
+        } = purge;
+
+        let mut needs = Needs::default();
+        match by {
+            PurgeBy::Key => {}
+            PurgeBy::Tags(_) => {
+                needs.add(&[KeysTogetherInCaches]);
+                needs.depend_on(Dependence::Tags);
+            }
+        }
+        if purge.may_arrive() && namespaces_share_capacity(case) {
+            needs.add(&[TimeOrder]);
+        }
+        needs
+    }
+}
+
+// Clients.
+impl Needs {
+    pub(super) fn of_population(population: &Population) -> Needs {
+        let Population {
+            streams,
+            trace,
+            mix,
+            step,
+            sessions,
+            token,
+            retries,
+            timeout,
+            hedge,
+            read_keys,
+            write_keys,
+            access_delay,
+            expires,
+            // It acts only on updates, which `mix` covers.
+            think: _,
+            // They say who the clients are, not what they do.
+            name: _,
+            namespace: _,
+            at: _,
+        } = population;
+
+        let mut needs = Needs::default();
+        for stream in streams {
+            needs |= Needs::of_stream(stream);
+        }
+        if let Some(trace) = trace {
+            needs |= Needs::of_trace(trace);
+        }
+        if let Some(sessions) = sessions {
+            needs |= Needs::of_sessions(sessions);
+        }
+        if let Some(token) = token {
+            needs |= Needs::of_token(token);
+        }
+        if let Some(retries) = retries {
+            needs |= Needs::of_retries(retries);
+        }
+
+        // Each operation draws its key and its delay from a stream of its own.
+        for keys in read_keys.iter().chain(write_keys) {
+            needs |= Needs::of_keys(keys);
+        }
+        if access_delay.is_some() {
+            needs.depend_on(Dependence::AccessDelay);
+        }
+
+        // The time of an expiry belongs to the version, so it needs no message.
+        if expires.is_some() || mix.share(OpKind::Delete) > 0.0 {
+            needs.depend_on(Dependence::AbsentValues);
+        }
+
+        // The write of an update follows the read of the same key.
+        if mix.share(OpKind::Update) > 0.0 {
+            needs.add(&[TimeOrderPerKey]);
+        }
+        if hedge.is_some() {
+            needs.depend_on(Dependence::HedgedReads);
+        }
+        if step.is_some() {
+            needs.depend_on(Dependence::Steps);
+        }
+        // An answer stops a timer, or ends the step of a flow.
+        if timeout.is_some() || hedge.is_some() || step.is_some() {
+            needs.add(REACTS_TO_LATENCY);
+        }
+        needs
+    }
+
+    fn of_keys(keys: &PopulationKeys) -> Needs {
+        let PopulationKeys {
+            popularity,
+            order,
+            // Each location has strata of its own.
+            home: _,
+        } = keys;
+
+        let mut needs = Needs::default();
+        if popularity.changes_with_time() {
+            needs.depend_on(Dependence::LatestKeys);
+        }
+        if order.is_some() {
+            needs.depend_on(Dependence::ShuffledItems);
+        }
+        needs
+    }
+
+    fn of_stream(stream: &Stream) -> Needs {
+        let Stream {
+            process,
+            crowd,
+            // It is the mix of the population, except that flash crowds only read.
+            mix: _,
+            // They say where and how often operations arrive, whatever became of earlier ones.
+            location: _,
+            per_second: _,
+            peak: _,
+        } = stream;
+
+        let mut needs = Needs::default();
+        match process {
+            ArrivalProcess::Closed { .. } => {
+                needs.add(REACTS_TO_LATENCY);
+                needs.depend_on(Dependence::ClosedLoop);
+            }
+            // A flash crowd is an incident, so a sample has the whole of it.
+            ArrivalProcess::Pulses { .. } if crowd.is_some() => {}
+            ArrivalProcess::Every(_) | ArrivalProcess::Pulses { .. } => {
+                needs.depend_on(Dependence::UnevenArrivals);
+            }
+            // A sample has several stretches of a day, and the whole of a peak.
+            ArrivalProcess::Steady(_)
+            | ArrivalProcess::Daily { .. }
+            | ArrivalProcess::Peak { .. }
+            | ArrivalProcess::Replayed(_) => {}
+        }
+        needs
+    }
+
+    fn of_trace(trace: &Trace) -> Needs {
+        let mut needs = Needs::default();
+        needs.add(&[KeysTogether]);
+        needs.depend_on(Dependence::Trace);
+        if trace.coupling().is_some() {
+            needs.add(&[TimeOrder]);
+        }
+        needs
+    }
+
+    fn of_sessions(sessions: &UserSessions) -> Needs {
+        let UserSessions {
+            primary_after_write,
+            route_change,
+            sticky,
+            // Each operation draws its user, which depends on no answer.
+            users: _,
+        } = sessions;
+
+        let mut needs = Needs::default();
+        // A user reads and writes many keys, one after the other.
+        needs.add(&[TimeOrder, KeysTogether]);
+        needs.depend_on(Dependence::Sessions);
+        if *sticky && route_change.as_f64() > 0.0 {
+            needs.depend_on(Dependence::StickyRoutes);
+        }
+
+        // The way of a read depends on the answers that its user has when it reaches its location.
+        if primary_after_write.is_some() {
+            needs.depend_on(Dependence::PrimaryAfterWrite);
+        }
+        needs
+    }
+
+    fn of_token(token: &Token) -> Needs {
+        let Token {
+            // They act only if the replica is behind.
+            when_behind: _,
+            timeout: _,
+            covers,
+        } = token;
+
+        let mut needs = Needs::default();
+        // Each answer can change the token of its user.
+        needs.add(&[KeysTogether]);
+        if *covers == TokenScope::Log {
+            needs.depend_on(Dependence::LogToken);
+        }
+        needs
+    }
+
+    /// Only failures cause retries, and `Namespace::may_fail` covers those.
+    fn of_retries(retries: &Retries) -> Needs {
+        let Retries {
+            budget,
+            // They concern the attempts of one operation.
+            retries: _,
+            backoff: _,
+            growth: _,
+            longest: _,
+            jitter: _,
+        } = retries;
+
+        let mut needs = Needs::default();
+        // All operations of a location share the budget.
+        if budget.is_some() {
+            needs.add(REACTS_TO_LATENCY);
+            needs.depend_on(Dependence::RetryBudget);
+        }
+        needs
+    }
+}
+
+fn has_updates(case: &Case) -> bool {
+    case.populations
+        .iter()
+        .any(|population| population.mix.share(OpKind::Update) > 0.0)
+}
+
+/// Whether a write that changes a cache can take or free the room of another namespace's entries.
+fn namespaces_share_capacity(case: &Case) -> bool {
+    case.limits_caches() && case.namespaces.len() > 1
+}

@@ -1,0 +1,224 @@
+//! A population of clients: where they are, when their operations arrive, and which keys they use.
+
+use std::sync::Arc;
+
+use edgelag_base::dist::Dist;
+use edgelag_base::{KeyId, LocationIx, NamespaceIx, Span, Time};
+
+use super::{StepRef, Token, TokenScope, Trace, UserSessions};
+use crate::conflicts::Retries;
+use crate::workload::{ArrivalProcess, Hedge, HomeKeys, Mix, OpKind, Popularity};
+
+/// Clients with the same behaviour.
+#[derive(Clone, Debug)]
+pub struct Population {
+    /// The `NAME` of `[client.NAME]`. Their random streams depend on it.
+    pub name: String,
+    /// The namespace that they use.
+    pub namespace: NamespaceIx,
+    /// The locations where their operations enter.
+    pub at: Vec<LocationIx>,
+    /// Their arrivals: one stream for each location, and further streams for flash crowds and
+    /// peaks.
+    pub streams: Vec<Stream>,
+    /// The trace that they replay, if any.
+    pub trace: Option<Trace>,
+    /// Mix of operations, without flash crowds.
+    pub mix: Mix,
+    /// How they choose the keys that they read. With `None`, they follow the popularity of the
+    /// namespace.
+    pub read_keys: Option<Arc<PopulationKeys>>,
+    /// How they choose the keys that they write, update and delete. With `None`, they follow the
+    /// popularity of the namespace.
+    pub write_keys: Option<Arc<PopulationKeys>>,
+    /// The step of a flow that they take; `None` if their operations are single.
+    pub step: Option<StepRef>,
+    /// Time between the get and the put of an update; 0 if `None`.
+    pub think: Option<Dist<Span>>,
+    /// Time after which a written value expires; never if `None`.
+    pub expires: Option<Dist<Span>>,
+    /// One-way delay between a client and its location; 0 if `None`.
+    pub access_delay: Option<Dist<Span>>,
+    /// Their user sessions, if simulated.
+    pub sessions: Option<UserSessions>,
+    /// The session token of their users, if they have one.
+    pub token: Option<Token>,
+    /// How failed operations are retried, if at all.
+    pub retries: Option<Retries>,
+    /// How long they wait for an answer; without limit if `None`.
+    pub timeout: Option<Span>,
+    /// When they send a second request for a slow read, if at all.
+    pub hedge: Option<Hedge>,
+}
+
+impl Population {
+    /// The keys for operations of this kind; `None` for the popularity of the namespace.
+    pub fn keys_for(&self, kind: OpKind) -> Option<&PopulationKeys> {
+        match kind {
+            OpKind::Read => self.read_keys.as_deref(),
+            OpKind::Write | OpKind::Update | OpKind::Delete => self.write_keys.as_deref(),
+        }
+    }
+
+    /// Whether they start their next operation only after the answer to the last one.
+    pub fn has_closed_loop(&self) -> bool {
+        self.streams.iter().any(Stream::is_closed_loop)
+    }
+
+    /// Whether their token is a position in the log, provided that the namespace has a leader.
+    pub fn has_position_token(&self) -> bool {
+        self.token
+            .is_some_and(|token| token.covers == TokenScope::Log)
+    }
+
+    /// Whether their requests can time out: either at the client, or while a replica waits for the
+    /// version that their session token demands.
+    pub fn can_time_out(&self) -> bool {
+        self.timeout.is_some() || self.token.is_some_and(|token| token.timeout.is_some())
+    }
+
+    /// Whether operations of this kind have a timeout or are hedged.
+    pub fn has_timer_for(&self, kind: OpKind) -> bool {
+        self.timeout.is_some() || (self.hedge.is_some() && kind == OpKind::Read)
+    }
+
+    /// Whether their requests depend on latencies or on earlier failures.
+    pub fn depends_on_latency(&self) -> bool {
+        let has_retry_budget = self.retries.is_some_and(|retries| retries.budget.is_some());
+        self.timeout.is_some() || self.hedge.is_some() || has_retry_budget
+    }
+
+    /// Whether their operations come from outside the simulation, as in `edgelag serve`: they start
+    /// none themselves.
+    pub fn is_outside(&self) -> bool {
+        self.trace.is_none() && !self.follows_a_step() && self.operations_per_second() == 0.0
+    }
+
+    /// Share of their writes, updates and deletes whose value expires.
+    pub fn expiring_share(&self) -> f64 {
+        let writes = self.mix.share_of_writes();
+        if writes <= 0.0 {
+            return 0.0;
+        }
+
+        if self.expires.is_some() {
+            // A delete leaves no value that could expire.
+            let with_value = self.mix.share(OpKind::Write) + self.mix.share(OpKind::Update);
+            with_value / writes
+        } else if let Some(trace) = &self.trace {
+            let with_expiry = trace.counts.with_expiry as f64 / trace.counts.rows as f64;
+            (with_expiry / writes).min(1.0)
+        } else {
+            0.0
+        }
+    }
+
+    /// Mean operations per second that start, over all locations.
+    pub fn operations_per_second(&self) -> f64 {
+        self.streams.iter().map(|stream| stream.per_second).sum()
+    }
+
+    /// Mean reads per second that start, over all locations.
+    pub fn reads_per_second(&self) -> f64 {
+        self.streams.iter().map(Stream::reads_per_second).sum()
+    }
+
+    /// Mean writes, updates and deletes per second, over all locations.
+    pub fn writes_per_second(&self) -> f64 {
+        self.streams.iter().map(Stream::writes_per_second).sum()
+    }
+}
+
+/// How a population chooses keys, if it does not follow the popularity of its namespace.
+#[derive(Clone, Debug)]
+pub struct PopulationKeys {
+    /// How its operations are distributed over the keys.
+    pub popularity: Popularity,
+    /// The name of the random stream that shuffles the keys before they are ranked by popularity.
+    /// `None` ranks them by number, as the namespace does.
+    pub order: Option<&'static str>,
+    /// Assigns keys to each location, if operations mostly use the keys of their own location.
+    /// `popularity` then only approximates the distribution over all keys.
+    pub home: Option<HomeKeys>,
+}
+
+/// The arrivals of a population at one location: its usual ones, or those that a flash crowd or a
+/// peak adds.
+#[derive(Clone, Debug)]
+pub struct Stream {
+    /// Where the operations enter.
+    pub location: LocationIx,
+    /// When they arrive.
+    pub process: ArrivalProcess,
+    /// Their mean number per second until the horizon. Each key of a request counts.
+    pub per_second: f64,
+    /// The shares of reads, writes and the other kinds among them.
+    pub mix: Mix,
+    /// The flash crowd, if they belong to one.
+    pub crowd: Option<FlashCrowd>,
+    /// The name of the peak, if it adds them.
+    pub peak: Option<String>,
+}
+
+impl Stream {
+    /// A stream that belongs to no flash crowd or peak, in a trial that ends at `horizon`.
+    pub fn new(location: LocationIx, process: ArrivalProcess, mix: Mix, horizon: Time) -> Stream {
+        Stream {
+            location,
+            per_second: process.per_second(horizon),
+            process,
+            mix,
+            crowd: None,
+            peak: None,
+        }
+    }
+
+    /// The same stream with `factor` times as many operations. If its process has no rate, only
+    /// `per_second` says so.
+    #[must_use]
+    pub fn scaled_by(&self, factor: f64) -> Stream {
+        Stream {
+            process: self.process.scaled_by(factor),
+            per_second: self.per_second * factor,
+            ..self.clone()
+        }
+    }
+
+    /// Whether these are the usual arrivals, and not those that a flash crowd or a peak adds.
+    pub fn is_regular(&self) -> bool {
+        self.crowd.is_none() && self.peak.is_none()
+    }
+
+    /// The only key that its operations use; any key if `None`.
+    pub fn key(&self) -> Option<KeyId> {
+        self.crowd.as_ref().map(|crowd| crowd.key)
+    }
+
+    pub(super) fn is_closed_loop(&self) -> bool {
+        matches!(self.process, ArrivalProcess::Closed { .. })
+    }
+
+    /// Mean reads per second, excluding the gets of updates.
+    pub fn reads_per_second(&self) -> f64 {
+        self.per_second * self.mix.share(OpKind::Read)
+    }
+
+    /// Mean reads per second, including the gets of updates.
+    pub fn gets_per_second(&self) -> f64 {
+        self.per_second * (self.mix.share(OpKind::Read) + self.mix.share(OpKind::Update))
+    }
+
+    /// Mean writes, updates and deletes per second.
+    pub fn writes_per_second(&self) -> f64 {
+        self.per_second * self.mix.share_of_writes()
+    }
+}
+
+/// A sudden burst of reads of one key.
+#[derive(Clone, Debug)]
+pub struct FlashCrowd {
+    /// Its name in the scenario.
+    pub name: String,
+    /// The key that it reads.
+    pub key: KeyId,
+}

@@ -1,0 +1,366 @@
+//! What may be left out of a trial without changing what happens to the rest.
+//!
+//! The [`Needs`] of a case name each feature that can depend on omitted operations. Many do so only
+//! together with others, or at some values; that is decided here.
+
+use edgelag_base::words::quoted;
+use edgelag_base::{KeyId, NamespaceIx, Rate, ReplicaIx, Span, Time};
+
+use crate::case::dependence::{Dependence, Omission};
+use crate::case::needs::Needs;
+use crate::case::{Case, Namespace, Population};
+use crate::conflicts::ConflictsSpec;
+use crate::faults::{Fault, FaultEffect, LinkImpairment};
+use crate::network::Leg;
+use crate::quota::QuotaSpec;
+use crate::replication::{Coupling, ReplicaLags};
+use crate::workload::OpKind;
+
+/// A lag beyond this quantile is too rare to change a figure.
+const COVERED_LAGS: f64 = 0.9999;
+/// A lag or a load is well within a limit if it usually is at most this share of it.
+const SAFE_SHARE: f64 = 0.5;
+
+/// Why a sample cannot leave out some operations of a case.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct SamplingObstacle {
+    /// A clause for users.
+    pub reason: String,
+    /// The dotted key of the scenario that causes it, or a key below that; `*` stands for any name.
+    pub key: String,
+    /// What to change so that it is gone, and what else that changes.
+    pub remedy: String,
+}
+
+impl SamplingObstacle {
+    /// The obstacle in `[table.name]`.
+    fn in_table(table: &str, name: &str, dependence: Dependence) -> SamplingObstacle {
+        let explanation = dependence.explain();
+        SamplingObstacle {
+            reason: format!("{table} `{name}` {}", explanation.predicate),
+            key: format!("{table}.{}.{}", quoted(name), dependence.name()),
+            remedy: explanation.remedy.to_owned(),
+        }
+    }
+
+    fn in_scenario(dependence: Dependence) -> SamplingObstacle {
+        let explanation = dependence.explain();
+        SamplingObstacle {
+            reason: format!("the scenario {}", explanation.predicate),
+            key: dependence.name().to_owned(),
+            remedy: explanation.remedy.to_owned(),
+        }
+    }
+}
+
+impl Case {
+    /// Why a key would behave differently if most others were absent; `None` if it would not.
+    pub fn sampling_obstacle(&self) -> Option<SamplingObstacle> {
+        self.first_obstacle(Omission::Keys)
+    }
+
+    /// Why a read of these clients can change something although it starts no fetch; `None` if it
+    /// cannot.
+    pub fn obstacle_to_thinning(&self, clients: &Population) -> Option<SamplingObstacle> {
+        self.obstacle_of_clients(clients, Omission::HotReads)
+            .or_else(|| self.obstacle_of_namespace(clients.namespace, Omission::HotReads))
+    }
+
+    /// Why a stretch of calm time is not like the time around it, even after a margin; `None` if it
+    /// is.
+    pub fn obstacle_to_stretches(&self) -> Option<SamplingObstacle> {
+        self.first_obstacle(Omission::Time)
+    }
+
+    /// Whether there is no [`Case::obstacle_to_thinning`].
+    pub fn may_thin_reads_of(&self, clients: &Population) -> bool {
+        self.obstacle_to_thinning(clients).is_none()
+    }
+
+    /// Whether there is no [`Case::obstacle_to_stretches`].
+    pub fn may_sample_time(&self) -> bool {
+        self.obstacle_to_stretches().is_none()
+    }
+
+    fn first_obstacle(&self, omission: Omission) -> Option<SamplingObstacle> {
+        for clients in &self.populations {
+            if let Some(obstacle) = self.obstacle_of_clients(clients, omission) {
+                return Some(obstacle);
+            }
+        }
+        for index in (0..self.namespaces.len()).map(NamespaceIx::from_position) {
+            if let Some(obstacle) = self.obstacle_of_namespace(index, omission) {
+                return Some(obstacle);
+            }
+        }
+
+        let dependence = Needs::of_surroundings(self).against(omission).next()?;
+        Some(SamplingObstacle::in_scenario(dependence))
+    }
+
+    fn obstacle_of_clients(
+        &self,
+        clients: &Population,
+        omission: Omission,
+    ) -> Option<SamplingObstacle> {
+        let obstacle = |dependence| SamplingObstacle::in_table("client", &clients.name, dependence);
+
+        for dependence in Needs::of_population(clients).against(omission) {
+            if self.matters(dependence, clients.namespace, omission) {
+                return Some(obstacle(dependence));
+            }
+        }
+
+        // The number of keys belongs to the step, so the needs of the population lack it.
+        let has_several_keys = self.step_of(clients).is_some_and(|step| step.keys > 1);
+        if has_several_keys && Dependence::SeveralKeys.rules_out(omission) {
+            return Some(obstacle(Dependence::SeveralKeys));
+        }
+        None
+    }
+
+    fn obstacle_of_namespace(
+        &self,
+        index: NamespaceIx,
+        omission: Omission,
+    ) -> Option<SamplingObstacle> {
+        let namespace = &self.namespaces[index];
+        let dependence = Needs::of_namespace(self, namespace)
+            .against(omission)
+            .find(|&it| self.matters(it, index, omission))?;
+        let name = &namespace.name;
+        Some(SamplingObstacle::in_table("namespace", name, dependence))
+    }
+
+    /// Whether a feature of a namespace, or of its clients, does rule out an omission.
+    fn matters(&self, dependence: Dependence, index: NamespaceIx, omission: Omission) -> bool {
+        let namespace = &self.namespaces[index];
+        let first_rules = namespace.first_rules();
+        let placement = &namespace.placement;
+        let latency_depends_on_key = namespace.policy.copies_per_key(placement) < placement.count();
+
+        match dependence {
+            // Strata are drawn from items, but a shuffle orders single keys.
+            Dependence::ShuffledItems => {
+                let mut steps = self.flows.iter().flat_map(|flow| &flow.steps);
+                let quota = namespace.quota.filter(QuotaSpec::limits_partitions);
+                steps.any(|step| step.key.of > 1) || quota.is_some_and(|it| it.partitions > 1)
+            }
+            Dependence::LogToken => namespace.capabilities.leader.is_some(),
+            Dependence::RetryBudget => namespace.may_fail,
+            // The simulation makes up for absent reads in the log if it knows their rate.
+            Dependence::ReadsInLog => omission == Omission::HotReads || namespace.has_caches(),
+            Dependence::LogPositions => self.depends_on_positions(index),
+            // Otherwise the simulation makes up for the absent messages.
+            Dependence::MessageOrder => self.faults.iter().any(loses_messages),
+            Dependence::GroupedMessages => self.depends_on_groups(index),
+            Dependence::AbsentValues => self.last_writes_mislead(index),
+            Dependence::Stampedes => !self.sites.is_empty(),
+            Dependence::HybridClocks => self.has_clocks_that_jump(namespace),
+            // A copy can fill another cache, and a quantile counts thinned reads too little.
+            Dependence::HedgedReads => first_rules.is_some() || latency_depends_on_key,
+            Dependence::MeasuredHedges => first_rules.is_none() && latency_depends_on_key,
+            Dependence::AccessDelay => first_rules.is_some_and(|rules| rules.purge.is_some()),
+            // Behind a cache, only fetches repair.
+            Dependence::ReadRepair => first_rules.is_none(),
+            Dependence::Trace
+            | Dependence::ClosedLoop
+            | Dependence::SeveralKeys
+            | Dependence::LatestKeys
+            | Dependence::StickyRoutes
+            | Dependence::PrimaryAfterWrite
+            | Dependence::Tags
+            | Dependence::SharedConfirmations
+            | Dependence::UseCounts
+            | Dependence::Sessions
+            | Dependence::Steps
+            | Dependence::UnevenArrivals
+            | Dependence::Merging
+            | Dependence::LastingGaps
+            | Dependence::ForgottenDeletes
+            | Dependence::RandomFaults
+            | Dependence::LostDisks
+            | Dependence::EvictionHistory => true,
+        }
+    }
+
+    /// Whether the last writes that a sample draws for a gap differ from the last ones that would
+    /// have succeeded. It draws attempts, at the rate of all cities together.
+    fn last_writes_mislead(&self, index: NamespaceIx) -> bool {
+        let mut stations = self.sites.iter().flatten().flat_map(|site| &site.station);
+        if stations.any(|station| station.queue.is_some()) || self.may_throttle_writes(index) {
+            return true;
+        }
+
+        self.clients(index).any(|clients| {
+            let has_homes = clients.write_keys.iter().any(|keys| keys.home.is_some());
+            let follows_day = clients.streams.iter().any(|it| it.process.follows_day());
+            has_homes && follows_day && clients.expires.is_some()
+        })
+    }
+
+    /// Whether the usual traffic of the busiest partition comes near a limit that rejects writes.
+    fn may_throttle_writes(&self, index: NamespaceIx) -> bool {
+        let namespace = &self.namespaces[index];
+        let Some(quota) = namespace.quota else {
+            return false;
+        };
+
+        let mut reads = 0.0;
+        let mut writes = 0.0;
+        for clients in self.clients(index) {
+            let share_of_partition = |kind| {
+                let own = clients.keys_for(kind).map(|keys| &keys.popularity);
+                let popularity = own.unwrap_or(namespace.catalogue.popularity());
+                popularity.share(KeyId(0), Time::ZERO) + 1.0 / f64::from(quota.partitions)
+            };
+            reads += clients.reads_per_second() * share_of_partition(OpKind::Read);
+            writes += clients.writes_per_second() * share_of_partition(OpKind::Write);
+        }
+
+        let is_near = |load: f64, limit: Option<Rate>| {
+            limit.is_some_and(|limit| load > SAFE_SHARE * limit.as_per_second())
+        };
+        is_near(writes, quota.writes) || is_near(reads + writes, quota.requests)
+    }
+
+    /// Messages that have waited for the same slow one are answered or forwarded together, but the
+    /// simulation lets absent ones leave independently. Returns whether that changes latencies.
+    fn depends_on_groups(&self, index: NamespaceIx) -> bool {
+        /// The p99 of a delay above its least value is its *spread*. Beside full runs, the error
+        /// was this share of it for writes, and twice as much for reads in the log.
+        const ERROR_OF_WRITES: f64 = 0.07;
+        const NEGLIGIBLE_SHARE: f64 = 0.01;
+
+        let namespace = &self.namespaces[index];
+        let clients = self.clients(index);
+        let logs_reads = namespace.capabilities.coupled == Some(Coupling::Ordered);
+        let mean_rate: f64 = if logs_reads {
+            clients.map(Population::operations_per_second).sum()
+        } else {
+            clients.map(Population::writes_per_second).sum()
+        };
+
+        // With less than one message in a spread, hardly any waits for another.
+        let spread = self.network.rare_extra_delay(100.0).as_secs_f64();
+        if mean_rate * self.highest_factor() * spread < 1.0 {
+            return false;
+        }
+        let Some(trip) = self.awaited_trip(namespace) else {
+            return false;
+        };
+
+        // Each leg takes about the spread longer.
+        let round_trip = 2.0 * (trip.as_secs_f64() + spread);
+        let error = if logs_reads {
+            2.0 * ERROR_OF_WRITES
+        } else {
+            ERROR_OF_WRITES
+        };
+        error * spread > NEGLIGIBLE_SHARE * round_trip
+    }
+
+    /// The typical time from the leader to the nearest replica that forwards a write, or to the one
+    /// whose vote completes a majority; `None` if the leader waits for no other replica.
+    fn awaited_trip(&self, namespace: &Namespace) -> Option<Span> {
+        let capabilities = &namespace.capabilities;
+        let rank = match capabilities.election {
+            Some(election) if !capabilities.relays => election.majority() - 1,
+            _ => 1,
+        };
+        if rank == 0 {
+            return None;
+        }
+
+        let placement = &namespace.placement;
+        let from = placement.at[capabilities.leader.unwrap_or(ReplicaIx(0))];
+        let to = placement.at[*placement.nearest[from].get(rank)?];
+        Some(self.network.median_delay(Leg::WriteRequest, from, to))
+    }
+
+    /// Whether the writes of other keys can decide when or where a read of a namespace is answered.
+    fn depends_on_positions(&self, index: NamespaceIx) -> bool {
+        let namespace = &self.namespaces[index];
+        let policy = &namespace.policy;
+
+        // Such a read waits for all earlier commits. In a sample, hardly any would wait.
+        if policy.reads_at_synchronised_followers() {
+            return true;
+        }
+
+        // Otherwise positions matter only to a replica that is further behind than a limit.
+        let needed = self.usual_longest_lag(namespace).as_secs_f64() / SAFE_SHARE;
+        let age = policy.age_of_reads().or(namespace.capabilities.max_age);
+        if age.is_some_and(|age| age.as_secs_f64() < needed) {
+            return true;
+        }
+
+        let Some(versions) = policy.bounds().and_then(|bounds| bounds.versions) else {
+            return false;
+        };
+        let writes: f64 = self.clients(index).map(Population::writes_per_second).sum();
+        namespace.has_faults || f64::from(versions) < needed * writes * self.highest_factor()
+    }
+
+    /// The time after which nearly every write has reached all replicas that are connected.
+    fn usual_longest_lag(&self, namespace: &Namespace) -> Span {
+        let policy = &namespace.policy;
+        if namespace.capabilities.relays {
+            return Span::MAX;
+        }
+
+        // With no room for random lags, the typical lag is the interval between transfers.
+        let interval = policy.typical_lag(namespace.placement.count(), Span::ZERO);
+        let mut lag = interval + policy.commit_notice();
+        for distribution in policy.lags().map_or(&[][..], ReplicaLags::distributions) {
+            lag += distribution.quantile(COVERED_LAGS);
+        }
+
+        let longest_trip = self.trips_between_replicas(namespace).max();
+        let mut trip = longest_trip.unwrap_or_default();
+        for fault in &self.faults {
+            match fault.effect {
+                FaultEffect::Slow { added, .. } => lag += added,
+                FaultEffect::Link {
+                    impairment: LinkImpairment::Slow { added, factor },
+                    ..
+                } => trip = Span::from_nanos_f64(trip.as_nanos() as f64 * factor) + added,
+                _ => {}
+            }
+        }
+        lag + trip
+    }
+
+    /// Whether a write can reach a replica whose clock is still behind its time stamp. Only then
+    /// does a hybrid clock differ from a physical one.
+    fn has_clocks_that_jump(&self, namespace: &Namespace) -> bool {
+        let ConflictsSpec::HybridClock(clocks) = &namespace.conflicts else {
+            return false;
+        };
+
+        let sets_clock = |fault: &Fault| matches!(fault.effect, FaultEffect::Clock { .. });
+        if self.faults.iter().any(sets_clock) {
+            return true;
+        }
+
+        let difference = clocks.usual_greatest_difference(self.horizon.since(Time::ZERO));
+        self.trips_between_replicas(namespace)
+            .any(|trip| trip < difference)
+    }
+
+    /// The typical time in which a write travels from each replica to each other one.
+    fn trips_between_replicas(&self, namespace: &Namespace) -> impl Iterator<Item = Span> {
+        let replicas = &namespace.placement.at;
+        replicas.iter().flat_map(move |&from| {
+            let others = replicas.iter().filter(move |&&to| to != from);
+            others.map(move |&to| self.network.median_delay(Leg::WriteRequest, from, to))
+        })
+    }
+}
+
+fn loses_messages(fault: &Fault) -> bool {
+    let FaultEffect::Link { impairment, .. } = &fault.effect else {
+        return false;
+    };
+    matches!(impairment, LinkImpairment::Lossy(_))
+}

@@ -1,0 +1,65 @@
+//! Users with sessions: how they move between locations, and carry tokens.
+
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use edgelag_base::{Probability, Span};
+
+/// How the users of a population move.
+#[derive(Clone, Debug)]
+pub struct UserSessions {
+    /// Number of users at each location of the population.
+    pub users: u32,
+    /// Probability that an operation enters at another location than the user's current one.
+    pub route_change: Probability,
+    /// Whether the user then stays at that location.
+    pub sticky: bool,
+    /// For how long after the answer to a user's write the leader answers all reads of that user,
+    /// past the caches; never if `None`.
+    pub primary_after_write: Option<Span>,
+}
+
+impl UserSessions {
+    /// Whether a read can take another way than it would without sessions.
+    pub fn changes_routes(&self) -> bool {
+        self.route_change != Probability::ZERO || self.primary_after_write.is_some()
+    }
+}
+
+/// A session token. If the namespace has a leader, it is the latest position in the log that a user
+/// has seen or written, and covers all keys. For other replicas and for caches, it is the newest
+/// such version of each key. Caches that are behind are bypassed; replicas follow `when_behind`.
+#[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Token {
+    /// What happens to a read at a replica that is behind the token.
+    pub when_behind: WhenBehind,
+    /// Time after which such a read fails, from its arrival at the replica; none by default.
+    pub timeout: Option<Span>,
+    /// Which reads it holds back at a replica that follows a leader; default `log`.
+    #[serde(default)]
+    pub covers: TokenScope,
+}
+
+/// What a session token demands of a replica that follows a leader.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum TokenScope {
+    /// The user's position in the log, whichever key is read: a bookmark, LSN or GTID.
+    #[default]
+    Log,
+    /// Only the newest version of the requested key that the user knows.
+    Key,
+}
+
+/// What happens to a read at a replica that is behind the token of its user.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum WhenBehind {
+    /// Wait until the replica has caught up with the token.
+    Wait,
+    /// Forward to the next nearest replica; wait at the last one.
+    OtherReplica,
+    /// Forward to the replica that orders all writes.
+    Primary,
+}

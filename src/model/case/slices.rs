@@ -1,0 +1,11 @@
+//! Divides a trial into the equal time slices that timelines and sampling windows align with.
+
+use edgelag_base::{Span, Time};
+
+/// Number of slices per trial.
+pub const SLICES: usize = 60;
+
+/// The length of the slices of a trial, rounded up so that they reach the horizon.
+pub fn slice_width(horizon: Time) -> Span {
+    Span::from_nanos(horizon.as_nanos().div_ceil(SLICES as u64).max(1))
+}

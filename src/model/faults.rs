@@ -1,0 +1,378 @@
+//! Faults of links, sites, replicas and clocks: what they do, and when.
+
+use std::ops::Range;
+
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use edgelag_base::dist::{Dist, standard_exponential};
+use edgelag_base::{LocationIx, NamespaceIx, Probability, Rate, ReplicaIx, RngStream, Span, Time};
+
+/// A fault that occurs once or repeatedly.
+#[derive(Clone, Debug)]
+pub struct Fault {
+    /// Its name in the scenario.
+    pub name: String,
+    /// A scenario can let a fault strike several locations independently. Each location then has
+    /// its own `Fault`, and this field names the location.
+    pub location: Option<LocationIx>,
+    /// How the scenario describes it. Several kinds can have the same effect.
+    pub kind: FaultKind,
+    /// What happens while the fault is active.
+    pub effect: FaultEffect,
+    /// When the fault is active.
+    pub schedule: Schedule,
+    /// Detection delay: the time until other locations know of the fault and can fail over, if the
+    /// policy allows it.
+    pub detection_delay: Span,
+}
+
+edgelag_base::named! {
+    /// The kinds of faults that scenarios and results distinguish.
+    #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+    pub enum FaultKind {
+        /// One replica is down, as `outages` of its namespace says.
+        Outage = "outage",
+        /// A link carries no messages.
+        LinkDown = "link-down",
+        /// A link delays messages.
+        LinkSlow = "link-slow",
+        /// A link loses some messages.
+        LinkLossy = "link-lossy",
+        /// All links between some locations and the others are down.
+        CutOff = "cut-off",
+        /// Locations are down, or their caches.
+        SiteDown = "site-down",
+        /// Locations serve and send slowly.
+        SiteSlow = "site-slow",
+        /// The clocks of locations are wrong.
+        Clock = "clock",
+        /// All replicas of a namespace are down.
+        StoreDown = "store-down",
+        /// Replicas answer with errors.
+        StoreErrors = "store-errors",
+        /// Streams of changes are paused.
+        ChangesPaused = "changes-paused",
+    }
+}
+
+/// When a fault is active.
+#[derive(Clone, Debug)]
+pub enum Schedule {
+    /// Once, at the same time in every trial.
+    At {
+        /// When the fault begins.
+        from: Time,
+        /// When the fault ends.
+        until: Time,
+    },
+    /// Random in each trial: while the fault is inactive, it starts at this rate.
+    Drawn {
+        /// Rate of the Poisson process.
+        rate: Rate,
+        /// How long each occurrence lasts.
+        duration: Dist<Span>,
+    },
+}
+
+/// One period in which a fault is active.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Occurrence {
+    /// The index of the fault in the list of the case.
+    pub fault: u16,
+    /// When it begins.
+    pub from: Time,
+    /// When it ends: at the horizon at the latest, so that operations in progress can complete.
+    pub until: Time,
+    /// When other locations detect the fault; at or after `until` if they never do.
+    pub detected: Time,
+}
+
+impl Fault {
+    /// Maximum expected number of occurrences of a random fault in one trial.
+    pub const MAX_OCCURRENCES: f64 = 10_000.0;
+
+    /// The occurrences of this fault in one trial, in order of time. `index` is its position in the
+    /// list of the case.
+    pub fn occurrences(&self, index: u16, rng_stream: RngStream, horizon: Time) -> Vec<Occurrence> {
+        let periods = match &self.schedule {
+            Schedule::At { from, until } => vec![Range {
+                start: *from,
+                end: *until,
+            }],
+            Schedule::Drawn { rate, duration } => {
+                draw_periods(*rate, duration, rng_stream, horizon)
+            }
+        };
+
+        periods
+            .into_iter()
+            .map(|period| Occurrence {
+                fault: index,
+                from: period.start,
+                until: period.end.min(horizon),
+                detected: period.start + self.detection_delay,
+            })
+            .collect()
+    }
+}
+
+/// Draws the periods of a random fault that begin before the horizon. The gaps between periods are
+/// exponentially distributed.
+fn draw_periods(
+    rate: Rate,
+    duration: &Dist<Span>,
+    rng_stream: RngStream,
+    horizon: Time,
+) -> Vec<Range<Time>> {
+    /// A fault must end after it begins.
+    const MIN_DURATION: Span = Span::from_nanos(1);
+
+    let per_second = rate.as_per_second();
+    if per_second == 0.0 {
+        return Vec::new();
+    }
+
+    let mut rng = rng_stream.rng();
+    let mut periods = Vec::new();
+    let mut inactive_since = Time::ZERO;
+    loop {
+        let gap_seconds = standard_exponential(&mut rng) / per_second;
+        let start = inactive_since + Span::from_nanos_f64(gap_seconds * 1e9);
+        if start >= horizon {
+            return periods;
+        }
+
+        let end = start + duration.sample(&mut rng).max(MIN_DURATION);
+        periods.push(start..end);
+        inactive_since = end;
+    }
+}
+
+/// What happens while a fault is active.
+#[derive(Clone, Debug)]
+pub enum FaultEffect {
+    /// Impairs messages between some locations.
+    Link {
+        /// The affected pairs of locations.
+        ends: LinkEnds,
+        /// What happens to their messages.
+        impairment: LinkImpairment,
+    },
+    /// Takes everything at these locations down.
+    Site {
+        /// The locations that are down.
+        at: Vec<LocationIx>,
+        /// Whether replicas keep their data.
+        disk: Disk,
+        /// What clients at these locations do.
+        clients: ClientsOfSite,
+        /// Whether only caches are down, not replicas.
+        caches_only: bool,
+    },
+    /// Slows these locations down.
+    Slow {
+        /// The locations that are slow.
+        at: Vec<LocationIx>,
+        /// Delay added to every message they send.
+        added: Span,
+        /// Factor on the service times of their servers, 1 or more.
+        factor: f64,
+    },
+    /// Makes the clocks of the locations wrong.
+    Clock {
+        /// The locations whose clocks are wrong.
+        at: Vec<LocationIx>,
+        /// Immediate offset in nanoseconds; negative if the clocks fall behind.
+        ahead: f64,
+        /// How fast the error grows, in nanoseconds per nanosecond; negative if the clocks run
+        /// slow.
+        drift: f64,
+    },
+    /// Takes all replicas of the namespaces down.
+    Store(Vec<NamespaceIx>),
+    /// Makes the stores of the namespaces answer requests with errors. Their replicas stay up.
+    StoreErrors {
+        /// The namespaces whose requests fail.
+        namespaces: Vec<NamespaceIx>,
+        /// Share of the requests that get an error.
+        share: Probability,
+    },
+    /// Pauses the streams that bring changes to some namespaces.
+    ChangeStreams {
+        /// The namespaces that receive the changes.
+        namespaces: Vec<NamespaceIx>,
+    },
+    /// Takes some replicas of a namespace down.
+    Replicas {
+        /// The namespace to which the replicas belong.
+        namespace: NamespaceIx,
+        /// The positions of the replicas in the namespace's list.
+        replicas: Vec<ReplicaIx>,
+        /// Whether the replicas keep their data.
+        disk: Disk,
+    },
+}
+
+impl FaultEffect {
+    /// Whether replicas lose their data.
+    pub fn loses_disk(&self) -> bool {
+        match self {
+            FaultEffect::Site { disk, .. } | FaultEffect::Replicas { disk, .. } => {
+                *disk == Disk::Lost
+            }
+            _ => false,
+        }
+    }
+
+    /// Checks whether the fault takes down the namespace's replica at `location`. If so, returns
+    /// whether the replica keeps its data; otherwise returns `None`. `placement` lists the
+    /// locations of all replicas of the namespace.
+    pub fn takes_down(
+        &self,
+        location: LocationIx,
+        namespace: NamespaceIx,
+        placement: &[LocationIx],
+    ) -> Option<Disk> {
+        match self {
+            FaultEffect::Site {
+                at,
+                disk,
+                caches_only,
+                ..
+            } => {
+                let is_down = !caches_only && at.contains(&location);
+                is_down.then_some(*disk)
+            }
+            FaultEffect::Store(namespaces) => {
+                let is_down = namespaces.contains(&namespace) && placement.contains(&location);
+                is_down.then_some(Disk::Kept)
+            }
+            FaultEffect::Replicas {
+                namespace: affected,
+                replicas,
+                disk,
+            } => {
+                let is_down = *affected == namespace
+                    && replicas
+                        .iter()
+                        .any(|&replica| placement[replica] == location);
+                is_down.then_some(*disk)
+            }
+            _ => None,
+        }
+    }
+
+    /// Whether the fault can leave operations without a response.
+    pub fn can_withhold_answers(&self) -> bool {
+        match self {
+            FaultEffect::Link { impairment, .. } => {
+                !matches!(impairment, LinkImpairment::Slow { .. })
+            }
+            FaultEffect::Site { .. } | FaultEffect::Store(_) | FaultEffect::Replicas { .. } => true,
+            FaultEffect::Slow { .. }
+            | FaultEffect::Clock { .. }
+            | FaultEffect::StoreErrors { .. }
+            | FaultEffect::ChangeStreams { .. } => false,
+        }
+    }
+
+    /// Whether the fault can make operations on this namespace fail.
+    pub fn can_fail_operations_of(&self, namespace: NamespaceIx) -> bool {
+        let answers_errors = matches!(self, FaultEffect::StoreErrors { .. });
+        (answers_errors || self.can_withhold_answers()) && self.affects_namespace(namespace, false)
+    }
+
+    /// Whether the fault affects a namespace. Clock faults only matter if clocks order its writes.
+    pub fn affects_namespace(&self, namespace: NamespaceIx, orders_by_clock: bool) -> bool {
+        match self {
+            FaultEffect::Store(namespaces)
+            | FaultEffect::StoreErrors { namespaces, .. }
+            | FaultEffect::ChangeStreams { namespaces } => namespaces.contains(&namespace),
+            FaultEffect::Replicas {
+                namespace: affected,
+                ..
+            } => *affected == namespace,
+            FaultEffect::Clock { .. } => orders_by_clock,
+            FaultEffect::Link { .. } | FaultEffect::Site { .. } | FaultEffect::Slow { .. } => true,
+        }
+    }
+}
+
+/// The two ends of the links that a fault impairs, each a set of locations.
+#[derive(Clone, Debug)]
+pub struct LinkEnds {
+    /// For each location, whether it is at the first end.
+    pub from: Vec<bool>,
+    /// For each location, whether it is at the second end.
+    pub to: Vec<bool>,
+    /// Whether messages from the second end to the first are unaffected.
+    pub one_way: bool,
+}
+
+impl LinkEnds {
+    /// Whether messages from one location to the other are affected. Messages within a location
+    /// never are.
+    pub fn affects(&self, sender: LocationIx, receiver: LocationIx) -> bool {
+        if sender == receiver {
+            return false;
+        }
+
+        let is_forward = self.from[sender] && self.to[receiver];
+        let is_backward = self.to[sender] && self.from[receiver];
+        is_forward || (is_backward && !self.one_way)
+    }
+
+    /// The locations of the first end that does not contain all locations; empty if both do.
+    pub fn named_end(&self) -> Vec<LocationIx> {
+        let limited_end = [&self.from, &self.to]
+            .into_iter()
+            .find(|end| end.contains(&false));
+        let Some(end) = limited_end else {
+            return Vec::new();
+        };
+
+        let locations = (0..end.len()).map(LocationIx::from_position);
+        locations.filter(|&location| end[location]).collect()
+    }
+}
+
+/// What a fault does to the messages on a link.
+#[derive(Clone, Copy, PartialEq, Debug)]
+pub enum LinkImpairment {
+    /// All messages are dropped.
+    Down,
+    /// Messages take longer.
+    Slow {
+        /// Delay added to each message.
+        added: Span,
+        /// Factor on the normal delay.
+        factor: f64,
+    },
+    /// This share of the messages is dropped.
+    Lossy(Probability),
+}
+
+/// What happens to the data of replicas at a site that is down.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum Disk {
+    /// Replicas return with their data.
+    #[default]
+    Kept,
+    /// Replicas return with the data from the start of the trial, as from an old backup. They serve
+    /// no requests until they have copied the data of the other replicas that are up.
+    Lost,
+}
+
+/// What clients at a site that is down do.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum ClientsOfSite {
+    /// Their operations fail immediately.
+    #[default]
+    Fail,
+    /// After the detection delay, the nearest other client location of their namespace that is not
+    /// known to be down or unreachable serves them. The network delay applies.
+    NextNearest,
+}

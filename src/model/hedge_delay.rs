@@ -1,0 +1,151 @@
+//! The delay before a hedged read: a fixed time, or a quantile of measured latencies.
+
+use std::borrow::Cow;
+use std::fmt;
+use std::hash::Hash;
+
+use rustc_hash::FxHashMap;
+use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
+use serde::Deserialize;
+use serde::de::value::{F64Deserializer, I64Deserializer, MapAccessDeserializer, StrDeserializer};
+use serde::de::{Deserializer, Error, MapAccess, Visitor};
+
+use edgelag_base::{Probability, Span};
+use edgelag_stats::{Histogram, Resolution};
+
+/// The hedging delay: a fixed time or a measured quantile.
+#[derive(Clone, Copy, PartialEq, Debug)]
+pub enum HedgeAfter {
+    /// A fixed time.
+    Time(Span),
+    /// This quantile of the latencies of earlier reads, above 0 and below 1.
+    Quantile(Probability),
+}
+
+/// A hedging delay based on measured latencies.
+#[derive(Clone, Copy, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+enum MeasuredSpec {
+    /// Quantile of the read latencies measured so far in the trial; above 0 and below 1. A client
+    /// uses the latencies of its population at its location; a coordinator uses the latencies of
+    /// its quorum reads. Hedging starts after 100 reads. Dean and Barroso (The tail at scale, CACM
+    /// 56(2), 2013) use 0.95, which adds about 5 % load.
+    Quantile(Probability),
+}
+
+impl HedgeAfter {
+    /// What is wrong with the setting, if anything.
+    pub fn problem(self) -> Option<String> {
+        match self {
+            HedgeAfter::Quantile(share)
+                if share == Probability::ZERO || share == Probability::ONE =>
+            {
+                Some(format!(
+                    "`quantile` is {}; it must be greater than 0 and less than 1",
+                    share.as_f64()
+                ))
+            }
+            HedgeAfter::Quantile(_) | HedgeAfter::Time(_) => None,
+        }
+    }
+}
+
+/// Accepts a time or a table. Bare numbers are passed on to [`Span`] as well, because its error
+/// advises which unit to add.
+struct HedgeAfterVisitor;
+
+impl<'de> Visitor<'de> for HedgeAfterVisitor {
+    type Value = HedgeAfter;
+
+    fn expecting(&self, formatter: &mut fmt::Formatter) -> fmt::Result {
+        formatter.write_str("a time such as \"40ms\", or { quantile = 0.95 }")
+    }
+
+    fn visit_str<E: Error>(self, text: &str) -> Result<HedgeAfter, E> {
+        Span::deserialize(StrDeserializer::new(text)).map(HedgeAfter::Time)
+    }
+
+    fn visit_i64<E: Error>(self, number: i64) -> Result<HedgeAfter, E> {
+        Span::deserialize(I64Deserializer::new(number)).map(HedgeAfter::Time)
+    }
+
+    fn visit_f64<E: Error>(self, number: f64) -> Result<HedgeAfter, E> {
+        Span::deserialize(F64Deserializer::new(number)).map(HedgeAfter::Time)
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<HedgeAfter, A::Error> {
+        let MeasuredSpec::Quantile(share) =
+            MeasuredSpec::deserialize(MapAccessDeserializer::new(map))?;
+        Ok(HedgeAfter::Quantile(share))
+    }
+}
+
+impl<'de> Deserialize<'de> for HedgeAfter {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<HedgeAfter, D::Error> {
+        deserializer.deserialize_any(HedgeAfterVisitor)
+    }
+}
+
+impl JsonSchema for HedgeAfter {
+    fn schema_name() -> Cow<'static, str> {
+        "HedgeAfter".into()
+    }
+
+    fn json_schema(generator: &mut SchemaGenerator) -> Schema {
+        let time = generator.subschema_for::<Span>();
+        let measured = generator.subschema_for::<MeasuredSpec>();
+        json_schema!({ "anyOf": [time, measured] })
+    }
+}
+
+/// Minimum number of measured reads for a quantile.
+const MIN_READS: u64 = 100;
+
+/// Latencies of all reads answered so far, with a resolution of about 1 %. Each `Measurer`, such as
+/// a coordinator, has a separate histogram of the reads that it has measured.
+#[derive(Debug)]
+pub struct LatencyQuantiles<Measurer> {
+    latencies: FxHashMap<Measurer, Measured>,
+}
+
+#[derive(Debug)]
+struct Measured {
+    /// Without weights.
+    reads: u64,
+    latencies: Histogram,
+}
+
+// A derived implementation would require a default `Measurer`.
+impl<Measurer> Default for LatencyQuantiles<Measurer> {
+    fn default() -> LatencyQuantiles<Measurer> {
+        LatencyQuantiles {
+            latencies: FxHashMap::default(),
+        }
+    }
+}
+
+impl<Measurer: Copy + Eq + Hash> LatencyQuantiles<Measurer> {
+    /// Adds the latency of a read that stands for `weight` reads.
+    pub fn record(&mut self, measurer: Measurer, latency: Span, weight: u64) {
+        let measured = self.latencies.entry(measurer).or_insert_with(|| Measured {
+            reads: 0,
+            latencies: Histogram::new(Resolution::Coarse),
+        });
+        measured.reads += 1;
+        measured.latencies.record_times(latency.as_nanos(), weight);
+    }
+
+    /// The current hedging delay; `None` if too few reads have been measured.
+    pub fn hedge_delay(&self, measurer: Measurer, after: HedgeAfter) -> Option<Span> {
+        let share = match after {
+            HedgeAfter::Time(delay) => return Some(delay),
+            HedgeAfter::Quantile(share) => share,
+        };
+
+        let Measured { reads, latencies } = self.latencies.get(&measurer)?;
+        if *reads < MIN_READS {
+            return None;
+        }
+        latencies.quantile(share.as_f64()).map(Span::from_nanos)
+    }
+}

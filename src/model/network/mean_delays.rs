@@ -1,0 +1,93 @@
+//! Mean network delays, for estimates that need no simulation.
+
+use edgelag_base::dist::Dist;
+use edgelag_base::{LocationIx, Span};
+
+use super::links::Network;
+use super::spec::Leg;
+
+/// The mean delay of each leg between any two locations.
+#[derive(Clone, Debug)]
+pub struct MeanDelays<'a> {
+    network: &'a Network,
+    jitter_seconds: f64,
+    /// The mean of each of [`Network::route_delays`].
+    route_seconds: Vec<f64>,
+}
+
+impl<'a> MeanDelays<'a> {
+    /// Computes the means. Random delays are clamped to `max`, because heavy tails
+    /// may have no mean.
+    pub fn new(network: &'a Network, max: Span) -> MeanDelays<'a> {
+        let mean_seconds = |delay: &Dist<Span>| delay.clamped_mean(max) / 1e9;
+
+        MeanDelays {
+            network,
+            jitter_seconds: network.jitter().map_or(0.0, mean_seconds),
+            route_seconds: network.route_delays().iter().map(mean_seconds).collect(),
+        }
+    }
+
+    /// Mean travel time of a request and its response, in seconds.
+    pub fn round_trip(&self, legs: [Leg; 2], initiator: LocationIx, responder: LocationIx) -> f64 {
+        let [request, response] = legs;
+        self.one_way(request, initiator, responder) + self.one_way(response, initiator, responder)
+    }
+
+    /// Mean travel time of a message between the initiator and the responder, in seconds.
+    pub fn one_way(&self, leg: Leg, initiator: LocationIx, responder: LocationIx) -> f64 {
+        if let Some(index) = self.network.route_delay_index(leg, initiator, responder) {
+            return self.route_seconds[index];
+        }
+
+        let base = self.network.base_delay_of_leg(leg, initiator, responder);
+        base.as_secs_f64() + self.jitter_seconds
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::network::{LegsSpec, Route};
+    use edgelag_base::dist::DistSpec;
+
+    const A: LocationIx = LocationIx(0);
+    const B: LocationIx = LocationIx(1);
+
+    fn millis(millis: u64) -> Span {
+        Span::from_nanos(millis * 1_000_000)
+    }
+
+    fn assert_close(actual: f64, expected: f64) {
+        assert!(
+            (actual / expected - 1.0).abs() < 0.05,
+            "{actual} for {expected}"
+        );
+    }
+
+    /// By hand: 40 ms in each direction and 10 ms of jitter; a leg with its own delay takes 5 ms.
+    #[test]
+    fn means_include_jitter_and_the_delays_of_legs() {
+        let legs = LegsSpec {
+            read_request: Some(Dist::constant(millis(5))),
+            ..LegsSpec::default()
+        };
+        let route = Route {
+            from: None,
+            to: None,
+            legs: legs.into_legs(),
+        };
+        let jitter = Dist::new(DistSpec::Exponential { mean: millis(10) }).unwrap();
+        let network = Network::new(2, |_, _| millis(80), Some(jitter), vec![route]);
+
+        let means = MeanDelays::new(&network, millis(60_000));
+        assert_close(means.round_trip([Leg::Request, Leg::Response], A, B), 0.1);
+        assert_close(
+            means.round_trip([Leg::ReadRequest, Leg::ReadResponse], A, B),
+            0.055,
+        );
+
+        let clamped = MeanDelays::new(&network, millis(1));
+        assert!(clamped.round_trip([Leg::Request, Leg::Response], A, B) < 0.083);
+    }
+}

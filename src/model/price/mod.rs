@@ -1,0 +1,40 @@
+//! Prices and cost items of providers.
+
+mod lists;
+mod spec;
+mod tariff;
+
+pub use lists::{PriceList, price_lists};
+pub use spec::{Money, PriceSpec, RequestPrice, VolumePrice};
+pub use tariff::{ItemPrice, Price, Tariff};
+
+edgelag_base::named! {
+    /// A cost item of a bill.
+    #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+    pub enum CostItem {
+        /// Successful client reads, and the reads of updates.
+        Reads = "reads",
+        /// Successful client writes, and the writes of updates.
+        Writes = "writes",
+        /// Successful client deletes.
+        Deletes = "deletes",
+        /// Reads that reached the replicas because no cache answered them.
+        OriginRequests = "origin_requests",
+        /// Bytes that the replicas returned for these reads.
+        OriginBytes = "origin_bytes",
+        /// Bytes of the values in responses to clients.
+        Egress = "egress",
+        /// Bytes of written values that are sent to replicas in other regions.
+        Transfer = "transfer",
+        /// Stored bytes of values, per month.
+        Storage = "storage",
+        /// The servers at the locations of the replicas, per month.
+        Servers = "servers",
+        /// The fixed monthly price.
+        Base = "base",
+    }
+}
+
+/// A month of 30 days, in seconds; costs are scaled to it. Providers that bill by the hour use
+/// 730 h, which is 1.4 % more.
+pub const MONTH: f64 = 30.0 * 86_400.0;

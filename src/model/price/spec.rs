@@ -1,0 +1,195 @@
+//! The price section of a scenario.
+
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use edgelag_base::{Bytes, Problem, Spanned};
+
+use super::tariff::{ItemPrice, Tariff};
+use super::{CostItem, Price};
+
+const MILLION: f64 = 1e6;
+const GIGABYTE: f64 = 1e9;
+
+/// Prices of a namespace in US dollars: a public price list, individual prices, or a list with some
+/// prices replaced.
+#[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct PriceSpec {
+    /// Name of a built-in price list; `edgelag list prices` shows them. Other keys in this table replace
+    /// the corresponding prices of the list.
+    pub list: Option<Spanned<String>>,
+    /// Successful client reads and the reads of updates, whether or not a cache answered; and polls.
+    /// With local caches, only the requests that leave the application.
+    pub reads: Option<RequestPrice>,
+    /// Successful client writes and the writes of updates.
+    pub writes: Option<RequestPrice>,
+    /// Successful client deletes.
+    pub deletes: Option<RequestPrice>,
+    /// Reads that reached the replicas because no cache answered them, and polls.
+    pub origin_requests: Option<RequestPrice>,
+    /// Bytes that the replicas returned for these reads.
+    pub origin_bytes: Option<VolumePrice>,
+    /// Bytes of the values in responses to clients.
+    pub egress: Option<VolumePrice>,
+    /// Bytes of written values that are sent to replicas in other regions, once to each region.
+    /// Locations within 100 km of each other are one region.
+    pub transfer: Option<VolumePrice>,
+    /// Stored bytes: the values that exist at the start of a trial.
+    pub storage: Option<VolumePrice>,
+    /// Price per month of each of the `servers` that `[site]` gives to the location of a replica. A
+    /// replica whose requests take no time is billed as one server.
+    pub server_per_month: Option<Money>,
+    /// Fixed price per month, independent of use.
+    pub base_per_month: Option<Money>,
+}
+
+/// An amount in US dollars, 0 to a billion.
+#[derive(Clone, Copy, PartialEq, PartialOrd, Debug, Deserialize, JsonSchema)]
+#[serde(try_from = "f64")]
+#[schemars(with = "f64")]
+pub struct Money(f64);
+
+impl TryFrom<f64> for Money {
+    type Error = Problem;
+
+    fn try_from(dollars: f64) -> Result<Money, Problem> {
+        if !(0.0..=1e9).contains(&dollars) {
+            return Err(Problem::new(format!("`{dollars}` is not a price"))
+                .help("write US dollars, 0 or more, such as 0.50"));
+        }
+        Ok(Money(dollars))
+    }
+}
+
+/// Price of requests per month.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct RequestsSpec {
+    /// US dollars per million requests.
+    pub each_million: Money,
+    /// Number of free requests per month; default 0.
+    #[serde(default)]
+    pub included: u64,
+    /// Whether each replica is billed, with its own allowance; default false: each request is
+    /// billed once.
+    #[serde(default)]
+    pub each_replica: bool,
+    /// Size of a billed unit: a request with a larger value is billed as several. Only for
+    /// `origin_requests`, `writes` and `deletes`; by default values of any size are one unit.
+    pub unit: Option<Bytes>,
+}
+
+/// Price of stored or transferred bytes per month. A gigabyte is 10^9 bytes.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct VolumeSpec {
+    /// US dollars per gigabyte; of storage, per month.
+    pub each_gb: Money,
+    /// Free volume; default 0.
+    #[serde(default)]
+    pub included: Bytes,
+    /// Only for `storage`: whether each replica is billed, with its own allowance; default false:
+    /// each value is billed once.
+    #[serde(default)]
+    pub each_replica: bool,
+}
+
+/// A `RequestsSpec` as a tariff.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[serde(from = "RequestsSpec")]
+#[schemars(with = "RequestsSpec")]
+pub struct RequestPrice(ItemPrice);
+
+/// A `VolumeSpec` as a tariff.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[serde(from = "VolumeSpec")]
+#[schemars(with = "VolumeSpec")]
+pub struct VolumePrice(ItemPrice);
+
+impl From<RequestsSpec> for RequestPrice {
+    fn from(spec: RequestsSpec) -> RequestPrice {
+        RequestPrice(ItemPrice {
+            tariff: Tariff {
+                unit: MILLION,
+                included: spec.included as f64,
+                dollars_per_unit: spec.each_million.0,
+            },
+            each_replica: spec.each_replica,
+            unit: spec.unit.map(|unit| unit.as_u64().max(1)),
+        })
+    }
+}
+
+impl From<VolumeSpec> for VolumePrice {
+    fn from(spec: VolumeSpec) -> VolumePrice {
+        VolumePrice(ItemPrice {
+            tariff: Tariff {
+                unit: GIGABYTE,
+                included: spec.included.as_u64() as f64,
+                dollars_per_unit: spec.each_gb.0,
+            },
+            each_replica: spec.each_replica,
+            unit: None,
+        })
+    }
+}
+
+impl From<RequestPrice> for ItemPrice {
+    fn from(RequestPrice(price): RequestPrice) -> ItemPrice {
+        price
+    }
+}
+
+impl From<VolumePrice> for ItemPrice {
+    fn from(VolumePrice(price): VolumePrice) -> ItemPrice {
+        price
+    }
+}
+
+/// A fixed price for each unit, with nothing included.
+impl From<Money> for ItemPrice {
+    fn from(Money(dollars_per_unit): Money) -> ItemPrice {
+        ItemPrice {
+            tariff: Tariff {
+                unit: 1.0,
+                included: 0.0,
+                dollars_per_unit,
+            },
+            each_replica: false,
+            unit: None,
+        }
+    }
+}
+
+impl PriceSpec {
+    /// Combines these prices with a price list. The list supplies every price that `self` does not
+    /// set. All replicas have the same prices until [`Price::replica_factors`] is filled.
+    pub fn with_defaults_from(&self, list: Option<&PriceSpec>) -> Price {
+        let mut parts = Vec::new();
+        for item in CostItem::ALL {
+            if let Some(price) = self.price_of(item).or_else(|| list?.price_of(item)) {
+                parts.push((item, price));
+            }
+        }
+        Price {
+            parts,
+            replica_factors: Vec::new(),
+        }
+    }
+
+    fn price_of(&self, item: CostItem) -> Option<ItemPrice> {
+        match item {
+            CostItem::Reads => self.reads.clone().map(ItemPrice::from),
+            CostItem::Writes => self.writes.clone().map(ItemPrice::from),
+            CostItem::Deletes => self.deletes.clone().map(ItemPrice::from),
+            CostItem::OriginRequests => self.origin_requests.clone().map(ItemPrice::from),
+            CostItem::OriginBytes => self.origin_bytes.clone().map(ItemPrice::from),
+            CostItem::Egress => self.egress.clone().map(ItemPrice::from),
+            CostItem::Transfer => self.transfer.clone().map(ItemPrice::from),
+            CostItem::Storage => self.storage.clone().map(ItemPrice::from),
+            CostItem::Servers => self.server_per_month.map(ItemPrice::from),
+            CostItem::Base => self.base_per_month.map(ItemPrice::from),
+        }
+    }
+}

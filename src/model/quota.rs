@@ -1,0 +1,255 @@
+//! Request quotas of a store.
+
+use rustc_hash::FxHashMap;
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use edgelag_base::{KeyId, Rate, Span, Time, defaults};
+
+/// A burst may contain as many requests as the rate allows in this time, and at least one request.
+pub const BURST: Span = Span::from_nanos(1_000_000_000);
+
+/// Rate limits of a namespace's replicas. Excess requests are rejected, as with HTTP status 429. A
+/// burst may contain as many requests as the limit allows in one second, and at least one request.
+#[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct QuotaSpec {
+    /// Maximum rate of writes to the same key; default unlimited.
+    pub writes_per_key: Option<Rate>,
+    /// Maximum rate of reads and writes together to each partition; default unlimited.
+    pub requests: Option<Rate>,
+    /// Maximum rate of reads from each partition; default unlimited.
+    pub reads: Option<Rate>,
+    /// Maximum rate of writes to each partition; default unlimited.
+    pub writes: Option<Rate>,
+    /// Number of partitions, to which successive keys belong in turn; default 1. With at least as
+    /// many partitions as keys, each key has these limits for itself.
+    #[serde(default = "defaults::number::<u32, 1>")]
+    pub partitions: u32,
+}
+
+impl QuotaSpec {
+    /// What is wrong with the quota, if anything.
+    pub fn problem(&self) -> Option<&'static str> {
+        let rates = [self.writes_per_key, self.requests, self.reads, self.writes];
+
+        for rate in rates.iter().flatten() {
+            if rate.as_per_second() <= 0.0 {
+                return Some("a quota must be greater than 0/s");
+            }
+        }
+        if self.partitions == 0 {
+            return Some("`partitions` is 0; it must be 1 or more");
+        }
+        if rates.iter().all(Option::is_none) {
+            return Some(
+                "the quota has no limit: set `writes_per_key`, `requests`, `reads` or `writes`",
+            );
+        }
+        None
+    }
+
+    /// Whether it has any limit that the keys of a partition share.
+    pub fn limits_partitions(&self) -> bool {
+        PartitionLimit::ALL
+            .into_iter()
+            .any(|limit| self.rate_of(limit).is_some())
+    }
+
+    /// The rate that a limit allows each partition; `None` if it is unlimited.
+    pub fn rate_of(&self, limit: PartitionLimit) -> Option<Rate> {
+        match limit {
+            PartitionLimit::Requests => self.requests,
+            PartitionLimit::Reads => self.reads,
+            PartitionLimit::Writes => self.writes,
+        }
+    }
+
+    /// The partition to which a key belongs, from 0.
+    pub fn partition_of(&self, key: KeyId) -> u32 {
+        key.0 % self.partitions
+    }
+}
+
+edgelag_base::named! {
+    /// A limit that the keys of a partition share.
+    #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+    pub enum PartitionLimit {
+        /// Of reads and writes together.
+        Requests = "requests",
+        /// Of reads.
+        Reads = "reads",
+        /// Of writes.
+        Writes = "writes",
+    }
+}
+
+impl PartitionLimit {
+    /// Whether such a request counts against it.
+    pub fn applies_to(self, request: QuotaRequest) -> bool {
+        self == PartitionLimit::Requests || self == request.own_limit()
+    }
+}
+
+/// What a request counts as.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum QuotaRequest {
+    /// Counts against `requests` and `reads`.
+    Read,
+    /// Counts against `requests`, `writes` and `writes_per_key`.
+    Write,
+}
+
+impl QuotaRequest {
+    fn own_limit(self) -> PartitionLimit {
+        match self {
+            QuotaRequest::Read => PartitionLimit::Reads,
+            QuotaRequest::Write => PartitionLimit::Writes,
+        }
+    }
+}
+
+/// One limit of a quota, for one partition or key.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+enum RateLimit {
+    OfPartition(PartitionLimit, u32),
+    WritesPerKey(KeyId),
+}
+
+/// The state of a quota in one trial, by the generic cell rate algorithm (ITU-T I.371).
+///
+/// Each limit acts like a server that works at the permitted rate. A request is rejected if that
+/// server would complete it too far in the future.
+#[derive(Debug)]
+pub struct Quota {
+    spec: QuotaSpec,
+    /// When the server of each limit would have completed all accepted requests.
+    busy_until: FxHashMap<RateLimit, Time>,
+}
+
+impl Quota {
+    /// A quota against which no request has counted yet.
+    pub fn new(spec: QuotaSpec) -> Quota {
+        Quota {
+            spec,
+            busy_until: FxHashMap::default(),
+        }
+    }
+
+    /// Counts a request against the quota and returns `true`, or returns `false` if the request
+    /// exceeds a limit. Rejected requests do not count against the quota.
+    pub fn try_charge(&mut self, key: KeyId, request: QuotaRequest, now: Time) -> bool {
+        let partition = self.spec.partition_of(key);
+        let limits = [
+            self.limit_of_partition(partition, PartitionLimit::Requests),
+            self.limit_of_partition(partition, request.own_limit()),
+            self.limit_of_key(key, request),
+        ];
+        self.try_charge_all(&limits, now)
+    }
+
+    /// As [`Quota::try_charge`], but without the limits of the partition.
+    pub fn try_charge_key(&mut self, key: KeyId, request: QuotaRequest, now: Time) -> bool {
+        self.try_charge_all(&[self.limit_of_key(key, request)], now)
+    }
+
+    /// What [`Quota::try_charge_key`] would return.
+    pub fn allows_key(&self, key: KeyId, request: QuotaRequest, now: Time) -> bool {
+        let (limit, rate) = self.limit_of_key(key, request);
+        rate.is_none_or(|rate| self.has_room(limit, service_time(rate), now))
+    }
+
+    fn limit_of_partition(
+        &self,
+        partition: u32,
+        limit: PartitionLimit,
+    ) -> (RateLimit, Option<Rate>) {
+        (
+            RateLimit::OfPartition(limit, partition),
+            self.spec.rate_of(limit),
+        )
+    }
+
+    fn limit_of_key(&self, key: KeyId, request: QuotaRequest) -> (RateLimit, Option<Rate>) {
+        let rate = match request {
+            QuotaRequest::Read => None,
+            QuotaRequest::Write => self.spec.writes_per_key,
+        };
+        (RateLimit::WritesPerKey(key), rate)
+    }
+
+    /// Counts a request against every limit that has a rate, and returns `true`. If the request
+    /// would exceed any of the limits, this changes nothing and returns `false`.
+    fn try_charge_all(&mut self, limits: &[(RateLimit, Option<Rate>)], now: Time) -> bool {
+        let service_times = limits
+            .iter()
+            .filter_map(|&(limit, rate)| Some((limit, service_time(rate?))));
+
+        for (limit, service) in service_times.clone() {
+            if !self.has_room(limit, service, now) {
+                return false;
+            }
+        }
+
+        for (limit, service) in service_times {
+            self.busy_until
+                .insert(limit, self.next_start(limit, now) + service);
+        }
+        true
+    }
+
+    fn has_room(&self, limit: RateLimit, service: Span, now: Time) -> bool {
+        self.next_start(limit, now) + service <= now + service.max(BURST)
+    }
+
+    /// When the server of a limit would begin a request that arrives now.
+    fn next_start(&self, limit: RateLimit, now: Time) -> Time {
+        match self.busy_until.get(&limit) {
+            Some(&busy_until) => busy_until.max(now),
+            None => now,
+        }
+    }
+}
+
+/// The time for one request at this rate.
+fn service_time(rate: Rate) -> Span {
+    Span::from_nanos_f64(1e9 / rate.as_per_second())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::QuotaRequest::Write;
+    use super::*;
+
+    fn at(millis: u64) -> Time {
+        Time::ZERO + Span::from_nanos(millis * 1_000_000)
+    }
+
+    fn quota(text: &str) -> Quota {
+        Quota::new(toml::from_str(text).unwrap())
+    }
+
+    /// One write per second and key: accepted at 0 s, rejected at 0.9 s, accepted at 1 s; another
+    /// key at any time.
+    #[test]
+    fn the_write_rate_of_each_key_is_limited() {
+        let mut quota = quota("writes_per_key = '1/s'");
+
+        assert!(quota.try_charge(KeyId(0), Write, at(0)));
+        assert!(!quota.try_charge(KeyId(0), Write, at(900)));
+        assert!(quota.try_charge(KeyId(1), Write, at(900)));
+        assert!(quota.try_charge(KeyId(0), Write, at(1_000)));
+    }
+
+    /// One request in two seconds: accepted at 0, 2 and 4 s, rejected just before.
+    #[test]
+    fn quotas_may_be_below_one_request_per_second() {
+        let mut quota = quota("requests = '30/min'");
+
+        assert!(quota.try_charge(KeyId(0), Write, at(0)));
+        assert!(!quota.try_charge(KeyId(0), Write, at(1_999)));
+        assert!(quota.try_charge(KeyId(0), Write, at(2_000)));
+        assert!(!quota.try_charge(KeyId(0), Write, at(3_999)));
+        assert!(quota.try_charge(KeyId(0), Write, at(4_000)));
+    }
+}

@@ -1,0 +1,109 @@
+//! Who sends a request to the replicas, and where a policy sends it.
+
+use rand::RngExt;
+
+use edgelag_base::{LocationIx, ReplicaIx, RngStream};
+
+use super::placement::Placement;
+
+/// All that a policy knows about the sender of a request: a client, or a cache that fetches.
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub struct Asker {
+    /// Where the request is sent from.
+    pub location: LocationIx,
+    /// The stream of all random choices that the policy makes for this request.
+    pub rng_stream: RngStream,
+    pub(super) target: Target,
+}
+
+/// Which replica an asker turns to.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Target {
+    /// The one that the policy chooses.
+    Usual,
+    /// The leader, also if another replica has become the leader since.
+    Leader,
+    /// The one to which the request was sent on. It does not pass the request on again.
+    Fixed,
+}
+
+impl Asker {
+    /// An asker of whom nothing else is known.
+    #[inline]
+    pub const fn new(location: LocationIx, rng_stream: RngStream) -> Asker {
+        Asker {
+            location,
+            rng_stream,
+            target: Target::Usual,
+        }
+    }
+
+    /// The same asker, as if it were at another location.
+    #[inline]
+    pub(super) const fn moved_to(mut self, location: LocationIx) -> Asker {
+        self.location = location;
+        self
+    }
+
+    /// Draws one of several equally likely destinations; there must be at least one.
+    #[inline]
+    pub(super) fn choose(
+        self,
+        mut destinations: impl Iterator<Item = Destination> + Clone,
+    ) -> Destination {
+        let count = destinations.clone().count() as u16;
+        let mut position = 0;
+        if count > 1 {
+            position = self
+                .rng_stream
+                .named("destination")
+                .rng()
+                .random_range(0..count);
+        }
+
+        destinations
+            .nth(usize::from(position))
+            .expect("each request has a destination")
+    }
+}
+
+/// Where a policy sends a request.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Destination {
+    pub(super) coordinator: LocationIx,
+    /// The replica that serves the request; `None` if the coordinator asks replicas by messages.
+    pub(super) replica: Option<ReplicaIx>,
+}
+
+impl Destination {
+    /// A replica that coordinates the request and serves it itself.
+    #[inline]
+    pub(super) fn replica(replica: ReplicaIx, placement: &Placement) -> Destination {
+        Destination {
+            coordinator: placement.at[replica],
+            replica: Some(replica),
+        }
+    }
+
+    /// The replicas nearest to a location, each of which serves its requests itself.
+    #[inline]
+    pub(super) fn nearest_replicas(
+        from: LocationIx,
+        placement: &Placement,
+    ) -> impl Iterator<Item = Destination> + Clone {
+        placement
+            .equally_near(from)
+            .iter()
+            .map(|&replica| Destination::replica(replica, placement))
+    }
+
+    /// A coordinator that asks replicas by messages, even one at its own location.
+    #[inline]
+    pub(super) const fn coordinator(location: LocationIx) -> Destination {
+        Destination {
+            coordinator: location,
+            replica: None,
+        }
+    }
+}

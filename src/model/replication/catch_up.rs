@@ -1,0 +1,48 @@
+//! How replicas that were down catch up.
+
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use edgelag_base::{Rate, Span};
+
+/// How a replica catches up after an outage, if the policy resends missed writes. The missed writes
+/// become visible all at once, when their transfer ends. If the policy has a leader, the replica
+/// applies newer writes only after the transfer.
+#[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct CatchUp {
+    /// Number of missed writes that the replica receives per second; default 100_000/s. The
+    /// transfer starts after one round trip. Without a leader, only the last write of each key is
+    /// transferred.
+    pub rate: Rate,
+    /// Whether the replica serves clients from its old data while it catches up; default true.
+    /// Otherwise other replicas serve these clients.
+    pub serves: bool,
+}
+
+impl Default for CatchUp {
+    fn default() -> CatchUp {
+        CatchUp {
+            rate: Rate::per_second(100_000.0).expect("the default is finite and positive"),
+            serves: true,
+        }
+    }
+}
+
+impl CatchUp {
+    /// The message for the user if the settings are invalid.
+    pub fn problem(self) -> Option<&'static str> {
+        if self.rate.as_per_second() <= 0.0 {
+            return Some("`rate` must be greater than 0/s");
+        }
+
+        None
+    }
+
+    /// The time that a replica needs to receive this number of missed writes, without the round
+    /// trip of its request.
+    pub fn transfer_time(self, writes: u64) -> Span {
+        let nanos = writes as f64 * 1e9 / self.rate.as_per_second();
+        Span::from_nanos_f64(nanos)
+    }
+}

@@ -1,0 +1,657 @@
+//! A replicated log with majority consensus, as in Raft (Ongaro, Ousterhout, USENIX ATC 2014) or
+//! Multi-Paxos. The leader sends each write to all voters, in order. A write commits when the
+//! leader knows that a majority, including itself, has it in the log. The leader then applies it
+//! and notifies the followers of the commit.
+//!
+//! When the leader fails, the new leader has every write that a majority had. A write without
+//! majority acknowledgement to the old leader is lost, and its client times out. (Raft might still
+//! commit it; its client cannot tell the difference.)
+
+use std::collections::BTreeMap;
+
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use edgelag_base::dist::Dist;
+use edgelag_base::{KeyId, LocationIx, ReplicaIx, Span, defaults};
+
+use super::asker::Destination;
+use super::bounds::Bounds;
+use super::capabilities::{Capabilities, Coupling, Election, ReadPath};
+use super::config::{ConfigError, FindLocation};
+use super::context::PolicyContext;
+use super::effect::{Delivery, Effect, Message, Participant, Timer};
+use super::exchange::{Exchange, ExchangeKind};
+use super::lags::{LagParameters, ReplicaLagSpec, ReplicaLags};
+use super::placement::Placement;
+use super::protocol::Protocol;
+use super::replica_set::ReplicaSet;
+
+/// A replicated log with a leader and majority consensus, as in Raft.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ConsensusSpec {
+    /// Location of the initial leader; one of the namespace's replicas.
+    pub leader: String,
+    /// How reads are served; default `lease`.
+    #[serde(default)]
+    pub reads: ConsensusRead,
+    /// Locations of replicas that vote but serve no reads and never lead.
+    #[serde(default)]
+    pub witnesses: Vec<String>,
+    /// Locations of replicas that follow the log but do not vote. Writes do not wait for them.
+    #[serde(default)]
+    pub learners: Vec<String>,
+    /// Election timeout; default 1s. A replica starts an election after one to two times this time
+    /// without contact to the leader.
+    #[serde(default = "defaults::seconds::<1>")]
+    pub election_timeout: Span,
+    /// Leader lease: how long the leader may answer reads alone after its last contact with a
+    /// majority. At most, and by default, `election_timeout`, so that two leaders never serve reads
+    /// at once. Relevant only if faults isolate the leader.
+    pub lease: Option<Span>,
+    /// Delay before the leader sends the commit notice to the followers; default 0s. Use the
+    /// heartbeat interval if notices travel with the next heartbeat.
+    #[serde(default)]
+    pub commit_notice: Span,
+    /// Time a write waits after its majority acknowledgement, as the commit wait of Spanner;
+    /// default 0s.
+    #[serde(default)]
+    pub commit_wait: Span,
+    /// Replication lag: delay before a follower receives a write or the notice of its commit, in
+    /// addition to the network delay; default none. It has this distribution at any rate of writes.
+    pub lag: Option<Dist<Span>>,
+    /// Replay lag: time from receiving a write until a follower can serve it; default none. Its
+    /// vote does not wait for this.
+    pub replay_lag: Option<Dist<Span>>,
+    /// Other lags for single replicas, by their locations: `per_replica.SYD.lag = "2s"`.
+    #[serde(default)]
+    pub per_replica: BTreeMap<String, ReplicaLagSpec>,
+    /// Whether members serve a write before they know of its commit, as with the read concern
+    /// "local" of MongoDB; default false. Needs `reads = "local"`, or `"lease"`, which is then no
+    /// longer linearizable. Members roll back the writes that a newly elected leader lacks.
+    #[serde(default)]
+    pub uncommitted_reads: bool,
+    /// Maximum staleness of reads at followers; needs `reads = "local"`. Default unlimited.
+    pub bounds: Option<Bounds>,
+}
+
+/// How reads are served.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case", deny_unknown_fields)]
+pub enum ConsensusRead {
+    /// By the leader alone while its lease is valid. Linearizable.
+    #[default]
+    Lease,
+    /// By the leader, after a majority has confirmed its leadership, as in etcd. The member that a
+    /// client contacts requests this confirmation. Each member has one request in progress at a
+    /// time; reads that arrive meanwhile share its next request. Linearizable.
+    ReadIndex,
+    /// By the leader, after a majority has the read in its log. Linearizable.
+    Log,
+    /// By the nearest replica, as with `sync` in ZooKeeper. The replica asks the leader what has
+    /// committed, and answers when it has applied all of that. The leader needs a valid lease.
+    /// Linearizable.
+    Follower,
+    /// By the nearest replica, from its applied state. Reads can be stale.
+    Local,
+    /// By the nearest replica, from the state committed this long ago: reads at a closed timestamp.
+    /// A replica that lacks the log up to that time waits for it.
+    Past(Span),
+}
+
+impl ConsensusSpec {
+    /// Checks the election timeout, and that the lease ends before another leader can be elected.
+    fn check_timeouts(&self) -> Result<(), ConfigError> {
+        let timeout = self.election_timeout;
+
+        if let Some(lease) = self.lease
+            && lease > timeout
+        {
+            let problem = format!(
+                "the lease of {lease} is longer than the election timeout of {timeout}, so two \
+                 leaders could be active; set `lease` to at most {timeout}"
+            );
+            return Err(ConfigError::new("lease", problem));
+        }
+
+        if timeout == Span::ZERO {
+            let problem = "`election_timeout` must be longer than 0s";
+            return Err(ConfigError::new("election_timeout", problem));
+        }
+
+        Ok(())
+    }
+
+    fn check_uncommitted_reads(&self) -> Result<(), ConfigError> {
+        let answers_alone = matches!(self.reads, ConsensusRead::Local | ConsensusRead::Lease);
+        if self.uncommitted_reads && !answers_alone {
+            let problem = "`uncommitted_reads` needs `reads = \"local\"` or `reads = \"lease\"`";
+            return Err(ConfigError::new("uncommitted_reads", problem));
+        }
+
+        Ok(())
+    }
+
+    fn check_bounds(&self) -> Result<(), ConfigError> {
+        let Some(bounds) = self.bounds else {
+            return Ok(());
+        };
+
+        if self.reads != ConsensusRead::Local {
+            let problem = "`bounds` needs `reads = \"local\"`";
+            return Err(ConfigError::new("bounds", problem));
+        }
+        if bounds.throttles_writers() {
+            let problem = "`waits = \"writer\"` needs `primary-backup`";
+            return Err(ConfigError::new("bounds", problem));
+        }
+
+        bounds.check("reads = \"lease\"")
+    }
+}
+
+impl ConsensusRead {
+    /// Whether the leader answers, rather than the nearest replica.
+    fn is_at_leader(self) -> bool {
+        match self {
+            ConsensusRead::Lease | ConsensusRead::ReadIndex | ConsensusRead::Log => true,
+            ConsensusRead::Follower | ConsensusRead::Local | ConsensusRead::Past(_) => false,
+        }
+    }
+
+    /// How the messages that confirm the leadership are delivered. A read through the log must not
+    /// overtake earlier writes, so its messages arrive in order.
+    fn confirmation_delivery(self) -> Delivery {
+        if self == ConsensusRead::Log {
+            Delivery::InOrder
+        } else {
+            Delivery::Independent
+        }
+    }
+}
+
+/// Which replica does what.
+#[derive(Clone, Copy, Debug)]
+struct Roles {
+    initial_leader: ReplicaIx,
+    /// All replicas except the learners.
+    voters: ReplicaSet,
+    /// The voters that serve no reads and never lead.
+    witnesses: ReplicaSet,
+}
+
+impl Roles {
+    /// Finds the replicas that the scenario names, and checks that each has only one role.
+    fn new(
+        spec: &ConsensusSpec,
+        placement: &Placement,
+        find_location: FindLocation,
+    ) -> Result<Roles, ConfigError> {
+        let count = placement.count();
+        if count > ReplicaSet::CAPACITY {
+            let problem = format!(
+                "the namespace has {count} replicas; `consensus` supports at most {}",
+                ReplicaSet::CAPACITY
+            );
+            return Err(ConfigError::new("leader", problem));
+        }
+
+        let leader = find_replica("leader", &spec.leader, placement, find_location)?;
+        let witnesses = find_replicas("witnesses", &spec.witnesses, placement, find_location)?;
+        let learners = find_replicas("learners", &spec.learners, placement, find_location)?;
+
+        for name in &spec.learners {
+            if spec.witnesses.contains(name) {
+                let problem = format!(
+                    "`{name}` is both a witness and a learner; remove it from one of the lists"
+                );
+                return Err(ConfigError::new("learners", problem));
+            }
+        }
+
+        if witnesses.contains(leader) || learners.contains(leader) {
+            let problem = format!(
+                "the leader `{}` cannot be a witness or a learner; remove it from that list",
+                spec.leader
+            );
+            return Err(ConfigError::new("leader", problem));
+        }
+
+        let all: ReplicaSet = placement.replicas().collect();
+        Ok(Roles {
+            initial_leader: leader,
+            voters: all.difference(learners),
+            witnesses,
+        })
+    }
+}
+
+/// The replica at the location that the parameter `field` names.
+fn find_replica(
+    field: &'static str,
+    name: &str,
+    placement: &Placement,
+    find_location: FindLocation,
+) -> Result<ReplicaIx, ConfigError> {
+    let replica = find_location(name).and_then(|location| placement.replica_at(location));
+
+    replica.ok_or_else(|| {
+        let problem = format!("`{name}` is not one of the namespace's replicas");
+        ConfigError::new(field, problem)
+    })
+}
+
+/// The replicas at the locations that the parameter `field` lists.
+fn find_replicas(
+    field: &'static str,
+    names: &[String],
+    placement: &Placement,
+    find_location: FindLocation,
+) -> Result<ReplicaSet, ConfigError> {
+    let mut replicas = ReplicaSet::EMPTY;
+
+    for name in names {
+        let replica = find_replica(field, name, placement, find_location)?;
+        if replicas.contains(replica) {
+            return Err(ConfigError::new(field, format!("`{name}` is listed twice")));
+        }
+        replicas.insert(replica);
+    }
+
+    Ok(replicas)
+}
+
+/// A checked consensus policy.
+#[derive(Clone, Debug)]
+pub struct Consensus {
+    roles: Roles,
+    lags: ReplicaLags,
+    spec: Box<ConsensusSpec>,
+}
+
+impl Consensus {
+    pub(super) fn new(
+        spec: &ConsensusSpec,
+        placement: &Placement,
+        find_location: FindLocation,
+    ) -> Result<Consensus, ConfigError> {
+        let roles = Roles::new(spec, placement, find_location)?;
+        spec.check_timeouts()?;
+        spec.check_bounds()?;
+        spec.check_uncommitted_reads()?;
+
+        let lags = LagParameters {
+            lag: spec.lag.as_ref(),
+            replay_lag: spec.replay_lag.as_ref(),
+            per_replica: &spec.per_replica,
+        };
+        Ok(Consensus {
+            roles,
+            lags: ReplicaLags::new(lags, placement, find_location)?,
+            spec: Box::new(spec.clone()),
+        })
+    }
+
+    pub(super) fn lags(&self) -> &ReplicaLags {
+        &self.lags
+    }
+
+    /// The current leader, which an election may have changed.
+    fn leader(&self, placement: &Placement) -> ReplicaIx {
+        placement.leader.unwrap_or(self.roles.initial_leader)
+    }
+
+    /// The voters except the current leader.
+    fn other_voters(&self, placement: &Placement) -> ReplicaSet {
+        let mut voters = self.roles.voters;
+        voters.remove(self.leader(placement));
+        voters
+    }
+
+    pub(super) fn bounds(&self) -> Option<Bounds> {
+        self.spec.bounds
+    }
+
+    pub(super) fn commit_notice(&self) -> Span {
+        self.spec.commit_notice
+    }
+
+    pub(super) fn synchronises_followers(&self) -> bool {
+        self.spec.reads == ConsensusRead::Follower
+    }
+
+    pub(super) fn age_of_reads(&self) -> Option<Span> {
+        match self.spec.reads {
+            ConsensusRead::Past(age) => Some(age),
+            _ => None,
+        }
+    }
+
+    fn majority(&self) -> u16 {
+        self.roles.voters.count() / 2 + 1
+    }
+
+    fn has_data(&self, replica: ReplicaIx) -> bool {
+        !self.roles.witnesses.contains(replica)
+    }
+
+    /// The nearest replica that is no witness, and all that are as near, even witnesses.
+    #[inline]
+    fn nearest_with_data<'p>(&self, from: LocationIx, placement: &'p Placement) -> &'p [ReplicaIx] {
+        placement.nearest[from]
+            .chunk_by(|&a, &b| placement.rank(from, a) == placement.rank(from, b))
+            .find(|group| group.iter().any(|&replica| self.has_data(replica)))
+            .expect("the initial leader is no witness")
+    }
+
+    fn send_to_voters(&self, message: Message, delivery: Delivery, context: &mut PolicyContext) {
+        for voter in self.other_voters(context.placement).iter() {
+            context.effects.push(Effect::Send {
+                from: Participant::Coordinator,
+                to: Participant::Replica(voter),
+                message,
+                extra_delay: Span::ZERO,
+                delivery,
+            });
+        }
+    }
+
+    fn write(&self, write: &mut Exchange, context: &mut PolicyContext) {
+        let leader = self.leader(context.placement);
+        if self.spec.uncommitted_reads {
+            context.apply(leader, write);
+        }
+
+        // Only voters acknowledge. A learner needs the write before its commit only if it has
+        // something to do with it.
+        for follower in context.placement.replicas_except(leader) {
+            if self.roles.voters.contains(follower)
+                || self.spec.uncommitted_reads
+                || self.lags.delays_replay(follower)
+            {
+                context.effects.push(Effect::Send {
+                    from: Participant::Coordinator,
+                    to: Participant::Replica(follower),
+                    message: Message::Store,
+                    extra_delay: Span::ZERO,
+                    delivery: Delivery::InOrder,
+                });
+            }
+        }
+
+        // The leader's own log counts towards the majority.
+        self.count_acknowledgement(write, context);
+    }
+
+    /// Counts one more voter that has the write in its log.
+    fn count_acknowledgement(&self, write: &mut Exchange, context: &mut PolicyContext) {
+        write.responses += 1;
+        if write.responses != self.majority() {
+            return;
+        }
+
+        if self.spec.commit_wait == Span::ZERO {
+            self.commit(write, context);
+        } else {
+            context.start_timer(Timer::WaitOver, self.spec.commit_wait);
+        }
+    }
+
+    /// Applies a write at the leader, responds to the client, and lets all other replicas apply it.
+    fn commit(&self, write: &mut Exchange, context: &mut PolicyContext) {
+        let leader = self.leader(context.placement);
+        if self.spec.uncommitted_reads {
+            // No member waits for the commit to apply the write.
+            context.commit_once(write);
+            return;
+        }
+        context.write_locally(leader, write);
+
+        for follower in context.placement.replicas_except(leader) {
+            context.effects.push(Effect::Send {
+                from: Participant::Coordinator,
+                to: Participant::Replica(follower),
+                message: Message::Apply,
+                extra_delay: self.spec.commit_notice,
+                delivery: Delivery::InOrder,
+            });
+        }
+    }
+
+    /// Lets a follower put a write into its log, and vote for it.
+    fn receive_write(&self, follower: ReplicaIx, write: &Exchange, context: &mut PolicyContext) {
+        if self.spec.uncommitted_reads {
+            self.replay(follower, write, context);
+        } else if self.lags.delays_replay(follower) {
+            let replica = follower;
+            context.effects.push(Effect::BeginReplay { replica });
+        }
+
+        if self.roles.voters.contains(follower) {
+            let stored = Message::Stored { by: follower };
+            respond(follower, stored, Delivery::InOrder, context);
+        }
+    }
+
+    /// Lets a follower apply a write as soon as its replay lag allows.
+    fn replay(&self, follower: ReplicaIx, write: &Exchange, context: &mut PolicyContext) {
+        if self.lags.delays_replay(follower) {
+            context.await_replay(follower);
+        } else {
+            context.apply(follower, write);
+        }
+    }
+
+    fn read(&self, read: &mut Exchange, context: &mut PolicyContext) {
+        let replica = read.serving_replica();
+        let leader = self.leader(context.placement);
+
+        match self.spec.reads {
+            // The simulation holds back reads at a leader whose lease has expired.
+            ConsensusRead::Lease | ConsensusRead::Local => match self.spec.bounds {
+                Some(bounds) => bounds.answer_read(replica, leader, read, context),
+                None => context.reply_stored(replica, read.key),
+            },
+            ConsensusRead::ReadIndex | ConsensusRead::Log => {
+                let delivery = self.spec.reads.confirmation_delivery();
+                self.send_to_voters(Message::ConfirmLeader, delivery, context);
+
+                // The leader's own vote counts towards the majority.
+                self.count_confirmation(read, context);
+            }
+            ConsensusRead::Follower => context.send_to(leader, Message::ReadIndex),
+            ConsensusRead::Past(age) => read_past(replica, age, read, context),
+        }
+    }
+
+    /// Counts one more voter that has confirmed the leader.
+    fn count_confirmation(&self, read: &mut Exchange, context: &mut PolicyContext) {
+        read.responses += 1;
+        if read.responses == self.majority() {
+            context.reply_stored(self.leader(context.placement), read.key);
+        }
+    }
+
+    fn receive_at_replica(
+        &self,
+        replica: ReplicaIx,
+        message: Message,
+        exchange: &mut Exchange,
+        context: &mut PolicyContext,
+    ) {
+        match message {
+            Message::Store => self.receive_write(replica, exchange, context),
+            Message::Apply => self.replay(replica, exchange, context),
+            Message::Timer(Timer::Replayed) => context.apply(replica, exchange),
+            Message::ConfirmLeader => {
+                let delivery = self.spec.reads.confirmation_delivery();
+                respond(replica, Message::LeaderConfirmed, delivery, context);
+            }
+            // A former leader stays silent, because it does not know the latest commits.
+            Message::ReadIndex if replica == self.leader(context.placement) => {
+                let index = Message::ReadIndexReply(context.log().position(replica));
+                respond(replica, index, Delivery::Independent, context);
+            }
+            Message::CaughtUp if self.spec.reads == ConsensusRead::Follower => {
+                context.reply_stored(replica, exchange.key);
+            }
+            Message::CaughtUp => self.read(exchange, context),
+            _ => {}
+        }
+    }
+
+    fn receive_at_coordinator(
+        &self,
+        message: Message,
+        exchange: &mut Exchange,
+        context: &mut PolicyContext,
+    ) {
+        let placement = context.placement;
+
+        // The coordinator of a follower read is not the leader, so handle its reply before the
+        // check of the leadership below.
+        if let Message::ReadIndexReply(position) = message {
+            context.await_log(exchange.serving_replica(), position.into());
+            return;
+        }
+
+        // A coordinator that has lost its leadership ignores late responses: the voters have
+        // notified it of the new leader.
+        if placement.at[self.leader(placement)] != exchange.coordinator {
+            return;
+        }
+
+        match message {
+            Message::Stored { .. } => self.count_acknowledgement(exchange, context),
+            Message::LeaderConfirmed => self.count_confirmation(exchange, context),
+            Message::Timer(Timer::WaitOver) => self.commit(exchange, context),
+            _ => {}
+        }
+    }
+
+    fn election(&self) -> Election {
+        let timeout = self.spec.election_timeout;
+
+        // Only these two kinds of read rely on the lease. All other kinds ask a majority each time,
+        // or do not involve the leader.
+        let lease = match self.spec.reads {
+            ConsensusRead::Lease | ConsensusRead::Follower => {
+                Some(self.spec.lease.unwrap_or(timeout))
+            }
+            _ => None,
+        };
+
+        Election {
+            timeout,
+            voters: self.roles.voters,
+            electable: self.roles.voters.difference(self.roles.witnesses),
+            lease,
+        }
+    }
+}
+
+impl Protocol for Consensus {
+    fn capabilities(&self) -> Capabilities {
+        let ConsensusSpec { reads, bounds, .. } = *self.spec;
+
+        let read_path = match reads {
+            ConsensusRead::Lease | ConsensusRead::Local => ReadPath::Local,
+            ConsensusRead::ReadIndex | ConsensusRead::Log => ReadPath::AfterStep,
+            ConsensusRead::Follower | ConsensusRead::Past(_) => ReadPath::OtherVersion,
+        };
+        let coupled = match reads {
+            ConsensusRead::Lease | ConsensusRead::Local => {
+                bounds.is_some().then_some(Coupling::Waits)
+            }
+            ConsensusRead::ReadIndex => Some(Coupling::SharedConfirmations),
+            ConsensusRead::Log => Some(Coupling::Ordered),
+            ConsensusRead::Follower => Some(Coupling::Waits),
+            ConsensusRead::Past(_) => Some(Coupling::Past),
+        };
+
+        Capabilities {
+            reads: read_path,
+            reads_are_fresh: reads.is_at_leader(),
+            coupled,
+            uses_log: read_path == ReadPath::OtherVersion || bounds.is_some(),
+            max_age: bounds.and_then(|bounds| bounds.age),
+            keeps_message_order: true,
+            orders_writes: true,
+            leader: Some(self.roles.initial_leader),
+            resends_missed: true,
+            election: Some(self.election()),
+            ..Capabilities::DEFAULT
+        }
+    }
+
+    #[inline]
+    fn destinations(
+        &self,
+        kind: ExchangeKind,
+        _: KeyId,
+        from: LocationIx,
+        placement: &Placement,
+    ) -> impl Iterator<Item = Destination> + Clone {
+        let needs_leader = kind == ExchangeKind::Write || self.spec.reads.is_at_leader();
+        let readable = if needs_leader {
+            &[]
+        } else {
+            self.nearest_with_data(from, placement)
+        };
+
+        let replicas = readable
+            .iter()
+            .copied()
+            .filter(|&replica| self.has_data(replica));
+        replicas
+            .chain(needs_leader.then(|| self.leader(placement)))
+            .map(|replica| Destination::replica(replica, placement))
+    }
+
+    fn begin(&self, exchange: &mut Exchange, context: &mut PolicyContext) {
+        match exchange.kind {
+            ExchangeKind::Read => self.read(exchange, context),
+            ExchangeKind::Write => self.write(exchange, context),
+        }
+    }
+
+    fn receive(
+        &self,
+        at: Participant,
+        message: Message,
+        exchange: &mut Exchange,
+        context: &mut PolicyContext,
+    ) {
+        match at {
+            Participant::Replica(replica) => {
+                self.receive_at_replica(replica, message, exchange, context);
+            }
+            Participant::Coordinator => self.receive_at_coordinator(message, exchange, context),
+        }
+    }
+}
+
+/// Answers with the version committed `age` before the read arrived, as soon as the replica has the
+/// log up to that time.
+fn read_past(replica: ReplicaIx, age: Span, read: &Exchange, context: &mut PolicyContext) {
+    let log = context.log();
+    let target = log.as_of(read.begun.earlier_by(age));
+
+    if log.has_reached(replica, target) {
+        context.reply(log.version_at(read.key, target.position));
+    } else {
+        context.await_log(replica, target);
+    }
+}
+
+/// Sends a replica's response to the coordinator.
+fn respond(replica: ReplicaIx, message: Message, delivery: Delivery, context: &mut PolicyContext) {
+    context.effects.push(Effect::Send {
+        from: Participant::Replica(replica),
+        to: Participant::Coordinator,
+        message,
+        extra_delay: Span::ZERO,
+        delivery,
+    });
+}

@@ -1,0 +1,269 @@
+//! Periodic contacts between replicas, as in gossip and anti-entropy (Demers et al.: Epidemic
+//! algorithms for replicated database maintenance, PODC 1987). The schedule of contacts is the same
+//! for all keys.
+
+use rand::RngExt;
+use rand_distr::Poisson;
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use edgelag_base::{ReplicaIx, Rng, RngStream, Span, Time, defaults};
+
+use super::config::ConfigError;
+use super::exchange::Exchange;
+use super::homes::Homes;
+use super::sampling::SelectionSampler;
+
+/// Periodic contacts between replicas.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ContactsSpec {
+    /// Interval between the contacts that a replica starts; above 0s.
+    pub every: Span,
+    /// Number of random other replicas per contact, from 1; default 1.
+    #[serde(default = "defaults::number::<u16, 1>")]
+    pub fan_out: u16,
+    /// Direction of the data: `push`, `pull` or `both` (default).
+    #[serde(default)]
+    pub direction: Direction,
+    /// When in each interval a replica starts its contacts; default `spread`.
+    #[serde(default)]
+    pub timing: Timing,
+    /// Lifetime of tombstones, the marks of deleted keys, as `gc_grace_seconds` in Cassandra;
+    /// default unlimited. A replica forgets a delete when its tombstone expires. Another replica
+    /// that has missed the delete can then give it the old value back. Replicas that merge never
+    /// forget deletes.
+    pub tombstones: Option<Span>,
+}
+
+/// Direction of the data at a contact.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum Direction {
+    /// The initiator sends its data.
+    Push,
+    /// The initiator requests the data of the other replica.
+    Pull,
+    /// Both.
+    #[default]
+    Both,
+}
+
+/// When in each interval a replica starts its contacts.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum Timing {
+    /// Each replica at its own fixed offset.
+    #[default]
+    Spread,
+    /// All replicas at the same time, in rounds.
+    InStep,
+    /// At random times, as a Poisson process.
+    Poisson,
+}
+
+impl ContactsSpec {
+    /// Checks the settings for contacts among this number of replicas.
+    pub(super) fn check(&self, replica_count: u16) -> Result<(), ConfigError> {
+        if self.every == Span::ZERO {
+            return Err(ConfigError::new("every", "`every` must be longer than 0s"));
+        }
+
+        let others = replica_count - 1;
+        if others == 0 {
+            let problem = "periodic contacts need at least two replicas";
+            return Err(ConfigError::new("fan_out", problem));
+        }
+
+        let fan_out = self.fan_out;
+        if !(1..=others).contains(&fan_out) {
+            let problem = format!(
+                "`fan_out` is {fan_out}; it must be from 1 to the number of other replicas, \
+                 {others}"
+            );
+            return Err(ConfigError::new("fan_out", problem));
+        }
+
+        Ok(())
+    }
+
+    /// Draws how often a replica starts contacts in one period: once, or once on average.
+    fn draw_rounds(&self, period_rng: &mut Rng) -> u64 {
+        match self.timing {
+            Timing::Spread | Timing::InStep => 1,
+            Timing::Poisson => {
+                let rounds = Poisson::new(1.0_f64).expect("the mean is positive");
+                period_rng.sample(rounds) as u64
+            }
+        }
+    }
+
+    /// Draws the time from the start of a period to a round of contacts. `initiator_stream` is the
+    /// same in all periods, so it gives a replica its fixed offset.
+    fn draw_offset(&self, initiator_stream: RngStream, period_rng: &mut Rng) -> Span {
+        let period_nanos = self.every.as_nanos();
+        let nanos = match self.timing {
+            Timing::InStep => 0,
+            Timing::Spread => initiator_stream.rng().random_range(0..period_nanos),
+            Timing::Poisson => period_rng.random_range(0..period_nanos),
+        };
+        Span::from_nanos(nanos)
+    }
+
+    /// Whether replicas drop tombstones, and so can take a deleted value back.
+    pub(super) fn forgets_deletes(&self) -> bool {
+        self.tombstones.is_some()
+    }
+
+    /// Whether an exchange has deleted a key and its tombstone has expired.
+    pub(super) fn tombstone_has_expired(&self, exchange: &Exchange, now: Time) -> bool {
+        let Some(lifetime) = self.tombstones else {
+            return false;
+        };
+
+        exchange.version.is_absent() && now.since(exchange.begun) >= lifetime
+    }
+}
+
+impl Direction {
+    pub(super) fn pushes(self) -> bool {
+        self != Direction::Pull
+    }
+
+    pub(super) fn pulls(self) -> bool {
+        self != Direction::Push
+    }
+}
+
+/// A contact between two replicas. Contacts sort by time, and then by their replicas.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(super) struct Contact {
+    at: Time,
+    pub(super) initiator: ReplicaIx,
+    pub(super) partner: ReplicaIx,
+}
+
+/// The schedule of a namespace's contacts, drawn on demand for one period of `every` at a time.
+///
+/// It remembers two periods, because exchanges alternate between the contacts of this instant and
+/// the next contact, which may lie in the next period.
+#[derive(Debug, Default)]
+pub struct Contacts {
+    last_used: PeriodContacts,
+    used_before: PeriodContacts,
+}
+
+impl Contacts {
+    /// The time of the next contact after `now`.
+    pub(super) fn next_after(
+        &mut self,
+        spec: &ContactsSpec,
+        homes: Homes,
+        now: Time,
+        namespace_stream: RngStream,
+    ) -> Time {
+        let mut period = now.period(spec.every);
+
+        // With Poisson timing, a period can pass without any contact.
+        loop {
+            let contacts = self.of_period(spec, homes.ring_size(), period, namespace_stream);
+            let past = contacts.partition_point(|contact| contact.at <= now);
+            if let Some(next) = contacts.get(past) {
+                return next.at;
+            }
+            period += 1;
+        }
+    }
+
+    /// The contacts of home replicas with one another at exactly this instant.
+    pub(super) fn at_instant(
+        &mut self,
+        spec: &ContactsSpec,
+        homes: Homes,
+        now: Time,
+        namespace_stream: RngStream,
+    ) -> impl Iterator<Item = &Contact> {
+        let period = now.period(spec.every);
+        let contacts = self.of_period(spec, homes.ring_size(), period, namespace_stream);
+
+        let start = contacts.partition_point(|contact| contact.at < now);
+        let end = contacts.partition_point(|contact| contact.at <= now);
+        contacts[start..end].iter().filter(move |contact| {
+            homes.contains(contact.initiator) && homes.contains(contact.partner)
+        })
+    }
+
+    /// All contacts of a period, in order of time.
+    fn of_period(
+        &mut self,
+        spec: &ContactsSpec,
+        replica_count: u16,
+        period: i64,
+        namespace_stream: RngStream,
+    ) -> &[Contact] {
+        // On a miss, try the other remembered period. If that misses too, the swap has put the
+        // less recently used one into `last_used`, where it is overwritten.
+        if self.last_used.period != Some(period) {
+            std::mem::swap(&mut self.last_used, &mut self.used_before);
+        }
+        if self.last_used.period != Some(period) {
+            self.last_used
+                .draw(spec, replica_count, period, namespace_stream);
+        }
+
+        &self.last_used.contacts
+    }
+}
+
+/// The contacts of one period.
+#[derive(Debug, Default)]
+struct PeriodContacts {
+    /// The number of the period; `None` until one is drawn.
+    period: Option<i64>,
+    /// In order of time.
+    contacts: Vec<Contact>,
+}
+
+impl PeriodContacts {
+    /// Draws the contacts of `period`, and discards the previous contacts. Each period has its own
+    /// random stream, so the result does not depend on the order in which periods are drawn.
+    fn draw(
+        &mut self,
+        spec: &ContactsSpec,
+        replica_count: u16,
+        period: i64,
+        namespace_stream: RngStream,
+    ) {
+        self.period = Some(period);
+        self.contacts.clear();
+
+        let stream = namespace_stream.named("contacts");
+        let period_start = Time::of_period(period, spec.every);
+
+        for initiator in (0..replica_count).map(ReplicaIx) {
+            let label = u64::from(initiator.0);
+            let mut period_rng = stream.substream(period as u64).substream(label).rng();
+            let initiator_stream = stream.substream(label);
+
+            // In one round, the initiator contacts `fan_out` random partners at the same instant.
+            for _ in 0..spec.draw_rounds(&mut period_rng) {
+                let at = period_start + spec.draw_offset(initiator_stream, &mut period_rng);
+                let mut sampler = SelectionSampler {
+                    needed: spec.fan_out,
+                    remaining: replica_count - 1,
+                };
+                for partner in (0..replica_count).map(ReplicaIx) {
+                    if partner != initiator && sampler.chooses_next(&mut period_rng) {
+                        self.contacts.push(Contact {
+                            at,
+                            initiator,
+                            partner,
+                        });
+                    }
+                }
+            }
+        }
+
+        self.contacts.sort_unstable();
+    }
+}

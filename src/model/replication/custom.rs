@@ -1,0 +1,316 @@
+//! Policies that a program defines with the library: the trait that it implements, and how the
+//! simulation runs it.
+//!
+//! The location of the client coordinates. A write commits when the policy accepts the
+//! acknowledgements that have arrived there.
+//!
+//! The trait numbers replicas with plain `u16`, so that its users need no type of this crate.
+
+use std::collections::BTreeMap;
+use std::fmt::Debug;
+use std::sync::Arc;
+use std::time::Duration;
+
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use edgelag_base::{KeyId, LocationIx, ReplicaIx, Span};
+
+use super::asker::Destination;
+use super::capabilities::Capabilities;
+use super::config::ConfigError;
+use super::context::PolicyContext;
+use super::effect::{Delivery, Effect, Message, Participant};
+use super::exchange::{Exchange, ExchangeKind};
+use super::placement::Placement;
+use super::protocol::Protocol;
+use super::replica_set::ReplicaSet;
+
+/// An exchange records its acknowledgements in a [`ReplicaSet`].
+const MAX_REPLICAS: usize = ReplicaSet::CAPACITY as usize;
+
+/// A replication policy of your own: which replicas a read asks, which route a write takes, and
+/// when a write commits.
+///
+/// Replicas are numbered from 0, in the order of `replicas` in the scenario. Caches, networks,
+/// servers, faults and timeouts work as with the built-in policies. A replica that was down fetches
+/// the writes that it has missed.
+///
+/// Each answer must depend only on the arguments and on constants of the policy: edgelag asks
+/// repeatedly, from several threads, and not in order of time. For random choices, use
+/// [`Operation::random`]. A run panics if an answer contains a replica that does not exist, or if
+/// senders form a circle.
+pub trait ReplicationPolicy: Debug + Send + Sync {
+    /// The replicas that a read asks, and the number of answers that it waits for, from 1 to all.
+    /// It returns the newest version in these answers.
+    fn read(&self, read: &Operation) -> (Vec<u16>, u16);
+
+    /// Who sends a write to `replica`: another replica, which forwards the write after storing it,
+    /// or the client's location (`None`, the default). Every replica sends its acknowledgement
+    /// directly to the client's location.
+    ///
+    /// edgelag calls this method again each time a node has received the write. If the answer
+    /// changes between these calls, for example because it depends on [`Operation::is_down`],
+    /// `replica` can receive the write twice or never.
+    fn sender(&self, _write: &Operation, _replica: u16) -> Option<u16> {
+        None
+    }
+
+    /// How long the sender waits before it sends a write to `replica`; by default not at all. If
+    /// this is more than a second, the scenario needs a `warmup` that is as long.
+    fn lag(&self, _write: &Operation, _replica: u16) -> Duration {
+        Duration::ZERO
+    }
+
+    /// Whether a write commits, and its client gets the answer, once these replicas have
+    /// acknowledged it. `acknowledged` is in ascending order and never empty.
+    fn commits(&self, write: &Operation, acknowledged: &[u16]) -> bool;
+}
+
+/// What a [`ReplicationPolicy`] knows about a read or write.
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub struct Operation<'a> {
+    /// The number of the key.
+    pub key: u32,
+    /// All replicas, the nearest to the client's location first.
+    pub nearest: &'a [u16],
+    /// 64 random bits that follow from the seed and belong to this operation.
+    pub random: u64,
+    location: LocationIx,
+    placement: &'a Placement,
+}
+
+impl<'a> Operation<'a> {
+    /// Describes an exchange to the policy. [`Operation::nearest`] borrows from `buffer`, which
+    /// avoids an allocation.
+    fn new(
+        exchange: &Exchange,
+        placement: &'a Placement,
+        buffer: &'a mut [u16; MAX_REPLICAS],
+    ) -> Operation<'a> {
+        let nearest = &placement.nearest[exchange.coordinator];
+        for (number, replica) in buffer.iter_mut().zip(nearest) {
+            *number = replica.0;
+        }
+
+        Operation {
+            key: exchange.key.0,
+            nearest: &buffer[..nearest.len()],
+            random: exchange.rng_stream.bits(),
+            location: exchange.coordinator,
+            placement,
+        }
+    }
+
+    /// Whether the client's location has noticed that a replica is down or unreachable.
+    pub fn is_down(&self, replica: u16) -> bool {
+        self.placement
+            .is_known_down(self.location, ReplicaIx(replica))
+    }
+}
+
+/// The policies that a program has added, by the names that scenarios use for them.
+pub type CustomPolicies = BTreeMap<String, Arc<dyn ReplicationPolicy>>;
+
+/// The name under which a program has given its policy to the library.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+pub struct CustomSpec(pub String);
+
+/// Runs a [`ReplicationPolicy`], and panics if one of its answers is impossible.
+#[derive(Clone, Debug)]
+pub struct Custom {
+    policy: Arc<dyn ReplicationPolicy>,
+}
+
+impl Custom {
+    pub(super) fn new(
+        spec: &CustomSpec,
+        placement: &Placement,
+        policies: &CustomPolicies,
+    ) -> Result<Custom, ConfigError> {
+        let CustomSpec(name) = spec;
+        let Some(policy) = policies.get(name) else {
+            return Err(ConfigError::of_policy(format!(
+                "there is no policy {name:?}; a program adds its own with `Options::policy`"
+            )));
+        };
+
+        if usize::from(placement.count()) > MAX_REPLICAS {
+            return Err(ConfigError::of_policy(format!(
+                "a custom policy can have at most {MAX_REPLICAS} replicas"
+            )));
+        }
+
+        Ok(Custom {
+            policy: Arc::clone(policy),
+        })
+    }
+
+    /// Sends a read to the replicas that the policy names, and notes how many must respond.
+    fn read(&self, read: &mut Exchange, context: &mut PolicyContext) {
+        let needed = self.for_each_read_target(read, context.placement, |replica| {
+            context.send_to(replica, Message::Read);
+        });
+
+        // The policy could give a different number if it were asked again, so the exchange
+        // remembers it.
+        read.set_needed_responses(needed);
+    }
+
+    /// Sends a write from `sender` to each replica for which the policy names this sender.
+    fn forward_write(&self, sender: Participant, exchange: &Exchange, context: &mut PolicyContext) {
+        let placement = context.placement;
+        let mut buffer = [0; MAX_REPLICAS];
+        let write = Operation::new(exchange, placement, &mut buffer);
+
+        for receiver in 0..placement.count() {
+            assert!(
+                self.has_route_to(&write, receiver),
+                "{:?}: no way leads to replica {receiver}",
+                self.policy
+            );
+
+            let expected_sender = match self.policy.sender(&write, receiver) {
+                Some(replica) => Participant::Replica(ReplicaIx(replica)),
+                None => Participant::Coordinator,
+            };
+            if expected_sender != sender {
+                continue;
+            }
+
+            let lag = self.policy.lag(&write, receiver);
+            context.effects.push(Effect::Send {
+                from: sender,
+                to: Participant::Replica(ReplicaIx(receiver)),
+                message: Message::Store,
+                extra_delay: Span::from_nanos_f64(lag.as_nanos() as f64),
+                delivery: Delivery::Independent,
+            });
+        }
+    }
+
+    /// Whether the chain of senders leads from a replica back to the client's location, through
+    /// replicas that exist.
+    fn has_route_to(&self, write: &Operation, mut replica: u16) -> bool {
+        let replica_count = write.placement.count();
+
+        // A chain with more links than there are replicas is a circle.
+        for _ in 0..replica_count {
+            match self.policy.sender(write, replica) {
+                None => return true,
+                Some(sender) if sender >= replica_count => return false,
+                Some(sender) => replica = sender,
+            }
+        }
+
+        false
+    }
+
+    /// Whether the acknowledgements so far are enough for the policy to commit a write.
+    fn commits(&self, exchange: &Exchange, placement: &Placement) -> bool {
+        let mut buffer = [0; MAX_REPLICAS];
+        let write = Operation::new(exchange, placement, &mut buffer);
+
+        let acknowledged: Vec<u16> = exchange.responded.iter().map(|replica| replica.0).collect();
+        self.policy.commits(&write, &acknowledged)
+    }
+}
+
+impl Protocol for Custom {
+    fn capabilities(&self) -> Capabilities {
+        Capabilities {
+            resends_missed: true,
+            ..Capabilities::DEFAULT
+        }
+    }
+
+    #[inline]
+    fn destinations(
+        &self,
+        _: ExchangeKind,
+        _: KeyId,
+        from: LocationIx,
+        _: &Placement,
+    ) -> impl Iterator<Item = Destination> + Clone {
+        std::iter::once(Destination::coordinator(from))
+    }
+
+    fn for_each_read_target(
+        &self,
+        read: &Exchange,
+        placement: &Placement,
+        mut ask: impl FnMut(ReplicaIx),
+    ) -> u16 {
+        let mut buffer = [0; MAX_REPLICAS];
+        let operation = Operation::new(read, placement, &mut buffer);
+
+        let (mut replicas, needed) = self.policy.read(&operation);
+        replicas.sort_unstable();
+        replicas.dedup();
+
+        let all_exist = replicas.iter().all(|&replica| replica < placement.count());
+        assert!(
+            all_exist && (1..=replicas.len()).contains(&usize::from(needed)),
+            "{:?}: a read cannot wait for {needed} of the replicas {replicas:?}",
+            self.policy
+        );
+
+        for replica in replicas {
+            ask(ReplicaIx(replica));
+        }
+        needed
+    }
+
+    fn begin(&self, exchange: &mut Exchange, context: &mut PolicyContext) {
+        match exchange.kind {
+            ExchangeKind::Read => self.read(exchange, context),
+            ExchangeKind::Write => self.forward_write(Participant::Coordinator, exchange, context),
+        }
+    }
+
+    fn receive(
+        &self,
+        at: Participant,
+        message: Message,
+        exchange: &mut Exchange,
+        context: &mut PolicyContext,
+    ) {
+        if let Participant::Replica(replica) = at {
+            context.serve(replica, message, exchange);
+            if message == Message::Store {
+                self.forward_write(at, exchange, context);
+            }
+            return;
+        }
+
+        // From here on, the message has arrived at the coordinator.
+        // It ignores responses that come after the client has its answer.
+        if exchange.has_enough {
+            return;
+        }
+
+        match message {
+            Message::ReadReply {
+                by,
+                version,
+                read_at,
+            } => {
+                exchange.add_response(by, version, read_at, &mut context.replicas);
+
+                let needed = exchange.needed_responses();
+                if exchange.responses >= needed {
+                    exchange.has_enough = true;
+                    context.reply_collected(exchange);
+                }
+            }
+            Message::Stored { by } => {
+                exchange.responded.insert(by);
+                if self.commits(exchange, context.placement) {
+                    context.commit_once(exchange);
+                }
+            }
+            _ => {}
+        }
+    }
+}

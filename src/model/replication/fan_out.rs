@@ -1,0 +1,232 @@
+//! Propagation of writes from one replica to its followers.
+
+use std::ops::Range;
+
+use rand::RngExt;
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use edgelag_base::{NextPeriod, ReplicaIx, RngStream, Span, Time};
+
+use super::config::{ConfigError, FindLocation};
+use super::context::PolicyContext;
+use super::effect::{Delivery, Effect, Message, Participant};
+use super::exchange::Exchange;
+use super::lags::{LagParameters, LagStep, LongestOf, ReplicaLags};
+use super::placement::Placement;
+
+/// How writes reach the followers.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case", deny_unknown_fields)]
+pub enum FanOut {
+    /// Each write separately; writes can overtake each other.
+    #[default]
+    PerKey,
+    /// In log order.
+    Log,
+    /// Each follower polls for new writes at this interval. The request of a poll takes no time in
+    /// the model; only the response has a network delay. The metric `polls` counts the polls.
+    Pull(Span),
+    /// Along a tree, in log order: the source sends to this number of nearest followers, and each
+    /// follower forwards to the same number of further followers.
+    Tree(u16),
+}
+
+/// Sends writes to the followers, with a checked [`FanOut`] and replication lag.
+#[derive(Clone, Debug)]
+pub(super) struct Propagator {
+    fan_out: FanOut,
+    pub(super) lags: ReplicaLags,
+}
+
+impl Propagator {
+    /// Checks the values of `fan_out` and the lags, and that each `lag` has an effect.
+    pub(super) fn new(
+        fan_out: FanOut,
+        lags: LagParameters,
+        placement: &Placement,
+        find_location: FindLocation,
+    ) -> Result<Propagator, ConfigError> {
+        if fan_out == FanOut::Pull(Span::ZERO) {
+            let problem = "the pull interval must be longer than 0s";
+            return Err(ConfigError::new("fan_out", problem));
+        }
+
+        if fan_out == FanOut::Tree(0) {
+            let problem = "`tree` is 0; it must be 1 or more";
+            return Err(ConfigError::new("fan_out", problem));
+        }
+
+        if let FanOut::Pull(_) = fan_out {
+            let problem = "`lag` has no effect with this `fan_out`, because writes travel \
+                           together; remove `lag`";
+            if lags.lag.is_some() {
+                return Err(ConfigError::new("lag", problem));
+            }
+            for (name, own) in lags.per_replica {
+                if own.lag.is_some() {
+                    return Err(ConfigError::of_entry("per_replica", name, problem));
+                }
+            }
+        }
+
+        let lags = ReplicaLags::new(lags, placement, find_location)?;
+        Ok(Propagator { fan_out, lags })
+    }
+
+    /// Whether followers receive or apply writes in order.
+    pub(super) fn keeps_order(&self) -> bool {
+        matches!(self.fan_out, FanOut::Log | FanOut::Tree(_)) || self.lags.delays_any_replay()
+    }
+
+    /// Whether followers forward writes to other followers.
+    pub(super) const fn relays(&self) -> bool {
+        matches!(self.fan_out, FanOut::Tree(_))
+    }
+
+    /// Whether each write goes straight to each follower, without waiting for a period to end.
+    pub(super) const fn is_direct(&self) -> bool {
+        matches!(self.fan_out, FanOut::PerKey | FanOut::Log)
+    }
+
+    pub(super) const fn poll_timer(&self) -> Option<PollTimer> {
+        match self.fan_out {
+            FanOut::Pull(every) => Some(PollTimer { every }),
+            _ => None,
+        }
+    }
+
+    /// The time until followers lag as much as in steady state: one interval between transfers, and
+    /// twice the mean lag. Lags count as at most `max`.
+    pub(super) fn typical_lag(&self, max: Span) -> Span {
+        self.interval() + self.lags.typical(max)
+    }
+
+    /// See [`Policy::longest_lag`](super::Policy::longest_lag).
+    pub(super) fn longest_lag(&self, longest: LongestOf) -> Span {
+        if self.relays() {
+            return Span::MAX;
+        }
+        self.interval() + self.lags.longest(longest)
+    }
+
+    /// The time between two transfers.
+    const fn interval(&self) -> Span {
+        match self.fan_out {
+            FanOut::Pull(every) => every,
+            FanOut::PerKey | FanOut::Log | FanOut::Tree(_) => Span::ZERO,
+        }
+    }
+
+    /// Sends a write from `source`, the replica of its coordinator, to the followers.
+    pub(super) fn send(&self, source: ReplicaIx, write: &Exchange, context: &mut PolicyContext) {
+        let placement = context.placement;
+        let followers = placement.replicas_except(source);
+
+        match self.fan_out {
+            FanOut::PerKey => {
+                for follower in followers {
+                    let lag = self.lags.draw(LagStep::Receive, write, follower);
+                    send_write(follower, lag, Delivery::Independent, context);
+                }
+            }
+            FanOut::Log => {
+                for follower in followers {
+                    send_write(follower, Span::ZERO, Delivery::InOrder, context);
+                }
+            }
+            FanOut::Pull(every) => {
+                for follower in followers {
+                    let poll = PollTimer { every }.next(follower, context.rng_stream, context.now);
+                    let batch = Delivery::Batched((poll.number + 1) as u32);
+                    send_write(follower, poll.begins_in, batch, context);
+                }
+            }
+            FanOut::Tree(width) => {
+                for child in children(source, source, width, placement) {
+                    send_write(child, Span::ZERO, Delivery::InOrder, context);
+                }
+            }
+        }
+    }
+
+    /// Forwards a write that `replica` has received to its children in the tree below `root`. Only
+    /// [`FanOut::Tree`] gives a follower children.
+    pub(super) fn forward(&self, root: ReplicaIx, replica: ReplicaIx, context: &mut PolicyContext) {
+        let FanOut::Tree(width) = self.fan_out else {
+            return;
+        };
+
+        for child in children(root, replica, width, context.placement) {
+            context.effects.push(Effect::Send {
+                from: Participant::Replica(replica),
+                to: Participant::Replica(child),
+                message: Message::Store,
+                extra_delay: Span::ZERO,
+                delivery: Delivery::InOrder,
+            });
+        }
+    }
+}
+
+/// Sends the write of an exchange from its coordinator to a follower.
+fn send_write(to: ReplicaIx, extra_delay: Span, delivery: Delivery, context: &mut PolicyContext) {
+    context.effects.push(Effect::Send {
+        from: Participant::Coordinator,
+        to: Participant::Replica(to),
+        message: Message::Store,
+        extra_delay,
+        delivery,
+    });
+}
+
+/// When the followers of a namespace poll. Each one has a random phase.
+#[derive(Clone, Copy, Debug)]
+pub struct PollTimer {
+    every: Span,
+}
+
+impl PollTimer {
+    /// How often the timer of a follower fires in a period, which does not end before it starts.
+    pub fn count(
+        self,
+        follower: ReplicaIx,
+        namespace_stream: RngStream,
+        period: Range<Time>,
+    ) -> u64 {
+        let first = self.next(follower, namespace_stream, period.start);
+        let first_after = self.next(follower, namespace_stream, period.end);
+        first_after.number.abs_diff(first.number)
+    }
+
+    /// The first poll of a follower at or after `now`.
+    fn next(self, follower: ReplicaIx, namespace_stream: RngStream, now: Time) -> NextPeriod {
+        let stream = namespace_stream
+            .named("pull")
+            .substream(u64::from(follower.0));
+        let phase = Span::from_nanos(stream.rng().random_range(0..self.every.as_nanos()));
+
+        // On a clock that is `phase` behind, polls are at the starts of periods.
+        now.earlier_by(phase).next_period(self.every)
+    }
+}
+
+/// The children of `parent` in the tree below `root`.
+///
+/// The replicas are sorted by distance from the root and form a heap. The children of the replica
+/// at position k are the `width` replicas from position k × `width` + 1. With a `width` of 2, the
+/// root has the children 1 and 2, and position 1 has the children 3 and 4.
+fn children(
+    root: ReplicaIx,
+    parent: ReplicaIx,
+    width: u16,
+    placement: &Placement,
+) -> impl Iterator<Item = ReplicaIx> {
+    let nearest = &placement.nearest[placement.at[root]];
+    let followers = nearest.iter().copied().filter(move |&other| other != root);
+    let heap = std::iter::once(root).chain(followers);
+
+    let width = usize::from(width);
+    let position = heap.clone().take_while(|&other| other != parent).count();
+    heap.skip(position * width + 1).take(width)
+}

@@ -1,0 +1,108 @@
+//! Gossip: every replica accepts writes, and contacts between replicas spread them, as in Corrosion
+//! or in Demers et al. (PODC 1987). A write commits when the replica where it entered has applied
+//! it.
+
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use edgelag_base::math::log2;
+use edgelag_base::{KeyId, LocationIx, Span};
+
+use super::asker::Destination;
+use super::capabilities::{Capabilities, ReadPath};
+use super::config::ConfigError;
+use super::contacts::ContactsSpec;
+use super::context::PolicyContext;
+use super::effect::{Message, Participant};
+use super::epidemic::Epidemic;
+use super::exchange::{Exchange, ExchangeKind};
+use super::homes::Homes;
+use super::placement::Placement;
+use super::protocol::Protocol;
+
+/// Gossip between replicas.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[serde(transparent)]
+pub struct GossipSpec(ContactsSpec);
+
+/// A checked gossip policy.
+#[derive(Clone, Debug)]
+pub struct Gossip {
+    contacts: ContactsSpec,
+}
+
+impl Gossip {
+    pub(super) fn new(spec: &GossipSpec, placement: &Placement) -> Result<Gossip, ConfigError> {
+        let GossipSpec(contacts) = spec;
+        contacts.check(placement.count())?;
+
+        Ok(Gossip {
+            contacts: contacts.clone(),
+        })
+    }
+
+    pub(super) fn forgets_deletes(&self) -> bool {
+        self.contacts.forgets_deletes()
+    }
+
+    /// The time in which a write reaches most replicas. At best, each round of contacts doubles the
+    /// number of replicas that have the write, which takes log₂(n) rounds. The estimate is twice
+    /// that, because some contacts reach replicas that already have the write.
+    pub(super) fn typical_lag(&self, replica_count: u16) -> Span {
+        let rounds = 2.0 * log2(f64::from(replica_count));
+        Span::from_nanos_f64(rounds * self.contacts.every.as_nanos() as f64)
+    }
+
+    fn epidemic(&self, placement: &Placement) -> Epidemic<'_> {
+        Epidemic {
+            spec: &self.contacts,
+            homes: Homes::first(placement.count()),
+        }
+    }
+}
+
+impl Protocol for Gossip {
+    fn capabilities(&self) -> Capabilities {
+        Capabilities {
+            reads: ReadPath::Local,
+            merges: true,
+            ..Capabilities::DEFAULT
+        }
+    }
+
+    #[inline]
+    fn destinations(
+        &self,
+        _: ExchangeKind,
+        _: KeyId,
+        from: LocationIx,
+        placement: &Placement,
+    ) -> impl Iterator<Item = Destination> + Clone {
+        Destination::nearest_replicas(from, placement)
+    }
+
+    fn begin(&self, exchange: &mut Exchange, context: &mut PolicyContext) {
+        let replica = exchange.serving_replica();
+
+        match exchange.kind {
+            ExchangeKind::Read => context.reply_stored(replica, exchange.key),
+            ExchangeKind::Write => {
+                context.write_locally(replica, exchange);
+
+                let epidemic = self.epidemic(context.placement);
+                epidemic.keep_spreading(exchange, context);
+            }
+        }
+    }
+
+    fn receive(
+        &self,
+        at: Participant,
+        message: Message,
+        exchange: &mut Exchange,
+        context: &mut PolicyContext,
+    ) {
+        let epidemic = self.epidemic(context.placement);
+        epidemic.receive(at, message, exchange, context);
+    }
+}

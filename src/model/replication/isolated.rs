@@ -1,0 +1,84 @@
+//! Isolated writes: writes without concurrent operations. Their progress follows from message
+//! delays alone, so an observer can compute millions of them without events.
+
+use edgelag_base::{ReplicaIx, Span, Time};
+
+/// The delays of a message to a replica and of its answer.
+#[derive(Clone, Copy, Debug)]
+pub struct ReplicaRoundTrip {
+    /// From the coordinator to the replica.
+    pub out: Span,
+    /// Both ways together.
+    pub total: Span,
+}
+
+impl ReplicaRoundTrip {
+    /// The same round trip, if the message leaves `delay` later.
+    pub(super) fn delayed_by(self, delay: Span) -> ReplicaRoundTrip {
+        ReplicaRoundTrip {
+            out: delay + self.out,
+            total: delay + self.total,
+        }
+    }
+}
+
+/// The progress of an isolated write, relative to its start at [`Time::ZERO`]. The buffers are
+/// reused for the next write.
+#[derive(Debug)]
+pub struct IsolatedWrite {
+    /// When each replica has applied the write.
+    pub applied: Vec<Time>,
+    /// When the write commits.
+    pub committed: Time,
+    /// When the acknowledgements reach the coordinator, in no particular order.
+    acknowledged: Vec<Time>,
+}
+
+impl IsolatedWrite {
+    /// Creates the buffers. Their content has no meaning until a policy has computed a write.
+    pub fn new(replica_count: u16) -> IsolatedWrite {
+        let replica_count = usize::from(replica_count);
+
+        IsolatedWrite {
+            applied: vec![Time::NEVER; replica_count],
+            committed: Time::NEVER,
+            acknowledged: Vec::with_capacity(replica_count),
+        }
+    }
+
+    /// Starts the next write. `applied` still holds the times of the previous write, so the policy
+    /// must set the time of every replica.
+    pub(super) fn begin(&mut self) {
+        self.acknowledged.clear();
+    }
+
+    /// Records that a replica receives and acknowledges the write.
+    pub(super) fn store(&mut self, replica: ReplicaIx, round_trip: ReplicaRoundTrip) {
+        self.applied[replica] = Time::ZERO + round_trip.out;
+        self.acknowledged.push(Time::ZERO + round_trip.total);
+    }
+
+    /// Records that a replica applies the write `delay` later than it has stored it.
+    pub(super) fn apply_later(&mut self, replica: ReplicaIx, delay: Span) {
+        self.applied[replica] = self.applied[replica] + delay;
+    }
+
+    /// Commits the write at the `needed`-th acknowledgement; at its start if none is needed.
+    pub(super) fn commit(&mut self, needed: u16) {
+        let needed = usize::from(needed);
+        let times = &mut self.acknowledged;
+
+        // Avoid sorting for the first and the last acknowledgement. Sorting random times is slow,
+        // because the processor cannot predict its branches.
+        self.committed = if needed == 0 {
+            Time::ZERO
+        } else if needed == 1 {
+            times.iter().copied().fold(Time::NEVER, Time::min)
+        } else if needed == times.len() {
+            times.iter().copied().fold(Time::ZERO, Time::max)
+        } else {
+            times.sort_unstable();
+            times[needed - 1]
+        };
+    }
+}

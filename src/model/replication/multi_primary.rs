@@ -1,0 +1,150 @@
+//! Multi-primary replication: every replica accepts writes and sends them to all others afterwards,
+//! as in DynamoDB global tables. A write commits when the replica where it entered has applied it,
+//! or, with a `replay_lag`, has received it.
+
+use std::collections::BTreeMap;
+
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use edgelag_base::dist::Dist;
+use edgelag_base::{KeyId, LocationIx, ReplicaIx, Span};
+
+use super::asker::Destination;
+use super::capabilities::{Capabilities, ReadPath};
+use super::config::{ConfigError, FindLocation};
+use super::context::PolicyContext;
+use super::effect::{Message, Participant, Timer};
+use super::exchange::{Exchange, ExchangeKind};
+use super::fan_out::{FanOut, PollTimer, Propagator};
+use super::lags::{LagParameters, LongestOf, ReplicaLagSpec, ReplicaLags};
+use super::placement::Placement;
+use super::protocol::Protocol;
+
+/// Multi-primary replication: every replica accepts writes.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct MultiPrimarySpec {
+    /// How writes reach the other replicas; default `per-key`. `tree` is not available here.
+    #[serde(default)]
+    pub fan_out: FanOut,
+    /// Replication lag: delay before another replica receives a write, in addition to the network
+    /// delay; default none. It has this distribution at any rate of writes.
+    pub lag: Option<Dist<Span>>,
+    /// Replay lag: time from accepting or receiving a write until reads at that replica find it;
+    /// default none. With it, a replica can miss a write that it has just acknowledged, like a
+    /// region of DynamoDB, whose reads go to any of three zones.
+    pub replay_lag: Option<Dist<Span>>,
+    /// Other lags for single replicas, by their locations: `per_replica.SYD.lag = "2s"`.
+    #[serde(default)]
+    pub per_replica: BTreeMap<String, ReplicaLagSpec>,
+}
+
+/// A checked multi-primary policy.
+#[derive(Clone, Debug)]
+pub struct MultiPrimary {
+    propagator: Propagator,
+}
+
+impl MultiPrimary {
+    pub(super) fn new(
+        spec: &MultiPrimarySpec,
+        placement: &Placement,
+        find_location: FindLocation,
+    ) -> Result<MultiPrimary, ConfigError> {
+        if let FanOut::Tree(_) = spec.fan_out {
+            let problem = "`fan_out.tree` needs a single source, but every replica accepts writes; \
+                           use another `fan_out`";
+            return Err(ConfigError::new("fan_out", problem));
+        }
+
+        let lags = LagParameters {
+            lag: spec.lag.as_ref(),
+            replay_lag: spec.replay_lag.as_ref(),
+            per_replica: &spec.per_replica,
+        };
+        let propagator = Propagator::new(spec.fan_out, lags, placement, find_location)?;
+        Ok(MultiPrimary { propagator })
+    }
+
+    pub(super) fn lags(&self) -> &ReplicaLags {
+        &self.propagator.lags
+    }
+
+    pub(super) fn poll_timer(&self) -> Option<PollTimer> {
+        self.propagator.poll_timer()
+    }
+
+    pub(super) fn longest_lag(&self, longest: LongestOf) -> Span {
+        self.propagator.longest_lag(longest)
+    }
+
+    pub(super) fn typical_lag(&self, max: Span) -> Span {
+        self.propagator.typical_lag(max)
+    }
+
+    /// Lets a replica apply a write, at once or after its replay lag.
+    fn store(&self, replica: ReplicaIx, write: &Exchange, context: &mut PolicyContext) {
+        if self.lags().delays_replay(replica) {
+            context.await_replay(replica);
+        } else {
+            context.apply(replica, write);
+        }
+    }
+}
+
+impl Protocol for MultiPrimary {
+    fn capabilities(&self) -> Capabilities {
+        Capabilities {
+            reads: ReadPath::Local,
+            keeps_message_order: self.propagator.keeps_order(),
+            // A write is merged into the applied value, which must include all earlier writes.
+            merges: !self.lags().delays_any_replay(),
+            resends_missed: true,
+            ..Capabilities::DEFAULT
+        }
+    }
+
+    #[inline]
+    fn destinations(
+        &self,
+        _: ExchangeKind,
+        _: KeyId,
+        from: LocationIx,
+        placement: &Placement,
+    ) -> impl Iterator<Item = Destination> + Clone {
+        Destination::nearest_replicas(from, placement)
+    }
+
+    fn begin(&self, exchange: &mut Exchange, context: &mut PolicyContext) {
+        let replica = exchange.serving_replica();
+
+        match exchange.kind {
+            ExchangeKind::Read => context.reply_stored(replica, exchange.key),
+            ExchangeKind::Write => {
+                self.store(replica, exchange, context);
+                context.commit(exchange);
+                self.propagator.send(replica, exchange, context);
+            }
+        }
+    }
+
+    fn receive(
+        &self,
+        at: Participant,
+        message: Message,
+        exchange: &mut Exchange,
+        context: &mut PolicyContext,
+    ) {
+        let Participant::Replica(replica) = at else {
+            return;
+        };
+
+        // The write has already committed, so nobody waits for an acknowledgement.
+        match message {
+            Message::Store => self.store(replica, exchange, context),
+            Message::Timer(Timer::Replayed) => context.apply(replica, exchange),
+            _ => {}
+        }
+    }
+}

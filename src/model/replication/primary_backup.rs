@@ -1,0 +1,531 @@
+//! Primary-backup replication: one replica, the primary, orders all writes of the namespace and the
+//! others follow. A write commits when the primary has applied it and its synchronous backups have
+//! acknowledged it.
+
+use std::collections::BTreeMap;
+
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use edgelag_base::dist::Dist;
+use edgelag_base::{KeyId, LocationIx, ReplicaIx, Span, Time};
+
+use super::asker::Destination;
+use super::bounds::Bounds;
+use super::capabilities::{Capabilities, Coupling, Election, ReadPath};
+use super::config::{ConfigError, FindLocation};
+use super::context::PolicyContext;
+use super::effect::{Message, Participant, Timer};
+use super::exchange::{Exchange, ExchangeKind};
+use super::fan_out::{FanOut, PollTimer, Propagator};
+use super::isolated::{IsolatedWrite, ReplicaRoundTrip};
+use super::lags::{LagParameters, LagStep, LongestOf, ReplicaLagSpec, ReplicaLags};
+use super::placement::Placement;
+use super::protocol::Protocol;
+use super::replica_set::ReplicaSet;
+
+/// In `dynamic` mode, backups that have not acknowledged a write after this time count as down.
+const ACK_TIMEOUT: Span = Span::from_nanos(1_000_000_000);
+
+/// Primary-backup replication.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct PrimaryBackupSpec {
+    /// Location of the primary; one of the namespace's replicas.
+    pub primary: String,
+    /// Which acknowledgements a write waits for; default `asynchronous`.
+    #[serde(default)]
+    pub mode: BackupMode,
+    /// Which replica answers reads; default `nearest`.
+    #[serde(default)]
+    pub read_from: ReadFrom,
+    /// How writes reach the backups; default `per-key`.
+    #[serde(default)]
+    pub fan_out: FanOut,
+    /// Replication lag: delay before a backup receives a write, in addition to the network delay;
+    /// default none. It has this distribution at any rate of writes.
+    pub lag: Option<Dist<Span>>,
+    /// Replay lag: time from receiving a write until a backup applies it, so that reads find it;
+    /// default none. Backups apply writes in the order in which they have received them.
+    pub replay_lag: Option<Dist<Span>>,
+    /// Other lags for single replicas, by their locations: `per_replica.SYD.lag = "2s"`.
+    #[serde(default)]
+    pub per_replica: BTreeMap<String, ReplicaLagSpec>,
+    /// When a backup acknowledges a write; default `received`.
+    #[serde(default)]
+    pub acknowledge: Acknowledge,
+    /// Lead time: the primary sets the commit time of a write this far in the future, as in GLOBAL
+    /// tables of CockroachDB; default 0s. The write commits when that time has come and its backups
+    /// have acknowledged it.
+    #[serde(default)]
+    pub lead_time: Span,
+    /// Failover delay: when the primary has been down or cut off for this time, the nearest backup
+    /// on the other side becomes the primary; default never. Writes that the new primary lacks are
+    /// lost. An old primary that is cut off goes on accepting writes, and loses them when it
+    /// reaches the new one.
+    pub promote_after: Option<Span>,
+    /// Fencing: a primary that has been cut off for this time refuses writes, as with
+    /// `min-replicas-max-lag` of Redis or `ttl` of Patroni; default never.
+    pub fence_after: Option<Span>,
+    /// Whether a primary that has lost its disk, and was not replaced, serves again at once without
+    /// its data, and its backups copy it, as in Redis without persistence. By default it copies its
+    /// backups first.
+    #[serde(default)]
+    pub wipes_backups: bool,
+    /// Maximum staleness of reads at backups; default unlimited.
+    pub bounds: Option<Bounds>,
+}
+
+impl PrimaryBackupSpec {
+    /// Checks that the keys about failover can be used with this number of replicas.
+    fn check_failover(&self, replicas: u16) -> Result<(), ConfigError> {
+        if self.promote_after.is_some() && replicas > ReplicaSet::CAPACITY {
+            let problem = format!(
+                "the namespace has {replicas} replicas; `promote_after` supports at most {}",
+                ReplicaSet::CAPACITY
+            );
+            return Err(ConfigError::new("promote_after", problem));
+        }
+
+        let needs_backups = [
+            ("fence_after", self.fence_after.is_some()),
+            ("wipes_backups", self.wipes_backups),
+        ];
+        for (key, is_set) in needs_backups {
+            if is_set && replicas == 1 {
+                let problem = format!(
+                    "`{key}` requires backups, but there are none; add a replica, or remove `{key}`"
+                );
+                return Err(ConfigError::new(key, problem));
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Number of backups whose acknowledgement a write waits for.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case", deny_unknown_fields)]
+pub enum BackupMode {
+    /// None; backups receive writes after the commit.
+    #[default]
+    Asynchronous,
+    /// This number of backups, in any order; from 1.
+    SemiSynchronous(u16),
+    /// All backups.
+    Synchronous,
+    /// All backups not known to be down, but at least this number. A backup that has not
+    /// acknowledged a write after one second counts as down.
+    Dynamic(u16),
+}
+
+/// When a backup acknowledges a write. This matters only with a `replay_lag`.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum Acknowledge {
+    /// When it has the write on its disk, as with `synchronous_commit = on` in PostgreSQL and
+    /// semi-synchronous replication in MySQL. Reads at the backup may still miss the write.
+    #[default]
+    Received,
+    /// When it has applied the write, as with `synchronous_commit = remote_apply` in PostgreSQL.
+    Applied,
+}
+
+impl PrimaryBackupSpec {
+    /// Checks how writes reach the backups, and that the settings for this have an effect.
+    fn propagator(
+        &self,
+        placement: &Placement,
+        find_location: FindLocation,
+    ) -> Result<Propagator, ConfigError> {
+        if self.acknowledge == Acknowledge::Applied && self.mode == BackupMode::Asynchronous {
+            let problem = "`acknowledge` has no effect, because asynchronous writes wait for no \
+                           backup; set `mode`, or remove `acknowledge`";
+            return Err(ConfigError::new("acknowledge", problem));
+        }
+
+        for name in self.per_replica.keys() {
+            if self.promote_after.is_none() && find_location(name) == find_location(&self.primary) {
+                let problem = format!(
+                    "`{name}` is the primary, and without `promote_after` it never lags; name a \
+                     backup"
+                );
+                return Err(ConfigError::of_entry("per_replica", name, problem));
+            }
+        }
+
+        let lags = LagParameters {
+            lag: self.lag.as_ref(),
+            replay_lag: self.replay_lag.as_ref(),
+            per_replica: &self.per_replica,
+        };
+        Propagator::new(self.fan_out, lags, placement, find_location)
+    }
+}
+
+/// Which replica answers a read.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum ReadFrom {
+    /// The replica nearest to where the read enters. Equally near replicas share the reads.
+    #[default]
+    Nearest,
+    /// The primary.
+    Primary,
+    /// A random replica, backup or primary, among those that are not known to be down. Each read
+    /// draws anew, as behind a load balancer.
+    Random,
+    /// A random backup among those that are not known to be down; the primary if there is none.
+    RandomBackup,
+}
+
+/// The number of backups that a write waits for: a checked [`BackupMode`].
+#[derive(Clone, Copy, Debug)]
+enum NeededBackups {
+    Exactly(u16),
+    AllUp { at_least: u16 },
+}
+
+impl NeededBackups {
+    fn new(mode: BackupMode, backups: u16) -> Result<NeededBackups, ConfigError> {
+        if let BackupMode::SemiSynchronous(count) | BackupMode::Dynamic(count) = mode
+            && !(1..=backups).contains(&count)
+        {
+            let problem = if backups == 0 {
+                "`mode` requires backups, but there are none; add a replica, or remove `mode`"
+                    .to_owned()
+            } else {
+                format!(
+                    "`mode` requires {count} backups; the number must be from 1 to {backups}, \
+                     the number of backups"
+                )
+            };
+            return Err(ConfigError::new("mode", problem));
+        }
+
+        Ok(match mode {
+            BackupMode::Asynchronous => NeededBackups::Exactly(0),
+            BackupMode::SemiSynchronous(count) => NeededBackups::Exactly(count),
+            BackupMode::Synchronous => NeededBackups::Exactly(backups),
+            BackupMode::Dynamic(at_least) => NeededBackups::AllUp { at_least },
+        })
+    }
+}
+
+/// A checked primary-backup policy.
+#[derive(Clone, Debug)]
+pub struct PrimaryBackup {
+    initial_primary: ReplicaIx,
+    needed_backups: NeededBackups,
+    read_from: ReadFrom,
+    acknowledge: Acknowledge,
+    propagator: Propagator,
+    lead_time: Span,
+    promote_after: Option<Span>,
+    fence_after: Option<Span>,
+    wipes_backups: bool,
+    bounds: Option<Bounds>,
+}
+
+impl PrimaryBackup {
+    pub(super) fn new(
+        spec: &PrimaryBackupSpec,
+        placement: &Placement,
+        find_location: FindLocation,
+    ) -> Result<PrimaryBackup, ConfigError> {
+        let name = &spec.primary;
+        let primary = find_location(name).and_then(|location| placement.replica_at(location));
+        let Some(initial_primary) = primary else {
+            let problem = format!("primary `{name}` is not one of the namespace's replicas");
+            return Err(ConfigError::new("primary", problem));
+        };
+
+        let needed_backups = NeededBackups::new(spec.mode, placement.count() - 1)?;
+        let propagator = spec.propagator(placement, find_location)?;
+
+        spec.check_failover(placement.count())?;
+
+        if let Some(bounds) = spec.bounds {
+            bounds.check("read_from = \"primary\"")?;
+            if spec.read_from == ReadFrom::Primary {
+                let problem =
+                    "`bounds` has no effect with `read_from = \"primary\"`; remove one of them";
+                return Err(ConfigError::new("bounds", problem));
+            }
+        }
+
+        Ok(PrimaryBackup {
+            initial_primary,
+            needed_backups,
+            read_from: spec.read_from,
+            acknowledge: spec.acknowledge,
+            propagator,
+            lead_time: spec.lead_time,
+            promote_after: spec.promote_after,
+            fence_after: spec.fence_after,
+            wipes_backups: spec.wipes_backups,
+            bounds: spec.bounds,
+        })
+    }
+
+    /// The primary that a location turns to. After a promotion in a partition, the sides differ.
+    fn primary_for(&self, location: LocationIx, placement: &Placement) -> ReplicaIx {
+        placement
+            .leader_for(location)
+            .unwrap_or(self.initial_primary)
+    }
+
+    /// The replicas to which the primary of a write sends it.
+    fn backups(write: &Exchange, placement: &Placement) -> impl Iterator<Item = ReplicaIx> + use<> {
+        placement.replicas_except(write.serving_replica())
+    }
+
+    /// The number of backups that the coordinator of a write believes to be available.
+    fn count_available_backups(write: &Exchange, placement: &Placement) -> u16 {
+        let available = Self::backups(write, placement)
+            .filter(|&backup| !placement.is_known_down(write.coordinator, backup));
+
+        available.count() as u16
+    }
+
+    fn read(&self, read: &Exchange, context: &mut PolicyContext) {
+        let replica = read.serving_replica();
+
+        if let Some(bounds) = self.bounds {
+            // A primary does not doubt itself, even if it has been replaced without its knowledge.
+            let primary = self.primary_for(read.coordinator, context.placement);
+            if replica != primary {
+                bounds.answer_read(replica, primary, read, context);
+                return;
+            }
+        }
+        context.reply_stored(replica, read.key);
+    }
+
+    /// Applies a write at the primary and sends it to the backups.
+    fn write(&self, write: &mut Exchange, context: &mut PolicyContext) {
+        if let Some(bounds) = self.bounds
+            && bounds.throttle(write, context)
+        {
+            return;
+        }
+
+        let primary = write.serving_replica();
+        context.apply(primary, write);
+
+        match self.needed_backups {
+            // An asynchronous write needs no acknowledgement, and can commit at once.
+            NeededBackups::Exactly(_) => self.try_commit(write, context),
+            NeededBackups::AllUp { .. } => context.start_timer(Timer::WaitOver, ACK_TIMEOUT),
+        }
+        if self.lead_time > Span::ZERO {
+            context.start_timer(Timer::WaitOver, self.lead_time);
+        }
+
+        self.propagator.send(primary, write, context);
+    }
+
+    /// Lets a backup take a write that has reached it, and pass it on.
+    fn receive_write(&self, backup: ReplicaIx, write: &Exchange, context: &mut PolicyContext) {
+        if self.lags().delays_replay(backup) {
+            context.await_replay(backup);
+            if self.acknowledge == Acknowledge::Received {
+                send_acknowledgement(backup, context);
+            }
+        } else {
+            context.apply(backup, write);
+            send_acknowledgement(backup, context);
+        }
+
+        let primary = write.serving_replica();
+        self.propagator.forward(primary, backup, context);
+    }
+
+    /// Lets a backup apply a write after its replay lag.
+    fn apply_replayed(&self, backup: ReplicaIx, write: &Exchange, context: &mut PolicyContext) {
+        context.apply(backup, write);
+        if self.acknowledge == Acknowledge::Applied {
+            send_acknowledgement(backup, context);
+        }
+    }
+
+    /// Commits a write if it has enough acknowledgements and its commit time has come.
+    fn try_commit(&self, write: &mut Exchange, context: &mut PolicyContext) {
+        let needed = match self.needed_backups {
+            NeededBackups::Exactly(count) => count,
+            // Backups that are still silent count as down.
+            NeededBackups::AllUp { at_least } if context.now >= write.begun + ACK_TIMEOUT => {
+                at_least
+            }
+            NeededBackups::AllUp { at_least } => {
+                at_least.max(Self::count_available_backups(write, context.placement))
+            }
+        };
+
+        let commit_time = write.begun + self.lead_time;
+        if context.now >= commit_time && write.responses >= needed {
+            context.commit_once(write);
+        }
+    }
+
+    /// Whether the primary knows that fewer backups are available than a `dynamic` write needs.
+    pub(super) fn lacks_backups(&self, exchange: &Exchange, placement: &Placement) -> bool {
+        let NeededBackups::AllUp { at_least } = self.needed_backups else {
+            return false;
+        };
+
+        exchange.kind == ExchangeKind::Write
+            && Self::count_available_backups(exchange, placement) < at_least
+    }
+
+    pub(super) fn lags(&self) -> &ReplicaLags {
+        &self.propagator.lags
+    }
+
+    pub(super) fn bounds(&self) -> Option<Bounds> {
+        self.bounds
+    }
+
+    pub(super) fn poll_timer(&self) -> Option<PollTimer> {
+        self.propagator.poll_timer()
+    }
+
+    pub(super) fn longest_lag(&self, longest: LongestOf) -> Span {
+        self.propagator.longest_lag(longest)
+    }
+
+    pub(super) fn typical_lag(&self, max: Span) -> Span {
+        self.propagator.typical_lag(max)
+    }
+
+    /// Whether a write goes straight to each backup, and waits for nothing but a fixed number of
+    /// acknowledgements.
+    pub(super) fn is_isolable(&self) -> bool {
+        self.propagator.is_direct()
+            && self.bounds.is_none()
+            && matches!(self.needed_backups, NeededBackups::Exactly(_))
+            && self.lead_time == Span::ZERO
+    }
+
+    pub(super) fn compute_isolated_write(
+        &self,
+        exchange: &Exchange,
+        placement: &Placement,
+        write: &mut IsolatedWrite,
+        mut round_trip: impl FnMut(ReplicaIx) -> ReplicaRoundTrip,
+    ) {
+        write.begin();
+        write.applied[self.initial_primary] = Time::ZERO;
+
+        for backup in placement.replicas_except(self.initial_primary) {
+            let lag = self.lags().draw(LagStep::Receive, exchange, backup);
+            let replay_lag = self.lags().draw(LagStep::Replay, exchange, backup);
+            let received = round_trip(backup).delayed_by(lag);
+            match self.acknowledge {
+                Acknowledge::Received => {
+                    write.store(backup, received);
+                    write.apply_later(backup, replay_lag);
+                }
+                Acknowledge::Applied => write.store(backup, received.delayed_by(replay_lag)),
+            }
+        }
+
+        if let NeededBackups::Exactly(needed) = self.needed_backups {
+            write.commit(needed);
+        }
+    }
+}
+
+impl Protocol for PrimaryBackup {
+    fn capabilities(&self) -> Capabilities {
+        let promotion = self.promote_after.map(|timeout| Election {
+            timeout,
+            voters: ReplicaSet::EMPTY,
+            electable: ReplicaSet::FULL,
+            lease: None,
+        });
+
+        Capabilities {
+            reads: ReadPath::Local,
+            reads_are_fresh: self.read_from == ReadFrom::Primary,
+            coupled: self.bounds.is_some().then_some(Coupling::Waits),
+            uses_log: self.bounds.is_some(),
+            max_age: self.bounds.and_then(|bounds| bounds.age),
+            keeps_message_order: self.propagator.keeps_order(),
+            orders_writes: true,
+            leader: Some(self.initial_primary),
+            resends_missed: true,
+            relays: self.propagator.relays(),
+            election: promotion,
+            fence_after: self.fence_after,
+            wipes_backups: self.wipes_backups,
+            ..Capabilities::DEFAULT
+        }
+    }
+
+    #[inline]
+    fn destinations(
+        &self,
+        kind: ExchangeKind,
+        _: KeyId,
+        from: LocationIx,
+        placement: &Placement,
+    ) -> impl Iterator<Item = Destination> + Clone {
+        let primary = self.primary_for(from, placement);
+        let readable = match (kind, self.read_from) {
+            (ExchangeKind::Write, _) | (_, ReadFrom::Primary) => &[],
+            (_, ReadFrom::Nearest) => placement.equally_near(from),
+            (_, ReadFrom::Random | ReadFrom::RandomBackup) => placement.available(from),
+        };
+        let spared = (self.read_from == ReadFrom::RandomBackup).then_some(primary);
+
+        let replicas = readable
+            .iter()
+            .copied()
+            .filter(move |&replica| Some(replica) != spared);
+        let fallback = replicas.clone().next().is_none().then_some(primary);
+        replicas
+            .chain(fallback)
+            .map(|replica| Destination::replica(replica, placement))
+    }
+
+    fn begin(&self, exchange: &mut Exchange, context: &mut PolicyContext) {
+        match exchange.kind {
+            ExchangeKind::Read => self.read(exchange, context),
+            ExchangeKind::Write => self.write(exchange, context),
+        }
+    }
+
+    fn receive(
+        &self,
+        at: Participant,
+        message: Message,
+        exchange: &mut Exchange,
+        context: &mut PolicyContext,
+    ) {
+        match (at, message) {
+            // The exchange has waited because of the bounds, and checks them again.
+            (Participant::Replica(_), Message::CaughtUp) => self.begin(exchange, context),
+            (Participant::Replica(backup), Message::Timer(_)) => {
+                self.apply_replayed(backup, exchange, context);
+            }
+            // The only other message to a backup is `Message::Store`.
+            (Participant::Replica(backup), _) => self.receive_write(backup, exchange, context),
+            (Participant::Coordinator, Message::Timer(_)) => self.try_commit(exchange, context),
+            // The only other message to the coordinator is `Message::Stored`, from a backup.
+            (Participant::Coordinator, _) => {
+                exchange.responses += 1;
+                self.try_commit(exchange, context);
+            }
+        }
+    }
+}
+
+fn send_acknowledgement(backup: ReplicaIx, context: &mut PolicyContext) {
+    let stored = Message::Stored { by: backup };
+    context.send(
+        Participant::Replica(backup),
+        Participant::Coordinator,
+        stored,
+    );
+}

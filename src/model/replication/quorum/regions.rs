@@ -1,0 +1,199 @@
+//! Regions of replicas, for quorums within a region, such as LOCAL_QUORUM and EACH_QUORUM in
+//! Cassandra.
+
+use rand::RngExt;
+
+use edgelag_base::{LocationIx, ReplicaIx};
+
+use super::spec::{QuorumSpec, Scope};
+use crate::replication::config::{ConfigError, FindLocation};
+use crate::replication::context::PolicyContext;
+use crate::replication::effect::{Message, Participant};
+use crate::replication::exchange::Exchange;
+use crate::replication::placement::Placement;
+use crate::replication::replica_set::ReplicaSet;
+
+/// A partition of all replicas into regions, and which of them a write waits for.
+#[derive(Clone, Debug)]
+pub(super) struct Regions {
+    /// The replicas of each region.
+    members: Vec<ReplicaSet>,
+    /// Whether a write needs a quorum in each region, or only in the coordinator's region.
+    waits_for_each: bool,
+}
+
+impl Regions {
+    /// Groups the replicas as the scenario specifies; by default, each location is a region.
+    pub(super) fn new(
+        spec: &QuorumSpec,
+        placement: &Placement,
+        find_location: FindLocation,
+    ) -> Result<Regions, ConfigError> {
+        let members = match &spec.regions {
+            Some(lists) => listed_regions(lists, placement, find_location)?,
+            None => one_region_per_location(placement),
+        };
+
+        let count = placement.count();
+        let inside: u16 = members.iter().map(|region| region.count()).sum();
+        if inside != count {
+            let outside = count - inside;
+            let problem = format!(
+                "{outside} of {count} replicas are in no region; add their locations to `regions`"
+            );
+            return Err(ConfigError::new("regions", problem));
+        }
+
+        let regions = Regions {
+            members,
+            waits_for_each: spec.scope == Scope::Each,
+        };
+        spec.check_sizes(
+            regions.smallest_size(),
+            "the number of replicas in the smallest region",
+        )?;
+        Ok(regions)
+    }
+
+    /// The number of replicas in the smallest region.
+    pub(super) fn smallest_size(&self) -> u16 {
+        self.members
+            .iter()
+            .map(|region| region.count())
+            .min()
+            .unwrap_or(0)
+    }
+
+    /// The replicas in a coordinator's region. A coordinator belongs to the region of its nearest
+    /// replica.
+    pub(super) fn local_region(&self, exchange: &Exchange, placement: &Placement) -> ReplicaSet {
+        self.region_of(placement.nearest_to(exchange.coordinator, exchange.rng_stream))
+    }
+
+    fn region_of(&self, replica: ReplicaIx) -> ReplicaSet {
+        let region = self.members.iter().find(|region| region.contains(replica));
+        *region.expect("every replica is in a region")
+    }
+
+    /// Sends a write to each replica in the coordinator's region, and to one relay in every other
+    /// region, as in Cassandra (`StorageProxy.pickReplica`). The relay is a random replica that is
+    /// not known to be down.
+    pub(super) fn send_write(&self, write: &Exchange, context: &mut PolicyContext) {
+        let placement = context.placement;
+        let local_region = self.local_region(write, placement);
+        let mut rng = write.rng_stream.named("relay").rng();
+
+        for &region in &self.members {
+            if region == local_region {
+                for replica in region.iter() {
+                    context.send_to(replica, Message::Store);
+                }
+                continue;
+            }
+
+            let mut available = region
+                .iter()
+                .filter(|&replica| !placement.is_known_down(write.coordinator, replica));
+            let count = available.clone().count();
+            if count > 0
+                && let Some(relay) = available.nth(rng.random_range(0..count))
+            {
+                context.send_to(relay, Message::Relay);
+            }
+        }
+    }
+
+    /// Forwards a write from a relay to the other replicas in its region.
+    pub(super) fn forward_write(&self, relay: ReplicaIx, context: &mut PolicyContext) {
+        let mut others = self.region_of(relay);
+        others.remove(relay);
+
+        for replica in others.iter() {
+            context.send(
+                Participant::Replica(relay),
+                Participant::Replica(replica),
+                Message::Store,
+            );
+        }
+    }
+
+    /// Whether `replicas` include `w` replicas of each region that a write waits for.
+    pub(super) fn is_write_quorum(
+        &self,
+        replicas: ReplicaSet,
+        w: u16,
+        write: &Exchange,
+        placement: &Placement,
+    ) -> bool {
+        let has_quorum_in = |region: ReplicaSet| replicas.intersection(region).count() >= w;
+
+        if self.waits_for_each {
+            self.members.iter().copied().all(has_quorum_in)
+        } else {
+            has_quorum_in(self.local_region(write, placement))
+        }
+    }
+}
+
+/// The default regions, in the order of their first replicas.
+fn one_region_per_location(placement: &Placement) -> Vec<ReplicaSet> {
+    let mut regions = Vec::new();
+
+    for &location in &placement.at {
+        let region = replicas_at(location, placement);
+        if !regions.contains(&region) {
+            regions.push(region);
+        }
+    }
+
+    regions
+}
+
+/// The regions that the scenario lists by the names of their locations.
+fn listed_regions(
+    lists: &[Vec<String>],
+    placement: &Placement,
+    find_location: FindLocation,
+) -> Result<Vec<ReplicaSet>, ConfigError> {
+    let mut regions = Vec::new();
+    let mut assigned = ReplicaSet::EMPTY;
+
+    for names in lists {
+        if names.is_empty() {
+            let problem = "a region has no replicas; remove it";
+            return Err(ConfigError::new("regions", problem));
+        }
+
+        let mut region = ReplicaSet::EMPTY;
+        for name in names {
+            let replicas = match find_location(name) {
+                Some(location) => replicas_at(location, placement),
+                None => ReplicaSet::EMPTY,
+            };
+
+            if replicas.is_empty() {
+                let problem = format!(
+                    "`{name}` is listed in `regions`, but the namespace has no replica there"
+                );
+                return Err(ConfigError::new("regions", problem));
+            }
+            if !replicas.is_disjoint(assigned) {
+                let problem = format!("`{name}` is in two regions");
+                return Err(ConfigError::new("regions", problem));
+            }
+
+            region = region.union(replicas);
+            assigned = assigned.union(replicas);
+        }
+        regions.push(region);
+    }
+
+    Ok(regions)
+}
+
+fn replicas_at(location: LocationIx, placement: &Placement) -> ReplicaSet {
+    placement
+        .replicas()
+        .filter(|&replica| placement.at[replica] == location)
+        .collect()
+}

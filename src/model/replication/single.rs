@@ -1,0 +1,116 @@
+//! A single copy of each key, such as the state of an actor (a Durable Object). A write commits
+//! when the replica of its key has applied it. That replica answers all reads of the key.
+
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use edgelag_base::{KeyId, LocationIx, ReplicaIx};
+
+use super::asker::Destination;
+use super::capabilities::{Capabilities, ReadPath};
+use super::config::ConfigError;
+use super::context::PolicyContext;
+use super::effect::{Message, Participant};
+use super::exchange::{Exchange, ExchangeKind};
+use super::key_homes::{KeyHomes, KeyOrigins};
+use super::placement::Placement;
+use super::protocol::Protocol;
+
+/// A single copy of each key.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct SingleSpec {
+    /// Whether each key lives at a replica of its own, as with a Durable Object for each key. This
+    /// is the replica nearest to the key's home (`keys.at_home` of the clients); without homes, the
+    /// locations of the clients get keys in proportion to their operations. Default false: the
+    /// namespace must list exactly one replica.
+    #[serde(default)]
+    pub per_key: bool,
+    /// Whether each write is also stored elsewhere before it is answered, as by the followers of a
+    /// Durable Object. A replica that loses its disk then has all data again when its outage ends.
+    /// The time for this storage belongs in `service.replica_write`. Default false.
+    #[serde(default)]
+    pub durable: bool,
+}
+
+/// The policy of a namespace that has one copy of each key.
+#[derive(Clone, Debug)]
+pub struct Single {
+    /// `None` if the namespace has only one replica.
+    homes: Option<KeyHomes>,
+    is_durable: bool,
+}
+
+impl Single {
+    pub(super) fn new(
+        spec: &SingleSpec,
+        placement: &Placement,
+        key_origins: &dyn Fn() -> KeyOrigins,
+    ) -> Result<Single, ConfigError> {
+        let count = placement.count();
+        if count != 1 && !spec.per_key {
+            let problem = format!(
+                "`single` needs exactly one replica, or `per_key = true`; the namespace has {count}"
+            );
+            return Err(ConfigError::of_policy(problem));
+        }
+
+        Ok(Single {
+            homes: (count != 1).then(|| KeyHomes::new(&key_origins(), placement)),
+            is_durable: spec.durable,
+        })
+    }
+
+    /// The replica that has a key.
+    #[inline]
+    pub(super) fn home_of(&self, key: KeyId) -> ReplicaIx {
+        match &self.homes {
+            Some(homes) => homes.of(key),
+            None => ReplicaIx(0),
+        }
+    }
+
+    /// The share of the keys that each replica has.
+    pub(super) fn key_shares(&self, placement: &Placement) -> Vec<f64> {
+        match &self.homes {
+            Some(homes) => homes.shares(placement.count()),
+            None => vec![1.0],
+        }
+    }
+}
+
+impl Protocol for Single {
+    fn capabilities(&self) -> Capabilities {
+        Capabilities {
+            reads: ReadPath::Local,
+            reads_are_fresh: true,
+            orders_writes: true,
+            survives_lost_disks: self.is_durable,
+            ..Capabilities::DEFAULT
+        }
+    }
+
+    #[inline]
+    fn destinations(
+        &self,
+        _: ExchangeKind,
+        key: KeyId,
+        _: LocationIx,
+        placement: &Placement,
+    ) -> impl Iterator<Item = Destination> + Clone {
+        std::iter::once(Destination::replica(self.home_of(key), placement))
+    }
+
+    fn begin(&self, exchange: &mut Exchange, context: &mut PolicyContext) {
+        let replica = exchange.serving_replica();
+
+        match exchange.kind {
+            ExchangeKind::Read => context.reply_stored(replica, exchange.key),
+            ExchangeKind::Write => context.write_locally(replica, exchange),
+        }
+    }
+
+    fn receive(&self, _: Participant, _: Message, _: &mut Exchange, _: &mut PolicyContext) {
+        // Every exchange ends in `begin`, so no message arrives.
+    }
+}

@@ -1,0 +1,355 @@
+//! Central stores that a gateway at each location writes and reads directly, as in Workers KV. A
+//! write goes to all stores in parallel. It commits when the gateway has received enough
+//! acknowledgements: one, k or all, as [`Ack`] specifies.
+
+use rand::RngExt;
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use edgelag_base::dist::Dist;
+use edgelag_base::{KeyId, LocationIx, Probability, ReplicaIx, RngStream, Span, Time};
+
+use super::asker::Destination;
+use super::capabilities::{Capabilities, Coupling};
+use super::config::ConfigError;
+use super::context::PolicyContext;
+use super::effect::{Delivery, Effect, Message, Participant};
+use super::exchange::{Exchange, ExchangeKind};
+use super::isolated::{IsolatedWrite, ReplicaRoundTrip};
+use super::placement::Placement;
+use super::protocol::Protocol;
+use super::replica_set::ReplicaSet;
+
+/// The first response answers a read, however many stores the read asks.
+const RESPONSES_PER_READ: u16 = 1;
+
+/// Central stores; the namespace's replicas are the stores.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct StoresSpec {
+    /// Number of stores that must acknowledge a write before the client receives its response.
+    pub ack: Ack,
+    /// Stores that a read contacts; default `race`.
+    #[serde(default)]
+    pub read: StoreRead,
+    /// Makes stores miss some writes even without a fault, and says how they are repaired; default:
+    /// stores miss no writes.
+    pub repair: Option<Repair>,
+}
+
+/// Number of stores that must acknowledge a write.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case", deny_unknown_fields)]
+pub enum Ack {
+    /// One, whichever is first.
+    First,
+    /// This number, from 1.
+    K(u16),
+    /// All.
+    All,
+}
+
+/// Stores that a read contacts.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum StoreRead {
+    /// All stores; the first response counts.
+    #[default]
+    Race,
+    /// The nearest store.
+    Nearest,
+}
+
+/// Missed writes and their later repair. Set at least one of `after` and `crawler`.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Repair {
+    /// Probability that a store misses a write, independently for each store and write.
+    pub missed: Probability,
+    /// Delay after which a retry queue delivers a missed write.
+    pub after: Option<Dist<Span>>,
+    /// Interval at which a crawler visits each key and delivers missed writes. It visits each key
+    /// at a fixed, random offset within the interval.
+    pub crawler: Option<Span>,
+    /// Read repair: whether a read that finds different versions sends the newest one to the other
+    /// stores; default false. Requires `read = "race"`.
+    #[serde(default)]
+    pub by_reads: bool,
+}
+
+impl Repair {
+    /// Checks that missed writes are delivered in the end, and that read repair can work.
+    fn check(&self, read: StoreRead, store_count: u16) -> Result<(), ConfigError> {
+        if self.crawler == Some(Span::ZERO) {
+            let problem = "`crawler` must be longer than 0s";
+            return Err(ConfigError::new("repair", problem));
+        }
+
+        if self.after.is_none() && self.crawler.is_none() {
+            let problem =
+                "`repair` needs a way to deliver missed writes; set `after`, `crawler` or both";
+            return Err(ConfigError::new("repair", problem));
+        }
+
+        if self.by_reads && read == StoreRead::Nearest {
+            let problem =
+                "`by_reads` needs `read = \"race\"`; a read from one store finds no differences";
+            return Err(ConfigError::new("repair", problem));
+        }
+
+        if self.by_reads && store_count > ReplicaSet::CAPACITY {
+            let problem = format!(
+                "`by_reads` supports at most {} stores",
+                ReplicaSet::CAPACITY
+            );
+            return Err(ConfigError::new("repair", problem));
+        }
+
+        Ok(())
+    }
+
+    /// Draws whether a store misses a write. The same write and store always give the same answer.
+    fn is_missed(&self, write: &Exchange, store: ReplicaIx) -> bool {
+        self.missed.occurs(store_stream(write, store).bits())
+    }
+
+    /// Draws the time after which the retry queue delivers a missed write; `None` without a queue.
+    fn queue_delay(&self, write: &Exchange, store: ReplicaIx) -> Option<Span> {
+        let after = self.after.as_ref()?;
+        Some(after.first_of(store_stream(write, store)))
+    }
+}
+
+/// The random stream for what happens to one write at one store.
+fn store_stream(write: &Exchange, store: ReplicaIx) -> RngStream {
+    write.rng_stream.substream(u64::from(store.0))
+}
+
+/// A checked set of central stores.
+#[derive(Clone, Debug)]
+pub struct Stores {
+    /// The number of acknowledgements that a write waits for.
+    needed_acks: u16,
+    read: StoreRead,
+    repair: Option<Repair>,
+}
+
+impl Stores {
+    pub(super) fn new(spec: &StoresSpec, placement: &Placement) -> Result<Stores, ConfigError> {
+        let count = placement.count();
+        let needed_acks = match spec.ack {
+            Ack::First => 1,
+            Ack::All => count,
+            Ack::K(k) if (1..=count).contains(&k) => k,
+            Ack::K(k) => {
+                let problem =
+                    format!("`ack` is {k}; it must be from 1 to the number of stores ({count})");
+                return Err(ConfigError::new("ack", problem));
+            }
+        };
+
+        if let Some(repair) = &spec.repair {
+            repair.check(spec.read, count)?;
+        }
+
+        Ok(Stores {
+            needed_acks,
+            read: spec.read,
+            repair: spec.repair.clone(),
+        })
+    }
+
+    /// See [`Policy::rare_lag`](super::Policy::rare_lag).
+    pub(super) fn rare_lag(&self, writes: f64) -> Span {
+        let Some(repair) = &self.repair else {
+            return Span::ZERO;
+        };
+
+        let missed = writes * repair.missed.as_f64();
+        let by_queue = repair.after.as_ref().map(|after| after.rare(missed));
+        let delays = by_queue.into_iter().chain(repair.crawler);
+        delays.min().unwrap_or(Span::MAX)
+    }
+
+    /// Whether reads, and no queue, usually repair the writes that a store has missed.
+    pub(super) fn relies_on_reads(&self) -> bool {
+        let repair = self.repair.as_ref();
+        repair.is_some_and(|repair| repair.by_reads && repair.after.is_none())
+    }
+
+    fn repairs_by_reads(&self) -> bool {
+        self.repair.as_ref().is_some_and(|repair| repair.by_reads)
+    }
+
+    /// Sends a write to all stores. If a store misses the write, the model sends no separate
+    /// repair: it delays the original message until the time of the repair.
+    fn write(&self, write: &Exchange, context: &mut PolicyContext) {
+        for store in context.placement.replicas() {
+            let extra_delay = self.repair_delay(write, store, context);
+            context.effects.push(Effect::Send {
+                from: Participant::Coordinator,
+                to: Participant::Replica(store),
+                message: Message::Store,
+                extra_delay,
+                delivery: Delivery::Independent,
+            });
+        }
+    }
+
+    /// The time until the retry queue or the crawler, whichever is first, delivers a write that
+    /// starts now. Zero if the store does not miss the write.
+    fn repair_delay(&self, write: &Exchange, store: ReplicaIx, context: &PolicyContext) -> Span {
+        let Some(repair) = &self.repair else {
+            return Span::ZERO;
+        };
+        if !repair.is_missed(write, store) {
+            return Span::ZERO;
+        }
+
+        let by_queue = repair.queue_delay(write, store);
+        let by_crawler = repair
+            .crawler
+            .map(|every| time_to_next_visit(write.key, every, context.now, context.rng_stream));
+
+        match (by_queue, by_crawler) {
+            (Some(by_queue), Some(by_crawler)) => by_queue.min(by_crawler),
+            (Some(delay), None) | (None, Some(delay)) => delay,
+            (None, None) => unreachable!("`Repair::check` requires a queue or a crawler"),
+        }
+    }
+
+    /// Whether the propagation of a write is independent of its start time. With a crawler it is
+    /// not, because the crawler visits a key at fixed times.
+    pub(super) fn is_isolable(&self) -> bool {
+        self.repair
+            .as_ref()
+            .is_none_or(|repair| repair.crawler.is_none())
+    }
+
+    pub(super) fn compute_isolated_write(
+        &self,
+        exchange: &Exchange,
+        placement: &Placement,
+        write: &mut IsolatedWrite,
+        mut round_trip: impl FnMut(ReplicaIx) -> ReplicaRoundTrip,
+    ) {
+        write.begin();
+
+        for store in placement.replicas() {
+            let delay = match &self.repair {
+                Some(repair) if repair.is_missed(exchange, store) => repair
+                    .queue_delay(exchange, store)
+                    .expect("an isolable policy has no crawler, so it has a retry queue"),
+                _ => Span::ZERO,
+            };
+            write.store(store, round_trip(store).delayed_by(delay));
+        }
+
+        write.commit(self.needed_acks);
+    }
+}
+
+impl Protocol for Stores {
+    fn capabilities(&self) -> Capabilities {
+        Capabilities {
+            coupled: self.repairs_by_reads().then_some(Coupling::Repairs),
+            resends_missed: true,
+            ..Capabilities::DEFAULT
+        }
+    }
+
+    #[inline]
+    fn destinations(
+        &self,
+        _: ExchangeKind,
+        _: KeyId,
+        from: LocationIx,
+        _: &Placement,
+    ) -> impl Iterator<Item = Destination> + Clone {
+        std::iter::once(Destination::coordinator(from))
+    }
+
+    #[inline]
+    fn for_each_read_target(
+        &self,
+        read: &Exchange,
+        placement: &Placement,
+        mut ask: impl FnMut(ReplicaIx),
+    ) -> u16 {
+        match self.read {
+            // Of answers that arrive at the same instant, that of the store asked first wins.
+            StoreRead::Race if placement.has_ties() => {
+                let stores = placement.nearest_first(read.coordinator, read.rng_stream, |_| true);
+                stores.for_each(ask);
+            }
+            StoreRead::Race => {
+                for store in placement.replicas() {
+                    ask(store);
+                }
+            }
+            StoreRead::Nearest => ask(placement.nearest_to(read.coordinator, read.rng_stream)),
+        }
+
+        RESPONSES_PER_READ
+    }
+
+    fn begin(&self, exchange: &mut Exchange, context: &mut PolicyContext) {
+        match exchange.kind {
+            ExchangeKind::Read => {
+                self.for_each_read_target(exchange, context.placement, |store| {
+                    context.send_to(store, Message::Read);
+                });
+            }
+            ExchangeKind::Write => self.write(exchange, context),
+        }
+    }
+
+    fn receive(
+        &self,
+        at: Participant,
+        message: Message,
+        exchange: &mut Exchange,
+        context: &mut PolicyContext,
+    ) {
+        if let Participant::Replica(store) = at {
+            context.serve(store, message, exchange);
+            return;
+        }
+
+        match message {
+            Message::ReadReply {
+                by,
+                version,
+                read_at,
+            } => {
+                exchange.add_response(by, version, read_at, &mut context.replicas);
+
+                if exchange.responses == RESPONSES_PER_READ {
+                    context.effects.push(Effect::Reply { version, read_at });
+                } else if self.repairs_by_reads() {
+                    context.repair_outdated(exchange);
+                    exchange.mark_repaired();
+                }
+            }
+            Message::Stored { .. } => match exchange.kind {
+                ExchangeKind::Write => context.count_acknowledgement(exchange, self.needed_acks),
+                // Nobody waits for the acknowledgement of a read repair.
+                ExchangeKind::Read => {}
+            },
+            // Stores send no other messages, and this policy starts no timers.
+            _ => {}
+        }
+    }
+}
+
+/// The time until the crawler visits a key. Each key has its own fixed phase within the interval.
+fn time_to_next_visit(key: KeyId, every: Span, now: Time, namespace_stream: RngStream) -> Span {
+    let stream = namespace_stream
+        .named("crawler")
+        .substream(u64::from(key.0));
+    let phase = Span::from_nanos(stream.rng().random_range(0..every.as_nanos()));
+
+    // Visits are at `phase` + k × `every`. On a clock that is `phase` behind, they are at the
+    // starts of periods.
+    now.earlier_by(phase).next_period(every).begins_in
+}

@@ -1,0 +1,233 @@
+//! The mix of operation types.
+
+use rand::RngExt;
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use edgelag_base::{Problem, Rng};
+
+edgelag_base::named! {
+    /// The type of an operation.
+    #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Hash)]
+    pub enum OpKind {
+        /// Reads a value.
+        Read = "read",
+        /// Writes a value.
+        Write = "write",
+        /// Reads a value, changes it and writes it back immediately.
+        Update = "update",
+        /// Deletes a value.
+        Delete = "delete",
+    }
+}
+
+/// Relative weights of the operation types; they need not sum to 1.
+#[derive(Clone, Copy, Debug, Default, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct MixSpec {
+    /// Weight of reads; default 0.
+    pub read: f64,
+    /// Weight of writes; default 0.
+    pub write: f64,
+    /// Weight of updates (read, change, write back); default 0.
+    pub update: f64,
+    /// Weight of deletes; default 0.
+    pub delete: f64,
+    /// Mix of a YCSB workload, A to D or F, instead of weights.
+    pub ycsb: Option<Ycsb>,
+}
+
+/// A workload of the Yahoo! Cloud Serving Benchmark (Cooper, Silberstein, Tam, Ramakrishnan, Sears:
+/// Benchmarking cloud serving systems with YCSB, SoCC 2010, table 2). E is not supported, because
+/// it needs scans.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize, JsonSchema)]
+pub enum Ycsb {
+    /// Update heavy: 50 % reads, 50 % writes.
+    A,
+    /// Read mostly: 95 % reads, 5 % writes.
+    B,
+    /// Reads only.
+    C,
+    /// Read latest: 95 % reads, 5 % inserts. Requires `popularity.latest`.
+    D,
+    /// Short ranges: 95 % scans, 5 % inserts. Not supported.
+    E,
+    /// Read-modify-write: 50 % reads, 50 % updates.
+    F,
+}
+
+impl Ycsb {
+    /// The weights of the workload. YCSB uses other terms than edgelag. Its "update" replaces a
+    /// field without reading it, so it is a write here, as is its "insert". Its "read-modify-write"
+    /// is an update here.
+    fn weights(self) -> Result<MixSpec, Problem> {
+        let mut mix = MixSpec::default();
+        match self {
+            Ycsb::A => {
+                mix.read = 0.5;
+                mix.write = 0.5;
+            }
+            Ycsb::B | Ycsb::D => {
+                mix.read = 0.95;
+                mix.write = 0.05;
+            }
+            Ycsb::C => mix.read = 1.0,
+            Ycsb::E => {
+                let problem = Problem::new(
+                    "YCSB workload E is not supported: it scans up to a hundred keys at once, \
+                     and the model has no scans",
+                );
+                return Err(problem.help("use B or D, or set the weights of the mix"));
+            }
+            Ycsb::F => {
+                mix.read = 0.5;
+                mix.update = 0.5;
+            }
+        }
+        Ok(mix)
+    }
+}
+
+/// The number of operation types.
+const KINDS: usize = OpKind::ALL.len();
+
+/// A checked mix, as cumulative shares.
+#[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
+#[serde(try_from = "MixSpec")]
+#[schemars(with = "MixSpec")]
+pub struct Mix {
+    /// In the order of [`OpKind::ALL`].
+    cumulative: [f64; KINDS],
+    reads_latest: bool,
+}
+
+impl TryFrom<MixSpec> for Mix {
+    type Error = Problem;
+
+    fn try_from(spec: MixSpec) -> Result<Mix, Problem> {
+        let weights = [spec.read, spec.write, spec.update, spec.delete];
+        let Some(workload) = spec.ycsb else {
+            return Mix::from_weights(weights);
+        };
+
+        if weights.iter().any(|&weight| weight != 0.0) {
+            let problem = Problem::new("`ycsb` already defines all weights");
+            return Err(problem.help("remove `ycsb` or the other weights"));
+        }
+
+        let mut mix = Mix::try_from(workload.weights()?)?;
+        mix.reads_latest = workload == Ycsb::D;
+        Ok(mix)
+    }
+}
+
+impl Default for Mix {
+    /// Reads only.
+    fn default() -> Mix {
+        Mix {
+            cumulative: [1.0; KINDS],
+            reads_latest: false,
+        }
+    }
+}
+
+impl Mix {
+    /// The mix that corresponds to these numbers of reads, writes, updates and deletes; only reads
+    /// if all are 0.
+    pub fn of_counts(counts: [u64; KINDS]) -> Mix {
+        let weights = counts.map(|count| count as f64);
+        Mix::from_weights(weights).unwrap_or_default()
+    }
+
+    /// The mix in which all operations are of one kind.
+    pub fn only(kind: OpKind) -> Mix {
+        let mut weights = [0.0; KINDS];
+        weights[kind as usize] = 1.0;
+        Mix::from_weights(weights).unwrap_or_default()
+    }
+
+    /// The mix that remains if the operations of each kind are multiplied by a factor of at least
+    /// 0; `None` if none remain.
+    pub fn reweighted(&self, factor: impl Fn(OpKind) -> f64) -> Option<Mix> {
+        Mix::from_weights(OpKind::ALL.map(|kind| self.share(kind) * factor(kind))).ok()
+    }
+
+    /// Checks and normalises weights in the order of [`OpKind::ALL`].
+    fn from_weights(weights: [f64; KINDS]) -> Result<Mix, Problem> {
+        for (kind, weight) in OpKind::ALL.iter().zip(weights) {
+            if !weight.is_finite() || weight < 0.0 {
+                return Err(Problem::new(format!(
+                    "`{}` is {weight}; weights must be finite and not negative",
+                    kind.name()
+                )));
+            }
+        }
+
+        let total: f64 = weights.iter().sum();
+        if total <= 0.0 {
+            let problem = Problem::new("the mix is empty");
+            return Err(problem.help("write for example { read = 0.99, write = 0.01 }"));
+        }
+        if total.is_infinite() {
+            let problem = Problem::new("the sum of the weights is too large");
+            return Err(problem.help("use smaller weights; only their ratios matter"));
+        }
+
+        let mut cumulative = [0.0; KINDS];
+        let mut sum = 0.0;
+        for (share, weight) in cumulative.iter_mut().zip(weights) {
+            sum += weight;
+            *share = sum / total;
+        }
+        Ok(Mix {
+            cumulative,
+            reads_latest: false,
+        })
+    }
+
+    /// Draws the type of one operation.
+    #[inline]
+    pub fn sample(&self, rng: &mut Rng) -> OpKind {
+        let point: f64 = rng.random();
+        match self.cumulative.iter().position(|&share| point < share) {
+            Some(index) => OpKind::ALL[index],
+            // Rounding may leave the last cumulative share just below 1.
+            None => self.last_kind_with_weight(),
+        }
+    }
+
+    fn last_kind_with_weight(&self) -> OpKind {
+        let total = self.cumulative[KINDS - 1];
+        let index = self.cumulative.iter().position(|&share| share >= total);
+        OpKind::ALL[index.expect("the last share is the total")]
+    }
+
+    /// The share of one type, 0 to 1.
+    pub fn share(&self, kind: OpKind) -> f64 {
+        match kind as usize {
+            0 => self.cumulative[0],
+            index => self.cumulative[index] - self.cumulative[index - 1],
+        }
+    }
+
+    /// The share of writes, updates and deletes together, 0 to 1.
+    pub fn share_of_writes(&self) -> f64 {
+        1.0 - self.share(OpKind::Read)
+    }
+
+    /// Whether the mix expects reads of the newest keys, as YCSB workload D does.
+    pub fn reads_latest(&self) -> bool {
+        self.reads_latest
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn weights_whose_sum_overflows_are_refused() {
+        let problem = Mix::from_weights([1e308, 1e308, 0.0, 0.0]).unwrap_err();
+        assert_eq!(problem.message, "the sum of the weights is too large");
+    }
+}

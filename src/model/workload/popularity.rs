@@ -1,0 +1,280 @@
+//! The popularity of keys: how operations are distributed over them.
+
+use rand::RngExt;
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use edgelag_base::math::{exp_m1, pow};
+use edgelag_base::{KeyId, Probability, Problem, Rng, Span, Time};
+
+use super::zipf::Zipf;
+
+/// Distribution of operations over the keys.
+#[derive(Clone, Copy, PartialEq, Debug, Default, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case", deny_unknown_fields)]
+pub enum PopularitySpec {
+    /// All keys are equally popular.
+    #[default]
+    Uniform,
+    /// Zipf distribution: the popularity of the i-th key is proportional to i^-s. The value is s, 0
+    /// to 20.
+    Zipf(f64),
+    /// Hot spot: a share of the keys receives a share of the operations. Keys within each group are
+    /// equally popular.
+    HotSpot {
+        /// Share of the keys that are hot.
+        keys: Probability,
+        /// Share of the operations on hot keys.
+        operations: Probability,
+    },
+    /// New keys are the most popular: every `every`, another key becomes the newest. The popularity
+    /// of the i-th newest key is proportional to i^-s.
+    Latest {
+        /// Exponent s, 0 to 20.
+        zipf: f64,
+        /// Interval at which another key becomes the newest.
+        every: Span,
+    },
+}
+
+impl PopularitySpec {
+    /// Applies the popularity to this number of keys, at least 1.
+    ///
+    /// # Errors
+    /// A parameter is out of range.
+    pub fn for_key_count(self, count: u32) -> Result<Popularity, Problem> {
+        let distribution = match self {
+            PopularitySpec::Uniform => KeyDistribution::Uniform,
+            PopularitySpec::Zipf(exponent) => KeyDistribution::Zipf(checked_zipf(count, exponent)?),
+            PopularitySpec::HotSpot { keys, operations } => {
+                let hot_keys = (keys.as_f64() * f64::from(count)).round() as u32;
+                KeyDistribution::HotSpot {
+                    hot_keys: hot_keys.clamp(1, count),
+                    hot_share: operations.as_f64(),
+                }
+            }
+            PopularitySpec::Latest { zipf, every } => {
+                if every == Span::ZERO {
+                    return Err(Problem::new("`every` must be longer than 0s"));
+                }
+                KeyDistribution::Latest {
+                    zipf: checked_zipf(count, zipf)?,
+                    every,
+                }
+            }
+        };
+
+        Ok(Popularity {
+            count,
+            spec: self,
+            distribution,
+        })
+    }
+}
+
+fn checked_zipf(count: u32, exponent: f64) -> Result<Zipf, Problem> {
+    if !(0.0..=20.0).contains(&exponent) {
+        return Err(Problem::new(format!(
+            "the exponent of `zipf` is {exponent}; it must lie between 0 and 20"
+        )));
+    }
+    Ok(Zipf::new(count, exponent))
+}
+
+/// A checked popularity for a number of keys.
+#[derive(Clone, Debug)]
+pub struct Popularity {
+    /// Number of keys.
+    count: u32,
+    spec: PopularitySpec,
+    distribution: KeyDistribution,
+}
+
+#[derive(Clone, Debug)]
+enum KeyDistribution {
+    Uniform,
+    /// Key 0 has rank 1, key 1 has rank 2, and so on.
+    Zipf(Zipf),
+    /// The first `hot_keys` keys receive `hot_share` of the operations, or all if there are no
+    /// other keys.
+    HotSpot {
+        hot_keys: u32,
+        hot_share: f64,
+    },
+    /// The newest key has rank 1. Keys become the newest in turn, and key 0 follows the last one.
+    Latest {
+        zipf: Zipf,
+        every: Span,
+    },
+}
+
+impl Popularity {
+    /// The number of keys, at least 1.
+    pub fn count(&self) -> u32 {
+        self.count
+    }
+
+    /// The popularity as written, without the number of keys.
+    pub fn spec(&self) -> PopularitySpec {
+        self.spec
+    }
+
+    /// Whether the popularity of keys changes with time.
+    pub fn changes_with_time(&self) -> bool {
+        matches!(self.distribution, KeyDistribution::Latest { .. })
+    }
+
+    /// Draws the key of an operation that begins at `now`.
+    #[inline]
+    pub fn sample(&self, now: Time, rng: &mut Rng) -> KeyId {
+        let key = match self.distribution {
+            KeyDistribution::Uniform => rng.random_range(0..self.count),
+            KeyDistribution::Zipf(ref zipf) => zipf.sample(rng) - 1,
+            KeyDistribution::HotSpot {
+                hot_keys,
+                hot_share,
+            } => {
+                if hot_keys == self.count || rng.random::<f64>() < hot_share {
+                    rng.random_range(0..hot_keys)
+                } else {
+                    rng.random_range(hot_keys..self.count)
+                }
+            }
+            KeyDistribution::Latest { ref zipf, every } => {
+                let age = zipf.sample(rng) - 1;
+                self.newest_minus(age, now, every)
+            }
+        };
+        KeyId(key)
+    }
+
+    /// Draws the keys of several operations into `keys`, as [`Popularity::sample`] does, but
+    /// faster. Each operation has its own time and generator.
+    pub fn sample_each(&self, times: &[Time], rngs: &mut [Rng], keys: &mut [KeyId]) {
+        if let KeyDistribution::Zipf(zipf) = &self.distribution {
+            zipf.sample_each(rngs, |index, rank| keys[index] = KeyId(rank - 1));
+            return;
+        }
+
+        for ((&now, rng), key) in times.iter().zip(rngs).zip(keys) {
+            *key = self.sample(now, rng);
+        }
+    }
+
+    /// The share of operations on a key at `now`, 0 to 1.
+    pub fn share(&self, key: KeyId, now: Time) -> f64 {
+        match self.distribution {
+            KeyDistribution::Uniform => 1.0 / f64::from(self.count),
+            KeyDistribution::Zipf(ref zipf) => zipf.share(key.0 + 1),
+            KeyDistribution::HotSpot {
+                hot_keys,
+                hot_share,
+            } => {
+                if hot_keys == self.count {
+                    1.0 / f64::from(self.count)
+                } else if key.0 < hot_keys {
+                    hot_share / f64::from(hot_keys)
+                } else {
+                    (1.0 - hot_share) / f64::from(self.count - hot_keys)
+                }
+            }
+            KeyDistribution::Latest { ref zipf, every } => {
+                let age = self.newest_minus(key.0, now, every);
+                zipf.share(age + 1)
+            }
+        }
+    }
+
+    /// Subtracts `number` from the newest key at `now`, modulo the number of keys. If key 7 is the
+    /// newest, key 5 has the age 2. The same subtraction turns the age into the key (7 − 2) and the
+    /// key into its age (7 − 5).
+    #[inline]
+    fn newest_minus(&self, number: u32, now: Time, every: Span) -> u32 {
+        let newest = now.period(every);
+        (newest - i64::from(number)).rem_euclid(i64::from(self.count)) as u32
+    }
+
+    /// The first keys of runs within which popularity differs by at most a quarter, in ascending
+    /// order from key 0.
+    pub fn steps(&self) -> Vec<u32> {
+        const RATIO: f64 = 1.25;
+        /// Keys with a smaller share get no operation in any trial.
+        const NEGLIGIBLE: f64 = 1e-18;
+
+        let mut steps = vec![0];
+        if let KeyDistribution::HotSpot { hot_keys, .. } = self.distribution {
+            steps.push(hot_keys);
+        }
+        if let PopularitySpec::Zipf(exponent) = self.spec {
+            let growth = pow(RATIO, 1.0 / exponent);
+            let mut key = 0;
+            while key < self.count && self.share(KeyId(key), Time::ZERO) > NEGLIGIBLE {
+                // Key k has the rank k + 1, so this is the first key beyond the grown rank.
+                key = (f64::from(key + 1) * growth) as u32;
+                steps.push(key);
+            }
+        }
+        steps.retain(|&key| key < self.count);
+        steps
+    }
+
+    /// The expected number of distinct keys that this many operations access, if all begin within
+    /// `within`.
+    pub fn expected_distinct(&self, operations: f64, within: Span) -> f64 {
+        let count = f64::from(self.count);
+        match self.distribution {
+            KeyDistribution::Uniform => distinct_of_uniform(count, operations),
+            KeyDistribution::Zipf(ref zipf) => zipf.expected_distinct(operations),
+            KeyDistribution::HotSpot {
+                hot_keys,
+                hot_share,
+            } => {
+                let hot_keys = f64::from(hot_keys);
+                let hot = distinct_of_uniform(hot_keys, hot_share * operations);
+                let cold = distinct_of_uniform(count - hot_keys, (1.0 - hot_share) * operations);
+                hot + cold
+            }
+            KeyDistribution::Latest { ref zipf, every } => {
+                // Count the keys that are popular at the start, and add every key that becomes the
+                // newest later. Uniform popularity reaches the most keys, so it is an upper bound.
+                let new_keys = within.as_secs_f64() / every.as_secs_f64();
+                (zipf.expected_distinct(operations) + new_keys)
+                    .min(distinct_of_uniform(count, operations))
+            }
+        }
+    }
+
+    /// The share of operations on the most popular keys. `share_of_keys` is their share of all
+    /// keys; at least one key counts. `None` if popularity changes with time.
+    pub fn share_of_hottest(&self, share_of_keys: f64) -> Option<f64> {
+        let count = f64::from(self.count);
+        let hottest = (share_of_keys * count).clamp(1.0, count).round();
+
+        match self.distribution {
+            KeyDistribution::Uniform => Some(hottest / count),
+            KeyDistribution::Zipf(ref zipf) => Some(zipf.share_of_first(hottest as u32)),
+            KeyDistribution::HotSpot {
+                hot_keys,
+                hot_share,
+            } => {
+                let hot_keys = f64::from(hot_keys);
+                let hot_share = if hot_keys == count { 1.0 } else { hot_share };
+
+                let part_of_hot = (hottest / hot_keys).min(1.0);
+                let part_of_cold = if hottest > hot_keys {
+                    (hottest - hot_keys) / (count - hot_keys)
+                } else {
+                    0.0
+                };
+                Some(hot_share * part_of_hot + (1.0 - hot_share) * part_of_cold)
+            }
+            KeyDistribution::Latest { .. } => None,
+        }
+    }
+}
+
+/// The expected number of distinct keys that operations access among equally popular keys:
+/// keys · (1 − e^(−operations / keys)).
+fn distinct_of_uniform(keys: f64, operations: f64) -> f64 {
+    -keys * exp_m1(-operations / keys.max(1.0))
+}

@@ -1,0 +1,127 @@
+//! A random order of many keys. Positions are computed on demand, so no table is stored.
+
+use edgelag_base::RngStream;
+
+const ROUNDS: usize = 6;
+
+/// A random permutation of the numbers below `count`.
+///
+/// A Feistel cipher permutes the numbers below the next power of four. It is applied again and
+/// again until the result is below `count` ("cycle walking": J. Black, P. Rogaway, Ciphers with
+/// arbitrary finite domains, CT-RSA 2002).
+#[derive(Clone, Copy, Debug)]
+pub struct Shuffle {
+    count: u32,
+    /// The number of bits in each half of a block of the cipher.
+    half_bits: u32,
+    round_keys: [RngStream; ROUNDS],
+}
+
+impl Shuffle {
+    /// Draws a permutation of the numbers below `count`, which is at least 1.
+    pub fn new(count: u32, rng_stream: RngStream) -> Shuffle {
+        let bits = u32::BITS - (count - 1).leading_zeros();
+        Shuffle {
+            count,
+            half_bits: bits.div_ceil(2).max(1),
+            round_keys: std::array::from_fn(|round| rng_stream.substream(round as u64)),
+        }
+    }
+
+    /// The number at a position; both are below `count`.
+    pub fn at(&self, position: u32) -> u32 {
+        self.walk_cycle(position, Shuffle::encrypt)
+    }
+
+    /// The position of a number: the inverse of [`Shuffle::at`].
+    pub fn position(&self, number: u32) -> u32 {
+        self.walk_cycle(number, Shuffle::decrypt)
+    }
+
+    /// Applies `cipher` until the result is below `count`.
+    fn walk_cycle(&self, start: u32, cipher: impl Fn(&Shuffle, u64) -> u64) -> u32 {
+        let mut block = cipher(self, u64::from(start));
+        while block >= u64::from(self.count) {
+            block = cipher(self, block);
+        }
+        block as u32
+    }
+
+    fn encrypt(&self, mut block: u64) -> u64 {
+        for &key in &self.round_keys {
+            let (left, right) = self.split(block);
+            block = self.join(right, left ^ self.round_function(key, right));
+        }
+        block
+    }
+
+    fn decrypt(&self, mut block: u64) -> u64 {
+        for &key in self.round_keys.iter().rev() {
+            let (left, right) = self.split(block);
+            block = self.join(right ^ self.round_function(key, left), left);
+        }
+        block
+    }
+
+    /// The upper and the lower half of a block.
+    fn split(&self, block: u64) -> (u64, u64) {
+        let mask = (1 << self.half_bits) - 1;
+        (block >> self.half_bits, block & mask)
+    }
+
+    fn join(&self, left: u64, right: u64) -> u64 {
+        (left << self.half_bits) | right
+    }
+
+    /// Hashes half a block to as many bits.
+    fn round_function(&self, key: RngStream, half: u64) -> u64 {
+        key.substream(half).bits() >> (u64::BITS - self.half_bits)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Each number has one position, and `position` inverts `at`.
+    #[test]
+    fn each_number_has_one_position() {
+        for count in [1, 2, 3, 5, 64, 65, 1_000, 70_000] {
+            let shuffle = Shuffle::new(count, RngStream::of_trial(1, count));
+            let mut seen = vec![false; count as usize];
+
+            for position in 0..count {
+                let number = shuffle.at(position);
+                assert!(!seen[number as usize], "{count}: {number} twice");
+                seen[number as usize] = true;
+
+                assert_eq!(shuffle.position(number), position, "{count}");
+            }
+        }
+    }
+
+    /// Over many permutations each number is equally often first: within five standard deviations
+    /// of a binomial share.
+    #[test]
+    fn each_number_is_first_equally_often() {
+        const DRAWS: u32 = 20_000;
+
+        for count in [2, 3, 10, 17] {
+            let mut times_first = vec![0u32; count as usize];
+            for draw in 0..DRAWS {
+                let shuffle = Shuffle::new(count, RngStream::of_trial(2, draw));
+                times_first[shuffle.at(0) as usize] += 1;
+            }
+
+            let share = 1.0 / f64::from(count);
+            let expected = f64::from(DRAWS) * share;
+            let deviation = (expected * (1.0 - share)).sqrt();
+            for times in times_first {
+                assert!(
+                    (f64::from(times) - expected).abs() < 5.0 * deviation,
+                    "{count}: {times}"
+                );
+            }
+        }
+    }
+}

@@ -1,0 +1,265 @@
+//! Logs of CDNs as traces: the standard logs of CloudFront, and Cloudflare's Logpush files of HTTP
+//! requests.
+//!
+//! A CDN collects its log from many servers, so the lines are only roughly in order of time. They
+//! are sorted here, within a window of bounded size.
+
+use std::cmp::Reverse;
+use std::collections::BinaryHeap;
+use std::io;
+
+use serde::de::IgnoredAny;
+use serde_json::Value;
+
+use edgelag_base::Problem;
+use edgelag_base::limits::TRACE_SORTING_BYTES;
+
+use super::cdn_formats::{CLOUDFRONT_FIELDS, CLOUDFRONT_VERSION, CloudflareLine};
+use super::date_time::parse_date_time;
+use super::lines::{BadRow, LineReader};
+use super::reader::quote_field;
+use super::time_unit::TimeUnit;
+
+const VERSION_DIRECTIVE: &[u8] = CLOUDFRONT_VERSION.as_bytes();
+const FIELDS_DIRECTIVE: &[u8] = CLOUDFRONT_FIELDS.as_bytes();
+
+/// A request in a log. Requests sort by time, and then in the order of the file.
+#[derive(PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
+pub(super) struct LoggedRequest {
+    /// Nanoseconds since 1970.
+    pub(super) time: u64,
+    /// Line number in the file, from 1.
+    pub(super) line: u64,
+    /// What the CDN caches the response by.
+    pub(super) key: Vec<u8>,
+    /// The code of the point of presence; empty if the log does not say.
+    pub(super) location: Vec<u8>,
+    /// The HTTP method; empty if the log does not say.
+    pub(super) method: Vec<u8>,
+}
+
+impl LoggedRequest {
+    fn size_in_memory(&self) -> usize {
+        size_of::<LoggedRequest>() + self.key.len() + self.location.len() + self.method.len()
+    }
+}
+
+enum LogFormat {
+    /// With the columns of the last `#Fields` line: joined files can have different ones.
+    CloudFront(CloudFrontColumns),
+    Cloudflare,
+}
+
+/// Reads the requests of a log in order of time.
+pub(super) struct CdnLog {
+    format: LogFormat,
+    /// Whether the log names points of presence.
+    pub(super) has_locations: bool,
+    /// Whether the current line of the reader has yet to be parsed.
+    is_line_pending: bool,
+    window: BinaryHeap<Reverse<LoggedRequest>>,
+    window_bytes: usize,
+}
+
+impl CdnLog {
+    /// Recognises a log by the current line, which is the first. `None` for any other file.
+    ///
+    /// # Errors
+    /// It is a log of CloudFront without the necessary fields.
+    pub(super) fn open(lines: &mut LineReader) -> Result<Option<CdnLog>, Problem> {
+        if lines.line().starts_with(VERSION_DIRECTIVE) {
+            let unreadable = |error: io::Error| Problem::new(error.to_string());
+            if !lines.advance().map_err(unreadable)? || !lines.line().starts_with(FIELDS_DIRECTIVE)
+            {
+                return Err(Problem::new("it has no line `#Fields` after `#Version`"));
+            }
+        }
+
+        if let Some(names) = lines.line().strip_prefix(FIELDS_DIRECTIVE) {
+            let columns = CloudFrontColumns::named(names)?;
+            let has_locations = columns.location.is_some();
+            let format = LogFormat::CloudFront(columns);
+            return Ok(Some(CdnLog::new(format, has_locations)));
+        }
+
+        let Ok(first) = CloudflareLine::parse(lines.line()) else {
+            return Ok(None);
+        };
+        let has_locations = first.edge_colo_code.is_some();
+        Ok(Some(CdnLog::new(LogFormat::Cloudflare, has_locations)))
+    }
+
+    fn new(format: LogFormat, has_locations: bool) -> CdnLog {
+        CdnLog {
+            format,
+            has_locations,
+            is_line_pending: true,
+            window: BinaryHeap::new(),
+            window_bytes: 0,
+        }
+    }
+
+    /// The earliest remaining request, or an invalid line; `None` at the end.
+    ///
+    /// # Errors
+    /// The rest of the file cannot be read.
+    pub(super) fn read(
+        &mut self,
+        lines: &mut LineReader,
+    ) -> io::Result<Option<Result<LoggedRequest, BadRow>>> {
+        while self.window_bytes < TRACE_SORTING_BYTES {
+            if self.is_line_pending {
+                self.is_line_pending = false;
+            } else if !lines.advance()? {
+                break;
+            }
+
+            let line = lines.number();
+            match self.format.parse(lines.line()) {
+                Ok(Some(request)) => {
+                    self.window_bytes += request.size_in_memory();
+                    self.window.push(Reverse(LoggedRequest { line, ..request }));
+                }
+                Ok(None) => {}
+                Err(problem) => return Ok(Some(Err(BadRow::new(line, problem)))),
+            }
+        }
+
+        let Some(Reverse(earliest)) = self.window.pop() else {
+            return Ok(None);
+        };
+        self.window_bytes -= earliest.size_in_memory();
+        Ok(Some(Ok(earliest)))
+    }
+}
+
+impl LogFormat {
+    /// The request on a line; `None` for a line of a header.
+    fn parse(&mut self, line: &[u8]) -> Result<Option<LoggedRequest>, Problem> {
+        let LogFormat::CloudFront(columns) = self else {
+            return CloudflareLine::parse(line)?.into_request().map(Some);
+        };
+
+        if let Some(names) = line.strip_prefix(FIELDS_DIRECTIVE) {
+            *columns = CloudFrontColumns::named(names)?;
+            return Ok(None);
+        }
+        if line.starts_with(VERSION_DIRECTIVE) {
+            return Ok(None);
+        }
+        columns.parse(line).map(Some)
+    }
+}
+
+/// The positions of the fields in a line of CloudFront, from 0.
+struct CloudFrontColumns {
+    date: usize,
+    time: usize,
+    path: usize,
+    location: Option<usize>,
+    method: Option<usize>,
+    count: usize,
+}
+
+impl CloudFrontColumns {
+    /// Finds the columns in what follows `#Fields:`.
+    fn named(names: &[u8]) -> Result<CloudFrontColumns, Problem> {
+        let names = String::from_utf8_lossy(names);
+        let names: Vec<&str> = names.split_ascii_whitespace().collect();
+        let find = |wanted: &str| names.iter().position(|&name| name == wanted);
+        let require = |wanted: &str| {
+            find(wanted).ok_or_else(|| Problem::new(format!("its `#Fields` lack `{wanted}`")))
+        };
+
+        Ok(CloudFrontColumns {
+            date: require("date")?,
+            time: require("time")?,
+            path: require("cs-uri-stem")?,
+            location: find("x-edge-location"),
+            method: find("cs-method"),
+            count: names.len(),
+        })
+    }
+
+    fn parse(&self, line: &[u8]) -> Result<LoggedRequest, Problem> {
+        let fields: Vec<&[u8]> = line.split(|&byte| byte == b'\t').collect();
+        if fields.len() != self.count {
+            return Err(Problem::new(format!(
+                "it does not have the {} fields of `#Fields`, separated by tabs",
+                self.count
+            )));
+        }
+
+        let date_time = [fields[self.date], fields[self.time]].join(&b' ');
+        let Some(time) = parse_date_time(&date_time) else {
+            let field = quote_field(&date_time);
+            return Err(Problem::new(format!("{field} is not a date with a time")));
+        };
+
+        // By default, CloudFront does not cache by the query.
+        let optional = |column: Option<usize>| column.map(|index| fields[index].to_vec());
+        Ok(LoggedRequest {
+            time,
+            line: 0,
+            key: fields[self.path].to_vec(),
+            location: optional(self.location).unwrap_or_default(),
+            method: optional(self.method).unwrap_or_default(),
+        })
+    }
+}
+
+impl CloudflareLine<IgnoredAny> {
+    fn parse(line: &[u8]) -> Result<Self, Problem> {
+        // serde would also fill the fields from an array.
+        if line.starts_with(b"{")
+            && let Ok(parsed) = serde_json::from_slice(line)
+        {
+            return Ok(parsed);
+        }
+        Err(Problem::new(
+            "it is not a request of Cloudflare: a JSON object with `EdgeStartTimestamp`",
+        ))
+    }
+
+    fn into_request(self) -> Result<LoggedRequest, Problem> {
+        let Some(time) = parse_timestamp(&self.edge_start_timestamp) else {
+            let field = quote_field(self.edge_start_timestamp.to_string().as_bytes());
+            return Err(Problem::new(format!("{field} is not a time")));
+        };
+        let Some(key) = self.cache_key() else {
+            return Err(Problem::new(
+                "it has neither `ClientRequestURI` nor `ClientRequestPath`",
+            ));
+        };
+
+        Ok(LoggedRequest {
+            time,
+            line: 0,
+            key: key.into_bytes(),
+            location: self.edge_colo_code.unwrap_or_default().into_bytes(),
+            method: self.client_request_method.unwrap_or_default().into_bytes(),
+        })
+    }
+}
+
+/// Parses a date, or an integer since 1970, as nanoseconds. The log does not name the unit of an
+/// integer, but only one unit makes it a recent date.
+fn parse_timestamp(value: &Value) -> Option<u64> {
+    /// In March 1973. Any later time is a thousand times too early in the next finer unit.
+    const EARLIEST_NANOS: u64 = 100_000_000_000_000_000;
+
+    if let Some(text) = value.as_str() {
+        return parse_date_time(text.as_bytes());
+    }
+
+    let number = value.as_u64()?;
+    [
+        TimeUnit::Nanos,
+        TimeUnit::Micros,
+        TimeUnit::Millis,
+        TimeUnit::Seconds,
+    ]
+    .into_iter()
+    .filter_map(|unit| number.checked_mul(unit.nanos()))
+    .find(|&nanos| nanos >= EARLIEST_NANOS)
+}

@@ -1,0 +1,318 @@
+//! Interprets the first line of a trace: finds the columns or explains why the file is not a trace.
+
+use edgelag_base::Problem;
+
+use super::lines::FieldSplitter;
+use super::reader::{TraceReader, operation_kind};
+use super::spec::ColumnRef;
+
+/// The first bytes of files compressed by zstd, xz, bzip2 and zip.
+const COMPRESSED_MAGIC: [&[u8]; 4] = [b"\x28\xB5\x2F\xFD", b"\xFD7zXZ", b"BZh", b"PK\x03\x04"];
+
+/// Common column names in traces. A line without any of them is probably not a header.
+const COMMON_NAMES: [&str; 16] = [
+    "time",
+    "timestamp",
+    "ts",
+    "date",
+    "key",
+    "object",
+    "object_id",
+    "obj_id",
+    "url",
+    "location",
+    "region",
+    "operation",
+    "op",
+    "method",
+    "size",
+    "ttl",
+];
+
+/// Longer fields are not taken for column names.
+const MAX_NAME_BYTES: usize = 40;
+
+/// Maximum number of column names in a message.
+const LISTED_COLUMNS: usize = 20;
+
+/// Where the columns of a trace are: indices of fields, from 0.
+#[derive(Clone, Debug)]
+pub(super) struct ColumnLayout {
+    pub(super) time: usize,
+    pub(super) key: usize,
+    pub(super) location: Option<usize>,
+    pub(super) operation: Option<usize>,
+    pub(super) size: Option<usize>,
+    pub(super) ttl: Option<usize>,
+    pub(super) expires: Option<usize>,
+    /// The number of fields that each row must have.
+    pub(super) count: usize,
+    /// The names of unused columns; empty if the file has no recognisable header.
+    pub(super) unused_columns: Vec<String>,
+}
+
+impl ColumnLayout {
+    /// Finds the columns by the first line of a file. Without a header, this line is a row.
+    ///
+    /// # Errors
+    /// The file is not CSV, or a column is missing or ambiguous.
+    pub(super) fn new(line: &[u8], reader: &TraceReader) -> Result<ColumnLayout, Problem> {
+        check_file_type(line)?;
+        let first_line = FirstLine {
+            text: line,
+            fields: split_fields(line)?,
+            is_header: reader.spec.header,
+        };
+        let selected = &reader.spec.columns;
+
+        let time = first_line.require(selected.time.as_ref(), "time")?;
+        let key = first_line.require(selected.key.as_ref(), "key")?;
+        if first_line.is_header
+            && reader
+                .parse_time(first_line.fields[time].as_bytes())
+                .is_some()
+        {
+            return Err(first_line.missing_header_problem());
+        }
+
+        let location = first_line.find(selected.location.as_ref(), "location")?;
+        let mut operation = first_line.find(selected.operation.as_ref(), "operation")?;
+        if selected.operation.is_none() {
+            operation = operation.or(first_line.find(None, "op")?);
+        }
+        let size = first_line.find(selected.size.as_ref(), "size")?;
+        // A TTL is only useful for a namespace with caches.
+        let ttl = if reader.has_cache {
+            first_line.find(selected.ttl.as_ref(), "ttl")?
+        } else {
+            None
+        };
+        let expires = first_line.find(selected.expires.as_ref(), "expires")?;
+
+        let mut layout = ColumnLayout {
+            time,
+            key,
+            location,
+            operation,
+            size,
+            ttl,
+            expires,
+            count: first_line.fields.len(),
+            unused_columns: Vec::new(),
+        };
+        if first_line.is_header && first_line.is_safe_to_quote() {
+            for (index, name) in first_line.fields.into_iter().enumerate() {
+                if !layout.uses(index) {
+                    layout.unused_columns.push(name);
+                }
+            }
+        }
+        Ok(layout)
+    }
+
+    fn uses(&self, index: usize) -> bool {
+        let optional = [
+            self.location,
+            self.operation,
+            self.size,
+            self.ttl,
+            self.expires,
+        ];
+        index == self.time || index == self.key || optional.contains(&Some(index))
+    }
+}
+
+/// The first line of a file.
+struct FirstLine<'a> {
+    text: &'a [u8],
+    fields: Vec<String>,
+    /// Whether the scenario says that the fields are column names.
+    is_header: bool,
+}
+
+impl FirstLine<'_> {
+    /// As [`FirstLine::find`], for a column that every trace needs.
+    fn require(&self, selected: Option<&ColumnRef>, setting: &str) -> Result<usize, Problem> {
+        self.find(selected, setting)?
+            .ok_or_else(|| self.missing_column_problem(setting, setting))
+    }
+
+    /// Finds the index of a column. `setting` is its name in the scenario, such as `time` for
+    /// `columns.time`, and `selected` is the value of that setting.
+    ///
+    /// A column that the scenario selects must exist. Without a selection, this looks for a column
+    /// named `setting`, and returns `None` if there is no such column.
+    fn find(&self, selected: Option<&ColumnRef>, setting: &str) -> Result<Option<usize>, Problem> {
+        match selected {
+            Some(&ColumnRef::Number(number)) => self.find_by_number(number).map(Some),
+            Some(ColumnRef::Name(name)) => match self.find_by_name(name, setting)? {
+                Some(index) => Ok(Some(index)),
+                None => Err(self.missing_column_problem(name, setting)),
+            },
+            None if self.is_header => self.find_by_name(setting, setting),
+            None => Ok(None),
+        }
+    }
+
+    fn find_by_number(&self, number: usize) -> Result<usize, Problem> {
+        let count = self.fields.len();
+        if number > count {
+            return Err(Problem::new(format!(
+                "it has no column {number}; its first line has {count} fields"
+            )));
+        }
+        Ok(number - 1)
+    }
+
+    fn find_by_name(&self, name: &str, setting: &str) -> Result<Option<usize>, Problem> {
+        if !self.is_header {
+            let problem = Problem::new(format!(
+                "it has no header, so column `{name}` cannot be found by name"
+            ));
+            return Err(problem.help(format!("use the column number: columns.{setting} = 1")));
+        }
+
+        let mut matching = (0..self.fields.len()).filter(|&index| self.fields[index] == name);
+        let Some(first) = matching.next() else {
+            return Ok(None);
+        };
+        let Some(second) = matching.next() else {
+            return Ok(Some(first));
+        };
+
+        // If the repeated name is a number, the line is a row of data and not a header.
+        if is_number(name) {
+            return Err(self.missing_header_problem());
+        }
+        let problem = Problem::new(format!("it has two columns named `{name}`"));
+        Err(problem.help(format!(
+            "use the column number: columns.{setting} = {} or {}",
+            first + 1,
+            second + 1
+        )))
+    }
+
+    /// The problem that the column `name` is missing, with help for the most probable reason.
+    fn missing_column_problem(&self, name: &str, setting: &str) -> Problem {
+        if !self.is_header {
+            return Problem::new("it has no header")
+                .help(format!("use the column number: columns.{setting} = 1"));
+        }
+
+        let problem = Problem::new(format!("it has no column `{name}`"));
+        if let Some(separators) = self.wrong_separators() {
+            return problem.help(format!(
+                "separate columns by commas; the first line contains {separators}"
+            ));
+        }
+        if self.fields.iter().any(|field| is_number(field)) {
+            return self.missing_header_problem();
+        }
+        if !self.is_safe_to_quote() {
+            return problem.help(
+                "the first line of a trace must contain the column names, \
+                 such as time,key,location",
+            );
+        }
+
+        let listed = &self.fields[..self.fields.len().min(LISTED_COLUMNS)];
+        problem.help(format!(
+            "its columns are `{}`; select one: columns.{setting} = \"…\"",
+            listed.join("`, `")
+        ))
+    }
+
+    /// What seems to separate the columns, if commas do not.
+    fn wrong_separators(&self) -> Option<&'static str> {
+        if self.fields.len() != 1 {
+            None
+        } else if self.text.contains(&b';') {
+            Some("semicolons")
+        } else if self.text.contains(&b'\t') {
+            Some("tabs")
+        } else {
+            None
+        }
+    }
+
+    /// The problem that the line contains data instead of names.
+    fn missing_header_problem(&self) -> Problem {
+        // Columns of Twitter's cache traces: time, key, key size, value size, client, operation,
+        // TTL.
+        let is_twitter =
+            self.fields.len() == 7 && operation_kind(self.fields[5].as_bytes()).is_some();
+        let columns = if is_twitter {
+            "time = 1, key = 2, size = 4, operation = 6, ttl = 7"
+        } else {
+            "time = 1, key = 2"
+        };
+
+        Problem::new("it has no header; its first line is a row").help(format!(
+            "set header = false and select columns by number: columns = {{ {columns} }}"
+        ))
+    }
+
+    /// Whether the fields may appear in messages. A file that is not a trace may contain
+    /// confidential data.
+    fn is_safe_to_quote(&self) -> bool {
+        self.fields.iter().all(|field| looks_like_name(field))
+            && self.fields.iter().any(|field| is_common_name(field))
+    }
+}
+
+/// The fields of the first line, as trimmed text.
+fn split_fields(line: &[u8]) -> Result<Vec<String>, Problem> {
+    let mut splitter = FieldSplitter::new();
+    let record = splitter
+        .split(line)
+        .map_err(|problem| Problem::new(format!("in its first line, {}", problem.message)))?;
+
+    let fields = record
+        .iter()
+        .map(|field| String::from_utf8_lossy(field.trim_ascii()).into_owned());
+    Ok(fields.collect())
+}
+
+fn is_number(field: &str) -> bool {
+    field.parse::<f64>().is_ok()
+}
+
+fn looks_like_name(field: &str) -> bool {
+    field.len() <= MAX_NAME_BYTES
+        && field
+            .chars()
+            .all(|c| c.is_ascii_alphanumeric() || matches!(c, ' ' | '_' | '-' | '.'))
+}
+
+fn is_common_name(field: &str) -> bool {
+    COMMON_NAMES
+        .iter()
+        .any(|name| field.eq_ignore_ascii_case(name))
+}
+
+/// Refuses common types of files that are not traces, by their first line.
+fn check_file_type(line: &[u8]) -> Result<(), Problem> {
+    if COMPRESSED_MAGIC.iter().any(|magic| line.starts_with(magic)) {
+        let problem = Problem::new("it is compressed");
+        return Err(problem.help("decompress it, or compress it with gzip"));
+    }
+
+    let is_binary = line
+        .iter()
+        .any(|&byte| byte.is_ascii_control() && byte != b'\t');
+    if is_binary {
+        return Err(Problem::new("it is not CSV; its first line is not text"));
+    }
+
+    let text = String::from_utf8_lossy(line);
+    if text.starts_with('{') || text.starts_with("[{") {
+        let problem = Problem::new("it is JSON or NDJSON, not CSV");
+        return Err(problem.help("convert it to CSV, for example: jq -r '[.time, .key] | @csv'"));
+    }
+    if text.contains("current ops/sec") || text.contains("[OVERALL]") {
+        let message = "it is a YCSB report, not CSV; it contains no individual operations";
+        let help = "to simulate the same workload, replace `trace` by mix.ycsb = \"A\"";
+        return Err(Problem::new(message).help(help));
+    }
+    Ok(())
+}

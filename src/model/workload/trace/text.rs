@@ -1,0 +1,201 @@
+//! The text of a trace file, which may be compressed with gzip. Only a part of it is in memory at a
+//! time.
+
+use std::io::{self, BufRead, BufReader, ErrorKind, Read};
+
+use flate2::bufread::MultiGzDecoder;
+use sha2::{Digest, Sha256};
+
+use edgelag_base::limits::{FILE_BYTES, TRACE_EXPANSION};
+
+/// Bytes that are read from the file at once.
+const BUFFER_BYTES: usize = 1 << 16;
+
+/// The first bytes of a file in the gzip format (RFC 1952).
+const GZIP_MAGIC: &[u8] = b"\x1F\x8B";
+
+/// Reads the text of a file. It decompresses gzip, and hashes the file on the way.
+pub struct TraceText {
+    decoder: TextDecoder,
+}
+
+enum TextDecoder {
+    Plain(BufReader<HashedFile>),
+    Gzip(Box<BoundedGzip>),
+}
+
+impl TraceText {
+    /// The text of a file. Its first bytes show whether it is compressed; its name does not matter.
+    ///
+    /// # Errors
+    /// The beginning of the file cannot be read.
+    pub fn of(file: Box<dyn Read + Send>) -> io::Result<TraceText> {
+        let file = HashedFile {
+            file,
+            hash: Sha256::new(),
+            bytes_read: 0,
+        };
+        let mut file = BufReader::with_capacity(BUFFER_BYTES, file);
+
+        let decoder = if file.fill_buf()?.starts_with(GZIP_MAGIC) {
+            TextDecoder::Gzip(Box::new(BoundedGzip {
+                decoder: MultiGzDecoder::new(file),
+                text_bytes: 0,
+            }))
+        } else {
+            TextDecoder::Plain(file)
+        };
+        Ok(TraceText { decoder })
+    }
+
+    /// The SHA-256 of the file as it is stored, after its text has been read to the end.
+    pub(super) fn sha256(&self) -> [u8; 32] {
+        let file = match &self.decoder {
+            TextDecoder::Plain(buffered) => buffered.get_ref(),
+            TextDecoder::Gzip(gzip) => gzip.file(),
+        };
+        file.hash.clone().finalize().into()
+    }
+}
+
+impl Read for TraceText {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        match &mut self.decoder {
+            TextDecoder::Plain(file) => file.read(buffer),
+            TextDecoder::Gzip(gzip) => gzip.read(buffer),
+        }
+    }
+}
+
+/// Decompresses a file, but fails if its text grows out of proportion, as that of a decompression
+/// bomb does.
+struct BoundedGzip {
+    decoder: MultiGzDecoder<BufReader<HashedFile>>,
+    /// The length of the text so far.
+    text_bytes: u64,
+}
+
+impl BoundedGzip {
+    fn file(&self) -> &HashedFile {
+        self.decoder.get_ref().get_ref()
+    }
+}
+
+impl Read for BoundedGzip {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        let count = self.decoder.read(buffer).map_err(explain_gzip_error)?;
+        self.text_bytes += count as u64;
+
+        let limit = FILE_BYTES.max(self.file().bytes_read * TRACE_EXPANSION);
+        if self.text_bytes > limit {
+            let message = format!("it unpacks to more than {TRACE_EXPANSION} times its size");
+            return Err(io::Error::new(ErrorKind::InvalidData, message));
+        }
+        Ok(count)
+    }
+}
+
+/// Replaces the decoder's technical messages by one for users. Errors of the file remain.
+fn explain_gzip_error(error: io::Error) -> io::Error {
+    match error.kind() {
+        ErrorKind::InvalidInput | ErrorKind::InvalidData | ErrorKind::UnexpectedEof => {
+            io::Error::new(ErrorKind::InvalidData, "its compressed data is damaged")
+        }
+        _ => error,
+    }
+}
+
+/// A file that is hashed while it is read.
+struct HashedFile {
+    file: Box<dyn Read + Send>,
+    hash: Sha256,
+    bytes_read: u64,
+}
+
+impl Read for HashedFile {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        let count = loop {
+            match self.file.read(buffer) {
+                Ok(count) => break count,
+                // A signal is no reason to give up the file: try again.
+                Err(error) if error.kind() == ErrorKind::Interrupted => {}
+                Err(error) => return Err(error),
+            }
+        };
+
+        self.hash.update(&buffer[..count]);
+        self.bytes_read += count as u64;
+        Ok(count)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::Write;
+
+    use flate2::Compression;
+    use flate2::write::GzEncoder;
+
+    use super::*;
+
+    fn gzip(text: &[u8]) -> Vec<u8> {
+        let mut encoder = GzEncoder::new(Vec::new(), Compression::best());
+        encoder.write_all(text).unwrap();
+        encoder.finish().unwrap()
+    }
+
+    /// The whole text of a file, and its hash.
+    fn read_all(file: Vec<u8>) -> io::Result<(Vec<u8>, [u8; 32])> {
+        let mut text = TraceText::of(Box::new(io::Cursor::new(file)))?;
+        let mut bytes = Vec::new();
+        text.read_to_end(&mut bytes)?;
+        Ok((bytes, text.sha256()))
+    }
+
+    /// Several compressed files in succession are one compressed file (RFC 1952, section 2.2). The
+    /// hash is that of the file.
+    #[test]
+    fn compressed_text_is_decompressed() {
+        let lines: Vec<u8> = (0..50_000)
+            .flat_map(|row| format!("{row},{}\n", row * 7).into_bytes())
+            .collect();
+        let (start, end) = lines.split_at(123_456);
+        let in_two_parts = [gzip(start), gzip(end)].concat();
+
+        for file in [lines.clone(), gzip(&lines), in_two_parts] {
+            let hash_of_file: [u8; 32] = Sha256::digest(&file).into();
+            let (text, hash) = read_all(file).expect("it is intact");
+
+            assert!(text == lines, "the text differs");
+            assert_eq!(hash, hash_of_file);
+        }
+    }
+
+    #[test]
+    fn damaged_data_is_an_error() {
+        let intact = gzip(b"time,key\n1,a\n2,b\n");
+        let cut_in_data = intact[..20].to_vec();
+        let cut_in_header = intact[..5].to_vec();
+        let with_plain_end = [&intact[..], b"1,a\n"].concat();
+
+        // The file ends with four bytes of checksum and four of length.
+        let mut wrong_checksum = intact.clone();
+        wrong_checksum[intact.len() - 5] ^= 1;
+
+        for damaged in [cut_in_data, cut_in_header, with_plain_end, wrong_checksum] {
+            let error = read_all(damaged).expect_err("it is damaged");
+            assert_eq!(error.to_string(), "its compressed data is damaged");
+        }
+    }
+
+    /// Deflate shortens equal bytes to about a thousandth.
+    #[test]
+    fn small_files_do_not_unpack_to_endless_text() {
+        let bomb = gzip(&vec![b'\n'; FILE_BYTES as usize + 1]);
+        let error = read_all(bomb).expect_err("it unpacks to too much");
+        assert_eq!(
+            error.to_string(),
+            "it unpacks to more than 200 times its size"
+        );
+    }
+}

@@ -1,0 +1,621 @@
+//! The arrivals of all populations at all locations, in order of time.
+
+use std::cmp::Reverse;
+use std::collections::BinaryHeap;
+use std::collections::binary_heap::PeekMut;
+use std::ops::Range;
+
+use edgelag_base::{KeyId, LocationIx, PopulationIx, Rng, RngStream, Time};
+use edgelag_model::case::{Namespace, Stream};
+use edgelag_model::workload::{ArrivalGenerator, ArrivalProcess, Mix, OpKind};
+
+use crate::client::replay::{Replay, TraceFields};
+use crate::client::selection::Selection;
+use crate::event_queue::Priority;
+use crate::requests::{Arrival, RowTtls, draw_sub_cache};
+use crate::trial::key_choice::ClientKeys;
+use crate::trial::streams::Purpose;
+use crate::trial::{EVENTS_BETWEEN_CHECKS, Part, Trial};
+
+/// Approximate number of operations that are drawn ahead, over all streams. They are still in the
+/// processor's cache when they begin.
+const DRAWN_AHEAD: usize = 4096;
+/// Minimum number of operations that one stream draws at a time.
+const MIN_BLOCK_LEN: usize = 8;
+/// Maximum number of operations that one stream draws at a time.
+const MAX_BLOCK_LEN: usize = 64;
+/// Number of operations that are merged at a time.
+const MERGED_AT_ONCE: usize = 64;
+
+/// The label of the random stream for arrival times. Operations have their sequence number, from 0,
+/// as label.
+const ARRIVALS: u64 = u64::MAX;
+
+/// An operation that begins soon, with its population and location.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct NextArrival {
+    pub(crate) arrival: Arrival,
+    pub(crate) population: PopulationIx,
+    pub(crate) location: LocationIx,
+}
+
+const _: () = assert!(size_of::<Arrival>() <= 24);
+const _: () = assert!(size_of::<NextArrival>() <= 32);
+
+impl NextArrival {
+    /// Whether both are of the same population and use the same edge cache.
+    #[inline]
+    pub(super) fn shares_cache_with(&self, other: &NextArrival) -> bool {
+        self.population == other.population
+            && self.location == other.location
+            && self.arrival.sub_cache == other.arrival.sub_cache
+    }
+}
+
+/// Merges the arrival streams in order of time.
+pub(crate) struct ArrivalQueue {
+    streams: Vec<ArrivalStream>,
+    /// One entry for each stream that has operations left.
+    heap: BinaryHeap<Reverse<Head>>,
+    selection: Selection,
+    /// Number of operations that each stream draws at a time.
+    block_len: usize,
+    batch: Batch,
+    /// The next operations in order. The first `removed` of them have been removed from the queue.
+    merged: Vec<NextArrival>,
+    removed: usize,
+    /// The TTLs that trace rows set for `merged`. The list ends with the last row that sets any.
+    merged_ttls: Vec<Option<RowTtls>>,
+}
+
+impl ArrivalQueue {
+    /// Creates a queue of the selected operations at all locations.
+    pub(crate) fn of(trial: &Trial, selection: Selection) -> ArrivalQueue {
+        let streams = arrival_streams(
+            trial,
+            |_| true,
+            selection,
+            |population| Replay::of(trial, population),
+        );
+        ArrivalQueue::new(trial, streams, selection)
+    }
+
+    /// Creates a queue of the selected operations of some streams.
+    pub(crate) fn new(
+        trial: &Trial,
+        mut streams: Vec<ArrivalStream>,
+        selection: Selection,
+    ) -> ArrivalQueue {
+        let block_len = (DRAWN_AHEAD / streams.len().max(1)).clamp(MIN_BLOCK_LEN, MAX_BLOCK_LEN);
+
+        let mut batch = Batch::default();
+        let mut heap = BinaryHeap::new();
+        for (index, stream) in streams.iter_mut().enumerate() {
+            stream.refill(trial, block_len, selection, &mut batch);
+            if let Some(first) = stream.block.first() {
+                heap.push(Reverse(Head::new(first, index)));
+            }
+        }
+
+        let mut queue = ArrivalQueue {
+            streams,
+            heap,
+            selection,
+            block_len,
+            batch,
+            merged: Vec::new(),
+            removed: 0,
+            merged_ttls: Vec::new(),
+        };
+        queue.merge(trial);
+        queue
+    }
+
+    /// The time and priority of the next operation.
+    #[inline]
+    pub(crate) fn next(&self) -> Option<(Time, Priority)> {
+        let arrival = &self.merged.get(self.removed)?.arrival;
+        Some((arrival.at, arrival.priority()))
+    }
+
+    /// The TTLs that a trace row sets for the next operation, if any.
+    #[inline]
+    pub(super) fn next_ttls(&self) -> Option<RowTtls> {
+        *self.merged_ttls.get(self.removed)?
+    }
+
+    /// The next operations, if none of them has been removed since they were merged.
+    #[inline]
+    pub(super) fn just_merged(&self) -> &[NextArrival] {
+        if self.removed == 0 { &self.merged } else { &[] }
+    }
+
+    /// Removes the next operation, which must exist.
+    #[inline]
+    pub(crate) fn pop(&mut self, trial: &Trial) -> NextArrival {
+        let first = self.merged[self.removed];
+        self.removed += 1;
+        if self.removed == self.merged.len() {
+            self.merge(trial);
+        }
+        first
+    }
+
+    /// Replaces `merged` with the next operations of all streams.
+    fn merge(&mut self, trial: &Trial) {
+        self.merged.clear();
+        self.merged_ttls.clear();
+        self.removed = 0;
+
+        while self.merged.len() < MERGED_AT_ONCE
+            && let Some(mut top) = self.heap.peek_mut()
+        {
+            let index = top.0.index();
+            let stream = &mut self.streams[index];
+
+            let mut location = stream.location;
+            if let Some(fields) = stream.trace_fields.get(stream.next) {
+                location = fields.location;
+                if fields.ttls != RowTtls::default() {
+                    self.merged_ttls.resize(self.merged.len(), None);
+                    self.merged_ttls.push(Some(fields.ttls));
+                }
+            }
+            self.merged.push(NextArrival {
+                arrival: stream.block[stream.next],
+                population: stream.population,
+                location,
+            });
+
+            stream.next += 1;
+            if stream.next == stream.block.len() {
+                stream.refill(trial, self.block_len, self.selection, &mut self.batch);
+            }
+            if let Some(next) = stream.block.get(stream.next) {
+                top.0 = Head::new(next, index);
+            } else {
+                PeekMut::pop(top);
+            }
+        }
+    }
+}
+
+/// The order of an arrival stream in the heap: by time and priority of its next operation, then by
+/// its index. All three are packed into one number, which is compared without a branch.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+struct Head(u128);
+
+impl Head {
+    fn new(next: &Arrival, index: usize) -> Head {
+        let time = u128::from(next.at.ordinal());
+        let priority = u128::from(next.priority().0);
+        Head(time << 64 | priority << 32 | index as u128)
+    }
+
+    fn index(self) -> usize {
+        self.0 as u32 as usize
+    }
+}
+
+/// The arrival streams with operations of the wanted kinds at the locations that are `inside`.
+/// `replay` replays the trace of a population, if it has one.
+pub(crate) fn arrival_streams(
+    trial: &Trial,
+    inside: impl Fn(LocationIx) -> bool,
+    selection: Selection,
+    replay: impl Fn(PopulationIx) -> Option<Replay>,
+) -> Vec<ArrivalStream> {
+    let mut all = Vec::new();
+    for (position, clients) in trial.case.populations.iter().enumerate() {
+        if clients.follows_a_step() {
+            continue;
+        }
+        let population = PopulationIx::from_position(position);
+
+        // One stream replays the trace for all locations, because each row names its own.
+        if let Some(first) = clients
+            .streams
+            .iter()
+            .position(|stream| inside(stream.location))
+            && let Some(replay) = replay(population)
+        {
+            all.push(ArrivalStream {
+                replay: Some(Box::new(replay)),
+                ..ArrivalStream::new(trial, population, first)
+            });
+        }
+
+        for (index, stream) in clients.streams.iter().enumerate() {
+            let is_drawn = !stream.process.is_replayed();
+            if is_drawn && inside(stream.location) && selection.wants_any_of(&stream.mix) {
+                all.push(ArrivalStream::new(trial, population, index));
+            }
+        }
+    }
+    all
+}
+
+/// The arrivals of a population, a flash crowd or a peak at one location, or those of a trace at
+/// all its locations. Operations are drawn in blocks, so that the data needed for drawing stays in
+/// the processor's cache.
+pub(crate) struct ArrivalStream {
+    pub(crate) population: PopulationIx,
+    pub(crate) location: LocationIx,
+    /// Index in the population's list of streams.
+    stream: u32,
+    /// The arrival times of the current period: before or after time zero, or between two gaps of a
+    /// sample.
+    current: ArrivalTimes,
+    /// Those of the later periods, the last one first.
+    later: Vec<ArrivalTimes>,
+    /// If only operations on the keys of a sample are drawn: their mix.
+    sampled_mix: Option<Mix>,
+    /// The operations that were drawn last.
+    block: Vec<Arrival>,
+    /// Index of the next operation in the block.
+    next: usize,
+    /// Number of steps of the arrival process so far, for checks whether the trial was cancelled.
+    steps: u64,
+    /// The trace that is replayed, if any.
+    replay: Option<Box<Replay>>,
+    /// The additional fields of each operation in the block, if they are from a trace.
+    trace_fields: Vec<TraceFields>,
+}
+
+impl ArrivalStream {
+    fn new(trial: &Trial, population: PopulationIx, index: usize) -> ArrivalStream {
+        let case = trial.case;
+        let clients = &case.populations[population];
+        let stream = &clients.streams[index];
+
+        let rng_stream = stream_of_arrivals(trial, population, stream);
+        let begins = case.namespaces[clients.namespace].begins;
+
+        let mut periods = Vec::new();
+        let mut sampled_mix = None;
+        if let Some(sample) = &trial.sample {
+            let SampledPart { process, mix } = SampledPart::of(trial, population, stream);
+            sampled_mix = mix;
+            for (number, traffic) in (0..).zip(&sample.traffic) {
+                let rng_stream = rng_stream.named("sample").substream(number);
+                let times = traffic.times_from(begins);
+                periods.push(ArrivalTimes::new(&process, rng_stream, times));
+            }
+        } else {
+            let process = &stream.process;
+            if begins < Time::ZERO {
+                let before = rng_stream.named("before");
+                periods.push(ArrivalTimes::new(process, before, begins..Time::ZERO));
+            }
+            let times = Time::ZERO..case.horizon;
+            periods.push(ArrivalTimes::new(process, rng_stream, times));
+        }
+        periods.reverse();
+
+        ArrivalStream {
+            population,
+            location: stream.location,
+            stream: index as u32,
+            current: periods.pop().expect("each trial has traffic"),
+            later: periods,
+            sampled_mix,
+            block: Vec::new(),
+            next: 0,
+            steps: 0,
+            replay: None,
+            trace_fields: Vec::new(),
+        }
+    }
+
+    /// About `count` further reads; none at the end.
+    pub(crate) fn next_reads(
+        &mut self,
+        trial: &Trial,
+        count: usize,
+        batch: &mut Batch,
+    ) -> &[Arrival] {
+        self.refill(trial, count, Selection::Part(Part::Reads), batch);
+        &self.block
+    }
+
+    /// The arrival process and the mix of operations, as the scenario defines them.
+    pub(crate) fn stream<'c>(&self, trial: &'c Trial) -> &'c Stream {
+        &trial.case.populations[self.population].streams[self.stream as usize]
+    }
+
+    /// Replaces the block with about `count` selected operations; with none at the end, or if the
+    /// trial was cancelled.
+    fn refill(&mut self, trial: &Trial, count: usize, selection: Selection, batch: &mut Batch) {
+        self.block.clear();
+        self.next = 0;
+        if let Some(replay) = &mut self.replay {
+            self.trace_fields.clear();
+            replay.read(
+                trial,
+                count,
+                selection,
+                &mut self.block,
+                &mut self.trace_fields,
+            );
+            return;
+        }
+
+        let namespace = trial.case.populations[self.population].namespace;
+        while self.block.len() < count.div_ceil(2) || self.continues_instant() {
+            if !self.draw_times(count, batch) {
+                break;
+            }
+            if let Some(mix) = self.sampled_mix {
+                self.draw_sampled_operations(trial, &mix, batch);
+            } else {
+                self.draw_operations(trial, selection, batch);
+                if trial.sample.is_some() {
+                    self.block
+                        .retain(|arrival| trial.key_weight(namespace, arrival.key) > 0);
+                }
+            }
+            if selection.depends_on_key() {
+                self.block
+                    .retain(|arrival| selection.includes(namespace, arrival.kind, arrival.key));
+            }
+
+            self.steps += count as u64;
+            let is_check_due = self.steps % EVENTS_BETWEEN_CHECKS < count as u64;
+            if is_check_due && trial.is_cancelled() {
+                self.block.clear();
+                return;
+            }
+        }
+
+        // Operations of one instant begin by priority, as those of different streams do.
+        if self.block.windows(2).any(|pair| pair[0].at == pair[1].at) {
+            self.block
+                .sort_by_key(|arrival| (arrival.at, arrival.priority()));
+        }
+    }
+
+    /// Whether the next operation may begin at the same instant as the last one of the block.
+    fn continues_instant(&self) -> bool {
+        self.block
+            .last()
+            .is_some_and(|last| last.at == self.current.generator.next_time())
+    }
+
+    /// Fills a batch with the times and random streams of the operations in the next steps of the
+    /// arrival process. Returns false at its end.
+    fn draw_times(&mut self, steps: usize, batch: &mut Batch) -> bool {
+        while self.current.is_over() {
+            let Some(next_period) = self.later.pop() else {
+                return false;
+            };
+            self.current = next_period;
+        }
+        self.current.draw(steps, batch);
+        true
+    }
+
+    /// Draws operations on the keys of the sample for the times of a batch, and adds them to the
+    /// block.
+    fn draw_sampled_operations(&mut self, trial: &Trial, mix: &Mix, batch: &Batch) {
+        let namespace = &trial.case.namespaces[trial.case.populations[self.population].namespace];
+        let keys = &trial.sampled_keys[self.population];
+
+        for (&at, &rng_stream) in batch.times.iter().zip(&batch.rng_streams) {
+            let mut rng = Purpose::What.of(rng_stream).rng();
+            let kind = mix.sample(&mut rng);
+            let key = keys.of(kind).draw(self.location, &mut rng);
+            self.block.push(Arrival {
+                at,
+                rng_stream,
+                key: key.expect("the mix has only kinds with keys"),
+                sub_cache: draw_sub_cache(namespace, &mut rng),
+                kind,
+            });
+        }
+    }
+
+    /// Draws what happens at the times of a batch, and adds the wanted kinds to the block.
+    fn draw_operations(&mut self, trial: &Trial, selection: Selection, batch: &mut Batch) {
+        let stream = self.stream(trial);
+        let sampler = OperationSampler {
+            mix: &stream.mix,
+            only_key: stream.key(),
+            ..OperationSampler::new(trial, self.population, self.location)
+        };
+        let wants_reads = selection.wants(OpKind::Read);
+
+        // Most operations are reads, so all keys are drawn as those of reads. The other operations
+        // are drawn again, one by one.
+        sampler.draw_kinds(batch);
+        batch.keys.clear();
+        batch
+            .keys
+            .resize(batch.times.len(), sampler.only_key.unwrap_or(KeyId(0)));
+        if wants_reads && sampler.only_key.is_none() {
+            let keys = sampler.keys.of(OpKind::Read);
+            keys.sample_each(
+                self.location,
+                &batch.times,
+                &mut batch.rngs,
+                &mut batch.keys,
+            );
+        }
+
+        let starts = batch.times.iter().zip(&batch.rng_streams);
+        let contents = batch.kinds.iter().zip(&batch.keys);
+        for (((&at, &rng_stream), (&kind, &key)), rng) in starts.zip(contents).zip(&mut batch.rngs)
+        {
+            if kind == OpKind::Read && wants_reads {
+                self.block.push(Arrival {
+                    at,
+                    rng_stream,
+                    key,
+                    sub_cache: draw_sub_cache(sampler.namespace, rng),
+                    kind,
+                });
+            } else if selection.wants(kind) {
+                self.block.push(sampler.draw(at, rng_stream));
+            }
+        }
+    }
+}
+
+/// The random stream of the operations of one stream of a population.
+pub(super) fn stream_of_arrivals(
+    trial: &Trial,
+    population: PopulationIx,
+    stream: &Stream,
+) -> RngStream {
+    let regular = trial.streams.clients(population.index(), stream.location);
+    match (&stream.crowd, &stream.peak) {
+        (Some(crowd), _) => regular.named("flash").named(&crowd.name),
+        (None, Some(peak)) => regular.named("peak").named(peak),
+        (None, None) => regular,
+    }
+}
+
+/// The arrivals of a stream that a sample draws, without the reads of hot keys.
+struct SampledPart {
+    process: ArrivalProcess,
+    /// `None` if operations are drawn as usual, and dropped unless their key is in the sample.
+    mix: Option<Mix>,
+}
+
+impl SampledPart {
+    fn of(trial: &Trial, population: PopulationIx, stream: &Stream) -> SampledPart {
+        let scaled_by = |share, mix| SampledPart {
+            process: stream.process.scaled_by(share),
+            mix,
+        };
+        if !stream.process.is_poisson() {
+            return scaled_by(1.0, None);
+        }
+        if stream.key().is_some() {
+            // A flash crowd reads one key. If that is thinned, `HotReads` has all its reads.
+            let clients = &trial.case.populations[population];
+            let is_thinned = trial.case.may_thin_reads_of(clients);
+            return scaled_by(if is_thinned { 0.0 } else { 1.0 }, None);
+        }
+
+        let keys = &trial.sampled_keys[population];
+        let sampled_share = |kind| keys.of(kind).share_at(stream.location);
+        let share = OpKind::ALL
+            .into_iter()
+            .map(|kind| stream.mix.share(kind) * sampled_share(kind))
+            .sum();
+        scaled_by(share, stream.mix.reweighted(sampled_share))
+    }
+}
+
+/// The arrival times of one period. The period before time zero has its own random numbers, so its
+/// length does not change what happens after zero.
+struct ArrivalTimes {
+    rng_stream: RngStream,
+    generator: ArrivalGenerator,
+    /// The end of the period.
+    until: Time,
+    /// Number of operations so far. It selects the random stream of the next operation.
+    sequence: u64,
+}
+
+impl ArrivalTimes {
+    fn new(process: &ArrivalProcess, rng_stream: RngStream, times: Range<Time>) -> ArrivalTimes {
+        let times_stream = rng_stream.substream(ARRIVALS);
+        ArrivalTimes {
+            rng_stream,
+            generator: ArrivalGenerator::new(process, times_stream, times.start, times.end),
+            until: times.end,
+            sequence: 0,
+        }
+    }
+
+    fn is_over(&self) -> bool {
+        self.generator.next_time() >= self.until
+    }
+
+    /// Replaces the times and random streams of a batch with those of the next steps.
+    fn draw(&mut self, steps: usize, batch: &mut Batch) {
+        self.generator
+            .take_until(steps, self.until, &mut batch.times);
+
+        let numbers = self.sequence..self.sequence + batch.times.len() as u64;
+        self.sequence = numbers.end;
+        let parent = self.rng_stream;
+        batch.rng_streams.clear();
+        batch
+            .rng_streams
+            .extend(numbers.map(|number| parent.substream(number)));
+    }
+}
+
+/// Operations that are drawn together, as one list for each property. The processor overlaps the
+/// steps of short loops over them.
+#[derive(Default)]
+pub(crate) struct Batch {
+    times: Vec<Time>,
+    rng_streams: Vec<RngStream>,
+    /// The generators that draw what each operation does.
+    rngs: Vec<Rng>,
+    kinds: Vec<OpKind>,
+    keys: Vec<KeyId>,
+}
+
+/// Draws what the operations of a population at one location do.
+pub(super) struct OperationSampler<'a> {
+    namespace: &'a Namespace,
+    location: LocationIx,
+    mix: &'a Mix,
+    keys: &'a ClientKeys<'a>,
+    /// The key of all operations, as in a flash crowd; `None` if each draws its own.
+    only_key: Option<KeyId>,
+}
+
+impl<'a> OperationSampler<'a> {
+    /// Creates a sampler with the regular mix and keys of a population.
+    pub(super) fn new(
+        trial: &'a Trial,
+        population: PopulationIx,
+        location: LocationIx,
+    ) -> OperationSampler<'a> {
+        let clients = &trial.case.populations[population];
+        OperationSampler {
+            namespace: &trial.case.namespaces[clients.namespace],
+            location,
+            mix: &clients.mix,
+            keys: &trial.keys[population],
+            only_key: None,
+        }
+    }
+
+    /// Draws the kind, the key and the sub-cache of an operation that begins at `at`.
+    pub(super) fn draw(&self, at: Time, rng_stream: RngStream) -> Arrival {
+        let mut rng = Purpose::What.of(rng_stream).rng();
+        let kind = self.mix.sample(&mut rng);
+        let key = match self.only_key {
+            Some(key) => key,
+            None => self.keys.of(kind).sample(self.location, at, &mut rng),
+        };
+
+        Arrival {
+            at,
+            rng_stream,
+            key,
+            sub_cache: draw_sub_cache(self.namespace, &mut rng),
+            kind,
+        }
+    }
+
+    /// The first step of [`OperationSampler::draw`], for all operations of a batch.
+    fn draw_kinds(&self, batch: &mut Batch) {
+        let rngs = batch
+            .rng_streams
+            .iter()
+            .map(|&stream| Purpose::What.of(stream).rng());
+        batch.rngs.clear();
+        batch.rngs.extend(rngs);
+
+        let kinds = batch.rngs.iter_mut().map(|rng| self.mix.sample(rng));
+        batch.kinds.clear();
+        batch.kinds.extend(kinds);
+    }
+}

@@ -1,0 +1,125 @@
+//! Clients in a closed loop: each receives the answer to its operation, thinks, and then begins the
+//! next operation.
+
+use edgelag_base::dist::standard_exponential;
+use edgelag_base::{LocationIx, PopulationIx, Rng, RngStream, Span, Time};
+use edgelag_model::case::Stream;
+use edgelag_model::workload::ArrivalProcess;
+
+use crate::client::arrivals::{NextArrival, OperationSampler};
+use crate::context::Context;
+use crate::event::{ClosedLoopId, Event};
+use crate::{World, priority};
+
+/// The label of the random stream for think times. Operations have their sequence number, from 0,
+/// as label.
+const THINKING: u64 = u64::MAX;
+
+/// All clients in closed loops.
+#[derive(Default)]
+pub(crate) struct ClosedLoops {
+    clients: Vec<ClosedLoopClient>,
+}
+
+struct ClosedLoopClient {
+    population: PopulationIx,
+    location: LocationIx,
+    mean_think_time: Span,
+    think_times: Rng,
+    /// The parent of the random streams of its operations.
+    rng_stream: RngStream,
+    /// The number of operations begun so far.
+    begun: u64,
+}
+
+impl ClosedLoops {
+    /// Creates all clients in closed loops. Each first thinks, then begins its first operation.
+    pub(crate) fn start(&mut self, context: &mut Context) {
+        for (index, population) in context.trial.case.populations.iter().enumerate() {
+            if population.follows_a_step() {
+                continue;
+            }
+            for stream in &population.streams {
+                self.start_stream(context, PopulationIx::from_position(index), stream);
+            }
+        }
+    }
+
+    /// Creates the clients of a stream, if it is a closed loop.
+    fn start_stream(&mut self, context: &mut Context, population: PopulationIx, stream: &Stream) {
+        let ArrivalProcess::Closed { clients, think } = stream.process else {
+            return;
+        };
+        let trial = context.trial;
+        let begins = trial.case.namespaces[trial.case.populations[population].namespace].begins;
+        let parent = trial
+            .streams
+            .clients(population.index(), stream.location)
+            .named("closed");
+
+        for number in 0..clients {
+            let id = ClosedLoopId(self.clients.len() as u32);
+            let rng_stream = parent.substream(u64::from(number));
+            self.clients.push(ClosedLoopClient {
+                population,
+                location: stream.location,
+                mean_think_time: think,
+                think_times: rng_stream.substream(THINKING).rng(),
+                rng_stream,
+                begun: 0,
+            });
+            self.think_from(context, id, begins);
+        }
+    }
+
+    /// The operation of a client has ended. The client thinks before the next one.
+    pub(super) fn think(&mut self, context: &mut Context, id: ClosedLoopId) {
+        self.think_from(context, id, context.now());
+    }
+
+    /// Draws a think time, and schedules its end unless that is beyond the horizon.
+    fn think_from(&mut self, context: &mut Context, id: ClosedLoopId, start: Time) {
+        let client = &mut self.clients[id.0 as usize];
+        let mean_nanos = client.mean_think_time.as_nanos() as f64;
+        let nanos = mean_nanos * standard_exponential(&mut client.think_times);
+
+        let end = start + Span::from_nanos_f64(nanos);
+        if end < context.trial.case.horizon {
+            context.at(end, priority::READ_BEGINS, Event::ThinkTimeOver(id));
+        }
+    }
+
+    /// Draws the operation that a client begins now.
+    fn draw_operation(&mut self, context: &Context, id: ClosedLoopId) -> NextArrival {
+        let client = &mut self.clients[id.0 as usize];
+        let rng_stream = client.rng_stream.substream(client.begun);
+        client.begun += 1;
+
+        let sampler = OperationSampler::new(context.trial, client.population, client.location);
+        NextArrival {
+            arrival: sampler.draw(context.now(), rng_stream),
+            population: client.population,
+            location: client.location,
+        }
+    }
+}
+
+impl World<'_> {
+    /// A client in a closed loop has thought, and begins its next operation.
+    pub(crate) fn begin_next_operation(&mut self, client: ClosedLoopId) {
+        self.context.budget.count_closed_loop_operation();
+        let mut next = self
+            .clients
+            .closed_loops
+            .draw_operation(&self.context, client);
+
+        if let Some(flow) = self.flow_of(&next) {
+            self.begin_flow(flow, next, None, Some(client));
+            return;
+        }
+
+        let id = self.create_request(&mut next);
+        self.clients.requests[id].closed_loop = Some(client);
+        self.begin_request(next, Some(id));
+    }
+}

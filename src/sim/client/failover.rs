@@ -1,0 +1,175 @@
+//! Failover of clients: if their location is down, another location can serve their operations.
+
+use edgelag_base::{LocationIx, Span, Time};
+use edgelag_model::network::Leg;
+
+use crate::World;
+use crate::client::Clients;
+use crate::context::Context;
+use crate::event::Event;
+use crate::faults::Dropped;
+use crate::message::{Endpoints, Subject};
+use crate::requests::Operation;
+use crate::trace::{RequestTrace, StepKind};
+use crate::trial::streams::Purpose;
+
+impl World<'_> {
+    /// An operation reaches a location that is down. It goes to another location if its client can
+    /// fail over; otherwise it fails. An RPC is redirected at most once.
+    #[cold]
+    pub(super) fn redirect(&mut self, operation: Operation) {
+        if !self.clients.is_redirected(&operation)
+            && let Some(failover) = Failover::of(&self.context, &operation)
+        {
+            self.clients
+                .fail_over(&mut self.context, operation, failover);
+        } else {
+            self.refuse(operation);
+        }
+    }
+}
+
+impl Clients {
+    fn is_redirected(&self, operation: &Operation) -> bool {
+        self.requests
+            .of(operation)
+            .is_some_and(|record| record.rpc(operation.rng_stream).redirected_from.is_some())
+    }
+
+    /// Sends an operation on from its location, which is down.
+    fn fail_over(&mut self, context: &mut Context, mut operation: Operation, failover: Failover) {
+        let home = operation.location;
+        let ends = Endpoints::new(home, failover.to);
+        let Ok(delay) = send_between(context, &operation, Leg::Request, ends, Purpose::Elsewhere)
+        else {
+            self.lose_answer(context, operation);
+            return;
+        };
+
+        context.note(operation.namespace, operation.key, || {
+            StepKind::Redirected {
+                trace_id: RequestTrace::of(operation.rng_stream),
+                from: home,
+                to: failover.to,
+                fault: failover.fault,
+                since: failover.since,
+            }
+        });
+
+        let id = self.requests.attach(&mut operation);
+        self.requests[id]
+            .rpc_mut(operation.rng_stream)
+            .redirected_from = Some(home);
+        operation.location = failover.to;
+        let op = self.keep(operation);
+        context.after(delay, operation.priority(), Event::OperationAtLocation(op));
+    }
+
+    /// The location to which an operation was redirected; `None` if it was not. It is computed
+    /// again from the faults known now, so it can be wrong if these have changed since.
+    pub(super) fn redirected_to(
+        &self,
+        context: &Context,
+        original: &Operation,
+    ) -> Option<LocationIx> {
+        if self.is_redirected(original) {
+            nearest_available(context, original)
+        } else {
+            None
+        }
+    }
+
+    /// Returns the delay that faults add to an answer: the slowness of the location, and the way
+    /// back to the client's own location if the operation was redirected. Sets the operation's
+    /// location to the client's own.
+    #[cold]
+    pub(super) fn return_redirected(
+        &mut self,
+        context: &mut Context,
+        operation: &mut Operation,
+    ) -> Result<Span, Dropped> {
+        let Some(faults) = &context.faults else {
+            return Ok(Span::ZERO);
+        };
+        let served_at = operation.location;
+        let slowness = faults.added_delay(served_at);
+
+        let Some(id) = operation.request_id else {
+            return Ok(slowness);
+        };
+        let rpc = self.requests[id].rpc_mut(operation.rng_stream);
+        let Some(home) = rpc.redirected_from.take() else {
+            return Ok(slowness);
+        };
+
+        operation.location = home;
+        let ends = Endpoints::new(served_at, home);
+        let way_back = send_between(
+            context,
+            operation,
+            Leg::Response,
+            ends,
+            Purpose::ElsewhereBack,
+        )?;
+        Ok(slowness + way_back)
+    }
+}
+
+/// Where the clients of a location that is down go, and why.
+#[derive(Clone, Copy)]
+struct Failover {
+    to: LocationIx,
+    /// The index of the fault in the scenario.
+    fault: u16,
+    /// When this occurrence of the fault began.
+    since: Time,
+}
+
+impl Failover {
+    /// `None` if the client of an operation does not fail over, or knows no available location.
+    fn of(context: &Context, operation: &Operation) -> Option<Failover> {
+        let faults = context.faults.as_ref()?;
+        let has_edge = context.trial.case.namespaces[operation.namespace]
+            .edge
+            .is_some();
+        let cause = faults.failover_cause(operation.location, has_edge)?;
+        let occurrence = &faults.occurrences[cause.occurrence as usize];
+
+        Some(Failover {
+            to: nearest_available(context, operation)?,
+            fault: occurrence.fault,
+            since: occurrence.from,
+        })
+    }
+}
+
+/// The location nearest to that of an operation that has clients of its namespace and is not known
+/// to be down or unreachable.
+fn nearest_available(context: &Context, operation: &Operation) -> Option<LocationIx> {
+    let faults = context.faults.as_ref()?;
+    let case = context.trial.case;
+    let home = operation.location;
+    let has_edge = case.namespaces[operation.namespace].edge.is_some();
+
+    case.clients(operation.namespace)
+        .flat_map(|population| population.at.iter().copied())
+        .filter(|&other| faults.can_fail_over_to(home, other, has_edge))
+        .min_by_key(|&other| case.nearness(home, other))
+}
+
+/// The delay of a message between the location that is down and its substitute. A loss is traced.
+fn send_between(
+    context: &mut Context,
+    operation: &Operation,
+    leg: Leg,
+    ends: Endpoints,
+    purpose: Purpose,
+) -> Result<Span, Dropped> {
+    let stream = purpose.of(operation.rng_stream);
+    let delay = context.client_message_delay(operation.namespace, leg, ends, stream);
+    if delay.is_err() {
+        let subject = Subject::new(operation.namespace, operation.key, operation.rng_stream);
+        context.note_lost(subject, ends);
+    }
+    Ok(delay?.unwrap_or_default())
+}

@@ -1,0 +1,421 @@
+//! Users who take the steps of a flow, one after the other.
+//!
+//! A step is one request for one key or several. Each key is an operation like any other, with its
+//! own timers and retries, but the client has no answer before the last one has ended. If one
+//! fails, all of them do.
+
+use rand::RngExt;
+
+use edgelag_base::{FlowIx, Span, Version};
+use edgelag_model::case::{Break, Flow, FlowStep};
+use edgelag_model::workload::OpKind;
+
+use crate::client::arrivals::{NextArrival, OperationSampler};
+use crate::client::retries::backoff;
+use crate::event::{ClosedLoopId, Event, FlowId};
+use crate::flow::judging::{Found, Miss, MissedKey};
+use crate::flow::{Attempt, EndedPart, RunningFlow};
+use crate::request_record::{PartOfChange, PartOfStep, stream_of_key};
+use crate::requests::{Arrival, Operation, RowTtls, sub_cache};
+use crate::session::users::UserAt;
+use crate::trial::streams::Purpose;
+use crate::{World, priority};
+
+/// What all keys of a step have in common. The arrival decides it for the first step.
+#[derive(Clone, Copy)]
+struct StepRequest {
+    kind: OpKind,
+    sub_cache: u16,
+    /// The times to live that the row of a trace sets.
+    ttls: Option<RowTtls>,
+}
+
+/// What the reads of an attempt have found, over all its keys.
+#[derive(Default)]
+struct Findings {
+    /// The keys whose version was too old.
+    missed: Vec<MissedKey>,
+    /// The longest time for which a required version had been replaced, if any was.
+    keep_needed: Option<Span>,
+}
+
+/// The begin of flows and their steps.
+impl<'a> World<'a> {
+    /// The flow that an arrival begins; `None` if it is a single operation.
+    #[inline]
+    pub(super) fn flow_of(&self, next: &NextArrival) -> Option<FlowIx> {
+        let case = self.context.trial.case;
+        let flow = case.populations[next.population].step?.flow;
+
+        let writes = next.arrival.kind != OpKind::Read;
+        if writes || !case.flows[flow].follows_writes_only {
+            Some(flow)
+        } else {
+            None
+        }
+    }
+
+    /// Begins a flow at its arrival. `ttls` are those of its first operation, and `closed_loop` is
+    /// the client that waits for its end.
+    pub(super) fn begin_flow(
+        &mut self,
+        flow: FlowIx,
+        next: NextArrival,
+        ttls: Option<RowTtls>,
+        closed_loop: Option<ClosedLoopId>,
+    ) {
+        let trial = self.context.trial;
+        let spec = &trial.case.flows[flow];
+        let arrival = next.arrival;
+
+        let first_key = spec.steps[0].key;
+        let mut items = vec![first_key.item_of(arrival.key)];
+        let sampler = OperationSampler::new(trial, next.population, next.location);
+        for nth in 1..spec.most_keys() {
+            let further = sampler.draw(arrival.at, stream_of_key(arrival.rng_stream, nth));
+            items.push(first_key.item_of(further.key));
+        }
+
+        let has_sessions = trial.case.populations[next.population].sessions.is_some();
+        let mut user = None;
+        if has_sessions && let Some(recorder) = &mut self.recorder {
+            user = recorder.choose_user(trial.case, next.population, next.location, &arrival);
+        }
+        let entered_at = user.map_or(next.location, |user| user.location);
+
+        let is_measured = spec.is_reported() && arrival.at >= trial.case.warmup;
+        let weight = trial.weight(spec.steps[0].namespace, arrival.key, arrival.at);
+
+        let id = self.flows.running.insert(RunningFlow {
+            flow,
+            began: arrival.at,
+            weight: if is_measured { weight } else { 0 },
+            entered_at,
+            user: user.map(|user| user.client),
+            closed_loop,
+            change: self.flows.changes.begin(),
+            items,
+            versions: Vec::new(),
+            retries: 0,
+            attempt: Attempt::first(arrival.at, entered_at, arrival.rng_stream),
+        });
+        let request = StepRequest {
+            kind: arrival.kind,
+            sub_cache: arrival.sub_cache,
+            ttls,
+        };
+        self.begin_step(id, request);
+    }
+
+    /// The flow and its current step, as the scenario defines them.
+    fn spec_of(&self, id: FlowId) -> (&'a Flow, &'a FlowStep) {
+        let running = &self.flows.running[id];
+        let flow = &self.context.trial.case.flows[running.flow];
+        (flow, &flow.steps[running.step()])
+    }
+
+    /// Begins an attempt that was scheduled.
+    pub(crate) fn begin_due_step(&mut self, id: FlowId) {
+        let (_, step) = self.spec_of(id);
+        let namespace = &self.context.trial.case.namespaces[step.namespace];
+        let sub_cache = sub_cache(namespace, self.flows.running[id].attempt.rng_stream);
+
+        let request = StepRequest {
+            kind: step.kind,
+            sub_cache,
+            ttls: None,
+        };
+        self.begin_step(id, request);
+    }
+
+    /// Sends the operations of the current attempt. The flow may have ended on return.
+    fn begin_step(&mut self, id: FlowId, request: StepRequest) {
+        let (_, step) = self.spec_of(id);
+
+        for nth in 0..step.keys {
+            let running = &self.flows.running[id];
+            let mut next = NextArrival {
+                arrival: Arrival {
+                    at: running.attempt.at,
+                    rng_stream: stream_of_key(running.attempt.rng_stream, nth),
+                    key: step.key.of_item(running.items[usize::from(nth)]),
+                    // The request reaches one cache of its location.
+                    sub_cache: request.sub_cache,
+                    kind: request.kind,
+                },
+                population: step.population,
+                location: running.attempt.location,
+            };
+            let part = PartOfStep {
+                flow: id,
+                nth,
+                shared_stream: running.attempt.rng_stream,
+                named_version: self.named_version(running, step, nth),
+            };
+            let change = running.change;
+
+            let request_id = match (running.user, &mut self.recorder) {
+                (Some(client), Some(recorder)) => {
+                    let user = UserAt {
+                        client,
+                        location: next.location,
+                    };
+                    let case = self.context.trial.case;
+                    let requests = &mut self.clients.requests;
+                    recorder.begin(case, requests, step.population, user, &next.arrival)
+                }
+                _ => self.create_request(&mut next),
+            };
+
+            let record = &mut self.clients.requests[request_id];
+            record.step = Some(part);
+            record.change = Some(PartOfChange { change, nth });
+            record.ttls = request.ttls.unwrap_or_default();
+            self.begin_request(next, Some(request_id));
+        }
+    }
+
+    /// The oldest version with which a cache may answer a read that names its version.
+    fn named_version(&self, running: &RunningFlow, step: &FlowStep, nth: u16) -> Option<Version> {
+        if !step.requirement?.by_version {
+            return None;
+        }
+
+        let wanted = self.wanted(running, usize::from(nth))?;
+        // No cache holds a version that was not written yet.
+        Some(self.oldest_sufficient(wanted).unwrap_or(Version::MAX))
+    }
+
+    fn schedule_attempt(&mut self, id: FlowId, attempt: Attempt) {
+        let (_, step) = self.spec_of(id);
+        let priority = match step.kind {
+            OpKind::Write | OpKind::Delete => priority::WRITE_BEGINS,
+            _ => priority::READ_BEGINS,
+        };
+
+        self.context.at(attempt.at, priority, Event::StepDue(id));
+        self.flows.running[id].attempt = attempt;
+    }
+}
+
+/// The end of steps and their flows.
+impl World<'_> {
+    /// The operation on one key was answered or has failed for good. After the last one, the client
+    /// has all answers, or none.
+    pub(super) fn end_part_of_step(&mut self, part: PartOfStep, operation: Operation) {
+        let id = part.flow;
+        let (_, step) = self.spec_of(id);
+        let part = EndedPart {
+            nth: usize::from(part.nth),
+            operation,
+        };
+        if let Some(log) = &mut self.flows.log
+            && let Some(record) = self.clients.history_of(&operation)
+        {
+            log.add(&self.flows.running[id], part, record);
+        }
+
+        let ended = &mut self.flows.running[id].attempt.ended;
+        ended.push(part);
+        if ended.len() < usize::from(step.keys) {
+            return;
+        }
+
+        let mut parts = std::mem::take(ended);
+        let first_failure = parts
+            .iter()
+            .map(|part| part.operation.snapshot.failure)
+            .find_map(|failure| failure);
+        for EndedPart { operation, .. } in &parts {
+            self.finish_operation(operation, operation.snapshot.failure.or(first_failure));
+        }
+
+        if first_failure.is_some() {
+            if !self.repeat_step(id) {
+                self.end_flow(id, Some(Break::Failed));
+            }
+            return;
+        }
+        parts.sort_unstable_by_key(|part| part.nth);
+        self.judge_step(id, &parts);
+    }
+
+    /// Continues a flow whose step was answered, repeats the step, or lets the flow break.
+    fn judge_step(&mut self, id: FlowId, parts: &[EndedPart]) {
+        let (flow, step) = self.spec_of(id);
+        let findings = self.compare_answers(id, parts);
+        let running = &self.flows.running[id];
+        let flow_index = running.flow;
+        let index = running.step();
+        let weight = running.weight;
+
+        // Waiting does not bring back a version that is gone.
+        let keep = step.requirement.and_then(|requirement| requirement.keep);
+        let is_gone = findings.keep_needed.is_some_and(|age| Some(age) >= keep);
+        if !is_gone && !findings.missed.is_empty() && self.repeat_step(id) {
+            return;
+        }
+
+        if let Some(age) = findings.keep_needed {
+            let tally = &mut self.flows.tallies[flow_index].steps[index];
+            tally.keep_needed.record_times(age.as_nanos(), weight);
+        }
+
+        if is_gone {
+            self.end_flow(id, Some(Break::TooNew));
+        } else if findings.missed.is_empty() {
+            self.take_next_step(id, parts);
+        } else {
+            if weight > 0 {
+                let attempt = &self.flows.running[id].attempt;
+                let miss = Miss {
+                    flow: flow_index,
+                    step: index,
+                    location: attempt.location,
+                    began: attempt.at,
+                    weight,
+                    keys: findings.missed,
+                };
+                self.notify_observers(|observers, world| observers.flow_missed(world, &miss));
+            }
+            let cause = if flow.requires_own_write(index) {
+                Break::OwnMissed
+            } else {
+                Break::TooOld
+            };
+            self.end_flow(id, Some(cause));
+        }
+    }
+
+    /// Compares each answer with what the flow requires. Also counts whether the first attempt has
+    /// missed the user's own write.
+    fn compare_answers(&mut self, id: FlowId, parts: &[EndedPart]) -> Findings {
+        let (flow, step) = self.spec_of(id);
+        let mut findings = Findings::default();
+        let Some(requirement) = step.requirement else {
+            return findings;
+        };
+
+        let running = &self.flows.running[id];
+        let is_read_back = running.attempt.earlier == 0 && flow.requires_own_write(running.step());
+        for EndedPart { nth, operation } in parts {
+            let Some(wanted) = self.wanted(running, *nth) else {
+                continue;
+            };
+
+            let found = self.compare_answer(operation, wanted);
+            if found == Found::Older {
+                let key = operation.key;
+                findings.missed.push(MissedKey { key, wanted });
+            } else if found == Found::Newer && requirement.keep.is_some() {
+                let age = self.time_since_replaced(operation, wanted, step);
+                findings.keep_needed = findings.keep_needed.max(Some(age));
+            }
+
+            if is_read_back && operation.client.measured {
+                // The request has ended, and its record is gone. Steps are never thinned.
+                let trial = self.context.trial;
+                let weight = trial.weight(operation.namespace, operation.key, running.attempt.at);
+                let tally = &mut self.namespaces[operation.namespace].tally;
+                let sessions = &mut tally.location(operation.location).sessions;
+                sessions
+                    .read_backs
+                    .count_times(found == Found::Older, weight);
+            }
+        }
+        findings
+    }
+
+    /// Schedules another attempt at the current step if it has a retry left. Returns whether it
+    /// did.
+    fn repeat_step(&mut self, id: FlowId) -> bool {
+        let (_, step) = self.spec_of(id);
+        let running = &mut self.flows.running[id];
+        let last = &running.attempt;
+        let Some(rule) = step.retries.filter(|rule| last.earlier < rule.retries) else {
+            return false;
+        };
+
+        let rng_stream = Purpose::RepeatedStep.of(last.rng_stream);
+        let attempt = Attempt {
+            at: self.context.now() + backoff(rule, last.earlier, rng_stream),
+            rng_stream,
+            earlier: last.earlier + 1,
+            ended: Vec::new(),
+            ..*last
+        };
+        running.retries += 1;
+        self.schedule_attempt(id, attempt);
+        true
+    }
+
+    /// Remembers the versions of a step that has succeeded, and schedules the next one, if any.
+    fn take_next_step(&mut self, id: FlowId, parts: &[EndedPart]) {
+        let (flow, _) = self.spec_of(id);
+        let Some(step) = flow.steps.get(self.flows.running[id].step() + 1) else {
+            self.end_flow(id, None);
+            return;
+        };
+        let versions = parts
+            .iter()
+            .map(|part| self.newest_of_key(parts, &part.operation))
+            .collect();
+        let running = &mut self.flows.running[id];
+        running.versions.push(versions);
+
+        let rng_stream = Purpose::NextStep.of(running.attempt.first_stream);
+        let location = if !step.at.is_empty() {
+            let mut rng = Purpose::Placed.of(rng_stream).rng();
+            step.at[rng.random_range(0..step.at.len())]
+        } else if let (Some(user), Some(recorder)) = (running.user, &self.recorder) {
+            recorder.users.location_of(user)
+        } else {
+            running.entered_at
+        };
+        let after = step.after.as_ref();
+        let wait = after.map_or(Span::ZERO, |after| after.first_of(rng_stream));
+
+        let attempt = Attempt::first(self.context.now() + wait, location, rng_stream);
+        self.schedule_attempt(id, attempt);
+    }
+
+    /// The newest version that a step has for the key of one of its operations. It may have drawn
+    /// that key twice.
+    fn newest_of_key(&self, parts: &[EndedPart], operation: &Operation) -> Version {
+        let state = &self.namespaces[operation.namespace];
+        let mut newest = operation.snapshot.version;
+        for other in parts.iter().map(|part| &part.operation) {
+            if other.key == operation.key && !state.sees(other.key, newest, other.snapshot.version)
+            {
+                newest = other.snapshot.version;
+            }
+        }
+        newest
+    }
+
+    /// Counts a flow that is intact or has broken, and lets a client in a closed loop continue.
+    fn end_flow(&mut self, id: FlowId, broken: Option<Break>) {
+        let ended = self.flows.running.remove(id);
+
+        let is_measured = ended.weight > 0;
+        let measured_break = if is_measured { broken } else { None };
+        self.log_end(&ended, measured_break);
+
+        if is_measured {
+            let tally = &mut self.flows.tallies[ended.flow];
+            if let Some(cause) = broken {
+                tally.count_broken(ended.entered_at, ended.step(), cause, ended.weight);
+            } else {
+                let time = self.context.now().since(ended.began);
+                tally.count_intact(ended.entered_at, time, ended.retries, ended.weight);
+            }
+            if let Some(times) = &self.context.trial.phase_times {
+                tally.count_in_phases(times, ended.began, broken, ended.weight);
+            }
+        }
+
+        if let Some(client) = ended.closed_loop {
+            self.clients.closed_loops.think(&mut self.context, client);
+        }
+    }
+}

@@ -1,0 +1,378 @@
+//! The reads of the hot keys of a sample.
+//!
+//! Most of them are *passive*: they hit an entry, join a fetch or meet no cache, and so change
+//! nothing. While that is certain, reads arrive n times less often, and each counts n times. As
+//! soon as a read would start a fetch, they arrive at their true rate. So each cache fetches when
+//! it would with all reads, and weighted counts have the expectation of the full ones.
+//!
+//! A Poisson process has no memory, so the next read can be drawn anew whenever an entry changes.
+
+use std::ops::Range;
+
+use rustc_hash::FxHashMap;
+
+use edgelag_base::{KeyId, LocationIx, NamespaceIx, PopulationIx, RngStream, Span, Time};
+use edgelag_model::cache::{Lookup, TierSpec, TtlFrom};
+use edgelag_model::case::{Population, SampledNamespace, Stream};
+use edgelag_model::workload::OpKind;
+
+use crate::client::arrivals::{NextArrival, stream_of_arrivals};
+use crate::client::selection::Selection;
+use crate::event::{CacheId, Event, HotReadId};
+use crate::requests::Arrival;
+use crate::trial::Trial;
+use crate::{World, priority};
+
+/// A read counts as passive only if this share of the access delays would let it arrive in time.
+const COVERED_DELAYS: f64 = 0.9999;
+/// An entry with a shorter TTL can be too old for the reads that wait for it.
+const SHARED_FROM_TTL: Span = Span::from_nanos(1_000_000_000);
+
+/// All sources of hot reads in a trial; none without a sample.
+#[derive(Default)]
+pub(crate) struct HotReads {
+    sources: Vec<Source>,
+    /// The positions of the sources that read an entry.
+    by_entry: FxHashMap<Entry, Vec<u32>>,
+    /// For each population, how long its reads may take to their location.
+    access_delays: Vec<Span>,
+}
+
+/// A key in a cache of the first tier; without caches, at a location.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+struct Entry {
+    namespace: NamespaceIx,
+    location: LocationIx,
+    sub_cache: u16,
+    key: KeyId,
+}
+
+/// The reads of one entry by one stream of arrivals.
+struct Source {
+    entry: Entry,
+    population: PopulationIx,
+    /// The position among the streams of the population.
+    stream: u32,
+    /// Its share of the operations of the stream.
+    share: f64,
+    /// The rate per second to which it is thinned.
+    thinned_rate: f64,
+    rng_stream: RngStream,
+    /// How often its next read has been drawn. The events of earlier draws are void.
+    draws: u32,
+    /// Until when the last draw has assumed that reads are passive.
+    passive_until: Time,
+    /// For how many reads the next one stands.
+    thinning: u64,
+}
+
+/// The time of a read, and for how many it stands.
+struct NextRead {
+    at: Time,
+    thinning: u64,
+}
+
+impl HotReads {
+    /// The sources of the selected reads of a trial.
+    pub(crate) fn of(trial: &Trial, selection: Selection) -> HotReads {
+        let mut hot_reads = HotReads::default();
+        let Some(sample) = &trial.sample else {
+            return hot_reads;
+        };
+
+        for (position, clients) in trial.case.populations.iter().enumerate() {
+            let delay = clients.access_delay.as_ref();
+            let longest = delay.map_or(Span::ZERO, |delay| delay.quantile(COVERED_DELAYS));
+            hot_reads.access_delays.push(longest);
+
+            if trial.case.may_thin_reads_of(clients) {
+                let population = PopulationIx::from_position(position);
+                let plan = &sample.plan.namespaces[clients.namespace];
+                hot_reads.add_population(trial, population, plan, selection);
+            }
+        }
+        hot_reads
+    }
+
+    fn add_population(
+        &mut self,
+        trial: &Trial,
+        population: PopulationIx,
+        plan: &SampledNamespace,
+        selection: Selection,
+    ) {
+        let clients = &trial.case.populations[population];
+        let rules = trial.case.namespaces[clients.namespace].first_rules();
+        let sub_caches = rules.map_or(1, |rules| rules.sub_caches);
+
+        for (key, streams) in streams_by_key(trial, population) {
+            if !selection.includes(clients.namespace, OpKind::Read, key) {
+                continue;
+            }
+
+            // All sources of a key are thinned alike, because equal weights give the least variance.
+            let rate_of = |it: &StreamOfKey| clients.streams[it.position].per_second * it.share;
+            let all_reads: f64 = streams.iter().map(rate_of).sum();
+            for of_key in streams.iter().filter(|it| rate_of(it) > 0.0) {
+                let stream = &clients.streams[of_key.position];
+                let rng_stream = stream_of_arrivals(trial, population, stream).named("hot");
+                let of_stream = plan.thinned_reads * rate_of(of_key) / all_reads;
+                let of_cache = of_stream / f64::from(sub_caches);
+
+                for sub_cache in 0..sub_caches {
+                    self.add(Source {
+                        entry: Entry {
+                            namespace: clients.namespace,
+                            location: stream.location,
+                            sub_cache,
+                            key,
+                        },
+                        population,
+                        stream: of_key.position as u32,
+                        share: of_key.share / f64::from(sub_caches),
+                        thinned_rate: of_cache.max(plan.least_reads_of_a_cache),
+                        rng_stream: rng_stream
+                            .substream(u64::from(key.0))
+                            .substream(sub_cache.into()),
+                        draws: 0,
+                        passive_until: Time::MIN,
+                        thinning: 1,
+                    });
+                }
+            }
+        }
+    }
+
+    fn add(&mut self, source: Source) {
+        let position = self.sources.len() as u32;
+        self.by_entry
+            .entry(source.entry)
+            .or_default()
+            .push(position);
+        self.sources.push(source);
+    }
+
+    /// The positions of the sources that read a key through this cache of the first tier.
+    fn sources_of(&self, cache: CacheId, key: KeyId) -> &[u32] {
+        let entry = Entry {
+            namespace: cache.namespace,
+            location: cache.location,
+            sub_cache: cache.sub_cache,
+            key,
+        };
+        self.by_entry.get(&entry).map_or(&[], Vec::as_slice)
+    }
+}
+
+/// A stream that reads a hot key.
+struct StreamOfKey {
+    position: usize,
+    /// The share of its operations that read the key.
+    share: f64,
+}
+
+/// The hot keys of a population, each with streams that are active at the same times. So a key
+/// appears once for the usual arrivals, and once for all that incidents add.
+fn streams_by_key(trial: &Trial, population: PopulationIx) -> Vec<(KeyId, Vec<StreamOfKey>)> {
+    let clients = &trial.case.populations[population];
+
+    let mut all = Vec::new();
+    for hot in &trial.sampled_keys[population].hot {
+        for is_regular in [true, false] {
+            let streams = reading_streams(clients, |stream| {
+                let is_wanted = stream.key().is_none() && stream.is_regular() == is_regular;
+                is_wanted.then(|| hot.share.at(stream.location))
+            });
+            all.push((hot.key, streams));
+        }
+    }
+    for key in keys_of_crowds(clients) {
+        let of_crowd = |stream: &Stream| (stream.key() == Some(key)).then_some(1.0);
+        all.push((key, reading_streams(clients, of_crowd)));
+    }
+    all
+}
+
+/// The Poisson streams of a population for which `share_of_key` gives the share of a key among
+/// their reads.
+fn reading_streams(
+    clients: &Population,
+    share_of_key: impl Fn(&Stream) -> Option<f64>,
+) -> Vec<StreamOfKey> {
+    let mut streams = Vec::new();
+    for (position, stream) in clients.streams.iter().enumerate() {
+        if stream.process.is_poisson()
+            && let Some(share) = share_of_key(stream)
+        {
+            let share = share * stream.mix.share(OpKind::Read);
+            streams.push(StreamOfKey { position, share });
+        }
+    }
+    streams
+}
+
+fn keys_of_crowds(clients: &Population) -> Vec<KeyId> {
+    let mut keys: Vec<KeyId> = clients.streams.iter().filter_map(Stream::key).collect();
+    keys.sort_unstable();
+    keys.dedup();
+    keys
+}
+
+impl Source {
+    /// Draws the first read from `now` on, if reads are passive until `self.passive_until`.
+    fn draw(&self, trial: &Trial, now: Time) -> Option<NextRead> {
+        let clients = &trial.case.populations[self.population];
+        let process = &clients.streams[self.stream as usize].process;
+        let begins = trial.case.namespaces[self.entry.namespace].begins;
+        let mut rng_stream = self.stream_of_draw();
+
+        for traffic in &trial.sample.as_ref()?.traffic {
+            let Range { start, end } = traffic.times_from(begins);
+            if end <= now {
+                continue;
+            }
+            let start = start.max(now);
+            let passive_until = self.passive_until.clamp(start, end.max(start));
+
+            // `as` turns NaN into 0, and saturates at the most that a `Request` can stand for.
+            let thinning = (process.rate_at(start) * self.share / self.thinned_rate) as u32;
+            for (times, thinning) in [
+                (start..passive_until, u64::from(thinning.max(1))),
+                (passive_until..end, 1),
+            ] {
+                rng_stream = rng_stream.substream(0);
+                let thinned = process.scaled_by(self.share / thinning as f64);
+                if let Some(at) = thinned.first_arrival(times, rng_stream) {
+                    return Some(NextRead { at, thinning });
+                }
+            }
+        }
+        None
+    }
+
+    fn stream_of_draw(&self) -> RngStream {
+        self.rng_stream.substream(u64::from(self.draws))
+    }
+}
+
+impl World<'_> {
+    /// Draws the first read of each source.
+    pub(crate) fn start_hot_reads(&mut self) {
+        for source in 0..self.clients.hot_reads.sources.len() as u32 {
+            self.draw_hot_read(source, Time::MIN);
+        }
+    }
+
+    /// Begins a read, unless its source has drawn another one since.
+    pub(crate) fn begin_hot_read(&mut self, id: HotReadId) {
+        let source = &self.clients.hot_reads.sources[id.source as usize];
+        if source.draws != id.draw {
+            return;
+        }
+
+        let now = self.context.now();
+        let thinning = source.thinning;
+        let next = NextArrival {
+            arrival: Arrival {
+                at: now,
+                rng_stream: source.stream_of_draw().named("read"),
+                key: source.entry.key,
+                sub_cache: source.entry.sub_cache,
+                kind: OpKind::Read,
+            },
+            population: source.population,
+            location: source.entry.location,
+        };
+
+        // The true rate is never wrong, so it does not matter if this read makes the next passive.
+        self.draw_hot_read(id.source, now);
+        self.enter_thinned(next, thinning);
+    }
+
+    /// Draws the next reads of an entry anew, after it has changed.
+    pub(crate) fn review_hot_reads(&mut self, cache: CacheId, key: KeyId) {
+        // By position, because drawing borrows the world.
+        for position in 0..self.clients.hot_reads.sources_of(cache, key).len() {
+            self.review_source(self.clients.hot_reads.sources_of(cache, key)[position]);
+        }
+    }
+
+    /// Draws all next reads anew, after a fault has begun or ended.
+    pub(crate) fn review_all_hot_reads(&mut self) {
+        for source in 0..self.clients.hot_reads.sources.len() as u32 {
+            self.review_source(source);
+        }
+    }
+
+    fn review_source(&mut self, source: u32) {
+        let now = self.context.now();
+        if now < self.clients.hot_reads.sources[source as usize].passive_until {
+            self.draw_hot_read(source, now);
+        }
+    }
+
+    fn draw_hot_read(&mut self, position: u32, now: Time) {
+        let passive_until =
+            self.passive_until(&self.clients.hot_reads.sources[position as usize], now);
+
+        let source = &mut self.clients.hot_reads.sources[position as usize];
+        source.draws += 1;
+        source.passive_until = passive_until;
+        let Some(next) = source.draw(self.context.trial, now) else {
+            return;
+        };
+
+        source.thinning = next.thinning;
+        let id = HotReadId {
+            source: position,
+            draw: source.draws,
+        };
+        self.context
+            .at(next.at, priority::READ_BEGINS, Event::HotRead(id));
+    }
+
+    /// Until when the reads of a source are passive, unless its entry changes or a fault begins.
+    fn passive_until(&self, source: &Source, now: Time) -> Time {
+        let Entry {
+            namespace,
+            location,
+            sub_cache,
+            key,
+        } = source.entry;
+        let state = &self.namespaces[namespace];
+        let Some((cache, rules)) = state.cache(state.first_cache(location, sub_cache)) else {
+            return Time::NEVER;
+        };
+        if self.context.is_impaired(namespace, location) {
+            return now;
+        }
+
+        let access_delay = self.clients.hot_reads.access_delays[source.population];
+        // The retry of a read that has waited in vain can start a fetch.
+        let clients = &self.context.trial.case.populations[source.population];
+        let may_retry = clients.retries.is_some() && state.spec.may_fail;
+        let is_fetching = cache.joinable_fetch(key).is_some();
+        let expires = cache.entry(key).map_or(now, |entry| entry.expires);
+        let until = match cache.look_up(key, now, rules) {
+            Lookup::Hit(_) => expires.earlier_by(rules.refresh_ahead),
+            // A read on its way could arrive after the fetch has failed.
+            _ if !is_fetching || access_delay > Span::ZERO => return now,
+            Lookup::HitRefresh(_) | Lookup::Revalidate(_) => expires + rules.stale_while_revalidate,
+            Lookup::Miss if shares_answers(rules) && !may_retry => Time::NEVER,
+            Lookup::Miss => now,
+        };
+        until.earlier_by(access_delay)
+    }
+}
+
+/// Whether all reads that join a fetch get its answer. Otherwise each may need a fetch of its own.
+fn shares_answers(rules: &TierSpec) -> bool {
+    let shortest_ttl = rules
+        .mean_ttl()
+        .min(rules.negative_ttl.unwrap_or(Span::MAX));
+    rules.coalesce
+        && rules.negative
+        && rules.ttl_from == TtlFrom::Fill
+        && !rules.ttl_capped
+        && shortest_ttl >= SHARED_FROM_TTL
+}

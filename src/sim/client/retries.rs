@@ -1,0 +1,183 @@
+//! Retries of failed operations, and the budgets that limit them.
+
+use rand::RngExt;
+use rustc_hash::FxHashMap;
+
+use edgelag_base::{Failure, LocationIx, PopulationIx, Probability, RngStream, Span};
+use edgelag_model::case::{Case, Population};
+use edgelag_model::conflicts::{Retries, UpdatesSpec};
+use edgelag_model::workload::OpKind;
+
+use crate::event::{Event, NO_WAITER, OpId};
+use crate::oracle::AnswerSource;
+use crate::request_record::{EarlierAttempts, Rpc};
+use crate::requests::{NO_ANSWER_YET, Operation, Phase, first_phase};
+use crate::trial::streams::Purpose;
+use crate::{World, priority};
+
+impl World<'_> {
+    /// Schedules a retry of a failed operation if its client may retry it. Returns whether it did.
+    pub(super) fn retry(&mut self, failed: &Operation, failure: Failure) -> bool {
+        let case = self.context.trial.case;
+        let Some(rule) = retry_rule(case, failed, failure) else {
+            return false;
+        };
+
+        let record = self.clients.requests.of(failed);
+        let earlier = record.and_then(|record| record.earlier_attempts);
+        let earlier = earlier.unwrap_or(EarlierAttempts {
+            count: 0,
+            since: failed.invoked,
+        });
+        if earlier.count >= rule.retries {
+            return false;
+        }
+        // A conflict is no sign of overload, so the budget does not limit its retries.
+        if failure != Failure::Conflict && !self.clients.retry_budgets.try_withdraw(case, failed) {
+            return false;
+        }
+
+        let kind = failed.client.kind;
+        if failed.client.measured {
+            let weight = self.weight_of(failed);
+            let tally = &mut self.namespaces[failed.namespace].tally;
+            tally.count_retry(failed.location, kind, weight);
+        }
+
+        let rng_stream = Purpose::Retry.of(failed.rng_stream);
+        let mut retry = Operation {
+            phase: first_phase(kind, &case.namespaces[failed.namespace].updates),
+            rng_stream,
+            invoked: self.context.now() + backoff(rule, earlier.count, rng_stream),
+            snapshot: NO_ANSWER_YET,
+            source: AnswerSource::Fetched,
+            next: NO_WAITER,
+            ..*failed
+        };
+        self.record_retry(&mut retry, earlier, failure);
+
+        let priority = match retry.phase {
+            Phase::Reading => priority::READ_BEGINS,
+            Phase::Writing => priority::WRITE_BEGINS,
+        };
+        let op = self.clients.keep(retry);
+        self.context.at(retry.invoked, priority, Event::Retry(op));
+        true
+    }
+
+    /// Makes a retry the current attempt of its request. `earlier` does not yet include the attempt
+    /// that has just failed.
+    fn record_retry(&mut self, retry: &mut Operation, earlier: EarlierAttempts, failure: Failure) {
+        let id = self.clients.requests.attach(retry);
+        let record = &mut self.clients.requests[id];
+
+        let mut history = None;
+        if let Some(recorder) = &mut self.recorder
+            && let Some(failed) = record.current.history
+        {
+            history = Some(recorder.begin_retry(failed, retry));
+            recorder.failed(failed, self.context.now(), failure);
+        }
+
+        record.continue_with(Rpc::new(retry.rng_stream, history));
+        record.earlier_attempts = Some(EarlierAttempts {
+            count: earlier.count + 1,
+            ..earlier
+        });
+    }
+
+    /// Begins an attempt that was scheduled: a retry, or the put of an update after the think time.
+    pub(crate) fn begin_scheduled(&mut self, op: OpId) {
+        let operation = self.clients.take(op);
+        self.begin_attempt(operation);
+    }
+}
+
+/// How a client retries an operation after this failure; `None` if it does not.
+fn retry_rule(case: &Case, operation: &Operation, failure: Failure) -> Option<Retries> {
+    let client = operation.client;
+    match failure {
+        Failure::Conflict => match case.namespaces[operation.namespace].updates {
+            UpdatesSpec::CompareAndSet(retries) if client.kind == OpKind::Update => Some(retries),
+            _ => None,
+        },
+        Failure::TimedOut
+        | Failure::Throttled
+        | Failure::Unavailable
+        | Failure::Overloaded
+        | Failure::StoreError => case.populations[client.population].retries,
+    }
+}
+
+/// The wait before a retry that follows `earlier_retries` others.
+pub(super) fn backoff(rule: Retries, earlier_retries: u8, rng_stream: RngStream) -> Span {
+    let jitter = if rule.jitter {
+        2.0 * Purpose::Backoff.of(rng_stream).rng().random::<f64>()
+    } else {
+        1.0
+    };
+    Span::from_nanos_f64(rule.mean_backoff_nanos(earlier_retries) * jitter)
+}
+
+/// One retry in the unit of the budgets.
+const ONE_RETRY: u64 = 1_000_000;
+/// Maximum and initial budget: 10 retries, similar to the defaults of Finagle and gRPC.
+const MAX_BUDGET: u64 = 10 * ONE_RETRY;
+
+/// The retries that the clients of each population at each location may still send. Each new
+/// operation adds a share of one.
+pub(super) struct RetryBudgets {
+    /// Whether any population has a budget.
+    is_used: bool,
+    /// In millionths of a retry.
+    balances: FxHashMap<(PopulationIx, LocationIx), u64>,
+}
+
+impl RetryBudgets {
+    pub(super) fn new(case: &Case) -> RetryBudgets {
+        RetryBudgets {
+            is_used: case
+                .populations
+                .iter()
+                .any(|population| budget_share(population).is_some()),
+            balances: FxHashMap::default(),
+        }
+    }
+
+    /// Adds the share of a new operation to the budget of its clients, if they have one.
+    #[inline]
+    pub(super) fn deposit(&mut self, case: &Case, operation: &Operation) {
+        if self.is_used
+            && let Some(share) = budget_share(&case.populations[operation.client.population])
+        {
+            let earned = (share.as_f64() * ONE_RETRY as f64).round() as u64;
+            let balance = self.balance_for(operation);
+            *balance = (*balance + earned).min(MAX_BUDGET);
+        }
+    }
+
+    /// Takes one retry from the budget of an operation's clients. Returns `false` if they have a
+    /// budget and it does not suffice.
+    fn try_withdraw(&mut self, case: &Case, operation: &Operation) -> bool {
+        if budget_share(&case.populations[operation.client.population]).is_none() {
+            return true;
+        }
+
+        let balance = self.balance_for(operation);
+        if *balance < ONE_RETRY {
+            return false;
+        }
+        *balance -= ONE_RETRY;
+        true
+    }
+
+    fn balance_for(&mut self, operation: &Operation) -> &mut u64 {
+        let clients = (operation.client.population, operation.location);
+        self.balances.entry(clients).or_insert(MAX_BUDGET)
+    }
+}
+
+/// The share of a retry that each operation earns; `None` if retries are not limited by a budget.
+fn budget_share(population: &Population) -> Option<Probability> {
+    population.retries?.budget
+}

@@ -1,0 +1,270 @@
+//! Client timeouts and hedged reads. A request continues after its client has stopped waiting.
+
+use rustc_hash::FxHashMap;
+
+use edgelag_base::{Failure, LocationIx, PopulationIx, Span};
+use edgelag_model::cache::Snapshot;
+use edgelag_model::case::{Case, Population};
+use edgelag_model::hedge_delay::{HedgeAfter, LatencyQuantiles};
+use edgelag_model::network::Leg;
+use edgelag_model::workload::OpKind;
+
+use crate::client::Clients;
+use crate::context::Context;
+use crate::event::{Event, RequestId, TimerId};
+use crate::faults::Dropped;
+use crate::message::Endpoints;
+use crate::request_record::AttemptTimer;
+use crate::requests::{Operation, Phase};
+use crate::trace::{RequestTrace, StepKind};
+use crate::trial::streams::Purpose;
+use crate::{World, priority};
+
+/// What the timers of all requests share. Those of one request are in its record.
+#[derive(Default)]
+pub(super) struct ClientTimers {
+    /// Whether any population has timers. Saves all others the lookup of their population.
+    is_used: bool,
+    /// The number of the next attempt with timers.
+    next_number: u32,
+    /// The latencies of reads, if their clients hedge after a quantile of them.
+    latencies: LatencyQuantiles<(PopulationIx, LocationIx)>,
+    /// For each population and location: the other locations of the population, nearest first.
+    neighbours: FxHashMap<(PopulationIx, LocationIx), Vec<LocationIx>>,
+}
+
+impl ClientTimers {
+    pub(super) fn new(case: &Case) -> ClientTimers {
+        ClientTimers {
+            is_used: case.populations.iter().any(Population::depends_on_latency),
+            ..ClientTimers::default()
+        }
+    }
+
+    /// Schedules the hedged copy of a read, unless its delay is not known yet.
+    fn schedule_hedge(
+        &self,
+        context: &mut Context,
+        id: TimerId,
+        read: &Operation,
+        after: HedgeAfter,
+    ) {
+        let clients = (read.client.population, read.location);
+        if let Some(delay) = self.latencies.hedge_delay(clients, after) {
+            context.after(delay, priority::READ_BEGINS, Event::HedgeTimer(id));
+        }
+    }
+
+    /// The location for the hedged copy of a read: the nearest other location of the population
+    /// except `avoided`. If there is none, the copy stays at the client's own.
+    fn hedge_target(
+        &mut self,
+        case: &Case,
+        read: &Operation,
+        avoided: Option<LocationIx>,
+    ) -> LocationIx {
+        let population = read.client.population;
+        let home = read.location;
+        let neighbours = self
+            .neighbours
+            .entry((population, home))
+            .or_insert_with(|| {
+                let mut others = case.populations[population].at.clone();
+                others.retain(|&other| other != home);
+                others.sort_by_key(|&other| case.nearness(home, other));
+                others
+            });
+
+        neighbours
+            .iter()
+            .copied()
+            .find(|&other| Some(other) != avoided)
+            .unwrap_or(home)
+    }
+
+    /// Notes the latency of an answered read, if its clients hedge after a quantile.
+    fn record_latency(&mut self, context: &Context, read: &Operation) {
+        let population = read.client.population;
+        if let Some(hedge) = context.trial.case.populations[population].hedge
+            && matches!(hedge.after, HedgeAfter::Quantile(_))
+        {
+            let latency = context.now().since(read.invoked);
+            let weight = context.trial.stratum_size(read.namespace, read.key);
+            self.latencies
+                .record((population, read.location), latency, weight);
+        }
+    }
+}
+
+impl Clients {
+    /// Whether an operation has a timeout or may be hedged.
+    #[inline]
+    pub(super) fn has_timers(&self, case: &Case, operation: &Operation) -> bool {
+        let client = operation.client;
+        self.timers.is_used && case.populations[client.population].has_timer_for(client.kind)
+    }
+
+    /// The record of an operation with timers. Its RPCs hold it, because they can outlast the
+    /// client's patience.
+    #[inline]
+    pub(super) fn timed_request(&self, case: &Case, operation: &Operation) -> Option<RequestId> {
+        if self.has_timers(case, operation) {
+            operation.request_id
+        } else {
+            None
+        }
+    }
+
+    /// Starts the timeout and the hedging of an attempt that has at least one of them.
+    pub(super) fn start_timers(&mut self, context: &mut Context, operation: &mut Operation) {
+        let id = TimerId {
+            request: self.requests.attach(operation),
+            number: self.timers.next_number,
+        };
+        self.timers.next_number = id.number.wrapping_add(1);
+        self.requests[id.request].timer = Some(AttemptTimer {
+            original: self.ops.insert(*operation),
+            number: id.number,
+        });
+
+        let population = &context.trial.case.populations[operation.client.population];
+        if let Some(timeout) = population.timeout {
+            context.after(timeout, priority::READ_BEGINS, Event::ClientTimeout(id));
+        }
+        if operation.client.kind == OpKind::Read
+            && let Some(hedge) = population.hedge
+        {
+            self.timers
+                .schedule_hedge(context, id, operation, hedge.after);
+        }
+    }
+
+    /// Ends the current attempt of a request, so that later answers to it are ignored. Returns its
+    /// original operation; `None` if it has no timers.
+    pub(super) fn stop_timers(&mut self, id: RequestId) -> Option<Operation> {
+        let record = &mut self.requests[id];
+        let timer = record.timer.take()?;
+        record.stop_waiting();
+        Some(self.ops.remove(timer.original))
+    }
+
+    /// The timer of an event; `None` if its attempt has ended.
+    fn running_timer(&self, id: TimerId) -> Option<AttemptTimer> {
+        let timer = self.requests.get(id.request)?.timer;
+        timer.filter(|timer| timer.number == id.number)
+    }
+
+    /// Decides what a client with timers makes of an answer. Returns it as the answer to the
+    /// original RPC, or `None` if the client ignores it: after another answer or the timeout, and
+    /// if it is a failure while other RPCs of the attempt may still succeed.
+    pub(super) fn accept_answer(
+        &mut self,
+        context: &mut Context,
+        id: RequestId,
+        answer: Operation,
+    ) -> Option<Operation> {
+        let record = &mut self.requests[id];
+        if !record.rpc(answer.rng_stream).is_awaited {
+            return None;
+        }
+
+        let has_failed = answer.snapshot.failure.is_some();
+        let kind = answer.client.kind;
+        record.rpc_mut(answer.rng_stream).is_awaited = false;
+        if has_failed && record.count_awaited() > 0 {
+            return None;
+        }
+        if !has_failed && kind == OpKind::Update && answer.phase == Phase::Reading {
+            // The attempt continues with the put.
+            return Some(answer);
+        }
+
+        let original = self.stop_timers(id).expect("an awaited RPC has a timer");
+        if kind == OpKind::Read && !has_failed {
+            self.timers.record_latency(context, &original);
+        }
+        if answer.rng_stream != original.rng_stream {
+            context.note(original.namespace, original.key, || StepKind::HedgeWon {
+                trace_id: RequestTrace::of(original.rng_stream),
+                copy: RequestTrace::of(answer.rng_stream),
+            });
+        }
+        Some(Operation {
+            location: original.location,
+            rng_stream: original.rng_stream,
+            ..answer
+        })
+    }
+
+    /// The delay between a client's own location and the other location that serves a hedged copy.
+    /// `None` for all other RPCs, and if the client no longer waits.
+    pub(super) fn hedge_detour(
+        &self,
+        context: &Context,
+        operation: &Operation,
+        leg: Leg,
+    ) -> Result<Option<Span>, Dropped> {
+        let Some(record) = self.requests.of(operation) else {
+            return Ok(None);
+        };
+        let timer = match record.timer {
+            Some(timer) if record.rpc(operation.rng_stream).is_awaited => timer,
+            _ => return Ok(None),
+        };
+
+        let home = self.ops[timer.original].location;
+        let (ends, nth) = match leg {
+            Leg::Request => (Endpoints::new(home, operation.location), 0),
+            _ => (Endpoints::new(operation.location, home), 1),
+        };
+        let stream = Purpose::Hedge.nth(operation.rng_stream, nth);
+        context.client_message_delay(operation.namespace, leg, ends, stream)
+    }
+}
+
+impl World<'_> {
+    /// The timeout of an attempt expires. The attempt fails unless it has ended before.
+    pub(crate) fn time_out(&mut self, id: TimerId) {
+        if self.clients.running_timer(id).is_some()
+            && let Some(original) = self.clients.stop_timers(id.request)
+        {
+            self.handle_answer(Operation {
+                snapshot: Snapshot::failed(Failure::TimedOut, self.context.now()),
+                ..original
+            });
+        }
+    }
+
+    /// Sends a hedged copy of a read, unless the read has ended.
+    pub(crate) fn hedge(&mut self, id: TimerId) {
+        let Some(timer) = self.clients.running_timer(id) else {
+            return;
+        };
+        let case = self.context.trial.case;
+        let original = self.clients.ops[timer.original];
+
+        let avoided = self.clients.redirected_to(&self.context, &original);
+        let copy = Operation {
+            location: self.clients.timers.hedge_target(case, &original, avoided),
+            rng_stream: Purpose::Hedge.nth(original.rng_stream, 0),
+            ..original
+        };
+
+        let record = &mut self.clients.requests[id.request];
+        record.add_hedge(copy.rng_stream);
+
+        if original.client.measured {
+            let weight = self.weight_of(&original);
+            let tally = &mut self.namespaces[original.namespace].tally;
+            tally.count_hedge(original.location, original.client.kind, weight);
+        }
+        self.context
+            .note(original.namespace, original.key, || StepKind::Hedged {
+                trace_id: RequestTrace::of(original.rng_stream),
+                copy: RequestTrace::of(copy.rng_stream),
+                from: original.location,
+                to: copy.location,
+            });
+        self.send_to_location(copy);
+    }
+}

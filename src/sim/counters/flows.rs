@@ -1,0 +1,177 @@
+//! How the flows of one client ended, and which times would have saved those that broke.
+
+use serde::{Deserialize, Serialize};
+
+use edgelag_base::{LocationIx, Span, Time};
+use edgelag_model::case::{Break, ByStage, Case, Flow, PhaseTimes, Stage};
+use edgelag_stats::{Histogram, Resolution};
+
+use super::{Merge, merge_fields};
+
+/// The measured flows of one client: those that began after the warm-up. Each is followed to its
+/// end.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct FlowTally {
+    /// By the location at which they began.
+    pub locations: Vec<FlowOutcomes>,
+    /// In the order of the steps.
+    pub steps: Vec<StepTally>,
+    /// The time of intact flows in nanoseconds, from their arrival to the end of their last step.
+    pub time: Histogram,
+    /// The number of intact flows, by how often they repeated a step. The list ends with the
+    /// greatest number that occurred.
+    pub retries: Vec<u64>,
+    /// By the phase in which they began, for each group of incidents; empty until one is counted.
+    phases: Vec<ByStage<FlowOutcomes>>,
+}
+
+merge_fields!(FlowTally {
+    locations,
+    steps,
+    time,
+    retries,
+    phases
+});
+
+/// How some flows ended.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct FlowOutcomes {
+    /// Flows whose steps all succeeded.
+    pub intact: u64,
+    /// The others, in the order of [`Break::ALL`].
+    pub broken: [u64; Break::ALL.len()],
+}
+
+merge_fields!(FlowOutcomes { intact, broken });
+
+impl FlowOutcomes {
+    /// The number of broken flows, for any cause.
+    pub fn all_broken(&self) -> u64 {
+        self.broken.iter().sum()
+    }
+
+    /// The number of flows.
+    pub fn count(&self) -> u64 {
+        self.intact + self.all_broken()
+    }
+}
+
+/// What happened to flows at one of their steps. Times are in nanoseconds.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct StepTally {
+    /// Flows that broke at this step, in the order of [`Break::ALL`].
+    pub broken: [u64; Break::ALL.len()],
+    /// For each flow that required one version and found a newer one: how long before that its
+    /// version had been replaced. It breaks unless `keep` is longer.
+    pub keep_needed: Histogram,
+    /// For each flow that broke because it found too old a version: the time from the begin of its
+    /// last attempt until its location returned no such version any more.
+    pub wait_needed: Histogram,
+    /// The flows that found too old a version, and for which that time is not known.
+    pub wait_unknown: u64,
+}
+
+merge_fields!(StepTally {
+    broken,
+    keep_needed,
+    wait_needed,
+    wait_unknown
+});
+
+impl Default for StepTally {
+    fn default() -> StepTally {
+        StepTally {
+            broken: [0; Break::ALL.len()],
+            keep_needed: Histogram::new(Resolution::Fine),
+            wait_needed: Histogram::new(Resolution::Fine),
+            wait_unknown: 0,
+        }
+    }
+}
+
+impl FlowTally {
+    /// An empty tally for each flow of a case.
+    pub fn per_flow(case: &Case) -> Vec<FlowTally> {
+        let tally_of = |flow: &Flow| FlowTally::new(case.locations.len(), flow.steps.len());
+        case.flows.iter().map(tally_of).collect()
+    }
+
+    /// Creates an empty tally for these numbers of locations and steps.
+    pub fn new(location_count: usize, step_count: usize) -> FlowTally {
+        FlowTally {
+            locations: vec![FlowOutcomes::default(); location_count],
+            steps: vec![StepTally::default(); step_count],
+            time: Histogram::new(Resolution::Fine),
+            retries: Vec::new(),
+            phases: Vec::new(),
+        }
+    }
+
+    /// Counts a flow that began at `location` and succeeded after this time and this many retries.
+    pub fn count_intact(&mut self, location: LocationIx, time: Span, retries: usize, weight: u64) {
+        if weight == 0 {
+            return;
+        }
+
+        self.locations[location].intact += weight;
+        self.time.record_times(time.as_nanos(), weight);
+
+        if self.retries.len() <= retries {
+            self.retries.resize(retries + 1, 0);
+        }
+        self.retries[retries] += weight;
+    }
+
+    /// Counts a flow that began at `location` and broke at the step with this position.
+    pub fn count_broken(&mut self, location: LocationIx, step: usize, cause: Break, weight: u64) {
+        self.locations[location].broken[cause as usize] += weight;
+        self.steps[step].broken[cause as usize] += weight;
+    }
+
+    /// Counts a flow in the phases in which it began. `broken` is `None` if it is intact.
+    pub fn count_in_phases(
+        &mut self,
+        times: &PhaseTimes,
+        began: Time,
+        broken: Option<Break>,
+        weight: u64,
+    ) {
+        self.phases.resize(times.groups().len(), ByStage::default());
+
+        let began = began.min(times.last_instant());
+        for (stages, active) in self.phases.iter_mut().zip(times.groups()) {
+            let outcomes = &mut stages[active.stage_at(began) as usize];
+            match broken {
+                Some(cause) => outcomes.broken[cause as usize] += weight,
+                None => outcomes.intact += weight,
+            }
+        }
+    }
+
+    /// The outcomes of the flows that began in a stage of the group of incidents at this position.
+    pub fn in_phase(&self, group: usize, stage: Stage) -> FlowOutcomes {
+        let stages = self.phases.get(group);
+        stages.map_or_else(FlowOutcomes::default, |stages| stages[stage as usize])
+    }
+
+    /// The outcomes at all locations together.
+    pub fn outcomes(&self) -> FlowOutcomes {
+        let mut all = FlowOutcomes::default();
+        for location in &self.locations {
+            all.merge(location);
+        }
+        all
+    }
+
+    /// Whether `other` has the same dimensions, so that both tallies can be combined.
+    pub(super) fn is_compatible_with(&self, other: &FlowTally) -> bool {
+        let is_valid = |times: &Histogram| times.is_valid_for(Resolution::Fine);
+        self.locations.len() == other.locations.len()
+            && self.steps.len() == other.steps.len()
+            && is_valid(&self.time)
+            && self
+                .steps
+                .iter()
+                .all(|step| is_valid(&step.keep_needed) && is_valid(&step.wait_needed))
+    }
+}

@@ -1,0 +1,400 @@
+//! Measurements of one namespace at one location, or over all locations.
+
+use serde::{Deserialize, Serialize};
+
+use edgelag_base::{Failure, LocationIx, Span, Time, array};
+use edgelag_model::case::SLICES;
+use edgelag_model::workload::OpKind;
+use edgelag_stats::{Histogram, Resolution};
+
+use super::{
+    AgeBins, CompletedRead, Fraction, LocationSlice, LogHistogram, Merge, RoutingTally,
+    SessionTally, StaleTimes, TierTally, merge_fields, weighted,
+};
+use crate::oracle::{Cause, Verdict};
+
+/// Reads that miss this many versions or more are counted together.
+const MAX_VERSIONS_BEHIND: usize = 100;
+
+/// Counts of operations and of their requests through the cache tiers.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct LocationTally {
+    /// In the order of [`OpKind::ALL`].
+    ops: [OpTally; OpKind::ALL.len()],
+    /// Requests to the first tier: the local caches, or else the edge caches.
+    pub first: TierTally,
+    /// Requests of local caches to the edge caches.
+    pub later_edge: TierTally,
+    /// Requests to the upper cache.
+    pub upper: TierTally,
+    /// Updates by clients of this location.
+    pub updates: UpdateTally,
+    /// Reads forwarded to the replicas.
+    pub origin_requests: u64,
+    /// Bytes returned by these reads.
+    pub origin_bytes: u128,
+    /// Where these reads went, and how long they waited.
+    pub routing: RoutingTally,
+    /// Operations of users with sessions.
+    pub sessions: SessionTally,
+    /// Stale reads by cause, in the order of [`Cause::ALL`].
+    pub causes: [u64; Cause::ALL.len()],
+    /// Stale reads by the number of missed versions. Index 0 is unused. The index
+    /// [`MAX_VERSIONS_BEHIND`] also counts all greater numbers.
+    by_missed_versions: Vec<u64>,
+    /// Time by which stale reads were overdue.
+    pub overdue: LogHistogram,
+    /// Fresh reads by the time since the last commit of their key.
+    pub by_age: AgeBins,
+    /// Fresh probes by the index of their delay, then by [`ProbeOrigin`]. Empty without probes.
+    pub probes: Vec<[Fraction; 2]>,
+    /// How long this location could return an older value after each followed write. In the totals:
+    /// how long any location could.
+    pub stale_times: StaleTimes,
+    /// Reads over time, including the warm-up.
+    #[serde(with = "array")]
+    pub timeline: [LocationSlice; SLICES],
+}
+
+impl Default for LocationTally {
+    fn default() -> LocationTally {
+        LocationTally::new(Resolution::Fine)
+    }
+}
+
+impl LocationTally {
+    /// Creates empty counts with latencies at this resolution.
+    pub fn new(resolution: Resolution) -> LocationTally {
+        LocationTally {
+            ops: std::array::from_fn(|_| OpTally::new(resolution)),
+            later_edge: TierTally::default(),
+            first: TierTally::default(),
+            upper: TierTally::default(),
+            updates: UpdateTally::default(),
+            origin_requests: 0,
+            origin_bytes: 0,
+            routing: RoutingTally::default(),
+            sessions: SessionTally::default(),
+            causes: [0; Cause::ALL.len()],
+            by_missed_versions: Vec::new(),
+            overdue: LogHistogram::default(),
+            by_age: AgeBins::default(),
+            probes: Vec::new(),
+            stale_times: StaleTimes::default(),
+            timeline: [LocationSlice::default(); SLICES],
+        }
+    }
+
+    /// The operations of one kind.
+    pub fn op(&self, kind: OpKind) -> &OpTally {
+        &self.ops[kind as usize]
+    }
+
+    #[inline]
+    pub(super) fn op_mut(&mut self, kind: OpKind) -> &mut OpTally {
+        &mut self.ops[kind as usize]
+    }
+
+    /// The number of reads that missed exactly this many versions.
+    pub fn behind_by(&self, versions: usize) -> u64 {
+        let stale = self.by_missed_versions.get(versions).copied().unwrap_or(0);
+        if versions > 0 {
+            return stale;
+        }
+
+        let judged = self.op(OpKind::Read).judged;
+        let fresh = judged.reads - judged.stale;
+        fresh + stale
+    }
+
+    /// The number of reads that missed at most this many versions.
+    pub fn behind_up_to(&self, versions: usize) -> u64 {
+        (0..=versions).map(|missed| self.behind_by(missed)).sum()
+    }
+
+    /// The greatest number of versions that a read missed, up to `MAX_VERSIONS_BEHIND`.
+    pub fn max_versions_behind(&self) -> usize {
+        self.by_missed_versions.len().saturating_sub(1)
+    }
+
+    /// Counts a measured read, or the get of an update.
+    #[inline]
+    pub(super) fn count_read(&mut self, read: &CompletedRead) {
+        let op = self.op_mut(read.kind);
+        if let Some(latency) = read.latency {
+            op.count_answer(latency, read.weight);
+        }
+        op.judged.count(read.verdict, read.invoked, read.weight);
+
+        if let Some(outcome) = read.first_outcome() {
+            self.first.count(outcome, read.weight);
+        }
+
+        // Ages and causes describe only what clients see, so they leave out the gets of updates.
+        if read.kind != OpKind::Read {
+            return;
+        }
+        if let Some(age) = read.verdict.time_since_last_commit(read.invoked) {
+            self.by_age
+                .count(age, !read.verdict.is_stale(), read.weight);
+        }
+        if let Some(cause) = read.cause {
+            self.count_stale_read(read.verdict, cause, read.invoked, read.weight);
+        }
+    }
+
+    /// Counts why and by how much a read was stale.
+    pub(super) fn count_stale_read(
+        &mut self,
+        verdict: Verdict,
+        cause: Cause,
+        invoked: Time,
+        weight: u64,
+    ) {
+        self.causes[cause as usize] += weight;
+        self.overdue.record_times(verdict.overdue(invoked), weight);
+
+        let missed = (verdict.behind as usize).min(MAX_VERSIONS_BEHIND);
+        if missed >= self.by_missed_versions.len() {
+            self.by_missed_versions.resize(missed + 1, 0);
+        }
+        self.by_missed_versions[missed] += weight;
+    }
+
+    /// Counts reads that the first tier answered from entries, without delay.
+    pub(super) fn count_immediate_hits(&mut self, verdicts: VerdictTally) {
+        self.first.requests += verdicts.reads;
+        self.first.hits += verdicts.reads;
+
+        let reads = self.op_mut(OpKind::Read);
+        reads.immediate += verdicts.reads;
+        reads.judged.merge(&verdicts);
+    }
+
+    /// Counts a completed probe from this location. `delay` is the index of its delay after the
+    /// commit.
+    pub fn count_probe(&mut self, delay: usize, origin: ProbeOrigin, is_fresh: bool, weight: u64) {
+        if delay >= self.probes.len() {
+            self.probes.resize(delay + 1, Default::default());
+        }
+        self.probes[delay][origin as usize].count_times(is_fresh, weight);
+    }
+
+    /// Ends a trial: records the counted immediate answers as latencies of 0, both here and in the
+    /// `totals` over all locations.
+    pub(super) fn finish(&mut self, totals: &mut LocationTally) {
+        for (op, total) in self.ops.iter_mut().zip(&mut totals.ops) {
+            let immediate = std::mem::take(&mut op.immediate);
+            op.latency.record_times(0, immediate);
+            total.latency.record_times(0, immediate);
+        }
+    }
+
+    /// Adds the counts of another tally, but not its latencies and its stale times. This builds the
+    /// totals over all locations, which record those two separately.
+    pub fn add_counts(&mut self, other: &LocationTally) {
+        // Without `..`, a new count does not compile until it is added here.
+        let LocationTally {
+            ops,
+            first,
+            later_edge,
+            upper,
+            updates,
+            origin_requests,
+            origin_bytes,
+            routing,
+            sessions,
+            causes,
+            by_missed_versions,
+            overdue,
+            by_age,
+            probes,
+            timeline,
+            stale_times: _,
+        } = other;
+
+        for (op, other) in self.ops.iter_mut().zip(ops) {
+            let OpTally {
+                judged,
+                retries,
+                hedges,
+                failed,
+                latency: _,
+                immediate: _,
+            } = other;
+            op.judged.merge(judged);
+            op.retries += retries;
+            op.hedges += hedges;
+            op.failed.merge(failed);
+        }
+
+        self.later_edge.merge(later_edge);
+        self.first.merge(first);
+        self.upper.merge(upper);
+        self.updates.merge(updates);
+        self.origin_requests += origin_requests;
+        self.origin_bytes += origin_bytes;
+        self.routing.merge(routing);
+        self.sessions.merge(sessions);
+        self.causes.merge(causes);
+        self.by_missed_versions.merge(by_missed_versions);
+        self.overdue.merge(overdue);
+        self.by_age.merge(by_age);
+        self.probes.merge(probes);
+        self.timeline.merge(timeline);
+    }
+
+    /// Whether the dimensions are valid for latencies of this resolution.
+    pub(super) fn is_valid_for(&self, resolution: Resolution) -> bool {
+        self.ops
+            .iter()
+            .all(|op| op.latency.is_valid_for(resolution))
+            && self.by_missed_versions.len() <= MAX_VERSIONS_BEHIND + 1
+            && self.overdue.is_valid()
+            && self.stale_times.is_valid()
+    }
+}
+
+impl Merge for LocationTally {
+    fn merge(&mut self, other: &LocationTally) {
+        self.add_counts(other);
+
+        for (op, other) in self.ops.iter_mut().zip(&other.ops) {
+            op.latency.merge(&other.latency);
+        }
+        self.stale_times.merge(&other.stale_times);
+    }
+}
+
+/// Where a probe reads, relative to the write that it looks for.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum ProbeOrigin {
+    /// At the location of the writing client.
+    Writer,
+    /// At any other location.
+    Elsewhere,
+}
+
+impl ProbeOrigin {
+    /// The origin of a probe at `reader` for a write that entered at `writer`.
+    pub fn of(reader: LocationIx, writer: LocationIx) -> ProbeOrigin {
+        if reader == writer {
+            ProbeOrigin::Writer
+        } else {
+            ProbeOrigin::Elsewhere
+        }
+    }
+}
+
+/// Results of the operations of one kind.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct OpTally {
+    /// Time from the intended start to the answer in nanoseconds. Immediate answers are added at
+    /// the end of a trial.
+    pub latency: Histogram,
+    /// Answers without delay that are not yet in `latency`. Most cache hits are such answers, and a
+    /// counter is faster than the histogram.
+    immediate: u64,
+    /// Number of retries.
+    pub retries: u64,
+    /// Number of hedged requests.
+    pub hedges: u64,
+    /// Failed operations, in the order of [`Failure::ALL`].
+    pub failed: [u64; Failure::ALL.len()],
+    /// Verdicts on the reads of the operations.
+    pub judged: VerdictTally,
+}
+
+impl OpTally {
+    fn new(resolution: Resolution) -> OpTally {
+        OpTally {
+            latency: Histogram::new(resolution),
+            ..OpTally::default()
+        }
+    }
+
+    /// Number of operations that started: answered and failed ones.
+    pub fn started(&self) -> u64 {
+        self.latency.count() + self.failed.iter().sum::<u64>()
+    }
+
+    #[inline]
+    pub(super) fn count_answer(&mut self, latency: Span, weight: u64) {
+        if latency == Span::ZERO {
+            self.immediate += weight;
+        } else {
+            self.latency.record_times(latency.as_nanos(), weight);
+        }
+    }
+}
+
+/// Reads compared with the actual commits.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct VerdictTally {
+    /// All reads, fresh or not.
+    pub reads: u64,
+    /// Reads that missed a version which had committed before they began.
+    pub stale: u64,
+    /// Reads that returned a version before it committed.
+    pub ahead: u64,
+    /// Sum of the missed versions.
+    pub behind: u128,
+    /// Sum of the times overdue in nanoseconds.
+    pub overdue: u128,
+    /// The longest of these times.
+    pub max_overdue: u64,
+}
+
+impl Merge for VerdictTally {
+    fn merge(&mut self, other: &VerdictTally) {
+        let VerdictTally {
+            reads,
+            stale,
+            ahead,
+            behind,
+            overdue,
+            max_overdue,
+        } = other;
+
+        self.reads += reads;
+        self.stale += stale;
+        self.ahead += ahead;
+        self.behind += behind;
+        self.overdue += overdue;
+        self.max_overdue = self.max_overdue.max(*max_overdue);
+    }
+}
+
+impl VerdictTally {
+    #[inline]
+    pub(super) fn count(&mut self, verdict: Verdict, invoked: Time, weight: u64) {
+        self.reads += weight;
+        self.ahead += u64::from(verdict.ahead) * weight;
+
+        if verdict.is_stale() {
+            self.stale += weight;
+            self.behind += weighted(u64::from(verdict.behind), weight);
+
+            let overdue = verdict.overdue(invoked).as_nanos();
+            self.overdue += weighted(overdue, weight);
+            self.max_overdue = self.max_overdue.max(overdue);
+        }
+    }
+}
+
+/// Committed updates, and their conflicts.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct UpdateTally {
+    /// All committed updates, with or without a conflict.
+    pub committed: u64,
+    /// Updates built on an outdated version.
+    pub blind: u64,
+    /// Updates overwritten by an update that had not read them.
+    pub overwritten: u64,
+}
+
+merge_fields!(UpdateTally {
+    committed,
+    blind,
+    overwritten
+});

@@ -1,0 +1,169 @@
+//! Measurements of one trial. All counts are integers, so sums do not depend on the order of
+//! additions.
+//!
+//! A *tally* is a set of counts. Operations that begin before [`Time::ZERO`](edgelag_base::Time) are
+//! not counted at all. Operations that begin during the warm-up appear only in timelines. All later
+//! operations are *measured*: they appear in all counts. Only the steps of flows can begin after
+//! the horizon. They count for their flow, and for nothing else.
+//!
+//! In a sampled trial, an operation stands for several, or for none. That number is its *weight*:
+//! all counts are as if it had happened that often. So the weight 0 does not even change a maximum.
+//!
+//! Code that combines trials relies on their tallies having equal dimensions. Tallies that were
+//! read from a journal may be damaged or forged, so the methods `is_valid…` and
+//! `is_compatible_with` check them first.
+
+mod answers;
+mod bins;
+mod caches;
+mod even;
+mod fine_timeline;
+mod flows;
+mod hits;
+mod location;
+mod merge;
+mod namespace;
+mod operation;
+mod phases;
+mod routing;
+mod sessions;
+mod site;
+mod spread;
+mod timeline;
+mod unanswered;
+mod visibility;
+
+use std::ops::Range;
+
+use serde::{Deserialize, Serialize};
+
+pub use answers::SiblingTally;
+pub use bins::{AgeBins, Fraction, LogHistogram};
+pub use caches::{BoundedCacheTally, TierOutcome, TierTally};
+pub use fine_timeline::{FaultPeriod, FineSlice, FineTimeline};
+pub use flows::{FlowOutcomes, FlowTally, StepTally};
+pub use hits::HitTally;
+pub use location::{LocationTally, OpTally, ProbeOrigin, UpdateTally, VerdictTally};
+pub use merge::Merge;
+use merge::merge_fields;
+pub use namespace::{FurtherUnits, NamespaceTally};
+pub use operation::{CompletedRead, EndedOperation};
+pub use phases::{IncidentTally, PhaseOpTally, PhaseTally};
+pub use routing::RoutingTally;
+pub use sessions::{GuaranteeTally, SessionTally};
+pub use site::{SitePhase, SiteSlice, SiteTally};
+pub use spread::{SpreadSample, SpreadWrite};
+pub use timeline::{LocationSlice, NamespaceSlice, TimedSlice, Timeline};
+pub use unanswered::{ThinTraffic, UnansweredTally, UnansweredTime};
+pub use visibility::{StaleTimes, Thresholds, WeightSums};
+
+/// All measurements of one trial.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Observations {
+    /// Per namespace, in the order of the case.
+    pub namespaces: Vec<NamespaceTally>,
+    /// Per flow, in the order of the case. Nothing is counted for those that are not reported.
+    pub flows: Vec<FlowTally>,
+    /// Per location: servers and link. Empty if no location has any.
+    pub sites: Vec<Option<Box<SiteTally>>>,
+    /// The sum of one hash for each operation, over its answer and its completion time. It shows
+    /// whether two runs gave the same answers at the same times, in whatever order they simulated
+    /// them.
+    pub fingerprint: u64,
+    /// Started operations and received messages, including those of probes. They measure the work of
+    /// the simulation, so they have no weights.
+    pub events: u64,
+    /// Active times of faults, sorted by start.
+    pub faults: Vec<FaultPeriod>,
+}
+
+impl Observations {
+    /// The measurements in the format of `postcard`.
+    ///
+    /// This function exists for speed. If callers used `postcard` themselves, its generic code
+    /// would be compiled in their package, which the profile `dev` does not optimise. That is slow
+    /// for histograms with thousands of counts.
+    #[expect(
+        clippy::missing_panics_doc,
+        reason = "postcard accepts all these types, and a vector does not run full"
+    )]
+    pub fn to_bytes(&self) -> Vec<u8> {
+        postcard::to_stdvec(self).expect("counts can be written into memory")
+    }
+
+    /// Reads what [`Observations::to_bytes`] has written; `None` if the bytes are invalid.
+    pub fn from_bytes(bytes: &[u8]) -> Option<Observations> {
+        postcard::from_bytes(bytes).ok()
+    }
+
+    /// Whether these measurements have the same dimensions as `other`, so that both can be
+    /// combined. `fault_count` is the number of faults in their case.
+    pub fn is_compatible_with(&self, other: &Observations, fault_count: usize) -> bool {
+        if self.namespaces.len() != other.namespaces.len() || self.sites.len() != other.sites.len()
+        {
+            return false;
+        }
+
+        let namespaces_are_valid = self
+            .namespaces
+            .iter()
+            .zip(&other.namespaces)
+            .all(|(tally, other)| tally.is_compatible_with(other));
+
+        let sites_are_valid = self.sites.iter().zip(&other.sites).all(|pair| match pair {
+            (Some(site), Some(other)) => site.is_compatible_with(other),
+            (None, None) => true,
+            _ => false,
+        });
+
+        let mut flows = self.flows.iter().zip(&other.flows);
+        let flows_are_valid = self.flows.len() == other.flows.len()
+            && flows.all(|(tally, other)| tally.is_compatible_with(other));
+
+        let faults_are_valid = self
+            .faults
+            .iter()
+            .all(|period| period.is_valid_for(fault_count));
+        namespaces_are_valid && sites_are_valid && flows_are_valid && faults_are_valid
+    }
+
+    /// Adds the measurements of another part of the same trial. All parts have the same fault
+    /// periods, so `faults` stays as it is.
+    pub fn add_part(&mut self, part: &Observations) {
+        self.fingerprint = self.fingerprint.wrapping_add(part.fingerprint);
+        self.events += part.events;
+        self.flows.merge(&part.flows);
+        self.sites.merge(&part.sites);
+        self.namespaces.merge(&part.namespaces);
+    }
+
+    /// Spreads the counts of these slices evenly over them, in all timelines. Sums and shares stay
+    /// as they are. `draw` is a random number, which chooses the slices that get what cannot be
+    /// divided.
+    ///
+    /// # Panics
+    /// If the timeline has fewer slices.
+    pub fn even_out(&mut self, slices: &Range<usize>, draw: u64) {
+        for namespace in &mut self.namespaces {
+            namespace.even_out(slices, draw);
+        }
+        for site in self.sites.iter_mut().flatten() {
+            site.even_out(slices, draw);
+        }
+    }
+
+    /// Ends the trial, after all its parts have been added: computes what needs all of them.
+    pub fn conclude(&mut self) {
+        for namespace in &mut self.namespaces {
+            if let Some(incidents) = &mut namespace.incidents {
+                incidents.conclude();
+            }
+        }
+    }
+}
+
+/// An amount, such as bytes or nanoseconds, as often as an operation of this weight counts.
+#[inline]
+pub fn weighted(amount: u64, weight: u64) -> u128 {
+    u128::from(amount) * u128::from(weight)
+}

@@ -1,0 +1,449 @@
+//! Measurements of one namespace. The simulation reports each operation here, and the tally passes
+//! it on to the timelines and to the counts of its location.
+
+use std::ops::Range;
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use edgelag_base::{Failure, LocationIx, Span, Time};
+use edgelag_model::case::PhaseTimes;
+use edgelag_model::workload::OpKind;
+use edgelag_stats::{Histogram, Resolution};
+
+use super::even::even_out;
+use super::{
+    BoundedCacheTally, CompletedRead, EndedOperation, FineTimeline, Fraction, IncidentTally,
+    LocationTally, SiblingTally, SpreadSample, SpreadWrite, Thresholds, Timeline, WeightSums,
+    merge_fields,
+};
+use crate::oracle::{KeptUpdates, UpdateConflict};
+
+/// All measurements of one namespace in one trial.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct NamespaceTally {
+    /// Totals over all locations, complete after [`NamespaceTally::finish`]. Latencies have a finer
+    /// resolution here than per location.
+    pub all: LocationTally,
+    /// Per location of the case; `None` if it has neither clients nor probes.
+    pub locations: Vec<Option<Box<LocationTally>>>,
+    /// Time by which stale reads were overdue, in nanoseconds.
+    pub overdue: Histogram,
+    /// Answered reads of clients that found no value, over all locations.
+    pub not_found: u64,
+    /// For sampled or isolated writes: the time after the commit from which a random read is fresh.
+    pub thresholds: Thresholds,
+    /// A few of the followed writes.
+    pub spread: SpreadSample,
+    pub followed_weights: WeightSums,
+    pub probe_weights: WeightSums,
+    /// Reads and writes over time, including the warm-up.
+    pub timeline: Timeline,
+    /// Writes committed after the warm-up.
+    pub commits: u64,
+    /// If clocks order writes: how many of `commits` they have discarded.
+    pub outranked: Fraction,
+    /// How many of `commits` were lost with a disk before any other replica had them.
+    pub lost_writes: u64,
+    /// Concurrent versions returned by reads (index 0) and by the gets of updates (index 1).
+    pub siblings: [SiblingTally; 2],
+    /// How many committed updates the newest values include. Updates during the warm-up count, too.
+    pub updates_kept: KeptUpdates,
+    /// Purges sent to edge caches after the warm-up, including lost ones.
+    pub edge_purges: u64,
+    /// With local caches: the answered requests that reads have made the application send, for
+    /// misses and for refreshes.
+    pub local_fetches: u64,
+    /// Requests that timers sent to the replicas after the warm-up, including unanswered ones.
+    pub polls: u128,
+    /// Counts of caches with limited capacity, by tier and location; empty if there are none.
+    pub bounded_caches: [Vec<BoundedCacheTally>; 2],
+    /// Bytes of values in answers to reads and gets of updates after the warm-up. Counted only if
+    /// they have a price.
+    ///
+    /// Like all sums of bytes, it has 128 bits, because a single value can have `u64::MAX` bytes.
+    pub answered_bytes: u128,
+    /// Bytes of values in answered writes. Counted only if there are prices.
+    pub written_bytes: u128,
+    /// The additional requests that are billed besides those of clients and caches.
+    pub further_units: FurtherUnits,
+    /// Bytes of all values at the start of the trial. Counted only if they have a price.
+    pub stored_bytes: u128,
+    /// Counts in short slices of time; present if the case has faults.
+    pub fine_timeline: Option<Box<FineTimeline>>,
+    /// Counts before, during and after incidents; present if the case has any.
+    pub incidents: Option<Box<IncidentTally>>,
+}
+
+merge_fields!(NamespaceTally {
+    all,
+    locations,
+    overdue,
+    not_found,
+    thresholds,
+    spread,
+    followed_weights,
+    probe_weights,
+    timeline,
+    commits,
+    outranked,
+    lost_writes,
+    siblings,
+    updates_kept,
+    edge_purges,
+    local_fetches,
+    polls,
+    bounded_caches,
+    answered_bytes,
+    written_bytes,
+    further_units,
+    stored_bytes,
+    fine_timeline,
+    incidents
+});
+
+merge_fields!(KeptUpdates {
+    included,
+    committed
+});
+
+/// Billed units beyond one for each request. Some price lists bill a large value as several
+/// requests.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct FurtherUnits {
+    /// Of reads that reached the replicas; also one for each poll of a follower.
+    pub origin_requests: u128,
+    /// Of writes and updates.
+    pub writes: u128,
+    /// Of deletes.
+    pub deletes: u128,
+}
+
+merge_fields!(FurtherUnits {
+    origin_requests,
+    writes,
+    deletes
+});
+
+impl NamespaceTally {
+    /// Creates empty counts for a trial up to `horizon`. The locations `used` get their counts now,
+    /// so that they are reported even if nothing happens there.
+    pub fn new(
+        location_count: usize,
+        used: impl Iterator<Item = LocationIx>,
+        horizon: Time,
+    ) -> NamespaceTally {
+        let mut locations = vec![None; location_count];
+        for location in used {
+            locations[location] = Some(new_location_tally());
+        }
+
+        NamespaceTally {
+            locations,
+            timeline: Timeline::new(horizon),
+            ..NamespaceTally::default()
+        }
+    }
+
+    /// Makes the tally count operations in a [`FineTimeline`] as well.
+    pub fn enable_fine_timeline(&mut self) {
+        self.fine_timeline = Some(Box::new(FineTimeline::new(self.timeline.width())));
+    }
+
+    /// Makes the tally count operations by phase as well.
+    pub fn enable_phases(&mut self, times: &Arc<PhaseTimes>) {
+        self.incidents = Some(Box::new(IncidentTally::new(times)));
+    }
+
+    /// The counts of a location, which are created if it has none yet.
+    #[inline]
+    pub fn location(&mut self, location: LocationIx) -> &mut LocationTally {
+        self.locations[location].get_or_insert_with(new_location_tally)
+    }
+
+    /// The counts of the limited caches of a tier at a location.
+    #[inline]
+    pub fn bounded_cache(&mut self, tier: usize, location: LocationIx) -> &mut BoundedCacheTally {
+        let caches = &mut self.bounded_caches[tier];
+        if caches.len() < self.locations.len() {
+            caches.resize(self.locations.len(), BoundedCacheTally::default());
+        }
+        &mut caches[location]
+    }
+
+    /// Whether an operation is a step of a flow that began too late to appear in timelines.
+    #[inline]
+    fn is_after_horizon(&self, began: Time, measured: bool) -> bool {
+        !measured && began >= self.timeline.end()
+    }
+
+    /// Whether an operation appears in no count at all.
+    fn ignores(&self, operation: EndedOperation) -> bool {
+        operation.weight == 0
+            || operation.invoked < Time::ZERO
+            || self.is_after_horizon(operation.invoked, operation.measured)
+    }
+
+    /// Counts a completed read or the completed get of an update.
+    #[inline]
+    pub fn count_read(&mut self, location: LocationIx, read: &CompletedRead) {
+        if read.weight == 0
+            || read.invoked < Time::ZERO
+            || self.is_after_horizon(read.began, read.measured)
+        {
+            return;
+        }
+
+        // Immediate answers reach the histograms over all locations only in `finish`.
+        let nonzero_latency = read.latency.filter(|&latency| latency != Span::ZERO);
+
+        let slice = self.timeline.index(read.invoked);
+        if let Some(latency) = nonzero_latency {
+            let latencies = &mut self.timeline.slice_mut(slice).latency;
+            latencies.record_times(latency.as_nanos(), read.weight);
+        }
+        if let Some(fine_timeline) = &mut self.fine_timeline {
+            fine_timeline.slice_at_mut(read.invoked).count_read(read);
+        }
+        let at_location = self.location(location);
+        at_location.timeline[slice].count_read(read);
+
+        if !read.measured {
+            return;
+        }
+
+        at_location.count_read(read);
+        if let Some(incidents) = &mut self.incidents {
+            incidents.count_read(location, read);
+        }
+        if let Some(latency) = nonzero_latency {
+            self.all
+                .op_mut(read.kind)
+                .count_answer(latency, read.weight);
+        }
+        if read.kind == OpKind::Read && read.cause.is_some() {
+            let overdue = read.verdict.overdue(read.invoked);
+            self.overdue.record_times(overdue.as_nanos(), read.weight);
+        }
+    }
+
+    /// Counts a read that is forwarded to the replicas.
+    #[inline]
+    pub fn count_origin_request(&mut self, now: Time, weight: u64) {
+        if now < Time::ZERO {
+            return;
+        }
+
+        // Retries and late operations continue after the horizon, which the last slice must not
+        // contain.
+        if now < self.timeline.end() {
+            self.timeline.slice_at_mut(now).origin += weight;
+        }
+        if let Some(fine_timeline) = &mut self.fine_timeline {
+            fine_timeline.slice_at_mut(now).origin += weight;
+        }
+    }
+
+    /// Counts a measured read of a location that is forwarded to the replicas `now`.
+    #[inline]
+    pub fn count_measured_origin_request(&mut self, location: LocationIx, now: Time, weight: u64) {
+        self.location(location).origin_requests += weight;
+        if let Some(incidents) = &mut self.incidents {
+            incidents.count_origin_request(now, weight);
+        }
+    }
+
+    /// Counts the versions returned by a measured read or by the get of an update.
+    pub fn count_siblings(&mut self, kind: OpKind, returned: u32, weight: u64) {
+        let [of_reads, of_updates] = &mut self.siblings;
+        if kind == OpKind::Read {
+            of_reads.count(returned, weight);
+        } else {
+            of_updates.count(returned, weight);
+        }
+    }
+
+    /// Counts a write, update or delete that is answered `now`.
+    pub fn count_write(&mut self, write: EndedOperation, now: Time) {
+        if self.ignores(write) {
+            return;
+        }
+
+        self.timeline.slice_at_mut(write.invoked).writes += write.weight;
+        if let Some(fine_timeline) = &mut self.fine_timeline {
+            fine_timeline.slice_at_mut(write.invoked).answered += write.weight;
+        }
+
+        if write.measured {
+            self.count_latency(write, now);
+        }
+    }
+
+    fn count_latency(&mut self, operation: EndedOperation, answered: Time) {
+        let latency = answered.since(operation.invoked);
+        let at_location = self.location(operation.location);
+        at_location
+            .op_mut(operation.kind)
+            .count_answer(latency, operation.weight);
+
+        if let Some(incidents) = &mut self.incidents {
+            incidents.count_answer(operation, answered);
+        }
+
+        // Immediate answers reach the totals only in `finish`.
+        if latency != Span::ZERO {
+            self.all
+                .op_mut(operation.kind)
+                .count_answer(latency, operation.weight);
+        }
+    }
+
+    /// Counts an operation that fails for good `now`.
+    pub fn count_failure(&mut self, operation: EndedOperation, failure: Failure, now: Time) {
+        if self.ignores(operation) {
+            return;
+        }
+
+        let slice = self.timeline.slice_at_mut(operation.invoked);
+        slice.count_failure(operation.kind, operation.weight);
+        if let Some(fine_timeline) = &mut self.fine_timeline {
+            fine_timeline.slice_at_mut(operation.invoked).failed += operation.weight;
+        }
+
+        if !operation.measured {
+            return;
+        }
+
+        let at_location = self.location(operation.location);
+        at_location.op_mut(operation.kind).failed[failure as usize] += operation.weight;
+        if let Some(incidents) = &mut self.incidents {
+            incidents.count_failure(operation, failure, now);
+        }
+    }
+
+    /// Counts a further attempt of a measured operation after a failure.
+    pub fn count_retry(&mut self, location: LocationIx, kind: OpKind, weight: u64) {
+        self.location(location).op_mut(kind).retries += weight;
+    }
+
+    /// Counts a second request for a measured operation whose first one is slow.
+    pub fn count_hedge(&mut self, location: LocationIx, kind: OpKind, weight: u64) {
+        self.location(location).op_mut(kind).hedges += weight;
+    }
+
+    /// Counts the effect on updates of a commit whose client is at `location`. The updates that it
+    /// overwrites count with their own weights.
+    pub fn count_update_conflict(
+        &mut self,
+        location: LocationIx,
+        conflict: &UpdateConflict,
+        weight: u64,
+    ) {
+        let updates = &mut self.location(location).updates;
+        if conflict.is_update {
+            updates.committed += weight;
+            updates.blind += u64::from(conflict.has_outdated_base) * weight;
+        }
+
+        for lost in &conflict.lost {
+            self.location(lost.location).updates.overwritten += lost.weight;
+        }
+    }
+
+    /// Counts a followed write that commits before the `horizon`. `write.since` has the same order
+    /// as `readers`.
+    pub fn count_followed(
+        &mut self,
+        readers: &[LocationIx],
+        write: &SpreadWrite,
+        horizon: Time,
+        weight: u64,
+    ) {
+        self.followed_weights.count(weight);
+
+        let mut everywhere = write.committed;
+        for (&reader, &since) in readers.iter().zip(&write.since) {
+            let times = &mut self.location(reader).stale_times;
+            times.count(write.committed, since, horizon, weight);
+            everywhere = everywhere.max(since);
+        }
+
+        let times = &mut self.all.stale_times;
+        times.count(write.committed, everywhere, horizon, weight);
+    }
+
+    /// Notes a lost write that nothing has replaced, with its `age` at the horizon. All `readers`
+    /// would return an older value for ever.
+    pub fn note_lasting_loss(&mut self, readers: &[LocationIx], age: Span) {
+        for &reader in readers {
+            let times = &mut self.location(reader).stale_times;
+            times.note_outliving(age, Span::MAX);
+        }
+        self.all.stale_times.note_outliving(age, Span::MAX);
+    }
+
+    /// Ends the trial or a part of it: computes the totals over all locations.
+    pub fn finish(&mut self) {
+        for tally in self.locations.iter_mut().flatten() {
+            tally.finish(&mut self.all);
+            self.all.add_counts(tally);
+        }
+        self.timeline.finish(&self.all.timeline);
+    }
+
+    /// See [`Observations::even_out`](super::Observations::even_out).
+    pub(super) fn even_out(&mut self, slices: &Range<usize>, draw: u64) {
+        self.timeline.even_out(slices, draw);
+        if let Some(fine_timeline) = &mut self.fine_timeline {
+            fine_timeline.even_out(slices, draw);
+        }
+
+        even_out(&mut self.all.timeline[slices.clone()], draw);
+        for tally in self.locations.iter_mut().flatten() {
+            even_out(&mut tally.timeline[slices.clone()], draw);
+        }
+    }
+
+    /// Whether `other` has the same dimensions, so that both tallies can be combined.
+    pub(super) fn is_compatible_with(&self, other: &NamespaceTally) -> bool {
+        let location_count = other.locations.len();
+
+        let mut locations = self.locations.iter().flatten();
+        let locations_are_valid = self.locations.len() == location_count
+            && locations.all(|tally| tally.is_valid_for(Resolution::Coarse));
+        let caches_are_valid = self
+            .bounded_caches
+            .iter()
+            .all(|caches| caches.len() <= location_count);
+        let fine_timelines_are_valid = match (&self.fine_timeline, &other.fine_timeline) {
+            (Some(timeline), Some(other)) => timeline.is_compatible_with(other),
+            (None, None) => true,
+            _ => false,
+        };
+        let incidents_are_valid = match (&self.incidents, &other.incidents) {
+            (Some(incidents), Some(other)) => incidents.is_compatible_with(other),
+            (None, None) => true,
+            _ => false,
+        };
+
+        locations_are_valid
+            && incidents_are_valid
+            && caches_are_valid
+            && fine_timelines_are_valid
+            && self.all.is_valid_for(Resolution::Fine)
+            && self.overdue.is_valid_for(Resolution::Fine)
+            && self.thresholds.later.is_valid_for(Resolution::Fine)
+            && self.spread.is_valid_for(location_count)
+            && self.timeline.is_compatible_with(&other.timeline)
+    }
+}
+
+/// Creates the empty tally of a location.
+///
+/// It is never inlined, because the large struct is built on the stack before it is boxed. Hot
+/// callers would otherwise reserve that stack space on each call.
+#[cold]
+#[inline(never)]
+fn new_location_tally() -> Box<LocationTally> {
+    Box::new(LocationTally::new(Resolution::Coarse))
+}

@@ -1,0 +1,64 @@
+//! What the simulation reports about an operation when it ends.
+
+use edgelag_base::{LocationIx, Span, Time};
+use edgelag_model::workload::OpKind;
+
+use super::{TierOutcome, weighted};
+use crate::oracle::{AnswerSource, Cause, Verdict};
+
+/// An operation that has been answered or has failed.
+#[derive(Clone, Copy, Debug)]
+pub struct EndedOperation {
+    /// Where it entered.
+    pub location: LocationIx,
+    /// What the client asked for.
+    pub kind: OpKind,
+    /// Its intended start at the client.
+    pub invoked: Time,
+    /// Whether it began after the warm-up.
+    pub measured: bool,
+    /// How many operations it stands for.
+    pub weight: u64,
+}
+
+/// A read, or the get of an update, that has returned a version.
+#[derive(Clone, Copy, Debug)]
+pub struct CompletedRead {
+    /// Read or update.
+    pub kind: OpKind,
+    /// The intended start of its last attempt at the client.
+    pub invoked: Time,
+    /// The intended start of its first attempt.
+    pub began: Time,
+    /// How the returned version compares with the actual commits.
+    pub verdict: Verdict,
+    /// How the first tier of caches answered it; `None` without caches.
+    pub first_tier: Option<AnswerSource>,
+    /// Why it was stale; `None` if it was fresh.
+    pub cause: Option<Cause>,
+    /// Its latency; `None` for the get of an update, which is still in progress.
+    pub latency: Option<Span>,
+    /// Whether it began after the warm-up.
+    pub measured: bool,
+    /// How many operations it stands for.
+    pub weight: u64,
+}
+
+impl CompletedRead {
+    /// What the read adds to sums of latencies, in nanoseconds.
+    #[inline]
+    pub(super) fn latency_nanos(&self) -> u128 {
+        weighted(self.latency.map_or(0, Span::as_nanos), self.weight)
+    }
+
+    /// How it counts for the first tier of caches; `None` without caches.
+    #[inline]
+    pub(super) fn first_outcome(&self) -> Option<TierOutcome> {
+        let outcome = match self.first_tier? {
+            AnswerSource::Hit | AnswerSource::Revalidating => TierOutcome::Hit,
+            AnswerSource::Coalesced => TierOutcome::Coalesced,
+            _ => TierOutcome::Miss,
+        };
+        Some(outcome)
+    }
+}

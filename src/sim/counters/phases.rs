@@ -1,0 +1,234 @@
+//! Measured operations of a namespace before, during and after incidents. An operation belongs to
+//! the phase in which its first attempt began.
+
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use edgelag_base::{Failure, LocationIx, Span, Time, nanos};
+use edgelag_model::case::{ByStage, PhaseTimes};
+use edgelag_model::workload::OpKind;
+use edgelag_stats::{Histogram, Resolution};
+
+use super::unanswered::{Outcome, UnansweredTally, Wait};
+use super::{CompletedRead, EndedOperation, Fraction, merge_fields};
+
+/// What incidents did to the operations of a namespace in one trial.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct IncidentTally {
+    /// The phases of all incidents together, then those of each group with a name of its own.
+    pub groups: Vec<ByStage<PhaseTally>>,
+    /// Failures among the operations that began in the second half of the time after the last
+    /// incident.
+    pub failed_after: Fraction,
+    /// The longest time in which reads got no answer.
+    pub unanswered_reads: UnansweredTally,
+    /// The longest time in which writes, updates and deletes got no answer.
+    pub unanswered_writes: UnansweredTally,
+    /// When `failed_after` begins to count.
+    late_from: Time,
+    #[serde(skip)]
+    times: Arc<PhaseTimes>,
+}
+
+merge_fields!(IncidentTally {
+    groups,
+    failed_after,
+    unanswered_reads,
+    unanswered_writes,
+    ..
+});
+
+impl IncidentTally {
+    pub(super) fn new(times: &Arc<PhaseTimes>) -> IncidentTally {
+        let measured = times.measured();
+
+        let mut groups = Vec::new();
+        for active in times.groups() {
+            groups.push(active.split(&measured).map(PhaseTally::new));
+        }
+
+        let late_from = match times.last_end() {
+            Some(end) => end + measured.end.since(end).half(),
+            None => Time::NEVER,
+        };
+        let unanswered = UnansweredTally::new(times);
+
+        IncidentTally {
+            groups,
+            failed_after: Fraction::default(),
+            unanswered_reads: unanswered.clone(),
+            unanswered_writes: unanswered,
+            late_from,
+            times: Arc::clone(times),
+        }
+    }
+
+    /// Counts a completed read, or the completed get of an update.
+    #[inline(never)]
+    pub(super) fn count_read(&mut self, location: LocationIx, read: &CompletedRead) {
+        for phase in self.phases_at(read.began) {
+            let op = phase.op_mut(read.kind);
+            op.stale.count_times(read.verdict.is_stale(), read.weight);
+        }
+
+        // An update is answered only after its put.
+        if let Some(latency) = read.latency {
+            let operation = EndedOperation {
+                location,
+                kind: read.kind,
+                invoked: read.began,
+                measured: true,
+                weight: read.weight,
+            };
+            self.count_answer(operation, read.began + latency);
+        }
+    }
+
+    /// Counts a read of weight 1 that an edge cache answered immediately.
+    #[inline(never)]
+    pub(super) fn count_hit(&mut self, location: LocationIx, invoked: Time, is_stale: bool) {
+        for phase in self.phases_at(invoked) {
+            phase.op_mut(OpKind::Read).stale.count(is_stale);
+        }
+
+        let operation = EndedOperation {
+            location,
+            kind: OpKind::Read,
+            invoked,
+            measured: true,
+            weight: 1,
+        };
+        self.count_answer(operation, invoked);
+    }
+
+    /// Counts an operation that is answered `now`.
+    pub(super) fn count_answer(&mut self, operation: EndedOperation, now: Time) {
+        let latency = now.since(operation.invoked);
+        for phase in self.phases_at(operation.invoked) {
+            let op = phase.op_mut(operation.kind);
+            op.latency
+                .record_times(latency.as_nanos(), operation.weight);
+        }
+
+        self.count_end(operation, now, Outcome::Answered);
+    }
+
+    /// Counts an operation that fails for good `now`.
+    pub(super) fn count_failure(&mut self, operation: EndedOperation, failure: Failure, now: Time) {
+        for phase in self.phases_at(operation.invoked) {
+            phase.op_mut(operation.kind).failed[failure as usize] += operation.weight;
+        }
+
+        self.count_end(operation, now, Outcome::Failed);
+    }
+
+    fn count_end(&mut self, operation: EndedOperation, now: Time, outcome: Outcome) {
+        if operation.invoked >= self.late_from {
+            self.failed_after
+                .count_times(outcome == Outcome::Failed, operation.weight);
+        }
+
+        let unanswered = match operation.kind {
+            OpKind::Read => &mut self.unanswered_reads,
+            OpKind::Write | OpKind::Update | OpKind::Delete => &mut self.unanswered_writes,
+        };
+        let wait = Wait {
+            began: operation.invoked,
+            ended: now,
+        };
+        unanswered.count(operation.location, wait, outcome);
+    }
+
+    /// Counts a read that is forwarded to the replicas `now`.
+    #[inline(never)]
+    pub(super) fn count_origin_request(&mut self, now: Time, weight: u64) {
+        for phase in self.phases_at(now) {
+            phase.origin_requests += weight;
+        }
+    }
+
+    /// The phase of each group at this time.
+    fn phases_at(&mut self, time: Time) -> impl Iterator<Item = &mut PhaseTally> {
+        let time = time.min(self.times.last_instant());
+
+        let groups = self.groups.iter_mut().zip(self.times.groups());
+        groups.map(move |(phases, active)| &mut phases[active.stage_at(time) as usize])
+    }
+
+    /// Ends the trial, after all its parts have been merged.
+    pub(super) fn conclude(&mut self) {
+        self.unanswered_reads.conclude(None);
+        self.unanswered_writes.conclude(None);
+    }
+
+    /// Whether `other` has the same groups, so that both tallies can be combined.
+    pub(super) fn is_compatible_with(&self, other: &IncidentTally) -> bool {
+        let mut ops = self.groups.iter().flatten().flat_map(|phase| &phase.ops);
+
+        self.groups.len() == other.groups.len()
+            && ops.all(|op| op.latency.is_valid_for(Resolution::Fine))
+    }
+}
+
+/// The operations that began in one phase, over all locations.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct PhaseTally {
+    /// How long the phase lasted after the warm-up.
+    #[serde(with = "nanos")]
+    pub length: Span,
+    /// Reads forwarded to the replicas in this phase.
+    pub origin_requests: u64,
+    /// In the order of [`OpKind::ALL`].
+    ops: [PhaseOpTally; OpKind::ALL.len()],
+}
+
+// All parts of a trial have the same phases, so the length stays as it is.
+merge_fields!(PhaseTally {
+    origin_requests,
+    ops,
+    ..
+});
+
+impl PhaseTally {
+    fn new(length: Span) -> PhaseTally {
+        PhaseTally {
+            length,
+            origin_requests: 0,
+            ops: Default::default(),
+        }
+    }
+
+    /// The operations of one kind.
+    pub fn op(&self, kind: OpKind) -> &PhaseOpTally {
+        &self.ops[kind as usize]
+    }
+
+    fn op_mut(&mut self, kind: OpKind) -> &mut PhaseOpTally {
+        &mut self.ops[kind as usize]
+    }
+}
+
+/// The operations of one kind that began in one phase.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct PhaseOpTally {
+    /// Time from the start of the first attempt to the answer, in nanoseconds.
+    pub latency: Histogram,
+    /// Failed operations, in the order of [`Failure::ALL`].
+    pub failed: [u64; Failure::ALL.len()],
+    /// The stale versions among those that the operations read.
+    pub stale: Fraction,
+}
+
+merge_fields!(PhaseOpTally {
+    latency,
+    failed,
+    stale
+});
+
+impl PhaseOpTally {
+    /// Number of operations that started: answered and failed ones.
+    pub fn started(&self) -> u64 {
+        self.latency.count() + self.failed.iter().sum::<u64>()
+    }
+}

@@ -1,0 +1,32 @@
+//! Where the reads that reach the replicas go, and how long they wait there.
+
+use serde::{Deserialize, Serialize};
+
+use edgelag_base::Span;
+
+use super::{Fraction, merge_fields, weighted};
+
+/// The reads that no cache has answered, including those that fail.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct RoutingTally {
+    /// Those that ended at the primary or leader, among all.
+    pub at_primary: Fraction,
+    /// Those that waited for a replica to catch up.
+    pub waiting: u64,
+    /// The sum of their waits, in nanoseconds.
+    pub waited_nanos: u128,
+}
+
+merge_fields!(RoutingTally {
+    at_primary,
+    waiting,
+    waited_nanos
+});
+
+impl RoutingTally {
+    /// Counts the wait of a read, in addition to its place in [`RoutingTally::at_primary`].
+    pub fn count_wait(&mut self, wait: Span, weight: u64) {
+        self.waiting += weight;
+        self.waited_nanos += weighted(wait.as_nanos(), weight);
+    }
+}

@@ -1,0 +1,43 @@
+//! Measurements of session guarantees.
+
+use serde::{Deserialize, Serialize};
+
+use super::{Fraction, merge_fields};
+use crate::oracle::{Guarantee, ViolatedGuarantees};
+
+/// Operations of users with sessions, and their violations of session guarantees.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct SessionTally {
+    /// Reads, including the gets of updates.
+    pub reads: GuaranteeTally,
+    /// Writes and deletes, including the puts of updates.
+    pub writes: GuaranteeTally,
+    /// Read-backs that returned an older value than the user had written, among all read-backs.
+    pub read_backs: Fraction,
+}
+
+merge_fields!(SessionTally {
+    reads,
+    writes,
+    read_backs
+});
+
+/// Operations of one kind, by session guarantee in the order of [`Guarantee::ALL`].
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct GuaranteeTally {
+    /// Operations that tested the guarantee: after the earlier operations of their session, they
+    /// could have violated it.
+    pub judged: [u64; Guarantee::ALL.len()],
+    /// Operations that violated it.
+    pub broken: [u64; Guarantee::ALL.len()],
+}
+
+merge_fields!(GuaranteeTally { judged, broken });
+
+impl GuaranteeTally {
+    /// Counts an operation that tested a guarantee, and violated those in `violated`.
+    pub fn count(&mut self, tested: Guarantee, violated: ViolatedGuarantees, weight: u64) {
+        self.judged[tested as usize] += weight;
+        self.broken[tested as usize] += u64::from(violated.contains(tested)) * weight;
+    }
+}

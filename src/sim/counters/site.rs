@@ -1,0 +1,328 @@
+//! Measurements of a location's servers and link.
+
+use std::ops::Range;
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use edgelag_base::{Span, Time, nanos};
+use edgelag_model::case::{ByStage, PhaseTimes, SLICES, slice_width};
+use edgelag_stats::{Histogram, Portion, Resolution};
+
+use super::even::{Divisible, even_out};
+use super::timeline::with_times;
+use super::{TimedSlice, merge_fields, weighted};
+
+/// The load is followed second by second after this many starts and ends of incidents.
+const FOLLOWED_CHANGES: usize = 8;
+/// The seconds for which it is followed after each.
+const FOLLOWED_SECONDS: usize = 30;
+const NANOS_PER_SECOND: u64 = 1_000_000_000;
+
+/// All measurements of the servers and the link of one location, over all namespaces.
+///
+/// The totals cover the *measured* time, from the end of the warm-up to the horizon.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct SiteTally {
+    /// Busy time in nanoseconds, summed over the servers.
+    pub busy: u128,
+    /// The sum of the squares of the service times, in square microseconds. It determines how much
+    /// the busy time varies by chance. In a sample, each has the square of the weight that its
+    /// request has within a stretch, and the plain weight of that stretch.
+    pub busy_squares: u128,
+    /// The busy time by phase, for the groups of
+    /// [`IncidentTally::groups`](super::IncidentTally::groups); empty without incidents.
+    pub phases: Vec<ByStage<SitePhase>>,
+    /// See [`SiteTally::seconds_after_changes`]; one change follows the other.
+    seconds: Vec<SitePhase>,
+    /// Queue length integrated over time, in requests times nanoseconds.
+    pub queued: u128,
+    /// Maximum queue length.
+    pub most_queued: u64,
+    /// Waiting times in nanoseconds; 0 for requests served immediately.
+    pub waits: Histogram,
+    /// Requests rejected because the queue was full.
+    pub refused: u64,
+    /// Bytes of values sent to other locations and to clients.
+    pub egress: u128,
+    /// Slices over time, including the warm-up.
+    slices: Vec<SiteSlice>,
+    #[serde(with = "nanos")]
+    slice_width: Span,
+    warmup: Time,
+    horizon: Time,
+    #[serde(skip)]
+    phase_times: Option<Arc<PhaseTimes>>,
+}
+
+// A trial is divided into parts only if no request ever queues. So the counts of queues are 0 in
+// all parts, and need no merging.
+merge_fields!(SiteTally {
+    busy,
+    busy_squares,
+    phases,
+    seconds,
+    waits,
+    egress,
+    slices,
+    ..
+});
+
+/// The load of the servers in one slice of time.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct SiteSlice {
+    /// See [`SiteTally::busy`].
+    pub busy: u128,
+    /// See [`SiteTally::queued`].
+    pub queued: u128,
+}
+
+merge_fields!(SiteSlice { busy, queued });
+
+impl Divisible for SiteSlice {
+    fn portion(&self, portion: Portion) -> SiteSlice {
+        SiteSlice {
+            busy: portion.of_amount(self.busy),
+            queued: portion.of_amount(self.queued),
+        }
+    }
+}
+
+/// The load of the servers in one phase, or in one second of it.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct SitePhase {
+    /// How long the phase lasted after the warm-up.
+    #[serde(with = "nanos")]
+    pub length: Span,
+    /// See [`SiteTally::busy`].
+    pub busy: u128,
+}
+
+merge_fields!(SitePhase { busy, .. });
+
+impl SiteTally {
+    /// Creates empty counts for a trial whose warm-up ends at `warmup`. `phase_times` is `None`
+    /// without incidents.
+    pub fn new(warmup: Time, horizon: Time, phase_times: Option<Arc<PhaseTimes>>) -> SiteTally {
+        let mut phases = Vec::new();
+        for active in phase_times.iter().flat_map(|times| times.groups()) {
+            let lengths = active.split(&(warmup..horizon));
+            phases.push(lengths.map(|length| SitePhase { length, busy: 0 }));
+        }
+
+        let seconds = match &phase_times {
+            Some(times) => idle_seconds(times.changes(), &(warmup..horizon)),
+            None => Vec::new(),
+        };
+
+        SiteTally {
+            busy: 0,
+            busy_squares: 0,
+            phases,
+            seconds,
+            queued: 0,
+            most_queued: 0,
+            waits: Histogram::new(Resolution::Fine),
+            refused: 0,
+            egress: 0,
+            slices: vec![SiteSlice::default(); SLICES],
+            slice_width: slice_width(horizon),
+            warmup,
+            horizon,
+            phase_times,
+        }
+    }
+
+    /// The slices in order of time.
+    pub fn timeline(&self) -> impl Iterator<Item = TimedSlice<'_, SiteSlice>> {
+        with_times(&self.slices, self.slice_width)
+    }
+
+    /// See [`Observations::even_out`](super::Observations::even_out).
+    pub(super) fn even_out(&mut self, slices: &Range<usize>, draw: u64) {
+        even_out(&mut self.slices[slices.clone()], draw);
+    }
+
+    /// For each of the first 8 times at which an incident begins or ends, the load in each of the
+    /// next 30 seconds. Unlike the slices of the timeline, these do not widen with the horizon.
+    ///
+    /// A second has the length 0 unless all of it is measured. Nothing without incidents.
+    pub fn seconds_after_changes(&self) -> impl Iterator<Item = &[SitePhase]> {
+        self.seconds.chunks(FOLLOWED_SECONDS)
+    }
+
+    /// Counts an interval in which this number of servers were busy.
+    pub fn count_busy(&mut self, from: Time, to: Time, servers: u64) {
+        self.add_busy(from, to, |nanos| nanos * u128::from(servers));
+    }
+
+    /// Counts the square of a service time several times; see [`SiteTally::busy_squares`].
+    pub fn count_square(&mut self, from: Time, to: Time, times: u128) {
+        const NANOS_PER_MICRO: u64 = 1_000;
+
+        let micros = self.measured_nanos(from, to) as u64 / NANOS_PER_MICRO;
+        let squares = u128::from(micros).pow(2).saturating_mul(times);
+        self.busy_squares = self.busy_squares.saturating_add(squares);
+    }
+
+    /// Counts a time by its mean numbers of `busy` servers and `queued` requests, and by the
+    /// greatest number of the latter.
+    pub fn count_means(&mut self, time: &Range<Time>, busy: f64, queued: f64, most_queued: u64) {
+        let times = |mean: f64| move |nanos: u128| (nanos as f64 * mean) as u128;
+        self.add_busy(time.start, time.end, times(busy));
+        self.add_queued(time.start, time.end, most_queued, times(queued));
+    }
+
+    /// `busy_in` gives the busy time of all servers in a number of nanoseconds.
+    #[inline]
+    fn add_busy(&mut self, from: Time, to: Time, busy_in: impl Fn(u128) -> u128) {
+        self.add_to_slices(from, to, |slice, overlap| slice.busy += busy_in(overlap));
+
+        let measured = from.max(self.warmup)..to.min(self.horizon);
+        let nanos = measured.end.since(measured.start).as_nanos();
+        self.busy += busy_in(nanos.into());
+
+        if let Some(times) = &self.phase_times
+            && nanos > 0
+        {
+            for (phases, active) in self.phases.iter_mut().zip(times.groups()) {
+                for (phase, part) in phases.iter_mut().zip(active.split(&measured)) {
+                    phase.busy += busy_in(part.as_nanos().into());
+                }
+            }
+
+            let followed = self.seconds.chunks_mut(FOLLOWED_SECONDS);
+            for (seconds, &change) in followed.zip(times.changes()) {
+                add_to_seconds(seconds, change, &measured, &busy_in);
+            }
+        }
+    }
+
+    /// Counts an interval in which this number of requests waited.
+    pub fn count_queued(&mut self, requests: u64, from: Time, to: Time) {
+        if requests == 0 || from == to {
+            return;
+        }
+        self.add_queued(from, to, requests, |nanos| u128::from(requests) * nanos);
+    }
+
+    /// `queued_in` gives the integral of the queue length over a number of nanoseconds.
+    fn add_queued(&mut self, from: Time, to: Time, most: u64, queued_in: impl Fn(u128) -> u128) {
+        let measured = self.measured_nanos(from, to);
+        if measured > 0 {
+            self.queued = self.queued.saturating_add(queued_in(measured));
+            self.most_queued = self.most_queued.max(most);
+        }
+
+        self.add_to_slices(from, to, |slice, overlap| {
+            slice.queued = slice.queued.saturating_add(queued_in(overlap));
+        });
+    }
+
+    /// Counts the waiting time of `weight` requests whose service `starts` at this time.
+    pub fn count_wait(&mut self, arrived: Time, starts: Time, weight: u64) {
+        if self.is_measured(arrived) {
+            self.waits
+                .record_times(starts.since(arrived).as_nanos(), weight);
+        }
+    }
+
+    /// Counts `weight` requests that found the queue full.
+    pub fn count_refusal(&mut self, now: Time, weight: u64) {
+        if self.is_measured(now) {
+            self.refused += weight;
+        }
+    }
+
+    /// Counts the bytes of a value that is sent `weight` times at this time.
+    pub fn count_egress(&mut self, bytes: u64, sent: Time, weight: u64) {
+        if self.is_measured(sent) {
+            self.egress += weighted(bytes, weight);
+        }
+    }
+
+    fn is_measured(&self, at: Time) -> bool {
+        (self.warmup..self.horizon).contains(&at)
+    }
+
+    /// The length of the measured part of an interval.
+    fn measured_nanos(&self, from: Time, to: Time) -> u128 {
+        let measured = to.min(self.horizon).since(from.max(self.warmup));
+        u128::from(measured.as_nanos())
+    }
+
+    /// Calls `add` for each slice that overlaps the interval, with the length of the overlap in
+    /// nanoseconds.
+    fn add_to_slices(&mut self, from: Time, to: Time, mut add: impl FnMut(&mut SiteSlice, u128)) {
+        let width = self.slice_width.as_nanos();
+        let end = to.min(self.horizon).as_nanos();
+
+        let mut overlap_start = from.as_nanos();
+        while overlap_start < end {
+            let index = overlap_start / width;
+            let overlap_end = end.min((index + 1) * width);
+
+            if let Some(slice) = self.slices.get_mut(index as usize) {
+                add(slice, u128::from(overlap_end - overlap_start));
+            }
+            overlap_start = overlap_end;
+        }
+    }
+
+    /// Whether `other` has the same slices and measured time, so that both tallies can be combined.
+    pub(super) fn is_compatible_with(&self, other: &SiteTally) -> bool {
+        self.slice_width == other.slice_width
+            && self.slices.len() == other.slices.len()
+            && self.phases.len() == other.phases.len()
+            && self.seconds.len() == other.seconds.len()
+            && self.warmup == other.warmup
+            && self.horizon == other.horizon
+            && self.waits.is_valid_for(Resolution::Fine)
+    }
+}
+
+/// The seconds after the changes, without load. All trials have equally many, even if random faults
+/// give them different numbers of changes.
+fn idle_seconds(changes: &[Time], measured: &Range<Time>) -> Vec<SitePhase> {
+    let unmeasured = SitePhase {
+        length: Span::ZERO,
+        busy: 0,
+    };
+    let mut all = vec![unmeasured; FOLLOWED_CHANGES * FOLLOWED_SECONDS];
+
+    for (seconds, change) in all.chunks_mut(FOLLOWED_SECONDS).zip(changes) {
+        let mut start = change.as_nanos();
+        for second in seconds {
+            let end = start.saturating_add(NANOS_PER_SECOND);
+            if measured.start.as_nanos() <= start && end <= measured.end.as_nanos() {
+                second.length = Span::from_nanos(NANOS_PER_SECOND);
+            }
+            start = end;
+        }
+    }
+    all
+}
+
+/// Adds a busy interval to the measured `seconds` that follow a `change`.
+fn add_to_seconds(
+    seconds: &mut [SitePhase],
+    change: Time,
+    busy: &Range<Time>,
+    busy_in: impl Fn(u128) -> u128,
+) {
+    let mut start = busy.start.since(change).as_nanos();
+    let end = busy.end.since(change).as_nanos();
+
+    while start < end {
+        let index = start / NANOS_PER_SECOND;
+        let Some(second) = seconds.get_mut(index as usize) else {
+            return;
+        };
+
+        let overlap_end = end.min((index + 1) * NANOS_PER_SECOND);
+        if second.length > Span::ZERO {
+            second.busy += busy_in((overlap_end - start).into());
+        }
+        start = overlap_end;
+    }
+}

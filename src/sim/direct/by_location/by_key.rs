@@ -1,0 +1,260 @@
+//! Simulates the reads of a group of locations key by key. This is possible if keys do not
+//! influence one another. All reads are drawn first and sorted by key. The data of a single key
+//! fits into the processor's fastest cache, and the logs of writes are read in the order in which
+//! they lie in memory.
+
+use std::hint::black_box;
+
+use edgelag_base::KeyId;
+use edgelag_model::case::Case;
+use edgelag_model::workload::OpKind;
+
+use crate::client::arrivals::ArrivalStream;
+use crate::direct::access::AccessDelay;
+use crate::direct::by_location::GroupReads;
+use crate::direct::by_location::drawn_reads::{DrawnRead, KeyNumbering};
+use crate::requests::Arrival;
+use crate::trial::{EVENTS_BETWEEN_CHECKS, OnProgress, Trial};
+use crate::trial_error::TrialError;
+use crate::write_log::ScheduledEvent;
+
+/// The data of the keys of this many reads is prefetched together.
+const PREFETCHED_TOGETHER: usize = 64;
+
+/// Whether reads can be simulated key by key: keys do not influence one another, and there are at
+/// most `max_reads`.
+pub(super) fn fits(trial: &Trial, arrival_streams: &[ArrivalStream], max_reads: f64) -> bool {
+    let reads_per_second: f64 = arrival_streams
+        .iter()
+        .map(|arrivals| arrivals.stream(trial).reads_per_second())
+        .sum();
+    let expected_reads = reads_per_second * trial.case.simulated_span().as_secs_f64();
+
+    !trial.case.keys_interact()
+        && expected_reads <= max_reads
+        && u16::try_from(arrival_streams.len()).is_ok()
+        && KeyNumbering::new(trial.case).is_valid()
+}
+
+impl GroupReads<'_> {
+    /// Simulates all reads of some arrival streams, together with the events that the logged writes
+    /// cause.
+    pub(super) fn run_by_key(
+        &mut self,
+        mut arrival_streams: Vec<ArrivalStream>,
+        mut events: Vec<ScheduledEvent>,
+        on_progress: &OnProgress,
+    ) -> Result<(), TrialError> {
+        let trial = self.world.context.trial;
+        let numbering = KeyNumbering::new(trial.case);
+
+        let mut drawn = std::mem::take(&mut self.drawn_reads);
+        drawn.draw(trial, &mut arrival_streams, &numbering);
+        if trial.is_cancelled() {
+            return Err(TrialError::Cancelled);
+        }
+
+        drawn.sort_by_key(&numbering);
+        events.sort_by_key(|event| numbering.of_event(event));
+
+        for state in &mut self.world.namespaces {
+            state.keep_last_only();
+        }
+        self.run_keys(&arrival_streams, &numbering, &mut drawn.reads, &events)?;
+        self.drawn_reads = drawn;
+
+        if !on_progress(1.0) {
+            return Err(TrialError::Cancelled);
+        }
+        Ok(())
+    }
+
+    /// Simulates one key after another. Reads and events are sorted by key.
+    fn run_keys(
+        &mut self,
+        arrival_streams: &[ArrivalStream],
+        numbering: &KeyNumbering,
+        mut reads: &mut [DrawnRead],
+        mut events: &[ScheduledEvent],
+    ) -> Result<(), TrialError> {
+        let case = self.world.context.trial.case;
+        let only_cache = self.only_cache(arrival_streams);
+        let arrive_as_drawn =
+            matches!(arrival_streams, [only] if access_of(case, only).is_immediate());
+
+        let mut not_prefetched = reads.len();
+        self.next_check = self.world.context.events + EVENTS_BETWEEN_CHECKS;
+
+        while let Some(number) = next_key_number(reads, events, numbering) {
+            if reads.len() <= not_prefetched {
+                let next = &reads[..reads.len().min(PREFETCHED_TOGETHER)];
+                self.prefetch_keys(arrival_streams, next, numbering);
+                not_prefetched = reads.len() - next.len();
+            }
+
+            let read_count = count_leading(reads, |read| read.key_number == number);
+            let (reads_of_key, later_reads) = reads.split_at_mut(read_count);
+            reads = later_reads;
+            if !arrive_as_drawn {
+                sort_by_arrival(reads_of_key, case, arrival_streams);
+            }
+
+            let event_count = count_leading(events, |event| numbering.of_event(event) == number);
+            let (events_of_key, later_events) = events.split_at(event_count);
+            events = later_events;
+
+            let key = numbering.key(number);
+            if let Some(cache) = only_cache
+                && events_of_key.is_empty()
+                && !self.is_followed(cache.namespace(), key)
+            {
+                self.serve_key(cache, key, reads_of_key);
+            } else {
+                self.run_key(arrival_streams, key, reads_of_key, events_of_key)?;
+            }
+            self.check_limits()?;
+        }
+        Ok(())
+    }
+
+    /// Prefetches the logged writes of all keys that `reads` need. The loop is short, so that the
+    /// processor overlaps the loads of several keys.
+    fn prefetch_keys(
+        &self,
+        arrival_streams: &[ArrivalStream],
+        reads: &[DrawnRead],
+        numbering: &KeyNumbering,
+    ) {
+        let case = self.world.context.trial.case;
+
+        let mut loaded = 0;
+        for reads_of_key in reads.chunk_by(|one, next| one.key_number == next.key_number) {
+            let read = &reads_of_key[0];
+            let arrivals = &arrival_streams[usize::from(read.arrival_stream)];
+            let namespace = case.populations[arrivals.population].namespace;
+            let key = numbering.key_in(namespace, read.key_number);
+
+            loaded ^= self.world.namespaces[namespace].prefetch_past(arrivals.location, key);
+        }
+
+        // Otherwise the compiler would remove the loads.
+        black_box(loaded);
+    }
+
+    /// Simulates all reads and events of one key, in order of time.
+    fn run_key(
+        &mut self,
+        arrival_streams: &[ArrivalStream],
+        key: KeyId,
+        mut reads: &[DrawnRead],
+        events: &[ScheduledEvent],
+    ) -> Result<(), TrialError> {
+        self.world.context.pending.restart();
+        self.schedule(events);
+
+        while let Some(read) = reads.first() {
+            let arrivals = &arrival_streams[usize::from(read.arrival_stream)];
+            let access = access_of(self.world.context.trial.case, arrivals);
+            while !read.is_before(self.world.context.pending.peek(), access) {
+                self.world.handle_next_event();
+                self.check_limits()?;
+            }
+
+            let mut handled = self.serve_together(arrivals, key, reads);
+            if handled == 0 {
+                self.begin_alone(arrivals, key, read, access);
+                handled = 1;
+            }
+            reads = &reads[handled..];
+
+            self.check_limits()?;
+        }
+
+        while !self.world.context.pending.is_empty() {
+            self.world.handle_next_event();
+            self.check_limits()?;
+        }
+        Ok(())
+    }
+
+    /// Begins a read as an operation like any other.
+    #[inline]
+    fn begin_alone(
+        &mut self,
+        arrivals: &ArrivalStream,
+        key: KeyId,
+        read: &DrawnRead,
+        access: AccessDelay,
+    ) {
+        let arrival = Arrival {
+            at: read.invoked(access),
+            rng_stream: read.rng_stream,
+            key,
+            sub_cache: read.sub_cache,
+            kind: OpKind::Read,
+        };
+
+        if access.is_immediate() {
+            self.world
+                .begin(arrivals.population, arrivals.location, arrival);
+        } else {
+            self.world
+                .begin_at_location(arrivals.population, arrivals.location, arrival, read.at);
+        }
+    }
+
+    /// Checks for cancellation and the limits of the trial, if enough events have been handled since
+    /// the last check.
+    #[inline]
+    fn check_limits(&mut self) -> Result<(), TrialError> {
+        let context = &self.world.context;
+        if context.events < self.next_check {
+            return Ok(());
+        }
+
+        self.next_check = context.events + EVENTS_BETWEEN_CHECKS;
+        if context.trial.is_cancelled() {
+            return Err(TrialError::Cancelled);
+        }
+        self.world.check_limits()
+    }
+}
+
+#[inline]
+fn access_of<'a>(case: &'a Case, arrivals: &ArrivalStream) -> AccessDelay<'a> {
+    AccessDelay::of(&case.populations[arrivals.population])
+}
+
+/// The lowest number of a key that has a read or an event; `None` if nothing is left.
+#[inline]
+fn next_key_number(
+    reads: &[DrawnRead],
+    events: &[ScheduledEvent],
+    numbering: &KeyNumbering,
+) -> Option<u32> {
+    let of_read = reads.first().map(|read| read.key_number);
+    let of_event = events.first().map(|event| numbering.of_event(event));
+
+    of_read.into_iter().chain(of_event).min()
+}
+
+/// The number of items at the start that fulfil a condition. Most keys have few reads, so this is
+/// faster than a binary search.
+#[inline]
+fn count_leading<T>(items: &[T], condition: impl Fn(&T) -> bool) -> usize {
+    items.iter().take_while(|item| condition(item)).count()
+}
+
+/// Sorts reads as events would bring them to their locations: by time, at the same instant by
+/// priority, and then in the order in which they began.
+fn sort_by_arrival(reads: &mut [DrawnRead], case: &Case, arrival_streams: &[ArrivalStream]) {
+    let tie_breaker = |read: &DrawnRead| {
+        let access = access_of(case, &arrival_streams[usize::from(read.arrival_stream)]);
+        (read.priority(access), read.invoked(access))
+    };
+
+    reads.sort_by(|one, other| {
+        let by_time = one.at.cmp(&other.at);
+        by_time.then_with(|| tie_breaker(one).cmp(&tie_breaker(other)))
+    });
+}

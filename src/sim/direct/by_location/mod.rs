@@ -1,0 +1,311 @@
+//! If nothing couples reads and writes: first simulates all writes, and logs their effects. Then it
+//! simulates the reads of one group of locations after another, each over the whole horizon. The
+//! state of a group fits into the processor's caches, and groups are independent.
+
+mod by_key;
+mod drawn_reads;
+mod parallel_fold;
+mod plain_reads;
+
+use edgelag_base::{LocationIx, NamespaceIx, PopulationIx, Time};
+
+use crate::client::arrivals::{ArrivalQueue, ArrivalStream, arrival_streams};
+use crate::client::replay::Replay;
+use crate::client::replayed_reads::ReplayedReads;
+use crate::client::selection::Selection;
+use crate::counters::Observations;
+use crate::direct::FinishedPart;
+use crate::direct::by_location::drawn_reads::DrawnReads;
+use crate::direct::by_location::parallel_fold::parallel_fold;
+use crate::event::{Event, WriteThroughId};
+use crate::namespace::NamespaceState;
+use crate::observer::{ObservedWrites, Observers, ServedSince};
+use crate::tier::capacity::BoundedCaches;
+use crate::trial::{OnProgress, Part, Trial};
+use crate::trial_error::TrialError;
+use crate::write_log::{NamespaceLog, ScheduledEvent};
+use crate::{World, priority};
+
+/// Runs a trial on `threads` threads of the pool, or on the current thread if `threads` is 1.
+/// Groups with more than `max_reads_by_key` reads are simulated in order of time, others key by key
+/// if keys do not influence one another.
+pub(crate) fn run(
+    trial: &Trial,
+    max_reads_by_key: f64,
+    threads: usize,
+    on_progress: &OnProgress,
+) -> Result<Observations, TrialError> {
+    // The writes count as much as the reads of one group.
+    let groups = trial.case.location_groups();
+    let share_of_step = 1.0 / (groups.len() + 1) as f64;
+    let on_progress = |done: f64| on_progress(done * share_of_step);
+
+    let (writes, log) = run_writes(trial, &on_progress)?;
+
+    let replayed_reads: Vec<_> = (0..trial.case.populations.len())
+        .map(PopulationIx::from_position)
+        .map(|population| ReplayedReads::of(trial, population, groups.len() == 1))
+        .collect();
+    let workers = parallel_fold(
+        &groups,
+        threads,
+        || GroupReads::new(trial, &log, &replayed_reads, max_reads_by_key),
+        |mut reads, group| {
+            reads.run_group(group, &log, &on_progress)?;
+            Ok(reads)
+        },
+    )?;
+
+    let mut spent = writes.spent;
+    for reads in &workers {
+        spent.add_part(&reads.world.context.budget);
+    }
+    spent.check(trial, trial.case.horizon)?;
+
+    let mut observations = writes.observations;
+    let mut served = vec![Vec::new(); log.namespaces.len()];
+    for reads in workers {
+        observations.add_part(&reads.world.finish());
+        append_each(&mut served, reads.served);
+    }
+    for (position, served) in served.iter().enumerate() {
+        let namespace = NamespaceIx::from_position(position);
+        count_followed_writes(trial, namespace, &log, served, &mut observations);
+    }
+    Ok(observations)
+}
+
+/// What the writes of a trial leave behind for its reads.
+struct TrialLog {
+    namespaces: Vec<NamespaceLog>,
+    /// Probed and followed writes.
+    observed_writes: ObservedWrites,
+}
+
+/// Simulates all writes of a trial. Returns their measurements and their log.
+fn run_writes(
+    trial: &Trial,
+    on_progress: &OnProgress,
+) -> Result<(FinishedPart, TrialLog), TrialError> {
+    let mut world = World::new(trial, Part::Writes);
+    world.run(on_progress)?;
+
+    let (logs, tallies) = world
+        .namespaces
+        .into_iter()
+        .map(NamespaceState::into_log)
+        .unzip();
+
+    // A case with flows, sites or faults needs the order of time, and does not come here.
+    let observations = Observations {
+        fingerprint: world.context.fingerprint,
+        events: world.context.events,
+        namespaces: tallies,
+        flows: Vec::new(),
+        sites: Vec::new(),
+        faults: Vec::new(),
+    };
+    let log = TrialLog {
+        namespaces: logs,
+        observed_writes: match world.observers {
+            Some(observers) => observers.into_observed_writes(),
+            None => ObservedWrites::default(),
+        },
+    };
+    let writes = FinishedPart {
+        observations,
+        spent: world.context.budget,
+    };
+    Ok((writes, log))
+}
+
+/// Counts how long each followed write took to reach the reading locations.
+fn count_followed_writes(
+    trial: &Trial,
+    namespace: NamespaceIx,
+    log: &TrialLog,
+    served: &[ServedSince],
+    observations: &mut Observations,
+) {
+    let spec = &trial.case.namespaces[namespace];
+    let writes = log.observed_writes.followed(namespace);
+    let reader_count = spec.visibility.readers.len();
+
+    // A table with a row for each write, and a column for each reading location.
+    let mut served_since = vec![Time::NEVER; writes.len() * reader_count];
+    for entry in served {
+        served_since[entry.write as usize * reader_count + usize::from(entry.reader)] = entry.since;
+    }
+
+    let tally = &mut observations.namespaces[namespace];
+    let rows = served_since.chunks_exact(reader_count.max(1));
+    for (write, row) in writes.iter().zip(rows) {
+        trial.count_followed(spec, write, row.to_vec(), tally);
+    }
+}
+
+/// Appends each list of `more` to the list of the same namespace in `all`.
+fn append_each(all: &mut [Vec<ServedSince>], more: impl IntoIterator<Item = Vec<ServedSince>>) {
+    for (all, more) in all.iter_mut().zip(more) {
+        all.extend(more);
+    }
+}
+
+/// Simulates the reads of one group of locations after another. Each thread has its own.
+struct GroupReads<'a> {
+    /// Has no writes of its own, but reads their log.
+    world: World<'a>,
+    /// A buffer for the reads of a group.
+    drawn_reads: DrawnReads,
+    max_reads_by_key: f64,
+    /// The count of events at which a run key by key next checks for cancellation.
+    next_check: u64,
+    /// The reads of each population that replays a trace.
+    replayed_reads: &'a [Option<ReplayedReads>],
+    /// For each namespace, since when the locations serve its followed writes.
+    served: Vec<Vec<ServedSince>>,
+}
+
+impl<'a> GroupReads<'a> {
+    fn new(
+        trial: &'a Trial<'a>,
+        log: &TrialLog,
+        replayed_reads: &'a [Option<ReplayedReads>],
+        max_reads_by_key: f64,
+    ) -> GroupReads<'a> {
+        let mut world = World::empty(trial, Part::Reads);
+        for (position, log) in log.namespaces.iter().enumerate() {
+            let namespace = NamespaceIx::from_position(position);
+            let state = NamespaceState::from_log(trial, namespace, log);
+            world.namespaces.push(state);
+        }
+        world.observers = Observers::of_reads(trial.case, &log.observed_writes);
+
+        GroupReads {
+            world,
+            drawn_reads: DrawnReads::default(),
+            max_reads_by_key,
+            next_check: 0,
+            replayed_reads,
+            served: vec![Vec::new(); log.namespaces.len()],
+        }
+    }
+
+    /// Simulates the reads of a group, and collects the results for followed writes.
+    fn run_group(
+        &mut self,
+        group: &[LocationIx],
+        log: &TrialLog,
+        on_progress: &OnProgress,
+    ) -> Result<(), TrialError> {
+        let trial = self.world.context.trial;
+        let events = self.enter_group(group, log);
+        let arrival_streams = self.arrival_streams(group);
+
+        if !trial.case.replays_at_several(group)
+            && by_key::fits(trial, &arrival_streams, self.max_reads_by_key)
+        {
+            self.run_by_key(arrival_streams, events, on_progress)?;
+        } else {
+            self.run_in_time_order(arrival_streams, &events, on_progress)?;
+        }
+
+        if let Some(observers) = &mut self.world.observers {
+            append_each(&mut self.served, observers.take_served_since());
+        }
+        Ok(())
+    }
+
+    /// Returns to the beginning of the trial for a new group of locations. Returns the events that
+    /// the logged writes cause there.
+    fn enter_group(&mut self, group: &[LocationIx], log: &TrialLog) -> Vec<ScheduledEvent> {
+        let trial = self.world.context.trial;
+        self.world.context.pending.restart();
+        self.world.tiers.bounded_caches =
+            BoundedCaches::new(trial.case, |location| group.contains(&location));
+
+        let mut events = Vec::new();
+        for (position, writes) in log.namespaces.iter().enumerate() {
+            let namespace = NamespaceIx::from_position(position);
+            let state = &mut self.world.namespaces[namespace];
+
+            state.enter(trial, group);
+            add_write_throughs(namespace, writes, group, &mut events);
+            state.schedule_past_purges(trial, &writes.purges, group, &mut events);
+        }
+
+        self.world.notify_observers(|observers, world| {
+            events.append(&mut observers.enter(world, group, &log.observed_writes));
+        });
+        events
+    }
+
+    /// The reads that clients begin in a group of locations.
+    fn arrival_streams(&self, group: &[LocationIx]) -> Vec<ArrivalStream> {
+        let trial = self.world.context.trial;
+
+        arrival_streams(
+            trial,
+            |location| group.contains(&location),
+            Selection::Part(Part::Reads),
+            |population| {
+                let reads = self.replayed_reads[population].as_ref()?;
+                Some(Replay::of_rows(trial, population, reads.of_group(group)?))
+            },
+        )
+    }
+
+    fn run_in_time_order(
+        &mut self,
+        arrival_streams: Vec<ArrivalStream>,
+        events: &[ScheduledEvent],
+        on_progress: &OnProgress,
+    ) -> Result<(), TrialError> {
+        self.schedule(events);
+
+        let world = &mut self.world;
+        let selection = Selection::Part(Part::Reads);
+        world.clients.arrivals = ArrivalQueue::new(world.context.trial, arrival_streams, selection);
+
+        world.run(on_progress)?;
+        world
+            .tiers
+            .count_bounded_caches(world.context.trial, &mut world.namespaces);
+        Ok(())
+    }
+
+    #[inline]
+    fn schedule(&mut self, events: &[ScheduledEvent]) {
+        for scheduled in events {
+            self.world
+                .context
+                .at(scheduled.at, scheduled.priority, scheduled.event);
+        }
+    }
+}
+
+/// Adds an event for each logged write that stores its value in a cache of the group.
+fn add_write_throughs(
+    namespace: NamespaceIx,
+    log: &NamespaceLog,
+    group: &[LocationIx],
+    events: &mut Vec<ScheduledEvent>,
+) {
+    for (index, write) in log.write_throughs.iter().enumerate() {
+        if !group.contains(&write.cache.location) {
+            continue;
+        }
+
+        let id = WriteThroughId {
+            namespace,
+            write_through: index as u32,
+        };
+        events.push(ScheduledEvent {
+            namespace,
+            key: write.key,
+            at: write.at,
+            priority: priority::WRITE,
+            event: Event::WriteThrough(id),
+        });
+    }
+}

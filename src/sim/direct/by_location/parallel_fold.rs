@@ -1,0 +1,92 @@
+//! Shares parts of the work among threads, each of which keeps one result.
+
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+use edgelag_base::parallel;
+
+use crate::trial_error::TrialError;
+
+/// Folds all parts into results, on `threads` threads of the pool, or on the current thread if
+/// `threads` is 1. Each result starts as `initial()`, and `add` adds one part to it.
+///
+/// Chance decides which parts a result contains, so the sum of the results must not depend on their
+/// order. There are at most as many results as threads, because each can need much memory.
+pub(super) fn parallel_fold<P: Sync, R: Send>(
+    parts: &[P],
+    threads: usize,
+    initial: impl Fn() -> R + Sync,
+    add: impl Fn(R, &P) -> Result<R, TrialError> + Sync,
+) -> Result<Vec<R>, TrialError> {
+    let taken = AtomicUsize::new(0);
+
+    // A thread that finds no part left creates no result.
+    let run_thread = || -> Result<Option<R>, TrialError> {
+        let mut result = None;
+        while let Some(part) = parts.get(taken.fetch_add(1, Ordering::Relaxed)) {
+            result = Some(add(result.unwrap_or_else(&initial), part)?);
+        }
+        Ok(result)
+    };
+
+    let results = if threads <= 1 {
+        vec![run_thread()]
+    } else {
+        parallel::map(&vec![(); threads], |()| run_thread())
+    };
+    results.into_iter().filter_map(Result::transpose).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Parts of different duration, with fewer and with more threads than parts.
+    #[test]
+    fn each_part_is_folded_once_and_there_are_at_most_as_many_results_as_threads() {
+        let pool = parallel::Pool::new(4).expect("threads can be started");
+
+        for (parts, threads) in [(0, 4), (3, 8), (500, 1), (500, 2), (500, 4), (500, 16)] {
+            let parts: Vec<u64> = (0..parts).collect();
+            let begun = AtomicUsize::new(0);
+            let initial = || {
+                begun.fetch_add(1, Ordering::Relaxed);
+                Vec::new()
+            };
+            let add = |mut taken: Vec<u64>, &part: &u64| {
+                std::hint::black_box((0..part * 100).sum::<u64>());
+                taken.push(part);
+                Ok(taken)
+            };
+
+            let results = pool
+                .install(|| parallel_fold(&parts, threads, initial, add))
+                .expect("it is not cancelled");
+
+            assert!(
+                results.len() <= threads && begun.into_inner() <= threads,
+                "{} results",
+                results.len()
+            );
+            let mut all: Vec<u64> = results.into_iter().flatten().collect();
+            all.sort_unstable();
+            assert_eq!(all, parts);
+        }
+    }
+
+    #[test]
+    fn cancelling_one_part_cancels_all() {
+        for threads in [1, 4] {
+            let results = parallel_fold(
+                &[1, 2, 3],
+                threads,
+                || (),
+                |(), &part| match part {
+                    2 => Err(TrialError::Cancelled),
+                    _ => Ok(()),
+                },
+            );
+
+            assert_eq!(results, Err(TrialError::Cancelled));
+        }
+    }
+}

@@ -1,0 +1,144 @@
+//! Computes reads at the replicas without messages, once all writes have been simulated.
+//!
+//! Such a trial has no faults, timeouts or servers, so a read depends only on its network delays and
+//! the recorded history of the replicas. Each delay comes from the random stream that its message
+//! would use, so both executions find the same times.
+
+use edgelag_base::{LocationIx, ReplicaIx, Span, Time};
+use edgelag_model::cache::Snapshot;
+use edgelag_model::network::Leg;
+use edgelag_model::replication::{ExchangeKind, ReadPath};
+
+use crate::event::{Event, Requester};
+use crate::requests::Request;
+use crate::trial::Trial;
+use crate::trial::streams::Purpose;
+use crate::{World, priority};
+
+/// What a read at the replicas returns, and when.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct ReadOutcome {
+    pub(super) snapshot: Snapshot,
+    /// When the response reaches the requester.
+    pub(super) answered: Time,
+    pub(super) coordinator: LocationIx,
+}
+
+/// A replica's answer to a read.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct ReplicaAnswer {
+    /// When it reaches the coordinator.
+    arrives: Time,
+    /// When the replica reads its version.
+    read_at: Time,
+    replica: ReplicaIx,
+}
+
+impl World<'_> {
+    /// Computes a read at the replicas and schedules its answer.
+    pub(crate) fn read_ahead(&mut self, requester: Requester, request: Request) {
+        let outcome = self.compute_outcome(request, self.context.now());
+
+        if let Some(reader) = self.measured_reader(requester) {
+            let weight = self.weight_of_requester(requester, outcome.answered);
+            self.namespaces[request.namespace].count_route(reader, outcome.coordinator, weight);
+        }
+        self.set_answer(requester, outcome.snapshot);
+
+        let rank = priority::rank_of_answer(self.exchanges.requests);
+        let event = Event::ReadAnswered(requester);
+        self.context
+            .pending
+            .schedule_ranked(outcome.answered, priority::READ_ANSWER, rank, event);
+    }
+
+    /// Computes a read that is sent at `begun`, without counting it.
+    pub(super) fn compute_outcome(&mut self, request: Request, begun: Time) -> ReadOutcome {
+        let trial = self.context.trial;
+        let state = &self.namespaces[request.namespace];
+        let route = state.route(ExchangeKind::Read, request);
+        let coordinator = route.coordinator();
+        let (up, down) = coordinator_delays(trial, request, coordinator);
+
+        let answers = &mut self.replica_answers;
+        answers.clear();
+        let needed = route.for_each_asked(|replica| {
+            answers.push(ask_replica(
+                trial,
+                request,
+                coordinator,
+                replica,
+                begun + up,
+            ));
+        });
+        // Stable, because answers of the same instant arrive in the order of their requests.
+        answers.sort_by_key(|answer| (answer.arrives, answer.read_at));
+
+        let (last, earlier) = answers[..usize::from(needed)]
+            .split_last()
+            .expect("a read waits for at least one replica");
+
+        // The response has the newest version, as of the earliest time at which one was read.
+        let replicas = &state.replicas;
+        let mut version = replicas.read(last.replica, request.key, last.read_at);
+        let mut read_at = last.read_at;
+        for answer in earlier {
+            version = version.max(replicas.read(answer.replica, request.key, answer.read_at));
+            read_at = read_at.min(answer.read_at);
+        }
+
+        ReadOutcome {
+            snapshot: Snapshot::of_replica(version, read_at),
+            answered: last.arrives + down,
+            coordinator,
+        }
+    }
+}
+
+/// The network delays from the requester to the coordinator, and back.
+#[inline]
+fn coordinator_delays(trial: &Trial, request: Request, coordinator: LocationIx) -> (Span, Span) {
+    let Request {
+        from, rng_stream, ..
+    } = request;
+    if from == coordinator {
+        return (Span::ZERO, Span::ZERO);
+    }
+
+    let up_stream = Purpose::CoordinatorUp.of(rng_stream);
+    let down_stream = trial
+        .answer_purpose(Purpose::CoordinatorDown, Leg::Response, coordinator, from)
+        .of(rng_stream);
+
+    let up = trial.hop(Leg::Request, from, coordinator, up_stream);
+    let down = trial.hop(Leg::Response, coordinator, from, down_stream);
+    (up.unwrap_or_default(), down.unwrap_or_default())
+}
+
+/// The answer of a replica that the coordinator asks at `sent`.
+#[inline]
+fn ask_replica(
+    trial: &Trial,
+    request: Request,
+    coordinator: LocationIx,
+    replica: ReplicaIx,
+    sent: Time,
+) -> ReplicaAnswer {
+    let spec = &trial.case.namespaces[request.namespace];
+    if spec.capabilities.reads == ReadPath::Local {
+        return ReplicaAnswer {
+            arrives: sent,
+            read_at: sent,
+            replica,
+        };
+    }
+
+    let stream = request.rng_stream;
+    let there = trial.delay_to_replica(spec, Leg::ReadRequest, coordinator, replica, stream);
+    let back = trial.delay_from_replica(spec, Leg::ReadResponse, replica, coordinator, stream);
+    ReplicaAnswer {
+        arrives: sent + there + back,
+        read_at: sent + there,
+        replica,
+    }
+}

@@ -1,0 +1,363 @@
+//! The faults of one trial, and their current effects on locations.
+
+pub(crate) mod connections;
+pub(crate) mod failover;
+pub(crate) mod links;
+mod store_errors;
+
+use edgelag_base::{LocationIx, NamespaceIx, Span, Time};
+use edgelag_model::case::Case;
+use edgelag_model::conflicts::ClockFault;
+use edgelag_model::faults::{Fault, FaultEffect, LinkEnds, LinkImpairment, Occurrence};
+
+use crate::counters::FaultPeriod;
+use crate::event::FaultPhase;
+use crate::trial::{Trial, fault_stream};
+use connections::SilentConnections;
+pub(crate) use links::{Dropped, Transmission};
+
+/// The faults of a trial.
+pub(crate) struct Faults<'a> {
+    all: &'a [Fault],
+    /// All occurrences, sorted by fault, then by time.
+    pub(crate) occurrences: Vec<Occurrence>,
+    /// For each occurrence a random number, which follows from its fault and its start.
+    occurrence_labels: Vec<u64>,
+    /// The faults that are active now.
+    pub(crate) active: Vec<ActiveFault<'a>>,
+    /// Connections that have not yet resumed after a link failure.
+    silent: Vec<SilentConnections<'a>>,
+    /// The state of each location.
+    sites: Vec<LocationHealth>,
+}
+
+/// A fault that is active now.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct ActiveFault<'a> {
+    /// Index in [`Faults::occurrences`].
+    pub(crate) occurrence: u32,
+    pub(crate) fault: &'a Fault,
+    /// Whether other locations have detected the fault.
+    pub(crate) is_detected: bool,
+}
+
+impl ActiveFault<'_> {
+    /// Whether the fault drops all messages from one location to another.
+    pub(crate) fn cuts(&self, from: LocationIx, to: LocationIx) -> bool {
+        failed_links(self.fault).is_some_and(|ends| ends.affects(from, to))
+    }
+}
+
+/// The links that a fault takes down, if any.
+fn failed_links(fault: &Fault) -> Option<&LinkEnds> {
+    match &fault.effect {
+        FaultEffect::Link {
+            ends,
+            impairment: LinkImpairment::Down,
+        } => Some(ends),
+        _ => None,
+    }
+}
+
+/// The effects of active faults on a location.
+#[derive(Clone, Copy, Debug)]
+struct LocationHealth {
+    /// A random number, which follows from the name of the location.
+    label: u64,
+    /// Number of faults that take the whole location down.
+    down: u16,
+    /// Number of faults that take only its caches down.
+    caches_down: u16,
+    /// Number of the faults of both kinds that other locations have detected.
+    detected: u16,
+    slowness: Slowness,
+}
+
+impl LocationHealth {
+    fn healthy(label: u64) -> LocationHealth {
+        LocationHealth {
+            label,
+            down: 0,
+            caches_down: 0,
+            detected: 0,
+            slowness: Slowness::NONE,
+        }
+    }
+
+    /// Counts the beginning, the detection or the end of an outage.
+    fn change_outage(&mut self, phase: FaultPhase, caches_only: bool, was_detected: bool) {
+        let down = if caches_only {
+            &mut self.caches_down
+        } else {
+            &mut self.down
+        };
+        match phase {
+            FaultPhase::Begins => *down += 1,
+            FaultPhase::Detected => self.detected += 1,
+            FaultPhase::Ends => {
+                *down -= 1;
+                self.detected -= u16::from(was_detected);
+            }
+        }
+    }
+}
+
+/// The slowdown of a location.
+#[derive(Clone, Copy, Debug)]
+struct Slowness {
+    /// Delay added to every message that leaves the location.
+    added: Span,
+    /// Factor on the service times of its servers.
+    factor: f64,
+}
+
+impl Slowness {
+    const NONE: Slowness = Slowness {
+        added: Span::ZERO,
+        factor: 1.0,
+    };
+}
+
+impl<'a> Faults<'a> {
+    /// The faults at the start of a trial. `None` if the case has no faults.
+    pub(crate) fn of_trial(trial: &Trial<'a>) -> Option<Box<Faults<'a>>> {
+        let case = trial.case;
+        if case.faults.is_empty() {
+            return None;
+        }
+
+        let mut occurrence_labels = Vec::new();
+        for occurrence in &trial.faults {
+            let fault = &case.faults[usize::from(occurrence.fault)];
+            let stream = fault_stream(case, trial.rng_stream, fault);
+            occurrence_labels.push(stream.substream(occurrence.from.label()).bits());
+        }
+
+        let stream = trial.rng_stream.named("fault");
+        let sites = case
+            .locations
+            .iter()
+            .map(|location| LocationHealth::healthy(stream.named(&location.name).bits()))
+            .collect();
+
+        Some(Box::new(Faults {
+            all: &case.faults,
+            occurrences: trial.faults.clone(),
+            occurrence_labels,
+            active: Vec::new(),
+            silent: Vec::new(),
+            sites,
+        }))
+    }
+
+    /// Updates the current effects when a fault begins, is detected, or ends.
+    pub(crate) fn change(&mut self, occurrence: u32, fault: &'a Fault, phase: FaultPhase) {
+        let position = self
+            .active
+            .iter()
+            .position(|active| active.occurrence == occurrence);
+        let was_detected = position.is_some_and(|position| self.active[position].is_detected);
+        match (phase, position) {
+            (FaultPhase::Begins, _) => self.active.push(ActiveFault {
+                occurrence,
+                fault,
+                is_detected: false,
+            }),
+            (FaultPhase::Detected, Some(position)) => self.active[position].is_detected = true,
+            (FaultPhase::Ends, Some(position)) => {
+                self.active.remove(position);
+            }
+            (_, None) => {}
+        }
+
+        match &fault.effect {
+            FaultEffect::Site {
+                at, caches_only, ..
+            } => {
+                for &location in at {
+                    self.sites[location].change_outage(phase, *caches_only, was_detected);
+                }
+            }
+            FaultEffect::Slow { at, .. } if phase != FaultPhase::Detected => {
+                for &location in at {
+                    self.sites[location].slowness = self.total_slowness(location);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// The slowdown of a location by all active faults: added delays add up, factors multiply.
+    fn total_slowness(&self, location: LocationIx) -> Slowness {
+        let mut total = Slowness::NONE;
+        for active in &self.active {
+            if let FaultEffect::Slow { at, added, factor } = &active.fault.effect
+                && at.contains(&location)
+            {
+                total.added += *added;
+                total.factor *= factor;
+            }
+        }
+        total
+    }
+
+    /// The periods of all faults, sorted by start.
+    pub(crate) fn periods(&self) -> Vec<FaultPeriod> {
+        let mut periods = Vec::new();
+        for occurrence in &self.occurrences {
+            periods.push(FaultPeriod {
+                fault: occurrence.fault,
+                from: occurrence.from.as_nanos(),
+                until: occurrence.until.as_nanos(),
+            });
+        }
+        periods.sort_by_key(|period| (period.from, period.fault));
+        periods
+    }
+
+    /// The next time, now or later, at which a whole location goes down.
+    pub(crate) fn goes_down(&self, location: LocationIx, now: Time) -> Option<Time> {
+        self.next_start(now, |effect| match effect {
+            FaultEffect::Site {
+                at,
+                caches_only: false,
+                ..
+            } => at.contains(&location),
+            _ => false,
+        })
+    }
+
+    /// The next time, now or later, at which a fault with one of the effects begins.
+    pub(crate) fn next_start(
+        &self,
+        now: Time,
+        is_meant: impl Fn(&FaultEffect) -> bool,
+    ) -> Option<Time> {
+        (0..)
+            .zip(self.all)
+            .filter(|(_, fault)| is_meant(&fault.effect))
+            .filter_map(|(index, _)| self.next_start_of(index, now))
+            .min()
+    }
+
+    /// As [`Faults::next_start`], for the fault with this index.
+    fn next_start_of(&self, fault: u16, now: Time) -> Option<Time> {
+        let first = self
+            .occurrences
+            .partition_point(|occurrence| (occurrence.fault, occurrence.from) < (fault, now));
+        let next = self.occurrences.get(first)?;
+        (next.fault == fault).then_some(next.from)
+    }
+
+    /// When the stream of changes to a namespace can send a change that is due at `at`.
+    pub(crate) fn sends_change(&self, to: NamespaceIx, at: Time) -> Time {
+        self.after_pauses(at, |effect| match effect {
+            FaultEffect::ChangeStreams { namespaces } => namespaces.contains(&to),
+            _ => false,
+        })
+    }
+
+    /// When something can happen that is due at `at`, but not during faults with one of the
+    /// effects.
+    pub(crate) fn after_pauses(&self, at: Time, is_pause: impl Fn(&FaultEffect) -> bool) -> Time {
+        let mut pauses: Vec<&Occurrence> = self
+            .occurrences
+            .iter()
+            .filter(|occurrence| is_pause(&self.all[usize::from(occurrence.fault)].effect))
+            .collect();
+        pauses.sort_by_key(|pause| pause.from);
+
+        // One pause can end within the next.
+        let mut resumes = at;
+        for pause in pauses {
+            if pause.from <= resumes {
+                resumes = resumes.max(pause.until);
+            }
+        }
+        resumes
+    }
+
+    /// Whether a whole location is down.
+    pub(crate) fn is_down(&self, location: LocationIx) -> bool {
+        self.sites[location].down > 0
+    }
+
+    pub(crate) fn are_caches_down(&self, location: LocationIx) -> bool {
+        let site = &self.sites[location];
+        site.down + site.caches_down > 0
+    }
+
+    /// Whether a link fault drops all messages from one location to another.
+    pub(crate) fn is_partitioned(&self, from: LocationIx, to: LocationIx) -> bool {
+        self.active.iter().any(|active| active.cuts(from, to))
+    }
+
+    /// Whether two locations can exchange messages in both directions.
+    pub(crate) fn are_connected(&self, one: LocationIx, other: LocationIx) -> bool {
+        !self.is_partitioned(one, other) && !self.is_partitioned(other, one)
+    }
+
+    /// Whether a location is at the first end of links that are down: a `cut-off` names it, or the
+    /// `from` of a `link-down`.
+    pub(crate) fn is_cut_at(&self, location: LocationIx) -> bool {
+        self.active
+            .iter()
+            .filter_map(|active| failed_links(active.fault))
+            .any(|ends| ends.from[location])
+    }
+
+    /// Whether a detected link fault drops all messages between two locations in at least one
+    /// direction.
+    pub(crate) fn is_partition_detected(&self, one: LocationIx, other: LocationIx) -> bool {
+        self.active
+            .iter()
+            .filter(|active| active.is_detected)
+            .any(|active| active.cuts(one, other) || active.cuts(other, one))
+    }
+
+    /// Whether the location `from` avoids the caches at `location`, because it knows that they are
+    /// down or unreachable.
+    pub(crate) fn is_avoided(&self, from: LocationIx, location: LocationIx) -> bool {
+        self.sites[location].detected > 0 || self.is_partition_detected(from, location)
+    }
+
+    /// Whether the location `from` knows that another one is down as a whole, or unreachable.
+    pub(crate) fn is_known_lost(&self, from: LocationIx, location: LocationIx) -> bool {
+        let is_known_down = self.is_down(location) && self.sites[location].detected > 0;
+        is_known_down || self.is_partition_detected(from, location)
+    }
+
+    /// Whether a detected link fault drops all messages between any two locations.
+    pub(crate) fn any_partition_detected(&self) -> bool {
+        self.active
+            .iter()
+            .any(|active| active.is_detected && failed_links(active.fault).is_some())
+    }
+
+    /// Delay added to every message that leaves a location.
+    pub(crate) fn added_delay(&self, location: LocationIx) -> Span {
+        self.sites[location].slowness.added
+    }
+
+    /// The service time at a location, if it is `normal` without faults.
+    pub(crate) fn slowed_service(&self, location: LocationIx, normal: Span) -> Span {
+        match self.sites[location].slowness.factor {
+            1.0 => normal,
+            factor => Span::from_nanos_f64(normal.as_nanos() as f64 * factor),
+        }
+    }
+}
+
+/// The offsets and drifts of all clock faults of a case. Their locations and start times are
+/// placeholders.
+pub(crate) fn wrong_clocks(case: &Case) -> impl Iterator<Item = ClockFault> + '_ {
+    case.faults.iter().filter_map(|fault| match fault.effect {
+        FaultEffect::Clock { ahead, drift, .. } => Some(ClockFault {
+            location: LocationIx::from_position(0),
+            since: Time::ZERO,
+            ahead,
+            drift,
+        }),
+        _ => None,
+    })
+}

@@ -1,0 +1,52 @@
+//! Stores that are up, but answer requests with errors.
+
+use edgelag_base::{NamespaceIx, Probability, RngStream};
+use edgelag_model::faults::FaultEffect;
+
+use super::Faults;
+use crate::trial::streams::Purpose;
+
+/// An active fault that makes a store answer with errors.
+struct ErrorSource {
+    share: Probability,
+    /// The label of its occurrence, so that several faults draw independently.
+    label: u64,
+}
+
+impl Faults<'_> {
+    /// Whether a request with this random stream gets an error if it reaches its coordinator now.
+    pub(crate) fn answers_with_error(&self, namespace: NamespaceIx, request: RngStream) -> bool {
+        self.error_sources(namespace).any(|source| {
+            let draw = Purpose::StoreError.of(request).substream(source.label);
+            source.share.occurs(draw.bits())
+        })
+    }
+
+    /// Whether some requests to the replicas of a namespace get an error now.
+    pub(crate) fn may_answer_with_error(&self, namespace: NamespaceIx) -> bool {
+        self.error_sources(namespace)
+            .any(|source| source.share != Probability::ZERO)
+    }
+
+    /// Whether all requests to the replicas of a namespace get an error now.
+    pub(crate) fn answers_only_with_errors(&self, namespace: NamespaceIx) -> bool {
+        self.error_sources(namespace)
+            .any(|source| source.share == Probability::ONE)
+    }
+
+    fn error_sources(&self, namespace: NamespaceIx) -> impl Iterator<Item = ErrorSource> {
+        self.active.iter().filter_map(move |active| {
+            let FaultEffect::StoreErrors { namespaces, share } = &active.fault.effect else {
+                return None;
+            };
+            if namespaces.contains(&namespace) {
+                Some(ErrorSource {
+                    share: *share,
+                    label: self.occurrence_labels[active.occurrence as usize],
+                })
+            } else {
+                None
+            }
+        })
+    }
+}

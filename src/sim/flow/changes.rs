@@ -1,0 +1,172 @@
+//! Which versions of two keys belong together, because one flow has written both.
+//!
+//! The numbers of versions cannot tell: other clients may write only one of the keys, a write may
+//! fail or be repeated, and two changes may overtake one another.
+
+use rustc_hash::FxHashMap;
+
+use edgelag_base::{KeyId, PopulationIx, Version};
+use edgelag_model::case::{FlowStep, Item, ItemKey};
+
+use crate::World;
+use crate::namespace::NamespaceState;
+use crate::request_record::{ChangeNumber, PartOfChange};
+
+/// One key of an item, as far as it changes together with another.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub(crate) struct Link {
+    pub(crate) item: Item,
+    pub(crate) key: ItemKey,
+    pub(crate) other: ItemKey,
+}
+
+impl Link {
+    /// The same link from the side of the other key.
+    pub(crate) fn reversed(self) -> Link {
+        Link {
+            item: self.item,
+            key: self.other,
+            other: self.key,
+        }
+    }
+}
+
+/// A version that a change has written.
+#[derive(Clone, Copy, Debug)]
+struct LinkedVersion {
+    version: Version,
+    change: ChangeNumber,
+}
+
+/// The versions of all changes so far.
+#[derive(Default)]
+pub(crate) struct Changes {
+    /// Each list is in the order of the writes of its key.
+    versions: FxHashMap<Link, Vec<LinkedVersion>>,
+    /// The first version that each change has written.
+    first_versions: FxHashMap<(Link, ChangeNumber), Version>,
+    latest: ChangeNumber,
+}
+
+impl Changes {
+    /// The number for a flow that begins now.
+    pub(crate) fn begin(&mut self) -> ChangeNumber {
+        self.latest = self.latest.next();
+        self.latest
+    }
+
+    /// The change to which a version of the key belongs. One that was written alone belongs to the
+    /// last change before it.
+    pub(crate) fn change_of(
+        &self,
+        namespaces: &[NamespaceState],
+        link: Link,
+        version: Version,
+    ) -> ChangeNumber {
+        let versions = self.versions_of(link);
+        let count = count_up_to(versions, namespaces, link, version);
+        let last = versions[..count].last();
+        last.map_or(ChangeNumber::INITIAL, |last| last.change)
+    }
+
+    /// The first version that a change has given the key; `None` if it has not written it yet.
+    pub(crate) fn version_of(&self, link: Link, change: ChangeNumber) -> Option<Version> {
+        if change == ChangeNumber::INITIAL {
+            return Some(Version::present(0));
+        }
+        self.first_versions.get(&(link, change)).copied()
+    }
+
+    /// The first version of the key with which another change has replaced this one. If this one
+    /// has not written the key, a change that began later takes its place.
+    pub(crate) fn successor(
+        &self,
+        namespaces: &[NamespaceState],
+        link: Link,
+        change: ChangeNumber,
+    ) -> Option<Version> {
+        let versions = self.versions_of(link);
+        let earlier = match self.version_of(link, change) {
+            Some(own) => count_up_to(versions, namespaces, link, own),
+            // Only changes that overlap in time are out of order.
+            None => versions.partition_point(|linked| linked.change < change),
+        };
+
+        let next = versions[earlier..]
+            .iter()
+            .find(|linked| linked.change != change);
+        Some(next?.version)
+    }
+
+    /// The versions that each change has written.
+    pub(crate) fn by_change(&self) -> FxHashMap<(Link, ChangeNumber), Vec<Version>> {
+        let mut written: FxHashMap<_, Vec<Version>> = FxHashMap::default();
+        for (&link, versions) in &self.versions {
+            for linked in versions {
+                written
+                    .entry((link, linked.change))
+                    .or_default()
+                    .push(linked.version);
+            }
+        }
+        written
+    }
+
+    fn versions_of(&self, link: Link) -> &[LinkedVersion] {
+        self.versions.get(&link).map_or(&[], Vec::as_slice)
+    }
+}
+
+/// How many of the versions of a link are not newer than `version`.
+fn count_up_to(
+    versions: &[LinkedVersion],
+    namespaces: &[NamespaceState],
+    link: Link,
+    version: Version,
+) -> usize {
+    let origin = &namespaces[link.key.origin];
+    let key = link.key.of_item(link.item);
+
+    let place = origin.place(key, version);
+    versions.partition_point(|linked| origin.place(key, linked.version) <= place)
+}
+
+impl World<'_> {
+    /// Records the version that a step of a change has been issued. Readers may see it before the
+    /// flow has its answer.
+    pub(crate) fn link_version(
+        &mut self,
+        writer: PopulationIx,
+        part: PartOfChange,
+        key: KeyId,
+        version: Version,
+    ) {
+        let case = self.context.trial.case;
+        let Some(step) = case.populations[writer].step else {
+            return;
+        };
+        let flow = &case.flows[step.flow];
+        let written = flow.steps[step.index].key;
+
+        // A step with fewer keys does not write this item.
+        let PartOfChange { change, nth } = part;
+        let is_linked = |other: &&FlowStep| other.key != written && nth < other.keys;
+
+        for other in flow.writing_steps().filter(is_linked) {
+            let link = Link {
+                item: written.item_of(key),
+                key: written,
+                other: other.key,
+            };
+            let changes = &mut self.flows.changes;
+            changes
+                .first_versions
+                .entry((link, change))
+                .or_insert(version);
+
+            let versions = changes.versions.entry(link).or_default();
+            let position = count_up_to(versions, &self.namespaces, link, version);
+            versions.insert(position, LinkedVersion { version, change });
+        }
+    }
+}

@@ -1,0 +1,196 @@
+//! Whether the reads of a step have found the versions that their flow requires.
+
+use edgelag_base::{FlowIx, KeyId, LocationIx, NamespaceIx, Span, Time, Version};
+use edgelag_model::case::FlowStep;
+
+use crate::World;
+use crate::flow::RunningFlow;
+use crate::flow::changes::Link;
+use crate::request_record::ChangeNumber;
+use crate::requests::Operation;
+
+/// What one read of a step has to find.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub(crate) enum Wanted {
+    /// The version that an earlier step wrote or saw, of the same key.
+    Version(Version),
+    /// The version that this change gives the key of the link. It may not have written it yet.
+    Change(Link, ChangeNumber),
+}
+
+/// How the answer to a read compares with what was wanted.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Found {
+    Older,
+    Same,
+    Newer,
+}
+
+/// The last attempt of a measured flow that broke because it found too old a version.
+#[derive(Debug)]
+pub(crate) struct Miss {
+    pub(crate) flow: FlowIx,
+    /// The position of its step.
+    pub(crate) step: usize,
+    pub(crate) location: LocationIx,
+    /// When the attempt began.
+    pub(crate) began: Time,
+    /// How many flows it stands for.
+    pub(crate) weight: u64,
+    /// At least one.
+    pub(crate) keys: Vec<MissedKey>,
+}
+
+/// A key of which a read has found too old a version.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct MissedKey {
+    pub(crate) key: KeyId,
+    pub(crate) wanted: Wanted,
+}
+
+impl World<'_> {
+    /// What the current step of a flow requires of the key of its `nth` item; `None` if nothing.
+    pub(crate) fn wanted(&self, running: &RunningFlow, nth: usize) -> Option<Wanted> {
+        let steps = &self.context.trial.case.flows[running.flow].steps;
+        let step = &steps[running.step()];
+        let earlier = step.requirement?.step;
+
+        // The earlier step may have had fewer keys.
+        let version = *running.versions[earlier].get(nth)?;
+        if steps[earlier].key == step.key {
+            return Some(Wanted::Version(version));
+        }
+
+        let link = Link {
+            item: running.items[nth],
+            key: step.key,
+            other: steps[earlier].key,
+        };
+        let changes = &self.flows.changes;
+        let change = changes.change_of(&self.namespaces, link.reversed(), version);
+
+        // A value that was deleted alone, or has expired, refers to nothing.
+        let written = changes.version_of(link.reversed(), change);
+        if written.is_some_and(|written| is_removed(version, written)) {
+            return None;
+        }
+        Some(Wanted::Change(link, change))
+    }
+
+    /// The oldest version that is not older than what is wanted; `None` if there is none yet.
+    pub(crate) fn oldest_sufficient(&self, wanted: Wanted) -> Option<Version> {
+        let version = match wanted {
+            Wanted::Version(version) => version,
+            Wanted::Change(link, change) => {
+                let changes = &self.flows.changes;
+                let own = changes.version_of(link, change);
+                own.or_else(|| changes.successor(&self.namespaces, link, change))?
+            }
+        };
+        // An expired value keeps its number.
+        Some(Version::present(version.number()))
+    }
+
+    /// Compares the answer to a read with what was wanted. "Not found" is newer than the value that
+    /// has expired or was deleted.
+    pub(crate) fn compare_answer(&self, read: &Operation, wanted: Wanted) -> Found {
+        if self.finds_removed(read, wanted) {
+            return Found::Newer;
+        }
+        self.compare_version(read.namespace, read.key, read.snapshot.version, wanted)
+    }
+
+    /// Whether the wanted value has expired or was deleted, without another change.
+    pub(super) fn finds_removed(&self, read: &Operation, wanted: Wanted) -> bool {
+        let answer = read.snapshot.version;
+        let value = match wanted {
+            Wanted::Version(version) => Some(version),
+            Wanted::Change(link, change) => self.flows.changes.version_of(link, change),
+        };
+
+        value.is_some_and(|value| is_removed(answer, value))
+            && self.compare_version(read.namespace, read.key, answer, wanted) == Found::Same
+    }
+
+    /// Compares a version of a key with what is wanted.
+    #[inline]
+    pub(crate) fn compare_version(
+        &self,
+        namespace: NamespaceIx,
+        key: KeyId,
+        answer: Version,
+        wanted: Wanted,
+    ) -> Found {
+        match wanted {
+            Wanted::Version(version) => {
+                let state = &self.namespaces[namespace];
+                if answer.number() == version.number() {
+                    Found::Same
+                } else if state.sees(key, answer, version) {
+                    Found::Newer
+                } else {
+                    Found::Older
+                }
+            }
+            Wanted::Change(link, change) => {
+                let changes = &self.flows.changes;
+                let found = changes.change_of(&self.namespaces, link, answer);
+                if found == change {
+                    return Found::Same;
+                }
+
+                // Changes can overtake one another, so the order of this key's writes decides.
+                let is_newer = match changes.version_of(link, change) {
+                    Some(own) => self.namespaces[link.key.origin].sees(key, answer, own),
+                    None => found > change,
+                };
+                if is_newer { Found::Newer } else { Found::Older }
+            }
+        }
+    }
+
+    /// For a read that has found a newer version: how long the wanted one had been replaced by
+    /// then.
+    ///
+    /// A value from a cache contains what was kept when a replica sent it. A read that names its
+    /// version asks for it now: no cache is trusted to still hold it.
+    pub(crate) fn time_since_replaced(
+        &self,
+        read: &Operation,
+        wanted: Wanted,
+        step: &FlowStep,
+    ) -> Span {
+        let mut looked = read.snapshot.read_at;
+        if step.requirement.is_some_and(|it| it.by_version) {
+            looked = looked.max(read.invoked);
+        }
+
+        // The origin has all versions that were issued, also those that have not committed.
+        let origin = &self.namespaces[step.key.origin];
+        let ledger = origin.live_ledger().expect("one version is required");
+        let replaced = if self.finds_removed(read, wanted) {
+            let answer = read.snapshot.version;
+            let expired = origin.expiry(read.key, Version::present(answer.number()));
+            if expired != Time::NEVER {
+                return read.invoked.since(expired.min(read.invoked));
+            }
+            ledger.reached_at(read.key, answer)
+        } else {
+            match wanted {
+                Wanted::Version(version) => ledger.replaced_at(read.key, version),
+                Wanted::Change(link, change) => {
+                    let next = self.flows.changes.successor(&self.namespaces, link, change);
+                    next.map_or(Time::NEVER, |next| ledger.reached_at(read.key, next))
+                }
+            }
+        };
+        // The read can be ahead of the commit.
+        looked.since(replaced.min(looked))
+    }
+}
+
+/// Whether `found` says "not found" where `value` had put a value. A key that has never existed was
+/// not removed.
+fn is_removed(found: Version, value: Version) -> bool {
+    found.is_absent() && found.number() > 0 && !value.is_absent()
+}

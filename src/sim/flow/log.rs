@@ -1,0 +1,166 @@
+//! Records the flows that break, so that `why` can explain them.
+
+use rustc_hash::FxHashMap;
+
+use edgelag_base::{FlowIx, Span};
+use edgelag_model::case::Break;
+
+use crate::World;
+use crate::flow::changes::Link;
+use crate::flow::judging::{Found, Wanted};
+use crate::flow::{EndedPart, RunningFlow};
+use crate::request_record::{ChangeNumber, HistoryIx};
+use crate::session::history::{BrokenFlow, ChangeVersions, Record};
+
+/// The operations of the flows in progress, and of those that broke.
+#[derive(Default)]
+pub(crate) struct FlowLog {
+    /// In the order of their end. The number of its change identifies a flow.
+    running: FxHashMap<ChangeNumber, Vec<LoggedPart>>,
+    broken: Vec<LoggedFlow>,
+}
+
+struct LoggedPart {
+    step: usize,
+    ended: EndedPart,
+    record: HistoryIx,
+}
+
+/// A [`BrokenFlow`] whose writes may still commit, and whose change may not be complete.
+struct LoggedFlow {
+    flow: FlowIx,
+    attempts: Vec<Vec<HistoryIx>>,
+    culprit: Culprit,
+}
+
+/// The key of the last step that broke a flow.
+struct Culprit {
+    cause: Break,
+    /// The position of its item in the flow.
+    nth: usize,
+    keep_needed: Option<Span>,
+    was_removed: bool,
+    /// The change that only one of two linked keys has shown.
+    change: Option<(Link, ChangeNumber)>,
+}
+
+impl FlowLog {
+    /// Notes an operation of the current step of a flow, with its place in the history.
+    pub(crate) fn add(&mut self, running: &RunningFlow, ended: EndedPart, record: HistoryIx) {
+        let parts = self.running.entry(running.change).or_default();
+        parts.push(LoggedPart {
+            step: running.step(),
+            ended,
+            record,
+        });
+    }
+}
+
+impl World<'_> {
+    /// Forgets a flow that has ended, unless it is `broken`.
+    pub(crate) fn log_end(&mut self, ended: &RunningFlow, broken: Option<Break>) {
+        let log = self.flows.log.as_mut();
+        let parts = log.and_then(|log| log.running.remove(&ended.change));
+        let (Some(parts), Some(cause)) = (parts, broken) else {
+            return;
+        };
+
+        let steps = &self.context.trial.case.flows[ended.flow].steps;
+        let last_attempt = &parts[parts.len() - usize::from(steps[ended.step()].keys)..];
+        let culprit = last_attempt
+            .iter()
+            .filter_map(|part| self.as_culprit(ended, &part.ended, cause))
+            .max_by_key(|culprit| culprit.keep_needed)
+            .expect("a key has broken the flow");
+
+        let mut attempts = vec![Vec::new(); ended.step() + 1];
+        for part in &parts {
+            // A step with fewer keys lacks that item, but has the flow's own.
+            let has_item = culprit.nth < usize::from(steps[part.step].keys);
+            if part.ended.nth == if has_item { culprit.nth } else { 0 } {
+                attempts[part.step].push(part.record);
+            }
+        }
+
+        if let Some(log) = &mut self.flows.log {
+            log.broken.push(LoggedFlow {
+                flow: ended.flow,
+                attempts,
+                culprit,
+            });
+        }
+    }
+
+    /// `None` unless this part of the last attempt is a reason for `cause`.
+    fn as_culprit(&self, ended: &RunningFlow, part: &EndedPart, cause: Break) -> Option<Culprit> {
+        let EndedPart { nth, operation } = part;
+        let mut culprit = Culprit {
+            cause,
+            nth: *nth,
+            keep_needed: None,
+            was_removed: false,
+            change: None,
+        };
+        if cause == Break::Failed {
+            return operation.snapshot.failure.map(|_| culprit);
+        }
+
+        let wanted = self.wanted(ended, *nth)?;
+        let found = self.compare_answer(operation, wanted);
+        match (cause, found) {
+            (Break::TooNew, Found::Newer) => {
+                let step = &self.context.trial.case.flows[ended.flow].steps[ended.step()];
+                culprit.keep_needed = Some(self.time_since_replaced(operation, wanted, step));
+            }
+            (Break::TooOld | Break::OwnMissed, Found::Older) => {}
+            _ => return None,
+        }
+
+        culprit.was_removed = self.finds_removed(operation, wanted);
+        if let Wanted::Change(link, mut change) = wanted
+            && !culprit.was_removed
+        {
+            if found == Found::Newer {
+                let changes = &self.flows.changes;
+                let next = changes.successor(&self.namespaces, link, change);
+                let next = next.unwrap_or(operation.snapshot.version);
+                change = changes.change_of(&self.namespaces, link, next);
+            }
+            culprit.change = Some((link, change));
+        }
+        Some(culprit)
+    }
+
+    /// The flows that have broken, if they are logged. `records` are all operations of the trial.
+    pub(crate) fn take_broken_flows(&mut self, records: &[Record]) -> Vec<BrokenFlow> {
+        let Some(log) = self.flows.log.take() else {
+            return Vec::new();
+        };
+        let written = self.flows.changes.by_change();
+        let versions = |link, change| written.get(&(link, change)).cloned().unwrap_or_default();
+        let records_of = |attempts: &Vec<HistoryIx>| {
+            let indices = attempts.iter().map(|index| index.0 as usize);
+            indices.map(|index| records[index]).collect()
+        };
+
+        let mut broken = Vec::new();
+        for logged in log.broken {
+            let culprit = logged.culprit;
+            let first = &records[logged.attempts[0][0].0 as usize];
+            let trial = self.context.trial;
+            broken.push(BrokenFlow {
+                flow: logged.flow,
+                weight: trial.weight(first.namespace, first.key, first.begun),
+                cause: culprit.cause,
+                attempts: logged.attempts.iter().map(records_of).collect(),
+                keep_needed: culprit.keep_needed,
+                was_removed: culprit.was_removed,
+                change: culprit.change.map(|(link, change)| ChangeVersions {
+                    of_earlier_key: versions(link.reversed(), change),
+                    of_last_key: versions(link, change),
+                }),
+            });
+        }
+        broken
+    }
+}

@@ -1,0 +1,110 @@
+//! Flows in progress, the changes that link the versions of their keys, and the verdict on each
+//! step. `client/flows.rs` sends their operations.
+
+pub(crate) mod changes;
+pub(crate) mod judging;
+pub(crate) mod log;
+
+use edgelag_base::{FlowIx, LocationIx, RngStream, Time, Version};
+use edgelag_model::case::{Case, Item};
+
+use crate::counters::FlowTally;
+use crate::event::{ClosedLoopId, FlowId};
+use crate::flow::changes::Changes;
+use crate::flow::log::FlowLog;
+use crate::id_slab::IdSlab;
+use crate::oracle::ClientId;
+use crate::request_record::ChangeNumber;
+use crate::requests::Operation;
+
+/// All flows of a trial.
+#[derive(Default)]
+pub(crate) struct Flows {
+    pub(crate) running: IdSlab<FlowId, RunningFlow>,
+    pub(crate) changes: Changes,
+    /// In the order of [`Case::flows`].
+    pub(crate) tallies: Vec<FlowTally>,
+    /// `None` unless the trial is recorded.
+    pub(crate) log: Option<Box<FlowLog>>,
+}
+
+impl Flows {
+    pub(crate) fn new(case: &Case) -> Flows {
+        Flows {
+            tallies: FlowTally::per_flow(case),
+            ..Flows::default()
+        }
+    }
+}
+
+/// One user's way through the steps of a flow.
+#[derive(Debug)]
+pub(crate) struct RunningFlow {
+    pub(crate) flow: FlowIx,
+    /// Its arrival.
+    pub(crate) began: Time,
+    /// How many measured flows it stands for; 0 if it is not measured.
+    pub(crate) weight: u64,
+    /// Where its first step entered.
+    pub(crate) entered_at: LocationIx,
+    /// Its user, if the clients have sessions.
+    pub(crate) user: Option<ClientId>,
+    /// The client in a closed loop that continues when the flow ends.
+    pub(crate) closed_loop: Option<ClosedLoopId>,
+    /// The change to which its writes belong.
+    pub(crate) change: ChangeNumber,
+    /// Its own item, then those that steps with several keys request with it.
+    pub(crate) items: Vec<Item>,
+    /// For each step that has succeeded, the versions that it wrote or saw, in the order of
+    /// `items`.
+    pub(crate) versions: Vec<Vec<Version>>,
+    /// How often it has repeated a step, over all steps.
+    pub(crate) retries: usize,
+    pub(crate) attempt: Attempt,
+}
+
+impl RunningFlow {
+    /// The position of the current step.
+    pub(crate) fn step(&self) -> usize {
+        self.versions.len()
+    }
+}
+
+/// One attempt at a step.
+#[derive(Debug)]
+pub(crate) struct Attempt {
+    /// When it begins.
+    pub(crate) at: Time,
+    pub(crate) location: LocationIx,
+    /// The stream of its first key. It also decides what all keys share: the access delays, and the
+    /// process that handles them.
+    pub(crate) rng_stream: RngStream,
+    /// The stream of the first attempt at the step, from which that of the next step derives.
+    pub(crate) first_stream: RngStream,
+    /// The number of attempts at the step before this one.
+    pub(crate) earlier: u8,
+    /// The operations that were answered or have failed for good.
+    pub(crate) ended: Vec<EndedPart>,
+}
+
+impl Attempt {
+    /// The first attempt at a step.
+    pub(crate) fn first(at: Time, location: LocationIx, rng_stream: RngStream) -> Attempt {
+        Attempt {
+            at,
+            location,
+            rng_stream,
+            first_stream: rng_stream,
+            earlier: 0,
+            ended: Vec::new(),
+        }
+    }
+}
+
+/// The operation on one key of a step, with its result.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct EndedPart {
+    /// The position of its item in [`RunningFlow::items`].
+    pub(crate) nth: usize,
+    pub(crate) operation: Operation,
+}

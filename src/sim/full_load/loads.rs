@@ -1,0 +1,104 @@
+//! The load of all resources, as one pass through a trial has measured it.
+
+use std::collections::BTreeMap;
+
+use edgelag_base::{LocationIx, NamespaceIx};
+use edgelag_model::case::Case;
+use edgelag_model::quota::{PartitionLimit, QuotaRequest, QuotaSpec};
+
+use crate::World;
+use crate::full_load::measured::{Factor, Measured};
+use crate::full_load::partitions::Partitions;
+use crate::full_load::queue::Queue;
+use crate::service::station::SiteDemand;
+use crate::trial::congestion::Resource;
+
+/// The measurements of one pass.
+#[derive(Default)]
+pub(super) struct Loads {
+    bins: usize,
+    sites: BTreeMap<LocationIx, SiteDemand>,
+    quotas: BTreeMap<NamespaceIx, Partitions>,
+}
+
+impl Loads {
+    /// Takes the measurements from a world that has run.
+    pub(super) fn take(world: &mut World) -> Loads {
+        let trial = world.context.trial;
+        let Some(full_load) = &trial.full_load else {
+            return Loads::default();
+        };
+        let bins = full_load.grid.bins.len();
+
+        let mut quotas = BTreeMap::new();
+        for state in &mut world.namespaces {
+            if let Some(quota) = state.spec.quota.filter(QuotaSpec::limits_partitions) {
+                let requests = std::mem::take(&mut state.quota_demand);
+                let partitions = Partitions::new(trial, state.index, quota, requests, bins);
+                quotas.insert(state.index, partitions);
+            }
+        }
+
+        Loads {
+            bins,
+            sites: world.stations.take_demands().collect(),
+            quotas,
+        }
+    }
+
+    /// All resources that need the full load. They are the same in all passes.
+    pub(super) fn resources(&self) -> Vec<Resource> {
+        let mut resources = Vec::new();
+        for &at in self.sites.keys() {
+            resources.extend([Resource::Servers(at), Resource::Link(at)]);
+        }
+        for (&namespace, partitions) in &self.quotas {
+            for partition in partitions.shared() {
+                resources.extend(PartitionLimit::ALL.map(|limit| Resource::Quota {
+                    namespace,
+                    partition,
+                    limit,
+                }));
+            }
+        }
+        resources
+    }
+
+    /// One of the [resources](Loads::resources) and its requests; `None` if it is unlimited.
+    pub(super) fn of<'a>(
+        &self,
+        case: &'a Case,
+        resource: Resource,
+    ) -> Option<(Queue<'a>, Measured)> {
+        match resource {
+            Resource::Servers(at) => {
+                let queue = Queue::of_servers(case.station(at)?);
+                let mut measured = Measured::new(self.bins);
+                measured.add(&self.sites[&at].services, Factor::of(1.0));
+                Some((queue, measured))
+            }
+            Resource::Link(at) => {
+                let bandwidth = case.sites[at].as_ref()?.bandwidth?;
+                let SiteDemand { bits, sizes, .. } = &self.sites[&at];
+                let values_per_bit = sizes.count() as f64 / sizes.sum().max(1) as f64;
+                let mut measured = Measured::new(self.bins);
+                measured.add(bits, Factor::of(values_per_bit));
+                Some((Queue::of_link(bandwidth, sizes), measured))
+            }
+            Resource::Quota {
+                namespace,
+                partition,
+                limit,
+            } => {
+                let queue = Queue::of_quota(case.namespaces[namespace].quota?.rate_of(limit)?);
+                let mut measured = self.quotas[&namespace].measured(partition);
+                for request in [QuotaRequest::Read, QuotaRequest::Write] {
+                    if !limit.applies_to(request) {
+                        measured.forget(request as usize);
+                    }
+                }
+                Some((queue, measured))
+            }
+        }
+    }
+}

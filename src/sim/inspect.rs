@@ -1,0 +1,132 @@
+//! Trials that expose internal state, for tests.
+
+use edgelag_base::{Freeing, KeyId, NamespaceIx, Version};
+use edgelag_model::case::Case;
+
+use crate::World;
+use crate::counters::Observations;
+use crate::direct::by_location;
+use crate::execution::Execution;
+use crate::namespace::Truth;
+use crate::oracle::Ledger;
+use crate::runs::{run_general, run_prepared, run_recorded};
+use crate::trace::Tracer;
+use crate::trial::{OnProgress, Part, Trial};
+use crate::trial_error::TrialError;
+
+pub use crate::runs::TracedTrial;
+
+/// Runs one trial whose reads cannot influence writes by the direct execution. Simulates the reads
+/// of all groups of locations either key by key or in order of time.
+///
+/// # Errors
+/// If the trial exceeds a limit.
+pub fn run_by_location(case: &Case, trial: u32, by_key: bool) -> Result<Observations, TrialError> {
+    let trial = Trial::new(case, trial, &|_| true);
+    let max_reads_by_key = if by_key { f64::INFINITY } else { -1.0 };
+    by_location::run(&trial, max_reads_by_key, 1, &|_| true)
+}
+
+/// Runs one trial as [`run_trial`](crate::run_trial) does on one thread, with this freeing.
+///
+/// # Errors
+/// If the trial exceeds a limit.
+pub fn run_with_freeing(
+    case: &Case,
+    trial: u32,
+    execution: Execution,
+    freeing: Freeing,
+) -> Result<Observations, TrialError> {
+    let mut trial = Trial::new(case, trial, &|_| true);
+    trial.freeing = freeing;
+    run_prepared(trial, execution, 1, &|_| true)
+}
+
+/// The number of commits that the first trial frees; `None` if it needs one of them later.
+///
+/// # Errors
+/// If the trial exceeds a limit.
+pub fn freed_commits(case: &Case, freeing: Freeing) -> Result<Option<u64>, TrialError> {
+    let mut trial = Trial::new(case, 0, &|_| true);
+    trial.freeing = freeing;
+    let mut world = World::new(&trial, Part::Everything);
+    world.run(&|_| true)?;
+
+    let ledgers = world
+        .namespaces
+        .iter()
+        .filter_map(|state| state.live_ledger());
+    Ok((!world.has_given_up()).then(|| ledgers.map(Ledger::freed).sum()))
+}
+
+/// Runs the traffic of one trial without a sample, but gives all keys this weight. Leaves out what
+/// needs no simulation of the traffic: stored bytes, polls of followers and isolated writes.
+///
+/// # Errors
+/// If `on_progress` returns `false`, or if the trial exceeds a limit.
+pub fn run_with_weight(
+    case: &Case,
+    trial: u32,
+    weight: u64,
+    on_progress: &OnProgress,
+) -> Result<Observations, TrialError> {
+    let mut trial = Trial::new(case, trial, on_progress);
+    trial.weight_without_sample = weight;
+    trial.freeing = Freeing::Never;
+
+    // Like a sampled trial, it runs in order of time.
+    let mut observations = run_general(&trial, on_progress)?.expect("nothing is freed");
+    observations.conclude();
+    Ok(observations)
+}
+
+/// The versions of a key at the end of a trial.
+#[derive(Clone, Debug)]
+pub struct FinalVersions {
+    /// The version at each replica.
+    pub held: Vec<Version>,
+    /// Whether a newer version than that of the first replica has committed.
+    pub is_outdated: bool,
+}
+
+/// Runs one trial and returns the final versions of all keys of the first namespace.
+///
+/// # Errors
+/// If the trial exceeds a limit.
+pub fn final_versions(case: &Case, trial: u32) -> Result<Vec<FinalVersions>, TrialError> {
+    let trial = Trial::new(case, trial, &|_| true);
+    let mut world = World::new(&trial, Part::Everything);
+    world.run(&|_| true)?;
+
+    let namespace = &world.namespaces[0];
+    let Truth::Live(ledger) = &namespace.truth else {
+        unreachable!("a trial by general execution has a live ledger")
+    };
+
+    let mut versions = Vec::new();
+    for key in (0..namespace.spec.catalogue.count() as u32).map(KeyId) {
+        let held: Vec<Version> = namespace
+            .placement
+            .replicas()
+            .map(|replica| namespace.replicas.latest_version(replica, key))
+            .collect();
+        let is_outdated = ledger.is_outranked(key, held[0]);
+        versions.push(FinalVersions { held, is_outdated });
+    }
+    Ok(versions)
+}
+
+/// Runs one trial as [`record_trial`](crate::record_trial) does, and also records everything that
+/// happens to one key.
+///
+/// # Errors
+/// If the trial exceeds a limit.
+pub fn trace_trial(
+    case: &Case,
+    trial: u32,
+    namespace: NamespaceIx,
+    key: KeyId,
+) -> Result<TracedTrial, TrialError> {
+    let tracer = Tracer::of_steps(namespace, key);
+    run_recorded(case, trial, Some(tracer), &|| true)
+}

@@ -1,0 +1,299 @@
+//! A trial whose clients are partly outside the simulation: another program starts their operations
+//! one by one, and decides how far time moves.
+//!
+//! Each operation, whether from outside or of a simulated client, is simulated like the row of a
+//! replayed trace, with the same random numbers. So a session can be recorded as traces, and their
+//! replay returns the same answers.
+
+use rustc_hash::FxHashSet;
+
+use edgelag_base::{KeyId, LocationIx, NamespaceIx, PopulationIx, Span, Time, Version};
+use edgelag_model::cache::Tier;
+use edgelag_model::case::Case;
+use edgelag_model::workload::OpKind;
+
+use crate::World;
+use crate::budget::Budget;
+use crate::client::arrivals::NextArrival;
+use crate::event::CacheId;
+use crate::event_queue::Priority;
+use crate::requests::{Arrival, Request, RowTtls, sub_cache};
+use crate::session::history::Record;
+use crate::session::recorder::Recorder;
+use crate::trial::{Part, Trial};
+use crate::trial_error::TrialError;
+
+/// A trial in progress.
+pub struct Live<'a> {
+    world: World<'a>,
+    /// Everything until this time has happened, including the events at this instant.
+    now: Time,
+    /// Number of operations so far, by population.
+    begun: Vec<u64>,
+    /// The operations that have not been taken, in order of time.
+    operations: Vec<(Time, OutsideOperation)>,
+    /// The keys that have been written from outside.
+    written: FxHashSet<(NamespaceIx, KeyId)>,
+}
+
+/// An operation that comes from outside the simulation, or from a simulated client.
+#[derive(Clone, Copy, Debug)]
+pub struct OutsideOperation {
+    /// Its clients; for those outside, see
+    /// [`Population::is_outside`](edgelag_model::case::Population::is_outside).
+    pub population: PopulationIx,
+    /// The location at which it enters.
+    pub location: LocationIx,
+    /// The key that it reads or writes.
+    pub key: KeyId,
+    /// A read, a write or a delete.
+    pub kind: OpKind,
+    /// Time to live in caches, if the operation sets one.
+    pub ttl: Option<Span>,
+    /// Time after which the written value expires, if it does.
+    pub expires: Option<Span>,
+}
+
+/// What would answer a read.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Holder {
+    /// A local cache at its location.
+    LocalCache,
+    /// The edge cache of its location.
+    EdgeCache,
+    /// The upper cache that serves its location.
+    UpperCache,
+    /// The nearest replica.
+    Replica,
+}
+
+/// Starts a trial, simulates it until time zero, and passes it to `session`.
+pub fn live<T>(case: &Case, trial: u32, session: impl FnOnce(Live) -> T) -> T {
+    let trial = Trial::new(case, trial, &|_| true);
+    let mut world = World::new(&trial, Part::Everything);
+    world.observers = None;
+    world.recorder = Some(Recorder::of_outside(case));
+    world.tiers.ttl_overrides = Some(Box::default());
+
+    let mut live = Live {
+        world,
+        now: Time::MIN,
+        begun: vec![0; case.populations.len()],
+        operations: Vec::new(),
+        written: FxHashSet::default(),
+    };
+    live.run_while(|next| next < (Time::ZERO, Priority(0)));
+    live.now = Time::ZERO;
+    session(live)
+}
+
+impl Live<'_> {
+    /// The simulated time until which everything has happened.
+    pub fn now(&self) -> Time {
+        self.now
+    }
+
+    /// The time of the next event, if any.
+    pub fn next_event(&self) -> Option<Time> {
+        self.next().map(|(at, _)| at)
+    }
+
+    /// The operations since the last call, with their times. Those of closed loops are not
+    /// included: a replay repeats them.
+    pub fn take_operations(&mut self) -> Vec<(Time, OutsideOperation)> {
+        std::mem::take(&mut self.operations)
+    }
+
+    /// Simulated clients no longer read a key, until it is written again.
+    pub fn forget(&mut self, namespace: NamespaceIx, key: KeyId) {
+        self.written.remove(&(namespace, key));
+    }
+
+    /// Begins an operation one nanosecond from now. Returns its number, for [`Live::record`].
+    pub fn begin(&mut self, operation: OutsideOperation) -> usize {
+        let namespace = self.world.context.trial.case.populations[operation.population].namespace;
+        if operation.kind != OpKind::Read {
+            self.written.insert((namespace, operation.key));
+        }
+
+        let at = self.now + Span::from_nanos(1);
+        let next = self.next_arrival(at, &operation);
+        self.run_while(|event| event <= (at, next.arrival.priority()));
+        self.now = at;
+
+        let number = self.records().len();
+        self.enter(next, operation);
+        number
+    }
+
+    /// The arrival of an operation, with the random stream that its row would have in a trace.
+    fn next_arrival(&mut self, at: Time, operation: &OutsideOperation) -> NextArrival {
+        let trial = self.world.context.trial;
+        let population = operation.population;
+        let row_number = self.begun[population];
+        self.begun[population] += 1;
+
+        let rng_stream = trial
+            .streams
+            .replayed(population.index())
+            .substream(row_number);
+        let namespace = &trial.case.namespaces[trial.case.populations[population].namespace];
+        NextArrival {
+            arrival: Arrival {
+                at,
+                rng_stream,
+                key: operation.key,
+                sub_cache: sub_cache(namespace, rng_stream),
+                kind: operation.kind,
+            },
+            population,
+            location: operation.location,
+        }
+    }
+
+    /// Begins an operation, and notes it for [`Live::take_operations`].
+    fn enter(&mut self, next: NextArrival, operation: OutsideOperation) {
+        self.operations.push((next.arrival.at, operation));
+
+        let ttls = RowTtls {
+            cache: operation.ttl,
+            value: operation.expires,
+        };
+        self.world.enter(next, Some(ttls));
+    }
+
+    /// The operation with this number. It is in progress until it has an end.
+    pub fn record(&self, operation: usize) -> &Record {
+        &self.records()[operation]
+    }
+
+    /// Moves time forward.
+    ///
+    /// # Errors
+    /// If too many requests wait for servers, or if timers fire more often on the way than they may
+    /// in a whole trial.
+    pub fn advance(&mut self, to: Time) -> Result<(), TrialError> {
+        self.run_within_budget(|live| live.next().is_some_and(|(at, _)| at <= to))?;
+        self.now = self.now.max(to);
+        self.world.stations.check_limit()
+    }
+
+    /// The version of a key at the replica nearest to a location.
+    pub fn nearest_version(
+        &self,
+        namespace: NamespaceIx,
+        location: LocationIx,
+        key: KeyId,
+    ) -> Version {
+        let state = &self.world.namespaces[namespace];
+        let nearest = &state.placement.nearest[location];
+        let replica = nearest
+            .iter()
+            .copied()
+            .find(|&replica| state.may_store(replica, key))
+            .unwrap_or(nearest[0]);
+        state.replicas.read(replica, key, self.now)
+    }
+
+    /// What a read at a location would return now. Of several caches, the first one counts, and of
+    /// several routes an arbitrary one.
+    pub fn would_return(
+        &self,
+        namespace: NamespaceIx,
+        location: LocationIx,
+        key: KeyId,
+    ) -> (Version, Holder) {
+        let state = &self.world.namespaces[namespace];
+        for (tier, holder) in [
+            (Tier::Local, Holder::LocalCache),
+            (Tier::Edge, Holder::EdgeCache),
+            (Tier::Upper, Holder::UpperCache),
+        ] {
+            let cache = CacheId {
+                tier,
+                ..state.first_cache(location, 0)
+            };
+            if let Some(snapshot) = state.cached(cache, key, self.now) {
+                return (
+                    state.without_expired(key, snapshot, self.now).version,
+                    holder,
+                );
+            }
+        }
+
+        let upper = self.world.context.upper_to_ask(namespace, location);
+        let read = Request::new(namespace, upper.unwrap_or(location), key, state.stream);
+        (state.version_on_route(read, self.now), Holder::Replica)
+    }
+
+    fn records(&self) -> &[Record] {
+        let recorder = self.world.recorder.as_ref();
+        recorder.expect("a live trial has a recorder").records()
+    }
+
+    /// The time and priority of the next event or arrival.
+    fn next(&self) -> Option<(Time, Priority)> {
+        let arrival = self.world.clients.arrivals.next();
+        let event = self.world.context.pending.peek();
+        arrival.into_iter().chain(event).min()
+    }
+
+    /// Handles events as long as a condition holds. A live trial has no end, so each call has the
+    /// budget of a whole trial.
+    fn run_within_budget(&mut self, condition: impl Fn(&Self) -> bool) -> Result<(), TrialError> {
+        self.world.context.budget = Budget::default();
+        while condition(self) && self.step() {
+            let context = &self.world.context;
+            if let Err(error) = context.budget.check(context.trial, context.now()) {
+                self.now = self.now.max(context.now());
+                return Err(error);
+            }
+        }
+        Ok(())
+    }
+
+    /// Handles events as long as the next one meets a condition.
+    fn run_while(&mut self, condition: impl Fn((Time, Priority)) -> bool) {
+        while self.next().is_some_and(&condition) {
+            self.step();
+        }
+    }
+
+    /// Handles the next event or arrival. Returns `false` if neither remains.
+    fn step(&mut self) -> bool {
+        if let Some(arrival) = self.world.clients.arrivals.next()
+            && self
+                .world
+                .context
+                .pending
+                .peek()
+                .is_none_or(|event| arrival < event)
+        {
+            self.begin_simulated();
+            return true;
+        }
+        self.world.step()
+    }
+
+    /// Begins the next operation of a simulated client, unless its key has not been written from
+    /// outside: nobody knows that key yet, and its absence must not be cached.
+    fn begin_simulated(&mut self) {
+        let trial = self.world.context.trial;
+        let drawn = self.world.clients.arrivals.pop(trial);
+        let namespace = trial.case.populations[drawn.population].namespace;
+        if !self.written.contains(&(namespace, drawn.arrival.key)) {
+            return;
+        }
+
+        let operation = OutsideOperation {
+            population: drawn.population,
+            location: drawn.location,
+            key: drawn.arrival.key,
+            kind: drawn.arrival.kind,
+            ttl: None,
+            expires: None,
+        };
+        let next = self.next_arrival(drawn.arrival.at, &operation);
+        self.enter(next, operation);
+    }
+}

@@ -1,0 +1,81 @@
+//! Exchanges that wait until a replica has followed the log far enough.
+
+use std::collections::BTreeMap;
+
+use edgelag_base::ReplicaIx;
+use edgelag_model::replication::{Log, LogTarget, Position};
+
+/// All that wait at the replicas of a namespace. `T` is the id of an exchange, or of an observer's
+/// read.
+pub(crate) struct LogWaiters<T> {
+    /// Only for the replicas at which anything has waited.
+    queues: BTreeMap<ReplicaIx, Queue<T>>,
+}
+
+/// All that wait at one replica.
+struct Queue<T> {
+    by_position: BTreeMap<Position, Vec<(LogTarget, T)>>,
+    /// Those whose position the replica has reached, but without contact with the leader.
+    for_contact: Vec<T>,
+}
+
+impl<T> Default for LogWaiters<T> {
+    fn default() -> LogWaiters<T> {
+        LogWaiters {
+            queues: BTreeMap::new(),
+        }
+    }
+}
+
+impl<T> LogWaiters<T> {
+    pub(crate) fn insert(&mut self, replica: ReplicaIx, target: LogTarget, waiter: T) {
+        let queue = self.queues.entry(replica).or_insert_with(|| Queue {
+            by_position: BTreeMap::new(),
+            for_contact: Vec::new(),
+        });
+
+        let waiters = queue.by_position.entry(target.position).or_default();
+        waiters.push((target, waiter));
+    }
+
+    /// Removes and returns those at a replica that need not wait any longer, whatever it has.
+    pub(crate) fn take_if(&mut self, replica: ReplicaIx, is_free: impl Fn(&T) -> bool) -> Vec<T> {
+        let Some(queue) = self.queues.get_mut(&replica) else {
+            return Vec::new();
+        };
+
+        let mut free: Vec<T> = queue.for_contact.extract_if(.., |w| is_free(w)).collect();
+        queue.by_position.retain(|_, waiters| {
+            let taken = waiters.extract_if(.., |(_, waiter)| is_free(waiter));
+            free.extend(taken.map(|(_, waiter)| waiter));
+            !waiters.is_empty()
+        });
+        free
+    }
+
+    /// Removes and returns those whose target a replica has reached: by position, then in the order
+    /// in which they began to wait.
+    pub(crate) fn take_ready(&mut self, replica: ReplicaIx, log: &Log) -> Vec<T> {
+        let mut ready = Vec::new();
+        let Some(queue) = self.queues.get_mut(&replica) else {
+            return ready;
+        };
+
+        if log.has_contact(replica) {
+            ready.append(&mut queue.for_contact);
+        }
+
+        while let Some(first) = queue.by_position.first_entry()
+            && *first.key() <= log.position(replica)
+        {
+            for (target, waiter) in first.remove() {
+                if log.has_reached(replica, target) {
+                    ready.push(waiter);
+                } else {
+                    queue.for_contact.push(waiter);
+                }
+            }
+        }
+        ready
+    }
+}

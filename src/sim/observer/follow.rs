@@ -1,0 +1,279 @@
+//! Measures how long old values can be read. A sample of the writes is followed until no location
+//! that reads can return an older version.
+//!
+//! A location is checked whenever something happens that may change what it serves: the commit, a
+//! new version at a replica or in a cache, the expiry of an entry, or a fault.
+
+use edgelag_base::{KeyId, LocationIx, NamespaceIx, Time, Version};
+use edgelag_model::replication::Applied;
+
+use super::followed_writes::{FollowedWrite, ReaderState, StartedWrite};
+use super::selection::Observed;
+use super::{DueEvent, Observers};
+use crate::World;
+use crate::event::{ExchangeId, FollowedWriteId, ObserverEvent, Requester};
+use crate::message::Subject;
+use crate::trial::Part;
+use crate::trial::streams::Purpose;
+use crate::write_log::ScheduledEvent;
+
+impl Observers {
+    /// Follows a write that its coordinator starts, if it belongs to the sample.
+    pub(crate) fn write_begins(&mut self, world: &World, id: ExchangeId) {
+        let running = &world.exchanges[id];
+        let began = match running.requester {
+            Requester::Operation(op) if !running.is_answered => world.clients.ops[op].invoked,
+            _ => world.context.now(),
+        };
+
+        let write = StartedWrite {
+            key: running.exchange.key,
+            version: running.exchange.version,
+            stream: running.rng_stream,
+            from: running.from,
+            began,
+        };
+        self.follow(world, running.namespace, write);
+    }
+
+    /// Follows a write from now on, if it belongs to the sample.
+    pub(crate) fn follow(&mut self, world: &World, namespace: NamespaceIx, write: StartedWrite) {
+        let now = world.context.now();
+        let trial = world.context.trial;
+        let share = trial.case.namespaces[namespace].visibility.followed_share;
+
+        let writes = trial.weight(namespace, write.key, now);
+        let draw = Purpose::Sample.nth(write.stream, 1).bits();
+        let Some(observed) = Observed::select(trial, now, writes, share, draw) else {
+            return;
+        };
+
+        let followed = FollowedWrite::new(write, observed, &world.namespaces[namespace], now);
+        let followed_writes = &mut self.followed_writes[namespace];
+        let index = followed_writes.insert(followed);
+        followed_writes.add_to_key(index);
+    }
+
+    /// Handles a version that a replica has received.
+    pub(crate) fn applied(&mut self, world: &World, namespace: NamespaceIx, applied: &Applied) {
+        self.missed_key_changes(world, namespace, applied.key, |_| true);
+
+        let state = &world.namespaces[namespace];
+        // A copy, because scheduling borrows all observers.
+        let affected = self.followed_writes[namespace].of_key(applied.key).to_vec();
+        if affected.is_empty() {
+            return;
+        }
+
+        for write in affected {
+            let followed = &mut self.followed_writes[namespace][write];
+            let has_changed = followed.update(applied.replica, applied.held, state, applied.at);
+            if has_changed {
+                let id = FollowedWriteId { namespace, write };
+                self.schedule_checks(world, id, |_, reader| reader.awaits_replicas);
+            }
+        }
+        self.release_if_recorded(world, namespace, applied.key);
+    }
+
+    /// Handles the commit of a write that was sent from `from`. Checks all watched locations if the
+    /// write is followed, and probes it if it belongs to the sample of probed writes.
+    pub(crate) fn committed(
+        &mut self,
+        world: &World,
+        subject: Subject,
+        version: Version,
+        from: LocationIx,
+    ) {
+        let Subject { namespace, key, .. } = subject;
+        if let Some(write) = self.followed_writes[namespace].find(key, version) {
+            self.followed_write_commits(world, FollowedWriteId { namespace, write });
+            self.release_if_recorded(world, namespace, key);
+        }
+
+        self.probe(world, subject, version, from);
+    }
+
+    fn followed_write_commits(&mut self, world: &World, id: FollowedWriteId) {
+        let now = world.context.now();
+        let followed = &mut self.followed_writes[id.namespace][id.write];
+        followed.committed = now;
+        self.schedule_checks(world, id, |_, _| true);
+    }
+
+    /// If only writes are simulated: a committed write that all replicas have is recorded
+    /// completely, so changes of its key no longer matter.
+    fn release_if_recorded(&mut self, world: &World, namespace: NamespaceIx, key: KeyId) {
+        if world.context.part == Part::Writes {
+            self.followed_writes[namespace].release_applied(key, world.context.now());
+        }
+    }
+
+    /// Adds recorded writes, which keep their indices, and an event for the commit of each. Does
+    /// nothing if no location is watched.
+    pub(super) fn follow_recorded(
+        &mut self,
+        namespace: NamespaceIx,
+        recorded: &[FollowedWrite],
+        events: &mut Vec<ScheduledEvent>,
+    ) {
+        let followed_writes = &mut self.followed_writes[namespace];
+        if followed_writes.watched.is_empty() {
+            return;
+        }
+
+        for followed in recorded {
+            let write = followed_writes.insert(followed.clone());
+            let commit = DueEvent {
+                at: followed.committed,
+                event: ObserverEvent::Follow(FollowedWriteId { namespace, write }),
+            };
+            events.push(commit.caused_by_write(namespace, followed.write.key));
+        }
+    }
+
+    /// Handles the commit of a recorded write.
+    pub(super) fn follow_from_commit(&mut self, world: &World, id: FollowedWriteId) {
+        self.followed_writes[id.namespace].add_to_key(id.write);
+        self.schedule_checks(world, id, |_, _| true);
+    }
+
+    /// Schedules checks of the locations that may now serve another version of a key.
+    pub(super) fn serving_changed(
+        &mut self,
+        world: &World,
+        namespace: NamespaceIx,
+        key: KeyId,
+        has_changed: impl Fn(LocationIx) -> bool,
+    ) {
+        // By position, because scheduling borrows all observers and a copy would allocate.
+        for position in 0..self.followed_writes[namespace].of_key(key).len() {
+            let write = self.followed_writes[namespace].of_key(key)[position];
+            let id = FollowedWriteId { namespace, write };
+            self.schedule_checks(world, id, |location, _| has_changed(location));
+        }
+    }
+
+    /// Schedules checks of all locations after a fault or a change of membership: caches may be
+    /// empty, locations may read other replicas, and replicas may have lost their disks.
+    pub(crate) fn faults_change(&mut self, world: &World, namespace: NamespaceIx) {
+        self.all_missed_keys_change(world, namespace);
+
+        let followed_writes = &mut self.followed_writes[namespace];
+        followed_writes.update_all(&world.namespaces[namespace], world.context.now());
+
+        for key in followed_writes.sorted_keys() {
+            self.serving_changed(world, namespace, key, |_| true);
+        }
+    }
+
+    /// Schedules checks of a committed write at the locations that may serve another version now.
+    /// They come after all other events of this instant, so each location is checked only once.
+    fn schedule_checks(
+        &mut self,
+        world: &World,
+        id: FollowedWriteId,
+        has_changed: impl Fn(LocationIx, &ReaderState) -> bool,
+    ) {
+        let now = world.context.now();
+        let followed_writes = &mut self.followed_writes[id.namespace];
+        let followed = &mut followed_writes.writes[id.write as usize];
+        if followed.committed > now {
+            return;
+        }
+
+        let locations = &world.namespaces[id.namespace].spec.visibility.readers;
+        let readers = followed.readers.iter_mut().zip(&followed_writes.watched);
+        for (reader, (state, &position)) in (0..).zip(readers) {
+            if state.settled
+                || state.is_due
+                || !has_changed(locations[usize::from(position)], state)
+            {
+                continue;
+            }
+
+            state.is_due = true;
+            let event = ObserverEvent::CheckVisibility { write: id, reader };
+            self.new_events.push(DueEvent { at: now, event });
+        }
+    }
+
+    /// Checks whether a watched location could return an older version than a followed write now.
+    pub(super) fn check_visibility(&mut self, world: &World, id: FollowedWriteId, reader: u16) {
+        let now = world.context.now();
+        let followed_writes = &mut self.followed_writes[id.namespace];
+        let Some(followed) = followed_writes.writes.get_mut(id.write as usize) else {
+            return;
+        };
+        let is_applied = followed.is_applied(now);
+        let next_applied = followed.next_applied(now);
+
+        let state = &mut followed.readers[usize::from(reader)];
+        state.is_due = false;
+        if followed.committed > now || state.settled {
+            return;
+        }
+        if followed
+            .observed
+            .is_interrupted_by(world.context.trial, now)
+        {
+            self.finish(world, id);
+            return;
+        }
+
+        let position = followed_writes.watched[usize::from(reader)];
+        let locations = &world.namespaces[id.namespace].spec.visibility.readers;
+        let location = locations[usize::from(position)];
+        let serving = world.would_serve(id.namespace, location, &followed.write, is_applied);
+
+        state.since = if serving.fresh {
+            state.since.min(now)
+        } else {
+            Time::NEVER
+        };
+        state.settled = serving.settled;
+        state.awaits_replicas = serving.awaits_replicas;
+        if state.settled {
+            self.finish_if_settled(world, id);
+            return;
+        }
+
+        // No event announces the expiry of a cache entry, nor that a replica receives a recorded
+        // write, so the check has to be planned.
+        let mut next_change = serving.next_expiry;
+        if serving.awaits_replicas {
+            next_change = next_change.min(next_applied);
+        }
+        let is_scheduled = now < state.next_check && state.next_check <= next_change;
+        if next_change != Time::NEVER && !is_scheduled {
+            state.next_check = next_change;
+            self.schedule(
+                next_change,
+                ObserverEvent::CheckVisibility { write: id, reader },
+            );
+        }
+    }
+
+    fn finish_if_settled(&mut self, world: &World, id: FollowedWriteId) {
+        let readers = &self.followed_writes[id.namespace][id.write].readers;
+        if readers.iter().all(|reader| reader.settled) {
+            self.finish(world, id);
+        }
+    }
+
+    /// Stops following a write and records its result.
+    fn finish(&mut self, world: &World, id: FollowedWriteId) {
+        let followed_writes = &mut self.followed_writes[id.namespace];
+        let followed = followed_writes.remove(id.write);
+        if world.context.part == Part::Reads {
+            // The write is counted when the results of all groups of locations are known.
+            followed_writes.keep_results(id.write, &followed);
+            return;
+        }
+
+        let trial = world.context.trial;
+        let spec = &trial.case.namespaces[id.namespace];
+        let tally = &mut self.tallies[id.namespace];
+        trial.count_followed(spec, &followed, followed.served_since(), tally);
+    }
+}

@@ -1,0 +1,298 @@
+//! The writes that are followed, with the replicas that have them and the locations that serve
+//! them.
+
+use std::ops::{Index, IndexMut};
+
+use rustc_hash::FxHashMap;
+use slab::Slab;
+
+use edgelag_base::{KeyId, LocationIx, ReplicaIx, RngStream, Time, Version};
+use edgelag_model::case::VisibilityPlan;
+
+use super::selection::Observed;
+use crate::namespace::NamespaceState;
+
+/// The followed writes of a namespace.
+#[derive(Default)]
+pub(super) struct FollowedWrites {
+    /// The writes, until they have settled at all watched locations.
+    pub(super) writes: Slab<FollowedWrite>,
+    /// For each key, the writes that a change of the key can affect.
+    by_key: FxHashMap<KeyId, Vec<u32>>,
+    /// The watched locations, as indices into [`VisibilityPlan::readers`].
+    pub(super) watched: Vec<u16>,
+    /// Results for writes that were simulated before the reads.
+    served_since: Vec<ServedSince>,
+}
+
+/// The time from which a location serves a followed write.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct ServedSince {
+    /// The index of the write among the observed writes of its namespace.
+    pub(crate) write: u32,
+    /// The location, as an index into [`VisibilityPlan::readers`].
+    pub(crate) reader: u16,
+    /// [`Time::NEVER`] if it still returns an older version at the end.
+    pub(crate) since: Time,
+}
+
+/// A write that its coordinator has started.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct StartedWrite {
+    pub(crate) key: KeyId,
+    pub(crate) version: Version,
+    pub(crate) stream: RngStream,
+    /// The location that sent the write to the coordinator.
+    pub(crate) from: LocationIx,
+    /// Start of the client's operation. If the client had already timed out, the time at which the
+    /// coordinator started the write.
+    pub(crate) began: Time,
+}
+
+/// A sampled write that is followed.
+#[derive(Clone)]
+pub(crate) struct FollowedWrite {
+    pub(super) write: StartedWrite,
+    pub(super) observed: Observed,
+    /// The commit time; [`Time::NEVER`] if pending.
+    pub(super) committed: Time,
+    /// Since when each replica has this version or a newer one; [`Time::NEVER`] if it lacks it.
+    /// A replica that does not store the key lacks nothing.
+    pub(super) applied: Vec<Time>,
+    /// The state of each watched location.
+    pub(super) readers: Vec<ReaderState>,
+}
+
+/// Whether a location serves a followed write.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct ReaderState {
+    /// Since when it has returned no older version; [`Time::NEVER`] if it would return one now.
+    pub(super) since: Time,
+    /// Whether all replicas have the write, and no cache that the location reads through has an
+    /// older version. The location is then no longer checked.
+    pub(super) settled: bool,
+    /// Whether a check is scheduled for the current instant.
+    pub(super) is_due: bool,
+    /// Whether it has to be checked when a replica receives or loses the write.
+    pub(super) awaits_replicas: bool,
+    /// Time of the next check that no other event will cause, such as at an expiry.
+    pub(super) next_check: Time,
+}
+
+impl ReaderState {
+    const NOT_CHECKED: ReaderState = ReaderState {
+        since: Time::NEVER,
+        settled: false,
+        is_due: false,
+        awaits_replicas: true,
+        next_check: Time::NEVER,
+    };
+}
+
+impl FollowedWrite {
+    /// A write that has not committed by `now`, and that no replica has yet.
+    pub(super) fn new(
+        write: StartedWrite,
+        observed: Observed,
+        namespace: &NamespaceState,
+        now: Time,
+    ) -> FollowedWrite {
+        let mut applied = vec![now; namespace.placement.at.len()];
+        for replica in namespace.placement.replicas() {
+            if namespace.may_store(replica, write.key) {
+                applied[replica] = Time::NEVER;
+            }
+        }
+
+        FollowedWrite {
+            write,
+            observed,
+            committed: Time::NEVER,
+            applied,
+            readers: Vec::new(),
+        }
+    }
+
+    /// Records the version that a replica holds now. Returns whether it has received or lost the
+    /// write.
+    pub(super) fn update(
+        &mut self,
+        replica: ReplicaIx,
+        held: Version,
+        namespace: &NamespaceState,
+        now: Time,
+    ) -> bool {
+        let since = &mut self.applied[replica];
+        let had_write = *since != Time::NEVER;
+        let has_write = namespace.sees(self.write.key, held, self.write.version)
+            || !namespace.may_store(replica, self.write.key);
+
+        *since = if has_write {
+            now.min(*since)
+        } else {
+            Time::NEVER
+        };
+        has_write != had_write
+    }
+
+    /// For each watched location, since when it returns no older version.
+    pub(super) fn served_since(&self) -> Vec<Time> {
+        self.readers.iter().map(|reader| reader.since).collect()
+    }
+
+    /// Whether all replicas have this version or a newer one.
+    pub(super) fn is_applied(&self, now: Time) -> bool {
+        self.applied.iter().all(|&at| at <= now)
+    }
+
+    /// When the next replica receives a write that was simulated before the reads;
+    /// [`Time::NEVER`] if none does, and for other writes.
+    pub(super) fn next_applied(&self, now: Time) -> Time {
+        let later = self.applied.iter().copied().filter(|&at| at > now);
+        later.min().unwrap_or(Time::NEVER)
+    }
+}
+
+impl FollowedWrites {
+    /// Watches the reading locations that `is_watched` selects.
+    pub(super) fn watch(
+        &mut self,
+        visibility: &VisibilityPlan,
+        is_watched: impl Fn(LocationIx) -> bool,
+    ) {
+        self.watched.clear();
+        for (position, &location) in visibility.readers.iter().enumerate() {
+            if is_watched(location) {
+                self.watched.push(position as u16);
+            }
+        }
+    }
+
+    /// The writes in the order of their indices.
+    pub(super) fn into_writes(self) -> Vec<FollowedWrite> {
+        self.writes
+            .into_iter()
+            .map(|(_, followed)| followed)
+            .collect()
+    }
+
+    /// Keeps the results for a write that was simulated before the reads.
+    pub(super) fn keep_results(&mut self, write: u32, followed: &FollowedWrite) {
+        for (&reader, state) in self.watched.iter().zip(&followed.readers) {
+            self.served_since.push(ServedSince {
+                write,
+                reader,
+                since: state.since,
+            });
+        }
+    }
+
+    /// Removes all writes that were simulated before the reads, settled or not, and returns their
+    /// results.
+    pub(super) fn take_served_since(&mut self) -> Vec<ServedSince> {
+        for (write, followed) in std::mem::take(&mut self.writes) {
+            self.keep_results(write as u32, &followed);
+        }
+        self.by_key.clear();
+
+        std::mem::take(&mut self.served_since)
+    }
+
+    /// Whether a change of the key can affect a followed write.
+    pub(super) fn follows(&self, key: KeyId) -> bool {
+        self.by_key.contains_key(&key)
+    }
+
+    /// The indices of the writes that a change of the key can affect.
+    pub(super) fn of_key(&self, key: KeyId) -> &[u32] {
+        self.by_key.get(&key).map_or(&[], Vec::as_slice)
+    }
+
+    /// The index of the write that creates a version, if a change of the key can affect it.
+    pub(super) fn find(&self, key: KeyId, version: Version) -> Option<u32> {
+        self.of_key(key)
+            .iter()
+            .copied()
+            .find(|&index| self[index].write.version == version)
+    }
+
+    /// The keys whose changes can affect a write, in ascending order.
+    pub(super) fn sorted_keys(&self) -> Vec<KeyId> {
+        let mut keys: Vec<KeyId> = self.by_key.keys().copied().collect();
+        keys.sort_unstable();
+        keys
+    }
+
+    /// Adds a write, and returns its index. Changes of its key affect it only after
+    /// [`FollowedWrites::add_to_key`].
+    pub(super) fn insert(&mut self, mut followed: FollowedWrite) -> u32 {
+        followed.readers = vec![ReaderState::NOT_CHECKED; self.watched.len()];
+        self.writes.insert(followed) as u32
+    }
+
+    pub(super) fn remove(&mut self, index: u32) -> FollowedWrite {
+        self.remove_from_key(index);
+        self.writes.remove(index as usize)
+    }
+
+    /// From now on, changes of its key affect the write.
+    pub(super) fn add_to_key(&mut self, index: u32) {
+        let key = self[index].write.key;
+        self.by_key.entry(key).or_default().push(index);
+    }
+
+    /// From now on, changes of its key no longer affect the write.
+    fn remove_from_key(&mut self, index: u32) {
+        let key = self[index].write.key;
+        let Some(indices) = self.by_key.get_mut(&key) else {
+            return;
+        };
+
+        indices.retain(|&other| other != index);
+        if indices.is_empty() {
+            self.by_key.remove(&key);
+        }
+    }
+
+    /// From now on, changes of a key no longer affect those of its writes that have committed and
+    /// that all replicas have.
+    pub(super) fn release_applied(&mut self, key: KeyId, now: Time) {
+        let Some(indices) = self.by_key.get_mut(&key) else {
+            return;
+        };
+
+        indices.retain(|&index| {
+            let followed = &self.writes[index as usize];
+            followed.committed == Time::NEVER || !followed.is_applied(now)
+        });
+        if indices.is_empty() {
+            self.by_key.remove(&key);
+        }
+    }
+
+    /// Records the versions that all replicas hold now, for all writes.
+    pub(super) fn update_all(&mut self, namespace: &NamespaceState, now: Time) {
+        for (_, followed) in &mut self.writes {
+            for replica in (0..followed.applied.len()).map(ReplicaIx::from_position) {
+                let held = namespace
+                    .replicas
+                    .version_at(replica, followed.write.key, now);
+                followed.update(replica, held, namespace, now);
+            }
+        }
+    }
+}
+
+impl Index<u32> for FollowedWrites {
+    type Output = FollowedWrite;
+
+    fn index(&self, index: u32) -> &FollowedWrite {
+        &self.writes[index as usize]
+    }
+}
+
+impl IndexMut<u32> for FollowedWrites {
+    fn index_mut(&mut self, index: u32) -> &mut FollowedWrite {
+        &mut self.writes[index as usize]
+    }
+}

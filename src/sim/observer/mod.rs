@@ -1,0 +1,287 @@
+//! Observers measure a trial without influencing it. They probe whether writes are visible, follow
+//! how writes spread, measure how long broken flows would have had to wait, and answer what a read
+//! of a key would return.
+//!
+//! Observers get only a shared reference to the [`World`], so the compiler guarantees that they
+//! change no replica, cache, queue, quota, budget or count. They keep their own state and counts,
+//! and schedule only events of their own ([`ObserverEvent`]). The simulation notifies them only
+//! through [`World::notify_observers`].
+
+mod exchange;
+mod follow;
+pub(crate) mod followed_writes;
+pub(crate) mod isolated;
+mod missed_versions;
+mod probe;
+mod propagation;
+mod read;
+mod reads_in_progress;
+mod round_trips;
+mod selection;
+mod serving;
+mod threshold;
+mod what_if;
+
+use rustc_hash::FxHashMap;
+use slab::Slab;
+
+use edgelag_base::{KeyId, LocationIx, NamespaceIx, Probability, Time};
+use edgelag_model::case::Case;
+use edgelag_model::replication::Effects;
+
+use crate::counters::{Merge, NamespaceTally, Observations};
+use crate::event::{Event, FetchId, ObserverEvent, ProbedWriteId};
+use crate::namespace::log_waiters::LogWaiters;
+use crate::trial::{Part, Trial};
+use crate::write_log::ScheduledEvent;
+use crate::{World, priority};
+use followed_writes::FollowedWrites;
+use missed_versions::MissedVersions;
+use probe::ProbedWrite;
+use read::ScheduledStep;
+use reads_in_progress::{ReadId, ReadsInProgress};
+
+pub(crate) use followed_writes::{FollowedWrite, ServedSince};
+pub(crate) use what_if::answer_question;
+pub use what_if::{HypotheticalRead, Question};
+
+/// The state and the counts of all observers of a trial.
+#[derive(Default)]
+pub(crate) struct Observers {
+    /// The sampled writes that are probed, indexed by [`ProbedWriteId`].
+    probed_writes: Vec<ProbedWrite>,
+    /// The followed writes of each namespace.
+    followed_writes: Vec<FollowedWrites>,
+    missed: MissedVersions,
+    /// The question of [`answer_question`], until its reads begin.
+    question: Option<Question>,
+    /// The answers to it that have arrived.
+    answers: Vec<HypotheticalRead>,
+
+    reads: ReadsInProgress,
+    /// The steps that [`ObserverEvent::ReadStep`] refers to.
+    scheduled_steps: Slab<ScheduledStep>,
+    /// Reads that wait for a client's fetch.
+    fetch_waiters: FxHashMap<FetchId, Vec<ReadId>>,
+    /// Reads that wait until a replica has followed the log far enough, for each namespace.
+    log_waiters: Vec<LogWaiters<ReadId>>,
+    /// Reads at coordinators that cannot answer now.
+    parked: Vec<ReadId>,
+    /// A buffer for the effects of replication policies.
+    effects: Effects,
+
+    /// The observers' counts for each namespace.
+    tallies: Vec<NamespaceTally>,
+    /// Number of messages that the observers' reads have sent, without lost ones.
+    messages: u64,
+    /// Events that [`World::notify_observers`] schedules when the observers return.
+    new_events: Vec<DueEvent>,
+}
+
+/// An event that observers want to handle at a time.
+#[derive(Clone, Copy, Debug)]
+struct DueEvent {
+    at: Time,
+    event: ObserverEvent,
+}
+
+impl DueEvent {
+    /// The event as a consequence of a recorded write of `key`.
+    fn caused_by_write(self, namespace: NamespaceIx, key: KeyId) -> ScheduledEvent {
+        ScheduledEvent {
+            namespace,
+            key,
+            at: self.at,
+            priority: priority::OBSERVER,
+            event: Event::Observer(self.event),
+        }
+    }
+}
+
+/// The writes that observers recorded while only writes were simulated. The simulation of reads
+/// continues from them.
+#[derive(Default)]
+pub(crate) struct ObservedWrites {
+    probed: Vec<ProbedWrite>,
+    /// The followed writes of each namespace.
+    followed: Vec<Vec<FollowedWrite>>,
+}
+
+impl ObservedWrites {
+    /// The followed writes of a namespace.
+    pub(crate) fn followed(&self, namespace: NamespaceIx) -> &[FollowedWrite] {
+        self.followed
+            .get(namespace.index())
+            .map_or(&[], Vec::as_slice)
+    }
+}
+
+impl Observers {
+    /// Creates the observers of a case; `None` if it observes neither writes nor flows.
+    pub(crate) fn of_case(case: &Case, part: Part) -> Option<Box<Observers>> {
+        let observes_writes = case.namespaces.iter().any(|namespace| {
+            let plan = &namespace.visibility;
+            plan.probed_share != Probability::ZERO || plan.followed_share != Probability::ZERO
+        });
+        if !observes_writes && case.reported_flows().next().is_none() {
+            return None;
+        }
+
+        let mut observers = Observers::idle(case);
+        if part == Part::Everything {
+            for (writes, namespace) in observers.followed_writes.iter_mut().zip(&case.namespaces) {
+                writes.watch(&namespace.visibility, |_| true);
+            }
+        }
+        Some(Box::new(observers))
+    }
+
+    /// Creates the observers for a simulation of reads that follows the simulation of all writes.
+    pub(crate) fn of_reads(case: &Case, observed: &ObservedWrites) -> Option<Box<Observers>> {
+        let mut observers = Observers::of_case(case, Part::Reads)?;
+        observers.probed_writes.clone_from(&observed.probed);
+        Some(observers)
+    }
+
+    /// Observers that watch no location yet.
+    fn idle(case: &Case) -> Observers {
+        let mut observers = Observers {
+            missed: MissedVersions::new(case),
+            ..Observers::default()
+        };
+        for _ in &case.namespaces {
+            let tally = NamespaceTally::new(case.locations.len(), [].into_iter(), case.horizon);
+            observers.tallies.push(tally);
+            observers.followed_writes.push(FollowedWrites::default());
+            observers.log_waiters.push(LogWaiters::default());
+        }
+        observers
+    }
+
+    fn schedule(&mut self, at: Time, event: ObserverEvent) {
+        self.new_events.push(DueEvent { at, event });
+    }
+
+    fn handle_event(&mut self, world: &World, event: ObserverEvent) {
+        match event {
+            ObserverEvent::ProbeDue { write, delay } => self.send_probes(world, write, delay),
+            ObserverEvent::Follow(write) => self.follow_from_commit(world, write),
+            ObserverEvent::CheckVisibility { write, reader } => {
+                self.check_visibility(world, write, reader);
+            }
+            ObserverEvent::CheckMissed(watch) => self.check_missed(world, watch as usize),
+            ObserverEvent::AskQuestion => self.send_question(world),
+            ObserverEvent::ReadStep(index) => {
+                let scheduled = self.scheduled_steps.remove(index as usize);
+                self.continue_read(world, scheduled.read, scheduled.step);
+            }
+        }
+    }
+
+    /// Whether a change of this key at a replica or cache can affect a followed write.
+    pub(crate) fn follows(&self, namespace: NamespaceIx, key: KeyId) -> bool {
+        self.followed_writes[namespace].follows(key)
+    }
+
+    /// Prepares the observers for the reads of another group of locations, from the start of the
+    /// trial. Returns the events that let them observe the recorded writes there.
+    pub(crate) fn enter(
+        &mut self,
+        world: &World,
+        group: &[LocationIx],
+        observed: &ObservedWrites,
+    ) -> Vec<ScheduledEvent> {
+        let mut events = Vec::new();
+
+        for (position, followed) in observed.followed.iter().enumerate() {
+            let namespace = NamespaceIx::from_position(position);
+            let visibility = &world.context.trial.case.namespaces[namespace].visibility;
+            self.followed_writes[namespace].watch(visibility, |location| group.contains(&location));
+            self.follow_recorded(namespace, followed, &mut events);
+        }
+
+        for (id, write) in (0..).map(ProbedWriteId).zip(&self.probed_writes) {
+            for due in write.probe_events(world, id) {
+                events.push(due.caused_by_write(write.namespace, write.key));
+            }
+        }
+
+        events
+    }
+
+    /// The observed writes, after a simulation of writes only.
+    pub(crate) fn into_observed_writes(self) -> ObservedWrites {
+        let followed = self
+            .followed_writes
+            .into_iter()
+            .map(FollowedWrites::into_writes)
+            .collect();
+        ObservedWrites {
+            probed: self.probed_writes,
+            followed,
+        }
+    }
+
+    /// Removes the followed writes of each namespace, and returns since when the watched locations
+    /// serve them.
+    pub(crate) fn take_served_since(&mut self) -> impl Iterator<Item = Vec<ServedSince>> {
+        self.followed_writes
+            .iter_mut()
+            .map(FollowedWrites::take_served_since)
+    }
+
+    /// Adds the observers' counts to the observations at the end of a trial.
+    pub(crate) fn report(mut self, trial: &Trial, observations: &mut Observations) {
+        observations.events += self.messages;
+        observations.flows.merge(&self.missed.into_tallies(trial));
+
+        for (index, tally) in self.tallies.iter_mut().enumerate() {
+            // Writes that have not settled, such as those that a replica has missed for good.
+            for (_, followed) in &self.followed_writes[index].writes {
+                let namespace = &trial.case.namespaces[index];
+                trial.count_followed(namespace, followed, followed.served_since(), tally);
+            }
+
+            tally.finish();
+            observations.namespaces[index].merge(tally);
+        }
+    }
+}
+
+impl World<'_> {
+    /// Notifies the observers, if there are any, and schedules the events that they request.
+    #[inline]
+    pub(crate) fn notify_observers(&mut self, notify: impl FnOnce(&mut Observers, &World)) {
+        let Some(mut observers) = self.observers.take() else {
+            return;
+        };
+
+        notify(&mut observers, self);
+        for DueEvent { at, event } in observers.new_events.drain(..) {
+            self.context
+                .at(at, priority::OBSERVER, Event::Observer(event));
+        }
+
+        self.observers = Some(observers);
+    }
+
+    /// Lets the observers handle one of their events.
+    pub(crate) fn observe(&mut self, event: ObserverEvent) {
+        self.notify_observers(|observers, world| observers.handle_event(world, event));
+    }
+
+    /// Notifies the observers that the locations selected by `changed` may now serve another
+    /// version of a key.
+    #[inline]
+    pub(crate) fn serving_changed(
+        &mut self,
+        namespace: NamespaceIx,
+        key: KeyId,
+        changed: impl Fn(LocationIx) -> bool,
+    ) {
+        self.notify_observers(|observers, world| {
+            observers.missed_key_changes(world, namespace, key, &changed);
+            observers.serving_changed(world, namespace, key, changed);
+        });
+    }
+}

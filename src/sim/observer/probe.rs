@@ -1,0 +1,158 @@
+//! Probes: additional reads at fixed delays after a commit. They measure whether the write is
+//! visible.
+
+use edgelag_base::{KeyId, LocationIx, NamespaceIx, RngStream, Time, Version};
+
+use super::reads_in_progress::{ObserverRead, ReadKind};
+use super::selection::Observed;
+use super::{DueEvent, Observers};
+use crate::World;
+use crate::counters::ProbeOrigin;
+use crate::event::{ObserverEvent, ProbedWriteId};
+use crate::message::Subject;
+use crate::trial::Part;
+use crate::trial::streams::Purpose;
+
+/// A committed write that is probed.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct ProbedWrite {
+    pub(super) namespace: NamespaceIx,
+    pub(super) key: KeyId,
+    version: Version,
+    /// The location that sent the write to its coordinator.
+    writer: LocationIx,
+    /// The stream from which those of its probes derive.
+    stream: RngStream,
+    committed: Time,
+    observed: Observed,
+}
+
+impl ProbedWrite {
+    /// The events that send its probes: one for each delay, or none if this part of the trial
+    /// simulates no probing location. Like arrivals, probes end at the horizon, or at a pause.
+    pub(super) fn probe_events(
+        &self,
+        world: &World,
+        id: ProbedWriteId,
+    ) -> impl Iterator<Item = DueEvent> {
+        let case = world.context.trial.case;
+        let visibility = &case.namespaces[self.namespace].visibility;
+        let is_probed_here = visibility
+            .from
+            .iter()
+            .any(|&location| is_simulated(world, location));
+        let delays = if is_probed_here {
+            visibility.delays.as_slice()
+        } else {
+            &[]
+        };
+
+        (0..)
+            .zip(delays)
+            .map(move |(delay, &after)| DueEvent {
+                at: self.committed + after,
+                event: ObserverEvent::ProbeDue { write: id, delay },
+            })
+            .filter(|due| due.at < self.observed.until)
+    }
+}
+
+impl Observers {
+    /// Probes a write that commits now, if it belongs to the sample.
+    pub(super) fn probe(
+        &mut self,
+        world: &World,
+        subject: Subject,
+        version: Version,
+        writer: LocationIx,
+    ) {
+        let now = world.context.now();
+        let trial = world.context.trial;
+        let visibility = &trial.case.namespaces[subject.namespace].visibility;
+        if visibility.from.is_empty() {
+            return;
+        }
+
+        let writes = trial.weight(subject.namespace, subject.key, now);
+        let draw = Purpose::Sample.nth(subject.rng_stream, 0).bits();
+        let Some(observed) = Observed::select(trial, now, writes, visibility.probed_share, draw)
+        else {
+            return;
+        };
+
+        let id = ProbedWriteId(self.probed_writes.len() as u32);
+        let write = ProbedWrite {
+            namespace: subject.namespace,
+            key: subject.key,
+            version,
+            writer,
+            stream: Purpose::Probe.of(subject.rng_stream),
+            committed: now,
+            observed,
+        };
+        self.probed_writes.push(write);
+
+        // If only writes are simulated, the probes follow with the reads (`Observers::enter`).
+        if world.context.part == Part::Everything {
+            self.new_events.extend(write.probe_events(world, id));
+        }
+    }
+
+    /// Sends a probe from each probing location. `delay` is the index of the delay that has passed
+    /// since the commit.
+    pub(super) fn send_probes(&mut self, world: &World, id: ProbedWriteId, delay: u16) {
+        let write = self.probed_writes[id.0 as usize];
+        let state = &world.namespaces[write.namespace];
+
+        for &location in &state.spec.visibility.from {
+            if !is_simulated(world, location) {
+                continue;
+            }
+
+            let stream = write
+                .stream
+                .substream(u64::from(delay))
+                .substream(world.context.trial.streams.location(location));
+            let subject = Subject::new(write.namespace, write.key, stream);
+            let kind = ReadKind::Probe { write: id, delay };
+            self.begin_read(world, kind, subject, location);
+        }
+    }
+
+    /// Judges and counts a probe that has returned the version `answer`.
+    pub(super) fn probe_answered(
+        &mut self,
+        world: &World,
+        id: ProbedWriteId,
+        delay: u16,
+        probe: &ObserverRead,
+        answer: Version,
+    ) {
+        let write = self.probed_writes[id.0 as usize];
+        let state = &world.namespaces[write.namespace];
+        let is_fresh = if state.replicas.merges() {
+            probe.joins.covers(&state.replicas, answer, write.version)
+        } else {
+            state.sees(write.key, answer, write.version)
+        };
+        self.count_probe(&write, delay, probe.location, is_fresh);
+    }
+
+    fn count_probe(&mut self, write: &ProbedWrite, delay: u16, from: LocationIx, is_fresh: bool) {
+        let origin = ProbeOrigin::of(from, write.writer);
+        let weight = write.observed.weight;
+        let tally = &mut self.tallies[write.namespace];
+        tally.probe_weights.count(weight);
+        tally
+            .location(from)
+            .count_probe(usize::from(delay), origin, is_fresh, weight);
+    }
+}
+
+/// Whether this part of the trial simulates a location. All namespaces agree on that.
+fn is_simulated(world: &World, location: LocationIx) -> bool {
+    world
+        .namespaces
+        .first()
+        .is_some_and(|state| state.simulates(location))
+}

@@ -1,0 +1,129 @@
+//! Records the results of followed writes: when each location serves them, and from when on reads
+//! are fresh.
+
+use edgelag_base::{LocationIx, ReplicaIx, RngStream, Span, Time};
+use edgelag_model::case::Namespace;
+use edgelag_model::network::Leg;
+use edgelag_model::replication::{Asker, ExchangeKind, ReadPath, ReplicaRoundTrip};
+
+use super::followed_writes::FollowedWrite;
+use super::selection::Observed;
+use super::threshold::ThresholdCalculator;
+use crate::counters::{NamespaceTally, SpreadWrite, Thresholds};
+use crate::trial::Trial;
+use crate::trial::streams::Purpose;
+
+impl Trial<'_> {
+    /// Records the results of a followed write. `since` has, for each reading location, the time
+    /// from which it returns no older version; [`Time::NEVER`] if there is none.
+    pub(crate) fn count_followed(
+        &self,
+        namespace: &Namespace,
+        followed: &FollowedWrite,
+        since: Vec<Time>,
+        tally: &mut NamespaceTally,
+    ) {
+        let Observed { weight, until } = followed.observed;
+        if followed.committed >= until {
+            return;
+        }
+
+        let write = SpreadWrite {
+            order: followed.write.stream.bits() / weight,
+            key: followed.write.key,
+            version: followed.write.version,
+            from: followed.write.from,
+            began: followed.write.began,
+            committed: followed.committed,
+            since,
+        };
+        tally.count_followed(&namespace.visibility.readers, &write, until, weight);
+
+        let has_spread = write.since.iter().all(|&since| since <= until);
+        if has_spread && write.began < namespace.visibility.examples_until {
+            tally.spread.insert(write);
+        }
+
+        // If reads are fresh from the commit on, later replicas change no threshold.
+        let has_reached_all = !followed.applied.contains(&Time::NEVER);
+        let is_complete = has_reached_all || namespace.capabilities.reads_are_fresh;
+        if is_complete && draws_thresholds(namespace) {
+            self.draw_thresholds(namespace, followed, &mut tally.thresholds);
+        }
+    }
+
+    /// Draws one read from each probing location, and records the time after the commit from which
+    /// it is fresh. So each write contributes to the whole t-visibility curve.
+    fn draw_thresholds(
+        &self,
+        namespace: &Namespace,
+        followed: &FollowedWrite,
+        thresholds: &mut Thresholds,
+    ) {
+        let Namespace {
+            policy,
+            placement,
+            visibility,
+            ..
+        } = namespace;
+        let mut calculator = ThresholdCalculator::new(namespace);
+
+        // The leader applies a write first. Beyond the bounds, no replica answers without it.
+        let first_applied = followed.applied.iter().min();
+        let deadline = match (first_applied, namespace.capabilities.max_age) {
+            (Some(&applied), Some(max_age)) => applied + max_age,
+            _ => Time::NEVER,
+        };
+
+        for &location in &visibility.from {
+            let stream = Purpose::Threshold
+                .of(followed.write.stream)
+                .substream(self.streams.location(location));
+            let asker = Asker::new(location, Purpose::Policy.of(stream));
+            let route = policy.route(ExchangeKind::Read, followed.write.key, asker, placement);
+
+            let coordinator = route.coordinator();
+            let request_stream = Purpose::CoordinatorUp.of(stream);
+            let hop = self.hop(Leg::Request, location, coordinator, request_stream);
+            let at_coordinator = followed.committed + hop.unwrap_or(Span::ZERO);
+
+            let threshold =
+                calculator.threshold(&route, at_coordinator, &followed.applied, |replica| {
+                    self.draw_read_round_trip(namespace, coordinator, replica, stream)
+                });
+            let threshold = threshold.min(deadline.since(at_coordinator));
+            thresholds.record(threshold, &visibility.delays, followed.observed.weight);
+        }
+    }
+
+    fn draw_read_round_trip(
+        &self,
+        namespace: &Namespace,
+        coordinator: LocationIx,
+        replica: ReplicaIx,
+        stream: RngStream,
+    ) -> ReplicaRoundTrip {
+        let out = self.delay_to_replica(namespace, Leg::ReadRequest, coordinator, replica, stream);
+        let back =
+            self.delay_from_replica(namespace, Leg::ReadResponse, replica, coordinator, stream);
+
+        ReplicaRoundTrip {
+            out,
+            total: out + back,
+        }
+    }
+}
+
+/// Whether the followed writes of a namespace yield thresholds. Its reads must go straight to the
+/// replicas, and depend on delays alone. If it has isolated writes, only those yield thresholds.
+fn draws_thresholds(namespace: &Namespace) -> bool {
+    let reads_in_one_step = matches!(
+        namespace.capabilities.reads,
+        ReadPath::Collected | ReadPath::Local
+    );
+
+    reads_in_one_step
+        && !namespace.has_caches()
+        && !namespace.has_faults
+        && namespace.visibility.isolated_writes == 0
+}

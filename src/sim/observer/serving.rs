@@ -1,0 +1,453 @@
+//! Whether a location could return an older version than a write, or than a flow requires,
+//! according to the present content of its caches and the replicas.
+
+use edgelag_base::{KeyId, LocationIx, NamespaceIx, ReplicaIx, RngStream, Span, Time, Version};
+use edgelag_model::cache::Tier;
+use edgelag_model::replication::{Asker, Exchange, ExchangeKind, Message, Participant, Route};
+
+use super::followed_writes::StartedWrite;
+use crate::World;
+use crate::flow::judging::{Found, Wanted};
+use crate::namespace::NamespaceState;
+use crate::trial::streams::Purpose;
+
+/// What reads at a location return, compared with a write.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Serving {
+    /// Whether no read that begins now returns an older version.
+    pub(super) fresh: bool,
+    /// Whether no older version is left that a read could return later.
+    pub(super) settled: bool,
+    /// The next expiry of a cache entry or of the bounds, which may change the result;
+    /// [`Time::NEVER`] if there is none.
+    pub(super) next_expiry: Time,
+    /// Whether the result may change when a replica receives a version. It does not while caches
+    /// hide the replicas and are not settled themselves.
+    pub(super) awaits_replicas: bool,
+}
+
+/// A read of a flow that requires a version.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct RequiringRead {
+    pub(super) namespace: NamespaceIx,
+    pub(super) key: KeyId,
+    pub(super) location: LocationIx,
+    /// Whether it names the version, so that no cache answers with an older one.
+    pub(super) by_version: bool,
+}
+
+/// What the caches of one tier on the way of a read hold.
+#[expect(
+    clippy::struct_excessive_bools,
+    reason = "they are independent, because a tier has several caches"
+)]
+struct TierContent {
+    /// Whether one of them has no entry to answer from, and would pass the read on.
+    passes_on: bool,
+    /// Whether one of them would answer with an older version.
+    answers_old: bool,
+    /// Whether one of them has an expired older version that it serves if its fetch fails.
+    falls_back_to_old: bool,
+    /// Whether one of them waits for a fetch, which may bring an older version.
+    is_fetching: bool,
+    next_expiry: Time,
+}
+
+impl TierContent {
+    /// A tier that passes all reads on.
+    const ABSENT: TierContent = TierContent {
+        passes_on: true,
+        answers_old: false,
+        falls_back_to_old: false,
+        is_fetching: false,
+        next_expiry: Time::NEVER,
+    };
+
+    /// What a read gets from this tier, if the next one would give it `behind`.
+    fn answer(&self, behind: WorstAnswer) -> WorstAnswer {
+        if self.answers_old {
+            WorstAnswer::Old
+        } else if !self.passes_on {
+            WorstAnswer::Fresh
+        } else if behind == WorstAnswer::Failure && self.falls_back_to_old {
+            WorstAnswer::Old
+        } else {
+            behind
+        }
+    }
+
+    fn is_settled(&self) -> bool {
+        !self.answers_old && !self.falls_back_to_old && !self.is_fetching
+    }
+}
+
+/// What all caches on the way of a read hold.
+struct CacheContents {
+    /// From the replicas to the client.
+    tiers: [TierContent; 3],
+    /// Reads bypass an upper cache that is known to be down, but may use it again later.
+    asks_upper: bool,
+}
+
+impl CacheContents {
+    /// What a client gets, if the store would answer `of_store`.
+    fn answer(&self, of_store: WorstAnswer) -> WorstAnswer {
+        let asked = &self.tiers[usize::from(!self.asks_upper)..];
+        asked
+            .iter()
+            .fold(of_store, |behind, tier| tier.answer(behind))
+    }
+
+    /// Whether a client gets the same whatever the store would answer.
+    fn hide_store(&self) -> bool {
+        self.answer(WorstAnswer::Fresh) == self.answer(WorstAnswer::Old)
+    }
+
+    fn are_settled(&self) -> bool {
+        self.tiers.iter().all(TierContent::is_settled)
+    }
+
+    fn next_expiry(&self) -> Time {
+        let expiries = self.tiers.iter().map(|tier| tier.next_expiry);
+        expiries.fold(Time::NEVER, Time::min)
+    }
+}
+
+/// The worst that a read can get, from good to bad. A cache may answer a failure with an old value.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+enum WorstAnswer {
+    Fresh,
+    Failure,
+    Old,
+}
+
+/// Which of the replicas that a read asks by messages are taken to answer it.
+#[derive(Clone, Copy)]
+enum Answering {
+    /// The nearest ones. The stream selects the replicas if the coordinator chooses them at random.
+    Nearest(RngStream),
+    /// The oldest ones that chance could select.
+    Oldest,
+}
+
+/// A comparison of what a namespace has of a key with one version.
+struct Inspection<'w, 'a> {
+    world: &'w World<'a>,
+    namespace: &'w NamespaceState<'a>,
+    key: KeyId,
+    wanted: Wanted,
+    answering: Answering,
+    now: Time,
+}
+
+impl World<'_> {
+    /// What a read that starts now at a location would return, compared with a write. Considers
+    /// what the caches and the replicas on its way contain at this instant. A read that fails
+    /// returns no older version. `is_applied` says whether all replicas have the write.
+    pub(super) fn would_serve(
+        &self,
+        namespace: NamespaceIx,
+        location: LocationIx,
+        write: &StartedWrite,
+        is_applied: bool,
+    ) -> Serving {
+        let stream = Purpose::Follow
+            .of(write.stream)
+            .substream(self.context.trial.streams.location(location));
+        let inspection = Inspection {
+            world: self,
+            namespace: &self.namespaces[namespace],
+            key: write.key,
+            wanted: Wanted::Version(write.version),
+            answering: Answering::Nearest(stream),
+            now: self.context.now(),
+        };
+
+        let upper = self.context.upper_to_ask(namespace, location);
+        let caches = inspection.cache_contents(location, upper.is_some());
+
+        // Going through the routes to the replicas takes longest, and mostly changes nothing.
+        let may_settle = is_applied && caches.are_settled();
+        let has_faults = self.context.faults.is_some() || inspection.namespace.spec.has_faults;
+        let (answer, deadline) = if may_settle && !has_faults {
+            (WorstAnswer::Fresh, Time::NEVER)
+        } else if !may_settle && caches.hide_store() {
+            (WorstAnswer::Old, Time::NEVER)
+        } else {
+            inspection.answer_of_store(upper.unwrap_or(location))
+        };
+
+        let serving = inspection.through_caches(answer, &caches);
+        Serving {
+            fresh: serving.fresh || self.context.is_closed(namespace, location),
+            settled: serving.settled && is_applied,
+            next_expiry: serving.next_expiry.min(deadline),
+            ..serving
+        }
+    }
+
+    /// Whether a read of a flow that starts now is sure to find what it wants.
+    ///
+    /// This is stricter than [`World::would_serve`], because people choose their waits by it. It
+    /// does not suffice that the read would fail, that the right replicas may answer, or that a
+    /// cache hides replicas that are behind.
+    pub(super) fn would_satisfy(&self, read: RequiringRead, wanted: Wanted) -> Serving {
+        let RequiringRead {
+            namespace,
+            key,
+            location,
+            by_version,
+        } = read;
+        let inspection = Inspection {
+            world: self,
+            namespace: &self.namespaces[namespace],
+            key,
+            wanted,
+            answering: Answering::Oldest,
+            now: self.context.now(),
+        };
+
+        let upper = if by_version {
+            None
+        } else {
+            self.context.upper_to_ask(namespace, location)
+        };
+        let (answer, deadline) = inspection.answer_of_store(upper.unwrap_or(location));
+        let is_stored =
+            answer == WorstAnswer::Fresh && !self.context.is_closed(namespace, location);
+        if is_stored && !by_version {
+            let caches = inspection.cache_contents(location, upper.is_some());
+            return inspection.through_caches(answer, &caches);
+        }
+
+        Serving {
+            fresh: is_stored,
+            settled: is_stored,
+            next_expiry: deadline,
+            awaits_replicas: true,
+        }
+    }
+}
+
+impl Inspection<'_, '_> {
+    fn is_old(&self, held: Version) -> bool {
+        let namespace = self.namespace.index;
+        let found = self
+            .world
+            .compare_version(namespace, self.key, held, self.wanted);
+        found == Found::Older
+    }
+
+    /// The worst answer of the replicas to a read that `sender` sends them, and when it improves
+    /// without any event; [`Time::NEVER`] if it does not.
+    fn answer_of_store(&self, sender: LocationIx) -> (WorstAnswer, Time) {
+        let mut answer = self.answer_of_replicas(sender);
+        let mut max_age = self.namespace.spec.capabilities.max_age;
+
+        // A read of the past misses a recent write, whatever its replica holds.
+        if let Some(age) = self.namespace.spec.policy.age_of_reads() {
+            answer = WorstAnswer::Old;
+            max_age = Some(age);
+        }
+
+        if answer != WorstAnswer::Old {
+            return (answer, Time::NEVER);
+        }
+        match max_age.and_then(|age| self.reaches_age(age)) {
+            Some(deadline) if deadline <= self.now => (WorstAnswer::Fresh, Time::NEVER),
+            deadline => (answer, deadline.unwrap_or(Time::NEVER)),
+        }
+    }
+
+    /// Follows an answer of the replicas back to a client.
+    fn through_caches(&self, answer: WorstAnswer, caches: &CacheContents) -> Serving {
+        let are_settled = caches.are_settled();
+        Serving {
+            fresh: caches.answer(self.with_errors(answer)) != WorstAnswer::Old,
+            // Errors only hide an old value of the replicas for a while.
+            settled: answer != WorstAnswer::Old && are_settled,
+            next_expiry: caches.next_expiry(),
+            awaits_replicas: are_settled || !caches.hide_store(),
+        }
+    }
+
+    fn cache_contents(&self, location: LocationIx, asks_upper: bool) -> CacheContents {
+        let content = |tier| self.content(tier, location);
+        CacheContents {
+            tiers: [
+                content(Tier::Upper),
+                content(Tier::Edge),
+                content(Tier::Local),
+            ],
+            asks_upper,
+        }
+    }
+
+    /// The content of the caches of a tier that serve a location.
+    fn content(&self, tier: Tier, location: LocationIx) -> TierContent {
+        let Some(rules) = self.namespace.spec.tier(tier) else {
+            return TierContent::ABSENT;
+        };
+
+        let mut content = TierContent {
+            passes_on: false,
+            ..TierContent::ABSENT
+        };
+        for cache in self.namespace.caches_serving(tier, location) {
+            content.is_fetching |= cache.is_fetching(self.key);
+            let Some(entry) = cache.entry(self.key) else {
+                content.passes_on = true;
+                continue;
+            };
+
+            let is_old = self.is_old(entry.snapshot.version);
+            let idle_at = cache.idle_at(self.key);
+            let served_until = (entry.expires + rules.stale_while_revalidate).min(idle_at);
+            if self.now < served_until {
+                content.answers_old |= is_old;
+                content.next_expiry = content.next_expiry.min(served_until);
+                continue;
+            }
+
+            content.passes_on = true;
+            let kept_until = (entry.expires + rules.stale_if_error).min(idle_at);
+            if is_old && self.now < kept_until {
+                content.falls_back_to_old = true;
+                content.next_expiry = content.next_expiry.min(kept_until);
+            }
+        }
+        content
+    }
+
+    /// The worst answer on any route of a read that `sender` sends to the replicas.
+    fn answer_of_replicas(&self, sender: LocationIx) -> WorstAnswer {
+        let policy = &self.namespace.spec.policy;
+        let placement = &*self.namespace.placement;
+
+        let stream = match self.answering {
+            Answering::Nearest(stream) => stream,
+            // The result is the same with any stream.
+            Answering::Oldest => self.namespace.stream,
+        };
+        let asker = Asker::new(sender, stream);
+        let route = policy.route(ExchangeKind::Read, self.key, asker, placement);
+
+        let mut worst = WorstAnswer::Fresh;
+        route.for_each_alternative(|route| worst = worst.max(self.answer_on(route, sender)));
+        worst
+    }
+
+    /// The worst answer of the store, if its replicas would give `answer` without errors.
+    fn with_errors(&self, answer: WorstAnswer) -> WorstAnswer {
+        let namespace = self.namespace.index;
+        match self.world.context.active_faults() {
+            Some(faults) if faults.answers_only_with_errors(namespace) => WorstAnswer::Failure,
+            Some(faults) if faults.may_answer_with_error(namespace) => {
+                answer.max(WorstAnswer::Failure)
+            }
+            _ => answer,
+        }
+    }
+
+    /// What the R nearest replicas answer to a read, among those that it asks and that respond. R
+    /// is the number of answers that it waits for.
+    fn answer_on(&self, route: Route, sender: LocationIx) -> WorstAnswer {
+        let coordinator = route.coordinator();
+        if !self.is_coordinated(sender, &route.exchange()) {
+            return WorstAnswer::Failure;
+        }
+
+        let mut responding = 0;
+        let mut old = 0;
+        let awaited = route.for_each_asked(|replica| {
+            if self.responds(replica, coordinator) {
+                responding += 1;
+                old += u16::from(self.holds_old(replica));
+            }
+        });
+
+        if responding < awaited {
+            return WorstAnswer::Failure;
+        }
+        if matches!(self.answering, Answering::Oldest) {
+            return self.answer_of_oldest(route, old, awaited);
+        }
+        if old < awaited {
+            return WorstAnswer::Fresh;
+        }
+        if old == responding {
+            return WorstAnswer::Old;
+        }
+
+        // Only here does it matter which replicas are nearest, which takes longer to find out.
+        let mut nearest = route
+            .asked_by_preference()
+            .into_iter()
+            .filter(|&replica| self.responds(replica, coordinator))
+            .take(usize::from(awaited));
+        if nearest.all(|replica| self.holds_old(replica)) {
+            WorstAnswer::Old
+        } else {
+            WorstAnswer::Fresh
+        }
+    }
+
+    /// What the `awaited` oldest replicas answer, among those that a read may ask. On this route,
+    /// it asks `old` ones that respond with too old a version.
+    fn answer_of_oldest(&self, route: Route, mut old: u16, awaited: u16) -> WorstAnswer {
+        let NamespaceState {
+            spec, placement, ..
+        } = self.namespace;
+        if route.serving_replica().is_none() && spec.policy.may_ask_any_replica(placement) {
+            old = 0;
+            for replica in placement.replicas() {
+                let may_answer = self.namespace.may_store(replica, self.key)
+                    && self.responds(replica, route.coordinator());
+                old += u16::from(may_answer && self.holds_old(replica));
+            }
+        }
+
+        if old < awaited {
+            WorstAnswer::Fresh
+        } else {
+            WorstAnswer::Old
+        }
+    }
+
+    /// When the wanted write has been in the log for this time; `None` if it is not in the log.
+    fn reaches_age(&self, age: Span) -> Option<Time> {
+        let version = match self.wanted {
+            Wanted::Version(version) => version,
+            Wanted::Change(..) => self.world.oldest_sufficient(self.wanted)?,
+        };
+        let log = self.namespace.replicas.log()?;
+        Some(log.time_of(self.key, version)? + age)
+    }
+
+    fn holds_old(&self, replica: ReplicaIx) -> bool {
+        let replicas = &self.namespace.replicas;
+        self.is_old(replicas.version_at(replica, self.key, self.now))
+    }
+
+    /// Whether a read from `sender` reaches a coordinator that may answer it.
+    fn is_coordinated(&self, sender: LocationIx, read: &Exchange) -> bool {
+        let state = self.namespace;
+        self.are_connected(sender, read.coordinator)
+            && state.is_up(Participant::Coordinator, read.coordinator)
+            && !state.lease_expired(read, self.now)
+    }
+
+    fn responds(&self, replica: ReplicaIx, coordinator: LocationIx) -> bool {
+        let state = self.namespace;
+        let node = Participant::Replica(replica);
+        self.are_connected(coordinator, state.placement.at[replica])
+            && state.responds_to(node, Message::Read, coordinator, self.now)
+    }
+
+    fn are_connected(&self, one: LocationIx, other: LocationIx) -> bool {
+        let Some(faults) = &self.world.context.faults else {
+            return true;
+        };
+        !faults.is_partitioned(one, other) && !faults.is_partitioned(other, one)
+    }
+}

@@ -1,0 +1,236 @@
+//! The commits of a namespace whose replicas merge writes.
+//!
+//! Writes have no total order. Each is identified by the replica that coordinated it and its
+//! position among that replica's writes. A read result includes a prefix of the writes of each
+//! replica.
+
+use edgelag_base::{KeyId, KeyMap, Time};
+
+use super::commits::CommitLog;
+use super::updates::KeptUpdates;
+use super::verdict::{Verdict, judge, newest_committed};
+
+/// Commit times of all writes so far, by key and coordinating replica.
+pub struct CausalLedger {
+    replica_count: usize,
+    /// For each written key, one entry for each replica.
+    histories: KeyMap<Box<[ReplicaWrites]>>,
+}
+
+/// The writes of one key that one replica coordinated.
+#[derive(Clone, Debug, Default)]
+struct ReplicaWrites {
+    log: CommitLog,
+    /// For each write in the log, whether it is an update.
+    is_update: Vec<bool>,
+}
+
+impl CausalLedger {
+    /// Creates a ledger for this number of replicas, without writes.
+    pub fn new(replica_count: usize) -> CausalLedger {
+        CausalLedger {
+            replica_count,
+            histories: KeyMap::default(),
+        }
+    }
+
+    /// Registers the next write that `replica` coordinates.
+    pub fn issue(&mut self, key: KeyId, replica: usize, is_update: bool) {
+        let history = self.histories.get_or_insert_with(key, || {
+            vec![ReplicaWrites::default(); self.replica_count].into()
+        });
+
+        let writes = &mut history[replica];
+        writes.log.push_pending();
+        writes.is_update.push(is_update);
+    }
+
+    /// Commits the `number`-th write that a replica coordinated, counted from 1. `now` must not be
+    /// earlier than previous commits.
+    ///
+    /// # Panics
+    ///
+    /// If the write was not issued, or has already committed.
+    pub fn commit(&mut self, key: KeyId, replica: usize, number: u32, now: Time) {
+        let history = self.histories.get_mut(key).expect("the write was issued");
+        history[replica].log.commit(number as usize - 1, now);
+    }
+
+    /// Judges a read of `key` that begins at `invoked` and returns at `now`. `included` is the
+    /// number of writes of each replica in the result. The expected result includes all commits up
+    /// to `invoked`.
+    pub fn judge(&self, key: KeyId, included: &[u32], invoked: Time, now: Time) -> Verdict {
+        let mut verdict = Verdict::UNWRITTEN;
+        let Some(history) = self.histories.get(key) else {
+            return verdict;
+        };
+
+        for (writes, &included) in history.iter().zip(included) {
+            let of_replica = writes.judge(included as usize, invoked, now);
+            verdict.behind += of_replica.behind;
+            verdict.first_missed = verdict.first_missed.min(of_replica.first_missed);
+            verdict.last_commit = later_commit(verdict.last_commit, of_replica.last_commit);
+            verdict.ahead |= of_replica.ahead;
+        }
+        verdict
+    }
+
+    /// Counts the committed updates that the final values include. `final_writes` returns, for a
+    /// key, the number of writes of each replica in its final value. `weight` returns how often an
+    /// update of a key counts that has committed at a time.
+    pub fn count_kept_updates(
+        &self,
+        mut final_writes: impl FnMut(KeyId) -> Vec<u32>,
+        weight: impl Fn(KeyId, Time) -> u64,
+    ) -> KeptUpdates {
+        let mut kept = KeptUpdates::default();
+        for (key, history) in self.histories.ascending() {
+            for (writes, included) in history.iter().zip(final_writes(key)) {
+                let among_first = |count| -> u64 {
+                    let commits = writes.commits_of_updates_among_first(count);
+                    commits.map(|at| weight(key, at)).sum()
+                };
+                kept.included += among_first(included as usize);
+                kept.committed += among_first(writes.is_update.len());
+            }
+        }
+        kept
+    }
+}
+
+impl ReplicaWrites {
+    /// Judges a read whose result includes the first `included` of these writes.
+    fn judge(&self, included: usize, invoked: Time, now: Time) -> Verdict {
+        let commits = self.log.commits();
+        let newest = newest_committed(commits, invoked, commits.len());
+
+        Verdict {
+            // All included writes count: the last one may have committed before earlier ones.
+            ahead: included > 0 && commits[included - 1].prefix_max > now,
+            ..judge(commits, newest, included, invoked, now)
+        }
+    }
+
+    fn commits_of_updates_among_first(&self, count: usize) -> impl Iterator<Item = Time> {
+        let writes = self.log.commits().iter().zip(&self.is_update);
+        writes
+            .take(count)
+            .filter(|&(commit, &is_update)| is_update && !commit.is_pending())
+            .map(|(commit, _)| commit.at)
+    }
+}
+
+/// The later of two values of [`Verdict::last_commit`]. A plain `max` would be wrong, because
+/// [`Time::NEVER`] means that there is no commit.
+fn later_commit(a: Time, b: Time) -> Time {
+    match (a, b) {
+        (Time::NEVER, only) | (only, Time::NEVER) => only,
+        _ => a.max(b),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use edgelag_base::Span;
+
+    const KEY: KeyId = KeyId(0);
+
+    fn at(nanos: u64) -> Time {
+        Time::ZERO + Span::from_nanos(nanos)
+    }
+
+    /// The writes of replica 0 commit at 10 and 30, and the write of replica 1 commits at 20. At
+    /// 35, a read with (1, 0) misses two commits, the first at 20. Reads with (2, 0) or (1, 1) miss
+    /// one. At 15 only the first write counts.
+    #[test]
+    fn committed_writes_that_are_not_included_are_missed() {
+        let mut ledger = CausalLedger::new(2);
+        for (replica, is_update) in [(0, true), (0, false), (1, true)] {
+            ledger.issue(KEY, replica, is_update);
+        }
+        ledger.commit(KEY, 0, 1, at(10));
+        ledger.commit(KEY, 1, 1, at(20));
+        ledger.commit(KEY, 0, 2, at(30));
+
+        for (included, invoked, behind, first_missed, last_commit) in [
+            ([1, 0], at(35), 2, at(20), at(30)),
+            ([2, 0], at(35), 1, at(20), at(30)),
+            ([1, 1], at(35), 1, at(30), at(30)),
+            ([2, 1], at(35), 0, Time::NEVER, at(30)),
+            ([0, 0], at(15), 1, at(10), at(10)),
+        ] {
+            let verdict = ledger.judge(KEY, &included, invoked, invoked);
+            assert_eq!(verdict.behind, behind, "{included:?}");
+            assert_eq!(verdict.first_missed, first_missed, "{included:?}");
+            assert_eq!(verdict.last_commit, last_commit, "{included:?}");
+        }
+
+        let before_all_commits = ledger.judge(KEY, &[0, 0], at(5), at(5));
+        assert_eq!(before_all_commits, Verdict::UNWRITTEN);
+        let of_another_key = ledger.judge(KeyId(1), &[0, 0], at(35), at(35));
+        assert_eq!(of_another_key, Verdict::UNWRITTEN);
+
+        assert_eq!(
+            ledger
+                .count_kept_updates(|_| vec![2, 0], |_, _| 1)
+                .as_fraction(),
+            (1, 2)
+        );
+    }
+
+    /// The second write of a replica commits at 10, the first at 20. At 15 a read with both is
+    /// ahead because of the first, and a read with none misses one. At 20 it misses two, the first
+    /// at 10.
+    #[test]
+    fn commits_of_one_replica_may_come_out_of_order() {
+        let mut ledger = CausalLedger::new(1);
+        ledger.issue(KEY, 0, false);
+        ledger.issue(KEY, 0, false);
+
+        ledger.commit(KEY, 0, 2, at(10));
+        let ahead = ledger.judge(KEY, &[2], at(15), at(15));
+        assert!(ahead.ahead && !ahead.is_stale());
+        assert_eq!(ledger.judge(KEY, &[0], at(15), at(15)).behind, 1);
+
+        ledger.commit(KEY, 0, 1, at(20));
+        assert!(!ledger.judge(KEY, &[2], at(20), at(20)).ahead);
+        let verdict = ledger.judge(KEY, &[0], at(20), at(20));
+        assert_eq!(verdict.behind, 2);
+        assert_eq!(verdict.first_missed, at(10));
+    }
+
+    /// Commits at 10, 20, … alternate between three replicas. The verdict of every read matches a
+    /// count over the list of writes.
+    #[test]
+    fn causal_verdicts_match_a_count_over_all_writes() {
+        let mut ledger = CausalLedger::new(3);
+        let mut writes = Vec::new();
+        for index in 0..30 {
+            let replica = index % 3;
+            let number = index as u32 / 3 + 1;
+            let committed = at(10 * (index as u64 + 1));
+            ledger.issue(KEY, replica, true);
+            ledger.commit(KEY, replica, number, committed);
+            writes.push((replica, number, committed));
+        }
+
+        for included in [[0, 0, 0], [3, 1, 7], [10, 10, 10], [10, 0, 5], [1, 9, 9]] {
+            for invoked in (0..320).step_by(7).map(at) {
+                let mut missed = Vec::new();
+                for &(replica, number, committed) in &writes {
+                    if committed <= invoked && number > included[replica] {
+                        missed.push(committed);
+                    }
+                }
+
+                let verdict = ledger.judge(KEY, &included, invoked, invoked);
+                assert_eq!(verdict.behind as usize, missed.len());
+                assert_eq!(
+                    verdict.first_missed,
+                    *missed.first().unwrap_or(&Time::NEVER)
+                );
+            }
+        }
+    }
+}

@@ -1,0 +1,135 @@
+//! The complete commits of a namespace, after all writes have been simulated.
+
+use std::sync::Arc;
+
+use edgelag_base::{KeyId, KeySet, Time, Version};
+
+use super::commits::Commit;
+use super::ledger::Ledger;
+use super::verdict::{Hits, Verdict, judge, newest_committed};
+
+/// Commit times of all versions of all keys, in one list that threads can share.
+#[derive(Debug)]
+pub struct CommitHistory {
+    written: Arc<KeySet>,
+    /// For each written key, the index of its first commit. A last entry holds the length of
+    /// `commits`.
+    starts: Vec<u32>,
+    /// By key, and within a key by version.
+    commits: Vec<Commit>,
+}
+
+impl From<&Ledger> for CommitHistory {
+    fn from(ledger: &Ledger) -> CommitHistory {
+        let mut written = Vec::new();
+        let mut starts = vec![0];
+        let mut commits = Vec::new();
+        for (key, of_key) in ledger.commits() {
+            written.push(key);
+            commits.extend_from_slice(of_key);
+            starts.push(commits.len() as u32);
+        }
+
+        CommitHistory {
+            written: Arc::new(KeySet::new(&written)),
+            starts,
+            commits,
+        }
+    }
+}
+
+impl CommitHistory {
+    /// The keys with at least one write, committed or not.
+    pub fn written(&self) -> Arc<KeySet> {
+        Arc::clone(&self.written)
+    }
+}
+
+/// Judges reads by a commit history. Fastest if reads are judged roughly in order of time.
+#[derive(Clone, Debug)]
+pub struct CommitReader {
+    history: Arc<CommitHistory>,
+    /// One for each written key, and one whose `start` marks the end of the last key's commits.
+    cursors: Vec<KeyCursor>,
+}
+
+/// A reader's position in the commits of one key.
+#[derive(Clone, Copy, Debug)]
+struct KeyCursor {
+    /// Where the commits of the key start. A copy, so that one memory access loads both fields.
+    start: u32,
+    /// The rank of the newest version that had committed at the last read. The next search starts
+    /// here.
+    newest: u32,
+}
+
+impl CommitReader {
+    /// Starts at the beginning of the history.
+    pub fn new(history: Arc<CommitHistory>) -> CommitReader {
+        let cursors = history
+            .starts
+            .iter()
+            .map(|&start| KeyCursor { start, newest: 0 })
+            .collect();
+        CommitReader { history, cursors }
+    }
+
+    /// Returns to the beginning of the history. This changes no verdict; it only speeds up the
+    /// searches for early reads.
+    pub fn restart(&mut self) {
+        for cursor in &mut self.cursors {
+            cursor.newest = 0;
+        }
+    }
+
+    /// Judges a read of `key` that begins at `invoked` and returns `version` at `now`.
+    #[inline]
+    pub fn judge(&mut self, key: KeyId, version: Version, invoked: Time, now: Time) -> Verdict {
+        let Some(index) = self.history.written.rank(key) else {
+            return Verdict::UNWRITTEN;
+        };
+
+        let commits = self.commits(index);
+        let newest = newest_committed(commits, invoked, self.cursors[index].newest as usize);
+        let verdict = judge(commits, newest, version.number() as usize, invoked, now);
+
+        self.cursors[index].newest = newest as u32;
+        verdict
+    }
+
+    /// Prepares to judge a series of reads of `key` that all return `version` immediately. The
+    /// reads must come in order of time, at `from` or later.
+    #[inline]
+    pub fn hits(&self, key: KeyId, version: Version, from: Time) -> Hits<'_> {
+        let Some(index) = self.history.written.rank(key) else {
+            return Hits::OF_UNWRITTEN_KEY;
+        };
+
+        let guess = self.cursors[index].newest as usize;
+        Hits::new(self.commits(index), guess, version.number() as usize, from)
+    }
+
+    /// Loads the data for judging a key into the processor's cache.
+    ///
+    /// The result has no meaning; the caller uses it only to keep the compiler from removing the
+    /// load. No branch depends on the loaded value, so the processor can load the data of many keys
+    /// in parallel.
+    pub fn prefetch(&self, key: KeyId) -> u64 {
+        let cursor = self.cursors[self.history.written.rank_or_zero(key)];
+        let commits = &self.history.commits;
+
+        let next = (cursor.start + cursor.newest) as usize;
+        let last = commits.len().saturating_sub(1);
+        commits
+            .get(next.min(last))
+            .map_or(0, |commit| commit.at.ordinal())
+    }
+
+    /// The commits of the key with this index among the written keys.
+    #[inline]
+    fn commits(&self, index: usize) -> &[Commit] {
+        let start = self.cursors[index].start as usize;
+        let end = self.cursors[index + 1].start as usize;
+        &self.history.commits[start..end]
+    }
+}

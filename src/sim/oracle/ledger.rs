@@ -1,0 +1,484 @@
+//! The commits of a namespace during the simulation.
+
+use edgelag_base::{KeyId, KeyMap, Span, Time, Version};
+
+use super::commits::{Commit, CommitLog};
+use super::verdict::{Verdict, judge, newest_committed};
+use super::write_order::{Place, WriteOrder};
+
+/// Commit times of all versions of all keys so far.
+///
+/// A write is first *issued* its version, and *commits* later, or never.
+///
+/// Old commits can be [freed](Ledger::free_before). Answers about the remaining versions stay the
+/// same; all others are wrong, which [`Ledger::has_freed_too_early`] reveals.
+#[derive(Default)]
+pub struct Ledger {
+    histories: KeyMap<KeyHistory>,
+    order: WriteOrder,
+    /// The number of freed commits.
+    freed: u64,
+    has_freed_too_early: bool,
+}
+
+/// A version that a [`Ledger`] forgets.
+#[derive(Clone, Copy, Debug)]
+pub struct FreedVersion {
+    /// See [`Version::number`].
+    pub number: u32,
+    /// When it committed; `None` if it has not, or if wrong clocks have discarded it.
+    pub committed: Option<Time>,
+}
+
+impl Ledger {
+    /// Issues the next version of a key to a new write. `absent` marks a delete.
+    pub fn issue(&mut self, key: KeyId, absent: bool) -> Version {
+        let history = self.histories.get_or_insert_with(key, KeyHistory::default);
+        history.log.push_pending();
+
+        Version::new(history.freed + history.log.commits().len() as u32, absent)
+    }
+
+    /// Issues a version whose number is the timestamp `stamp`, to a write that its client has
+    /// `begun` at that time. If the key already has that number, the version gets the next free
+    /// number. `absent` marks a delete.
+    ///
+    /// A key must get all its versions from [`Ledger::issue`], or none.
+    pub fn issue_stamped(&mut self, key: KeyId, stamp: u32, absent: bool, begun: Time) -> Version {
+        let history = self.histories.get_or_insert_with(key, KeyHistory::default);
+        self.has_freed_too_early |= history.may_have_freed(stamp);
+
+        let mut version = Version::new(stamp, absent);
+        while history.has(self.order.place(key, version)) {
+            version = Version::new(version.number() + 1, absent);
+        }
+
+        let place = match history.newest_before(begun) {
+            Some(earlier) if earlier.anchor > version.number() => {
+                self.order.place_after(earlier, version)
+            }
+            _ => Place::of(version),
+        };
+        self.issue_at(key, place);
+        version
+    }
+
+    /// Issues the version with this place, such as one that another ledger has issued before.
+    pub fn issue_at(&mut self, key: KeyId, place: Place) {
+        self.order.insert(key, place);
+        let history = self.histories.get_or_insert_with(key, KeyHistory::default);
+        self.has_freed_too_early |= history.may_have_freed(place.anchor);
+        history.insert(place);
+    }
+
+    /// The order of the versions so far.
+    #[inline]
+    pub fn order(&self) -> &WriteOrder {
+        &self.order
+    }
+
+    /// Commits a version. `now` must not be earlier than previous commits.
+    ///
+    /// # Panics
+    ///
+    /// If the version was not issued, or has already committed.
+    pub fn commit(&mut self, key: KeyId, version: Version, now: Time) {
+        let history = self.histories.get_mut(key).expect("the version was issued");
+        let rank = history.rank(&self.order, key, version);
+
+        // Once a freed version has been needed, ranks can lead to the wrong commits.
+        self.has_freed_too_early |= rank == 0 && history.freed > 0;
+        if self.has_freed_too_early {
+            return;
+        }
+
+        history.log.commit(rank - 1, now);
+
+        if rank > history.newest {
+            history.newest = rank;
+            history.last_commit = now;
+        }
+    }
+
+    /// Whether a version has committed. The initial version always has.
+    #[inline]
+    pub fn has_committed(&self, key: KeyId, version: Version) -> bool {
+        let Some(history) = self.histories.get(key) else {
+            return true;
+        };
+
+        // The usual case, the newest version, is decided without loading its commit.
+        let rank = history.rank(&self.order, key, version);
+        rank == 0 || rank == history.newest || !history.log.commits()[rank - 1].is_pending()
+    }
+
+    /// Whether a later version than `version` has already committed.
+    pub fn is_outranked(&self, key: KeyId, version: Version) -> bool {
+        self.histories
+            .get(key)
+            .is_some_and(|history| history.newest > history.rank(&self.order, key, version))
+    }
+
+    /// When the first later version than `version` committed; [`Time::NEVER`] if none has.
+    pub fn replaced_at(&self, key: KeyId, version: Version) -> Time {
+        let Some(history) = self.histories.get(key) else {
+            return Time::NEVER;
+        };
+        history.first_commit_after(history.rank(&self.order, key, version))
+    }
+
+    /// When a written version or a later one first committed; [`Time::NEVER`] if none has.
+    pub fn reached_at(&self, key: KeyId, version: Version) -> Time {
+        let Some(history) = self.histories.get(key) else {
+            return Time::NEVER;
+        };
+        history.first_commit_after(history.rank(&self.order, key, version).saturating_sub(1))
+    }
+
+    /// The number of the version that precedes the one with this number; 0 for the first write.
+    /// Versions that wrong clocks have discarded do not count.
+    pub fn number_before(&self, key: KeyId, number: u32) -> u32 {
+        match self.histories.get(key) {
+            Some(history) if !history.places.is_empty() => {
+                let earlier = history
+                    .places
+                    .partition_point(|place| place.anchor < number);
+                history.places[..earlier]
+                    .last()
+                    .map_or(0, |place| place.anchor)
+            }
+            _ => number.saturating_sub(1),
+        }
+    }
+
+    /// Counts the committed versions later than `after`, up to and including `up_to`, each with the
+    /// `weight` of the time of its commit. Versions that wrong clocks have discarded do not count.
+    pub fn count_commits(
+        &self,
+        key: KeyId,
+        after: Version,
+        up_to: Version,
+        weight: impl Fn(Time) -> u64,
+    ) -> u64 {
+        let Some(history) = self.histories.get(key) else {
+            return 0;
+        };
+
+        let commits = history.log.commits();
+        (history.rank_of(Place::of(after))..history.rank_of(Place::of(up_to)))
+            .filter(|&index| !history.is_discarded(index))
+            .filter(|&index| !commits[index].is_pending())
+            .map(|index| weight(commits[index].at))
+            .sum()
+    }
+
+    /// The number of the first version that a stale read of `returned` has missed, which committed
+    /// `at` that time. `None` if it has missed only an expiry.
+    pub fn first_missed(&self, key: KeyId, returned: Version, at: Time) -> Option<u32> {
+        let history = self.histories.get(key)?;
+        let rank = history.rank(&self.order, key, returned);
+
+        let skipped = history.log.commits()[rank..]
+            .iter()
+            .take_while(|commit| commit.suffix_min == at)
+            .position(|commit| commit.at == at)?;
+        Some(history.number_at(rank + skipped))
+    }
+
+    /// Judges a read of `key` that begins at `invoked` and returns `version` at `now`. The ledger
+    /// must know all commits up to `now`.
+    pub fn judge(&self, key: KeyId, version: Version, invoked: Time, now: Time) -> Verdict {
+        let Some(history) = self.histories.get(key) else {
+            return Verdict::UNWRITTEN;
+        };
+        let returned = history.rank(&self.order, key, version);
+
+        // Fast path: most reads return the newest committed version.
+        if returned == history.newest && returned > 0 && history.last_commit <= invoked {
+            return Verdict {
+                last_commit: history.last_commit,
+                ..Verdict::UNWRITTEN
+            };
+        }
+
+        let commits = history.log.commits();
+        let newest = newest_committed(commits, invoked, history.newest);
+        judge(commits, newest, returned, invoked, now)
+    }
+
+    /// Frees the versions before `oldest` that a commit has replaced, and calls `on_freed` with
+    /// each. Those that are still pending are taken to have failed. Returns the first commit time
+    /// of the remaining versions; `None` if nothing was freed.
+    pub fn free_before(
+        &mut self,
+        key: KeyId,
+        oldest: Version,
+        mut on_freed: impl FnMut(FreedVersion),
+    ) -> Option<Time> {
+        let history = self.histories.get_mut(key)?;
+        let rank = history.rank(&self.order, key, oldest);
+        let count = rank.min(history.newest).saturating_sub(1);
+        if count == 0 {
+            return None;
+        }
+
+        for (index, commit) in history.log.commits()[..count].iter().enumerate() {
+            let counts = !commit.is_pending() && !history.is_discarded(index);
+            on_freed(FreedVersion {
+                number: history.number_at(index),
+                committed: counts.then_some(commit.at),
+            });
+        }
+
+        if !history.places.is_empty() {
+            history.places.drain(..count);
+        }
+        history.log.remove_first(count);
+        history.newest -= count;
+        history.freed += count as u32;
+        self.freed += count as u64;
+
+        Some(history.first_commit_after(0))
+    }
+
+    /// Checks that [`Ledger::judge`] needs no freed commit for a read of `version` that began at
+    /// `invoked`.
+    #[inline]
+    pub fn check_kept(&mut self, key: KeyId, version: Version, invoked: Time) {
+        if self.freed > 0
+            && let Some(history) = self.histories.get(key)
+            && history.freed > 0
+        {
+            let is_newest_kept = history.last_commit <= invoked;
+            self.has_freed_too_early |= history.rank(&self.order, key, version) == 0
+                || (!is_newest_kept && invoked < history.first_commit_after(0));
+        }
+    }
+
+    /// Whether the version, or one with a greater number, may have been freed.
+    pub fn may_have_freed(&self, key: KeyId, version: Version) -> bool {
+        let history = self.histories.get(key);
+        history.is_some_and(|it| it.freed > 0 && it.rank_of(Place::of(version)) == 0)
+    }
+
+    /// The number of commits that have been freed.
+    pub fn freed(&self) -> u64 {
+        self.freed
+    }
+
+    /// Whether a write or a [checked](Ledger::check_kept) read has needed a freed commit.
+    pub fn has_freed_too_early(&self) -> bool {
+        self.has_freed_too_early
+    }
+
+    /// The written keys in ascending order, each with its commits in the order of versions.
+    pub(super) fn commits(&self) -> impl Iterator<Item = (KeyId, &[Commit])> {
+        let histories = self.histories.ascending();
+        histories.map(|(key, history)| (key, history.log.commits()))
+    }
+}
+
+/// The writes of one key. Ranks count only the versions that have not been freed.
+#[derive(Debug, Default)]
+struct KeyHistory {
+    /// The places of the versions in ascending order, if their numbers are timestamps. If the
+    /// versions are simply numbered 1, 2, 3, …, the list stays empty.
+    places: Vec<Place>,
+    log: CommitLog,
+    /// The rank of the newest committed version.
+    newest: usize,
+    /// When that version committed. A copy, so that judging a fresh read does not load the log.
+    last_commit: Time,
+    /// The number of freed versions, which came before all others.
+    freed: u32,
+}
+
+impl KeyHistory {
+    /// The number of versions up to and including `version`.
+    #[inline]
+    fn rank(&self, order: &WriteOrder, key: KeyId, version: Version) -> usize {
+        if self.places.is_empty() {
+            version.number().saturating_sub(self.freed) as usize
+        } else {
+            self.rank_of(order.place(key, version))
+        }
+    }
+
+    /// The number of versions up to and including a place.
+    fn rank_of(&self, place: Place) -> usize {
+        if self.places.is_empty() {
+            place.number.saturating_sub(self.freed) as usize
+        } else {
+            self.places.partition_point(|&other| other <= place)
+        }
+    }
+
+    /// The number of the version whose commit has this index.
+    fn number_at(&self, index: usize) -> u32 {
+        let place = self.places.get(index);
+        place.map_or(self.freed + index as u32 + 1, |place| place.number)
+    }
+
+    /// The earliest commit of a version with a greater rank.
+    fn first_commit_after(&self, rank: usize) -> Time {
+        let next = self.log.commits().get(rank);
+        next.map_or(Time::NEVER, |next| next.suffix_min)
+    }
+
+    /// Whether a freed version may have this time stamp, or a later one.
+    fn may_have_freed(&self, stamp: u32) -> bool {
+        self.freed > 0
+            && self
+                .places
+                .first()
+                .is_some_and(|first| stamp <= first.anchor)
+    }
+
+    fn has(&self, place: Place) -> bool {
+        self.places.binary_search(&place).is_ok()
+    }
+
+    fn is_discarded(&self, index: usize) -> bool {
+        let place = self.places.get(index);
+        place.is_some_and(|place| place.outranked_by().is_some())
+    }
+
+    /// The newest version that had committed before a time.
+    fn newest_before(&self, time: Time) -> Option<Place> {
+        let just_before = time.earlier_by(Span::from_nanos(1));
+        let rank = newest_committed(self.log.commits(), just_before, self.newest);
+        Some(self.places[rank.checked_sub(1)?])
+    }
+
+    fn insert(&mut self, place: Place) {
+        let index = self.places.partition_point(|&other| other < place);
+        self.places.insert(index, place);
+        self.log.insert_pending(index);
+        if index < self.newest {
+            self.newest += 1;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const KEY: KeyId = KeyId(0);
+
+    fn at(nanos: u64) -> Time {
+        Time::ZERO + Span::from_nanos(nanos)
+    }
+
+    /// Concurrent writes with timestamps 10, 30 and then 20 commit at 5, 6 and 7. A read of 10
+    /// misses one version at 6 and two at 7, the first at 6.
+    #[test]
+    fn a_timestamp_may_lie_between_existing_versions() {
+        let mut ledger = Ledger::default();
+        let first = ledger.issue_stamped(KEY, 10, false, at(0));
+        let last = ledger.issue_stamped(KEY, 30, false, at(0));
+        ledger.commit(KEY, first, at(5));
+        ledger.commit(KEY, last, at(6));
+
+        let between = ledger.issue_stamped(KEY, 20, false, at(0));
+        assert!(ledger.is_outranked(KEY, between));
+        assert!(!ledger.is_outranked(KEY, last));
+        assert_eq!(ledger.judge(KEY, first, at(6), at(6)).behind, 1);
+
+        ledger.commit(KEY, between, at(7));
+        let verdict = ledger.judge(KEY, first, at(7), at(7));
+        assert_eq!(verdict.behind, 2);
+        assert_eq!(verdict.first_missed, at(6));
+        assert_eq!(ledger.judge(KEY, between, at(7), at(7)).behind, 1);
+        assert_eq!(ledger.judge(KEY, last, at(7), at(7)).behind, 0);
+
+        // The timestamp is taken, so the next one is used.
+        assert_eq!(ledger.issue_stamped(KEY, 20, false, at(0)).number(), 21);
+    }
+
+    /// Version 30 commits at 5. Writes that begin at 6 and 8 get the timestamps 20 and 10, and
+    /// commit at 7 and 9. In real time the order is 30, 20, 10, and then comes 40.
+    #[test]
+    fn a_discarded_write_is_newer_than_what_had_committed_before_it() {
+        let mut ledger = Ledger::default();
+        let mut write = |stamp, begun| {
+            let version = ledger.issue_stamped(KEY, stamp, false, at(begun));
+            ledger.commit(KEY, version, at(begun + 1));
+            version
+        };
+        let versions = [write(30, 4), write(20, 6), write(10, 8), write(40, 10)];
+
+        let behind = |time| versions.map(|one| ledger.judge(KEY, one, at(time), at(20)).behind);
+        assert_eq!(behind(9), [2, 1, 0, 0]);
+        assert_eq!(behind(11), [3, 2, 1, 0]);
+
+        assert_eq!(ledger.first_missed(KEY, versions[0], at(7)), Some(20));
+        assert_eq!(ledger.first_missed(KEY, versions[1], at(9)), Some(10));
+        assert_eq!(ledger.first_missed(KEY, versions[2], at(11)), Some(40));
+        assert_eq!(ledger.issue_stamped(KEY, 20, false, at(12)).number(), 21);
+    }
+
+    /// Six versions commit out of order, with and without time stamps. After freeing, each read has
+    /// the verdict of a ledger that keeps everything, or else the ledger notices. It never
+    /// complains about version 4 and later ones from 30 on, when the first of them committed.
+    #[test]
+    fn freeing_changes_no_verdict_unnoticed() {
+        let ledger = |is_stamped: bool| {
+            let mut ledger = Ledger::default();
+            for number in 1..=6 {
+                if is_stamped {
+                    ledger.issue_stamped(KEY, number, false, at(0));
+                } else {
+                    ledger.issue(KEY, false);
+                }
+            }
+            for (number, time) in [(2, 10), (1, 20), (5, 30), (3, 40), (4, 50), (6, 60)] {
+                ledger.commit(KEY, Version::present(number), at(time));
+            }
+            ledger
+        };
+
+        for is_stamped in [false, true] {
+            for (number, time) in (0..=6).flat_map(|n| (0..14).map(move |t| (n, at(5 * t)))) {
+                let mut freeing = ledger(is_stamped);
+                let mut freed = Vec::new();
+                freeing.free_before(KEY, Version::present(4), |it| freed.push(it.number));
+                assert_eq!(freed, [1, 2, 3]);
+
+                let version = Version::present(number);
+                freeing.check_kept(KEY, version, time);
+                assert_eq!(freeing.has_freed_too_early(), number < 4 || time < at(30));
+                if !freeing.has_freed_too_early() {
+                    let expected = ledger(is_stamped).judge(KEY, version, time, time);
+                    assert_eq!(freeing.judge(KEY, version, time, time), expected);
+                }
+            }
+        }
+    }
+
+    /// Of four versions, the first and the third fail. If one commits after all, it is too late.
+    #[test]
+    fn a_write_that_never_commits_is_freed() {
+        let mut ledger = Ledger::default();
+        let versions = [(); 4].map(|()| ledger.issue(KEY, false));
+        ledger.commit(KEY, versions[1], at(10));
+        ledger.commit(KEY, versions[3], at(20));
+
+        let mut commits = Vec::new();
+        ledger.free_before(KEY, versions[3], |freed| commits.push(freed.committed));
+        assert_eq!(commits, [None, Some(at(10)), None]);
+        assert!(!ledger.has_freed_too_early());
+
+        ledger.commit(KEY, versions[2], at(30));
+        assert!(ledger.has_freed_too_early());
+    }
+
+    #[test]
+    fn a_read_of_a_pending_version_is_ahead_and_fresh() {
+        let mut ledger = Ledger::default();
+        let pending = ledger.issue(KEY, false);
+
+        let verdict = ledger.judge(KEY, pending, at(5), at(5));
+        assert!(verdict.ahead && !verdict.is_stale());
+    }
+}

@@ -1,0 +1,386 @@
+//! Types that subsystems exchange: operations of clients, fetches of caches, requests to replicas.
+
+use rand::RngExt;
+
+use edgelag_base::{
+    KeyId, LocationIx, NamespaceIx, PopulationIx, Rng, RngStream, Span, Time, Version,
+};
+use edgelag_model::cache::{Snapshot, Tier};
+use edgelag_model::case::{CacheGroup, Namespace};
+use edgelag_model::conflicts::UpdatesSpec;
+use edgelag_model::workload::OpKind;
+
+use crate::event::{CacheId, NO_WAITER, RequestId};
+use crate::event_queue::Priority;
+use crate::oracle::{AnswerSource, Verdict};
+use crate::priority;
+use crate::trace::{RequestTrace, StepKind};
+use crate::trial::Trial;
+use crate::trial::streams::Purpose;
+
+/// One RPC of a client, on its way to the answer. It fills one cache line; all else about its
+/// request is in the [`RequestRecord`](crate::request_record::RequestRecord).
+#[derive(Clone, Copy, Debug)]
+#[repr(align(64))]
+pub(crate) struct Operation {
+    pub(crate) namespace: NamespaceIx,
+    pub(crate) location: LocationIx,
+    pub(crate) key: KeyId,
+    /// The sub-cache of the first tier that it uses.
+    pub(crate) sub_cache: u16,
+    /// Whether it reads or writes. An update reads first, then writes.
+    pub(crate) phase: Phase,
+    pub(crate) client: Client,
+    /// `None` as long as the request needs no record.
+    pub(crate) request_id: Option<RequestId>,
+    pub(crate) rng_stream: RngStream,
+    /// The start of the current attempt.
+    pub(crate) invoked: Time,
+    /// The answer; [`NO_ANSWER_YET`] before. The put of an update starts with that of its get.
+    pub(crate) snapshot: Snapshot,
+    pub(crate) source: AnswerSource,
+    /// The next operation in the linked list of those that wait for the same fetch.
+    pub(crate) next: u32,
+}
+
+const _: () = assert!(size_of::<Operation>() == 64);
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Phase {
+    Reading,
+    Writing,
+}
+
+/// The origin of an operation, and how it is counted.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct Client {
+    pub(crate) population: PopulationIx,
+    pub(crate) kind: OpKind,
+    /// Whether the operation began after the warm-up.
+    pub(crate) measured: bool,
+}
+
+impl Operation {
+    /// The request to the replicas, if no cache sends it.
+    pub(crate) fn request(&self) -> Request {
+        Request::new(self.namespace, self.location, self.key, self.rng_stream)
+    }
+
+    /// The cache of a tier that it passes.
+    #[inline]
+    pub(crate) fn cache_id(&self, namespace: &Namespace, tier: Tier) -> CacheId {
+        let sub_cache = if tier == namespace.first_tier() {
+            self.sub_cache
+        } else {
+            later_sub_cache(namespace, tier, self.rng_stream)
+        };
+
+        CacheId {
+            namespace: self.namespace,
+            tier,
+            location: self.location,
+            sub_cache,
+        }
+    }
+
+    /// The step that traces an answered read.
+    pub(crate) fn answered_step(&self, verdict: Verdict) -> StepKind {
+        StepKind::Answered {
+            trace_id: RequestTrace::of(self.rng_stream),
+            location: self.location,
+            sub: self.sub_cache,
+            begun: self.invoked,
+            source: self.source,
+            snapshot: self.snapshot,
+            verdict,
+        }
+    }
+
+    /// The priority of its messages between client and location.
+    pub(crate) fn priority(&self) -> Priority {
+        match self.phase {
+            Phase::Reading => priority::READ_REQUEST,
+            Phase::Writing => priority::WRITE,
+        }
+    }
+}
+
+/// The snapshot of an operation or exchange before its answer.
+pub(crate) const NO_ANSWER_YET: Snapshot = Snapshot::of_replica(Version::absent(0), Time::ZERO);
+
+/// Draws the sub-cache of the first tier for a read that is not an arrival, such as a probe.
+pub(crate) fn sub_cache(namespace: &Namespace, rng_stream: RngStream) -> u16 {
+    draw_sub_cache(namespace, &mut Purpose::What.of(rng_stream).rng())
+}
+
+/// Draws the sub-cache of the first tier for a read.
+#[inline]
+pub(crate) fn draw_sub_cache(namespace: &Namespace, rng: &mut Rng) -> u16 {
+    match namespace.first_rules() {
+        Some(rules) if rules.sub_caches > 1 => rng.random_range(0..rules.sub_caches),
+        _ => 0,
+    }
+}
+
+/// Draws the sub-cache of a tier that is not the first, for a request with this random stream.
+#[inline]
+pub(crate) fn later_sub_cache(namespace: &Namespace, tier: Tier, rng_stream: RngStream) -> u16 {
+    let purpose = match tier {
+        Tier::Upper => Purpose::UpperSub,
+        Tier::Local | Tier::Edge => Purpose::EdgeSub,
+    };
+
+    // Most tiers have only one, which needs no generator.
+    match namespace.tier(tier) {
+        Some(rules) if rules.sub_caches > 1 => {
+            let mut rng = purpose.of(rng_stream).rng();
+            rng.random_range(0..rules.sub_caches)
+        }
+        _ => 0,
+    }
+}
+
+/// The phase in which each attempt begins. An update reads first, unless the owner applies it.
+pub(crate) fn first_phase(kind: OpKind, updates: &UpdatesSpec) -> Phase {
+    match kind {
+        OpKind::Read => Phase::Reading,
+        OpKind::Update if !matches!(updates, UpdatesSpec::AtOwner) => Phase::Reading,
+        OpKind::Update | OpKind::Write | OpKind::Delete => Phase::Writing,
+    }
+}
+
+/// An operation that is about to begin. Its kind, key and sub-cache are drawn from its own random
+/// stream.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Arrival {
+    pub(crate) at: Time,
+    pub(crate) rng_stream: RngStream,
+    pub(crate) key: KeyId,
+    /// The sub-cache of the first tier that it uses.
+    pub(crate) sub_cache: u16,
+    pub(crate) kind: OpKind,
+}
+
+impl Arrival {
+    /// The priority at its instant: writes begin before reads.
+    pub(crate) fn priority(&self) -> Priority {
+        match self.kind {
+            OpKind::Write | OpKind::Delete => priority::WRITE_BEGINS,
+            OpKind::Read | OpKind::Update => priority::READ_BEGINS,
+        }
+    }
+}
+
+/// A request to the replicas.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Request {
+    pub(crate) namespace: NamespaceIx,
+    /// The location that sends it.
+    pub(crate) from: LocationIx,
+    pub(crate) key: KeyId,
+    pub(crate) rng_stream: RngStream,
+    /// For how many reads of its key it stands; 1 unless it is a thinned read of a hot key.
+    pub(crate) thinning: u32,
+}
+
+impl Request {
+    /// A request whose route depends on nothing that its user has done before.
+    #[inline]
+    pub(crate) fn new(
+        namespace: NamespaceIx,
+        from: LocationIx,
+        key: KeyId,
+        rng_stream: RngStream,
+    ) -> Request {
+        Request {
+            namespace,
+            from,
+            key,
+            rng_stream,
+            thinning: 1,
+        }
+    }
+
+    /// The same request, standing for this many reads.
+    #[inline]
+    pub(crate) fn thinned(self, thinning: u64) -> Request {
+        Request {
+            thinning: u32::try_from(thinning).unwrap_or(u32::MAX),
+            ..self
+        }
+    }
+
+    /// For how many requests of its instant it stands; 1 without a sample.
+    #[inline]
+    pub(crate) fn copies(&self, trial: &Trial) -> u64 {
+        trial.key_weight(self.namespace, self.key) * u64::from(self.thinning)
+    }
+}
+
+/// An answered read, or the answered read of an update.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct JudgedRead {
+    pub(crate) kind: OpKind,
+    pub(crate) invoked: Time,
+    /// Start of the first attempt, from which the latency counts.
+    pub(crate) since: Time,
+    /// Whether the read began after the warm-up.
+    pub(crate) measured: bool,
+    /// How many reads it stands for.
+    pub(crate) weight: u64,
+    pub(crate) snapshot: Snapshot,
+    /// How the answer was obtained.
+    pub(crate) source: AnswerSource,
+    /// When the answer was received.
+    pub(crate) at: Time,
+}
+
+/// A fetch by which a cache gets a key from the next tier or the replicas. It fills one cache
+/// line.
+#[derive(Clone, Copy, Debug)]
+#[repr(align(64))]
+pub(crate) struct Fetch {
+    pub(crate) tier: Tier,
+    pub(crate) namespace: NamespaceIx,
+    /// The location whose read started the fetch.
+    pub(crate) location: LocationIx,
+    pub(crate) key: KeyId,
+    /// The sub-cache that stores the result.
+    pub(crate) sub_cache: u16,
+    pub(crate) rng_stream: RngStream,
+    /// Whether the fetch refreshes an existing entry in the background.
+    pub(crate) renews: bool,
+    /// Whether a timer has started that refresh.
+    pub(crate) is_poll: bool,
+    /// When the existing entry was read from a replica.
+    pub(crate) renewed: Time,
+    /// Whether the cache went down during the fetch. The result is then discarded.
+    pub(crate) is_forgotten: bool,
+    /// Whether the result must satisfy the session token of the read that waits for it.
+    pub(crate) has_token: bool,
+    pub(crate) is_measured: bool,
+    /// The head of the linked list of waiting requests: operations at the first tier, fetches of
+    /// the tier in front at the others.
+    pub(crate) waiting: u32,
+    /// The next fetch in the linked list of those that wait for the same fetch of the next tier.
+    pub(crate) next: u32,
+    pub(crate) snapshot: Snapshot,
+}
+
+const _: () = assert!(size_of::<Fetch>() == 64);
+
+impl Fetch {
+    /// A fetch of a cache for which nobody waits yet.
+    pub(crate) fn new(cache: CacheId, key: KeyId, rng_stream: RngStream, measured: bool) -> Fetch {
+        Fetch {
+            tier: cache.tier,
+            namespace: cache.namespace,
+            location: cache.location,
+            key,
+            sub_cache: cache.sub_cache,
+            rng_stream,
+            renews: false,
+            is_poll: false,
+            renewed: Time::ZERO,
+            is_forgotten: false,
+            has_token: false,
+            is_measured: measured,
+            waiting: NO_WAITER,
+            next: NO_WAITER,
+            snapshot: NO_ANSWER_YET,
+        }
+    }
+
+    /// For a refresh, when the value to be refreshed was read from a replica.
+    pub(crate) fn newer_than(&self) -> Option<Time> {
+        self.renews.then_some(self.renewed)
+    }
+
+    /// The location at which the fetch is counted; `None` if it is not measured.
+    pub(crate) fn measured_at(&self) -> Option<LocationIx> {
+        self.is_measured.then_some(self.location)
+    }
+
+    /// The cache that stores the result.
+    pub(crate) fn cache_id(&self) -> CacheId {
+        CacheId {
+            namespace: self.namespace,
+            tier: self.tier,
+            location: self.location,
+            sub_cache: self.sub_cache,
+        }
+    }
+}
+
+/// A committed write, with the data that determines its purges.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct CommittedWrite {
+    pub(crate) at: Time,
+    pub(crate) key: KeyId,
+    /// The location that sends the purges.
+    pub(crate) coordinator: LocationIx,
+    pub(crate) rng_stream: RngStream,
+}
+
+const _: () = assert!(size_of::<CommittedWrite>() == 24);
+
+/// A purge that is sent later than its write commits.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct WaitingPurge {
+    pub(crate) caches: CacheGroup,
+    pub(crate) write: CommittedWrite,
+    /// The parent of the random streams of its message.
+    pub(crate) draws: RngStream,
+}
+
+/// A value that is sent over the link of a location.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct SentValue {
+    pub(crate) namespace: NamespaceIx,
+    pub(crate) key: KeyId,
+    /// Whether the message is a deletion or "not found". It then has no size.
+    pub(crate) is_absent: bool,
+    /// See [`Request::thinning`].
+    pub(crate) thinning: u32,
+}
+
+impl SentValue {
+    pub(crate) fn new(namespace: NamespaceIx, key: KeyId, version: Version) -> SentValue {
+        SentValue {
+            namespace,
+            key,
+            is_absent: version.is_absent(),
+            thinning: 1,
+        }
+    }
+}
+
+/// A write-through: an acknowledged write stores its value in a cache of the writer.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct WriteThrough {
+    pub(crate) at: Time,
+    pub(crate) cache: CacheId,
+    pub(crate) key: KeyId,
+    pub(crate) snapshot: Snapshot,
+}
+
+/// The times to live that the row of a trace, or a client outside the simulation, sets for its
+/// operation.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub(crate) struct RowTtls {
+    /// For caches.
+    pub(crate) cache: Option<Span>,
+    /// For the written value.
+    pub(crate) value: Option<Span>,
+}
+
+/// The value that a client writes.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct NewValue {
+    /// The population of the writer.
+    pub(crate) by: PopulationIx,
+    /// Whether the write deletes the value, or a read returns only the name of the key.
+    pub(crate) absent: bool,
+    /// For an update, the version that it has read.
+    pub(crate) base: Option<Version>,
+}

@@ -1,0 +1,321 @@
+//! Runs one trial: for its measurements, its history, or a trace of one key.
+
+use edgelag_base::{Freeing, KeyId, NamespaceIx, Time};
+use edgelag_model::case::{Case, WeightMeans};
+use edgelag_model::price::CostItem;
+
+use crate::counters::{FaultPeriod, Observations, ThinTraffic};
+use crate::execution::Execution;
+use crate::faults::Faults;
+use crate::full_load::{self, settled_trial};
+use crate::observer::{HypotheticalRead, Question, answer_question, isolated};
+use crate::session::history::History;
+use crate::session::recorder::Recorder;
+use crate::trace::{KeyTrace, Tracer};
+use crate::trial::{OnProgress, Part, Trial};
+use crate::trial_error::TrialError;
+use crate::{World, direct, polls};
+
+/// Runs one trial of a case. The direct execution uses up to `threads` threads of the pool if reads
+/// cannot influence writes, or keys one another; otherwise only the current thread is used.
+///
+/// # Errors
+/// If `on_progress` returns `false`, or if the trial exceeds a limit.
+pub fn run_trial(
+    case: &Case,
+    trial: u32,
+    execution: Execution,
+    threads: usize,
+    on_progress: &OnProgress,
+) -> Result<Observations, TrialError> {
+    let mut trial = Trial::new(case, trial, on_progress);
+    trial.freeing = Freeing::WhenLarge;
+    run_prepared(trial, execution, threads, on_progress)
+}
+
+/// As [`run_trial`], with the freeing that the trial has.
+pub(crate) fn run_prepared(
+    mut trial: Trial,
+    execution: Execution,
+    threads: usize,
+    on_progress: &OnProgress,
+) -> Result<Observations, TrialError> {
+    let traffic_share = isolated::share_of_traffic(trial.case);
+    let on_traffic = |part: f64| on_progress(part * traffic_share);
+    let mut observations = if trial.full_load.is_some() {
+        full_load::run(&mut trial, &on_traffic)?
+    } else {
+        run_traffic(&mut trial, execution, threads, &on_traffic)?
+    };
+
+    let on_isolated_writes = |part: f64| on_progress(part * (1.0 - traffic_share));
+    complete(&trial, &mut observations, &on_isolated_writes)?;
+    Ok(observations)
+}
+
+fn run_traffic(
+    trial: &mut Trial,
+    execution: Execution,
+    threads: usize,
+    on_progress: &OnProgress,
+) -> Result<Observations, TrialError> {
+    let first_attempt = match execution {
+        Execution::General => run_general(trial, on_progress)?,
+        Execution::Direct => direct::run(trial, threads, on_progress)?,
+    };
+    if let Some(observations) = first_attempt {
+        return Ok(observations);
+    }
+
+    // An attempt that gives up has reported all progress.
+    trial.freeing = Freeing::Never;
+    let repeated = run_general(trial, &|_| on_progress(0.0))?;
+    Ok(repeated.expect("without freeing, a world never gives up"))
+}
+
+/// Returns `None` if a freed version was needed after all.
+pub(crate) fn run_general(
+    trial: &Trial,
+    on_progress: &OnProgress,
+) -> Result<Option<Observations>, TrialError> {
+    let mut world = World::new(trial, Part::Everything);
+    world.run(on_progress)?;
+    Ok((!world.has_given_up()).then(|| world.finish()))
+}
+
+/// Completes the measurements of the traffic with those that need no simulation of it.
+fn complete(
+    trial: &Trial,
+    observations: &mut Observations,
+    on_progress: &OnProgress,
+) -> Result<(), TrialError> {
+    conclude_thin_traffic(trial, observations);
+    observations.conclude();
+    even_out_periods(trial, observations);
+    measure_storage(trial, observations);
+    polls::count_polls_of_followers(trial, observations);
+    if !isolated::draw(trial, observations, on_progress) {
+        return Err(TrialError::Cancelled);
+    }
+    Ok(())
+}
+
+/// Finds the longest times without an answer in a sampled trial.
+fn conclude_thin_traffic(trial: &Trial, observations: &mut Observations) {
+    let Some(sample) = &trial.sample else {
+        return;
+    };
+
+    let cuts = sample.cuts();
+    let traffic = |means: WeightMeans| ThinTraffic {
+        cuts: &cuts,
+        measured: sample.plan.measured_span(),
+        weight: means.of_simulated,
+    };
+    for (tally, weights) in observations.namespaces.iter_mut().zip(&sample.plan.weights) {
+        if let Some(incidents) = &mut tally.incidents {
+            let of_reads = Some(traffic(weights.reads));
+            let of_writes = Some(traffic(weights.writes));
+            incidents.unanswered_reads.conclude(of_reads);
+            incidents.unanswered_writes.conclude(of_writes);
+        }
+    }
+}
+
+/// Spreads what a sample has counted in the stretch of each period over the whole period.
+fn even_out_periods(trial: &Trial, observations: &mut Observations) {
+    let Some(sample) = &trial.sample else {
+        return;
+    };
+
+    // The same slices must not get the remainders in all trials.
+    let draw = trial.rng_stream.named("remainders").bits();
+    for period in &sample.plan.periods {
+        if period.weight > 1 {
+            observations.even_out(&period.slices, draw);
+        }
+    }
+}
+
+/// Runs one trial of a case by general execution, and records all operations of clients. The
+/// measurements are those of [`run_trial`].
+///
+/// # Errors
+/// If the trial exceeds a limit.
+pub fn record_trial(case: &Case, trial: u32) -> Result<(Observations, History), TrialError> {
+    record_trial_while(case, trial, &|| true)
+}
+
+/// As [`record_trial`], but asks regularly whether the recording `is_wanted`. Once that has
+/// returned `false`, it must keep doing so.
+///
+/// # Errors
+/// If `is_wanted` returns `false`, or if the trial exceeds a limit.
+pub fn record_trial_while(
+    case: &Case,
+    trial: u32,
+    is_wanted: &(dyn Fn() -> bool + Sync),
+) -> Result<(Observations, History), TrialError> {
+    let recorded = run_recorded(case, trial, None, is_wanted)?;
+    Ok((recorded.observations, recorded.history))
+}
+
+/// The history of [`record_trial`] until a given time. Operations in progress have no end then.
+pub fn record_trial_until(case: &Case, trial: u32, until: Time) -> History {
+    let trial = settled_trial(case, trial);
+    let mut world = recorded_world(&trial);
+    while world.context.now() < until && world.step() {}
+    world.take_history()
+}
+
+/// A world that records all operations, and the flows that break.
+fn recorded_world<'a>(trial: &'a Trial<'a>) -> World<'a> {
+    let mut world = World::new(trial, Part::Everything);
+    world.recorder = Some(Recorder::of_everything(trial.case));
+    world.flows.log = Some(Box::default());
+    world
+}
+
+/// Runs one trial of a case until a question is answered. Like probes, the reads fill no cache and
+/// start no fetch that others could join, but they can join a fetch in progress.
+pub fn ask(case: &Case, trial: u32, question: Question) -> Vec<HypotheticalRead> {
+    answer_question(&settled_trial(case, trial), question)
+}
+
+/// Everything that happens to one key in a trial.
+pub struct TracedKey {
+    /// All operations on the key.
+    pub history: History,
+    /// What messages, caches and replicas did with the key.
+    pub trace: KeyTrace,
+    /// The faults of the trial, sorted by start.
+    pub faults: Vec<FaultPeriod>,
+}
+
+/// Runs one trial by general execution, and records everything that happens to one key. Leaves out
+/// the reads of other keys if they cannot influence it, which is much faster.
+///
+/// # Errors
+/// If the trial exceeds a limit.
+pub fn trace_key(
+    case: &Case,
+    trial: u32,
+    namespace: NamespaceIx,
+    key: KeyId,
+) -> Result<TracedKey, TrialError> {
+    let trial = settled_trial(case, trial);
+    let mut world = with_tracer(World::of_key(&trial, namespace, key), namespace, key);
+    world.run(&|_| true)?;
+    Ok(TracedKey::of(world, namespace, key))
+}
+
+/// As [`trace_key`], but ends the trial at a given time. Operations in progress have no end then.
+pub fn trace_key_until(
+    case: &Case,
+    trial: u32,
+    namespace: NamespaceIx,
+    key: KeyId,
+    until: Time,
+) -> TracedKey {
+    let trial = settled_trial(case, trial);
+    let mut world = with_tracer(World::of_key(&trial, namespace, key), namespace, key);
+    while world.context.now() < until && world.step() {}
+    TracedKey::of(world, namespace, key)
+}
+
+/// As [`trace_key_until`], but without the load of other keys: their reads are left out, and in a
+/// sample no request waits for servers, links or quotas. This takes a small part of the time of a
+/// trial, but may differ from what the key has met in that trial.
+pub fn trace_key_alone(
+    case: &Case,
+    trial: u32,
+    namespace: NamespaceIx,
+    key: KeyId,
+    until: Time,
+) -> TracedKey {
+    let trial = Trial::new(case, trial, &|_| true);
+    let mut world = with_tracer(World::with_reads_of(&trial, namespace, key), namespace, key);
+    while world.context.now() < until && world.step() {}
+    TracedKey::of(world, namespace, key)
+}
+
+/// Makes a world record everything that happens to one key.
+fn with_tracer(mut world: World, namespace: NamespaceIx, key: KeyId) -> World {
+    world.recorder = Some(Recorder::of_everything(world.context.trial.case));
+    world.context.tracer = Some(Box::new(Tracer::of_steps(namespace, key)));
+    world
+}
+
+impl TracedKey {
+    fn of(mut world: World, namespace: NamespaceIx, key: KeyId) -> TracedKey {
+        let mut history = world.take_history();
+        history.retain_key(namespace, key);
+
+        TracedKey {
+            history,
+            trace: take_trace(&mut world),
+            faults: world
+                .context
+                .faults
+                .as_deref()
+                .map_or_else(Vec::new, Faults::periods),
+        }
+    }
+}
+
+/// The steps that the world has recorded; none if it traces no key.
+fn take_trace(world: &mut World) -> KeyTrace {
+    let steps = match world.context.tracer.take() {
+        Some(tracer) => tracer.into_steps(),
+        None => Vec::new(),
+    };
+    KeyTrace { steps }
+}
+
+/// The results of a trial whose operations were recorded.
+pub struct TracedTrial {
+    /// The same measurements as those of [`run_trial`].
+    pub observations: Observations,
+    /// All operations of clients.
+    pub history: History,
+    /// Everything that happened to the traced key, if there was one.
+    pub trace: KeyTrace,
+}
+
+/// Runs one trial by general execution, and records all operations of clients.
+pub(crate) fn run_recorded(
+    case: &Case,
+    trial: u32,
+    tracer: Option<Tracer>,
+    is_wanted: &(dyn Fn() -> bool + Sync),
+) -> Result<TracedTrial, TrialError> {
+    let on_progress = |_| is_wanted();
+    let trial = full_load::settled(Trial::new(case, trial, &on_progress), &on_progress);
+    let mut world = recorded_world(&trial);
+    world.context.tracer = tracer.map(Box::new);
+    world.run(&on_progress)?;
+
+    let trace = take_trace(&mut world);
+    let history = world.take_history();
+    let mut observations = world.finish_with(&history);
+    complete(&trial, &mut observations, &on_progress)?;
+    Ok(TracedTrial {
+        observations,
+        history,
+        trace,
+    })
+}
+
+/// Adds up the sizes of all values that exist at the start of the trial, for namespaces with a
+/// price for storage.
+fn measure_storage(trial: &Trial, observations: &mut Observations) {
+    let namespaces = &trial.case.namespaces;
+    for (namespace, tally) in namespaces.iter().zip(&mut observations.namespaces) {
+        let price = namespace.price.as_ref();
+        if !price.is_some_and(|price| price.charges(CostItem::Storage)) {
+            continue;
+        }
+
+        tally.stored_bytes = namespace.catalogue.initial_bytes(trial.stream(namespace));
+    }
+}

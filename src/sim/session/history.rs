@@ -1,0 +1,290 @@
+//! The history of a trial: a record of each operation, and of each flow that broke.
+
+use std::collections::BTreeMap;
+
+use edgelag_base::{Failure, FlowIx, KeyId, LocationIx, NamespaceIx, Span, Time, Version};
+use edgelag_model::case::Break;
+use edgelag_model::workload::OpKind;
+
+use crate::oracle::{
+    Cause, ClientId, Place, SessionOp, ViolatedGuarantees, WriteOrder, find_violations,
+};
+
+/// The operations of one trial in order of their start, except that a retry is recorded when the
+/// previous attempt fails.
+#[derive(Clone, Debug, Default)]
+pub struct History {
+    /// One for each attempt; see [`Record`] for updates.
+    pub records: Vec<Record>,
+    /// Namespaces whose replicas merge, so that their versions have no single order; ascending.
+    pub unordered: Vec<NamespaceIx>,
+    /// The order of writes in each namespace. Where it is missing, it is that of the versions.
+    pub orders: Vec<WriteOrder>,
+    /// The measured flows that broke, in the order of their end. The history of one key has none.
+    pub broken_flows: Vec<BrokenFlow>,
+    /// For each record of a sampled trial, see [`History::weight`]; empty for other trials.
+    pub weights: Vec<u64>,
+}
+
+/// One operation of a client. An update has two records: a read, and a write that begins after the
+/// answer to the read. An update that the owner applies has only the write.
+#[derive(Clone, Copy, Debug)]
+pub struct Record {
+    /// Who began the operation. A client without a session has only this one.
+    pub client: ClientId,
+    /// The namespace of the key.
+    pub namespace: NamespaceIx,
+    /// The location at which the operation entered.
+    pub location: LocationIx,
+    /// The key that was read or written.
+    pub key: KeyId,
+    /// A read, a write or a delete.
+    pub kind: OpKind,
+    /// Whether the operation, or the update that it belongs to, began after the warm-up.
+    pub measured: bool,
+    /// When the client sent this attempt.
+    pub begun: Time,
+    /// When the client received the answer or a failure, or stopped waiting; [`Time::NEVER`]
+    /// until then.
+    pub ended: Time,
+    /// The reason, if the operation failed.
+    pub failure: Option<Failure>,
+    /// The version that the operation returned or wrote; the initial version of the key if it
+    /// failed before that.
+    pub version: Version,
+    /// The cause, if the operation is a stale read.
+    pub cause: Option<Cause>,
+    /// The result, judged by the actual commits.
+    pub outcome: Outcome,
+}
+
+const _: () = assert!(size_of::<Record>() <= 56);
+
+/// The result of an operation as its client knows it.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Status {
+    /// The operation succeeded.
+    Done,
+    /// The operation failed and had no effect.
+    Failed,
+    /// The client received no answer to a write, which may have been stored or may still be stored.
+    Unknown,
+}
+
+/// The result of an operation, judged by the actual commits.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Outcome {
+    /// The result of a read.
+    Read {
+        /// Number of newer committed versions that the read missed.
+        behind: u32,
+        /// Commit time of the first missed version; [`Time::NEVER`] if none.
+        first_missed: Time,
+    },
+    /// The result of a write.
+    Write {
+        /// Commit time; [`Time::NEVER`] if the write did not commit.
+        committed: Time,
+    },
+}
+
+impl Record {
+    /// Whether the operation is a write or a delete.
+    pub fn writes(&self) -> bool {
+        self.kind != OpKind::Read
+    }
+
+    /// The result as the client knows it.
+    pub fn status(&self) -> Status {
+        match self.failure {
+            None => Status::Done,
+            Some(Failure::TimedOut | Failure::Unavailable)
+                if self.writes() && self.version.number() > 0 =>
+            {
+                Status::Unknown
+            }
+            Some(_) => Status::Failed,
+        }
+    }
+
+    /// The operation as part of its client's session; `None` if it had no effect. A write with an
+    /// unknown result never completes.
+    fn session_op(&self) -> Option<SessionOp> {
+        let ended = match self.status() {
+            Status::Done => self.ended,
+            Status::Unknown => Time::NEVER,
+            Status::Failed => return None,
+        };
+
+        Some(SessionOp {
+            client: self.client,
+            writes: self.writes(),
+            key: self.key,
+            rank: self.version.number(),
+            begun: self.begun,
+            ended,
+        })
+    }
+}
+
+/// A measured flow that broke. Of steps with several keys, it has the key that broke it.
+#[derive(Clone, Debug)]
+pub struct BrokenFlow {
+    /// Its position in the case.
+    pub flow: FlowIx,
+    /// Why it broke.
+    pub cause: Break,
+    /// For how many flows it stands; 1 unless the trial is sampled.
+    pub weight: u64,
+    /// The attempts at each step, up to the step that broke. No list is empty. If the client has
+    /// repeated an operation within an attempt, this is the last one.
+    pub attempts: Vec<Vec<Record>>,
+    /// If it found too new a version: for how long the required one had been replaced.
+    pub keep_needed: Option<Span>,
+    /// Whether the required value had been deleted or had expired, rather than been replaced.
+    pub was_removed: bool,
+    /// If its last step is held against another key: the change that only one of the two steps saw.
+    pub change: Option<ChangeVersions>,
+}
+
+/// What one change has written to two keys. A write that was repeated has several versions, and
+/// one that reached no replica has none.
+#[derive(Clone, Debug)]
+pub struct ChangeVersions {
+    /// Of the key against which the last step is held.
+    pub of_earlier_key: Vec<Version>,
+    /// Of the key of the last step.
+    pub of_last_key: Vec<Version>,
+}
+
+impl BrokenFlow {
+    /// The position of the step that broke, from 0.
+    pub fn last_step(&self) -> usize {
+        self.attempts.len() - 1
+    }
+
+    /// The operation with which it began.
+    pub fn first(&self) -> &Record {
+        &self.attempts[0][0]
+    }
+
+    /// The operation with which it broke.
+    pub fn last(&self) -> &Record {
+        self.result_of(self.last_step())
+    }
+
+    /// The last attempt at a step.
+    ///
+    /// # Panics
+    /// If the flow did not reach the step.
+    pub fn result_of(&self, step: usize) -> &Record {
+        self.attempts[step].last().expect("a step has an attempt")
+    }
+}
+
+impl History {
+    /// Whether it is that of a weighted sample.
+    pub fn is_weighted(&self) -> bool {
+        !self.weights.is_empty()
+    }
+
+    /// For how many operations of the whole traffic the record at this position stands; 0 outside
+    /// of the time that a sample measures.
+    pub fn weight(&self, position: usize) -> u64 {
+        self.weights.get(position).copied().unwrap_or(1)
+    }
+
+    /// Drops all operations on other keys.
+    pub(crate) fn retain_key(&mut self, namespace: NamespaceIx, key: KeyId) {
+        let is_kept = |record: &Record| record.namespace == namespace && record.key == key;
+        let mut records = self.records.iter();
+        self.weights.retain(|_| records.next().is_some_and(is_kept));
+        self.records.retain(is_kept);
+    }
+
+    /// All operations on a key.
+    pub fn of_key(&self, namespace: NamespaceIx, key: KeyId) -> Vec<&Record> {
+        self.records
+            .iter()
+            .filter(|record| record.namespace == namespace && record.key == key)
+            .collect()
+    }
+
+    /// The place of an operation's version in the order of writes, by which reads are judged.
+    pub fn place(&self, record: &Record) -> Place {
+        match self.orders.get(record.namespace.index()) {
+            Some(order) => order.place(record.key, record.version),
+            None => Place::of(record.version),
+        }
+    }
+
+    /// The session guarantees that each operation violated, in the order of the records. Operations
+    /// without effect violate none. Operations in unordered namespaces are not judged.
+    pub fn violations(&self) -> Vec<ViolatedGuarantees> {
+        let mut all = vec![ViolatedGuarantees::default(); self.records.len()];
+        for (namespace, indices) in self.by_namespace() {
+            if self.is_ordered(namespace) {
+                self.judge_by_order(namespace, indices, &mut all);
+            }
+        }
+        all
+    }
+
+    /// Whether the versions of a namespace have one order.
+    pub(super) fn is_ordered(&self, namespace: NamespaceIx) -> bool {
+        self.unordered.binary_search(&namespace).is_err()
+    }
+
+    /// The indices of the records of each namespace that has any.
+    pub(super) fn by_namespace(&self) -> BTreeMap<NamespaceIx, Vec<usize>> {
+        let mut indices: BTreeMap<NamespaceIx, Vec<usize>> = BTreeMap::new();
+        for (index, record) in self.records.iter().enumerate() {
+            indices.entry(record.namespace).or_default().push(index);
+        }
+        indices
+    }
+
+    /// Judges the operations of a namespace whose versions have one order. `indices` are those of
+    /// its records, and `violations` has the order of all records.
+    fn judge_by_order(
+        &self,
+        namespace: NamespaceIx,
+        mut indices: Vec<usize>,
+        violations: &mut [ViolatedGuarantees],
+    ) {
+        let mut operations = Vec::with_capacity(indices.len());
+        indices.retain(|&index| {
+            let operation = self.records[index].session_op();
+            operations.extend(operation);
+            operation.is_some()
+        });
+
+        for (&index, violated) in indices.iter().zip(find_violations(&operations)) {
+            violations[index] = violated;
+        }
+
+        // A write violates a guarantee if replicas put it before an earlier one, so its version
+        // counts. A read violates one if it misses what is newer in real time.
+        let order = self.orders.get(namespace.index());
+        if order.is_some_and(WriteOrder::has_discarded) {
+            self.rank_by_place(&indices, &mut operations);
+            for (&index, violated) in indices.iter().zip(find_violations(&operations)) {
+                if !self.records[index].writes() {
+                    violations[index] = violated;
+                }
+            }
+        }
+    }
+
+    /// Ranks the operations of the records at these indices in the order of writes.
+    fn rank_by_place(&self, indices: &[usize], operations: &mut [SessionOp]) {
+        let place_at = |&index: &usize| self.place(&self.records[index]);
+        let mut places: Vec<Place> = indices.iter().map(place_at).collect();
+        places.push(Place::of(Version::present(0)));
+        places.sort_unstable();
+
+        for (place, operation) in indices.iter().map(place_at).zip(operations) {
+            operation.rank = places.partition_point(|&other| other < place) as u32;
+        }
+    }
+}

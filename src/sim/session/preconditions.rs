@@ -1,0 +1,126 @@
+//! Which operations test a session guarantee.
+//!
+//! A read of a key that its session has never written cannot violate *read your writes*, whatever
+//! the store does. Counting it would make any store look good. So an operation counts for a
+//! guarantee only if an operation of its session had been answered before it began:
+//!
+//! | guarantee | a read tests it after | a write tests it after |
+//! |---|---|---|
+//! | read your writes | a write of the key | |
+//! | monotonic reads | a read of the key | |
+//! | monotonic writes | a read of any key | a write of the key |
+//! | writes follow reads | a read of any key | a read of the key |
+//!
+//! An earlier read counts only if it returned a write: nothing is older than the initial value.
+
+use std::hash::Hash;
+
+use rustc_hash::FxHashMap;
+
+use edgelag_base::{KeyId, NamespaceIx, Time};
+
+use crate::oracle::{ClientId, Guarantee};
+use crate::session::history::{History, Record, Status};
+
+/// When each session first wrote a key, or read a write.
+#[derive(Default)]
+pub(super) struct Preconditions {
+    writes_by_key: FirstAnswers<(Session, KeyId)>,
+    reads_by_key: FirstAnswers<(Session, KeyId)>,
+    reads: FirstAnswers<Session>,
+}
+
+impl Preconditions {
+    pub(super) fn of(history: &History) -> Preconditions {
+        let mut first = Preconditions::default();
+        for (index, record) in history.records.iter().enumerate() {
+            if record.status() != Status::Done || record.version.number() == 0 {
+                continue;
+            }
+
+            let session = Session::of(record);
+            let answer = Moment {
+                time: record.ended,
+                index,
+            };
+            if record.writes() {
+                first.writes_by_key.add((session, record.key), answer);
+            } else {
+                first.reads_by_key.add((session, record.key), answer);
+                first.reads.add(session, answer);
+            }
+        }
+        first
+    }
+
+    /// Whether the operation at this index of the history tests a guarantee.
+    pub(super) fn hold_for(&self, guarantee: Guarantee, record: &Record, index: usize) -> bool {
+        let session = Session::of(record);
+        let of_key = (session, record.key);
+        let start = Moment {
+            time: record.begun,
+            index,
+        };
+
+        if record.writes() {
+            match guarantee {
+                Guarantee::ReadYourWrites | Guarantee::MonotonicReads => false,
+                Guarantee::MonotonicWrites => self.writes_by_key.precedes(&of_key, start),
+                Guarantee::WritesFollowReads => self.reads_by_key.precedes(&of_key, start),
+            }
+        } else {
+            match guarantee {
+                Guarantee::ReadYourWrites => self.writes_by_key.precedes(&of_key, start),
+                Guarantee::MonotonicReads => self.reads_by_key.precedes(&of_key, start),
+                Guarantee::MonotonicWrites | Guarantee::WritesFollowReads => {
+                    self.reads.precedes(&session, start)
+                }
+            }
+        }
+    }
+}
+
+/// The operations of a client in one namespace.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+struct Session {
+    client: ClientId,
+    namespace: NamespaceIx,
+}
+
+impl Session {
+    fn of(record: &Record) -> Session {
+        Session {
+            client: record.client,
+            namespace: record.namespace,
+        }
+    }
+}
+
+/// The start or the end of an operation. Its index in the history orders equal times, so that an
+/// operation that takes no time does not precede itself.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Moment {
+    time: Time,
+    index: usize,
+}
+
+/// The earliest answer in each group of operations.
+struct FirstAnswers<Group>(FxHashMap<Group, Moment>);
+
+impl<Group> Default for FirstAnswers<Group> {
+    fn default() -> Self {
+        FirstAnswers(FxHashMap::default())
+    }
+}
+
+impl<Group: Eq + Hash> FirstAnswers<Group> {
+    fn add(&mut self, group: Group, answer: Moment) {
+        let first = self.0.entry(group).or_insert(answer);
+        *first = answer.min(*first);
+    }
+
+    /// Whether an operation of the group had been answered before `start`.
+    fn precedes(&self, group: &Group, start: Moment) -> bool {
+        self.0.get(group).is_some_and(|&answer| answer < start)
+    }
+}

@@ -1,0 +1,308 @@
+//! Assigns operations to users, and writes the history of a trial while it runs.
+
+use rustc_hash::FxHashMap;
+
+use edgelag_base::{Failure, LocationIx, NamespaceIx, PopulationIx, Time, Version};
+use edgelag_model::case::{Case, Population};
+use edgelag_model::workload::OpKind;
+
+use crate::event::RequestId;
+use crate::oracle::{Cause, Verdict};
+use crate::request_record::{HistoryIx, RequestRecords};
+use crate::requests::{Arrival, JudgedRead, Operation, Phase, first_phase};
+use crate::session::history::{History, Outcome, Record};
+use crate::session::users::{UserAt, Users};
+use crate::trial::Trial;
+
+/// The outcome of a write until it commits.
+const UNCOMMITTED: Outcome = Outcome::Write {
+    committed: Time::NEVER,
+};
+/// The outcome of a read until it is answered.
+const UNJUDGED: Outcome = Outcome::Read {
+    behind: 0,
+    first_missed: Time::NEVER,
+};
+/// The version of a record until its operation has read or written one.
+const NO_VERSION: Version = Version::absent(0);
+
+/// The history so far, and the users whose operations it contains.
+pub(crate) struct Recorder {
+    /// For each population.
+    scopes: Vec<RecordingScope>,
+    records: Vec<Record>,
+    /// The records of reads that stand for several; see `RequestRecord::thinning`.
+    thinnings: FxHashMap<u32, u64>,
+    pub(crate) users: Users,
+}
+
+/// The operations of a population that are recorded.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum RecordingScope {
+    Everything,
+    /// Only updates. Users with sessions can observe whether the write of an update follows its
+    /// read.
+    Updates,
+    Nothing,
+}
+
+impl Recorder {
+    /// Creates a recorder of the operations that are needed to judge session guarantees; `None` if
+    /// no client has a session.
+    pub(crate) fn of_sessions(case: &Case) -> Option<Box<Recorder>> {
+        if case
+            .populations
+            .iter()
+            .all(|population| population.sessions.is_none())
+        {
+            return None;
+        }
+
+        Some(Recorder::new(case, |population| {
+            let mut neighbours = case.clients(population.namespace);
+            if population.sessions.is_some() {
+                RecordingScope::Everything
+            } else if neighbours.any(|other| other.sessions.is_some()) {
+                RecordingScope::Updates
+            } else {
+                RecordingScope::Nothing
+            }
+        }))
+    }
+
+    /// Creates a recorder of all operations.
+    pub(crate) fn of_everything(case: &Case) -> Box<Recorder> {
+        Recorder::new(case, |_| RecordingScope::Everything)
+    }
+
+    /// Creates a recorder of the operations from outside the simulation, and of those whose users
+    /// act on earlier answers.
+    pub(crate) fn of_outside(case: &Case) -> Box<Recorder> {
+        Recorder::new(case, |population| {
+            if population.is_outside() || Users::depend_on_answers(population) {
+                RecordingScope::Everything
+            } else {
+                RecordingScope::Nothing
+            }
+        })
+    }
+
+    fn new(case: &Case, scope_of: impl Fn(&Population) -> RecordingScope) -> Box<Recorder> {
+        Box::new(Recorder {
+            scopes: case.populations.iter().map(scope_of).collect(),
+            records: Vec::new(),
+            thinnings: FxHashMap::default(),
+            users: Users::new(case),
+        })
+    }
+
+    /// The records so far, in the order of [`History::records`].
+    pub(crate) fn records(&self) -> &[Record] {
+        &self.records
+    }
+
+    /// Notes that a read stands for this many reads of its key.
+    pub(crate) fn thinned(&mut self, index: HistoryIx, thinning: u64) {
+        self.thinnings.insert(index.0, thinning);
+    }
+
+    pub(crate) fn into_history(self, trial: &Trial) -> History {
+        let mut weights = Vec::new();
+        if trial.sample.is_some() {
+            for (index, record) in (0..).zip(&self.records) {
+                let thinning = self.thinnings.get(&index).unwrap_or(&1);
+                weights.push(thinning * trial.weight(record.namespace, record.key, record.begun));
+            }
+        }
+
+        History {
+            records: self.records,
+            weights,
+            ..History::default()
+        }
+    }
+
+    /// Whether operations of this kind by this population are recorded.
+    pub(crate) fn is_in_scope(&self, population: PopulationIx, kind: OpKind) -> bool {
+        match self.scopes[population] {
+            RecordingScope::Everything => true,
+            RecordingScope::Updates => kind == OpKind::Update,
+            RecordingScope::Nothing => false,
+        }
+    }
+
+    /// The user of an operation that arrives at `home`; `None` if it has no session and is not
+    /// recorded.
+    pub(crate) fn choose_user(
+        &mut self,
+        case: &Case,
+        population: PopulationIx,
+        home: LocationIx,
+        arrival: &Arrival,
+    ) -> Option<UserAt> {
+        let clients = &case.populations[population];
+        if let Some(sessions) = &clients.sessions {
+            Some(
+                self.users
+                    .draw(population, home, sessions, &clients.at, arrival),
+            )
+        } else if self.is_in_scope(population, arrival.kind) {
+            Some(self.users.anonymous(population, home, arrival.at))
+        } else {
+            None
+        }
+    }
+
+    /// Records the start of an operation. Returns its new request record, which knows the user and
+    /// the place in the history.
+    pub(crate) fn begin(
+        &mut self,
+        case: &Case,
+        requests: &mut RequestRecords,
+        population: PopulationIx,
+        user: UserAt,
+        arrival: &Arrival,
+    ) -> RequestId {
+        let namespace = case.populations[population].namespace;
+        let phase = first_phase(arrival.kind, &case.namespaces[namespace].updates);
+        let kind = match (arrival.kind, phase) {
+            (OpKind::Update, Phase::Reading) => OpKind::Read,
+            (OpKind::Update, Phase::Writing) => OpKind::Write,
+            (kind, _) => kind,
+        };
+        let history = self.push(Record {
+            client: user.client,
+            namespace,
+            location: user.location,
+            key: arrival.key,
+            kind,
+            measured: case.measures(arrival.at),
+            begun: arrival.at,
+            ended: Time::NEVER,
+            failure: None,
+            version: NO_VERSION,
+            cause: None,
+            outcome: if kind == OpKind::Read {
+                UNJUDGED
+            } else {
+                UNCOMMITTED
+            },
+        });
+
+        let id = requests.create(arrival.rng_stream);
+        let request = &mut requests[id];
+        request.user = Some(user.client);
+        request.current.history = Some(history);
+        id
+    }
+
+    /// Adds a record for the put of an update. The answer to its get must not be recorded yet.
+    pub(crate) fn begin_put(&mut self, get: HistoryIx, begun: Time) -> HistoryIx {
+        self.push(Record {
+            kind: OpKind::Write,
+            begun,
+            outcome: UNCOMMITTED,
+            ..*self.record(get)
+        })
+    }
+
+    /// Adds a record for a retry. The failure of the previous attempt must not be recorded yet.
+    pub(crate) fn begin_retry(&mut self, previous: HistoryIx, retry: &Operation) -> HistoryIx {
+        if let Some(&thinning) = self.thinnings.get(&previous.0) {
+            self.thinnings.insert(self.records.len() as u32, thinning);
+        }
+
+        let previous = *self.record(previous);
+        let (kind, outcome) = match retry.phase {
+            Phase::Reading => (OpKind::Read, UNJUDGED),
+            Phase::Writing => (previous.kind, UNCOMMITTED),
+        };
+        self.push(Record {
+            kind,
+            begun: retry.invoked,
+            version: NO_VERSION,
+            outcome,
+            ..previous
+        })
+    }
+
+    /// Records the answer to a read.
+    pub(crate) fn read(
+        &mut self,
+        index: HistoryIx,
+        read: &JudgedRead,
+        verdict: Verdict,
+        cause: Option<Cause>,
+    ) {
+        let record = &mut self.records[index.0 as usize];
+        record.ended = read.at;
+        record.version = read.snapshot.version;
+        record.cause = cause;
+        record.outcome = Outcome::Read {
+            behind: verdict.behind,
+            first_missed: verdict.first_missed,
+        };
+        self.users.receive(record);
+    }
+
+    /// Records the answer to a write.
+    pub(crate) fn written(&mut self, index: HistoryIx, now: Time, version: Version) {
+        let record = &mut self.records[index.0 as usize];
+        record.ended = now;
+        record.version = version;
+        self.users.receive(record);
+    }
+
+    /// Records a failure. A write may still commit afterwards.
+    pub(crate) fn failed(&mut self, index: HistoryIx, now: Time, failure: Failure) {
+        let record = &mut self.records[index.0 as usize];
+        record.ended = now;
+        record.failure = Some(failure);
+    }
+
+    /// Records the version that the coordinator assigns to a write. The client may never receive
+    /// it.
+    pub(crate) fn issued(&mut self, index: HistoryIx, version: Version) {
+        let record = &mut self.records[index.0 as usize];
+        if !is_complete(record) {
+            record.version = version;
+        }
+    }
+
+    /// Records the commit of a write. The client usually receives the answer later. Returns the
+    /// record so far; `None` if it was complete before.
+    pub(crate) fn committed(&mut self, index: HistoryIx, now: Time) -> Option<Record> {
+        let record = &mut self.records[index.0 as usize];
+        if is_complete(record) {
+            return None;
+        }
+        record.outcome = Outcome::Write { committed: now };
+        Some(*record)
+    }
+
+    /// Records a committed write also as one of a namespace that receives it later.
+    pub(crate) fn announced(&mut self, write: Record, to: NamespaceIx, now: Time) {
+        self.push(Record {
+            namespace: to,
+            measured: false,
+            ended: now,
+            failure: None,
+            ..write
+        });
+    }
+
+    fn record(&self, index: HistoryIx) -> &Record {
+        &self.records[index.0 as usize]
+    }
+
+    fn push(&mut self, record: Record) -> HistoryIx {
+        let index = HistoryIx(self.records.len() as u32);
+        self.records.push(record);
+        index
+    }
+}
+
+/// Whether a record is final: its client has a result and, if it is a write, it has committed.
+fn is_complete(record: &Record) -> bool {
+    record.ended != Time::NEVER && record.outcome != UNCOMMITTED
+}

@@ -1,0 +1,190 @@
+//! What users remember between their operations: where they are, and what they have seen.
+
+use rand::RngExt;
+use rustc_hash::FxHashMap;
+
+use edgelag_base::{KeyId, LocationIx, PopulationIx, Rng, Span, Time, Version};
+use edgelag_model::case::{Case, Population, UserSessions};
+use edgelag_model::replication::Position;
+use edgelag_model::workload::OpKind;
+
+use crate::oracle::ClientId;
+use crate::requests::Arrival;
+use crate::session::history::Record;
+use crate::trial::streams::Purpose;
+
+/// The user of an operation, and the location at which the operation enters.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct UserAt {
+    pub(crate) client: ClientId,
+    pub(crate) location: LocationIx,
+}
+
+/// The state of all users. There can be millions, so only those that differ from a new user are
+/// stored.
+pub(crate) struct Users {
+    /// The current location of each user who has left the home location.
+    moved: FxHashMap<ClientId, LocationIx>,
+    /// Whether any population has session tokens. If not, `seen` stays empty.
+    keeps_tokens: bool,
+    /// The newest version of each key that a user has read or written.
+    seen: FxHashMap<(ClientId, KeyId), Version>,
+    /// For each population: for how long after a write its users read from the primary.
+    primary_after_write: Vec<Option<Span>>,
+    /// Until when each user who has written reads from the primary.
+    primary_until: FxHashMap<ClientId, Time>,
+    /// The latest position in the log that a user with a token has seen or written.
+    positions: FxHashMap<ClientId, Position>,
+    /// The number of clients without a session so far. Each has a single operation.
+    anonymous: FxHashMap<AnonymousGroup, u32>,
+}
+
+/// Clients without a session that are numbered together.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+struct AnonymousGroup {
+    population: PopulationIx,
+    home: LocationIx,
+    is_before_zero: bool,
+}
+
+impl Users {
+    pub(super) fn new(case: &Case) -> Users {
+        Users {
+            moved: FxHashMap::default(),
+            keeps_tokens: case
+                .populations
+                .iter()
+                .any(|population| population.token.is_some()),
+            seen: FxHashMap::default(),
+            primary_after_write: case.populations.iter().map(primary_after_write).collect(),
+            primary_until: FxHashMap::default(),
+            positions: FxHashMap::default(),
+            anonymous: FxHashMap::default(),
+        }
+    }
+
+    /// Whether the reads of these clients depend on the answers that their user has received.
+    pub(super) fn depend_on_answers(population: &Population) -> bool {
+        population.token.is_some() || primary_after_write(population).is_some()
+    }
+
+    /// Draws which user of a population with sessions begins an operation, and where.
+    /// `locations` are those of the population.
+    pub(super) fn draw(
+        &mut self,
+        population: PopulationIx,
+        home: LocationIx,
+        sessions: &UserSessions,
+        locations: &[LocationIx],
+        arrival: &Arrival,
+    ) -> UserAt {
+        let mut rng = Purpose::User.of(arrival.rng_stream).rng();
+        let client = ClientId {
+            population,
+            home,
+            number: rng.random_range(0..sessions.users),
+        };
+
+        let mut location = self.location_of(client);
+        if sessions.route_change.occurs(rng.random()) {
+            location = draw_other(locations, location, &mut rng);
+            if sessions.sticky {
+                self.moved.insert(client, location);
+            }
+        }
+        UserAt { client, location }
+    }
+
+    /// A new client without a session, for an operation that begins at `at`.
+    pub(super) fn anonymous(
+        &mut self,
+        population: PopulationIx,
+        home: LocationIx,
+        at: Time,
+    ) -> UserAt {
+        // Numbers after time zero must not depend on the length of the period before it.
+        let is_before_zero = at < Time::ZERO;
+        let group = AnonymousGroup {
+            population,
+            home,
+            is_before_zero,
+        };
+        let count = self.anonymous.entry(group).or_default();
+        let number = if is_before_zero {
+            u32::MAX - *count
+        } else {
+            *count
+        };
+        *count += 1;
+
+        UserAt {
+            client: ClientId {
+                population,
+                home,
+                number,
+            },
+            location: home,
+        }
+    }
+
+    /// Where a user is now: at home, or where the last change of route led.
+    pub(crate) fn location_of(&self, client: ClientId) -> LocationIx {
+        self.moved.get(&client).copied().unwrap_or(client.home)
+    }
+
+    /// The newest version of a key that a user with a token has read or written.
+    pub(super) fn seen(&self, client: ClientId, key: KeyId) -> Option<Version> {
+        self.seen.get(&(client, key)).copied()
+    }
+
+    /// The position in the log that the token of a user names.
+    pub(super) fn position(&self, client: ClientId) -> Position {
+        let position = self.positions.get(&client);
+        position.copied().unwrap_or(Position::START)
+    }
+
+    /// Moves the token of a user to a position, unless it is further already.
+    pub(super) fn advance(&mut self, client: ClientId, position: Position) {
+        let known = self.positions.entry(client).or_insert(position);
+        *known = position.max(*known);
+    }
+
+    /// Whether a user has written so recently that the primary answers the user's reads.
+    pub(crate) fn reads_from_primary(&self, client: ClientId, now: Time) -> bool {
+        self.primary_until
+            .get(&client)
+            .is_some_and(|&until| now < until)
+    }
+
+    /// A user receives the answer to a read or a write that has succeeded.
+    pub(super) fn receive(&mut self, answer: &Record) {
+        if answer.kind != OpKind::Read
+            && let Some(window) = self.primary_after_write[answer.client.population]
+        {
+            self.primary_until
+                .insert(answer.client, answer.ended + window);
+        }
+
+        if self.keeps_tokens {
+            let seen = self.seen.entry((answer.client, answer.key));
+            let seen = seen.or_insert(answer.version);
+            *seen = answer.version.max(*seen);
+        }
+    }
+}
+
+fn primary_after_write(population: &Population) -> Option<Span> {
+    population.sessions.as_ref()?.primary_after_write
+}
+
+/// Draws uniformly among the `locations` other than `current`.
+fn draw_other(locations: &[LocationIx], current: LocationIx, rng: &mut Rng) -> LocationIx {
+    // The last location takes the place of the current one.
+    let last = locations.len() - 1;
+    let drawn = locations[rng.random_range(0..last)];
+    if drawn == current {
+        locations[last]
+    } else {
+        drawn
+    }
+}

@@ -1,0 +1,70 @@
+//! Counts how often session guarantees were tested and violated, at the end of a trial.
+
+use edgelag_model::case::Case;
+
+use crate::namespace::NamespaceState;
+use crate::oracle::Guarantee;
+use crate::session::history::{History, Record, Status};
+use crate::session::inclusion::{BY_INCLUSION, judge_by_inclusion};
+use crate::session::preconditions::Preconditions;
+use crate::trial::Trial;
+
+/// Counts, for each guarantee, the operations of users with sessions that tested it, and those that
+/// violated it.
+pub(crate) fn count_session_violations(
+    trial: &Trial,
+    namespaces: &mut [NamespaceState],
+    history: &History,
+) {
+    let case = trial.case;
+    if case.session_clients().next().is_none() {
+        return;
+    }
+
+    let mut violations = history.violations();
+    for (namespace, indices) in history.by_namespace() {
+        if !history.is_ordered(namespace) {
+            let replicas = &mut namespaces[namespace].replicas;
+            judge_by_inclusion(history, &indices, replicas, &mut violations);
+        }
+    }
+    let preconditions = Preconditions::of(history);
+
+    let weight_of = |record: &Record| trial.weight(record.namespace, record.key, record.begun);
+
+    for (index, (record, violated)) in history.records.iter().zip(violations).enumerate() {
+        if !is_counted(case, record) {
+            continue;
+        }
+
+        let tally = &mut namespaces[record.namespace].tally;
+        let sessions = &mut tally.location(record.location).sessions;
+        let counts = if record.writes() {
+            &mut sessions.writes
+        } else {
+            &mut sessions.reads
+        };
+        for &guarantee in judged_guarantees(case, history, record) {
+            // A violation always counts, in whichever order the operations of one instant are.
+            if violated.contains(guarantee) || preconditions.hold_for(guarantee, record, index) {
+                counts.count(guarantee, violated, weight_of(record));
+            }
+        }
+    }
+}
+
+fn is_counted(case: &Case, record: &Record) -> bool {
+    let clients = &case.populations[record.client.population];
+    record.measured && record.status() == Status::Done && clients.sessions.is_some()
+}
+
+fn judged_guarantees(case: &Case, history: &History, record: &Record) -> &'static [Guarantee] {
+    // A read violates the other two because of reads of other keys, which a sample lacks.
+    if case.sample.is_some() && !record.writes() {
+        &[Guarantee::ReadYourWrites, Guarantee::MonotonicReads]
+    } else if history.is_ordered(record.namespace) {
+        &Guarantee::ALL
+    } else {
+        &BY_INCLUSION
+    }
+}

@@ -1,0 +1,340 @@
+//! The constant data of a trial: its case, random streams and network. All simulations of the trial
+//! share it.
+
+pub(crate) mod congestion;
+pub(crate) mod demand;
+pub(crate) mod full_load;
+pub(crate) mod initial_entries;
+pub(crate) mod key_choice;
+mod read_together;
+pub(crate) mod request_rates;
+pub(crate) mod sample;
+pub(crate) mod sampled_keys;
+pub(crate) mod streams;
+
+use std::sync::Arc;
+
+use rustc_hash::FxHashSet;
+
+use edgelag_base::{Freeing, KeyId, LocationIx, NamespaceIx, ReplicaIx, RngStream, Span, Time};
+use edgelag_model::case::{Case, Namespace, PhaseTimes, Stream};
+use edgelag_model::faults::{Fault, Occurrence};
+use edgelag_model::network::{Leg, Network};
+use edgelag_model::replication::{Message, Participant};
+
+use crate::trial::full_load::FullLoad;
+use crate::trial::key_choice::ClientKeys;
+use crate::trial::request_rates::ReadRates;
+use crate::trial::sample::DrawnSample;
+use crate::trial::sampled_keys::SampledKeys;
+use crate::trial::streams::{Purpose, Streams};
+use crate::trial_error::{Excess, Overrun, TrialError};
+
+/// Number of events between two checks whether the trial has been cancelled.
+pub(crate) const EVENTS_BETWEEN_CHECKS: u64 = 1 << 14;
+
+/// Progress callback. Receives the newly completed share of the work; the shares add up to 1.
+/// Returns whether to continue.
+pub type OnProgress<'a> = dyn Fn(f64) -> bool + Sync + 'a;
+
+/// The operations of a trial that are simulated.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Part {
+    Everything,
+    /// Only writes; reads cannot influence them.
+    Writes,
+    /// Only reads, based on the log of the writes.
+    Reads,
+}
+
+/// One trial of a case.
+pub(crate) struct Trial<'a> {
+    pub(crate) case: &'a Case,
+    pub(crate) number: u32,
+    /// [`Case::begins`], which reads all namespaces.
+    pub(crate) begins: Time,
+    /// The root of all random streams of the trial.
+    pub(crate) rng_stream: RngStream,
+    pub(crate) streams: Streams,
+    /// The network of the case, which each message looks up.
+    pub(crate) network: &'a Network,
+    /// How each population chooses keys.
+    pub(crate) keys: Vec<ClientKeys<'a>>,
+    /// The part of the traffic that is simulated; all of it if `None`.
+    pub(crate) sample: Option<DrawnSample<'a>>,
+    /// The weight of all keys if there is no sample: 1, except in tests of the counts.
+    pub(crate) weight_without_sample: u64,
+    /// How each population chooses among the keys of the sample; empty without one.
+    pub(crate) sampled_keys: Vec<SampledKeys>,
+    /// `None` unless it is sampled, and its keys share servers, links or quotas.
+    pub(crate) full_load: Option<FullLoad>,
+    /// The keys whose reads some population thins.
+    hot_keys: FxHashSet<(NamespaceIx, KeyId)>,
+    /// By namespace.
+    read_rates: Vec<ReadRates>,
+    /// The occurrences of all faults, sorted by fault, then by time.
+    pub(crate) faults: Vec<Occurrence>,
+    /// When faults and peaks are active; `None` if the case has none.
+    pub(crate) phase_times: Option<Arc<PhaseTimes>>,
+    pub(crate) freeing: Freeing,
+    /// [`Case::max_timers`], which reads all streams.
+    pub(crate) max_timers: u64,
+    on_progress: &'a OnProgress<'a>,
+}
+
+impl<'a> Trial<'a> {
+    /// Prepares the trial with this number, from 0.
+    pub(crate) fn new(case: &'a Case, number: u32, on_progress: &'a OnProgress<'a>) -> Trial<'a> {
+        let rng_stream = RngStream::of_trial(case.seed, number);
+        let faults = draw_faults(case, rng_stream);
+        let keys: Vec<ClientKeys> = case
+            .populations
+            .iter()
+            .map(|clients| ClientKeys::new(case, clients, rng_stream))
+            .collect();
+
+        let sample = DrawnSample::draw(case, &keys, rng_stream);
+        let sampled_keys = match &sample {
+            Some(sample) => SampledKeys::of_case(case, &keys, sample),
+            None => Vec::new(),
+        };
+
+        let mut hot_keys = FxHashSet::default();
+        for (clients, sampled) in case.populations.iter().zip(&sampled_keys) {
+            let of_crowds = clients.streams.iter().filter_map(Stream::key);
+            for key in sampled.hot.iter().map(|hot| hot.key).chain(of_crowds) {
+                hot_keys.insert((clients.namespace, key));
+            }
+        }
+
+        let phase_times = case.phase_times(&faults).map(Arc::new);
+        let full_load = sample
+            .as_ref()
+            .and_then(|sample| FullLoad::new(case, sample, phase_times.as_deref()));
+
+        Trial {
+            case,
+            number,
+            begins: case.begins(),
+            rng_stream,
+            streams: Streams::new(case, rng_stream),
+            network: &case.network,
+            keys,
+            sample,
+            weight_without_sample: 1,
+            sampled_keys,
+            hot_keys,
+            read_rates: ReadRates::of_case(case),
+            phase_times,
+            full_load,
+            faults,
+            freeing: Freeing::Never,
+            max_timers: case.max_timers(),
+            on_progress,
+        }
+    }
+
+    /// Whether any reads of a key may be thinned.
+    #[inline]
+    pub(crate) fn thins_reads(&self, namespace: NamespaceIx, key: KeyId) -> bool {
+        !self.hot_keys.is_empty() && self.hot_keys.contains(&(namespace, key))
+    }
+
+    /// Whether the caller has cancelled the trial. Long loops within one event or draw check this
+    /// every [`EVENTS_BETWEEN_CHECKS`] rounds. They then end early, and the main loop reports the
+    /// cancellation.
+    pub(crate) fn is_cancelled(&self) -> bool {
+        !(self.on_progress)(0.0)
+    }
+
+    /// The error that stops this trial.
+    #[cold]
+    pub(crate) fn overrun(&self, excess: Excess) -> TrialError {
+        let case = match self.case.label.as_str() {
+            "" => String::new(),
+            label => format!(" of the case {label}"),
+        };
+        TrialError::Overrun(Box::new(Overrun {
+            trial: self.number,
+            case,
+            excess,
+        }))
+    }
+
+    /// The random stream of a namespace, for draws that belong to no operation.
+    pub(crate) fn stream(&self, namespace: &Namespace) -> RngStream {
+        self.rng_stream.named("namespace").named(&namespace.name)
+    }
+
+    /// The network delay of a request or a response; `None` within one location.
+    #[inline]
+    pub(crate) fn hop(
+        &self,
+        leg: Leg,
+        from: LocationIx,
+        to: LocationIx,
+        rng_stream: RngStream,
+    ) -> Option<Span> {
+        (from != to).then(|| self.network.delay(leg, from, to, rng_stream))
+    }
+
+    /// The purpose of the draw for the delay of an answer: that of its request, if both take half
+    /// of one round trip.
+    #[inline]
+    pub(crate) fn answer_purpose(
+        &self,
+        answer: Purpose,
+        leg: Leg,
+        from: LocationIx,
+        to: LocationIx,
+    ) -> Purpose {
+        if !self.network.halves_round_trips(leg, to, from) {
+            return answer;
+        }
+        match answer {
+            Purpose::CoordinatorDown => Purpose::CoordinatorUp,
+            Purpose::UpperDown => Purpose::UpperUp,
+            Purpose::FromReplica => Purpose::ToReplica,
+            _ => answer,
+        }
+    }
+
+    /// The network delay from the coordinator of an exchange to a replica.
+    #[inline]
+    pub(crate) fn delay_to_replica(
+        &self,
+        namespace: &Namespace,
+        leg: Leg,
+        coordinator: LocationIx,
+        replica: ReplicaIx,
+        exchange: RngStream,
+    ) -> Span {
+        let at = namespace.placement.at[replica];
+        let rng_stream = Purpose::ToReplica.nth(exchange, replica.0);
+        self.network.delay(leg, coordinator, at, rng_stream)
+    }
+
+    /// The network delay from a replica to the coordinator of an exchange.
+    #[inline]
+    pub(crate) fn delay_from_replica(
+        &self,
+        namespace: &Namespace,
+        leg: Leg,
+        replica: ReplicaIx,
+        coordinator: LocationIx,
+        exchange: RngStream,
+    ) -> Span {
+        let at = namespace.placement.at[replica];
+        let purpose = self.answer_purpose(Purpose::FromReplica, leg, at, coordinator);
+        let rng_stream = purpose.nth(exchange, replica.0);
+        self.network.delay(leg, at, coordinator, rng_stream)
+    }
+
+    /// The network delay of a message between two participants of an exchange.
+    #[inline]
+    pub(crate) fn member_delay(
+        &self,
+        namespace: &Namespace,
+        coordinator: LocationIx,
+        message: MemberMessage,
+        exchange: RngStream,
+    ) -> Span {
+        let leg = message.leg();
+        let rng_stream = message.delay_stream(exchange);
+
+        match (message.from, message.to) {
+            (Participant::Coordinator, Participant::Replica(replica)) => {
+                self.delay_to_replica(namespace, leg, coordinator, replica, rng_stream)
+            }
+            (Participant::Replica(replica), Participant::Coordinator) => {
+                self.delay_from_replica(namespace, leg, replica, coordinator, rng_stream)
+            }
+            (Participant::Replica(from), Participant::Replica(to)) => {
+                let at = &namespace.placement.at;
+                let rng_stream = Purpose::Between
+                    .nth(rng_stream, from.0)
+                    .substream(u64::from(to.0));
+                self.network.delay(leg, at[from], at[to], rng_stream)
+            }
+            (Participant::Coordinator, Participant::Coordinator) => {
+                unreachable!("a coordinator sends no message to itself")
+            }
+        }
+    }
+}
+
+/// The random stream of a fault in the trial with the stream `root`.
+pub(crate) fn fault_stream(case: &Case, root: RngStream, fault: &Fault) -> RngStream {
+    let stream = root.named("fault").named(&fault.name);
+    match fault.location {
+        Some(location) => stream.named(&case.locations[location].name),
+        None => stream,
+    }
+}
+
+/// Draws when the faults occur in a trial, sorted by fault, then by time.
+fn draw_faults(case: &Case, root: RngStream) -> Vec<Occurrence> {
+    let mut occurrences = Vec::new();
+    for (index, fault) in (0..=u16::MAX).zip(&case.faults) {
+        let stream = fault_stream(case, root, fault);
+        occurrences.extend(fault.occurrences(index, stream, case.horizon));
+    }
+    occurrences
+}
+
+/// A message between two participants of an exchange.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct MemberMessage {
+    pub(crate) from: Participant,
+    pub(crate) to: Participant,
+    pub(crate) message: Message,
+}
+
+impl MemberMessage {
+    /// The kind of trip, which selects the distribution of the delay.
+    #[inline]
+    pub(crate) fn leg(self) -> Leg {
+        match self.message {
+            Message::Store
+            | Message::Relay
+            | Message::Apply
+            | Message::Spread
+            | Message::Revive(_) => Leg::WriteRequest,
+            Message::Stored { .. } => Leg::WriteAck,
+            Message::ReadReply { .. } | Message::ReadIndexReply(_) | Message::LeaderConfirmed => {
+                Leg::ReadResponse
+            }
+            Message::Read | Message::ReadIndex | Message::ConfirmLeader | Message::Pull { .. } => {
+                Leg::ReadRequest
+            }
+            Message::CaughtUp | Message::Timer(_) => {
+                unreachable!("messages from a member to itself do not travel")
+            }
+        }
+    }
+
+    /// The random stream that decides whether the message is lost.
+    pub(crate) fn loss_stream(self, exchange: RngStream) -> RngStream {
+        self.delay_stream(exchange)
+            .substream(self.leg() as u64)
+            .substream(stream_label(self.from) << 32 | stream_label(self.to))
+    }
+
+    /// The random stream for the delay. It differs between messages that travel the same way in one
+    /// exchange.
+    #[inline]
+    fn delay_stream(self, exchange: RngStream) -> RngStream {
+        match self.message {
+            Message::Apply => Purpose::Applied.of(exchange),
+            Message::ConfirmLeader | Message::LeaderConfirmed => Purpose::Confirmed.of(exchange),
+            _ => exchange,
+        }
+    }
+}
+
+fn stream_label(participant: Participant) -> u64 {
+    match participant {
+        Participant::Coordinator => 0,
+        Participant::Replica(replica) => 1 + u64::from(replica.0),
+    }
+}

@@ -1,0 +1,109 @@
+//! Keys that a location only ever reads together, in the steps of flows.
+//!
+//! The same visitor fills their entries, so with equal TTLs they also expire together. Entries with
+//! independent ages would need thousands of TTLs to fall into step, and would mix old and new
+//! values until then.
+
+use edgelag_base::{KeyId, NamespaceIx, Span};
+use edgelag_model::case::{Case, Flow, FlowStep, Population};
+use edgelag_model::workload::OpKind;
+
+use crate::event::CacheId;
+
+/// The key with whose entry that of another key is always filled.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct LeadingKey {
+    pub(super) namespace: NamespaceIx,
+    pub(super) key: KeyId,
+    /// How much earlier flows read it.
+    pub(super) lead: Span,
+}
+
+/// The first key that is read whenever `key` is read through this cache, and never without it.
+pub(super) fn leading_key(case: &Case, cache: CacheId, key: KeyId) -> Option<LeadingKey> {
+    for (_, flow) in case.reported_flows() {
+        for (index, step) in flow.steps.iter().enumerate() {
+            let item = step.key.item_of(key);
+            if step.namespace != cache.namespace || step.key.of_item(item) != key {
+                continue;
+            }
+
+            for (position, earlier) in flow.steps[..index].iter().enumerate() {
+                if let Some(lead) = constant_wait(&flow.steps[position + 1..=index])
+                    && are_cached_alike(case, cache, earlier, step)
+                    && are_only_read_together(case, cache, earlier, step)
+                {
+                    return Some(LeadingKey {
+                        namespace: earlier.namespace,
+                        key: earlier.key.of_item(item),
+                        lead,
+                    });
+                }
+            }
+        }
+    }
+    None
+}
+
+/// The sum of the waits before these steps; `None` if any is random.
+fn constant_wait(steps: &[FlowStep]) -> Option<Span> {
+    let mut sum = Span::ZERO;
+    for after in steps.iter().filter_map(|step| step.after.as_ref()) {
+        sum += after.as_constant()?;
+    }
+    Some(sum)
+}
+
+/// Whether two steps read different keys where the user is, through single caches with one TTL.
+fn are_cached_alike(case: &Case, cache: CacheId, a: &FlowStep, b: &FlowStep) -> bool {
+    let ttl_of = |step: &FlowStep| {
+        let rules = case.namespaces[step.namespace].tier(cache.tier)?;
+        let is_plain_read = step.kind == OpKind::Read && step.at.is_empty();
+        if is_plain_read && rules.sub_caches == 1 {
+            Some(rules.ttl.mean)
+        } else {
+            None
+        }
+    };
+
+    !use_same_key(a, b) && a.keys == b.keys && ttl_of(a).is_some() && ttl_of(a) == ttl_of(b)
+}
+
+/// Whether all clients at the location of a cache that read the key of either step read both.
+fn are_only_read_together(case: &Case, cache: CacheId, a: &FlowStep, b: &FlowStep) -> bool {
+    let reads_both = |flow: &Flow| {
+        [a, b].into_iter().all(|wanted| {
+            flow.steps
+                .iter()
+                .filter(|step| step.kind == OpKind::Read)
+                .any(|step| use_same_key(step, wanted))
+        })
+    };
+
+    case.populations.iter().all(|clients| {
+        let reads_one = reads_key(case, clients, a) || reads_key(case, clients, b);
+        if !reads_one || !clients.at.contains(&cache.location) {
+            return true;
+        }
+        clients
+            .step
+            .is_some_and(|step| reads_both(&case.flows[step.flow]))
+    })
+}
+
+/// Whether these clients read the key of a step. Those without `steps` use all keys.
+fn reads_key(case: &Case, clients: &Population, wanted: &FlowStep) -> bool {
+    let has_gets = clients
+        .streams
+        .iter()
+        .any(|stream| stream.gets_per_second() > 0.0);
+    let own_key = case.step_of(clients).map(|step| step.key);
+
+    clients.namespace == wanted.namespace
+        && has_gets
+        && own_key.is_none_or(|own| own.of == 1 || own == wanted.key)
+}
+
+fn use_same_key(a: &FlowStep, b: &FlowStep) -> bool {
+    a.namespace == b.namespace && a.key == b.key
+}

@@ -1,0 +1,161 @@
+//! How often caches are asked for a key, on average and without peaks. The initial entries of the
+//! caches depend on it.
+
+use edgelag_base::{KeyId, LocationIx, NamespaceIx, PopulationIx, Span};
+use edgelag_model::cache::{Tier, TierSpec};
+use edgelag_model::case::{Case, Population};
+use edgelag_model::workload::{KeyShare, OpKind};
+
+use crate::trial::Trial;
+
+/// The kinds of operations that ask caches for a value.
+const READING_KINDS: [OpKind; 2] = [OpKind::Read, OpKind::Update];
+
+/// Reads per second of all keys of a namespace.
+#[derive(Clone)]
+pub(super) struct ReadRates {
+    /// By location, the reads that follow the popularity of the namespace.
+    common: Vec<f64>,
+    /// The reads of populations that choose keys in their own way.
+    own: Vec<PopulationRates>,
+}
+
+/// Operations per second of one kind and one population.
+#[derive(Clone)]
+struct PopulationRates {
+    population: PopulationIx,
+    kind: OpKind,
+    by_location: Vec<f64>,
+}
+
+impl ReadRates {
+    /// The rates of each namespace.
+    pub(super) fn of_case(case: &Case) -> Vec<ReadRates> {
+        let no_reads = ReadRates {
+            common: vec![0.0; case.locations.len()],
+            own: Vec::new(),
+        };
+        let mut rates = vec![no_reads; case.namespaces.len()];
+        for (position, clients) in case.populations.iter().enumerate() {
+            rates[clients.namespace].add(PopulationIx::from_position(position), clients);
+        }
+        rates
+    }
+
+    fn add(&mut self, population: PopulationIx, clients: &Population) {
+        let streams = clients.streams.iter().filter(|stream| stream.is_regular());
+        let has_own_keys = READING_KINDS
+            .iter()
+            .any(|&kind| clients.keys_for(kind).is_some());
+        if !has_own_keys {
+            for stream in streams {
+                self.common[stream.location] += stream.gets_per_second();
+            }
+            return;
+        }
+
+        for kind in READING_KINDS {
+            let mut by_location = vec![0.0; self.common.len()];
+            for stream in streams.clone() {
+                by_location[stream.location] += stream.per_second * stream.mix.share(kind);
+            }
+            self.own.push(PopulationRates {
+                population,
+                kind,
+                by_location,
+            });
+        }
+    }
+}
+
+/// The share of one key in each of the [`ReadRates`] of its namespace.
+pub(super) struct KeyReads<'a> {
+    rates: &'a ReadRates,
+    common_share: f64,
+    /// In the order of [`ReadRates::own`].
+    own_shares: Vec<KeyShare>,
+}
+
+impl KeyReads<'_> {
+    /// Reads of the key per second at a location.
+    pub(super) fn at(&self, location: LocationIx) -> f64 {
+        let mut own = 0.0;
+        for (rates, share) in self.rates.own.iter().zip(&self.own_shares) {
+            own += rates.by_location[location] * share.at(location);
+        }
+        self.rates.common[location] * self.common_share + own
+    }
+}
+
+impl Trial<'_> {
+    /// How often a key is read when the simulation of its namespace begins.
+    pub(super) fn reads_of_key(&self, namespace: NamespaceIx, key: KeyId) -> KeyReads<'_> {
+        let spec = &self.case.namespaces[namespace];
+        let rates = &self.read_rates[namespace];
+        let own_shares = rates
+            .own
+            .iter()
+            .map(|own| {
+                self.keys[own.population]
+                    .of(own.kind)
+                    .share(key, spec.begins)
+            })
+            .collect();
+
+        KeyReads {
+            rates,
+            common_share: spec.catalogue.popularity().share(key, spec.begins),
+            own_shares,
+        }
+    }
+
+    /// Requests per second for a key at one of the sub-caches of the tier that serves a location.
+    pub(super) fn request_rate(
+        &self,
+        namespace: NamespaceIx,
+        tier: Tier,
+        location: LocationIx,
+        key: KeyId,
+    ) -> f64 {
+        let spec = &self.case.namespaces[namespace];
+        let Some(rules) = spec.tier(tier) else {
+            return 0.0;
+        };
+        let reads = self.reads_of_key(namespace, key);
+
+        // The requests of one location that have missed all tiers in front.
+        let arriving_from = |location| {
+            let in_front = Tier::ALL.into_iter().take_while(|&other| other != tier);
+            in_front
+                .filter_map(|other| spec.tier(other))
+                .fold(reads.at(location), miss_rate)
+        };
+
+        let upper = match &spec.upper {
+            Some(upper) if tier == Tier::Upper => upper,
+            _ => return arriving_from(location) / f64::from(rules.sub_caches),
+        };
+
+        let mut rate = 0.0;
+        for (position, &serving) in upper.serving.iter().enumerate() {
+            if serving == upper.serving[location] {
+                rate += arriving_from(LocationIx::from_position(position));
+            }
+        }
+        rate / f64::from(rules.sub_caches)
+    }
+}
+
+/// Fetches per second of the caches of a tier at one location, which share `rate` requests per
+/// second for a key. Each has one fetch per cycle.
+fn miss_rate(rate: f64, rules: &TierSpec) -> f64 {
+    let caches = f64::from(rules.sub_caches);
+    let lifetime = rules
+        .mean_ttl()
+        .min(rules.refresh_every.unwrap_or(Span::MAX));
+    if rate > 0.0 {
+        caches / (lifetime.as_secs_f64() + caches / rate)
+    } else {
+        0.0
+    }
+}

@@ -1,0 +1,228 @@
+//! How the clients of a population choose among the keys of a sample, so that each of these keys
+//! has its true rates.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use rand::RngExt;
+use rand_distr::Distribution;
+use rand_distr::weighted::WeightedAliasIndex;
+
+use edgelag_base::{KeyId, LocationIx, NamespaceIx, Rng, Time};
+use edgelag_model::case::{Case, Population};
+use edgelag_model::workload::{KeyShare, OpKind};
+
+use crate::trial::key_choice::{ClientKeys, KeyChoice};
+use crate::trial::sample::DrawnSample;
+
+/// Thinning pays for keys that have this multiple of the thinned rate.
+const HOT_FACTOR: f64 = 2.0;
+
+/// The keys of a sample that one population uses.
+#[derive(Default)]
+pub(crate) struct SampledKeys {
+    /// Without the hot keys.
+    reads: Arc<SampledChoice>,
+    writes: Arc<SampledChoice>,
+    /// The keys whose reads are thinned.
+    pub(crate) hot: Vec<HotKey>,
+}
+
+/// A key whose reads are thinned.
+pub(crate) struct HotKey {
+    pub(crate) key: KeyId,
+    /// Its share of the reads of the population.
+    pub(crate) share: KeyShare,
+}
+
+/// The keys for one kind of operations.
+#[derive(Default)]
+pub(crate) struct SampledChoice {
+    everywhere: Option<KeyTable>,
+    /// What keys have in addition at their home.
+    at_home: BTreeMap<LocationIx, KeyTable>,
+}
+
+/// Keys that are drawn in proportion to their shares.
+struct KeyTable {
+    keys: Vec<KeyId>,
+    positions: WeightedAliasIndex<f64>,
+    /// The sum of their shares.
+    share: f64,
+}
+
+/// The keys of a [`KeyTable`] with their shares, while they are collected.
+#[derive(Default)]
+struct KeyShares {
+    keys: Vec<KeyId>,
+    shares: Vec<f64>,
+}
+
+/// The keys of a sample with their shares under one popularity, and the choices made of them.
+struct Candidates {
+    shares: Vec<(KeyId, KeyShare)>,
+    /// By the number of hot keys that they lack. Those are always the most popular ones.
+    choices: BTreeMap<usize, Arc<SampledChoice>>,
+}
+
+impl SampledKeys {
+    /// Those of each population. A choice takes memory for every key of the sample, so populations
+    /// with the popularity of their namespace share theirs.
+    pub(super) fn of_case(case: &Case, keys: &[ClientKeys], sample: &DrawnSample) -> Vec<Self> {
+        let mut shared = BTreeMap::new();
+        let mut all = Vec::new();
+        for (clients, keys) in case.populations.iter().zip(keys) {
+            all.push(SampledKeys::new(case, clients, keys, sample, &mut shared));
+        }
+        all
+    }
+
+    fn new(
+        case: &Case,
+        clients: &Population,
+        keys: &ClientKeys,
+        sample: &DrawnSample,
+        shared: &mut BTreeMap<NamespaceIx, Candidates>,
+    ) -> SampledKeys {
+        let mut sampled = SampledKeys::default();
+        let drawing = clients
+            .streams
+            .iter()
+            .filter(|it| it.process.is_poisson() && it.key().is_none());
+        if clients.follows_a_step() || drawing.clone().next().is_none() {
+            return sampled;
+        }
+
+        let mut split = |kind: OpKind, is_hot: &dyn Fn(KeyShare) -> bool| {
+            let candidates = || Candidates::new(sample.keys(clients.namespace), keys.of(kind));
+            if clients.keys_for(kind).is_some() {
+                return candidates().split(is_hot);
+            }
+            let of_namespace = shared.entry(clients.namespace).or_insert_with(candidates);
+            of_namespace.split(is_hot)
+        };
+        if clients.mix.share_of_writes() > 0.0 {
+            (_, sampled.writes) = split(OpKind::Write, &|_| false);
+        }
+        if clients.mix.share(OpKind::Read) == 0.0 {
+            return sampled;
+        }
+
+        let mut reads_at = vec![0.0; case.locations.len()];
+        for stream in drawing {
+            reads_at[stream.location] += stream.reads_per_second();
+        }
+        let all_reads: f64 = reads_at.iter().sum();
+
+        let may_thin = case.may_thin_reads_of(clients);
+        let hot_rate = HOT_FACTOR * sample.plan.namespaces[clients.namespace].thinned_reads;
+        let is_hot = |share: KeyShare| {
+            let mut rate = all_reads * share.everywhere;
+            if let Some(home) = share.at_home {
+                rate += reads_at[home.location] * home.share;
+            }
+            may_thin && rate >= hot_rate
+        };
+        (sampled.hot, sampled.reads) = split(OpKind::Read, &is_hot);
+        sampled
+    }
+
+    /// The choice for operations of this kind.
+    pub(crate) fn of(&self, kind: OpKind) -> &SampledChoice {
+        if kind == OpKind::Read {
+            &self.reads
+        } else {
+            &self.writes
+        }
+    }
+}
+
+impl Candidates {
+    fn new(keys: impl Iterator<Item = KeyId>, choice: &KeyChoice) -> Candidates {
+        let shares = keys.map(|key| (key, choice.share(key, Time::ZERO)));
+        Candidates {
+            shares: shares.collect(),
+            choices: BTreeMap::new(),
+        }
+    }
+
+    /// The hot keys, and the choice among all others.
+    fn split(&mut self, is_hot: &dyn Fn(KeyShare) -> bool) -> (Vec<HotKey>, Arc<SampledChoice>) {
+        let mut hot = Vec::new();
+        for &(key, share) in &self.shares {
+            if is_hot(share) {
+                hot.push(HotKey { key, share });
+            }
+        }
+
+        let others = self
+            .shares
+            .iter()
+            .copied()
+            .filter(|&(_, share)| !is_hot(share));
+        let choice = self.choices.entry(hot.len());
+        let choice = choice.or_insert_with(|| Arc::new(SampledChoice::new(others)));
+        (hot, Arc::clone(choice))
+    }
+}
+
+impl SampledChoice {
+    fn new(keys: impl IntoIterator<Item = (KeyId, KeyShare)>) -> SampledChoice {
+        let mut everywhere = KeyShares::default();
+        let mut by_home: BTreeMap<LocationIx, KeyShares> = BTreeMap::new();
+        for (key, share) in keys {
+            everywhere.add(key, share.everywhere);
+            if let Some(home) = share.at_home {
+                by_home
+                    .entry(home.location)
+                    .or_default()
+                    .add(key, home.share);
+            }
+        }
+
+        let mut at_home = BTreeMap::new();
+        for (location, shares) in by_home {
+            if let Some(table) = shares.into_table() {
+                at_home.insert(location, table);
+            }
+        }
+        SampledChoice {
+            everywhere: everywhere.into_table(),
+            at_home,
+        }
+    }
+
+    /// The share of all operations at a location that use one of these keys, 0 to 1.
+    pub(crate) fn share_at(&self, location: LocationIx) -> f64 {
+        let tables = self.everywhere.iter().chain(self.at_home.get(&location));
+        tables.map(|table| table.share).sum()
+    }
+
+    /// Draws the key of an operation at a location; `None` if [`SampledChoice::share_at`] is 0.
+    pub(crate) fn draw(&self, location: LocationIx, rng: &mut Rng) -> Option<KeyId> {
+        let table = match (&self.everywhere, self.at_home.get(&location)) {
+            (Some(everywhere), Some(home)) => {
+                let point = rng.random::<f64>() * (everywhere.share + home.share);
+                if point < home.share { home } else { everywhere }
+            }
+            (everywhere, home) => everywhere.as_ref().or(home)?,
+        };
+        Some(table.keys[table.positions.sample(rng)])
+    }
+}
+
+impl KeyShares {
+    fn add(&mut self, key: KeyId, share: f64) {
+        self.keys.push(key);
+        self.shares.push(share);
+    }
+
+    /// `None` if no key has a share.
+    fn into_table(self) -> Option<KeyTable> {
+        Some(KeyTable {
+            keys: self.keys,
+            share: self.shares.iter().sum(),
+            positions: WeightedAliasIndex::new(self.shares).ok()?,
+        })
+    }
+}

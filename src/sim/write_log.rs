@@ -1,0 +1,42 @@
+//! Logs of the writes of a trial, for reads that are simulated after them.
+
+use std::sync::Arc;
+
+use edgelag_base::{KeyId, NamespaceIx, Time};
+use edgelag_model::replication::{Applied, VersionHistory};
+
+use crate::event::Event;
+use crate::event_queue::Priority;
+use crate::oracle::CommitHistory;
+use crate::requests::{CommittedWrite, WriteThrough};
+
+/// The effects of all writes in one namespace.
+pub(crate) struct NamespaceLog {
+    /// The commits of all keys.
+    pub(crate) commit_history: Arc<CommitHistory>,
+    /// The versions that each replica held over time.
+    pub(crate) replicas: Arc<VersionHistory>,
+    /// Values that writes stored in edge caches.
+    pub(crate) write_throughs: Arc<[WriteThrough]>,
+    /// Committed writes that sent purges.
+    pub(crate) purges: Vec<CommittedWrite>,
+}
+
+/// The log of a namespace while its writes are simulated.
+#[derive(Default)]
+pub(crate) struct WriteLog {
+    pub(crate) applied: Vec<Applied>,
+    pub(crate) write_throughs: Vec<WriteThrough>,
+    pub(crate) purges: Vec<CommittedWrite>,
+}
+
+/// An event that a logged write causes while reads are simulated: a write-through, a purge, or an
+/// observation.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct ScheduledEvent {
+    pub(crate) namespace: NamespaceIx,
+    pub(crate) key: KeyId,
+    pub(crate) at: Time,
+    pub(crate) priority: Priority,
+    pub(crate) event: Event,
+}

@@ -1,0 +1,285 @@
+//! Quantiles of censored durations: some had not ended when observation stopped.
+
+use std::sync::Arc;
+
+use super::sampling_distributions::beta_cdf;
+use super::{CONFIDENCE, Estimate, SampledEstimate, TrialVariation};
+
+/// A duration whose end may not have been observed.
+#[derive(Clone, Copy, PartialEq, Debug)]
+pub enum CensoredDuration {
+    /// Ended after this many seconds.
+    Complete(f64),
+    /// Not ended after this many seconds, when observation stopped.
+    Censored(f64),
+}
+
+impl CensoredDuration {
+    /// The observed duration in seconds.
+    pub fn seconds(self) -> f64 {
+        match self {
+            CensoredDuration::Complete(seconds) | CensoredDuration::Censored(seconds) => seconds,
+        }
+    }
+
+    fn is_censored(self) -> bool {
+        matches!(self, CensoredDuration::Censored(_))
+    }
+}
+
+/// Estimates the quantiles at `shares` from the durations of all trials, in seconds.
+///
+/// A quantile is infinite if too few durations are known to have ended. The result is empty if
+/// there are no durations.
+pub fn sampled_censored(trials: &[Vec<CensoredDuration>], shares: &[f64]) -> Vec<SampledEstimate> {
+    let durations = trials.concat();
+    if durations.is_empty() {
+        return Vec::new();
+    }
+
+    let steps: Arc<[KaplanMeierStep]> = kaplan_meier(&durations).into();
+    let trials_with_data = trials.iter().filter(|trial| !trial.is_empty()).count();
+
+    let mut estimates = Vec::with_capacity(shares.len());
+    for &share in shares {
+        let quantile = CensoredQuantile {
+            share,
+            trials: trials_with_data as f64,
+            steps: Arc::clone(&steps),
+        };
+        estimates.push(SampledEstimate {
+            estimate: Estimate {
+                value: quantile.value(),
+                interval: Some(quantile.interval(CONFIDENCE)),
+                trials: trials.len() as u32,
+                n: durations.len() as u64,
+            },
+            variation: TrialVariation {
+                censored: Some(quantile),
+                ..TrialVariation::default()
+            },
+        });
+    }
+    estimates
+}
+
+/// One step of the estimated distribution, valid from `seconds` to the next step.
+#[derive(Clone, Copy, PartialEq, Debug)]
+struct KaplanMeierStep {
+    seconds: f64,
+    /// The estimated share of the durations that have ended by then.
+    ended: f64,
+    /// The share of the durations that are not censored by then.
+    uncensored: f64,
+}
+
+impl KaplanMeierStep {
+    const BEGINNING: KaplanMeierStep = KaplanMeierStep {
+        seconds: 0.0,
+        ended: 0.0,
+        uncensored: 1.0,
+    };
+}
+
+/// Estimates the distribution function, with one step for each duration (Kaplan and Meier,
+/// Nonparametric estimation from incomplete observations, JASA 53, 1958).
+fn kaplan_meier(durations: &[CensoredDuration]) -> Vec<KaplanMeierStep> {
+    // If a censored and a complete duration have the same length, the censored duration comes
+    // second: it was still running when the other ended.
+    let mut durations = durations.to_vec();
+    durations.sort_by(|a, b| {
+        let by_length = a.seconds().total_cmp(&b.seconds());
+        by_length.then(a.is_censored().cmp(&b.is_censored()))
+    });
+
+    let count = durations.len() as f64;
+    let mut steps = Vec::with_capacity(durations.len());
+    let mut step = KaplanMeierStep::BEGINNING;
+    for (earlier, duration) in durations.into_iter().enumerate() {
+        step.seconds = duration.seconds();
+        if duration.is_censored() {
+            step.uncensored -= 1.0 / count;
+        } else {
+            let at_risk = count - earlier as f64;
+            step.ended += (1.0 - step.ended) / at_risk;
+        }
+        steps.push(step);
+    }
+    steps
+}
+
+/// A quantile of censored durations, with the data for its interval at any confidence.
+#[derive(Clone, PartialEq, Debug)]
+pub struct CensoredQuantile {
+    /// Which quantile it is: 0.5 for the median.
+    share: f64,
+    /// Trials with at least one observation. They are the independent units: durations within a
+    /// trial may depend on each other.
+    trials: f64,
+    steps: Arc<[KaplanMeierStep]>,
+}
+
+impl CensoredQuantile {
+    fn value(&self) -> f64 {
+        /// The ended share is a sum of fractions, so it may fall short of an exact share.
+        const ROUNDING: f64 = 1e-9;
+
+        self.first_time(|step| step.ended >= self.share - ROUNDING)
+    }
+
+    pub(crate) fn interval(&self, confidence: f64) -> (f64, f64) {
+        self.interval_for_trials(self.trials, confidence)
+    }
+
+    /// The confidence interval that this number of similar trials would give.
+    ///
+    /// At each time, the share of ended durations has exact binomial confidence limits. The
+    /// interval begins when the upper limit reaches the share of the quantile, or at the last
+    /// observed time if it never does. The interval ends when the lower limit reaches that share.
+    pub(crate) fn interval_for_trials(&self, trials: f64, confidence: f64) -> (f64, f64) {
+        let tail = (1.0 - confidence) / 2.0;
+
+        // While significantly too few have ended, the quantile is at the next step or later.
+        let mut earliest = KaplanMeierStep::BEGINNING;
+        for &next in self.steps.iter() {
+            if !self.upper_limit_is_below(earliest, trials, tail) {
+                break;
+            }
+            earliest = next;
+        }
+
+        let latest = self.first_time(|step| self.lower_limit_reaches(step, trials, tail));
+        (earliest.seconds, latest)
+    }
+
+    /// The time of the first step that meets a condition; infinite if none does.
+    fn first_time(&self, condition: impl Fn(KaplanMeierStep) -> bool) -> f64 {
+        let first = self.steps.iter().find(|&&step| condition(step));
+        first.map_or(f64::INFINITY, |step| step.seconds)
+    }
+
+    /// Whether the upper limit of the ended share is below the share of the quantile.
+    fn upper_limit_is_below(&self, step: KaplanMeierStep, trials: f64, tail: f64) -> bool {
+        let observed = trials * step.uncensored;
+        let ended = observed * step.ended;
+        let continuing = observed * (1.0 - step.ended);
+
+        continuing > 0.0 && beta_cdf(ended + 1.0, continuing, self.share) > 1.0 - tail
+    }
+
+    /// Whether the lower limit of the ended share reaches the share of the quantile.
+    fn lower_limit_reaches(&self, step: KaplanMeierStep, trials: f64, tail: f64) -> bool {
+        let observed = trials * step.uncensored;
+        let ended = observed * step.ended;
+        let continuing = observed * (1.0 - step.ended);
+
+        ended > 0.0 && beta_cdf(ended, continuing + 1.0, self.share) <= tail
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use rand::RngExt;
+
+    use super::CensoredDuration::{Censored, Complete};
+    use super::*;
+    use edgelag_base::{Rng, RngStream};
+
+    /// Estimates a quantile from one duration for each trial.
+    fn estimate_quantile(
+        durations: impl IntoIterator<Item = CensoredDuration>,
+        share: f64,
+    ) -> Estimate {
+        let trials: Vec<Vec<CensoredDuration>> = durations
+            .into_iter()
+            .map(|duration| vec![duration])
+            .collect();
+        sampled_censored(&trials, &[share])[0].estimate
+    }
+
+    /// By hand: the median of ten durations from 1 to 10 s is 5 s. Its 95 % interval goes from the
+    /// second to the ninth (any table of order statistics: 97.9 %).
+    #[test]
+    fn uncensored_data_give_the_interval_of_order_statistics() {
+        let median = estimate_quantile((1..=10).map(|seconds| Complete(seconds.into())), 0.5);
+
+        assert_eq!(median.value, 5.0);
+        assert_eq!(median.interval, Some((2.0, 9.0)));
+    }
+
+    /// The example of Kaplan and Meier's paper: deaths at 0.8, 3.1, 5.4 and 9.2 months, losses at
+    /// 1.0, 2.7, 7.0 and 12.1. By hand, survival is 7/8, 7/8 · 4/5 = 0.7, 0.7 · 3/4 = 0.525 and
+    /// 0.525 / 2 = 0.2625.
+    #[test]
+    fn kaplan_and_meiers_example_is_reproduced() {
+        let months = [
+            Complete(0.8),
+            Censored(1.0),
+            Censored(2.7),
+            Complete(3.1),
+            Complete(5.4),
+            Censored(7.0),
+            Complete(9.2),
+            Censored(12.1),
+        ];
+
+        let ended = [0.125, 0.125, 0.125, 0.3, 0.475, 0.475, 0.7375, 0.7375];
+        for (step, expected) in kaplan_meier(&months).iter().zip(ended) {
+            assert!((step.ended - expected).abs() < 1e-12, "{step:?}");
+        }
+
+        for (share, expected) in [(0.3, 3.1), (0.5, 9.2), (0.7, 9.2), (0.8, f64::INFINITY)] {
+            assert_eq!(estimate_quantile(months, share).value, expected);
+        }
+    }
+
+    /// Ten durations that had not ended after 50 s: the median is longer, with a confidence of
+    /// 1 − 0.5^10 = 99.9 %. Four durations are not enough.
+    #[test]
+    fn a_median_beyond_the_observed_time_is_infinite() {
+        let of_ten = estimate_quantile([Censored(50.0); 10], 0.5);
+        assert_eq!(of_ten.value, f64::INFINITY);
+        assert_eq!(of_ten.interval, Some((50.0, f64::INFINITY)));
+
+        let of_four = estimate_quantile([Censored(50.0); 4], 0.5);
+        assert_eq!(of_four.interval, Some((0.0, f64::INFINITY)));
+    }
+
+    /// An exponential duration with a mean of 10 s, observed for 3 to 40 s.
+    fn draw_duration(rng: &mut Rng) -> CensoredDuration {
+        let duration = -10.0 * (1.0 - rng.random::<f64>()).ln();
+        let observed = rng.random_range(3.0..40.0);
+
+        if duration <= observed {
+            Complete(duration)
+        } else {
+            Censored(observed)
+        }
+    }
+
+    /// The intervals of the median (6.93 s) and of the ninth decile (23.0 s) of [`draw_duration`]
+    /// contain these values in at least 95 % of 2,000 runs, less three standard errors.
+    #[test]
+    fn censored_intervals_contain_the_true_quantile() {
+        const RUNS: u64 = 2_000;
+        let min_coverage = 0.95 - 3.0 * (0.95f64 * 0.05 / RUNS as f64).sqrt();
+
+        for trials in [10, 40] {
+            for (share, truth) in [(0.5, 10.0 * 2f64.ln()), (0.9, 10.0 * 10f64.ln())] {
+                let mut covered = 0;
+                for run in 0..RUNS {
+                    let mut rng = RngStream::of_trial(run, trials).rng();
+                    let durations = (0..trials).map(|_| draw_duration(&mut rng));
+                    let (low, high) = estimate_quantile(durations, share).interval.unwrap();
+                    covered += u64::from(low <= truth && truth <= high);
+                }
+
+                let coverage = covered as f64 / RUNS as f64;
+                assert!(
+                    coverage >= min_coverage,
+                    "{trials} trials, quantile {share}: {coverage}"
+                );
+            }
+        }
+    }
+}

@@ -1,0 +1,357 @@
+//! Differences between two estimates from the same trials (common random numbers).
+
+use edgelag_base::math::hypot;
+
+use super::sample_size::additional_trials_for_half_width;
+use super::{CONFIDENCE, InterimAnalyses, SampledEstimate, TrialVariation};
+
+/// The difference between two estimates from the same trials.
+#[derive(Clone, Copy, PartialEq, Debug)]
+pub struct Difference {
+    /// The second estimate minus the first.
+    pub value: f64,
+    /// The 95 % interval; `None` if the trials do not allow one.
+    pub interval: Option<(f64, f64)>,
+    /// About how many more trials are needed for a significant difference. Assumes that the
+    /// observed difference and the variation between trials persist. `None` if the difference is
+    /// already significant or no number of trials is known to suffice.
+    pub additional_trials: Option<u64>,
+}
+
+/// How the outcomes of single operations compare in two variants.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Outcomes {
+    /// Every operation had the same outcome in both variants in every trial.
+    Identical,
+    /// They differ, or it is not known.
+    MayDiffer,
+}
+
+/// The difference `b` − `a`, where the n-th trial of both has the same random draws.
+///
+/// To first order, the error of each estimate is the mean of its trials' deviations. The error of
+/// the difference is therefore the mean of the paired differences of deviations, with Student's
+/// interval (Law, Simulation Modeling and Analysis, 5th ed., §10.2.1, the paired-t interval). This
+/// holds for ratios of sums, means and quantiles; variation common to both cancels.
+///
+/// If an observed share is 0 or 1, the true share may be as far away as the bound for events that
+/// never occurred. That distance and the half-width are combined as the root of the sum of squares
+/// (Newcombe, Interval estimation for the difference between independent proportions, Statistics in
+/// Medicine 17, 1998, method 10). If the `outcomes` are identical, events that neither variant has
+/// seen do not count as a difference.
+pub fn difference(a: &SampledEstimate, b: &SampledEstimate, outcomes: Outcomes) -> Difference {
+    // Two infinite quantiles are equal, but subtracting them gives no number.
+    let value = if a.estimate.value == b.estimate.value {
+        0.0
+    } else {
+        b.estimate.value - a.estimate.value
+    };
+    let interval = difference_interval(a, b, outcomes, CONFIDENCE);
+
+    let includes_zero = interval.is_some_and(|(low, high)| low <= 0.0 && 0.0 <= high);
+    let additional_trials = if includes_zero {
+        trials_until_significant(a, b, value.abs())
+    } else {
+        None
+    };
+
+    Difference {
+        value,
+        interval,
+        additional_trials,
+    }
+}
+
+/// The interval of [`difference`] for one of several interim analyses.
+pub fn interim_difference(
+    analyses: InterimAnalyses,
+    a: &SampledEstimate,
+    b: &SampledEstimate,
+) -> Option<(f64, f64)> {
+    difference_interval(a, b, Outcomes::MayDiffer, analyses.adjust(CONFIDENCE))
+}
+
+fn difference_interval(
+    a: &SampledEstimate,
+    b: &SampledEstimate,
+    outcomes: Outcomes,
+    confidence: f64,
+) -> Option<(f64, f64)> {
+    let Some(variation) = paired_variation(&a.variation, &b.variation) else {
+        return unpaired_interval(a, b, confidence);
+    };
+    let half_width = variation.half_width(confidence)?;
+    let value = b.estimate.value - a.estimate.value;
+
+    if outcomes == Outcomes::Identical && a.variation == b.variation && value == 0.0 {
+        return Some((value - half_width, value + half_width));
+    }
+
+    // The difference is lowest if the true `a` lies above its estimate, and the true `b` below.
+    let margins_a = a.variation.zero_event_margins(a.estimate.value, confidence);
+    let margins_b = b.variation.zero_event_margins(b.estimate.value, confidence);
+    let below = hypot(hypot(half_width, margins_a.above), margins_b.below);
+    let above = hypot(hypot(half_width, margins_a.below), margins_b.above);
+
+    Some((value - below, value + above))
+}
+
+/// The variation of `b` − `a`; `None` if their trials cannot be paired.
+fn paired_variation(a: &TrialVariation, b: &TrialVariation) -> Option<TrialVariation> {
+    let deviations = paired_deviations(&a.deviations, &b.deviations)?;
+
+    Some(TrialVariation {
+        deviations,
+        analyses: a.analyses,
+        ..TrialVariation::default()
+    })
+}
+
+/// `b` − `a` for each trial; `None` unless both have values for the same number of trials.
+fn paired_deviations(a: &[f64], b: &[f64]) -> Option<Vec<f64>> {
+    if a.is_empty() || a.len() != b.len() {
+        return None;
+    }
+    Some(a.iter().zip(b).map(|(a, b)| b - a).collect())
+}
+
+/// The interval of the difference between two quantiles of censored durations; `None` for other
+/// estimates.
+///
+/// Such quantiles have no value per trial, so their trials cannot be paired. The interval reaches
+/// from the smallest to the largest difference that the two separate intervals allow, which is
+/// conservative.
+fn unpaired_interval(
+    a: &SampledEstimate,
+    b: &SampledEstimate,
+    confidence: f64,
+) -> Option<(f64, f64)> {
+    if a.variation.censored.is_none() || b.variation.censored.is_none() {
+        return None;
+    }
+
+    let (a_low, a_high) = a.variation.interval(a.estimate.value, confidence)?;
+    let (b_low, b_high) = b.variation.interval(b.estimate.value, confidence)?;
+    Some((b_low - a_high, b_high - a_low))
+}
+
+/// The number of additional trials until two estimates this far apart differ significantly.
+fn trials_until_significant(
+    a: &SampledEstimate,
+    b: &SampledEstimate,
+    distance: f64,
+) -> Option<u64> {
+    let deviations = paired_deviations(&a.variation.deviations, &b.variation.deviations)?;
+    let chances = zero_event_chances(a, b);
+
+    additional_trials_for_half_width(
+        distance,
+        a.estimate.trials,
+        &deviations,
+        &chances,
+        CONFIDENCE,
+    )
+}
+
+/// The numbers of independent chances behind the lower estimate if it is a share near 0, and behind
+/// the upper estimate if it is a share near 1. Only in these two cases does the bound for events that
+/// never occurred reach towards the other estimate.
+fn zero_event_chances(a: &SampledEstimate, b: &SampledEstimate) -> Vec<u64> {
+    let (lower, upper) = if a.estimate.value < b.estimate.value {
+        (a, b)
+    } else {
+        (b, a)
+    };
+
+    let mut chances = Vec::new();
+    if lower.variation.is_scarce(lower.estimate.value) {
+        chances.extend(lower.variation.independent_chances);
+    }
+    if upper.variation.is_scarce(1.0 - upper.estimate.value) {
+        chances.extend(upper.variation.independent_chances);
+    }
+    chances
+}
+
+#[cfg(test)]
+mod tests {
+    use rand::RngExt;
+
+    use super::Outcomes::{Identical, MayDiffer};
+    use super::*;
+    use crate::estimate::sampled_mean;
+    use crate::variation::half_width_of_mean;
+    use crate::{CensoredDuration, sampled_censored, sampled_ratio, sampled_share};
+    use edgelag_base::RngStream;
+
+    fn mean(values: &[f64]) -> SampledEstimate {
+        sampled_mean(values).unwrap()
+    }
+
+    /// No event in 20 chances over two trials.
+    fn never() -> SampledEstimate {
+        sampled_share(&[(0_u64, 10), (0, 10)], 20).unwrap()
+    }
+
+    /// By hand: differences 1, 2, 3, 2, 2 have mean 2 and standard deviation √(2/4) = 0.70711; with
+    /// t(4, 0.975) = 2.776445 the half-width is 2.776445 · 0.70711 / √5 = 0.878.
+    #[test]
+    fn equal_trials_give_the_classical_paired_interval() {
+        let a = mean(&[10.0, 20.0, 30.0, 40.0, 50.0]);
+        let b = mean(&[11.0, 22.0, 33.0, 42.0, 52.0]);
+
+        let result = difference(&a, &b, MayDiffer);
+        let (low, high) = result.interval.unwrap();
+        assert!((result.value - 2.0).abs() < 1e-12);
+        assert!((low - 1.122).abs() < 1e-3, "{low}");
+        assert!((high - 2.878).abs() < 1e-3, "{high}");
+        assert_eq!(result.additional_trials, None);
+    }
+
+    /// By hand: the differences 1, −1, 2, −1, 0.5 have mean 0.3 and s = √(6.8/4) = 1.3038. The
+    /// normal approximation (1.96 s / 0.3)² is 72.6; with t(74) = 1.9925 it is 74.99, with
+    /// t(75) = 1.9921 74.96. That makes 75 trials, 70 more than the existing five.
+    #[test]
+    fn an_inconclusive_difference_reports_the_trials_still_needed() {
+        let a = mean(&[0.0; 5]);
+        let b = mean(&[1.0, -1.0, 2.0, -1.0, 0.5]);
+
+        let result = difference(&a, &b, MayDiffer);
+        let (low, high) = result.interval.unwrap();
+        assert!(low < 0.0 && high > 0.0);
+        assert_eq!(result.additional_trials, Some(70));
+    }
+
+    #[test]
+    fn identical_estimates_have_a_difference_of_exactly_zero() {
+        let no_difference = Difference {
+            value: 0.0,
+            interval: Some((0.0, 0.0)),
+            additional_trials: None,
+        };
+
+        let a = mean(&[0.1, 0.7, 0.3]);
+        assert_eq!(difference(&a, &a, MayDiffer), no_difference);
+        assert_eq!(difference(&never(), &never(), Identical), no_difference);
+    }
+
+    /// 1 − 0.05^(1/20) = 0.1391: two events that did not occur in 20 chances may differ in rate by
+    /// that much. One that never occurred and one that always occurred may differ by
+    /// √2 · 0.1391 = 0.1967 less than 1.
+    #[test]
+    fn events_that_never_occurred_may_still_differ() {
+        let (low, high) = difference(&never(), &never(), MayDiffer).interval.unwrap();
+        assert!((low + 0.1391).abs() < 1e-4, "{low}");
+        assert!((high - 0.1391).abs() < 1e-4, "{high}");
+
+        let always = sampled_share(&[(10_u64, 10), (10, 10)], 20).unwrap();
+        let (low, high) = difference(&never(), &always, MayDiffer).interval.unwrap();
+        assert!((low - (1.0 - 0.1967)).abs() < 1e-4, "{low}");
+        assert_eq!(high, 1.0);
+    }
+
+    /// By hand: no event in 20 chances over two trials, compared with 5 % in both. The bound is
+    /// below 5 % from ln 0.05 / ln 0.95 = 58.4 chances on, or 5.8 trials: four more.
+    #[test]
+    fn an_event_seen_on_one_side_only_needs_more_trials() {
+        let rare = sampled_share(&[(5_u64, 100), (5, 100)], 200).unwrap();
+
+        let result = difference(&never(), &rare, MayDiffer);
+        let (low, high) = result.interval.unwrap();
+        assert!(low < 0.0 && high > 0.0, "{low} to {high}");
+        assert_eq!(result.additional_trials, Some(4));
+
+        let reversed = difference(&rare, &never(), MayDiffer);
+        assert_eq!(reversed.additional_trials, Some(4));
+    }
+
+    /// The median of one duration for each trial.
+    fn median(durations: impl IntoIterator<Item = CensoredDuration>) -> SampledEstimate {
+        let trials: Vec<_> = durations
+            .into_iter()
+            .map(|duration| vec![duration])
+            .collect();
+        sampled_censored(&trials, &[0.5]).remove(0)
+    }
+
+    /// Ten recoveries within 10 s are faster than ten without recovery in 50 s, by at least
+    /// 50 − 9 s.
+    #[test]
+    fn a_recovery_is_faster_than_none_within_the_observed_time() {
+        let soon = median((1..=10).map(|seconds| CensoredDuration::Complete(seconds.into())));
+        let unobserved = median([CensoredDuration::Censored(50.0); 10]);
+
+        let result = difference(&soon, &unobserved, MayDiffer);
+        assert_eq!(result.value, f64::INFINITY);
+        assert_eq!(result.interval, Some((41.0, f64::INFINITY)));
+
+        let undecided = difference(&unobserved, &unobserved, MayDiffer);
+        assert_eq!(undecided.value, 0.0);
+        assert_eq!(undecided.interval, Some((f64::NEG_INFINITY, f64::INFINITY)));
+    }
+
+    #[test]
+    fn single_or_unpaired_trials_have_no_interval() {
+        let single = difference(&mean(&[1.0]), &mean(&[2.0]), MayDiffer);
+        assert_eq!(single.interval, None);
+
+        let unpaired = difference(&mean(&[1.0, 2.0]), &mean(&[2.0, 1.0, 3.0]), MayDiffer);
+        assert_eq!(unpaired.interval, None);
+    }
+
+    /// A standard normal value (Box and Muller).
+    fn normal(rng: &mut impl RngExt) -> f64 {
+        let radius = (-2.0 * (1.0 - rng.random::<f64>()).ln()).sqrt();
+        let angle = std::f64::consts::TAU * rng.random::<f64>();
+        radius * angle.cos()
+    }
+
+    /// Two ratios of sums over 20 trials with varying n, y = n (truth + common + separate). The
+    /// truths are 3 and 3.2, the standard deviations 1 (common) and 0.3 (separate).
+    fn draw_variants(run: u64) -> (SampledEstimate, SampledEstimate) {
+        let mut rng = RngStream::of_trial(run, 0).rng();
+        let mut a = Vec::new();
+        let mut b = Vec::new();
+        for _ in 0..20 {
+            let n = rng.random_range(50..150u64);
+            let common = normal(&mut rng);
+            a.push((n as f64 * (3.0 + common + 0.3 * normal(&mut rng)), n));
+            b.push((n as f64 * (3.2 + common + 0.3 * normal(&mut rng)), n));
+        }
+        (sampled_ratio(&a).unwrap(), sampled_ratio(&b).unwrap())
+    }
+
+    fn width(sampled: &SampledEstimate) -> f64 {
+        2.0 * half_width_of_mean(&sampled.variation.deviations, CONFIDENCE).unwrap()
+    }
+
+    /// The true difference of [`draw_variants`] is 0.2. Between 93.5 and 96.5 % of 4,000 intervals
+    /// must contain it (five standard deviations of the binomial are 1.7 points). Paired intervals
+    /// are √(2 · 0.3² / (2 · (1 + 0.3²))) = 0.29 times as wide as those of independent variants.
+    #[test]
+    fn paired_intervals_contain_the_true_difference_and_are_narrower() {
+        const RUNS: u64 = 4_000;
+
+        let mut covered = 0;
+        let mut paired_widths = 0.0;
+        let mut unpaired_widths = 0.0;
+        for run in 0..RUNS {
+            let (a, b) = draw_variants(run);
+            let (low, high) = difference(&a, &b, MayDiffer).interval.unwrap();
+            covered += u64::from(low <= 0.2 && 0.2 <= high);
+            paired_widths += high - low;
+            unpaired_widths += width(&a).hypot(width(&b));
+        }
+
+        let coverage = covered as f64 / RUNS as f64;
+        assert!(
+            (0.935..=0.965).contains(&coverage),
+            "{coverage} of the intervals hold the difference"
+        );
+        let relative_width = paired_widths / unpaired_widths;
+        assert!(
+            (0.26..0.32).contains(&relative_width),
+            "{relative_width} as wide"
+        );
+    }
+}

@@ -1,0 +1,128 @@
+//! The distributions of estimates: beta, Student's t and normal.
+
+use std::sync::OnceLock;
+
+use statrs::distribution::{ContinuousCDF, Normal, StudentsT};
+use statrs::function::beta::beta_reg;
+
+use super::CONFIDENCE;
+
+/// P(X ≤ x) for a beta distribution with the parameters `a` and `b`, both above 0.
+pub(crate) fn beta_cdf(a: f64, b: f64, x: f64) -> f64 {
+    /// If both parameters are larger, statrs stops converging near the mean, and the normal
+    /// approximation is within 0.001. Only forecasts of the required trials get this far.
+    const MAX_EXACT: f64 = 1e5;
+
+    if a.min(b) <= MAX_EXACT {
+        return beta_reg(a, b, x.clamp(0.0, 1.0));
+    }
+    let mean = a / (a + b);
+    let variance = mean * (1.0 - mean) / (a + b + 1.0);
+    Normal::standard().cdf((x - mean) / variance.sqrt())
+}
+
+/// The two-sided quantile of Student's t for a mean over `trials`; `None` below two trials.
+pub(crate) fn student_t(trials: usize, confidence: f64) -> Option<f64> {
+    /// The quantiles at 95 %, by number of trials. Computing one is slow, and a run has tens of
+    /// thousands of estimates over the same number of trials.
+    static CACHE: [OnceLock<f64>; 256] = [const { OnceLock::new() }; 256];
+
+    if trials < 2 {
+        return None;
+    }
+    let degrees_of_freedom = (trials - 1) as f64;
+
+    if confidence == CONFIDENCE
+        && let Some(cached) = CACHE.get(trials)
+    {
+        return Some(*cached.get_or_init(|| student_t_quantile(degrees_of_freedom, confidence)));
+    }
+    Some(student_t_quantile(degrees_of_freedom, confidence))
+}
+
+/// The t with P(−t < T < t) = `confidence`, for Student's distribution.
+fn student_t_quantile(degrees_of_freedom: f64, confidence: f64) -> f64 {
+    /// Beyond this, statrs loses accuracy: it is off by 0.3% at a million degrees of freedom.
+    const MAX_EXACT: f64 = 1_000.0;
+
+    let share = f64::midpoint(confidence, 1.0);
+    if degrees_of_freedom <= MAX_EXACT {
+        return StudentsT::new(0.0, 1.0, degrees_of_freedom)
+            .expect("the degrees of freedom are positive")
+            .inverse_cdf(share);
+    }
+
+    // Abramowitz and Stegun, formula 26.7.5, is accurate to nine digits here.
+    let z = normal_quantile(share);
+    let g1 = (z.powi(3) + z) / 4.0;
+    let g2 = (5.0 * z.powi(5) + 16.0 * z.powi(3) + 3.0 * z) / 96.0;
+    let g3 = (3.0 * z.powi(7) + 19.0 * z.powi(5) + 17.0 * z.powi(3) - 15.0 * z) / 384.0;
+    z + g1 / degrees_of_freedom + g2 / degrees_of_freedom.powi(2) + g3 / degrees_of_freedom.powi(3)
+}
+
+/// The z with P(Z < z) = `share`, for the normal distribution with mean 0 and standard deviation 1.
+pub(crate) fn normal_quantile(share: f64) -> f64 {
+    Normal::standard().inverse_cdf(share)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::f64::consts::PI;
+
+    use super::*;
+
+    fn assert_close(actual: f64, expected: f64) {
+        assert!(
+            (actual / expected - 1.0).abs() < 1e-9,
+            "{actual} for {expected}"
+        );
+    }
+
+    /// P(X ≤ x) is x^a for b = 1 and 1 − (1 − x)^b for a = 1. For whole numbers it is a binomial
+    /// tail: 11/16 of the results of four fair coins have at least two heads. The last value is the
+    /// tail from 3,000 on of 10,000 trials with probability 0.3, summed with 40 digits.
+    #[test]
+    fn the_beta_distribution_matches_closed_forms() {
+        assert_close(beta_cdf(2.5, 1.0, 0.3), 0.3f64.powf(2.5));
+        assert_close(beta_cdf(1.0, 40.0, 0.01), 1.0 - 0.99f64.powi(40));
+        assert_close(beta_cdf(2.0, 3.0, 0.5), 11.0 / 16.0);
+        assert_close(beta_cdf(3000.0, 7001.0, 0.3), 0.503_772_377_545_769_1);
+
+        assert_eq!(beta_cdf(2.0, 3.0, 0.0), 0.0);
+        assert_eq!(beta_cdf(2.0, 3.0, 1.0), 1.0);
+    }
+
+    #[test]
+    fn a_symmetric_beta_distribution_has_its_median_at_one_half() {
+        for parameter in [1e3, 1e5, 1e7, 1e9, 1e15] {
+            let share = beta_cdf(parameter, parameter, 0.5);
+            assert!((share - 0.5).abs() < 1e-5, "{share} for {parameter}");
+        }
+    }
+
+    /// With one degree of freedom t = tan(π c / 2), with two t = c √(2 / (1 − c²)). The others are
+    /// from numerical integration of the density with 40 digits.
+    #[test]
+    fn student_t_quantiles_match_closed_forms() {
+        for confidence in [0.5, 0.95, 0.9999] {
+            let by_angle = (PI * confidence / 2.0).tan();
+            assert_close(student_t_quantile(1.0, confidence), by_angle);
+
+            let by_root = confidence * (2.0 / (1.0 - confidence * confidence)).sqrt();
+            assert_close(student_t_quantile(2.0, confidence), by_root);
+        }
+
+        assert_close(student_t_quantile(9.0, 0.95), 2.262_157_162_798_205);
+        assert_close(student_t_quantile(99_999.0, 0.95), 1.959_987_707_771_844_4);
+    }
+
+    /// 1.959964 and 3.090232 of any table, here with the digits of mpmath 1.3,
+    /// `sqrt(2) * erfinv(2 * p - 1)`.
+    #[test]
+    fn normal_quantiles_match_their_table() {
+        assert_close(normal_quantile(0.975), 1.959_963_984_540_053_8);
+        assert_close(normal_quantile(0.999), 3.090_232_306_167_813);
+        assert_close(normal_quantile(0.025), -1.959_963_984_540_053_8);
+        assert_eq!(normal_quantile(0.5), 0.0);
+    }
+}

@@ -1,0 +1,233 @@
+//! The variation between trials, and the confidence intervals that follow from it.
+
+use statrs::function::beta::inv_beta_reg;
+
+use edgelag_base::math::pow;
+
+use super::sampling_distributions::{normal_quantile, student_t};
+use super::{CensoredQuantile, InterimAnalyses, QuantileInterval};
+
+/// With fewer events, their number is far from normal.
+const FEW_EVENTS: f64 = 10.0;
+
+/// The variation of trials around an estimate. It determines the interval at any confidence.
+#[derive(Clone, PartialEq, Debug, Default)]
+pub struct TrialVariation {
+    /// First-order contribution of each trial to the estimate's error, in trial order. For a plain
+    /// mean, it is the value of the trial minus the mean. The deviations add up to 0, and their
+    /// standard error is the standard error of the estimate. Empty if the estimate does not consist
+    /// of one value per trial.
+    pub deviations: Vec<f64>,
+    /// How often the trials were analysed before the run ended.
+    pub analyses: InterimAnalyses,
+    /// For shares between 0 and 1: the number of independent chances.
+    pub independent_chances: Option<u64>,
+    /// For shares of a weighted sample: the effective number of its operations.
+    pub effective_count: Option<u64>,
+    /// For quantiles of histograms: their interval, which is not symmetric.
+    pub quantile: Option<Box<QuantileInterval>>,
+    /// For quantiles of censored durations: the durations.
+    pub censored: Option<CensoredQuantile>,
+}
+
+/// How far the truth may lie from an estimate.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Margins {
+    pub(crate) below: f64,
+    pub(crate) above: f64,
+}
+
+impl TrialVariation {
+    /// The standard error of the estimate; `None` if it is unknown, or if all trials gave the same
+    /// value.
+    pub fn standard_error(&self) -> Option<f64> {
+        if self.deviations.len() < 2 {
+            return None;
+        }
+        let error = standard_error(&self.deviations);
+        (error > 0.0).then_some(error)
+    }
+
+    /// The confidence interval around `value`; `None` if the trials do not allow one. No measured
+    /// quantity is negative, so the interval is cut off at 0.
+    pub(crate) fn interval(&self, value: f64, confidence: f64) -> Option<(f64, f64)> {
+        let adjusted_confidence = self.analyses.adjust(confidence);
+        if let Some(quantile) = &self.censored {
+            return Some(quantile.interval(adjusted_confidence));
+        }
+        if let Some(interval) = &self.quantile {
+            return interval.ends_at(adjusted_confidence);
+        }
+
+        let half_width = self.half_width(confidence);
+        if let Some(chances) = self.independent_chances {
+            return self.share_interval(value, half_width, chances, adjusted_confidence);
+        }
+
+        let half_width = half_width?;
+        Some(((value - half_width).max(0.0), value + half_width))
+    }
+
+    /// Half-width of Student's interval, adjusted for interim analyses; `None` below two trials.
+    pub(crate) fn half_width(&self, confidence: f64) -> Option<f64> {
+        half_width_of_mean(&self.deviations, self.analyses.adjust(confidence))
+    }
+
+    /// Whether the variation between trials says too little about an event with this share: it has
+    /// never occurred, or in less than a few typical operations of a weighted sample. Its light
+    /// operations can show the event steadily, while all the heavy ones miss it.
+    pub(crate) fn is_scarce(&self, share: f64) -> bool {
+        let is_few = |operations: u64| share * (operations as f64) < FEW_EVENTS;
+        share == 0.0 || self.effective_count.is_some_and(is_few)
+    }
+
+    /// How far the true share may lie from `value` if the event or its opposite
+    /// [is scarce](TrialVariation::is_scarce). Other estimates have no such margins.
+    pub(crate) fn zero_event_margins(&self, value: f64, confidence: f64) -> Margins {
+        let mut margins = Margins::default();
+        let Some(chances) = self.independent_chances else {
+            return margins;
+        };
+
+        let bound = zero_event_bound(chances as f64, self.analyses.adjust(confidence));
+        if self.is_scarce(value) {
+            margins.above = bound;
+        }
+        if self.is_scarce(1.0 - value) {
+            margins.below = bound;
+        }
+        margins
+    }
+
+    /// Student's interval with a correction for rare or nearly certain events.
+    ///
+    /// If Student's interval extends beyond 0 or 1, few events occurred, and their number varies
+    /// more than a normal distribution allows. The interval then also contains all shares up to the
+    /// exact binomial bound, where the observed number is the share of the chances (Korn and
+    /// Graubard, Confidence intervals for proportions with small expected number of positive counts
+    /// estimated from survey data, Survey Methodology 24, 1998). At 0 this is the bound for events
+    /// that never occurred.
+    fn share_interval(
+        &self,
+        share: f64,
+        half_width: Option<f64>,
+        chances: u64,
+        confidence: f64,
+    ) -> Option<(f64, f64)> {
+        if share == 0.0 {
+            return Some((0.0, zero_event_bound(chances as f64, confidence)));
+        }
+        if share == 1.0 {
+            return Some((1.0 - zero_event_bound(chances as f64, confidence), 1.0));
+        }
+
+        let half_width = half_width?;
+        let mut low = share - half_width;
+        let mut high = share + half_width;
+        let is_rare = low < 0.0 || self.is_scarce(share);
+        let is_nearly_certain = high > 1.0 || self.is_scarce(1.0 - share);
+
+        if is_rare {
+            high = high.max(rare_event_bound(share, chances, confidence));
+        }
+        if is_nearly_certain {
+            low = low.min(1.0 - rare_event_bound(1.0 - share, chances, confidence));
+        }
+        Some((low.max(0.0), high.min(1.0)))
+    }
+}
+
+/// Half-width of Student's interval of a mean over trials, from their deviations; `None` below two
+/// trials.
+pub(crate) fn half_width_of_mean(deviations: &[f64], confidence: f64) -> Option<f64> {
+    let t = student_t(deviations.len(), confidence)?;
+    Some(t * standard_error(deviations))
+}
+
+/// The standard error of a mean over at least two trials, from their deviations.
+pub(crate) fn standard_error(deviations: &[f64]) -> f64 {
+    let trials = deviations.len() as f64;
+    let sum_of_squares: f64 = deviations
+        .iter()
+        .map(|deviation| deviation * deviation)
+        .sum();
+    let variance = sum_of_squares / (trials - 1.0);
+
+    (variance / trials).sqrt()
+}
+
+/// The upper bound of the rate of an event that never occurred in independent chances: the p with
+/// (1 − p)^`chances` = 1 − `confidence`.
+pub(crate) fn zero_event_bound(chances: f64, confidence: f64) -> f64 {
+    1.0 - pow(1.0 - confidence, 1.0 / chances.max(1.0))
+}
+
+/// The upper bound of the rate of an event that occurred in a share of independent chances.
+fn rare_event_bound(share: f64, chances: u64, confidence: f64) -> f64 {
+    /// With more chances the exact bound is slow, and the approximation is within 0.4 %.
+    const MAX_EXACT_CHANCES: f64 = 10_000.0;
+
+    let chances = chances as f64;
+    if chances > MAX_EXACT_CHANCES {
+        let max_events = poisson_bound(share * chances, confidence);
+        (max_events / chances).min(1.0)
+    } else {
+        binomial_bound(share, chances, confidence)
+    }
+}
+
+/// The upper bound of the mean of a Poisson count, in the approximation of Wilson and Hilferty (The
+/// distribution of chi-square, PNAS 17, 1931): the cube root of a gamma variable is nearly normal.
+fn poisson_bound(events: f64, confidence: f64) -> f64 {
+    let shape = events + 1.0;
+    let z = normal_quantile(confidence);
+    let cube_root = 1.0 - 1.0 / (9.0 * shape) + z / (3.0 * shape.sqrt());
+
+    shape * cube_root * cube_root * cube_root
+}
+
+/// The exact upper bound of a binomial rate (Clopper and Pearson): a quantile of a beta
+/// distribution.
+fn binomial_bound(share: f64, chances: f64, confidence: f64) -> f64 {
+    let events = share.max(0.0) * chances;
+    if events < chances {
+        inv_beta_reg(events + 1.0, chances - events, confidence)
+    } else {
+        1.0
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// 1 − 0.05^(1/10^6) = 2.9957e-6, the rule of three.
+    #[test]
+    fn events_that_never_occurred_have_an_upper_bound() {
+        assert!((zero_event_bound(1e6, 0.95) - 2.9957e-6).abs() < 1e-10);
+    }
+
+    /// One event in 10 chances: the 95 % upper bound p solves (1 − p)^10 + 10 p (1 − p)^9 = 0.05,
+    /// which gives 0.39416 (any table of Clopper and Pearson's limits).
+    #[test]
+    fn rare_events_have_the_exact_binomial_bound() {
+        let p = rare_event_bound(0.1, 10, 0.95);
+        assert!((p - 0.394_16).abs() < 1e-5, "{p}");
+        assert!(((1.0 - p).powi(10) + 10.0 * p * (1.0 - p).powi(9) - 0.05).abs() < 1e-6);
+    }
+
+    /// One event: 4.7439 is the upper limit of its Poisson count (any table of Garwood's limits).
+    /// For large counts the bound is 1.645 standard deviations, and computing it stays fast.
+    #[test]
+    fn many_chances_use_the_bound_of_a_poisson_count() {
+        let of_one = rare_event_bound(1e-9, 1_000_000_000, 0.95) * 1e9;
+        assert!((of_one / 4.7439 - 1.0).abs() < 0.004, "{of_one}");
+
+        let of_many = rare_event_bound(0.01, 1_000_000_000, 0.95) * 1e9;
+        let expected = 1e7 + 1.645 * 1e7f64.sqrt();
+        assert!((of_many - expected).abs() < 10.0, "{of_many}");
+
+        let of_ten = rare_event_bound(0.001, 10_000, 0.95) * 1e4;
+        assert!((of_ten / 16.96 - 1.0).abs() < 0.003, "{of_ten}");
+    }
+}

@@ -1,0 +1,61 @@
+//! Arguments of `edgelag play`.
+
+use std::net::SocketAddr;
+use std::path::PathBuf;
+
+use clap::{Args as ClapArgs, ValueHint};
+
+use edgelag_cli::Hosts;
+use edgelag_cli::args::ForceArg;
+
+#[derive(Debug, ClapArgs)]
+pub struct PlayArgs {
+    /// Open the playground with this scenario: a file, `preset:NAME`, or `-` for standard input
+    #[arg(value_hint = ValueHint::FilePath)]
+    pub(crate) scenario: Option<PathBuf>,
+    /// Address of the server
+    #[arg(long, value_name = "IP:PORT", default_value = "127.0.0.1:9200")]
+    pub(crate) address: SocketAddr,
+    #[command(flatten)]
+    pub(crate) hosts: Hosts,
+    /// Open the playground with an example, instead of "Catch the old value"
+    #[arg(long, conflicts_with = "playground")]
+    pub(crate) only_playground: bool,
+    /// Write the first page as one file instead of serving it
+    #[arg(
+        short,
+        long,
+        value_name = "FILE",
+        value_hint = ValueHint::FilePath,
+        conflicts_with = "address"
+    )]
+    pub(crate) out: Option<PathBuf>,
+    #[command(flatten)]
+    pub(crate) force: ForceArg,
+    /// Where you publish the playground; the written "Catch the old value" links to its lessons
+    #[arg(
+        long,
+        value_name = "URL",
+        requires = "out",
+        conflicts_with = "scenario"
+    )]
+    pub(crate) playground: Option<String>,
+    /// The engine for browsers, which `tools/wasm/build.sh` builds: the page then simulates without
+    /// a server
+    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
+    pub(crate) engine: Option<PathBuf>,
+    /// Answer one request of the server, from standard input
+    #[arg(long, hide = true)]
+    pub(crate) answer: bool,
+}
+
+impl PlayArgs {
+    /// The end of the help text.
+    pub const EXAMPLES: &str = "Examples:
+  edgelag play                          start with \"Catch the old value\"
+  edgelag play my.toml                  open the playground with your scenario
+  edgelag play -o index.html            write \"Catch the old value\" for any web server
+  edgelag play --only-playground --engine target/wasm/engine.wasm -o playground.html
+                                        write the playground; put it on any web server, or open it \
+                                from the disk";
+}

@@ -1,0 +1,258 @@
+// Lessons: a story, a prediction, the answer with its reason, and a task. The engine words all
+// results (src/teach/playground/lessons); this script lays them out.
+
+/** The key under which the browser stores the names of the solved lessons. */
+const SOLVED_KEY = "edgelag lessons";
+
+/** The names of the solved lessons. Browsers may refuse to store them. */
+function solvedLessons() {
+  try {
+    return new Set(JSON.parse(localStorage.getItem(SOLVED_KEY) ?? "[]"));
+  } catch {
+    return new Set();
+  }
+}
+
+function markSolved(name) {
+  try {
+    localStorage.setItem(SOLVED_KEY, JSON.stringify([...solvedLessons().add(name)]));
+  } catch {
+    // The lesson works without it.
+  }
+}
+
+/** Keeps numbers and their units in one line. */
+function withUnbrokenUnits(text) {
+  return text.replace(/(\d) (%|(?:ms|s|min)\b)/g, "$1\u00a0$2");
+}
+
+/** The paragraphs of a text, which empty lines separate. */
+function paragraphs(text) {
+  const lines = text.trim().split(/\n\s*\n/);
+  return lines.map((line) => h("p", {}, withUnbrokenUnits(line.replace(/\s+/g, " "))));
+}
+
+/** A part of a lesson. A presentation shows one at a time. */
+function lessonPart(name, ...children) {
+  return h("section", { "data-part": name }, ...children);
+}
+
+/** A chart that the engine has drawn; nothing for `null`. */
+function lessonChart(drawing, { hasCaption = true } = {}) {
+  if (!drawing) return [];
+
+  const figure = h("figure");
+  // The engine escapes all texts in its drawings.
+  figure.innerHTML = drawing.svg;
+  if (hasCaption) {
+    const subtitle = h("span", { class: "fine" }, drawing.subtitle);
+    figure.prepend(h("figcaption", {}, h("b", {}, drawing.title), subtitle));
+  }
+  return [figure];
+}
+
+/** Raises each `^(x)`. An exponent may contain one more level of brackets. */
+function withExponents(expression) {
+  const parts = expression.split(/\^\(((?:[^()]|\([^()]*\))*)\)/);
+  return parts.map((part, index) => (index % 2 === 1 ? h("sup", {}, part) : part));
+}
+
+function lessonFormula({ expression, legend }) {
+  const lines = legend.map((line) => h("li", {}, line));
+  return h(
+    "details",
+    { class: "formula" },
+    h("summary", {}, "The formula"),
+    h("p", {}, withExponents(expression)),
+    h("ul", {}, lines),
+  );
+}
+
+/** The page of the open lesson. It takes the place of the playground. */
+class Lessons {
+  /** The open lesson, as src/teach/playground/lessons/lesson.rs defines it; null if none is open. */
+  lesson = null;
+  isRevealed = false;
+
+  /**
+   * `simulator` and `checker` are engines; the second must be free for quick answers. Calls
+   * `onReveal()` when the answer appears, `onNext(name)` to open another lesson, and
+   * `onExplore(scenario)` to open the lesson's scenario in the playground.
+   */
+  constructor(host, lessons, { simulator, checker, onReveal, onNext, onExplore }) {
+    this.host = host;
+    this.lessons = lessons;
+    this.simulator = simulator;
+    this.checker = checker;
+    this.onReveal = onReveal;
+    this.onNext = onNext;
+    this.onExplore = onExplore;
+  }
+
+  /** Opens the lesson that has this scenario, or else closes the open one. Returns if one is open. */
+  open({ name, text }) {
+    const lesson = this.lessons.find((other) => other.name === name && other.text === text) ?? null;
+    if (lesson === this.lesson) return lesson !== null;
+
+    this.simulator.stop();
+    this.lesson = lesson;
+    this.isRevealed = false;
+    this.host.hidden = !lesson;
+    this.host.className = "";
+    this.host.replaceChildren();
+    if (!lesson) return false;
+
+    this.draw();
+    this.host.scrollTo(0, 0);
+    scrollTo(0, 0);
+    return true;
+  }
+
+  /** The position of the open lesson, from 1. */
+  get number() {
+    return this.lessons.indexOf(this.lesson) + 1;
+  }
+
+  /** The names of the parts of the open lesson, in their order. */
+  get parts() {
+    return [...this.host.children].map((part) => part.dataset.part);
+  }
+
+  /** Draws all parts at once. The style sheet hides those that would give the answer away. */
+  draw() {
+    const { lesson } = this;
+    this.feedback = h("div", { id: "feedback", role: "status" });
+    this.playback = h("div");
+    const formula = h("div");
+    const chart = h("div");
+
+    // The first run of the task has the settings of the story. It ends while the student reads.
+    const task = new LessonTask(lesson, this.simulator, {
+      onSolved: () => {
+        this.host.classList.add("solved");
+        markSolved(lesson.name);
+      },
+    });
+    task.startOutcome.then((outcome) => {
+      chart.append(...lessonChart(outcome?.chart));
+      if (outcome?.formula) formula.append(lessonFormula(outcome.formula));
+    });
+
+    const finding = h("div", {}, h("h2", {}, "Why"), paragraphs(lesson.finding), formula);
+    this.host.replaceChildren(
+      this.story(),
+      lessonPart("question", h("h2", {}, lesson.question.trim()), this.form()),
+      lessonPart("result", this.figure(), this.feedback),
+      lessonPart("finding", finding, chart),
+      ...(lesson.moments ? [lessonPart("world", this.playback)] : []),
+      task.element,
+      this.summary(),
+    );
+  }
+
+  story() {
+    const { title, minutes, story } = this.lesson;
+    const place = `Lesson ${this.number} of ${this.lessons.length} · about ${minutes} minutes`;
+    const heading = [h("p", { class: "fine" }, place), h("h1", {}, title)];
+    return lessonPart("story", heading, paragraphs(story));
+  }
+
+  form() {
+    const { prediction, figure } = this.lesson;
+    const fields = prediction.choice
+      ? prediction.choice.map(predictionOption)
+      : predictionField(figure.unit);
+
+    const onsubmit = (event) => {
+      event.preventDefault();
+      this.predict(Number(new FormData(event.target).get("prediction")));
+    };
+    const button = h("button", { type: "submit" }, "Show the answer");
+    return h("form", { id: "prediction", onsubmit }, fields, button);
+  }
+
+  /** The one figure of the lesson, as the start of a sentence. A yes or a no comes before it. */
+  figure() {
+    const { value, unit, label, yes_or_no } = this.lesson.figure;
+    const text = withUnbrokenUnits(`${value} ${unit}`.trim());
+    const answer = h("b", {}, yes_or_no ?? text);
+    const rest = yes_or_no ? `${text} ${label}` : label;
+    return h("p", { id: "figure", tabindex: -1 }, answer, " ", rest);
+  }
+
+  summary() {
+    const { name, text, summary, guarantee } = this.lesson;
+    const button = (id, label, onclick) => h("button", { type: "button", id, onclick }, label);
+
+    const next = this.lessons[this.number];
+    const buttons = [
+      next && button("next", `Next: ${next.title}`, () => this.onNext(next.name)),
+      button("explore", "Explore this scenario in the playground", () =>
+        this.onExplore({ name: `lesson-${name}`, text }),
+      ),
+    ];
+
+    return lessonPart(
+      "summary",
+      h("h2", {}, "Summary"),
+      paragraphs(summary),
+      paragraphs(guarantee),
+      h("p", { class: "onward" }, buttons),
+    );
+  }
+
+  /** Judges a number, or the position of an option, and shows the answer. */
+  async predict(prediction) {
+    const { lesson } = this;
+    const answer = await this.checker.ask({ request: "predict", lesson: lesson.name, prediction });
+    if (this.lesson !== lesson) return;
+
+    if (answer.failure) {
+      this.feedback.replaceChildren(h("p", { class: "notice" }, answer.failure));
+    } else {
+      this.feedback.replaceChildren(
+        h("p", { "data-grade": answer.grade }, withUnbrokenUnits(answer.heading)),
+        ...answer.remarks.flatMap(paragraphs),
+        ...lessonChart(answer.chart, { hasCaption: false }),
+      );
+    }
+
+    this.reveal();
+    // The form has gone, and the focus with it.
+    byId("figure").focus();
+  }
+
+  /** Shows the answer, after a prediction or without one. */
+  reveal() {
+    if (this.isRevealed) return;
+    this.isRevealed = true;
+    this.host.classList.add("revealed");
+
+    if (this.lesson.moments) {
+      const subject = this.lesson.map_subject.trim();
+      const subtitle = `${subject} Whatever you choose, the map keeps the settings of the story.`;
+
+      // Remedies would solve the task.
+      const ask = (request) => this.simulator.ask(request);
+      showPlayback(this.playback, { scenario: this.lesson }, ask, { hasRemedies: false, subtitle });
+    }
+    this.onReveal();
+  }
+}
+
+function predictionOption({ text }, position) {
+  const radio = h("input", { type: "radio", name: "prediction", value: position, required: true });
+  return h("label", {}, radio, h("span", {}, text));
+}
+
+function predictionField(unit) {
+  const input = h("input", {
+    type: "number",
+    name: "prediction",
+    step: "any",
+    min: 0,
+    max: unit === "%" ? 100 : null,
+    required: true,
+  });
+  return h("label", {}, "Your prediction:", input, unit);
+}

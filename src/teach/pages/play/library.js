@@ -1,0 +1,117 @@
+// The scenarios of the page: a few that are always in sight, and a dialog that finds any other.
+
+/** An entry has `name`, `title` and `text`, and most have a sentence in `about`. */
+class Library {
+  /** The argument is the `Library` of src/teach/playground/library.rs. */
+  constructor({ starters, lessons, examples, systems }) {
+    this.starters = starters;
+    this.lessons = lessons.map((lesson) => ({ ...lesson, text: lesson.scenario }));
+    this.systems = systems.flatMap((family) => family.entries);
+    this.groups = [
+      { title: "Lessons", entries: this.lessons },
+      { title: "Examples", entries: [...starters, ...examples] },
+      ...systems,
+    ];
+  }
+
+  get(name) {
+    return this.groups.flatMap((group) => group.entries).find((entry) => entry.name === name);
+  }
+
+  isLesson(name) {
+    return this.lessons.some((lesson) => lesson.name === name);
+  }
+}
+
+/** Whether each word of a search occurs in an entry or in the title of its group. */
+function matchesSearch(entry, group, words) {
+  const text = [entry.name, entry.title, entry.about, group.title].join(" ").toLowerCase();
+  return words.every((word) => text.includes(word));
+}
+
+class Chooser {
+  /** Calls `onChoose(name)`. */
+  constructor(library, { onChoose }) {
+    this.library = library;
+    this.onChoose = onChoose;
+    this.dialog = byId("library");
+
+    const starters = library.starters.map(({ name, title }) => this.button(name, title));
+    byId("starters").prepend(...starters);
+
+    byId("browse").addEventListener("click", () => this.openDialog());
+    byId("close").addEventListener("click", () => this.dialog.close());
+    byId("search").addEventListener("input", () => this.showGroups());
+    byId("search").addEventListener("keydown", (event) => this.key(event));
+    this.dialog.addEventListener("click", (event) => {
+      // The content fills the dialog, so this is a click on the backdrop.
+      if (event.target === this.dialog) this.dialog.close();
+    });
+  }
+
+  /** Marks the open scenario among those in sight. */
+  mark(name) {
+    for (const button of byId("starters").querySelectorAll("[data-name]")) {
+      button.setAttribute("aria-current", String(button.dataset.name === name));
+    }
+  }
+
+  openDialog() {
+    byId("search").value = "";
+    this.showGroups();
+    this.dialog.showModal();
+  }
+
+  /** Enter opens the first scenario that was found. */
+  key(event) {
+    if (event.key !== "Enter") return;
+
+    // Otherwise the key would also press the button to which the focus returns.
+    event.preventDefault();
+    byId("groups").querySelector("details[open] button")?.click();
+  }
+
+  /** Without a search, the groups are closed, so that all of them are in sight. */
+  showGroups() {
+    const words = byId("search").value.toLowerCase().split(/\s+/).filter(Boolean);
+    const isSearching = words.length > 0;
+
+    const folds = [];
+    let count = 0;
+    for (const group of this.library.groups) {
+      const entries = group.entries.filter((entry) => matchesSearch(entry, group, words));
+      if (entries.length === 0) continue;
+
+      count += entries.length;
+      const summary = h("summary", {}, group.title, " ", h("small", {}, String(entries.length)));
+      const list = h(
+        "ul",
+        {},
+        entries.map((entry) => this.item(entry)),
+      );
+      folds.push(h("details", { open: isSearching }, summary, list));
+    }
+
+    byId("groups").replaceChildren(...folds);
+    byId("found").textContent = isSearching ? `${counted(count, "scenario")} found` : "";
+  }
+
+  item(entry) {
+    let { title } = entry;
+    if (this.library.isLesson(entry.name)) {
+      const mark = solvedLessons().has(entry.name) ? " ✓" : "";
+      title = `${this.library.lessons.indexOf(entry) + 1}. ${title}${mark}`;
+    }
+
+    const about = entry.about && h("span", { class: "fine" }, entry.about);
+    return h("li", {}, this.button(entry.name, h("b", {}, title), about));
+  }
+
+  button(name, ...content) {
+    const onclick = () => {
+      this.dialog.close();
+      this.onChoose(name);
+    };
+    return h("button", { type: "button", "data-name": name, onclick }, ...content);
+  }
+}

@@ -1,0 +1,144 @@
+//! `edgelag play`: "Catch the old value", and the playground, where a change of a scenario shows
+//! its results at once.
+
+mod args;
+mod embedded;
+mod engine_process;
+mod page;
+mod server;
+
+use std::collections::BTreeMap;
+use std::io::{self, Write};
+use std::path::Path;
+use std::process::ExitCode;
+
+use flate2::Compression;
+use flate2::write::GzEncoder;
+
+pub use args::PlayArgs;
+use edgelag_base::SourceFile;
+use edgelag_cli::failure::CliError;
+use edgelag_cli::input;
+use edgelag_cli::output::{display_path, print_message};
+use edgelag_cli::source::Source;
+use edgelag_scenario::text::escape;
+
+use crate::pages::catch;
+use crate::pages::engine::Engine;
+use crate::playground::ScenarioText;
+use server::Pages;
+
+/// Maximum size of a file that the page contains.
+const INPUT_BYTES: u64 = 16 << 20;
+
+/// Maximum size of the engine for browsers; it has about 5 MB.
+const ENGINE_BYTES: u64 = 64 << 20;
+
+/// Writes the page, or serves it until a signal arrives.
+///
+/// # Errors
+/// The scenario or the engine cannot be read, a playground as a file has no engine, or the page
+/// cannot be written or served.
+pub fn play(args: &PlayArgs) -> Result<ExitCode, CliError> {
+    if args.answer {
+        return engine_process::answer_standard_input();
+    }
+
+    let source = args.scenario.as_deref().map(Source::read).transpose()?;
+    let start = source.as_ref().map(with_inputs);
+    let packed = args.engine.as_deref().map(read_engine).transpose()?;
+    let packed = packed.as_deref().map(Engine::Packed);
+    let starts_with_playground = start.is_some() || args.only_playground;
+
+    let Some(out) = args.force.claim_if_given(args.out.as_deref())? else {
+        let engine = packed.unwrap_or(Engine::Server);
+        let playground = page::page(start.as_ref(), engine);
+        let first = if starts_with_playground {
+            playground.clone()
+        } else {
+            catch::page(Some(server::PLAYGROUND), Some(engine))
+        };
+
+        let pages = Pages {
+            first: first.into(),
+            playground: playground.into(),
+        };
+        return server::serve(args.address, args.hosts.clone(), pages);
+    };
+
+    let page = if starts_with_playground {
+        let Some(engine) = packed else {
+            return Err(CliError::user("the playground as a file needs --engine"));
+        };
+        page::page(start.as_ref(), engine)
+    } else {
+        catch::page(args.playground.as_deref(), packed)
+    };
+    out.write(&page)?;
+
+    let path = display_path(out.path());
+    print_message(&format!("created {path}; open it in a browser"));
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Reads the engine for browsers and packs it.
+fn read_engine(path: &Path) -> Result<Vec<u8>, CliError> {
+    let name = display_path(path);
+    let engine = input::read(path, ENGINE_BYTES)
+        .map_err(|error| CliError::user(format!("cannot read {name}: {error}")))?;
+    if !engine.starts_with(b"\0asm") {
+        return Err(CliError::user(format!(
+            "{name} is not WebAssembly\n  = help: `tools/wasm/build.sh` builds the engine"
+        )));
+    }
+
+    gzip(&engine).map_err(|error| CliError::io("packing the engine", &error))
+}
+
+fn gzip(bytes: &[u8]) -> io::Result<Vec<u8>> {
+    let mut encoder = GzEncoder::new(Vec::new(), Compression::best());
+    encoder.write_all(bytes)?;
+    encoder.finish()
+}
+
+/// The scenario with the files that it names. Each is announced, because the page may be published.
+fn with_inputs(source: &Source) -> ScenarioText {
+    let mut inputs = BTreeMap::new();
+    for (name, file) in source.named_files() {
+        let shown = escape(&name);
+        match read_input(&file) {
+            Ok(text) => {
+                print_message(&format!("note: the page contains {shown}"));
+                inputs.insert(name, text);
+            }
+            Err(error) => {
+                print_message(&format!(
+                    "warning: the page does not contain {shown}: {error}"
+                ));
+            }
+        }
+    }
+
+    let (name, text) = source.name_and_text();
+    ScenarioText {
+        name: name.to_owned(),
+        text,
+        inputs,
+    }
+}
+
+/// Why the page cannot contain a file.
+#[derive(Debug, thiserror::Error)]
+enum InputError {
+    #[error("it exceeds {} MiB", INPUT_BYTES >> 20)]
+    TooLarge,
+    #[error("it is not UTF-8 text")]
+    NotText,
+    #[error(transparent)]
+    Io(#[from] io::Error),
+}
+
+fn read_input(file: &SourceFile) -> Result<String, InputError> {
+    let bytes = file.read_up_to(INPUT_BYTES)?.ok_or(InputError::TooLarge)?;
+    String::from_utf8(bytes).map_err(|_| InputError::NotText)
+}

@@ -1,0 +1,198 @@
+//! The playground as one HTML file, which needs no network.
+
+use maud::{DOCTYPE, Markup, PreEscaped, html};
+use serde::Serialize;
+
+use edgelag_report::{Excerpt, THEME, csp_hash, head};
+use edgelag_scenario::SCHEMA;
+
+use super::embedded::embedded;
+use crate::pages::common;
+use crate::pages::engine::{self, Engine, data};
+use crate::pages::playback::{PLAYBACK_STYLE, playback_script};
+use crate::playground::{ScenarioText, library};
+
+const STYLE: &str = concat!(
+    include_str!("play.css"),
+    include_str!("library.css"),
+    include_str!("editor.css"),
+    include_str!("lessons.css"),
+    include_str!("presentation.css"),
+);
+
+/// The scripts share one scope. Only the last one does anything when it loads.
+const SCRIPT: &str = concat!(
+    include_str!("embedded.js"),
+    include_str!("theme.js"),
+    include_str!("address.js"),
+    include_str!("library.js"),
+    include_str!("runs.js"),
+    include_str!("editor.js"),
+    include_str!("completion.js"),
+    include_str!("controls.js"),
+    include_str!("answer.js"),
+    include_str!("comparison.js"),
+    include_str!("playback.js"),
+    include_str!("panels.js"),
+    include_str!("lesson_task.js"),
+    include_str!("lessons.js"),
+    include_str!("presentation.js"),
+    include_str!("sharing.js"),
+    include_str!("playground.js"),
+    include_str!("main.js"),
+);
+
+/// The page. It opens with the scenario `start`, or else with the first one of the library.
+pub(super) fn page(start: Option<&ScenarioText>, engine: Engine) -> String {
+    let scripts = [&playback_script(), common::SCRIPT, engine::SCRIPT, SCRIPT].concat();
+    let script = format!("\"use strict\";\n(() => {{\n{scripts}}})();\n");
+    let style = [THEME, &Excerpt::style_sheet(), STYLE, PLAYBACK_STYLE].concat();
+
+    let (compiled, sources) = engine.permissions();
+    let policy = format!(
+        "default-src 'none'; script-src {} {compiled}; style-src {}; img-src data: blob:; \
+         {sources} base-uri 'none'; form-action 'none'",
+        csp_hash(&script),
+        csp_hash(&style),
+    );
+
+    let document = html! {
+        (DOCTYPE)
+        html lang="en" {
+            (head("edgelag playground", &policy, &style))
+            body {
+                (body())
+                // Without `<`, no scenario can end the element.
+                (data("start", &json(&start).replace('<', "\\u003c")))
+                (embedded("library.json", json(&library()).as_bytes()))
+                (embedded("schema.json", SCHEMA.as_bytes()))
+                (engine.elements())
+                script { (PreEscaped(script)) }
+            }
+        }
+    };
+    document.into_string()
+}
+
+fn json(value: &impl Serialize) -> String {
+    serde_json::to_string(value).expect("all keys are strings")
+}
+
+fn body() -> Markup {
+    html! {
+        a .skip href="#results" { "Skip to the answer" }
+        (header())
+        noscript { p .notice { "The playground needs JavaScript." } }
+        div #app { (setup()) (results()) }
+        main #lesson hidden {}
+        (library_dialog())
+        nav #steps aria-label="Presentation" hidden {
+            button #leave type="button" title="Escape" { "End" }
+            span #position role="status" {}
+            button #back type="button" aria-label="Previous step" { "←" }
+            button #forward type="button" aria-label="Next step" { "→" }
+        }
+    }
+}
+
+fn header() -> Markup {
+    html! {
+        header #top {
+            p .brand { b { "edgelag" } " playground" }
+            div .buttons {
+                button #present type="button"
+                    title="For a projector; arrow keys turn the pages" hidden { "Present" }
+                button #share type="button" { "Copy link" }
+                button #theme type="button" hidden { "Dark" }
+            }
+            nav #starters aria-label="Scenarios" {
+                button #browse type="button" aria-haspopup="dialog" { "Lessons and all scenarios…" }
+            }
+            p #shared .fine role="status" {}
+        }
+    }
+}
+
+/// The question, and what the reader can change.
+fn setup() -> Markup {
+    html! {
+        section #setup aria-label="Scenario" {
+            h1 #title dir="auto" { "edgelag" }
+            p #question dir="auto" {}
+            div #controls {}
+        }
+    }
+}
+
+/// The answer, and below it one panel at a time.
+fn results() -> Markup {
+    html! {
+        main #results tabindex="-1" {
+            div #status { p #state { "Starting…" } }
+            div #outcome {
+                div #answer .report aria-live="polite" aria-atomic="true" {}
+                ul #errors role="status" {}
+            }
+            p #before dir="auto" {}
+            ul #warnings {}
+            div #panels {
+                div .tabs role="tablist" aria-label="Details" {
+                    (tab("charts", "Charts"))
+                    (tab("values", "All values"))
+                    (tab("world", "Playback"))
+                    (tab("text", "Scenario file"))
+                }
+                (panel("charts", &charts()))
+                (panel("values", &html! {}))
+                (panel("world", &html! {}))
+                (panel("text", &editor()))
+            }
+        }
+    }
+}
+
+fn tab(id: &str, title: &str) -> Markup {
+    html! { button id={ (id) "-tab" } type="button" role="tab" aria-controls=(id) { (title) } }
+}
+
+fn panel(id: &str, content: &Markup) -> Markup {
+    html! { div id=(id) .panel role="tabpanel" aria-labelledby={ (id) "-tab" } hidden { (content) } }
+}
+
+fn charts() -> Markup {
+    html! {
+        div #evidence .report {}
+        p #downloads .fine {
+            "Download the "
+            button #html .as-link type="button" { "report" }
+            " or the "
+            button #csv .as-link type="button" { "table of all estimates" }
+            "."
+        }
+    }
+}
+
+fn editor() -> Markup {
+    html! {
+        p .fine {
+            "The answer follows your edits. Ctrl + Space lists the possible keys and values. "
+            button #toml .as-link type="button" { "Download the file" }
+            " for " code { "edgelag run" } "."
+        }
+        div #code {}
+    }
+}
+
+fn library_dialog() -> Markup {
+    html! {
+        dialog #library aria-label="Lessons and all scenarios" {
+            div .search {
+                input #search type="search" aria-label="Search" autocomplete="off" autofocus
+                    placeholder="Search: Redis, CDN…";
+                button #close type="button" { "Close" }
+            }
+            p #found .fine role="status" {}
+            div #groups {}
+        }
+    }
+}

@@ -1,0 +1,198 @@
+//! Serves the page to browsers on this machine, and answers its requests with the engine of this
+//! program.
+
+use std::convert::Infallible;
+use std::net::SocketAddr;
+use std::process::ExitCode;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use http_body_util::{BodyExt, Full, Limited};
+use hyper::body::{Bytes, Incoming};
+use hyper::header::{CONTENT_TYPE, HeaderValue, X_CONTENT_TYPE_OPTIONS};
+use hyper::server::conn::http1;
+use hyper::service::service_fn;
+use hyper::{Method, Request, Response, StatusCode};
+use hyper_util::rt::{TokioIo, TokioTimer};
+use tokio::net::{TcpListener, TcpStream};
+
+use edgelag_cli::Hosts;
+use edgelag_cli::failure::CliError;
+use edgelag_cli::output::{print_document, print_message};
+use edgelag_cli::signals::Signals;
+
+use super::engine_process::{self, EngineError};
+
+/// How often the server checks whether a signal has arrived.
+const CHECK_INTERVAL: Duration = Duration::from_millis(50);
+/// Maximum time for the head of a request, and for the next request of a connection.
+const HEAD_TIMEOUT: Duration = Duration::from_secs(10);
+/// Requests answered at the same time. A page asks for a check, a run, a comparison and a playback.
+const ENGINES: usize = 4;
+/// Maximum size of a request: a scenario with the files that it names.
+const REQUEST_BYTES: usize = 64 << 20;
+
+const HTML: &str = "text/html; charset=utf-8";
+const JSON: &str = "application/json";
+const TEXT: &str = "text/plain";
+
+/// The address of the playground, relative to the first page.
+pub(super) const PLAYGROUND: &str = "playground";
+
+/// The documents of the server, in HTML.
+pub(super) struct Pages {
+    /// What the printed address shows: the game, or the playground.
+    pub(super) first: Bytes,
+    pub(super) playground: Bytes,
+}
+
+impl Pages {
+    fn at(&self, path: &str) -> Option<&Bytes> {
+        match path.strip_prefix('/')? {
+            "" => Some(&self.first),
+            PLAYGROUND => Some(&self.playground),
+            _ => None,
+        }
+    }
+}
+
+/// What the server needs to answer.
+struct Served {
+    pages: Pages,
+    hosts: Hosts,
+}
+
+/// Serves the pages until a signal arrives.
+pub(super) fn serve(address: SocketAddr, hosts: Hosts, pages: Pages) -> Result<ExitCode, CliError> {
+    let signals = Signals::listen()?;
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .max_blocking_threads(ENGINES)
+        .enable_all()
+        .build()
+        .map_err(|error| CliError::io("starting the server", &error))?;
+
+    let outcome = runtime.block_on(async {
+        let listener = listen(address).await?;
+        tokio::spawn(accept(listener, Arc::new(Served { pages, hosts })));
+        Ok(wait_for(&signals).await)
+    });
+
+    // Engines that still work end with this process.
+    runtime.shutdown_background();
+    outcome
+}
+
+/// Opens the port, and prints the address for the browser.
+async fn listen(address: SocketAddr) -> Result<TcpListener, CliError> {
+    let listener = TcpListener::bind(address)
+        .await
+        .map_err(|error| CliError::io(format!("listening on {address}"), &error))?;
+    if !address.ip().is_loopback() {
+        print_message("note: other machines can open this page and run simulations here");
+    }
+
+    // For port 0, the system has chosen one.
+    let address = listener.local_addr().unwrap_or(address);
+    print_document(&format!("open http://{address}\n"))?;
+    Ok(listener)
+}
+
+async fn wait_for(signals: &Signals) -> ExitCode {
+    loop {
+        if let Some(code) = signals.exit_code() {
+            return ExitCode::from(code);
+        }
+        tokio::time::sleep(CHECK_INTERVAL).await;
+    }
+}
+
+async fn accept(listener: TcpListener, served: Arc<Served>) {
+    loop {
+        match listener.accept().await {
+            Ok((stream, _)) => {
+                tokio::spawn(serve_connection(stream, Arc::clone(&served)));
+            }
+            // The process has too many open files, or the client has gone.
+            Err(_) => tokio::time::sleep(CHECK_INTERVAL).await,
+        }
+    }
+}
+
+async fn serve_connection(stream: TcpStream, served: Arc<Served>) {
+    let service = service_fn(async |request| Ok::<_, Infallible>(answer(request, &served).await));
+    let mut server = http1::Builder::new();
+    server
+        .timer(TokioTimer::new())
+        .header_read_timeout(HEAD_TIMEOUT);
+
+    // A connection that ends with an error has no client to report it to.
+    let _ = server.serve_connection(TokioIo::new(stream), service).await;
+}
+
+/// The pages at `/` and `/playground`, and answers of the engine at `/answer`.
+async fn answer(request: Request<Incoming>, served: &Served) -> Response<Full<Bytes>> {
+    let page = served.pages.at(request.uri().path());
+    let header = |name: &str| request.headers().get(name).map(HeaderValue::as_bytes);
+    if let Err(refusal) = served.hosts.check(header, page.is_some()) {
+        return response(StatusCode::FORBIDDEN, TEXT, refusal);
+    }
+
+    if request.method() == Method::GET
+        && let Some(page) = page
+    {
+        return response(StatusCode::OK, HTML, page.clone());
+    }
+    if !is_for_engine(&request) {
+        return response(StatusCode::NOT_FOUND, TEXT, "not found\n");
+    }
+
+    match Limited::new(request, REQUEST_BYTES).collect().await {
+        Ok(body) => response(StatusCode::OK, JSON, ask(body.to_bytes()).await),
+        Err(_) => response(StatusCode::PAYLOAD_TOO_LARGE, TEXT, "too large\n"),
+    }
+}
+
+fn is_for_engine(request: &Request<Incoming>) -> bool {
+    // Browsers let pages of other sites send requests, but not with this type.
+    let media_type = request.headers().get(CONTENT_TYPE);
+    let is_json = media_type.is_some_and(|media_type| media_type == JSON);
+
+    is_json && request.method() == Method::POST && request.uri().path() == "/answer"
+}
+
+fn response(
+    status: StatusCode,
+    media_type: &'static str,
+    body: impl Into<Bytes>,
+) -> Response<Full<Bytes>> {
+    let mut response = Response::new(Full::new(body.into()));
+    *response.status_mut() = status;
+
+    let headers = response.headers_mut();
+    headers.insert(CONTENT_TYPE, HeaderValue::from_static(media_type));
+    headers.insert(X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
+    response
+}
+
+/// The answer of the engine. If the page no longer waits for it, this future is dropped, which
+/// stops the engine.
+async fn ask(request: Bytes) -> Bytes {
+    struct Wanted(Arc<AtomicBool>);
+    impl Drop for Wanted {
+        fn drop(&mut self) {
+            self.0.store(false, Ordering::Relaxed);
+        }
+    }
+
+    let wanted = Wanted(Arc::new(AtomicBool::new(true)));
+    let is_wanted = Arc::clone(&wanted.0);
+
+    let engine = tokio::task::spawn_blocking(move || {
+        engine_process::ask(&request, || is_wanted.load(Ordering::Relaxed))
+    });
+    match engine.await.unwrap_or(Err(EngineError::Crashed)) {
+        Ok(answer) => answer.into(),
+        Err(error) => crate::playground::failure(&error).into(),
+    }
+}

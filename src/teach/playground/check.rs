@@ -1,0 +1,89 @@
+//! Checks a scenario while it is edited.
+
+use serde::Serialize;
+
+use edgelag_model::case::Case;
+use edgelag_scenario::Scenario;
+use edgelag_scenario::text::{Diagnostic, SourceMap};
+
+use crate::playground::controls::{Control, controls};
+use crate::playground::scenario_text::ScenarioText;
+
+/// What is known of a scenario before it runs.
+#[derive(Debug, Serialize)]
+#[serde(untagged)]
+pub(crate) enum Checked {
+    Valid(Overview),
+    Invalid { errors: Vec<TextError> },
+}
+
+/// A valid scenario.
+#[derive(Debug, Serialize)]
+pub(crate) struct Overview {
+    title: String,
+    question: String,
+    /// The most trials that a case asks for.
+    trials: u32,
+    /// The expected number of simulated operations in one trial of all cases.
+    operations: f64,
+    controls: Vec<Control>,
+}
+
+/// An error with its place.
+#[derive(Debug, Serialize)]
+pub(crate) struct TextError {
+    message: String,
+    /// A short text for the place; may be empty.
+    label: String,
+    help: Vec<String>,
+    /// Start and end in the text of the page, in the UTF-16 units of JavaScript; `None` if the error
+    /// is in another text.
+    place: Option<[usize; 2]>,
+}
+
+pub(crate) fn check(scenario: &ScenarioText) -> Checked {
+    let failure = match scenario.load() {
+        Ok(loaded) => return Checked::Valid(Overview::of(&loaded, &scenario.text)),
+        Err(failure) => failure,
+    };
+
+    let file = scenario.file_name();
+    let mut errors = Vec::new();
+    for diagnostic in &failure.diagnostics {
+        errors.push(TextError::new(diagnostic, &failure.sources, &file));
+    }
+    Checked::Invalid { errors }
+}
+
+impl Overview {
+    fn of(scenario: &Scenario, text: &str) -> Overview {
+        let cases = &scenario.cases;
+        Overview {
+            title: scenario.title.clone(),
+            question: scenario.question.clone(),
+            trials: cases.iter().map(|case| case.trials).max().unwrap_or(0),
+            operations: cases.iter().map(Case::simulated_operations).sum(),
+            controls: controls(scenario, text),
+        }
+    }
+}
+
+impl TextError {
+    /// `file` is the name that `sources` have for the text of the page.
+    fn new(error: &Diagnostic, sources: &SourceMap, file: &str) -> TextError {
+        let place = match sources.locate(&error.primary.place) {
+            Some(located) if located.name == file => {
+                let ends = [located.range.start, located.range.end];
+                Some(ends.map(|end| located.text[..end].encode_utf16().count()))
+            }
+            _ => None,
+        };
+
+        TextError {
+            message: error.message.clone(),
+            label: error.primary.text.clone().unwrap_or_default(),
+            help: error.help.clone(),
+            place,
+        }
+    }
+}

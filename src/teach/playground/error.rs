@@ -1,0 +1,33 @@
+//! Why a request of the page has no answer.
+
+use edgelag_scenario::text::LoadError;
+use edgelag_sim::TrialError;
+
+use crate::recording::RecordingError;
+
+/// The page shows the message in place of the answer.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum RequestError {
+    #[error("invalid request: {0}")]
+    Invalid(#[from] serde_json::Error),
+    #[error("`{path}` cannot be changed in this text; edit the text instead")]
+    Unchangeable { path: String },
+    #[error("no read is stale")]
+    NoStaleRead,
+    #[error("the scenario has no such read")]
+    UnknownRead,
+    #[error("there is no lesson `{name}`")]
+    UnknownLesson { name: String },
+    #[error("`{control}` has no such choice")]
+    UnknownChoice { control: String },
+    #[error("{prediction} is no answer to this question")]
+    ImpossiblePrediction { prediction: f64 },
+    #[error(transparent)]
+    Scenario(#[from] LoadError),
+    #[error(transparent)]
+    Run(#[from] edgelag_api::Error),
+    #[error(transparent)]
+    Trial(#[from] TrialError),
+    #[error(transparent)]
+    Recording(#[from] RecordingError),
+}

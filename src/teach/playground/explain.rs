@@ -1,0 +1,235 @@
+//! The moving world, and explanations of the stale reads in it.
+
+use serde::{Deserialize, Serialize};
+
+use edgelag_base::{KeyId, LocationIx, NamespaceIx, Span, Time};
+use edgelag_explain::{
+    Budget, Explanation, ReadSelector, RemedyPlan, Selection, TrialContext, Why, pick,
+};
+use edgelag_model::case::Case;
+use edgelag_sim::{StepKind, record_trial, trace_key};
+
+use crate::playground::error::RequestError;
+use crate::playground::lessons::lessons;
+use crate::playground::scenario_text::ScenarioText;
+use crate::recording::{Recording, RecordingSelector, city, record};
+
+/// A stale read, as the moving world names it.
+#[derive(Debug, Deserialize)]
+pub(super) struct StaleRead {
+    #[serde(flatten)]
+    pub(super) scenario: ScenarioText,
+    case: String,
+    trial: u32,
+    namespace: String,
+    key: u32,
+    location: String,
+    /// The start of the read, in nanoseconds since the start of the trial.
+    begun_ns: u64,
+    /// Whether to rank the remedies, too, which takes longer.
+    #[serde(default)]
+    with_remedies: bool,
+}
+
+/// The explanation of a read.
+#[derive(Debug, Serialize)]
+pub(super) struct ExplainedRead {
+    heading: String,
+    sentences: Vec<String>,
+    /// The chart of the read.
+    svg: String,
+    /// The share of stale reads and the best remedy, if remedies were ranked.
+    verdict: Option<String>,
+    remedies: Vec<RemedyText>,
+}
+
+#[derive(Debug, Serialize)]
+struct RemedyText {
+    text: String,
+    is_recommended: bool,
+}
+
+/// What the moving world shows.
+#[derive(Debug, Serialize)]
+pub(super) struct Playback {
+    #[serde(flatten)]
+    recording: Recording,
+    takeovers: Vec<Takeover>,
+}
+
+/// A backup becomes the primary.
+#[derive(Debug, Serialize)]
+struct Takeover {
+    at_ns: i64,
+    /// The position of the new primary in [`Recording::locations`].
+    location: u16,
+}
+
+/// Records the first trial of the first case that has something to show; of a lesson, the read that
+/// it explains.
+///
+/// # Errors
+/// No case can be recorded.
+pub(super) fn record_world(scenario: &ScenarioText) -> Result<Playback, RequestError> {
+    let selector = RecordingSelector {
+        read: read_of_lesson(&scenario.name),
+        ..RecordingSelector::default()
+    };
+    let cases = scenario.load()?.cases;
+
+    let mut failure = RequestError::NoStaleRead;
+    for case in &cases {
+        match record(case, 0, &selector) {
+            Ok(recording) if recording.featured.is_some() || cases.len() == 1 => {
+                let takeovers = takeovers(case, &recording)?;
+                return Ok(Playback {
+                    recording,
+                    takeovers,
+                });
+            }
+            Ok(_) => failure = RequestError::NoStaleRead,
+            Err(error) => failure = error.into(),
+        }
+    }
+    Err(failure)
+}
+
+/// The takeovers during a recording.
+fn takeovers(case: &Case, recording: &Recording) -> Result<Vec<Takeover>, RequestError> {
+    // Finding them takes another run of the trial, which is only worth it after a fault.
+    if recording.faults.is_empty() {
+        return Ok(Vec::new());
+    }
+
+    let namespace = namespace_named(case, &recording.namespace).ok_or(RequestError::UnknownRead)?;
+    let traced = trace_key(case, recording.trial, namespace, KeyId(recording.key))?;
+
+    let mut takeovers = Vec::new();
+    for step in &traced.trace.steps {
+        let at_ns = step.at.signed_nanos();
+        if let StepKind::Promoted { replica, .. } = step.what
+            && (recording.from_ns..recording.until_ns).contains(&at_ns)
+        {
+            let location = case.namespaces[namespace].placement.at[replica].0;
+            takeovers.push(Takeover { at_ns, location });
+        }
+    }
+    Ok(takeovers)
+}
+
+fn namespace_named(case: &Case, name: &str) -> Option<NamespaceIx> {
+    let mut namespaces = case.namespaces.iter();
+    let position = namespaces.position(|namespace| namespace.name == name)?;
+    Some(NamespaceIx::from_position(position))
+}
+
+/// The read that the lesson of this name explains; `None` if there is no such lesson.
+fn read_of_lesson(name: &str) -> Option<ReadSelector> {
+    let lesson = lessons().iter().find(|lesson| lesson.name == name)?;
+    let since_start = lesson.explained_ns.map(Span::from_nanos);
+
+    Some(ReadSelector {
+        at: since_start.map(|span| Time::ZERO + span),
+        ..ReadSelector::default()
+    })
+}
+
+/// Explains a stale read.
+///
+/// # Errors
+/// The scenario has no such read.
+pub(super) fn explain(read: &StaleRead) -> Result<ExplainedRead, RequestError> {
+    let scenario = read.scenario.load()?;
+    let mut labels = scenario.cases.iter().map(|case| &case.label);
+    let Some(index) = labels.position(|label| *label == read.case) else {
+        return Err(RequestError::UnknownRead);
+    };
+    let case = &scenario.cases[index];
+    let (namespace, selector) = read.selector(case).ok_or(RequestError::UnknownRead)?;
+
+    let traced = trace_key(case, read.trial, namespace, KeyId(read.key))?;
+    let Selection::Stale(picks) = pick(&traced.history, &selector) else {
+        return Err(RequestError::UnknownRead);
+    };
+
+    let trial_context = TrialContext {
+        case,
+        single_case: &scenario.single_case(index),
+        trial: read.trial,
+        files: &|name| read.scenario.open(name),
+    };
+    let explanation = Explanation::of(&trial_context, &traced.history, picks[0]);
+
+    let mut ranking = None;
+    if read.with_remedies {
+        let (observations, history) = record_trial(case, read.trial)?;
+        let plan = RemedyPlan::new(
+            &trial_context,
+            &history,
+            &explanation.facts,
+            observations.events,
+            Budget::INTERACTIVE,
+        );
+        ranking = plan.rank(&|_| true);
+    }
+
+    let why = Why {
+        scenario: &read.scenario.name,
+        trial_context: TrialContext {
+            case: &with_city_names(case),
+            ..trial_context
+        },
+        reads: std::slice::from_ref(&explanation),
+        flows: &[],
+        remedies: ranking.as_ref(),
+    };
+    Ok(ExplainedRead::new(&why, &explanation))
+}
+
+/// The explanation stands beside the map, which names cities.
+fn with_city_names(case: &Case) -> Case {
+    let mut named = case.clone();
+    for location in &mut named.locations {
+        if let Some(city) = city(&location.name) {
+            location.name = city.to_owned();
+        }
+    }
+    named
+}
+
+impl ExplainedRead {
+    fn new(why: &Why, read: &Explanation) -> ExplainedRead {
+        let story = why.story(read);
+        let remedies = why.remedy_lines().into_iter().map(|line| RemedyText {
+            text: line.text,
+            is_recommended: line.is_recommended,
+        });
+
+        ExplainedRead {
+            heading: story.heading,
+            sentences: story.sentences,
+            svg: why.diagram(read),
+            verdict: why.verdict(),
+            remedies: remedies.collect(),
+        }
+    }
+}
+
+impl StaleRead {
+    fn selector(&self, case: &Case) -> Option<(NamespaceIx, ReadSelector)> {
+        let namespace = namespace_named(case, &self.namespace)?;
+        let location = case
+            .locations
+            .iter()
+            .position(|location| location.name == self.location)?;
+
+        let selector = ReadSelector {
+            namespace: Some(namespace),
+            location: Some(LocationIx::from_position(location)),
+            key: Some(KeyId(self.key)),
+            at: Some(Time::ZERO + Span::from_nanos(self.begun_ns)),
+            ..ReadSelector::default()
+        };
+        Some((namespace, selector))
+    }
+}

@@ -1,0 +1,82 @@
+//! The lessons that are built into the program.
+
+use std::sync::OnceLock;
+
+use super::lesson::Lesson;
+use crate::playground::error::RequestError;
+
+/// The files of a lesson, as they are built into the program.
+struct LessonFiles {
+    folder: &'static str,
+    lesson: &'static str,
+    scenario: &'static str,
+}
+
+impl LessonFiles {
+    fn parse(&self) -> Lesson {
+        let lesson: Lesson = toml::from_str(self.lesson).expect("a test parses all lessons");
+        Lesson {
+            name: self.folder,
+            scenario: without_top_comment(self.scenario),
+            ..lesson
+        }
+    }
+}
+
+/// Defines `LESSON_FILES` from the names of the folders in `scenarios/lessons`.
+macro_rules! lessons {
+    ($($name:literal,)*) => {
+        const LESSON_FILES: &[LessonFiles] = &[
+            $(LessonFiles {
+                folder: $name,
+                lesson: include_str!(concat!("../../../../scenarios/lessons/", $name, "/lesson.toml")),
+                scenario: include_str!(
+                    concat!("../../../../scenarios/lessons/", $name, "/scenario.toml")
+                ),
+            },)*
+        ];
+    };
+}
+
+lessons! {
+    "01-how-eventual",
+    "02-one-more-reply",
+    "03-seconds-or-versions",
+    "04-strict-quorum",
+    "05-what-a-ttl-costs",
+    "06-which-ttl",
+    "07-do-tiers-add",
+    "08-my-own-write",
+    "09-vanishing-likes",
+    "10-ttl-purge-or-both",
+    "11-partition",
+    "12-how-sure",
+    "13-lost-in-a-failover",
+    "14-deleted-file",
+}
+
+/// All lessons, in order.
+pub fn lessons() -> &'static [Lesson] {
+    static LESSONS: OnceLock<Vec<Lesson>> = OnceLock::new();
+    LESSONS.get_or_init(|| LESSON_FILES.iter().map(LessonFiles::parse).collect())
+}
+
+/// The lesson in the folder with this name.
+///
+/// # Errors
+/// There is none.
+pub(super) fn lesson_named(name: &str) -> Result<&'static Lesson, RequestError> {
+    let lesson = lessons().iter().find(|lesson| lesson.name == name);
+    lesson.ok_or_else(|| RequestError::UnknownLesson {
+        name: name.to_owned(),
+    })
+}
+
+/// The text from its first line that is not a comment.
+fn without_top_comment(text: &str) -> &str {
+    let mut rest = text;
+    while rest.starts_with('#') {
+        rest = rest.split_once('\n').map_or("", |(_, after)| after);
+    }
+    rest
+}

@@ -1,0 +1,215 @@
+//! What a `lesson.toml` contains.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use edgelag_model::case::Measure;
+
+/// A lesson. Its texts consist of paragraphs, separated by empty lines.
+#[derive(Clone, PartialEq, Debug, Deserialize, Serialize)]
+#[serde(deny_unknown_fields)]
+pub struct Lesson {
+    /// Its folder, such as `05-what-a-ttl-costs`.
+    #[serde(skip_deserializing)]
+    pub name: &'static str,
+    /// The scenario, without the comments that give the result away.
+    #[serde(skip_deserializing)]
+    pub scenario: &'static str,
+    /// The heading in lists and slides, in one line.
+    pub title: String,
+    /// About how long a student needs for it.
+    pub minutes: u8,
+    /// The situation that leads to the question.
+    pub story: String,
+    /// The student predicts the answer to this question.
+    pub question: String,
+    /// How the student answers, and the common mistakes.
+    pub prediction: Prediction,
+    /// The result that answers the question.
+    pub figure: LessonFigure,
+    /// Why the result is as it is.
+    pub finding: String,
+    /// The name of the report's chart that supports the finding, if one does.
+    pub chart: Option<String>,
+    /// The start of the read that the map shows, in nanoseconds. By default, the map shows the most
+    /// overdue read.
+    pub explained_ns: Option<u64>,
+    /// What the student must achieve with the controls: the goals of the scenario, in words.
+    pub task: String,
+    /// The settings that the student can change.
+    #[serde(rename(deserialize = "control"))]
+    pub controls: Vec<Control>,
+    /// What the figures of the goals mean in the story, by their names, such as `stale`.
+    pub goals: BTreeMap<String, String>,
+    /// A hint for the task.
+    pub hint: String,
+    /// What the student has learnt.
+    pub summary: String,
+    /// Which guarantee the story breaks, and whether the solution restores it.
+    pub guarantee: String,
+    /// The one key that the map follows, and what the map's terms mean in the story.
+    pub map_subject: Option<String>,
+    /// For the teacher: the read on the map in three moments. Each begins with its time. A lesson
+    /// without them has no map.
+    pub moments: Option<String>,
+    /// For the teacher: background, and ideas for the discussion.
+    pub teacher: String,
+}
+
+/// How the student answers the question.
+#[derive(Clone, PartialEq, Debug, Deserialize, Serialize)]
+#[serde(rename_all = "kebab-case", deny_unknown_fields)]
+pub enum Prediction {
+    /// With a number in the unit of the lesson's figure.
+    Number {
+        /// The common wrong answers.
+        #[serde(rename = "mistake")]
+        mistakes: Vec<Mistake>,
+    },
+    /// With one of these options.
+    Choice(Vec<QuizOption>),
+}
+
+/// A common wrong number.
+#[derive(Clone, PartialEq, Debug, Deserialize, Serialize)]
+#[serde(deny_unknown_fields)]
+pub struct Mistake {
+    /// The typical answer, for the teacher.
+    pub answer: String,
+    /// The lowest and the highest prediction that this mistake explains.
+    pub range: [f64; 2],
+    /// The misunderstanding behind it.
+    pub because: String,
+}
+
+/// An answer to choose.
+#[derive(Clone, PartialEq, Debug, Deserialize, Serialize)]
+#[serde(deny_unknown_fields)]
+pub struct QuizOption {
+    /// The answer.
+    pub text: String,
+    /// Why it is wrong; `None` for the right answer.
+    pub wrong_because: Option<String>,
+}
+
+/// The one figure of a lesson. Its value is written down, so that texts can quote it; a test holds
+/// it to the digits that the report gives.
+#[derive(Clone, PartialEq, Debug, Deserialize, Serialize)]
+#[serde(deny_unknown_fields)]
+pub struct LessonFigure {
+    /// The answer to a yes-or-no question. The figure then follows as its evidence.
+    pub yes_or_no: Option<String>,
+    /// The value, in the `unit`.
+    pub value: f64,
+    /// The unit of the value, and of a predicted number.
+    pub unit: Unit,
+    /// Continues the sentence that begins with the value.
+    pub label: String,
+    /// The columns `op`, `metric` and `stat` of its row in `summary.csv`.
+    pub row: [String; 3],
+    /// The namespace of the row, if the scenario has several with this row.
+    pub namespace: Option<String>,
+    /// How the value follows from the row.
+    #[serde(default)]
+    pub reading: Reading,
+}
+
+impl LessonFigure {
+    /// The value with its unit, such as `66 %`.
+    pub fn text(&self) -> String {
+        self.unit.write(self.value)
+    }
+
+    /// Whether its row has this operation, metric and statistic.
+    pub fn measures(&self, measure: Measure) -> bool {
+        self.row == measure.names()
+    }
+}
+
+/// How the figure of a lesson follows from an estimate.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Reading {
+    /// It is the estimate itself.
+    #[default]
+    Value,
+    /// It is the upper end of the 95 % interval.
+    UpperBound,
+    /// The estimate is a share, and the figure is the number of such operations in a trial.
+    Count,
+    /// It is the value of the first control with which the estimate reaches the limit of its goal.
+    Setting,
+}
+
+/// The unit of a lesson's figure.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize, Serialize)]
+pub enum Unit {
+    /// A share from 0 to 100.
+    #[serde(rename = "%")]
+    Percent,
+    /// A time in seconds.
+    #[serde(rename = "s")]
+    Seconds,
+    /// A time in milliseconds.
+    #[serde(rename = "ms")]
+    Milliseconds,
+    /// A number of things.
+    #[serde(rename = "")]
+    None,
+}
+
+impl Unit {
+    /// Such as `ms`; empty for a number of things.
+    pub fn symbol(self) -> &'static str {
+        match self {
+            Unit::Percent => "%",
+            Unit::Seconds => "s",
+            Unit::Milliseconds => "ms",
+            Unit::None => "",
+        }
+    }
+
+    /// A number with all its digits and this unit.
+    pub fn write(self, number: f64) -> String {
+        let digits = edgelag_report::with_separators(number);
+        match self {
+            Unit::None => digits,
+            _ => format!("{digits} {}", self.symbol()),
+        }
+    }
+}
+
+/// A setting of the scenario that the student changes with a row of buttons.
+#[derive(Clone, PartialEq, Debug, Deserialize, Serialize)]
+#[serde(deny_unknown_fields)]
+pub struct Control {
+    /// What the setting means in the story.
+    pub label: String,
+    /// Its dotted key, as for `--set`.
+    pub key: String,
+    /// The buttons, in their order.
+    pub choices: Vec<Choice>,
+    /// The label of the choice that the story has.
+    pub start: String,
+    /// The label of a choice that solves the task, together with those of the other controls.
+    pub solution: String,
+}
+
+/// A button of a control.
+#[derive(Clone, PartialEq, Debug, Deserialize, Serialize)]
+#[serde(deny_unknown_fields)]
+pub struct Choice {
+    /// The text on the button.
+    pub label: String,
+    /// The value, as for `--set`.
+    pub value: String,
+}
+
+impl Control {
+    /// The setting behind the button with this label, as `KEY=VALUE`; `None` if there is none.
+    pub fn setting(&self, label: &str) -> Option<String> {
+        let choice = self.choices.iter().find(|choice| choice.label == label)?;
+        Some(format!("{}={}", self.key, choice.value))
+    }
+}

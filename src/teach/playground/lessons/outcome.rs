@@ -1,0 +1,190 @@
+//! Runs a lesson with the student's settings. Values, verdict and chart are those of the report.
+
+use serde::{Deserialize, Serialize};
+
+use edgelag_api::{Options, Results};
+use edgelag_experiment::{Check, Decision, Status};
+use edgelag_report::{Chart, Extent, Statement, amount, interval, limit, value_text};
+use edgelag_stats::Estimate;
+
+use super::catalogue::lesson_named;
+use super::lesson::{Lesson, Reading};
+use crate::playground::error::RequestError;
+use crate::theory::{TheoryRow, beside_theory};
+
+/// The buttons that a student has chosen.
+#[derive(Debug, Deserialize)]
+pub(crate) struct Attempt {
+    lesson: String,
+    /// The label of a choice for each control.
+    choices: Vec<String>,
+}
+
+/// What the page shows of a run.
+#[derive(Debug, Serialize)]
+pub(crate) struct Outcome {
+    is_solved: bool,
+    goals: Vec<GoalLine>,
+    /// The chart that the lesson names, if the report of these settings has it.
+    chart: Option<Drawing>,
+    /// The first lines of `edgelag run`.
+    verdict: Vec<String>,
+    /// The closed form of the lesson's figure, if one is known.
+    formula: Option<FormulaText>,
+}
+
+#[derive(Debug, Serialize)]
+struct FormulaText {
+    expression: &'static str,
+    /// What the expression and its symbols mean, in lines.
+    legend: Vec<&'static str>,
+}
+
+/// A goal in the words of the story.
+#[derive(Debug, Serialize)]
+struct GoalLine {
+    label: String,
+    value: String,
+    /// Such as `< 10 %`.
+    limit: String,
+    status: Status,
+    /// The 95 % interval if it leaves the goal undecided; otherwise empty.
+    interval: String,
+}
+
+/// A chart of the report.
+#[derive(Debug, Serialize)]
+pub(super) struct Drawing {
+    title: String,
+    subtitle: String,
+    /// An `svg` element, without the title.
+    svg: String,
+}
+
+impl Drawing {
+    pub(super) fn of(chart: Chart) -> Drawing {
+        Drawing {
+            svg: chart.to_element(),
+            title: chart.title,
+            subtitle: chart.subtitle,
+        }
+    }
+}
+
+/// Runs a lesson with the chosen buttons.
+///
+/// # Errors
+/// The lesson does not have these buttons.
+pub(crate) fn outcome(attempt: &Attempt) -> Result<Outcome, RequestError> {
+    let lesson = lesson_named(&attempt.lesson)?;
+
+    let mut settings = Vec::new();
+    for (position, control) in lesson.controls.iter().enumerate() {
+        let label = attempt.choices.get(position);
+        let Some(setting) = label.and_then(|label| control.setting(label)) else {
+            return Err(RequestError::UnknownChoice {
+                control: control.label.clone(),
+            });
+        };
+        settings.push(setting);
+    }
+    let results = run(lesson, settings)?;
+
+    Ok(results.with_bundle(|bundle| {
+        let decision = bundle.decision();
+        let checks = decision
+            .profiles
+            .iter()
+            .flat_map(|it| &it.assessment.checks);
+        let answer = bundle.answer(&decision, Extent::Usual);
+        let mut charts = results.charts(&decision).into_iter();
+        let chart = charts.find(|chart| Some(&chart.name) == lesson.chart.as_ref());
+
+        Outcome {
+            is_solved: decision.outcome == Some(Status::Meets),
+            goals: checks
+                .filter(|check| !check.goal.is_default)
+                .map(|check| GoalLine::new(lesson, &decision, check))
+                .collect(),
+            chart: chart.map(Drawing::of),
+            verdict: answer.verdict.iter().map(Statement::to_sentence).collect(),
+            formula: formula(lesson, &results),
+        }
+    }))
+}
+
+/// Runs the scenario of a lesson with settings of the form `KEY=VALUE`.
+///
+/// # Errors
+/// The scenario does not allow a setting.
+pub(super) fn run(lesson: &Lesson, settings: Vec<String>) -> Result<Results, edgelag_api::Error> {
+    let mut options = Options::new().name(lesson.name);
+    for setting in settings {
+        options = options.set(setting);
+    }
+    edgelag_api::run(lesson.scenario, &options)
+}
+
+/// The estimates of a run for which a closed form is known, case by case.
+pub fn theory_rows(results: &Results) -> Vec<TheoryRow> {
+    results.with_bundle(|bundle| {
+        let runs = bundle.results.runs_with_cases(&bundle.scenario.cases);
+        runs.zip(bundle.results.summary.cases())
+            .flat_map(|((_, case), summary)| beside_theory(case, summary))
+            .collect()
+    })
+}
+
+fn formula(lesson: &Lesson, results: &Results) -> Option<FormulaText> {
+    let mut rows = theory_rows(results).into_iter();
+    let known = rows.find(|row| lesson.figure.measures(row.simulated.measure()))?;
+    let formula = known.formula;
+    Some(FormulaText {
+        expression: formula.expression,
+        legend: formula.symbols.split("; ").collect(),
+    })
+}
+
+impl GoalLine {
+    fn new(lesson: &Lesson, decision: &Decision, check: &Check) -> GoalLine {
+        let goal = &check.goal;
+        let figure = goal.selection.figure;
+        let label = lesson.goals.get(&figure.name()).cloned();
+        let mut line = GoalLine {
+            label: label.unwrap_or_else(|| figure.label()),
+            value: "unknown".to_owned(),
+            limit: limit(goal),
+            status: check.status,
+            interval: String::new(),
+        };
+        let Ok(value) = &check.value else {
+            return line;
+        };
+
+        let extra_digits = decision.extra_digits(&goal.selection, value.value());
+        line.value = value_text(figure, value, extra_digits);
+        if check.status == Status::Undecided {
+            line.interval = interval(figure, value);
+        }
+
+        // A goal for the lesson's own figure must not show it in a second form.
+        if lesson.figure.measures(figure.main_measure()) {
+            let estimate = &value.estimate;
+            match (lesson.figure.reading, estimate.interval) {
+                (Reading::UpperBound, Some((_, high))) => line.value = amount(figure, high),
+                (Reading::Count, _) => {
+                    line.value = count_in_trial(estimate.value, estimate);
+                    line.limit = count_in_trial(goal.limit, estimate);
+                }
+                _ => {}
+            }
+        }
+        line
+    }
+}
+
+/// A share of the operations behind an estimate, as their number in one trial.
+fn count_in_trial(share: f64, estimate: &Estimate) -> String {
+    let operations = estimate.n as f64 / f64::from(estimate.trials.max(1));
+    edgelag_report::with_separators((share * operations).round())
+}

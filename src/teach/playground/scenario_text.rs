@@ -1,0 +1,48 @@
+//! A scenario as the page sends it.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use edgelag_base::SourceFile;
+use edgelag_scenario::text::LoadError;
+use edgelag_scenario::{Scenario, Setting};
+
+/// A scenario with the files that it names. The engine reads nothing else.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct ScenarioText {
+    /// The name of its results, such as `quickstart`.
+    pub name: String,
+    /// The scenario in TOML.
+    pub text: String,
+    /// The texts of the files that the page contains, by the names that the scenario uses.
+    #[serde(default)]
+    pub inputs: BTreeMap<String, String>,
+}
+
+impl ScenarioText {
+    /// How errors name the text.
+    pub(crate) fn file_name(&self) -> String {
+        format!("{}.toml", self.name)
+    }
+
+    pub(crate) fn load(&self) -> Result<Scenario, LoadError> {
+        self.load_with(&[])
+    }
+
+    /// Loads the scenario with changes, as those of the command line.
+    pub(crate) fn load_with(&self, settings: &[Setting]) -> Result<Scenario, LoadError> {
+        let open = |name: &str| self.open(name);
+        edgelag_scenario::load(&self.file_name(), self.text.as_bytes(), settings, &open)
+    }
+
+    /// Opens a file that the scenario names. The loader puts the error into its own message.
+    pub(crate) fn open(&self, name: &str) -> Result<SourceFile, String> {
+        const MISSING: &str = "the page does not contain it; run the scenario with `edgelag run`";
+
+        match self.inputs.get(name) {
+            Some(text) => Ok(text.as_str().into()),
+            None => Err(MISSING.to_owned()),
+        }
+    }
+}

@@ -1,0 +1,65 @@
+//! The faults during a recording.
+
+use std::collections::BTreeMap;
+
+use serde::Serialize;
+
+use edgelag_base::NamespaceIx;
+use edgelag_experiment::{fault_label, fault_locations};
+use edgelag_model::case::Case;
+use edgelag_model::faults::{Fault, FaultEffect};
+use edgelag_sim::counters::FaultPeriod;
+
+use super::period::Period;
+
+/// A period of a fault.
+#[derive(Clone, Debug, Serialize)]
+pub struct RecordedFault {
+    /// What happens, such as `FRA down`.
+    pub label: String,
+    /// Whether the locations are down.
+    pub is_outage: bool,
+    /// The affected locations; for links, those at one end. Empty if all are affected.
+    pub locations: Vec<u16>,
+    /// When the fault begins, which can be before the recording.
+    pub from_ns: i64,
+    /// When the fault ends, which can be after the recording.
+    pub until_ns: i64,
+}
+
+/// The faults that affect a namespace during the recorded period.
+pub(super) fn faults(
+    case: &Case,
+    index: NamespaceIx,
+    occurrences: &[FaultPeriod],
+    recorded: Period,
+) -> Vec<RecordedFault> {
+    let namespace = &case.namespaces[index];
+    let affecting: BTreeMap<usize, &Fault> = case.faults_affecting(index).collect();
+
+    let mut faults = Vec::new();
+    for occurrence in occurrences {
+        let Some(fault) = affecting.get(&usize::from(occurrence.fault)) else {
+            continue;
+        };
+        let Ok(from_ns) = i64::try_from(occurrence.from) else {
+            continue;
+        };
+        let Ok(until_ns) = i64::try_from(occurrence.until) else {
+            continue;
+        };
+        if until_ns <= recorded.from.signed_nanos() || recorded.until.signed_nanos() <= from_ns {
+            continue;
+        }
+
+        let locations = fault_locations(case, fault, namespace);
+        faults.push(RecordedFault {
+            label: fault_label(case, fault, namespace),
+            is_outage: matches!(fault.effect, FaultEffect::Site { .. }),
+            locations: locations.into_iter().map(|location| location.0).collect(),
+            from_ns,
+            until_ns,
+        });
+    }
+    faults
+}

@@ -1,0 +1,203 @@
+//! The operations of clients in a recording.
+
+use std::collections::BTreeMap;
+
+use serde::Serialize;
+
+use edgelag_base::{Failure, LocationIx, Time, Version};
+use edgelag_sim::oracle::{AnswerSource, Cause};
+use edgelag_sim::{History, Outcome, Record, RequestTrace, Step, StepKind};
+
+use super::messages::RequestNumbers;
+use super::period::Period;
+
+/// An operation of a client. An update has two: a read, and a write after the answer.
+#[derive(Clone, Debug, Serialize)]
+pub struct RecordedOperation {
+    /// `read`, `write` or `delete`.
+    pub kind: &'static str,
+    /// The location of the client.
+    pub location: u16,
+    /// When it starts.
+    pub begun_ns: i64,
+    /// When the client receives the answer or stops waiting; `None` if that is after the end of the
+    /// recording.
+    pub ended_ns: Option<i64>,
+    /// The version that it returned or wrote, if known.
+    pub version: Option<u32>,
+    /// Whether it returned "not found" or deleted the key.
+    pub is_absent: bool,
+    /// The reason, if it failed.
+    pub failure: Option<&'static str>,
+    /// When a write committed.
+    pub committed_ns: Option<i64>,
+    /// How a read was answered.
+    pub source: Option<&'static str>,
+    /// The number of newer committed versions that a read missed; 0 if it was fresh.
+    pub behind: u32,
+    /// When the first version that a stale read missed had committed.
+    pub missed_ns: Option<i64>,
+    /// The cause of a stale read, as in tables.
+    pub cause: Option<&'static str>,
+    /// Whether it started after the warm-up, so that results include it.
+    pub is_measured: bool,
+    /// The number of its request among the messages, if it caused any.
+    pub request: Option<u32>,
+}
+
+/// What identifies a read both in the history and in the trace, which share no number.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct ReadIdentity {
+    begun: Time,
+    ended: Time,
+    location: LocationIx,
+    version: Version,
+}
+
+/// What only the trace knows about a read.
+struct TracedRead {
+    request: RequestTrace,
+    source: AnswerSource,
+}
+
+/// The operations of a trace, by what the history knows about them.
+#[derive(Default)]
+struct TracedOperations {
+    reads: BTreeMap<ReadIdentity, TracedRead>,
+    writes: BTreeMap<Version, RequestTrace>,
+}
+
+impl TracedOperations {
+    fn new(steps: &[Step]) -> TracedOperations {
+        let mut traced = TracedOperations::default();
+        for step in steps {
+            match step.what {
+                StepKind::Answered {
+                    trace_id,
+                    location,
+                    begun,
+                    snapshot,
+                    source,
+                    ..
+                } => {
+                    let identity = ReadIdentity {
+                        begun,
+                        ended: step.at,
+                        location,
+                        version: snapshot.version,
+                    };
+                    traced.reads.insert(
+                        identity,
+                        TracedRead {
+                            request: trace_id,
+                            source,
+                        },
+                    );
+                }
+                StepKind::Issued {
+                    trace_id, version, ..
+                } => {
+                    traced.writes.insert(version, trace_id);
+                }
+                _ => {}
+            }
+        }
+        traced
+    }
+
+    fn read(&self, record: &Record) -> Option<&TracedRead> {
+        self.reads.get(&ReadIdentity {
+            begun: record.begun,
+            ended: record.ended,
+            location: record.location,
+            version: record.version,
+        })
+    }
+}
+
+/// The operations that overlap a period, in the order of their start.
+pub(super) fn operations(
+    history: &History,
+    steps: &[Step],
+    requests: &RequestNumbers,
+    period: Period,
+) -> Vec<RecordedOperation> {
+    let mut records: Vec<&Record> = history
+        .records
+        .iter()
+        .filter(|record| record.begun < period.until && record.ended >= period.from)
+        .collect();
+    records.sort_by_key(|record| record.begun);
+
+    let traced = TracedOperations::new(steps);
+    let mut operations = Vec::new();
+    for record in records {
+        let mut operation = RecordedOperation::as_known_at(record, period.until);
+        if record.writes() {
+            if let Some(&request) = traced.writes.get(&record.version) {
+                operation.request = requests.get(request);
+            }
+        } else if let Some(read) = traced.read(record) {
+            operation.request = requests.get(read.request);
+            operation.source = Some(source_name(read.source));
+        }
+        operations.push(operation);
+    }
+    operations
+}
+
+impl RecordedOperation {
+    /// The operation without what happens at `until` or later.
+    fn as_known_at(record: &Record, until: Time) -> RecordedOperation {
+        let if_known = |time: Time| (time < until).then_some(time.signed_nanos());
+        let has_ended = record.ended < until;
+        // A write has its version as soon as the coordinator issues it, a read only with its answer.
+        let has_version = if record.writes() {
+            record.version.number() > 0
+        } else {
+            has_ended && record.failure.is_none()
+        };
+
+        let mut operation = RecordedOperation {
+            kind: record.kind.name(),
+            location: record.location.0,
+            begun_ns: record.begun.signed_nanos(),
+            ended_ns: if_known(record.ended),
+            version: has_version.then_some(record.version.number()),
+            is_absent: has_version && record.version.is_absent(),
+            failure: None,
+            committed_ns: None,
+            source: None,
+            behind: 0,
+            missed_ns: None,
+            cause: record.cause.map(Cause::name),
+            is_measured: record.measured,
+            request: None,
+        };
+        if has_ended {
+            operation.failure = record.failure.map(Failure::name);
+        }
+        match record.outcome {
+            Outcome::Read {
+                behind,
+                first_missed,
+            } => {
+                operation.behind = behind;
+                operation.missed_ns = if_known(first_missed);
+            }
+            Outcome::Write { committed } => operation.committed_ns = if_known(committed),
+        }
+        operation
+    }
+}
+
+/// How a read was answered, for scripts.
+const fn source_name(source: AnswerSource) -> &'static str {
+    match source {
+        AnswerSource::Hit => "hit",
+        AnswerSource::Revalidating => "revalidating",
+        AnswerSource::Coalesced => "coalesced",
+        AnswerSource::Fetched => "fetched",
+        AnswerSource::StaleIfError => "stale_if_error",
+    }
+}

@@ -1,0 +1,150 @@
+//! Edge caches with a TTL in front of a single replica, with or without purges.
+
+use edgelag_base::NamespaceIx;
+use edgelag_model::case::{Case, FlowStep, Measure, MetricName};
+use edgelag_model::workload::OpKind;
+
+use super::cycles::{Cycle, EdgeCaches};
+use super::{Expected, Formula};
+
+const SYMBOLS: &str = "for each key and location: λ reads and μ writes per second, T the TTL, D \
+                       the duration of a fetch";
+const HITS: Formula = Formula {
+    expression: "λT / (1 + λ(D + T))",
+    symbols: SYMBOLS,
+    source: "J. Jung, A. Berger, H. Balakrishnan, Modeling TTL-based Internet caches, INFOCOM 2003",
+};
+const FETCHES: Formula = Formula {
+    expression: "λ / (1 + λ(D + T))",
+    ..HITS
+};
+const STALE: Formula = Formula {
+    expression: "λ(T − (1 − e^(−μT)) / μ) / (1 + λ(D + T))",
+    symbols: SYMBOLS,
+    source: "integral over the renewal cycle of the hit ratio; T includes the way back of \
+             the fetch",
+};
+const BEHIND: Formula = Formula {
+    expression: "λμT² / 2 / (1 + λ(D + T))",
+    ..STALE
+};
+const MISSED_OWN: Formula = Formula {
+    expression: "λ(T − d) / (1 + λ(D + T))",
+    symbols: "for each key: λ reads per second where users read back, d seconds after their write; \
+              T the TTL, D the duration of a fetch",
+    source: "the share of time in which the entry is older than d",
+};
+const PURGED_HITS: Formula = Formula {
+    expression: "λA / (1 + λ(D + A)), A = (1 − e^(−νT)) / ν",
+    symbols: "for each key and location: λ reads and ν arriving purges per second, T the TTL, D \
+              the duration of a fetch",
+    source: "the renewal cycle of the hit ratio, which also ends when a purge arrives",
+};
+const PURGED_STALE: Formula = Formula {
+    expression: "λ ∫₀ᵀ e^(−νx) (1 − e^(−ν min(x, δ) − pμx)) dx / (1 + λ(D + A))",
+    symbols: "the share of time in which a cache has an outdated entry; for each key and location: \
+              λ reads and μ writes per second, a share p of the purges is lost, and ν per second \
+              arrive after δ seconds; T the TTL, D the duration of a fetch, A the mean time for \
+              which an entry is used",
+    ..PURGED_HITS
+};
+
+/// The values of a namespace; `None` if the formulas do not describe it.
+pub(super) fn expected(case: &Case, index: NamespaceIx) -> Option<Vec<Expected>> {
+    let caches = EdgeCaches::of(case, index)?;
+    let is_warm = case.warmup.since(caches.namespace.begins) >= caches.tier.ttl.mean;
+    if case.limits_caches() || !is_warm {
+        return None;
+    }
+
+    match caches.clients.read_backs()[..] {
+        [] => Some(of_random_reads(&caches)),
+        // Reads that follow writes are no random sample, so they have a formula of their own.
+        [read_back] => Some(vec![stale_read_backs(&caches, read_back)?]),
+        _ => None,
+    }
+}
+
+/// Hits, staleness and fetches, if reads are independent of writes.
+fn of_random_reads(caches: &EdgeCaches) -> Vec<Expected> {
+    let mut cycles = Vec::new();
+    for readers in caches.clients.readers() {
+        cycles.extend(caches.cycles_at(readers.location, readers.reads));
+    }
+
+    let namespace = caches.namespace;
+    let hit_ratio = mean_over_reads(&cycles, Cycle::usable);
+    let stale_rate = mean_over_reads(&cycles, Cycle::stale);
+    if caches.tier.purge.is_some() {
+        return vec![
+            Expected::of(namespace, Measure::CACHE_HITS, hit_ratio, PURGED_HITS),
+            Expected::of(namespace, Measure::STALE_READS, stale_rate, PURGED_STALE),
+        ];
+    }
+
+    let behind = mean_over_reads(&cycles, Cycle::behind);
+    let fetches = cycles
+        .iter()
+        .map(|cycle| cycle.count / cycle.length())
+        .sum();
+    vec![
+        Expected::of(namespace, Measure::CACHE_HITS, hit_ratio, HITS),
+        Expected::of(namespace, Measure::STALE_READS, stale_rate, STALE),
+        Expected::of(
+            namespace,
+            Measure::mean(OpKind::Read, MetricName::Behind),
+            behind,
+            BEHIND,
+        ),
+        Expected::of(
+            namespace,
+            Measure::rate(OpKind::Read, MetricName::OriginRequests),
+            fetches,
+            FETCHES,
+        ),
+    ]
+}
+
+/// The share of its cycle that `time` takes, averaged over all reads.
+fn mean_over_reads(cycles: &[Cycle], time: fn(&Cycle) -> f64) -> f64 {
+    let mut weighted = 0.0;
+    let mut all_reads = 0.0;
+    for cycle in cycles {
+        let reads = cycle.count * cycle.reads;
+        weighted += reads * time(cycle) / cycle.length();
+        all_reads += reads;
+    }
+    weighted / all_reads
+}
+
+/// The share of read-backs that miss their user's write. The users must write where the replica is,
+/// so that the answer to a write takes no time.
+fn stale_read_backs(caches: &EdgeCaches, read_back: &FlowStep) -> Option<Expected> {
+    let delay = read_back.after.as_ref()?.as_constant()?.as_secs_f64();
+    let location = *read_back.at.first()?;
+
+    let clients = &caches.clients;
+    let writes = clients.rate(OpKind::Write);
+    let some_write_elsewhere = clients.rate_at(OpKind::Write, caches.replica()) < writes;
+    if caches.tier.purge.is_some() || some_write_elsewhere {
+        return None;
+    }
+
+    // They include one read for each write.
+    let reads = clients.rate_at(OpKind::Read, location);
+    let mut stale = 0.0;
+    let mut all = 0.0;
+    for cycle in caches.cycles_at(location, reads) {
+        let read_backs = cycle.count * cycle.writes;
+        stale += read_backs * cycle.older_than(delay) / cycle.length();
+        all += read_backs;
+    }
+
+    let measure = Measure::rate(OpKind::Read, MetricName::StaleReadBacks);
+    Some(Expected::of(
+        caches.namespace,
+        measure,
+        stale / all,
+        MISSED_OWN,
+    ))
+}

@@ -1,0 +1,258 @@
+//! The renewal cycle of an entry in an edge cache, on which all formulas about caches build.
+//!
+//! A read fetches the entry, it can be used until its TTL ends or a purge arrives, and the next
+//! read fetches it again. Reads are a Poisson process, so the share of reads in a state is the
+//! share of time in it (PASTA).
+
+use edgelag_base::math::{exp, exp_m1};
+use edgelag_base::{LocationIx, NamespaceIx, Span};
+use edgelag_model::cache::{PurgeBy, PurgeSpec, TierSpec, TtlFrom};
+use edgelag_model::case::{Case, Namespace};
+use edgelag_model::network::{Leg, MeanDelays};
+use edgelag_model::replication::{ExchangeKind, PossibleRoute, Route};
+use edgelag_model::workload::OpKind;
+
+use super::NANOS_PER_SECOND;
+use super::clients::{KeyClass, PoissonClients, key_classes};
+
+/// Maximum number of keys times locations, so that formulas take no longer than the simulation.
+const MAX_CYCLES: usize = 1_000_000;
+/// Longer delays of messages count as this, for their means.
+const MAX_DELAY: Span = Span::from_nanos(60_000_000_000);
+
+/// The life of one key in one cache. Rates are per second, times in seconds.
+pub(super) struct Cycle {
+    /// How many entries live like this: the keys of one class, in all caches of a location.
+    pub(super) count: f64,
+    pub(super) reads: f64,
+    pub(super) writes: f64,
+    pub(super) fetch: Fetch,
+    ttl: f64,
+    purge: Option<Purge>,
+}
+
+/// The mean times of a fetch, in seconds.
+#[derive(Clone, Copy)]
+pub(super) struct Fetch {
+    /// From the miss until the replica is read.
+    there: f64,
+    /// From then until the entry is stored.
+    back: f64,
+}
+
+impl Fetch {
+    pub(super) fn duration(self) -> f64 {
+        self.there + self.back
+    }
+}
+
+#[derive(Clone, Copy)]
+struct Purge {
+    /// From the commit until the entry is removed, in seconds.
+    delay: f64,
+    /// The share of purges that never arrive.
+    loss: f64,
+}
+
+impl Cycle {
+    /// The mean time from one fetch to the next.
+    pub(super) fn length(&self) -> f64 {
+        1.0 / self.reads + self.fetch.there + self.fetch.back + self.usable()
+    }
+
+    /// The mean time per cycle in which the entry can be used.
+    pub(super) fn usable(&self) -> f64 {
+        decay_integral(self.arriving_purges(), 0.0, self.ttl)
+    }
+
+    /// The mean time per cycle in which reads are stale.
+    pub(super) fn stale(&self) -> f64 {
+        let back = self.fetch.back;
+        let arriving = self.arriving_purges();
+        let lost = self.writes - arriving;
+
+        // Reads that wait for a fetch which has already read the replica can be stale too.
+        let stale_while_fetching = back - decay_integral(self.writes, 0.0, back);
+
+        // While the entry is young, a purge that is still under way belongs to a write after the
+        // replica was read.
+        let purge_delay = self.purge.map_or(0.0, |purge| purge.delay);
+        let young_until = (purge_delay - back).clamp(0.0, self.ttl);
+        let fresh_while_young = exp(-(arriving + lost) * back)
+            * decay_integral(2.0 * arriving + lost, 0.0, young_until);
+        let fresh_later = exp(-arriving * purge_delay - lost * back)
+            * decay_integral(arriving + lost, young_until, self.ttl);
+
+        stale_while_fetching + self.usable() - (fresh_while_young + fresh_later)
+    }
+
+    /// The time per cycle weighted by the number of missed versions, without purges.
+    pub(super) fn behind(&self) -> f64 {
+        let oldest = self.ttl + self.fetch.back;
+        self.writes * oldest * oldest / 2.0
+    }
+
+    /// The mean time per cycle in which the entry can be used and was read longer than `age` ago.
+    pub(super) fn older_than(&self, age: f64) -> f64 {
+        (self.ttl + self.fetch.back - age).clamp(0.0, self.ttl)
+    }
+
+    fn arriving_purges(&self) -> f64 {
+        self.purge
+            .map_or(0.0, |purge| self.writes * (1.0 - purge.loss))
+    }
+}
+
+/// The integral of exp(−rate · x) between two times.
+fn decay_integral(rate: f64, from: f64, to: f64) -> f64 {
+    /// Below this exponent the integrand is constant, and the rate may be zero.
+    const NEGLIGIBLE: f64 = 1e-12;
+
+    let length = to - from;
+    let exponent = rate * length;
+    if exponent < NEGLIGIBLE {
+        return exp(-rate * from) * length;
+    }
+    -exp(-rate * from) * exp_m1(-exponent) / rate
+}
+
+/// Edge caches in front of a single replica, which only reads, writes and purges influence.
+pub(super) struct EdgeCaches<'a> {
+    pub(super) namespace: &'a Namespace,
+    pub(super) tier: &'a TierSpec,
+    pub(super) clients: PoissonClients<'a>,
+    classes: Vec<KeyClass>,
+    network: MeanDelays<'a>,
+}
+
+impl<'a> EdgeCaches<'a> {
+    /// The caches of a namespace; `None` if cycles do not describe them.
+    pub(super) fn of(case: &'a Case, index: NamespaceIx) -> Option<EdgeCaches<'a>> {
+        let namespace = &case.namespaces[index];
+        let tier = namespace.edge.as_ref().filter(|tier| is_plain(tier))?;
+        let has_other_caches = namespace.local.is_some() || namespace.upper.is_some();
+        if has_other_caches || namespace.placement.count() != 1 || !case.sites.is_empty() {
+            return None;
+        }
+
+        let clients = PoissonClients::of(case, index)?;
+        if clients.issue(OpKind::Update) || clients.issue(OpKind::Delete) {
+            return None;
+        }
+
+        let classes = key_classes(namespace);
+        if classes.len() * case.locations.len() > MAX_CYCLES {
+            return None;
+        }
+
+        Some(EdgeCaches {
+            namespace,
+            tier,
+            clients,
+            classes,
+            network: MeanDelays::new(&case.network, MAX_DELAY),
+        })
+    }
+
+    pub(super) fn replica(&self) -> LocationIx {
+        self.namespace.placement.at[0]
+    }
+
+    /// The cycles of all keys at a location that has `reads` per second.
+    pub(super) fn cycles_at(&self, location: LocationIx, reads: f64) -> Vec<Cycle> {
+        let sub_caches = f64::from(self.tier.sub_caches);
+        let writes = self.clients.rate(OpKind::Write);
+        let fetch = self.fetch_from(location);
+        let purge = self.purge_at(location);
+
+        self.classes
+            .iter()
+            .map(|class| Cycle {
+                count: class.keys * sub_caches,
+                reads: reads * class.share / sub_caches,
+                writes: writes * class.share,
+                fetch,
+                ttl: self.tier.ttl.mean.as_secs_f64(),
+                purge,
+            })
+            .collect()
+    }
+
+    fn purge_at(&self, location: LocationIx) -> Option<Purge> {
+        let purge = self.tier.purge.as_ref()?;
+        let travel = self.mean_delay(Leg::Request, self.replica(), location);
+
+        Some(Purge {
+            delay: travel + purge.mean_delay(MAX_DELAY) / NANOS_PER_SECOND,
+            loss: purge.loss.as_f64(),
+        })
+    }
+
+    fn fetch_from(&self, location: LocationIx) -> Fetch {
+        let Namespace {
+            policy, placement, ..
+        } = self.namespace;
+
+        let mut mean = Fetch {
+            there: 0.0,
+            back: 0.0,
+        };
+        let routes = policy.possible_routes(ExchangeKind::Read, location, placement);
+        for PossibleRoute { route, share } in routes {
+            let fetch = self.fetch_on(route, location);
+            mean.there += share * fetch.there;
+            mean.back += share * fetch.back;
+        }
+        mean
+    }
+
+    fn fetch_on(&self, route: Route, location: LocationIx) -> Fetch {
+        let replica = self.replica();
+        let coordinator = route.coordinator();
+
+        let mut fetch = Fetch {
+            there: self.mean_delay(Leg::Request, location, coordinator),
+            back: self.mean_delay(Leg::Response, location, coordinator),
+        };
+        let coordinator_answers = route.serving_replica().is_some() && coordinator == replica;
+        if !coordinator_answers {
+            fetch.there += self.network.one_way(Leg::ReadRequest, coordinator, replica);
+            fetch.back += self
+                .network
+                .one_way(Leg::ReadResponse, coordinator, replica);
+        }
+        fetch
+    }
+
+    /// In seconds; zero within one location, which needs no message.
+    fn mean_delay(&self, leg: Leg, initiator: LocationIx, responder: LocationIx) -> f64 {
+        if initiator == responder {
+            return 0.0;
+        }
+        self.network.one_way(leg, initiator, responder)
+    }
+}
+
+/// Whether entries live from their fill until their TTL ends or a purge of their key arrives.
+fn is_plain(tier: &TierSpec) -> bool {
+    tier.ttl_from == TtlFrom::Fill
+        && tier.has_passive_entries()
+        && !tier.ttl.is_never()
+        && !tier.ttl.is_random()
+        && tier.ttl.longest > Span::ZERO
+        && tier.negative
+        && tier.negative_ttl.is_none()
+        && tier.coalesce
+        && tier.refresh_ahead == Span::ZERO
+        && tier.stale_while_revalidate == Span::ZERO
+        && tier.write_through.as_f64() == 0.0
+        && tier.purge.as_ref().is_none_or(is_plain_purge)
+}
+
+/// A purge must also keep fetches that are under way from storing an old value: the lease.
+fn is_plain_purge(purge: &PurgeSpec) -> bool {
+    purge.by == PurgeBy::Key
+        && purge.lease
+        && purge.repeat_after.is_none()
+        && purge.batch == Span::ZERO
+}

@@ -1,0 +1,180 @@
+//! Edge caches whose entries are evicted before their TTL ends: the approximation of Che.
+//!
+//! Each entry stays for the same time t after its last read (LRU) or after its fetch (FIFO). In a
+//! large cache, this time hardly varies. It follows from the number of entries that fit.
+
+use edgelag_base::math::exp;
+use edgelag_base::{LocationIx, NamespaceIx};
+use edgelag_model::cache::{EvictionSpec, Limit};
+use edgelag_model::case::{Case, Measure};
+use edgelag_scenario::TURNOVERS;
+
+use super::cycles::{Cycle, EdgeCaches};
+use super::{Expected, Formula};
+
+const LRU: Formula = Formula {
+    expression: "≈ (1 − e^(−λt)) / (1 + λD e^(−λt))",
+    symbols: "for each key and location: λ reads per second, D the duration of a fetch; t such \
+              that the sum over the keys is the number of entries",
+    source: "H. Che, Y. Tung, Z. Wang, Hierarchical Web caching systems, IEEE JSAC 20(7), 2002; \
+             with the fetches added",
+};
+const FIFO: Formula = Formula {
+    expression: "≈ λt / (1 + λ(D + t))",
+    source: "V. Martina, M. Garetto, E. Leonardi, A unified approach to the performance analysis \
+             of caching systems, INFOCOM 2014; with the fetches added",
+    ..LRU
+};
+/// In smaller caches, t varies too much.
+const MIN_ENTRIES: f64 = 100.0;
+
+/// The hit ratio of a namespace; `None` if the formulas do not describe it.
+pub(super) fn expected(case: &Case, index: NamespaceIx) -> Option<Expected> {
+    let caches = EdgeCaches::of(case, index)?;
+    let begins = caches.namespace.begins;
+    let entries_expire = caches.tier.ttl.mean < case.horizon.since(begins);
+    if entries_expire || caches.tier.purge.is_some() || !caches.clients.read_backs().is_empty() {
+        return None;
+    }
+
+    let warmup = case.warmup.since(begins).as_secs_f64();
+    let mut common_eviction = None;
+    let mut reads = 0.0;
+    let mut hits = 0.0;
+    for readers in caches.clients.readers() {
+        let EntryLimit { eviction, entries } = capacity_at(case, readers.location)?;
+        if common_eviction.is_some_and(|common| common != eviction) {
+            return None;
+        }
+        common_eviction = Some(eviction);
+
+        let cycles = caches.cycles_at(readers.location, readers.reads);
+        let stay = eviction.stay(&cycles, entries)?;
+        if warmup < TURNOVERS * stay {
+            return None;
+        }
+
+        reads += readers.reads;
+        hits += eviction.hits_per_second(&cycles, stay);
+    }
+
+    let formula = common_eviction.map_or(LRU, Eviction::formula);
+    Some(Expected::of(
+        caches.namespace,
+        Measure::CACHE_HITS,
+        hits / reads,
+        formula,
+    ))
+}
+
+/// The limit of the caches at one location.
+struct EntryLimit {
+    eviction: Eviction,
+    /// How many fit into all of them together.
+    entries: f64,
+}
+
+/// `None` unless the caches are large, serve one namespace, count entries and admit all of them.
+fn capacity_at(case: &Case, location: LocationIx) -> Option<EntryLimit> {
+    let caches = case.limited_edge(location)?;
+    let eviction = match caches.capacity.eviction {
+        EvictionSpec::Lru => Eviction::Lru,
+        EvictionSpec::Fifo => Eviction::Fifo,
+        _ => return None,
+    };
+
+    let limits_entries = matches!(caches.capacity.limit, Limit::Entries(_));
+    if !limits_entries || case.edges_at(location).len() != 1 || caches.entries < MIN_ENTRIES {
+        return None;
+    }
+
+    Some(EntryLimit {
+        eviction,
+        entries: caches.entries * f64::from(caches.count),
+    })
+}
+
+/// The policies that have a formula.
+#[derive(Clone, Copy, PartialEq)]
+enum Eviction {
+    Lru,
+    Fifo,
+}
+
+/// How often a key is in the cache, if entries stay for a given time.
+struct Occupancy {
+    /// The share of time in which it has an entry.
+    share: f64,
+    /// The derivative of `share` by the time for which entries stay.
+    slope: f64,
+}
+
+impl Eviction {
+    fn formula(self) -> Formula {
+        match self {
+            Eviction::Lru => LRU,
+            Eviction::Fifo => FIFO,
+        }
+    }
+
+    fn hits_per_second(self, cycles: &[Cycle], stay: f64) -> f64 {
+        cycles
+            .iter()
+            .map(|cycle| cycle.count * cycle.reads * self.occupancy(cycle, stay).share)
+            .sum()
+    }
+
+    fn occupancy(self, cycle: &Cycle, stay: f64) -> Occupancy {
+        let reads = cycle.reads;
+        let reads_during_fetch = reads * cycle.fetch.duration();
+
+        match self {
+            Eviction::Lru => {
+                let unread = exp(-reads * stay);
+                let divisor = 1.0 + reads_during_fetch * unread;
+                Occupancy {
+                    share: (1.0 - unread) / divisor,
+                    slope: reads * unread * (1.0 + reads_during_fetch) / (divisor * divisor),
+                }
+            }
+            Eviction::Fifo => {
+                let divisor = 1.0 + reads_during_fetch + reads * stay;
+                Occupancy {
+                    share: reads * stay / divisor,
+                    slope: reads * (1.0 + reads_during_fetch) / (divisor * divisor),
+                }
+            }
+        }
+    }
+
+    /// The time for which entries stay if this number of them fits, in seconds, by Newton's method.
+    /// `None` if all keys fit.
+    fn stay(self, cycles: &[Cycle], entries: f64) -> Option<f64> {
+        const MAX_STEPS: u32 = 100;
+        const RELATIVE_TOLERANCE: f64 = 1e-12;
+
+        let keys: f64 = cycles.iter().map(|cycle| cycle.count).sum();
+        if entries >= keys {
+            return None;
+        }
+
+        let reads: f64 = cycles.iter().map(|cycle| cycle.count * cycle.reads).sum();
+        let mut stay = entries / reads;
+        for _ in 0..MAX_STEPS {
+            let mut held = 0.0;
+            let mut slope = 0.0;
+            for cycle in cycles {
+                let occupancy = self.occupancy(cycle, stay);
+                held += cycle.count * occupancy.share;
+                slope += cycle.count * occupancy.slope;
+            }
+
+            let next = (stay + (entries - held) / slope).clamp(stay / 2.0, stay * 2.0);
+            if (next / stay - 1.0).abs() < RELATIVE_TOLERANCE {
+                return Some(next);
+            }
+            stay = next;
+        }
+        None
+    }
+}

@@ -1,0 +1,103 @@
+//! Updates of a single copy by clients that read, change and write back.
+
+use itertools::Itertools;
+
+use edgelag_base::dist::Dist;
+use edgelag_base::math::exp_m1;
+use edgelag_base::{LocationIx, NamespaceIx, Span};
+use edgelag_model::case::{Case, Measure, MetricName};
+use edgelag_model::conflicts::UpdatesSpec;
+use edgelag_model::network::Leg;
+use edgelag_model::replication::Policy;
+use edgelag_model::workload::OpKind;
+
+use super::clients::{PoissonClients, key_classes};
+use super::{Expected, Formula};
+
+const KEPT: Formula = Formula {
+    expression: "1 / (1 + LD)",
+    symbols: "L updates of a key per second, each D seconds from the read to the write",
+    source: "a renewal cycle: an update is kept, and all that commit within D after it are lost",
+};
+const OVERWRITTEN: Formula = Formula {
+    expression: "1 − e^(−LD)",
+    source: "the probability that a Poisson process has an event within D",
+    ..KEPT
+};
+
+/// The values of a namespace; `None` if the formulas do not describe it.
+pub(super) fn expected(case: &Case, index: NamespaceIx) -> Option<Vec<Expected>> {
+    let namespace = &case.namespaces[index];
+    let is_plain = matches!(namespace.policy, Policy::Single(_))
+        && namespace.placement.count() == 1
+        && matches!(namespace.updates, UpdatesSpec::ReadThenWrite)
+        && namespace.edge.is_none()
+        && namespace.local.is_none()
+        && case.sites.is_empty();
+    if !is_plain {
+        return None;
+    }
+
+    let clients = PoissonClients::of(case, index)?;
+    let has_other_writes = clients.issue(OpKind::Write) || clients.issue(OpKind::Delete);
+    if has_other_writes || !clients.issue(OpKind::Update) {
+        return None;
+    }
+
+    let updates = clients.rate(OpKind::Update);
+    let duration = update_duration(case, &clients, namespace.placement.at[0])?.as_secs_f64();
+    let mut kept = 0.0;
+    let mut overwritten = 0.0;
+    for class in key_classes(namespace) {
+        let weight = class.keys * class.share;
+        let concurrent_updates = updates * class.share * duration;
+        kept += weight * (1.0 / (1.0 + concurrent_updates));
+        overwritten += weight * -exp_m1(-concurrent_updates);
+    }
+
+    let share = |metric| Measure::rate(OpKind::Update, metric);
+    Some(vec![
+        Expected::of(namespace, share(MetricName::IncrementsKept), kept, KEPT),
+        Expected::of(
+            namespace,
+            share(MetricName::OverwrittenUpdates),
+            overwritten,
+            OVERWRITTEN,
+        ),
+        Expected::of(
+            namespace,
+            share(MetricName::LostUpdates),
+            overwritten,
+            OVERWRITTEN,
+        ),
+    ])
+}
+
+/// The time from the read to the write at the replica, if it is the same for all updates.
+fn update_duration(case: &Case, clients: &PoissonClients, replica: LocationIx) -> Option<Span> {
+    let mut durations = Vec::new();
+    for population in clients.populations() {
+        if population.follows_a_step() {
+            continue;
+        }
+        let think = population.think.as_ref();
+        let think = think.map_or(Some(Span::ZERO), Dist::as_constant)?;
+        for &location in &population.at {
+            durations.push(think + constant_round_trip(case, location, replica)?);
+        }
+    }
+    durations.into_iter().all_equal_value().ok()
+}
+
+/// `None` if the delays vary.
+fn constant_round_trip(case: &Case, client: LocationIx, replica: LocationIx) -> Option<Span> {
+    if client == replica {
+        return Some(Span::ZERO);
+    }
+
+    let response = case
+        .network
+        .constant_delay(Leg::Response, client, replica)?;
+    let request = case.network.constant_delay(Leg::Request, client, replica)?;
+    Some(response + request)
+}

@@ -1,0 +1,94 @@
+//! Values that follow from formulas, beside the estimates of the simulation. Only scenarios with a
+//! shape that a formula describes have any.
+
+mod caches;
+mod clients;
+mod cycles;
+mod limited_caches;
+mod lost_updates;
+mod order_statistics;
+mod queues;
+mod quorums;
+
+use edgelag_base::NamespaceIx;
+use edgelag_experiment::{CaseSummary, Row, Scope};
+use edgelag_model::case::{Case, Measure, Namespace};
+
+const NANOS_PER_SECOND: f64 = 1e9;
+
+/// A closed form, as reports print it.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Formula {
+    /// The right-hand side, such as `λ / (cμ)`.
+    pub expression: &'static str,
+    /// The meaning of its symbols.
+    pub symbols: &'static str,
+    /// The publication, or the idea of the derivation.
+    pub source: &'static str,
+}
+
+/// An estimate beside the value that a formula gives.
+#[derive(Clone, PartialEq, Debug)]
+pub struct TheoryRow {
+    /// The estimate of the simulation.
+    pub simulated: Row,
+    /// The value of the formula, in the same unit.
+    pub theory: f64,
+    /// The estimate minus the value of the formula, in standard errors; `None` if the error is
+    /// unknown.
+    pub deviation: Option<f64>,
+    /// How `theory` was computed.
+    pub formula: Formula,
+}
+
+/// A value that follows from a formula, with the row of the summary that estimates it.
+#[derive(Clone, Debug)]
+struct Expected {
+    scope: Scope,
+    measure: Measure,
+    value: f64,
+    formula: Formula,
+}
+
+impl Expected {
+    /// A value of a namespace over all locations.
+    fn of(namespace: &Namespace, measure: Measure, value: f64, formula: Formula) -> Expected {
+        Expected {
+            scope: Scope::of_namespace(&namespace.name),
+            measure,
+            value,
+            formula,
+        }
+    }
+
+    /// Pairs the value with its estimate; `None` if the summary has no such row.
+    fn beside_estimate(&self, summary: &CaseSummary) -> Option<TheoryRow> {
+        let row = summary.get(&self.scope, self.measure)?;
+        let difference = row.estimate.value - self.value;
+        let standard_error = row.variation.standard_error();
+
+        Some(TheoryRow {
+            simulated: row.clone(),
+            theory: self.value,
+            deviation: standard_error.map(|error| difference / error),
+            formula: self.formula,
+        })
+    }
+}
+
+/// The estimates of a case for which a formula is known.
+pub fn beside_theory(case: &Case, summary: &CaseSummary) -> Vec<TheoryRow> {
+    let mut expected = Vec::new();
+    for index in (0..case.namespaces.len()).map(NamespaceIx::from_position) {
+        expected.extend(caches::expected(case, index).unwrap_or_default());
+        expected.extend(limited_caches::expected(case, index));
+        expected.extend(quorums::expected(case, index).unwrap_or_default());
+        expected.extend(lost_updates::expected(case, index).unwrap_or_default());
+    }
+    expected.extend(queues::expected(case).unwrap_or_default());
+
+    expected
+        .iter()
+        .filter_map(|expected| expected.beside_estimate(summary))
+        .collect()
+}

@@ -1,0 +1,130 @@
+//! Servers with exponential service times and Poisson arrivals: M/M/c.
+
+use itertools::Itertools;
+
+use edgelag_base::math::ln;
+use edgelag_base::{LocationIx, NamespaceIx};
+use edgelag_experiment::Scope;
+use edgelag_model::case::{Case, Measure, MetricName, Stat};
+use edgelag_model::site::{ServiceKind, StationSpec};
+use edgelag_model::workload::OpKind;
+
+use super::clients::PoissonClients;
+use super::{Expected, Formula, NANOS_PER_SECOND};
+
+const SYMBOLS: &str = "λ requests per second, c servers that each complete μ per second, C(c, λ/μ) \
+                       the probability of waiting";
+const BUSY: Formula = Formula {
+    expression: "λ / (cμ)",
+    symbols: SYMBOLS,
+    source: "A. K. Erlang, 1917; L. Kleinrock, Queueing Systems 1, 1975 (M/M/c)",
+};
+const MEAN_WAIT: Formula = Formula {
+    expression: "C(c, λ/μ) / (cμ − λ)",
+    ..BUSY
+};
+const LONG_WAIT: Formula = Formula {
+    expression: "ln(C(c, λ/μ) / 0.01) / (cμ − λ)",
+    ..BUSY
+};
+const WAITING: Formula = Formula {
+    expression: "λ C(c, λ/μ) / (cμ − λ)",
+    ..BUSY
+};
+
+/// The values of the servers at a single replica that answers all operations of the only namespace;
+/// `None` for other scenarios.
+pub(super) fn expected(case: &Case) -> Option<Vec<Expected>> {
+    let [namespace] = &case.namespaces[..] else {
+        return None;
+    };
+    let has_caches = namespace.edge.is_some() || namespace.local.is_some();
+    if has_caches || namespace.placement.count() != 1 {
+        return None;
+    }
+
+    let replica = namespace.placement.at[0];
+    let station = only_station(case, replica)?;
+    let clients = PoissonClients::of(case, NamespaceIx::from_position(0))?;
+    let service_time = mean_service_time(station, &clients)?;
+    let arrivals: f64 = clients
+        .populations()
+        .iter()
+        .map(|population| population.operations_per_second())
+        .sum();
+
+    let load = arrivals * service_time;
+    let servers = f64::from(station.servers);
+    if load >= servers {
+        return None;
+    }
+
+    let waiting = probability_of_waiting(station.servers, load);
+    let spare_rate = servers / service_time - arrivals;
+    let mean_wait = waiting / spare_rate;
+    let p99_wait = (ln(waiting / 0.01) / spare_rate).max(0.0);
+    let queue_length = arrivals * waiting / spare_rate;
+
+    let at_replica = |metric, stat, value, formula| Expected {
+        scope: Scope::ALL.at(&case.locations[replica].name),
+        measure: Measure::of_all_ops(metric, stat),
+        value,
+        formula,
+    };
+    Some(vec![
+        at_replica(MetricName::Utilisation, Stat::Rate, load / servers, BUSY),
+        at_replica(MetricName::QueueWait, Stat::Mean, mean_wait, MEAN_WAIT),
+        at_replica(MetricName::QueueWait, Stat::P99, p99_wait, LONG_WAIT),
+        at_replica(MetricName::QueueLength, Stat::Mean, queue_length, WAITING),
+    ])
+}
+
+/// The servers at the replica, if their queue is unlimited and requests wait nowhere else.
+fn only_station(case: &Case, replica: LocationIx) -> Option<&StationSpec> {
+    let mut found = None;
+    for (position, site) in case.sites.iter().enumerate() {
+        let Some(site) = site else {
+            continue;
+        };
+        if site.bandwidth.is_some() {
+            return None;
+        }
+
+        if position == replica.index() {
+            found = site.station.as_ref();
+        } else if site.station.is_some() {
+            return None;
+        }
+    }
+    found.filter(|station| station.queue.is_none())
+}
+
+/// In seconds, if all operations of the clients have the same exponential service time.
+fn mean_service_time(station: &StationSpec, clients: &PoissonClients) -> Option<f64> {
+    let mut means = Vec::new();
+    for kind in OpKind::ALL {
+        if !clients.issue(kind) {
+            continue;
+        }
+
+        let service = match kind {
+            OpKind::Read => ServiceKind::ReplicaRead,
+            OpKind::Write => ServiceKind::ReplicaWrite,
+            // The read and the write of an update do not arrive independently of each other.
+            OpKind::Update | OpKind::Delete => return None,
+        };
+        means.push(station.service.of(service)?.exponential_mean()? / NANOS_PER_SECOND);
+    }
+    means.into_iter().all_equal_value().ok()
+}
+
+/// Erlang's C formula, from the recursion of his B formula.
+fn probability_of_waiting(servers: u32, load: f64) -> f64 {
+    let mut blocked = 1.0;
+    for count in 1..=servers {
+        blocked = load * blocked / (f64::from(count) + load * blocked);
+    }
+
+    let utilisation = load / f64::from(servers);
+    blocked / (1.0 - utilisation * (1.0 - blocked))
+}

@@ -1,0 +1,206 @@
+//! Partial quorums with exponential delays, as in PBS: latency, and freshness of reads after a
+//! commit.
+
+use itertools::Itertools;
+
+use edgelag_base::math::{exp, ln};
+use edgelag_base::{LocationIx, NamespaceIx};
+use edgelag_model::case::{Case, Measure, MetricName, Namespace, Stat};
+use edgelag_model::network::Leg;
+use edgelag_model::replication::{Policy, QuorumSizes};
+use edgelag_model::workload::OpKind;
+
+use super::clients::PoissonClients;
+use super::order_statistics::{
+    KthFastest, RoundTrip, binomial, integral, nearly_equal, nudged, power,
+};
+use super::{Expected, Formula, NANOS_PER_SECOND};
+
+const FRESH: Formula = Formula {
+    expression: "1 − E[e^(−wRc)] E[e^(−w Σ r)]",
+    symbols: "1 minus the probability that all R copies which answer a read lack the write; 1/w is \
+              the mean time until a copy receives a write, c the time until W of the other N − R \
+              copies confirm it, r the times from then until the read reaches the R copies, E the \
+              mean",
+    source: "P. Bailis et al., Probabilistically Bounded Staleness, PVLDB 5(8), 2012, for \
+             exponential delays",
+};
+const VISIBLE: Formula = Formula {
+    expression: "ln(s / (1 − p)) / (wR)",
+    symbols: "the time after a commit until a share p of the reads is fresh; s is the share of \
+              stale reads at the commit, R the number of copies that answer a read, 1/w the mean \
+              time until a copy receives a write",
+    ..FRESH
+};
+const LATENCY: Formula = Formula {
+    expression: "the R-th (for writes: W-th) fastest of N round trips",
+    symbols: "each round trip is the sum of two exponential delays",
+    source: "order statistics: H. David, H. Nagaraja, Order Statistics, 3rd ed., 2003",
+};
+
+/// The values of a namespace; `None` if the formulas do not describe it.
+pub(super) fn expected(case: &Case, index: NamespaceIx) -> Option<Vec<Expected>> {
+    let namespace = &case.namespaces[index];
+    let quorums = Quorums::of(case, index)?;
+
+    let mut values = latencies(namespace, OpKind::Read, quorums.read_latency());
+    values.extend(latencies(namespace, OpKind::Write, quorums.write_latency()));
+
+    // The writes of clients may overlap; only isolated ones follow the formula.
+    if namespace.visibility.isolated_writes > 0 {
+        values.extend(visibility(namespace, &quorums)?);
+    }
+    Some(values)
+}
+
+fn latencies(namespace: &Namespace, op: OpKind, latency: KthFastest) -> Vec<Expected> {
+    let row = |stat, value| Expected::of(namespace, Measure::latency(op, stat), value, LATENCY);
+    vec![
+        row(Stat::Mean, latency.mean()),
+        row(Stat::P50, latency.quantile(0.5)),
+        row(Stat::P99, latency.quantile(0.99)),
+    ]
+}
+
+/// The share of fresh reads at the commit, and the times until more of them are fresh.
+fn visibility(namespace: &Namespace, quorums: &Quorums) -> Option<Vec<Expected>> {
+    let stale = quorums.stale_at_commit();
+    let fresh_at_commit = Measure::rate(OpKind::Read, MetricName::FreshAtCommit);
+    let mut values = vec![Expected::of(namespace, fresh_at_commit, 1.0 - stale, FRESH)];
+
+    for stat in [Stat::P50, Stat::P99, Stat::P99_9] {
+        let still_stale = 1.0 - stat.quantile()?;
+        let time = ln(stale / still_stale) * quorums.write.request / f64::from(quorums.sizes.r);
+        let measure = Measure::new(OpKind::Read, MetricName::TVisibility, stat);
+        values.push(Expected::of(namespace, measure, time.max(0.0), VISIBLE));
+    }
+    Some(values)
+}
+
+/// Quorums whose clients are at one location, with the same exponential delays to all replicas.
+struct Quorums {
+    sizes: QuorumSizes,
+    read: RoundTrip,
+    write: RoundTrip,
+}
+
+impl Quorums {
+    fn of(case: &Case, index: NamespaceIx) -> Option<Quorums> {
+        let namespace = &case.namespaces[index];
+        let Policy::Quorum(quorum) = &namespace.policy else {
+            return None;
+        };
+        let sizes = quorum.classical_sizes()?;
+
+        let clients = PoissonClients::of(case, index)?;
+        let has_caches = namespace.edge.is_some() || namespace.local.is_some();
+        if has_caches || !case.sites.is_empty() || clients.issue(OpKind::Update) {
+            return None;
+        }
+
+        let location = clients.locations().into_iter().exactly_one().ok()?;
+        let mean = |leg| common_mean_delay(case, leg, location, &namespace.placement.at);
+        Some(Quorums {
+            sizes,
+            read: RoundTrip {
+                request: mean(Leg::ReadRequest)?,
+                response: mean(Leg::ReadResponse)?,
+            },
+            write: RoundTrip {
+                request: mean(Leg::WriteRequest)?,
+                response: mean(Leg::WriteAck)?,
+            },
+        })
+    }
+
+    fn read_latency(&self) -> KthFastest {
+        KthFastest {
+            k: self.sizes.r,
+            n: self.sizes.n,
+            round_trip: self.read,
+        }
+    }
+
+    fn write_latency(&self) -> KthFastest {
+        KthFastest {
+            k: self.sizes.w,
+            n: self.sizes.n,
+            round_trip: self.write,
+        }
+    }
+
+    /// The rate at which a write reaches a copy: the w of the formulas.
+    fn write_arrival_rate(&self) -> f64 {
+        1.0 / self.write.request
+    }
+
+    /// The probability that a read which starts at the commit of a write misses it.
+    ///
+    /// The R copies that answer must all lack the write when the read reaches them. So the W
+    /// confirmations come from the other N − R copies. Given that they take a time c, a copy lacks
+    /// the write at a time r after the commit with probability exp(−w(c + r)).
+    fn stale_at_commit(&self) -> f64 {
+        let QuorumSizes { n, r, w } = self.sizes;
+        let others = n - r;
+        if others < w {
+            return 0.0;
+        }
+
+        let commit = KthFastest {
+            k: w,
+            n: others,
+            round_trip: self.write,
+        };
+        let rate_at_any = self.write_arrival_rate() * f64::from(r);
+        let arrives_before_commit = rate_at_any
+            * integral(self.write.upper_bound(), |time| {
+                exp(-rate_at_any * time) * (1.0 - commit.cdf(time))
+            });
+
+        (1.0 - arrives_before_commit) * self.missed_until_read()
+    }
+
+    /// The probability that R copies which lack a write at the start of a read still lack it when
+    /// the read reaches them: E[exp(−w Σ r)] over the times r until it reaches the R fastest.
+    ///
+    /// With G(t) = E[exp(−w r); answered by t] for one copy and F(t) the probability of an answer
+    /// by t, it is C(N, R) ∫ (1 − F)^(N − R) d(G^R).
+    fn missed_until_read(&self) -> f64 {
+        let QuorumSizes { n, r, .. } = self.sizes;
+        let out = 1.0 / self.read.request;
+        let back = 1.0 / self.read.response;
+
+        // The answer arrives after r + s. With x = w + out,
+        // G(t) = out · back ∫₀ᵗ ∫₀^(t−r) exp(−x r − back s) ds dr.
+        let mut x = self.write_arrival_rate() + out;
+        if nearly_equal(x, back) {
+            x = nudged(back);
+        }
+
+        let integrand = |time: f64| {
+            let difference = exp(-back * time) - exp(-x * time);
+            let g = out * ((1.0 - exp(-x * time)) / x - difference / (x - back));
+            let g_derivative = out * back * difference / (x - back);
+            let others_are_slower = power(1.0 - self.read.cdf(time), n - r);
+            f64::from(r) * power(g, r - 1) * g_derivative * others_are_slower
+        };
+        binomial(n, r) * integral(self.read.upper_bound(), integrand)
+    }
+}
+
+/// The mean delay of a message in seconds, if it is exponential and the same for all replicas.
+fn common_mean_delay(
+    case: &Case,
+    leg: Leg,
+    client: LocationIx,
+    replicas: &[LocationIx],
+) -> Option<f64> {
+    let mut means = Vec::new();
+    for &replica in replicas {
+        let delay = case.network.route_delay(leg, client, replica)?;
+        means.push(delay.exponential_mean()?);
+    }
+
+    let nanos = means.into_iter().all_equal_value().ok()?;
+    (nanos > 0.0).then_some(nanos / NANOS_PER_SECOND)
+}
