@@ -98,7 +98,7 @@ crate::named! {
 
 impl Area {
     /// The two-letter code in the tables.
-    pub fn code(self) -> &'static str {
+    pub(crate) fn code(self) -> &'static str {
         match self {
             Self::NorthAmerica => "NA",
             Self::Europe => "EU",

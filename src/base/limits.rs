@@ -1,7 +1,7 @@
 //! Limits of input sizes and scenario contents. Input beyond a limit is rejected before processing,
 //! with a message that names the limit.
 
-/// Maximum size of a scenario, in bytes; enough for [`NAMESPACES`] namespaces with their clients.
+/// Maximum size of a scenario, in bytes; enough for `NAMESPACES` namespaces with their clients.
 pub const SCENARIO_BYTES: usize = 4 << 20;
 
 /// Maximum size of a file that is read as a whole, in bytes; enough for the round-trip times
@@ -40,7 +40,7 @@ pub const COUNTED_IN_CASE: f64 = 1e18;
 pub const LOCATIONS: usize = 2_000;
 
 /// Maximum number of delays after which probes read.
-pub const DELAYS: usize = 1_000;
+pub(crate) const DELAYS: usize = 1_000;
 
 /// Maximum number of `[network.link]` entries. Each link has six legs, and the legs of all links
 /// and of all other pairs of locations together must be numbered by a `u16`.
@@ -61,7 +61,7 @@ pub const PEAK_STREAMS: usize = 100_000;
 pub const COMBINED_LOCATIONS: usize = 64;
 
 /// Maximum number of namespaces.
-pub const NAMESPACES: usize = 10_000;
+pub(crate) const NAMESPACES: usize = 10_000;
 
 /// Maximum number of namespaces with a `source`. A commit is announced along their chains by
 /// recursion.

@@ -107,7 +107,7 @@ pub struct Bandwidth(f64);
 
 impl Bandwidth {
     /// `None` if the bandwidth is negative or not finite.
-    pub fn bits_per_second(bits: f64) -> Option<Bandwidth> {
+    pub(crate) fn bits_per_second(bits: f64) -> Option<Bandwidth> {
         if bits.is_finite() && bits >= 0.0 {
             Some(Bandwidth(bits))
         } else {

@@ -43,7 +43,10 @@ impl CliError {
     }
 
     /// For `map_err`: the error of an action such as "writing" on a path.
-    pub fn on_path(action: &'static str, path: impl AsRef<Path>) -> impl Fn(io::Error) -> CliError {
+    pub(crate) fn on_path(
+        action: &'static str,
+        path: impl AsRef<Path>,
+    ) -> impl Fn(io::Error) -> CliError {
         move |error| {
             let path = escape(&path.as_ref().display().to_string());
             CliError::io(format!("{action} {path}"), &error)

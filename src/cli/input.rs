@@ -61,6 +61,9 @@ pub(super) fn stdin() -> io::StdinLock<'static> {
 }
 
 /// Opens an input, which must be a regular file.
+///
+/// # Errors
+/// The file cannot be opened, or is not a regular file.
 pub fn open(path: &Path) -> io::Result<File> {
     let file = open_regular(path)?;
     register([path]);

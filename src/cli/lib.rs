@@ -29,7 +29,8 @@ mod why;
 
 use std::process::ExitCode;
 
-pub use args::{Command, ScenarioArgs, time};
+pub use args::time;
+pub use args::{Command, ScenarioArgs};
 pub use edgelag_memory::allocated;
 pub use execution::{cores, on_threads};
 pub use failure::CliError;

@@ -25,12 +25,18 @@ pub fn print(text: &str) -> Result<(), CliError> {
 }
 
 /// Prints results or an explanation. Their lines are broken even without a terminal.
+///
+/// # Errors
+/// Standard output cannot be written.
 pub fn print_results(text: &str) -> Result<(), CliError> {
     let text = escape_hidden(text);
     print_bytes(terminal::wrap(&text, terminal::results_width()).as_bytes())
 }
 
 /// Prints the text of a scenario. It stays valid if its lines are broken for a terminal.
+///
+/// # Errors
+/// Standard output cannot be written.
 pub fn print_scenario(text: &str) -> Result<(), CliError> {
     let text = escape_hidden(text);
     match terminal::output_width() {

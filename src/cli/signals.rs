@@ -244,6 +244,9 @@ impl Signals {
     /// Does work that changes nothing outside the process, and therefore can be abandoned anywhere.
     /// If a signal arrives meanwhile, `before_exit` is called and the program ends. So no loop in
     /// statistics, charts or pages has to look for signals, and none can forget to.
+    ///
+    /// # Errors
+    /// The thread that watches for signals cannot be started.
     pub fn exit_on_signal_during<R>(
         &self,
         work: impl FnOnce() -> R,

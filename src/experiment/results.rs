@@ -31,7 +31,7 @@ pub struct Results {
     /// The curves of flows, by case, client and step.
     pub flow_curves: Vec<FlowCurve>,
     /// What each case says about its flows, in the order of `case_runs`.
-    pub flow_advice: Vec<Vec<FlowAdvice>>,
+    pub(crate) flow_advice: Vec<Vec<FlowAdvice>>,
     /// The faults, by case and namespace.
     pub faults: Vec<Faults>,
     /// How each case does against its goals, in the order of `case_runs`.
@@ -64,7 +64,7 @@ impl CaseRun {
     }
 
     /// Summarises the trials of a case.
-    pub fn of(outcome: &CaseTrials) -> CaseRun {
+    pub(crate) fn of(outcome: &CaseTrials) -> CaseRun {
         CaseRun {
             label: outcome.case.label.clone(),
             execution: outcome.execution,

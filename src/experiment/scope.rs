@@ -79,7 +79,7 @@ impl Scope {
     }
 
     /// The name of the namespace; `None` for all together, and for flows.
-    pub fn namespace(&self) -> Option<&str> {
+    pub(crate) fn namespace(&self) -> Option<&str> {
         match &self.subject {
             Subject::Namespace(name) => Some(name),
             Subject::AllNamespaces | Subject::Flow(_) => None,
@@ -87,7 +87,7 @@ impl Scope {
     }
 
     /// The name of the client whose flows it covers; `None` if it covers namespaces.
-    pub fn flow(&self) -> Option<&str> {
+    pub(crate) fn flow(&self) -> Option<&str> {
         match &self.subject {
             Subject::Flow(path) => path.strip_prefix(FLOW_PREFIX),
             Subject::AllNamespaces | Subject::Namespace(_) => None,
@@ -100,7 +100,7 @@ impl Scope {
     }
 
     /// Whether nothing but the namespace or the flow narrows it.
-    pub fn is_overall(&self) -> bool {
+    pub(crate) fn is_overall(&self) -> bool {
         let Scope {
             subject: _,
             location,

@@ -230,7 +230,7 @@ fn join(files: &[MeasurementFile], measured: &mut Measured) -> Option<RequestLog
 
 /// Warnings about the names in `places` that are not among the `known` ones. A mistyped address
 /// would otherwise change nothing, without a word.
-pub fn unused_places(places: &Places, known: &BTreeSet<&str>) -> Vec<String> {
+pub(crate) fn unused_places(places: &Places, known: &BTreeSet<&str>) -> Vec<String> {
     let unused = places.keys().filter(|name| !known.contains(name.as_str()));
     unused
         .map(|name| format!("--place: the files have no place `{}`", escape(name)))

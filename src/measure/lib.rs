@@ -37,13 +37,13 @@ mod visibility;
 
 pub use args::Command;
 pub use error::ReadError;
-pub use file::{MeasurementFile, unused_places};
-pub use fragment::{Fragment, fragment, toml_string};
+pub use file::MeasurementFile;
+pub use fragment::{Fragment, fragment};
 pub use history::{History, HistoryError, Name, Record, SkippedRows};
 pub use measured::Purpose;
 pub use observation::Observation;
-pub use observations::{Observations, judged, observations};
-pub use places::{Places, location};
+pub use observations::{Observations, observations};
+pub use places::Places;
 pub use text::LineCount;
 pub use validation::{Conformity, Validated};
 pub use visibility::{Visibility, visibility};

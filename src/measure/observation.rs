@@ -23,7 +23,7 @@ pub struct Observation {
 
 impl Observation {
     /// Whether both have the same metric, location and operation.
-    pub fn is_alike(&self, other: &Observation) -> bool {
+    pub(crate) fn is_alike(&self, other: &Observation) -> bool {
         self.metric == other.metric
             && self.operation == other.operation
             && self.location == other.location

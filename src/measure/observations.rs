@@ -96,7 +96,7 @@ fn latencies(times: &Times) -> impl Iterator<Item = Observation> {
 ///
 /// # Errors
 /// An operation has no version; see [`visibility`].
-pub fn judged(history: &History) -> Result<Vec<Observation>, String> {
+pub(crate) fn judged(history: &History) -> Result<Vec<Observation>, String> {
     let mut values = Vec::new();
     for (location, reads) in visibility(history)? {
         let location = Some(location.as_str());

@@ -17,7 +17,7 @@ pub(crate) const UNNAMED_SERVER: &str = "server";
 
 /// The name of a place in scenarios: what the user says, a built-in location at the beginning of a
 /// host name, or the name itself. It is always a valid name.
-pub fn location(name: &str, places: &Places) -> String {
+pub(crate) fn location(name: &str, places: &Places) -> String {
     known_location(name, places).unwrap_or_else(|| valid_name(name))
 }
 

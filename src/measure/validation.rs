@@ -29,7 +29,7 @@ edgelag_base::named! {
 
 impl Conformity {
     /// A symbol for tables.
-    pub fn symbol(self) -> &'static str {
+    pub(crate) fn symbol(self) -> &'static str {
         match self {
             Conformity::Pass => "✓",
             Conformity::Fail => "✗",
@@ -51,7 +51,7 @@ pub struct Validated {
     /// The measured value.
     pub measured: Observation,
     /// The predicted value.
-    pub predicted: Estimate,
+    pub(crate) predicted: Estimate,
     /// The unit of both, as in `edgelag list metrics`.
     pub unit: MetricUnit,
     /// Whether they agree; inconclusive if there are too few samples.
@@ -151,7 +151,7 @@ fn is_bounded(estimate: &Estimate) -> bool {
 }
 
 /// Predicts a measured value; `None` if the simulation does not have it.
-pub fn predict(outcome: &CaseTrials) -> impl Fn(&Observation) -> Option<Estimate> {
+pub(crate) fn predict(outcome: &CaseTrials) -> impl Fn(&Observation) -> Option<Estimate> {
     let summary = CaseSummary::of(outcome, &FailureMetrics::of(std::slice::from_ref(outcome)));
 
     let weights = outcome.case.typical_weights(NamespaceIx(0));
@@ -242,16 +242,16 @@ fn latency_percentile(
 
 /// All that was measured, beside what the simulation predicts.
 #[derive(Clone, Debug, Default)]
-pub struct Validation {
+pub(crate) struct Validation {
     /// The values with a prediction. Those that are alike follow each other.
     pub values: Vec<Validated>,
     /// The values without one, such as the latency at a location without clients.
-    pub unpredicted: Vec<Observation>,
+    pub(crate) unpredicted: Vec<Observation>,
 }
 
 impl Validation {
     /// Compares a measured value with its prediction, if it has one.
-    pub fn add(&mut self, measured: Observation, predicted: Option<Estimate>) {
+    pub(crate) fn add(&mut self, measured: Observation, predicted: Option<Estimate>) {
         match predicted {
             Some(predicted) => self.values.push(Validated::new(measured, predicted)),
             None => self.unpredicted.push(measured),
@@ -260,7 +260,7 @@ impl Validation {
 
     /// A simulation fits if it predicts each value, nothing differs or looks as if it did, and at
     /// least half of the values of each metric, operation and location have enough samples.
-    pub fn verdict(&self) -> Conformity {
+    pub(crate) fn verdict(&self) -> Conformity {
         let values = &self.values;
         if values.iter().any(|value| value.verdict == Conformity::Fail) {
             return Conformity::Fail;

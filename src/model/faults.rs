@@ -284,7 +284,7 @@ impl FaultEffect {
     }
 
     /// Whether the fault affects a namespace. Clock faults only matter if clocks order its writes.
-    pub fn affects_namespace(&self, namespace: NamespaceIx, orders_by_clock: bool) -> bool {
+    pub(crate) fn affects_namespace(&self, namespace: NamespaceIx, orders_by_clock: bool) -> bool {
         match self {
             FaultEffect::Store(namespaces)
             | FaultEffect::StoreErrors { namespaces, .. }
@@ -324,7 +324,7 @@ impl LinkEnds {
     }
 
     /// The locations of the first end that does not contain all locations; empty if both do.
-    pub fn named_end(&self) -> Vec<LocationIx> {
+    pub(crate) fn named_end(&self) -> Vec<LocationIx> {
         let limited_end = [&self.from, &self.to]
             .into_iter()
             .find(|end| end.contains(&false));

@@ -21,7 +21,7 @@ pub struct QuotaSpec {
     /// Maximum rate of reads from each partition; default unlimited.
     pub reads: Option<Rate>,
     /// Maximum rate of writes to each partition; default unlimited.
-    pub writes: Option<Rate>,
+    pub(crate) writes: Option<Rate>,
     /// Number of partitions, to which successive keys belong in turn; default 1. With at least as
     /// many partitions as keys, each key has these limits for itself.
     #[serde(default = "defaults::number::<u32, 1>")]

@@ -28,13 +28,13 @@ edgelag_base::named! {
 #[serde(deny_unknown_fields)]
 pub struct ServiceTimes {
     /// Answering a client's read from the edge cache.
-    pub hit: Option<Dist<Span>>,
+    pub(crate) hit: Option<Dist<Span>>,
     /// Storing a fetched value in a cache, at the edge or in the upper tier.
-    pub fill: Option<Dist<Span>>,
+    pub(crate) fill: Option<Dist<Span>>,
     /// Reading from a replica.
-    pub replica_read: Option<Dist<Span>>,
+    pub(crate) replica_read: Option<Dist<Span>>,
     /// Storing a write at a replica.
-    pub replica_write: Option<Dist<Span>>,
+    pub(crate) replica_write: Option<Dist<Span>>,
 }
 
 impl ServiceTimes {

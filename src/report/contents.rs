@@ -14,13 +14,13 @@ pub struct Report<'a> {
     /// The title; may be empty.
     pub title: &'a str,
     /// The estimates, curves and checks of goals.
-    pub results: &'a Results,
+    pub(crate) results: &'a Results,
     /// The differences of the variants, if they are compared.
     pub comparison: Option<&'a Comparison>,
     /// All cases of the scenario, also those without results.
-    pub cases: &'a [Case],
+    pub(crate) cases: &'a [Case],
     /// The axes of a sweep; empty without one.
-    pub axes: &'a [SweepAxis],
+    pub(crate) axes: &'a [SweepAxis],
 }
 
 impl std::ops::Deref for Report<'_> {

@@ -78,7 +78,7 @@ pub use runs::{
 pub use session::history::{BrokenFlow, ChangeVersions, History, Outcome, Record, Status};
 pub use trace::{KeyTrace, Payload, ReadResult, ReplicaChange, RequestTrace, Step, StepKind};
 pub use trial::OnProgress;
-pub use trial_error::{Excess, Overload, Overrun, TrialError};
+pub use trial_error::{Overrun, TrialError};
 
 /// The state of a trial. Each subsystem defines its methods in its own folder.
 struct World<'a> {

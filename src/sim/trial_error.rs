@@ -24,14 +24,14 @@ pub struct Overrun {
     /// The number of the trial, from 0.
     pub trial: u32,
     /// The text ` of the case LABEL`; empty without a sweep.
-    pub case: String,
+    pub(crate) case: String,
     /// What it had too much of.
-    pub excess: Excess,
+    pub(crate) excess: Excess,
 }
 
 /// What a trial had too much of.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Excess {
+pub(crate) enum Excess {
     /// Servers, a link or a quota have more load than can be simulated.
     Load {
         /// The location of the queue, or the namespace of the quota.
@@ -64,7 +64,7 @@ pub enum Excess {
 /// Why a load cannot be simulated. All but the first concern sampled trials, and say what has the
 /// load, such as "the servers".
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Overload {
+pub(crate) enum Overload {
     /// More requests waited for servers than `[limits] waiting` allows.
     TooManyWaiting {
         /// The simulated time at which the limit was exceeded.

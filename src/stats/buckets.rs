@@ -49,7 +49,7 @@ impl Resolution {
     }
 
     /// The exclusive end of a bucket, where the next one begins.
-    pub const fn end(self, bucket: usize) -> u64 {
+    pub(crate) const fn end(self, bucket: usize) -> u64 {
         let octave_bits = self.octave_bits();
         let octave = (bucket as u64 >> octave_bits).saturating_sub(1);
         let begin_in_widths = bucket as u64 - (octave << octave_bits);

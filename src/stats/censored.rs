@@ -16,7 +16,7 @@ pub enum CensoredDuration {
 
 impl CensoredDuration {
     /// The observed duration in seconds.
-    pub fn seconds(self) -> f64 {
+    pub(crate) fn seconds(self) -> f64 {
         match self {
             CensoredDuration::Complete(seconds) | CensoredDuration::Censored(seconds) => seconds,
         }
@@ -110,7 +110,7 @@ fn kaplan_meier(durations: &[CensoredDuration]) -> Vec<KaplanMeierStep> {
 
 /// A quantile of censored durations, with the data for its interval at any confidence.
 #[derive(Clone, PartialEq, Debug)]
-pub struct CensoredQuantile {
+pub(crate) struct CensoredQuantile {
     /// Which quantile it is: 0.5 for the median.
     share: f64,
     /// Trials with at least one observation. They are the independent units: durations within a

@@ -22,13 +22,14 @@ mod sparse;
 mod variation;
 
 pub use buckets::{CountedValue, Resolution};
-pub use censored::{CensoredDuration, CensoredQuantile, sampled_censored};
+pub(crate) use censored::CensoredQuantile;
+pub use censored::{CensoredDuration, sampled_censored};
 pub use estimate::{Estimate, SampledEstimate, ratio, sampled_ratio, sampled_share, share};
 pub use histogram::Histogram;
 pub use interim::InterimAnalyses;
 pub use paired::{Difference, Outcomes, difference, interim_difference};
 pub use portion::Portion;
-pub use quantile_interval::QuantileInterval;
+pub(crate) use quantile_interval::QuantileInterval;
 pub use quantiles::weighted_quantiles;
 pub use redistribution::{CensoredSample, Redistribution};
 pub use sample_size::additional_trials_needed;

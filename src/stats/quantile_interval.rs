@@ -14,7 +14,7 @@ const WIDENINGS: [f64; 10] = [1.0, 1.2, 1.35, 1.5, 1.7, 2.0, 2.5, 4.0, 8.0, f64:
 /// Interim analyses need a higher confidence. The distribution is too large to keep for each
 /// estimate, so the ends for a few wider margins are kept instead.
 #[derive(Clone, PartialEq, Debug)]
-pub struct QuantileInterval {
+pub(crate) struct QuantileInterval {
     /// The effective number of trials, for Student's t.
     trials: usize,
     /// The lower and the upper end for each of [`WIDENINGS`].

@@ -21,7 +21,7 @@ const VARIANCE_OF_ROUNDING: f64 = 1.0 / 12.0;
 /// The quantiles of the values of all trials together, at ascending `shares` from 0 to 1. The
 /// result is empty if there are no values. All histograms must have the same resolution.
 ///
-/// Each quantile is a value that occurs, up to that resolution. It has a [`QuantileInterval`],
+/// Each quantile is a value that occurs, up to that resolution. It has a `QuantileInterval`,
 /// unless too few values lie beyond it, or nearly all of these come from one or two trials.
 ///
 /// A typical value was counted `weight` times. Such copies are no further evidence.

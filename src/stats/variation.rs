@@ -23,11 +23,11 @@ pub struct TrialVariation {
     /// For shares between 0 and 1: the number of independent chances.
     pub independent_chances: Option<u64>,
     /// For shares of a weighted sample: the effective number of its operations.
-    pub effective_count: Option<u64>,
+    pub(crate) effective_count: Option<u64>,
     /// For quantiles of histograms: their interval, which is not symmetric.
-    pub quantile: Option<Box<QuantileInterval>>,
+    pub(crate) quantile: Option<Box<QuantileInterval>>,
     /// For quantiles of censored durations: the durations.
-    pub censored: Option<CensoredQuantile>,
+    pub(crate) censored: Option<CensoredQuantile>,
 }
 
 /// How far the truth may lie from an estimate.

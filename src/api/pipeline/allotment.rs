@@ -203,7 +203,7 @@ impl<'a> Pipeline<'a> {
     ///
     /// # Errors
     /// The errors of the store.
-    pub fn read_case<S: TrialStore>(
+    pub(crate) fn read_case<S: TrialStore>(
         &self,
         trials: &[TrialId],
         store: &S,

@@ -14,11 +14,11 @@ pub struct Findings {
     /// The estimates, curves and checks of each case.
     pub results: Results,
     /// The differences between variants that have the same trials.
-    pub comparison: Option<Comparison>,
+    pub(crate) comparison: Option<Comparison>,
     /// The stale read or failed flow that the report explains.
-    pub story: TypicalStory,
+    pub(crate) story: TypicalStory,
     /// Whether trials are missing.
-    pub is_partial: bool,
+    pub(crate) is_partial: bool,
 }
 
 /// Which values the results contain.

@@ -53,7 +53,7 @@ pub struct TrialArgs {
 
 /// Meaning of the end of a write.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
-pub enum WriteEndArg {
+pub(crate) enum WriteEndArg {
     /// The client receives the answer
     Return,
     /// The write commits

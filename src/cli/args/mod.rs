@@ -15,14 +15,19 @@ use std::path::PathBuf;
 use clap::{Args as ClapArgs, Subcommand, ValueHint};
 
 pub use force::ForceArg;
-pub use history::{ExportArgs, HistoryCommand, TrialArgs, WriteEndArg};
+pub(crate) use history::WriteEndArg;
+pub use history::{ExportArgs, HistoryCommand, TrialArgs};
 pub use list::ListCommand;
-pub use output::{OutputArgs, ResultFormat};
+pub(crate) use output::{OutputArgs, ResultFormat};
 pub use run::{CheckArgs, ReportArgs, RunArgs};
-pub use scenario::{CasesArgs, ExecutionArgs, OverrideArgs, ScenarioArgs};
-pub use shard::{Shard, ShardArg, ShardError};
-pub use time::{TimeError, interval, time};
-pub use why::{Format, WhyArgs};
+pub(crate) use scenario::CasesArgs;
+pub use scenario::{ExecutionArgs, OverrideArgs, ScenarioArgs};
+pub use shard::Shard;
+pub(crate) use shard::ShardArg;
+pub use time::time;
+pub use time::{TimeError, interval};
+pub(crate) use why::Format;
+pub use why::WhyArgs;
 
 #[derive(Debug, Subcommand)]
 pub enum Command {

@@ -18,7 +18,7 @@ const OUTPUT: &str = "Output";
     clippy::struct_excessive_bools,
     reason = "each is a flag of the command line"
 )]
-pub struct OutputArgs {
+pub(crate) struct OutputArgs {
     /// Results folder [default: results/SCENARIO]
     #[arg(short, long, value_name = "DIR", value_hint = ValueHint::DirPath, help_heading = OUTPUT)]
     pub(crate) out: Option<PathBuf>,
@@ -75,7 +75,7 @@ impl OutputArgs {
 
 /// Output formats of results.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
-pub enum ResultFormat {
+pub(crate) enum ResultFormat {
     /// The verdict and a table
     Human,
     /// All estimates, differences and goals; `edgelag generate schema results` describes the format

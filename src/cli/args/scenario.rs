@@ -42,10 +42,10 @@ pub struct OverrideArgs {
         value_parser = clap::value_parser!(u64).range(..=i64::MAX as u64),
         help_heading = CHANGES
     )]
-    pub seed: Option<u64>,
+    pub(crate) seed: Option<u64>,
     /// Skip and count invalid rows of traces, instead of reporting an error
     #[arg(long, help_heading = CHANGES, hide_short_help = true)]
-    pub skip_bad_rows: bool,
+    pub(crate) skip_bad_rows: bool,
 }
 
 impl OverrideArgs {
@@ -62,7 +62,7 @@ impl OverrideArgs {
 
 /// The cases of a run and the question about them, for `run` and `check`.
 #[derive(Debug, ClapArgs)]
-pub struct CasesArgs {
+pub(crate) struct CasesArgs {
     /// A scenario file, `preset:NAME`, or `-` for standard input; several are compared
     #[arg(required = true, value_name = "SCENARIO", value_hint = ValueHint::FilePath)]
     pub(crate) scenarios: Vec<PathBuf>,

@@ -33,7 +33,7 @@ impl Shard {
 
 /// The value of `--shard`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct ShardArg {
+pub(crate) struct ShardArg {
     pub(crate) shard: Shard,
     /// Whether a scheduler gave the number. Then all shards have the same command line.
     pub(crate) is_automatic: bool,
@@ -41,7 +41,7 @@ pub struct ShardArg {
 
 /// Why the value of `--shard` names no shard.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
-pub enum ShardError {
+pub(crate) enum ShardError {
     #[error("expected I/N with I from 1 to N, e.g. 3/20, or auto/N")]
     Malformed,
     #[error("this is no task of a job array: none of {} is set", index_variables())]

@@ -29,6 +29,9 @@ pub fn time(text: &str) -> Result<Span, TimeError> {
 }
 
 /// Parses a span of real time.
+///
+/// # Errors
+/// The text is not a duration, or the duration is out of range.
 pub fn interval(text: &str) -> Result<Duration, TimeError> {
     let interval = Duration::from_nanos(time(text)?.as_nanos());
     if interval < MIN_INTERVAL {

@@ -15,36 +15,36 @@ use crate::progress::ProgressDisplay;
 pub struct WhyArgs {
     /// A results folder, a scenario file, `preset:NAME`, or `-` for standard input
     #[arg(value_name = "DIR|SCENARIO", value_hint = ValueHint::AnyPath)]
-    pub source: PathBuf,
+    pub(crate) source: PathBuf,
     #[command(flatten)]
-    pub edits: OverrideArgs,
+    pub(crate) edits: OverrideArgs,
     /// Case of a sweep or variant of a comparison [default: the first with broken flows, or
     /// else with stale reads]
     #[arg(long, value_name = "LABEL")]
-    pub case: Option<String>,
+    pub(crate) case: Option<String>,
     /// Number of the trial; the first one is 0
     #[arg(long, value_name = "N", default_value_t = 0)]
-    pub trial: u32,
+    pub(crate) trial: u32,
     /// Explain broken flows of this client; the options below then select among them [default:
     /// the client whose flows break most, unless an option selects reads]
     #[arg(long, value_name = "NAME")]
-    pub client: Option<String>,
+    pub(crate) client: Option<String>,
     /// Only reads of this namespace
     #[arg(long, value_name = "NAME")]
-    pub namespace: Option<String>,
+    pub(crate) namespace: Option<String>,
     /// Only reads from this location
     #[arg(long, value_name = "NAME")]
-    pub location: Option<String>,
+    pub(crate) location: Option<String>,
     /// Only reads of this key: its name in a trace, or its number, from 0
     #[arg(long, value_name = "KEY", allow_hyphen_values = true)]
-    pub key: Option<String>,
+    pub(crate) key: Option<String>,
     /// Start time of the read, in the trial (`322.5s`) or as written in the trace; if no read
     /// started then, the nearest stale one is explained
     #[arg(long, value_name = "TIME")]
-    pub at: Option<String>,
+    pub(crate) at: Option<String>,
     /// Select one typical stale read for each cause
     #[arg(long, conflicts_with = "at")]
-    pub each_cause: bool,
+    pub(crate) each_cause: bool,
     /// Number of reads to explain: the most overdue one, a typical one, and one for each other
     /// cause [default: 1, or all with --each-cause]
     #[arg(
@@ -53,29 +53,29 @@ pub struct WhyArgs {
         conflicts_with = "at",
         value_parser = clap::value_parser!(u32).range(1..)
     )]
-    pub count: Option<u32>,
+    pub(crate) count: Option<u32>,
     /// Test all remedies, even if this takes much longer than a run
     #[arg(long)]
-    pub all_remedies: bool,
+    pub(crate) all_remedies: bool,
     /// Number of threads; does not change the results [default: number of cores]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1024))]
-    pub threads: Option<u16>,
+    pub(crate) threads: Option<u16>,
     /// Output folder for why.csv and the charts [default: DIR, or results/SCENARIO]
     #[arg(short, long, value_name = "DIR", value_hint = ValueHint::DirPath)]
-    pub out: Option<PathBuf>,
+    pub(crate) out: Option<PathBuf>,
     /// Write into a folder that contains other or edited files; replace those with the names of
     /// results, unless they are inputs
     #[arg(long)]
-    pub force: bool,
+    pub(crate) force: bool,
     /// Output format
     #[arg(long, value_enum, default_value_t = Format::Human)]
-    pub format: Format,
+    pub(crate) format: Format,
     /// Print no progress
     #[arg(long)]
-    pub no_progress: bool,
+    pub(crate) no_progress: bool,
     /// Print no explanation and no progress
     #[arg(short, long)]
-    pub quiet: bool,
+    pub(crate) quiet: bool,
 }
 
 impl WhyArgs {
@@ -85,7 +85,7 @@ impl WhyArgs {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
-pub enum Format {
+pub(crate) enum Format {
     /// The explanations as text
     Human,
     /// The explanations as JSON

@@ -11,6 +11,9 @@ use crate::output::pluralize;
 use crate::source::check_traces;
 
 /// Runs the trial that the arguments select. Returns its case and its operations.
+///
+/// # Errors
+/// The case is unknown, sampled or too large to record, or the trial fails.
 pub fn record<'a>(scenario: &'a Scenario, args: &TrialArgs) -> Result<(&'a Case, Trial), CliError> {
     let case = select_case(scenario, args.case.as_deref())?;
     if case.sample.is_some() {

@@ -94,6 +94,9 @@ impl Source {
     }
 
     /// Loads a scenario that edgelag has changed: its warnings say nothing to the user.
+    ///
+    /// # Errors
+    /// The edited scenario is invalid.
     pub fn load_changed(&self, edits: &OverrideArgs) -> Result<Scenario, CliError> {
         load_quietly(self, &edits.to_edits())
     }
@@ -254,6 +257,9 @@ fn load_failure(errors: &LoadError, sources: &[Source]) -> CliError {
 }
 
 /// Checks that no trace has changed since the scenario was loaded.
+///
+/// # Errors
+/// A trace file changed or became unreadable during the run.
 pub fn check_traces(scenario: &Scenario) -> Result<(), CliError> {
     scenario.cases.iter().try_for_each(check_traces_of)
 }

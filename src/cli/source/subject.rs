@@ -38,6 +38,9 @@ pub(crate) struct EarlierRun {
 
 impl Subject {
     /// Loads a results folder, or anything that [`Source::read`] accepts, and applies the edits.
+    ///
+    /// # Errors
+    /// The path cannot be read, or its scenario is invalid.
     pub fn read(path: &Path, edits: &OverrideArgs) -> Result<Subject, CliError> {
         if path.is_dir() {
             return of_results(path, edits);

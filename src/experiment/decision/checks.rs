@@ -55,7 +55,7 @@ pub enum Doubt {
 
 impl Doubt {
     /// Its name in `goals.csv`.
-    pub fn name(self) -> &'static str {
+    pub(crate) fn name(self) -> &'static str {
         match self {
             Doubt::TooFewSamples { .. } => "too_few_samples",
             Doubt::OutlastsRun { .. } | Doubt::TooFewWrites { .. } => "outlasts_run",

@@ -258,7 +258,7 @@ impl Choice {
     }
 
     /// The cases that the user should choose; empty if the verdict recommends none.
-    pub fn chosen(&self) -> &[usize] {
+    pub(crate) fn chosen(&self) -> &[usize] {
         match self {
             Choice::HighestLoad { chosen, .. } => chosen,
             Choice::Only(pick) | Choice::Best(pick) => &pick.chosen,

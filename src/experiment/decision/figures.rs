@@ -323,6 +323,9 @@ impl<'a> Figures<'a> {
     }
 
     /// A rate, added up over the selected namespaces.
+    ///
+    /// # Errors
+    /// The reason why the selection has no value.
     pub fn sum(&self, selection: &Selection) -> Result<FigureValue, Missing> {
         total(self.parts(selection))
     }

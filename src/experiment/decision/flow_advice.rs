@@ -31,7 +31,7 @@ pub struct FlowAdvice {
     /// longer flows, is mostly the cause of what others experience.
     pub is_subject: bool,
     /// Whether a step requires what the flow itself has written.
-    pub requires_own_write: bool,
+    pub(crate) requires_own_write: bool,
     /// Where and why flows broke, the most frequent first; empty if none did.
     pub breaks: Vec<StepBreaks>,
     /// The wait and, if it applies, `keep` of each step that requires a version.
@@ -39,7 +39,7 @@ pub struct FlowAdvice {
     /// What happens if each time that is too short gets its chosen value.
     pub effect: Effect,
     /// What limits these statements, the gravest first.
-    pub doubts: Vec<FlowDoubt>,
+    pub(crate) doubts: Vec<FlowDoubt>,
 }
 
 /// The flows that broke at one step for one cause.
@@ -50,7 +50,7 @@ pub struct StepBreaks {
     /// Why they broke.
     pub cause: Break,
     /// Their number in all trials.
-    pub count: u64,
+    pub(crate) count: u64,
     /// Their share of all flows.
     pub share: Estimate,
 }

@@ -37,7 +37,7 @@ pub struct TimeToChoose {
     pub for_longer_wait: f64,
     /// The shortest round time with which the goals for broken flows are met, if the trials show
     /// one.
-    pub for_goal: Option<f64>,
+    pub(crate) for_goal: Option<f64>,
     /// Whether the present value is too short, at least once the other times have changed.
     pub is_too_short: bool,
     /// Whether some flows may need more than `for_all`, because the run ended before it showed.

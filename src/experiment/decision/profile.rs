@@ -390,7 +390,7 @@ impl Profile {
     }
 
     /// Whether the user has stated a goal. The goal that edgelag adds does not count.
-    pub fn has_stated_goals(&self) -> bool {
+    pub(crate) fn has_stated_goals(&self) -> bool {
         self.assessment
             .checks
             .iter()

@@ -104,7 +104,7 @@ impl CaseSummary {
     }
 
     /// [`CaseSummary::rows`], followed by the estimates of all phases.
-    pub fn rows_with_phases(&self) -> &[Row] {
+    pub(crate) fn rows_with_phases(&self) -> &[Row] {
         &self.rows
     }
 
@@ -132,12 +132,6 @@ impl CaseSummary {
             .collect()
     }
 
-    /// The estimates of a measure in a phase: one for each namespace, site or flow.
-    pub fn in_phase(&self, phase: &Phase, measure: Measure) -> impl Iterator<Item = &Row> {
-        self.of_metric_with_phases(measure.metric)
-            .filter(move |row| row.measure() == measure && row.scope().phase() == Some(phase))
-    }
-
     /// The estimates of a metric over the whole run, for all operations and statistics. Like the
     /// following methods, it keeps the order of [`CaseSummary::rows`] and reads no other metric.
     pub fn of_metric(&self, metric: MetricName) -> impl Iterator<Item = &Row> {
@@ -154,25 +148,8 @@ impl CaseSummary {
             .map(|&position| &self.rows[position])
     }
 
-    /// The estimates of a measure over the whole run.
-    pub fn of_measure(&self, measure: Measure) -> impl Iterator<Item = &Row> {
-        self.of_metric(measure.metric)
-            .filter(move |row| row.measure() == measure)
-    }
-
-    /// The estimates of a measure over all locations: at most one for each namespace, and one for
-    /// all namespaces together.
-    pub fn overall(&self, measure: Measure) -> impl Iterator<Item = &Row> {
-        self.of_measure(measure).filter(|row| row.is_overall())
-    }
-
-    /// The estimates that a selection names. Without a namespace in the selection,
-    /// these are the rows for all namespaces together if there are any.
-    pub fn selected(&self, selection: &RowSelection) -> Vec<&Row> {
-        self.selected_in(None, selection)
-    }
-
-    /// [`CaseSummary::selected`] in a phase; `None` stands for the whole run.
+    /// The estimates that a selection names in a phase; `None` stands for the whole run. Without a
+    /// namespace in the selection, these are the rows for all namespaces together if there are any.
     pub fn selected_in(&self, phase: Option<&Phase>, selection: &RowSelection) -> Vec<&Row> {
         let mut rows: Vec<&Row> = self
             .of_metric_with_phases(selection.metric.id)

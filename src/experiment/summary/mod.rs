@@ -100,13 +100,6 @@ impl Summary {
             .flat_map(move |case| case.of_metric(metric))
     }
 
-    /// [`CaseSummary::overall`] of each case.
-    pub fn overall(&self, measure: Measure) -> impl Iterator<Item = &Row> {
-        self.cases
-            .iter()
-            .flat_map(move |case| case.overall(measure))
-    }
-
     /// Adds the values of each trial alone to the case of `outcome`, if the summary has that case.
     /// `failure_metrics` must be those of the estimates.
     pub fn add_trials(&mut self, outcome: &CaseTrials, failure_metrics: &FailureMetrics) {

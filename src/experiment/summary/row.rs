@@ -12,9 +12,9 @@ use crate::scope::Scope;
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct RowKey {
     /// Where it was measured.
-    pub scope: Scope,
+    pub(crate) scope: Scope,
     /// What was measured.
-    pub measure: Measure,
+    pub(crate) measure: Measure,
 }
 
 /// One estimate: a row of `summary.csv`.
@@ -55,7 +55,7 @@ impl Row {
         self.key.scope.location()
     }
 
-    /// See [`Scope::is_overall`].
+    /// See `Scope::is_overall`.
     pub fn is_overall(&self) -> bool {
         self.key.scope.is_overall()
     }
@@ -86,7 +86,7 @@ impl Row {
     }
 
     /// Whether a selection names it. A `phase` of `None` stands for the whole run.
-    pub fn matches(&self, selection: &RowSelection, phase: Option<&Phase>) -> bool {
+    pub(crate) fn matches(&self, selection: &RowSelection, phase: Option<&Phase>) -> bool {
         let is_at_location = match selection.location.as_deref() {
             Some(EACH_LOCATION) => self.location().is_some(),
             Some(location) => self.scope().location_or_star() == location,

@@ -45,9 +45,9 @@ pub struct FigureChange {
     /// The value with the remedy.
     pub after: Estimate,
     /// The confidence interval of `after` minus `before`; `None` if the trials give none.
-    pub difference: Option<(f64, f64)>,
+    pub(crate) difference: Option<(f64, f64)>,
     /// Whether the true value with the remedy may be higher, because the trials were too short.
-    pub is_after_lower_bound: bool,
+    pub(crate) is_after_lower_bound: bool,
 }
 
 impl FigureChange {
@@ -75,7 +75,7 @@ impl FigureChange {
     }
 
     /// Whether the remedy lowers the figure by an amount that matters, and not by chance.
-    pub fn is_clearly_lower(&self) -> bool {
+    pub(crate) fn is_clearly_lower(&self) -> bool {
         if self.figure.is_maximum() {
             return !self.is_after_lower_bound
                 && -self.rise() > MIN_EFFECT_ON_MAXIMUM * self.before.value;
@@ -337,13 +337,13 @@ pub(super) fn asked_figures(case: &Case, target: &Target, cause: Cause) -> Vec<F
 
 /// A goal on staleness or on broken flows whose figure is beyond its limit.
 #[derive(Clone, PartialEq, Debug)]
-pub struct MissedGoal {
+pub(crate) struct MissedGoal {
     /// The goal, as the scenario states it.
-    pub goal: Goal,
+    pub(crate) goal: Goal,
     /// Its figure for the target of the remedies, in the cities and the period of the goal.
-    pub value: Estimate,
+    pub(crate) value: Estimate,
     /// Whether the true value may be higher, because the trials were too short.
-    pub is_lower_bound: bool,
+    pub(crate) is_lower_bound: bool,
 }
 
 /// The goals on a target that these figures miss; none without figures.

@@ -15,7 +15,7 @@ use super::selection::SelectedRead;
 pub(super) const SAMPLE_OF_REMEDIES: u64 = 200_000;
 
 /// Opens a file that the scenario names; callable from any thread.
-pub type FilesOfAny<'a> = dyn Fn(&str) -> Result<SourceFile, String> + Sync + 'a;
+pub(crate) type FilesOfAny<'a> = dyn Fn(&str) -> Result<SourceFile, String> + Sync + 'a;
 
 /// The trial whose reads are explained.
 #[derive(Clone, Copy)]
@@ -57,12 +57,12 @@ impl TrialContext<'_> {
 #[derive(Debug)]
 pub struct Explanation {
     /// The read and the reason for its selection.
-    pub pick: SelectedRead,
+    pub(crate) pick: SelectedRead,
     /// The reconstructed events.
     pub facts: ReadHistory,
     /// What the same read would have returned at each other location with readers. Empty if there
     /// is none, or if this was not simulated.
-    pub elsewhere: Vec<HypotheticalRead>,
+    pub(crate) elsewhere: Vec<HypotheticalRead>,
 }
 
 impl Explanation {
@@ -84,7 +84,7 @@ impl Explanation {
     }
 
     /// The values that a preset only assumes, and that decide for how long such reads are stale.
-    pub fn assumptions(&self, context: &TrialContext) -> Vec<Assumption> {
+    pub(crate) fn assumptions(&self, context: &TrialContext) -> Vec<Assumption> {
         let facts = &self.facts;
         let namespace = &context.case.namespaces[facts.read.namespace];
         let has_purges = namespace.tiers().any(|tier| tier.purge.is_some());

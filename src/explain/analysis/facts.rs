@@ -22,40 +22,40 @@ pub struct ReadHistory {
     pub read: Record,
     pub key_name: String,
     /// The trace id of the read.
-    pub trace_id: RequestTrace,
-    pub served: ServingLocation,
+    pub(crate) trace_id: RequestTrace,
+    pub(crate) served: ServingLocation,
     /// The source of the answer: cache, fetch or coalesced fetch.
-    pub source: AnswerSource,
+    pub(crate) source: AnswerSource,
     /// The returned value.
-    pub snapshot: Snapshot,
+    pub(crate) snapshot: Snapshot,
     /// The cause of staleness.
     pub cause: Cause,
     /// The number of versions behind.
     pub behind: u32,
     /// The time between the commit of the first missed write and the start of the read.
-    pub overdue: Span,
+    pub(crate) overdue: Span,
     /// The first missed write, or the one that a flow required.
     pub missed: MissedWrite,
     /// The newest version that was committed when the read started.
-    pub newest: Version,
+    pub(crate) newest: Version,
     /// For each replica, when it received the missed write or a newer one.
-    pub holders: Vec<ReplicaReceipt>,
+    pub(crate) holders: Vec<ReplicaReceipt>,
     /// The path of the value from the replicas to the read.
     pub value_path: ValuePath,
     /// The first later read of the key at the same location that returned the missed write or a
     /// newer one.
-    pub later_read: Option<Record>,
+    pub(crate) later_read: Option<Record>,
     /// The trace of the key.
-    pub steps: Vec<Step>,
+    pub(crate) steps: Vec<Step>,
     /// The numbers by which the story calls the versions.
     pub numbers: VersionNumbers,
     /// A setting of the policy that decides what reads return, and that the trace does not show.
-    pub read_rule: Option<ReadRule>,
+    pub(crate) read_rule: Option<ReadRule>,
 }
 
 /// How a policy answers reads.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum ReadRule {
+pub(crate) enum ReadRule {
     /// With the state of this long ago.
     Past(Span),
     /// At a random replica.
@@ -82,7 +82,7 @@ impl ReadRule {
 
 impl ReadHistory {
     /// Whether a read that returns this version does not miss the write.
-    pub fn is_seen_by(&self, returned: Version) -> bool {
+    pub(crate) fn is_seen_by(&self, returned: Version) -> bool {
         self.numbers.sees(returned, self.missed.record.version)
     }
 

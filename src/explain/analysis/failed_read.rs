@@ -8,30 +8,30 @@ use super::selection::{ReadSelector, TIME_TOLERANCE};
 
 /// One of the failed reads of a trial.
 #[derive(Clone, Debug)]
-pub struct FailedRead {
+pub(crate) struct FailedRead {
     /// The read; its `failure` is set.
-    pub read: Record,
+    pub(crate) read: Record,
     /// Whether it began at the time that was asked for.
-    pub is_requested: bool,
+    pub(crate) is_requested: bool,
     /// The number of selected reads that failed; of a sample, those that it stands for.
-    pub failed: u64,
+    pub(crate) failed: u64,
     /// The number of selected reads, answered or not.
-    pub reads: u64,
+    pub(crate) reads: u64,
     /// The faults that were active while it waited.
-    pub faults: Vec<ActiveFault>,
+    pub(crate) faults: Vec<ActiveFault>,
     /// The start of the next answered read of the key at the same location, if there is one.
-    pub next_answered: Option<Time>,
+    pub(crate) next_answered: Option<Time>,
 }
 
 /// A period in which a fault was active.
 #[derive(Clone, Copy, Debug)]
-pub struct ActiveFault {
+pub(crate) struct ActiveFault {
     /// The position of the fault in the case's list.
-    pub fault: usize,
+    pub(crate) fault: usize,
     /// When it began.
-    pub from: Time,
+    pub(crate) from: Time,
     /// When it ended.
-    pub until: Time,
+    pub(crate) until: Time,
 }
 
 impl FailedRead {

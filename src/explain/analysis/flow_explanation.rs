@@ -24,18 +24,18 @@ pub struct FlowExplanation {
     /// The step that broke.
     pub last: StepFacts,
     /// If the flow has failed: the faults that were active during its last attempt.
-    pub faults: Vec<ActiveFault>,
+    pub(crate) faults: Vec<ActiveFault>,
 }
 
 /// A step of a broken flow, and the write to its key that matters.
 #[derive(Debug)]
 pub struct StepFacts {
     /// Its position in the flow, from 0.
-    pub step: usize,
+    pub(crate) step: usize,
     /// Its last attempt.
     pub operation: Record,
     /// The numbers by which the story calls the versions of its key.
-    pub numbers: VersionNumbers,
+    pub(crate) numbers: VersionNumbers,
     /// The write that only one of the two steps saw, or the part of such a change that has this
     /// key. `None` if it never committed.
     pub write: Option<DecisiveWrite>,
@@ -47,11 +47,11 @@ pub struct StepFacts {
 #[derive(Clone, Copy, Debug)]
 pub struct DecisiveWrite {
     /// The write.
-    pub record: Record,
+    pub(crate) record: Record,
     /// When it committed.
     pub committed: Time,
     /// Whether it is not the write of the change, but a later one that has committed first.
-    pub has_overtaken: bool,
+    pub(crate) has_overtaken: bool,
 }
 
 /// A trial that was recorded.
@@ -139,7 +139,7 @@ impl FlowExplanation {
     }
 
     /// Whether the step at this position is the one of the two that has the older version.
-    pub fn is_behind(&self, step: usize) -> bool {
+    pub(crate) fn is_behind(&self, step: usize) -> bool {
         match (&self.earlier, self.flow().cause) {
             (None, _) => false,
             (Some(earlier), Break::TooNew) => step == earlier.step,
@@ -148,7 +148,7 @@ impl FlowExplanation {
     }
 
     /// The one of [`FlowExplanation::steps`] with this position, if any.
-    pub fn of_step(&self, step: usize) -> Option<&StepFacts> {
+    pub(crate) fn of_step(&self, step: usize) -> Option<&StepFacts> {
         self.steps().find(|facts| facts.step == step)
     }
 }

@@ -13,9 +13,9 @@ use super::selection::{ReadSelector, overdue, weighted_median};
 #[derive(Clone, Debug)]
 pub struct SelectedFlow {
     /// What the trial has recorded of it.
-    pub record: BrokenFlow,
+    pub(crate) record: BrokenFlow,
     /// Whether it began nearest to a requested time. Otherwise it is typical of its cause.
-    pub is_nearest: bool,
+    pub(crate) is_nearest: bool,
     /// The number of flows that it was selected from; of a sample, those that it stands for.
     pub among: u64,
 }

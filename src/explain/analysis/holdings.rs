@@ -8,34 +8,34 @@ use super::numbers::VersionNumbers;
 
 /// A version that a replica stores from a time on.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Holding {
+pub(crate) struct Holding {
     /// When the replica began to store it.
-    pub since: Time,
-    pub version: Version,
+    pub(crate) since: Time,
+    pub(crate) version: Version,
     /// Why the replica dropped what it had before; `None` if it has received this version.
-    pub loss: Option<Loss>,
+    pub(crate) loss: Option<Loss>,
 }
 
 /// A replica, and what became of the missed write there.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct ReplicaReceipt {
+pub(crate) struct ReplicaReceipt {
     /// The number of the replica.
-    pub replica: ReplicaIx,
+    pub(crate) replica: ReplicaIx,
     /// The location of the replica.
-    pub at: LocationIx,
+    pub(crate) at: LocationIx,
     /// The first version at the replica that is the missed one or newer; `None` if there is none.
-    pub first: Option<Holding>,
+    pub(crate) first: Option<Holding>,
     /// The last time that it went back before the stale value was read, or else the first time.
-    pub setback: Option<Setback>,
+    pub(crate) setback: Option<Setback>,
 }
 
 /// A replica goes back from the missed version, or a newer one, to an older version.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Setback {
+pub(crate) struct Setback {
     /// What it had.
-    pub from: Version,
+    pub(crate) from: Version,
     /// What it has afterwards, since when, and why.
-    pub to: Holding,
+    pub(crate) to: Holding,
 }
 
 /// The missed write, and when the stale value was read from a replica.
@@ -75,14 +75,14 @@ impl ReplicaReceipt {
     }
 
     /// When the replica first had the missed version or a newer one.
-    pub fn since(&self) -> Option<Time> {
+    pub(crate) fn since(&self) -> Option<Time> {
         self.first.map(|first| first.since)
     }
 }
 
 /// The versions of a replica in order of time, without the initial one. A version is repeated if
 /// the replica receives another one and keeps its own.
-pub fn holdings(steps: &[Step], holder: ReplicaIx) -> impl Iterator<Item = Holding> {
+pub(crate) fn holdings(steps: &[Step], holder: ReplicaIx) -> impl Iterator<Item = Holding> {
     steps.iter().filter_map(move |step| {
         let (replica, version, loss) = match step.what {
             StepKind::Applied { replica, held } => (replica, held, None),

@@ -17,15 +17,15 @@ pub struct MissedWrite {
     /// The write.
     pub record: Record,
     /// The trace id of the write.
-    pub trace_id: RequestTrace,
-    pub coordinator: LocationIx,
+    pub(crate) trace_id: RequestTrace,
+    pub(crate) coordinator: LocationIx,
     /// The time of commit.
     pub committed: Time,
     /// The purges to the caches that answered the read: destination and time of arrival; `None` if
     /// dropped.
-    pub purges: Vec<(LocationIx, Option<Time>)>,
+    pub(crate) purges: Vec<(LocationIx, Option<Time>)>,
     /// The locations whose acknowledgements the coordinator had received at the commit, in order.
-    pub acknowledged: Vec<LocationIx>,
+    pub(crate) acknowledged: Vec<LocationIx>,
 }
 
 /// The number of replies that an operation waits for, if fixed. Further replies at the same instant

@@ -102,30 +102,30 @@ impl Budget {
 #[derive(Clone, Debug)]
 pub struct Ranking {
     /// The reads or flows that are counted.
-    pub target: Target,
+    pub(crate) target: Target,
     /// The share of them that are stale or break without a remedy, 0 to 1; `None` if the trials
     /// give none.
     pub share: Option<Estimate>,
     /// The share of reads after a user's own write that are stale without a remedy, 0 to 1, if that
     /// is the problem to solve: some are, and no goal on another figure of staleness is missed.
-    pub own_missed: Option<Estimate>,
+    pub(crate) own_missed: Option<Estimate>,
     /// The share of acknowledged writes that are lost without a remedy, 0 to 1, if that is the
     /// problem to solve: the explained read has missed a lost write.
-    pub lost_writes: Option<Estimate>,
+    pub(crate) lost_writes: Option<Estimate>,
     /// The goals on the target that are missed without a remedy.
-    pub missed_goals: Vec<MissedGoal>,
+    pub(crate) missed_goals: Vec<MissedGoal>,
     /// The trials of the case, and of each remedy.
-    pub trials: u32,
+    pub(crate) trials: u32,
     /// By effect, then settings before hypothetical remedies, then by the number of missed goals,
     /// then by what remains of the figures that the scenario asks about, or else of the share.
     /// Among remedies with about the same effect, the one that costs least comes first.
     pub tested: Vec<TestedRemedy>,
     /// The number of remedies that customers of the service cannot apply.
-    pub not_allowed: usize,
+    pub(crate) not_allowed: usize,
     /// The remedies that conflict with other settings of the scenario.
     pub invalid: Vec<Remedy>,
     /// The remedies that the budget had no room for.
-    pub untested: Vec<Remedy>,
+    pub(crate) untested: Vec<Remedy>,
 }
 
 /// A remedy, and what it does.
@@ -143,7 +143,7 @@ pub struct TestedRemedy {
     pub share: Option<FigureChange>,
     /// The figures of staleness that the scenario asks about, by its read-backs, its goals or its
     /// objective, unless they are zero without a remedy.
-    pub asked: Vec<FigureChange>,
+    pub(crate) asked: Vec<FigureChange>,
     /// The figures that clearly get worse, the gravest first. [`Figure::Broken`] stands for another
     /// flow here.
     pub costs: Vec<FigureChange>,
@@ -151,7 +151,7 @@ pub struct TestedRemedy {
     /// unbroken with or without the remedy.
     pub uncompared: Option<Figure>,
     /// The goals on the target that are missed with it.
-    pub missed_goals: Vec<MissedGoal>,
+    pub(crate) missed_goals: Vec<MissedGoal>,
 }
 
 impl TestedRemedy {
@@ -162,7 +162,7 @@ impl TestedRemedy {
 
     /// What it does to the share of the target or to a figure that the scenario asks about;
     /// `None` if that is unknown.
-    pub fn change(&self, figure: Figure) -> Option<&FigureChange> {
+    pub(crate) fn change(&self, figure: Figure) -> Option<&FigureChange> {
         self.share
             .iter()
             .chain(&self.asked)
@@ -220,7 +220,7 @@ impl TestedRemedy {
 impl Ranking {
     /// The figure that states the problem: lost writes, missed own writes, or else the share of
     /// the target.
-    pub fn main_figure(&self) -> Figure {
+    pub(crate) fn main_figure(&self) -> Figure {
         if self.lost_writes.is_some() {
             Figure::LostWrites
         } else if self.own_missed.is_some() {
@@ -231,14 +231,14 @@ impl Ranking {
     }
 
     /// The first of the recommended remedies.
-    pub fn best(&self) -> Option<&TestedRemedy> {
+    pub(crate) fn best(&self) -> Option<&TestedRemedy> {
         self.tested.iter().find(|tested| tested.is_recommended())
     }
 
     /// For flows, the first remedy that may owe its effect to chance, but leaves less than half as
     /// many broken as [`Ranking::best`]. Flows break in groups, so a few trials can prove a small
     /// effect before a great one.
-    pub fn contender(&self) -> Option<&TestedRemedy> {
+    pub(crate) fn contender(&self) -> Option<&TestedRemedy> {
         let Target::BrokenFlows(_) = self.target else {
             return None;
         };
@@ -424,7 +424,7 @@ impl RemedyPlan {
     }
 
     /// The most trials that [`RemedyPlan::rank`] reports as progress, of all cases together.
-    pub fn total_trials(&self) -> u64 {
+    pub(crate) fn total_trials(&self) -> u64 {
         let trials = self.max_trials.max(self.deciding_trials);
         u64::from(trials) * (self.remedies.len() as u64 + 1)
     }

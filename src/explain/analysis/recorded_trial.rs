@@ -29,11 +29,11 @@ pub struct RecordedTrial<'a> {
     /// The fingerprint of the trial, to compare it with that of an earlier run.
     pub fingerprint: u64,
     /// What the query selects.
-    pub finding: Finding,
+    pub(crate) finding: Finding,
     /// One of the selected reads that failed, if any did.
-    pub failed: Option<FailedRead>,
+    pub(crate) failed: Option<FailedRead>,
     /// How the flows ended, in the order of the case; empty if the query asks for reads.
-    pub flows: Vec<FlowTally>,
+    pub(crate) flows: Vec<FlowTally>,
     faults: Vec<FaultPeriod>,
     single_case: SingleCase,
     trial: u32,
@@ -44,7 +44,7 @@ pub struct RecordedTrial<'a> {
 
 /// What a query selects in a trial.
 #[derive(Clone, Debug)]
-pub enum Finding {
+pub(crate) enum Finding {
     /// Broken flows of one client; at least one.
     Broken(Vec<SelectedFlow>),
     /// Stale reads; at least one.
@@ -168,7 +168,7 @@ impl<'a> RecordedTrial<'a> {
     }
 
     /// The story of each selected stale read. Each repeats the trial for its key.
-    pub fn explain(&self, context: &TrialContext) -> Vec<Explanation> {
+    pub(crate) fn explain(&self, context: &TrialContext) -> Vec<Explanation> {
         let Finding::Stale(picks) = &self.finding else {
             return Vec::new();
         };
@@ -199,7 +199,7 @@ impl<'a> RecordedTrial<'a> {
     }
 
     /// The remedies for the namespace of an explained read.
-    pub fn plan_remedies(&self, context: &TrialContext, read: &Explanation) -> RemedyPlan {
+    pub(crate) fn plan_remedies(&self, context: &TrialContext, read: &Explanation) -> RemedyPlan {
         RemedyPlan::new(
             context,
             &self.history,
@@ -210,7 +210,11 @@ impl<'a> RecordedTrial<'a> {
     }
 
     /// The remedies for the client of an explained flow.
-    pub fn plan_flow_remedies(&self, context: &TrialContext, flow: &FlowExplanation) -> RemedyPlan {
+    pub(crate) fn plan_flow_remedies(
+        &self,
+        context: &TrialContext,
+        flow: &FlowExplanation,
+    ) -> RemedyPlan {
         let flow = flow.flow().flow;
         RemedyPlan::for_flow(context, &self.history, flow, self.events, self.budget)
     }

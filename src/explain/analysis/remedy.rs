@@ -164,7 +164,7 @@ pub enum Timer {
 /// A drawback that a remedy has by its nature. It often touches too few operations to move a
 /// percentile, so the trials may show no cost.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Caveat {
+pub(crate) enum Caveat {
     /// Some reads go to the leader instead of a replica that is behind.
     LeaderAnswers,
     /// Some operations wait for a replica that is behind.
@@ -203,7 +203,7 @@ enum Owner {
 impl Remedy {
     /// Whether it removes a fault, a delay or a loss. That shows how much is due to them, but is
     /// nothing that one can simply set.
-    pub fn is_hypothetical(&self) -> bool {
+    pub(crate) fn is_hypothetical(&self) -> bool {
         if let Remedy::InNamespace(_, remedy) = self {
             return remedy.is_hypothetical();
         }
@@ -214,7 +214,7 @@ impl Remedy {
     }
 
     /// Its drawbacks, whatever the trials show.
-    pub fn caveats(&self) -> Vec<Caveat> {
+    pub(crate) fn caveats(&self) -> Vec<Caveat> {
         match self {
             Remedy::Bounds { waits: false, .. } => {
                 vec![Caveat::LeaderAnswers, Caveat::RarelyOffered]

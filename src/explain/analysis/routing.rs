@@ -5,34 +5,34 @@ use edgelag_sim::{Record, RequestTrace, Step, StepKind};
 
 /// The serving location of a read.
 #[derive(Clone, Debug)]
-pub struct ServingLocation {
+pub(crate) struct ServingLocation {
     /// The trace id of the read or of its hedged copy that was answered first.
-    pub trace_id: RequestTrace,
-    pub at: LocationIx,
+    pub(crate) trace_id: RequestTrace,
+    pub(crate) at: LocationIx,
     /// When the read arrived.
-    pub arrived: Time,
+    pub(crate) arrived: Time,
     /// When the answer was sent.
-    pub left: Time,
+    pub(crate) left: Time,
     /// The redirections on the way.
-    pub detours: Vec<Redirection>,
+    pub(crate) detours: Vec<Redirection>,
 }
 
 /// A redirection of a read to another location.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Redirection {
+pub(crate) struct Redirection {
     /// The original location.
-    pub from: LocationIx,
+    pub(crate) from: LocationIx,
     /// The new location; the same if the client has no other.
-    pub to: LocationIx,
+    pub(crate) to: LocationIx,
     /// When the read left the original location.
-    pub sent: Time,
+    pub(crate) sent: Time,
     /// When it arrived at the new location.
-    pub arrived: Time,
-    pub why: RedirectionReason,
+    pub(crate) arrived: Time,
+    pub(crate) why: RedirectionReason,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum RedirectionReason {
+pub(crate) enum RedirectionReason {
     /// The client sent a hedged copy because there was no answer yet.
     Hedged,
     /// The location was down because of a fault.

@@ -35,7 +35,7 @@ const COSTS_FOR_FLOWS: [Figure; 12] = [
 
 /// What remedies are to lower.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Target {
+pub(crate) enum Target {
     /// The share of the answered reads of this namespace that are stale.
     StaleReads(NamespaceIx),
     /// The share of the flows of the client with this name that break.
@@ -44,7 +44,7 @@ pub enum Target {
 
 impl Target {
     /// The figure of the share.
-    pub const fn figure(&self) -> Figure {
+    pub(crate) const fn figure(&self) -> Figure {
         match self {
             Target::StaleReads(_) => Figure::Stale,
             Target::BrokenFlows(_) => Figure::Broken,
@@ -52,7 +52,7 @@ impl Target {
     }
 
     /// The namespace of the reads; `None` for flows, which can use several.
-    pub const fn namespace(&self) -> Option<NamespaceIx> {
+    pub(crate) const fn namespace(&self) -> Option<NamespaceIx> {
         match self {
             Target::StaleReads(namespace) => Some(*namespace),
             Target::BrokenFlows(_) => None,

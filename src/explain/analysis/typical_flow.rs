@@ -20,7 +20,7 @@ const RUNS: f64 = 2.0;
 
 /// A finished trial in which flows broke.
 #[derive(Clone, Debug)]
-pub struct BreakingTrial {
+pub(crate) struct BreakingTrial {
     /// The label of the case.
     case: String,
     /// The number of the trial.
@@ -32,18 +32,16 @@ pub struct BreakingTrial {
 
 /// An explained flow.
 #[derive(Debug)]
-pub struct TypicalFlow {
+pub(crate) struct TypicalFlow {
     /// The position of its case in the scenario.
-    pub case: usize,
-    /// The number of its trial.
-    pub trial: u32,
+    pub(crate) case: usize,
     /// Its story.
-    pub explanation: FlowExplanation,
+    pub(crate) explanation: FlowExplanation,
 }
 
 impl BreakingTrial {
     /// The first trial with a broken flow; `None` if there is none, or if replicas merge versions.
-    pub fn of(outcome: &CaseTrials) -> Option<BreakingTrial> {
+    pub(crate) fn of(outcome: &CaseTrials) -> Option<BreakingTrial> {
         let has_merging = outcome
             .case
             .namespaces
@@ -69,7 +67,7 @@ impl BreakingTrial {
 
     /// Explains a typical broken flow; `None` if this would take too long for a run with this many
     /// operations.
-    pub fn explain(&self, scenario: &Scenario, operations: f64) -> Option<TypicalFlow> {
+    pub(crate) fn explain(&self, scenario: &Scenario, operations: f64) -> Option<TypicalFlow> {
         let position = scenario
             .cases
             .iter()
@@ -101,7 +99,6 @@ impl BreakingTrial {
         if until == Time::NEVER || is_complete(&explanation) {
             Some(TypicalFlow {
                 case: position,
-                trial: self.trial,
                 explanation,
             })
         } else {

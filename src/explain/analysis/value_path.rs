@@ -13,19 +13,19 @@ use super::routing::ServingLocation;
 #[derive(Clone, Debug, Default)]
 pub struct ValuePath {
     /// The entry of the local cache, if that answered the read.
-    pub local: Option<CacheEntry>,
+    pub(crate) local: Option<CacheEntry>,
     /// The entry of the edge cache, if that answered the read or the fetch of a local cache.
     pub edge: Option<CacheEntry>,
     /// The fetch of another operation that the read joined at its first cache (request coalescing).
-    pub joined: Option<RequestTrace>,
+    pub(crate) joined: Option<RequestTrace>,
     /// The entry of the upper-tier cache, if that answered the fetch of another cache.
-    pub upper: Option<CacheEntry>,
+    pub(crate) upper: Option<CacheEntry>,
     /// The request that read the value from the replicas; `None` if a write left it in a cache.
-    pub origin: Option<RequestTrace>,
+    pub(crate) origin: Option<RequestTrace>,
     /// The answer of the coordinator to this request.
     pub replied: Option<Reply>,
     /// The upper tier served an expired entry after a failed fetch (stale-if-error).
-    pub upper_failed: bool,
+    pub(crate) upper_failed: bool,
     /// The replica answers that the coordinator had received, in order; empty if it holds the value
     /// itself.
     pub answers: Vec<ReplicaAnswer>,
@@ -34,31 +34,31 @@ pub struct ValuePath {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct CacheEntry {
     /// The location of the cache.
-    pub at: LocationIx,
+    pub(crate) at: LocationIx,
     /// The number of the sub-cache.
-    pub sub: u16,
-    pub version: Version,
+    pub(crate) sub: u16,
+    pub(crate) version: Version,
     /// When it was stored.
-    pub since: Time,
+    pub(crate) since: Time,
     /// When it expires.
     pub expires: Time,
     /// The fetch that stored it; `None` if a write did (write-through).
-    pub by: Option<RequestTrace>,
+    pub(crate) by: Option<RequestTrace>,
 }
 
 /// The answer of a replica to a coordinator.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct ReplicaAnswer {
     /// The number of the replica.
-    pub replica: ReplicaIx,
+    pub(crate) replica: ReplicaIx,
     /// The location of the replica.
     pub at: LocationIx,
     /// The version that it held.
-    pub version: Version,
+    pub(crate) version: Version,
     /// When the replica read it.
     pub read_at: Time,
     /// When the answer arrived.
-    pub arrived: Time,
+    pub(crate) arrived: Time,
 }
 
 /// The answer of a coordinator to a cache or a client.
@@ -114,7 +114,7 @@ impl ValuePath {
     }
 
     /// The entry of a tier that has passed the value on, if any.
-    pub fn entry(&self, tier: Tier) -> Option<CacheEntry> {
+    pub(crate) fn entry(&self, tier: Tier) -> Option<CacheEntry> {
         match tier {
             Tier::Local => self.local,
             Tier::Edge => self.edge,
@@ -123,7 +123,7 @@ impl ValuePath {
     }
 
     /// The entries that have passed the value on, from the replicas to the reader.
-    pub fn entries(&self) -> impl Iterator<Item = (Tier, CacheEntry)> {
+    pub(crate) fn entries(&self) -> impl Iterator<Item = (Tier, CacheEntry)> {
         Tier::ALL
             .into_iter()
             .rev()

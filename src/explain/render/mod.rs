@@ -17,7 +17,7 @@ mod sentences;
 mod terminal;
 mod typical;
 
-pub use not_stale::{without_broken_flows, without_stale_reads};
+pub(crate) use not_stale::{without_broken_flows, without_stale_reads};
 pub use remedies::label as remedy_label;
 pub use typical::TypicalStory;
 
@@ -68,11 +68,11 @@ pub struct RemedyLine {
     /// For a tested remedy, it ends with `options` in parentheses.
     pub text: String,
     /// The effect of a tested remedy.
-    pub effect: Option<Effect>,
+    pub(crate) effect: Option<Effect>,
     /// Whether the remedy helps, and is something that one can set.
     pub is_recommended: bool,
     /// The `--set` options that apply the remedy.
-    pub options: String,
+    pub(crate) options: String,
 }
 
 impl Why<'_> {

@@ -13,7 +13,11 @@ use super::read_context::format_time;
 use crate::analysis::{ActiveFault, FailedRead, Finding, RecordedTrial, WhyQuery};
 
 /// The answer to a query that selects no stale read or broken flow; empty if it selects one.
-pub fn without_stale_reads(scenario: &Scenario, query: &WhyQuery, trial: &RecordedTrial) -> String {
+pub(crate) fn without_stale_reads(
+    scenario: &Scenario,
+    query: &WhyQuery,
+    trial: &RecordedTrial,
+) -> String {
     match &trial.finding {
         Finding::Broken(_) | Finding::Stale(_) => String::new(),
         Finding::Fresh { read, ahead } => fresh_read(trial.case, read, ahead.as_ref()),
@@ -87,7 +91,7 @@ pub(super) fn fault_sentence(case: &Case, namespace: &Namespace, active: &Active
 }
 
 /// Says that no flow broke, if the query asked for one; otherwise empty.
-pub fn without_broken_flows(query: &WhyQuery, trial: &RecordedTrial) -> String {
+pub(crate) fn without_broken_flows(query: &WhyQuery, trial: &RecordedTrial) -> String {
     let case = trial.case;
     let has_flows = !trial.flows.is_empty() && case.reported_flows().next().is_some();
     if !has_flows || matches!(trial.finding, Finding::Broken(_)) {

@@ -11,7 +11,7 @@ use crate::analysis::{Ranking, RecordedTrial};
 impl Why<'_> {
     /// All that there is to say about the stale reads or broken flows of `trial`, under the title
     /// of its scenario. Sentences are not broken into lines; the table fits into 80 columns.
-    pub fn to_text(&self, title: &str, trial: &RecordedTrial) -> String {
+    pub(crate) fn to_text(self, title: &str, trial: &RecordedTrial) -> String {
         let remedies = self.remedies.map(|ranking| self.remedies_text(ranking));
         let remedies = remedies.unwrap_or_default();
 

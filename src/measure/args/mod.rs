@@ -8,11 +8,12 @@ mod validate;
 
 use clap::Subcommand;
 
-pub use calibrate::CalibrateArgs;
+pub(crate) use calibrate::CalibrateArgs;
 pub(crate) use place::places;
-pub use probe::ProbeArgs;
+pub(crate) use probe::ProbeArgs;
 pub(crate) use store_command::StoreCommand;
-pub use validate::{CardFormat, ValidateArgs};
+pub(crate) use validate::CardFormat;
+pub(crate) use validate::ValidateArgs;
 
 #[derive(Debug, Subcommand)]
 pub enum Command {

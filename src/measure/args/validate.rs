@@ -43,7 +43,7 @@ pub struct ValidateArgs {
 
 /// Output formats of a comparison with measurements.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
-pub enum CardFormat {
+pub(crate) enum CardFormat {
     /// The verdict and a table
     Human,
     /// All values with their intervals

@@ -19,7 +19,7 @@ use crate::validation::{Conformity, Validated, Validation};
 use groups::{groups, measured_name};
 
 /// The sentences and the table of a comparison with measurements.
-pub fn validation(title: &str, validation: &Validation) -> Part {
+pub(crate) fn validation(title: &str, validation: &Validation) -> Part {
     let headings = ["", "measured", "predicted", "difference"];
     let mut rows = vec![headings.into_iter().map(Cell::from).collect()];
     rows.extend(validation.values.iter().map(table_row));
@@ -35,13 +35,13 @@ pub fn validation(title: &str, validation: &Validation) -> Part {
 
 /// The measured values against the predicted ones, with the verdict as title. Of many values it
 /// shows those that fit worst, and counts the others.
-pub fn validation_chart(title: &str, validation: &Validation) -> Chart {
+pub(crate) fn validation_chart(title: &str, validation: &Validation) -> Chart {
     let verdict = sentences(validation).swap_remove(0);
     chart::chart(verdict, title, &validation.values)
 }
 
 /// The verdict, its sentences and all values as JSON.
-pub fn validation_json(validation: &Validation) -> String {
+pub(crate) fn validation_json(validation: &Validation) -> String {
     let document = json!({
         "verdict": validation.verdict(),
         "sentences": sentences(validation),

@@ -13,7 +13,7 @@ use crate::error::ReadError;
 use crate::file::{MeasurementFile, Source, sources, unused_places};
 use crate::measured::Purpose;
 use crate::places::Places;
-pub use writer::toml_string;
+pub(crate) use writer::toml_string;
 use writer::{Writer, comment};
 
 const INTRODUCTION: &str = "\

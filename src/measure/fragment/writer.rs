@@ -13,7 +13,7 @@ use edgelag_scenario::text::escape;
 use crate::places::Places;
 
 /// A string in TOML, always in double quotes like the rest of the file.
-pub fn toml_string(text: &str) -> String {
+pub(crate) fn toml_string(text: &str) -> String {
     TomlStringBuilder::new(text).as_basic().to_toml_value()
 }
 

@@ -19,13 +19,13 @@ use rows::{Row, RowReader, Status};
 /// Limits the memory that a file can claim, to about 5 GB.
 const MAX_OPERATIONS: usize = 10_000_000;
 
-/// A client, a key or a value; [`History::name`] has its text.
+/// A client, a key or a value; `History::name` has its text.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Hash)]
 pub struct Name(pub(crate) u32);
 
 impl Name {
     /// The value of a key before its first write and after a delete.
-    pub const EMPTY: Name = Name(0);
+    pub(crate) const EMPTY: Name = Name(0);
 }
 
 /// A row of a history.
@@ -36,17 +36,17 @@ pub struct Record {
     /// The client whose session it belongs to.
     pub client: Name,
     /// A read, a write or a delete.
-    pub kind: OpKind,
+    pub(crate) kind: OpKind,
     /// The key that it reads or changes.
     pub key: Name,
     /// The value that it wrote or returned.
-    pub value: Name,
+    pub(crate) value: Name,
     /// Position of the value in the key's order of writes, if known; 0 is the initial value.
-    pub version: Option<u64>,
+    pub(crate) version: Option<u64>,
     /// Start in nanoseconds.
     pub start: i64,
     /// End in nanoseconds; [`Record::NEVER`] without an answer.
-    pub end: i64,
+    pub(crate) end: i64,
     /// Whether it is a read with an answer, or a write that has not certainly failed.
     has_effect: bool,
 }
@@ -54,7 +54,7 @@ pub struct Record {
 impl Record {
     /// The end of an operation without an answer. Such a write can take effect at any time after
     /// its start, or never.
-    pub const NEVER: i64 = i64::MAX;
+    pub(crate) const NEVER: i64 = i64::MAX;
 
     /// Whether it is a write or a delete.
     pub fn writes(&self) -> bool {
@@ -125,7 +125,7 @@ pub struct SkippedRows {
     /// How many there are; at least 1.
     pub count: usize,
     /// The first of them, from 1.
-    pub first_line: u64,
+    pub(crate) first_line: u64,
 }
 
 /// Why a valid line is not used.
@@ -268,13 +268,13 @@ impl History {
     }
 
     /// The text of a client, key or value of this history.
-    pub fn name(&self, name: Name) -> &str {
+    pub(crate) fn name(&self, name: Name) -> &str {
         &self.names[name.0 as usize]
     }
 
     /// The location of an operation. A simulated client is named population/location/user, that of
     /// a probe by its location.
-    pub fn location(&self, operation: &Record) -> &str {
+    pub(crate) fn location(&self, operation: &Record) -> &str {
         let client = self.name(operation.client);
         client.split('/').nth(1).unwrap_or(client)
     }

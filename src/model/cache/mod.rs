@@ -17,5 +17,5 @@ pub use eviction::{EvictionSpec, Object};
 pub use snapshot::{KeptBy, Lookup, Snapshot, TierEntry};
 pub use spec::{PurgeBy, PurgeSpec, TierSpec, TtlFrom};
 pub use tier::Tier;
-pub use ttl::{Ttl, TtlCap};
+pub use ttl::Ttl;
 pub use ttl_cache::Cache;

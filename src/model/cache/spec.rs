@@ -33,7 +33,7 @@ pub struct TierSpec {
     pub ttl_capped: bool,
     /// What `ttl_capped` allows at most; see [`TierSpec::cap_by`].
     #[serde(skip)]
-    pub cap: TtlCap,
+    pub(crate) cap: TtlCap,
     /// Start of the TTL: when the entry is stored (default) or when its value was read from a
     /// replica.
     #[serde(default)]

@@ -191,7 +191,7 @@ impl<F: Copy + PartialEq> Cache<F> {
     }
 
     /// Stores a value with this TTL instead of the TTL of the tier. Such a TTL may also replace
-    /// that of the next tier, so [`TierSpec::cap`] does not apply.
+    /// that of the next tier, so `TierSpec::cap` does not apply.
     #[inline]
     pub fn store_with_ttl(
         &mut self,

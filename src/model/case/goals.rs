@@ -174,7 +174,7 @@ impl Operator {
     }
 
     /// Whether `value OPERATOR limit` is true.
-    pub fn holds(self, value: f64, limit: f64) -> bool {
+    pub(crate) fn holds(self, value: f64, limit: f64) -> bool {
         match self {
             Operator::Less => value < limit,
             Operator::LessOrEqual => value <= limit,

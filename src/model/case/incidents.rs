@@ -97,7 +97,7 @@ pub enum UnknownPhase {
         /// The names of the incidents of the case.
         known: Vec<String>,
     },
-    /// The case has more than [`Case::MAX_NAMED_INCIDENTS`] names.
+    /// The case has more than `Case::MAX_NAMED_INCIDENTS` names.
     #[error(
         "with more than {} faults and peaks, only all of them together have results",
         Case::MAX_NAMED_INCIDENTS
@@ -108,7 +108,7 @@ pub enum UnknownPhase {
 impl Case {
     /// With more names than this, only all incidents together have phases. Each operation is
     /// counted once for each name, so the limit bounds time and memory.
-    pub const MAX_NAMED_INCIDENTS: usize = 16;
+    pub(crate) const MAX_NAMED_INCIDENTS: usize = 16;
 
     /// The faults, then the peaks of traffic. The list is computed on each call.
     pub fn incidents(&self) -> Vec<Incident> {

@@ -61,7 +61,7 @@ pub use sessions::{Token, TokenScope, UserSessions, WhenBehind};
 pub use sites::{LimitedCaches, LimitedTiers, ReplacedTable, Site, SitePart};
 pub use slices::{SLICES, slice_width};
 pub use sweep_axis::SweepAxis;
-pub use trace::{LocationShare, Trace, TraceCounts, TraceCoupling};
+pub use trace::{LocationShare, Trace, TraceCounts};
 pub use trial_limits::TrialLimits;
 
 /// One simulated case: a point of a sweep, a variant, or the whole scenario.

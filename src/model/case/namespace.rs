@@ -261,7 +261,7 @@ pub struct VisibilityPlan {
 
 impl VisibilityPlan {
     /// Whether clients or probes read at a location.
-    pub fn reads_at(&self, location: LocationIx) -> bool {
+    pub(crate) fn reads_at(&self, location: LocationIx) -> bool {
         self.readers.contains(&location) || self.from.contains(&location)
     }
 }
@@ -287,7 +287,7 @@ pub struct SystemLimits {
     pub min_expiry: Option<Span>,
     /// For a service: what its customers can change, such as `["ttl"]`. `edgelag why` tests no
     /// other change of its caches and replicas. By default, everything can be changed.
-    pub adjustable: Option<Vec<Adjustable>>,
+    pub(crate) adjustable: Option<Vec<Adjustable>>,
     /// Where the limits are published, and when.
     pub source: String,
 }

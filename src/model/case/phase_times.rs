@@ -48,7 +48,7 @@ pub struct ActiveTimes {
 
 impl ActiveTimes {
     /// The union of periods, which may overlap and come in any order.
-    pub fn new(mut periods: Vec<Range<Time>>) -> ActiveTimes {
+    pub(crate) fn new(mut periods: Vec<Range<Time>>) -> ActiveTimes {
         periods.retain(|period| !period.is_empty());
         periods.sort_unstable_by_key(|period| period.start);
 

@@ -46,7 +46,7 @@ pub struct Trace {
 impl Trace {
     /// Why its reads and writes have to be simulated together; `None` if they can be simulated one
     /// after the other.
-    pub fn coupling(&self) -> Option<TraceCoupling> {
+    pub(crate) fn coupling(&self) -> Option<TraceCoupling> {
         let Some(rows) = &self.rows else {
             return Some(TraceCoupling::TooLong);
         };
@@ -116,7 +116,7 @@ pub struct LocationShare {
 /// Why reads and writes of a trace have to be simulated together, in order of time. Each message
 /// completes the phrase "a trace …".
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Error)]
-pub enum TraceCoupling {
+pub(crate) enum TraceCoupling {
     /// It is too long for the memory.
     #[error("of more than {:.1} million rows", COMPACT_TRACE_ROWS as f64 / 1e6)]
     TooLong,

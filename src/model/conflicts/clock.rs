@@ -14,13 +14,13 @@ use super::ConflictsSpec;
 #[serde(deny_unknown_fields)]
 pub struct ClockSpec {
     /// Offset from true time at the start.
-    pub skew: Skew,
+    pub(crate) skew: Skew,
     /// Standard deviation of the clock drift in parts per million; 0 to 1,000, default 0.
     #[serde(default)]
-    pub drift_ppm: DriftPpm,
+    pub(crate) drift_ppm: DriftPpm,
     /// Which clock stamps a write: the coordinator's (default) or the client's.
     #[serde(default)]
-    pub whose: StampClock,
+    pub(crate) whose: StampClock,
 }
 
 impl ClockSpec {
@@ -40,7 +40,7 @@ impl ClockSpec {
 /// Distribution of the clock offsets.
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
-pub enum Skew {
+pub(crate) enum Skew {
     /// Normal with mean 0 and this standard deviation.
     Normal(Span),
     /// Uniform, up to this offset in either direction.
@@ -50,7 +50,7 @@ pub enum Skew {
 /// Which clock stamps a write.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub enum StampClock {
+pub(crate) enum StampClock {
     /// The clock at the coordinator's location.
     #[default]
     Coordinator,
@@ -62,7 +62,7 @@ pub enum StampClock {
 #[derive(Clone, Copy, Debug, Default, Deserialize, JsonSchema)]
 #[serde(try_from = "f64")]
 #[schemars(with = "f64")]
-pub struct DriftPpm(f64);
+pub(crate) struct DriftPpm(f64);
 
 impl TryFrom<f64> for DriftPpm {
     type Error = Problem;

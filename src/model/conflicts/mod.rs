@@ -6,8 +6,8 @@ mod updates;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-pub use clock::{ClockFault, ClockSpec, Clocks, Skew, StampClock};
-pub use updates::{Growth, Retries, UpdatesSpec};
+pub use clock::{ClockFault, ClockSpec, Clocks};
+pub use updates::{Retries, UpdatesSpec};
 
 /// Conflict resolution for writes of the same key. With `arrival`, `clock` and `hybrid-clock`, one
 /// write wins and the other is lost. With the other rules, replicas merge concurrent writes.

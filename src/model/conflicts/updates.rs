@@ -38,7 +38,7 @@ pub struct Retries {
     pub backoff: Span,
     /// How the wait grows with each further retry; it doubles by default.
     #[serde(default)]
-    pub growth: Growth,
+    pub(crate) growth: Growth,
     /// Maximum wait; default 20 s, as in the AWS SDKs.
     #[serde(default = "Retries::default_longest")]
     pub longest: Span,
@@ -87,7 +87,7 @@ impl Retries {
 /// How the waits between attempts grow.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub enum Growth {
+pub(crate) enum Growth {
     /// All waits are `backoff`.
     Constant,
     /// Each wait is longer than the one before by `backoff`.

@@ -117,7 +117,7 @@ impl HubGraph {
 
     /// The path length in kilometres: at least the great circle, and bitwise equal in both
     /// directions.
-    pub fn path_km(&self, from: &HubDistances, to: &HubDistances) -> f64 {
+    pub(crate) fn path_km(&self, from: &HubDistances, to: &HubDistances) -> f64 {
         if from.end.region == to.end.region {
             return great_circle_km(from.end.coordinates, to.end.coordinates);
         }

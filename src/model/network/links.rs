@@ -129,7 +129,7 @@ impl Network {
 
     /// The base delay in one direction, without jitter.
     #[inline]
-    pub fn base(&self, from: LocationIx, to: LocationIx) -> Span {
+    pub(crate) fn base(&self, from: LocationIx, to: LocationIx) -> Span {
         self.base_delays[self.pair_index(from, to)]
     }
 
@@ -270,7 +270,12 @@ impl Network {
     }
 
     /// The typical travel time of one leg, as in [`Network::median_round_trip`].
-    pub fn median_delay(&self, leg: Leg, initiator: LocationIx, responder: LocationIx) -> Span {
+    pub(crate) fn median_delay(
+        &self,
+        leg: Leg,
+        initiator: LocationIx,
+        responder: LocationIx,
+    ) -> Span {
         match self.route_delay(leg, initiator, responder) {
             Some(delay) => delay.median(),
             None => self.base_delay_of_leg(leg, initiator, responder),

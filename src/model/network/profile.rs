@@ -54,7 +54,7 @@ impl Profile {
 
     /// The typical round-trip time in milliseconds for a path of this many kilometres (≥ 0). For
     /// 0 km it is the time between two data centres in one city, not the time inside a data centre.
-    pub fn round_trip_ms(self, path_km: f64) -> f64 {
+    pub(crate) fn round_trip_ms(self, path_km: f64) -> f64 {
         let model = self.latency_model();
         let near_km = path_km.min(NEAR_KM);
         let far_km = path_km - near_km;
@@ -64,7 +64,7 @@ impl Profile {
         model.base_ms + near_ms + far_ms
     }
 
-    /// The error of [`Profile::round_trip_ms`] for real pairs of locations; `None` if the profile
+    /// The error of `Profile::round_trip_ms` for real pairs of locations; `None` if the profile
     /// was never compared with measurements. Confidence intervals do not include this error.
     pub const fn accuracy(self) -> Option<Accuracy> {
         match self {

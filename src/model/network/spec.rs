@@ -56,17 +56,17 @@ pub struct GeoSpec {
 #[serde(deny_unknown_fields)]
 pub struct LegsSpec {
     /// Request from a location to an upper cache or a coordinator.
-    pub request: Option<Dist<Span>>,
+    pub(crate) request: Option<Dist<Span>>,
     /// Response to `request`.
-    pub response: Option<Dist<Span>>,
+    pub(crate) response: Option<Dist<Span>>,
     /// Read request from a coordinator to a replica (R in the WARS model).
-    pub read_request: Option<Dist<Span>>,
+    pub(crate) read_request: Option<Dist<Span>>,
     /// Response to `read_request` (S in the WARS model).
-    pub read_response: Option<Dist<Span>>,
+    pub(crate) read_response: Option<Dist<Span>>,
     /// Write from a coordinator or primary to a replica (W in the WARS model).
-    pub write_request: Option<Dist<Span>>,
+    pub(crate) write_request: Option<Dist<Span>>,
     /// Acknowledgement of `write_request` (A in the WARS model).
-    pub write_ack: Option<Dist<Span>>,
+    pub(crate) write_ack: Option<Dist<Span>>,
 }
 
 impl LegsSpec {

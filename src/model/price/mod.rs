@@ -5,7 +5,7 @@ mod spec;
 mod tariff;
 
 pub use lists::{PriceList, price_lists};
-pub use spec::{Money, PriceSpec, RequestPrice, VolumePrice};
+pub use spec::{Money, PriceSpec};
 pub use tariff::{ItemPrice, Price, Tariff};
 
 edgelag_base::named! {

@@ -21,27 +21,27 @@ pub struct PriceSpec {
     pub list: Option<Spanned<String>>,
     /// Successful client reads and the reads of updates, whether or not a cache answered; and polls.
     /// With local caches, only the requests that leave the application.
-    pub reads: Option<RequestPrice>,
+    pub(crate) reads: Option<RequestPrice>,
     /// Successful client writes and the writes of updates.
-    pub writes: Option<RequestPrice>,
+    pub(crate) writes: Option<RequestPrice>,
     /// Successful client deletes.
-    pub deletes: Option<RequestPrice>,
+    pub(crate) deletes: Option<RequestPrice>,
     /// Reads that reached the replicas because no cache answered them, and polls.
-    pub origin_requests: Option<RequestPrice>,
+    pub(crate) origin_requests: Option<RequestPrice>,
     /// Bytes that the replicas returned for these reads.
-    pub origin_bytes: Option<VolumePrice>,
+    pub(crate) origin_bytes: Option<VolumePrice>,
     /// Bytes of the values in responses to clients.
-    pub egress: Option<VolumePrice>,
+    pub(crate) egress: Option<VolumePrice>,
     /// Bytes of written values that are sent to replicas in other regions, once to each region.
     /// Locations within 100 km of each other are one region.
-    pub transfer: Option<VolumePrice>,
+    pub(crate) transfer: Option<VolumePrice>,
     /// Stored bytes: the values that exist at the start of a trial.
-    pub storage: Option<VolumePrice>,
+    pub(crate) storage: Option<VolumePrice>,
     /// Price per month of each of the `servers` that `[site]` gives to the location of a replica. A
     /// replica whose requests take no time is billed as one server.
     pub server_per_month: Option<Money>,
     /// Fixed price per month, independent of use.
-    pub base_per_month: Option<Money>,
+    pub(crate) base_per_month: Option<Money>,
 }
 
 /// An amount in US dollars, 0 to a billion.
@@ -65,47 +65,47 @@ impl TryFrom<f64> for Money {
 /// Price of requests per month.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct RequestsSpec {
+pub(crate) struct RequestsSpec {
     /// US dollars per million requests.
-    pub each_million: Money,
+    pub(crate) each_million: Money,
     /// Number of free requests per month; default 0.
     #[serde(default)]
-    pub included: u64,
+    pub(crate) included: u64,
     /// Whether each replica is billed, with its own allowance; default false: each request is
     /// billed once.
     #[serde(default)]
-    pub each_replica: bool,
+    pub(crate) each_replica: bool,
     /// Size of a billed unit: a request with a larger value is billed as several. Only for
     /// `origin_requests`, `writes` and `deletes`; by default values of any size are one unit.
-    pub unit: Option<Bytes>,
+    pub(crate) unit: Option<Bytes>,
 }
 
 /// Price of stored or transferred bytes per month. A gigabyte is 10^9 bytes.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct VolumeSpec {
+pub(crate) struct VolumeSpec {
     /// US dollars per gigabyte; of storage, per month.
-    pub each_gb: Money,
+    pub(crate) each_gb: Money,
     /// Free volume; default 0.
     #[serde(default)]
-    pub included: Bytes,
+    pub(crate) included: Bytes,
     /// Only for `storage`: whether each replica is billed, with its own allowance; default false:
     /// each value is billed once.
     #[serde(default)]
-    pub each_replica: bool,
+    pub(crate) each_replica: bool,
 }
 
 /// A `RequestsSpec` as a tariff.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(from = "RequestsSpec")]
 #[schemars(with = "RequestsSpec")]
-pub struct RequestPrice(ItemPrice);
+pub(crate) struct RequestPrice(ItemPrice);
 
 /// A `VolumeSpec` as a tariff.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(from = "VolumeSpec")]
 #[schemars(with = "VolumeSpec")]
-pub struct VolumePrice(ItemPrice);
+pub(crate) struct VolumePrice(ItemPrice);
 
 impl From<RequestsSpec> for RequestPrice {
     fn from(spec: RequestsSpec) -> RequestPrice {

@@ -11,9 +11,9 @@ use super::placement::Placement;
 #[non_exhaustive]
 pub struct Asker {
     /// Where the request is sent from.
-    pub location: LocationIx,
+    pub(crate) location: LocationIx,
     /// The stream of all random choices that the policy makes for this request.
-    pub rng_stream: RngStream,
+    pub(crate) rng_stream: RngStream,
     pub(super) target: Target,
 }
 

@@ -17,19 +17,19 @@ use super::log::{LogTarget, Position};
 #[serde(deny_unknown_fields)]
 pub struct Bounds {
     /// Maximum number of writes in the log from the first one that it lacks on, 1 or more.
-    pub versions: Option<u32>,
+    pub(crate) versions: Option<u32>,
     /// Maximum time since the first write that it lacks, and since its last contact with the
     /// leader; above 0s.
     pub age: Option<Span>,
     /// Who waits if a follower exceeds the bounds; by default nobody, because the leader answers.
     #[serde(default)]
-    pub waits: WhoWaits,
+    pub(crate) waits: WhoWaits,
 }
 
 /// Who waits if a follower exceeds the bounds.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub enum WhoWaits {
+pub(crate) enum WhoWaits {
     /// Nobody: the client asks the leader instead, as with Consul, YugabyteDB, MongoDB and
     /// CockroachDB.
     #[default]

@@ -14,7 +14,7 @@ pub struct CatchUp {
     /// Number of missed writes that the replica receives per second; default 100_000/s. The
     /// transfer starts after one round trip. Without a leader, only the last write of each key is
     /// transferred.
-    pub rate: Rate,
+    pub(crate) rate: Rate,
     /// Whether the replica serves clients from its old data while it catches up; default true.
     /// Otherwise other replicas serve these clients.
     pub serves: bool,

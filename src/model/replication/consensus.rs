@@ -32,38 +32,38 @@ use super::replica_set::ReplicaSet;
 #[serde(deny_unknown_fields)]
 pub struct ConsensusSpec {
     /// Location of the initial leader; one of the namespace's replicas.
-    pub leader: String,
+    pub(crate) leader: String,
     /// How reads are served; default `lease`.
     #[serde(default)]
     pub reads: ConsensusRead,
     /// Locations of replicas that vote but serve no reads and never lead.
     #[serde(default)]
-    pub witnesses: Vec<String>,
+    pub(crate) witnesses: Vec<String>,
     /// Locations of replicas that follow the log but do not vote. Writes do not wait for them.
     #[serde(default)]
-    pub learners: Vec<String>,
+    pub(crate) learners: Vec<String>,
     /// Election timeout; default 1s. A replica starts an election after one to two times this time
     /// without contact to the leader.
     #[serde(default = "defaults::seconds::<1>")]
-    pub election_timeout: Span,
+    pub(crate) election_timeout: Span,
     /// Leader lease: how long the leader may answer reads alone after its last contact with a
     /// majority. At most, and by default, `election_timeout`, so that two leaders never serve reads
     /// at once. Relevant only if faults isolate the leader.
-    pub lease: Option<Span>,
+    pub(crate) lease: Option<Span>,
     /// Delay before the leader sends the commit notice to the followers; default 0s. Use the
     /// heartbeat interval if notices travel with the next heartbeat.
     #[serde(default)]
-    pub commit_notice: Span,
+    pub(crate) commit_notice: Span,
     /// Time a write waits after its majority acknowledgement, as the commit wait of Spanner;
     /// default 0s.
     #[serde(default)]
-    pub commit_wait: Span,
+    pub(crate) commit_wait: Span,
     /// Replication lag: delay before a follower receives a write or the notice of its commit, in
     /// addition to the network delay; default none. It has this distribution at any rate of writes.
-    pub lag: Option<Dist<Span>>,
+    pub(crate) lag: Option<Dist<Span>>,
     /// Replay lag: time from receiving a write until a follower can serve it; default none. Its
     /// vote does not wait for this.
-    pub replay_lag: Option<Dist<Span>>,
+    pub(crate) replay_lag: Option<Dist<Span>>,
     /// Other lags for single replicas, by their locations: `per_replica.SYD.lag = "2s"`.
     #[serde(default)]
     pub per_replica: BTreeMap<String, ReplicaLagSpec>,
@@ -71,7 +71,7 @@ pub struct ConsensusSpec {
     /// "local" of MongoDB; default false. Needs `reads = "local"`, or `"lease"`, which is then no
     /// longer linearizable. Members roll back the writes that a newly elected leader lacks.
     #[serde(default)]
-    pub uncommitted_reads: bool,
+    pub(crate) uncommitted_reads: bool,
     /// Maximum staleness of reads at followers; needs `reads = "local"`. Default unlimited.
     pub bounds: Option<Bounds>,
 }

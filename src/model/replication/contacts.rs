@@ -19,27 +19,27 @@ use super::sampling::SelectionSampler;
 #[serde(deny_unknown_fields)]
 pub struct ContactsSpec {
     /// Interval between the contacts that a replica starts; above 0s.
-    pub every: Span,
+    pub(crate) every: Span,
     /// Number of random other replicas per contact, from 1; default 1.
     #[serde(default = "defaults::number::<u16, 1>")]
-    pub fan_out: u16,
+    pub(crate) fan_out: u16,
     /// Direction of the data: `push`, `pull` or `both` (default).
     #[serde(default)]
-    pub direction: Direction,
+    pub(crate) direction: Direction,
     /// When in each interval a replica starts its contacts; default `spread`.
     #[serde(default)]
-    pub timing: Timing,
+    pub(crate) timing: Timing,
     /// Lifetime of tombstones, the marks of deleted keys, as `gc_grace_seconds` in Cassandra;
     /// default unlimited. A replica forgets a delete when its tombstone expires. Another replica
     /// that has missed the delete can then give it the old value back. Replicas that merge never
     /// forget deletes.
-    pub tombstones: Option<Span>,
+    pub(crate) tombstones: Option<Span>,
 }
 
 /// Direction of the data at a contact.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub enum Direction {
+pub(crate) enum Direction {
     /// The initiator sends its data.
     Push,
     /// The initiator requests the data of the other replica.

@@ -38,7 +38,7 @@ pub struct Exchange {
     /// The random stream for choices within the exchange.
     pub rng_stream: RngStream,
     /// The number of responses or acknowledgements so far.
-    pub responses: u16,
+    pub(crate) responses: u16,
     /// The number of [`Message::Pull`] messages in transit, modulo 2¹⁶.
     ///
     /// A custom policy never pulls. Its reads reuse this field for the number of responses that
@@ -48,18 +48,18 @@ pub struct Exchange {
     pub version: Version,
     /// Whether enough replicas have responded, so that later responses must not answer the client
     /// again. Only writes and the reads of custom policies use it.
-    pub has_enough: bool,
+    pub(crate) has_enough: bool,
     /// The earliest time at which one of the responses was read; [`Time::NEVER`] before the first.
-    pub read_at: Time,
+    pub(crate) read_at: Time,
     /// When the coordinator started the exchange.
     pub begun: Time,
     /// The replicas that have responded, for policies that must not count one twice.
-    pub responded: ReplicaSet,
+    pub(crate) responded: ReplicaSet,
     /// The replicas that need no further [`Message::Store`].
     ///
     /// - In a read: the replicas that have returned the newest version so far, or were repaired.
     /// - In a write: the replicas for which such a message is in transit or waits in their queue.
-    pub needs_no_store: ReplicaSet,
+    pub(crate) needs_no_store: ReplicaSet,
 }
 
 impl Exchange {
@@ -157,7 +157,7 @@ impl Exchange {
     }
 
     /// Adds a replica's response to a read: the newest version wins, or versions are merged.
-    pub fn add_response(
+    pub(crate) fn add_response(
         &mut self,
         by: ReplicaIx,
         version: Version,

@@ -23,10 +23,10 @@ pub(super) type LongestOf<'a> = &'a dyn Fn(&Dist<Span>) -> Span;
 #[serde(deny_unknown_fields)]
 pub struct ReplicaLagSpec {
     /// Delay before this replica receives a write; default the `lag` of the policy.
-    pub lag: Option<Dist<Span>>,
+    pub(crate) lag: Option<Dist<Span>>,
     /// Time from receiving a write until this replica applies it; default the `replay_lag` of the
     /// policy.
-    pub replay_lag: Option<Dist<Span>>,
+    pub(crate) replay_lag: Option<Dist<Span>>,
 }
 
 /// The lags as the parameters of a policy give them.

@@ -29,7 +29,7 @@ pub struct LogTarget {
     pub position: Position,
     /// It must have had contact with the leader after this time. Otherwise it cannot know whether
     /// it lacks anything.
-    pub contact_after: Time,
+    pub(crate) contact_after: Time,
 }
 
 impl From<Position> for LogTarget {

@@ -57,12 +57,12 @@ mod stores;
 
 pub use access::{ReadJoins, ReplicaAccess};
 pub use asker::Asker;
-pub use bounds::{Bounds, WhoWaits};
+pub use bounds::Bounds;
 pub use capabilities::{Capabilities, Coupling, Election, ReadPath};
 pub use catch_up::CatchUp;
 pub use config::ConfigError;
 pub use consensus::{Consensus, ConsensusRead, ConsensusSpec};
-pub use contacts::{Contacts, ContactsSpec, Direction, Timing};
+pub use contacts::{Contacts, ContactsSpec, Timing};
 pub use context::PolicyContext;
 pub use custom::{Custom, CustomPolicies, CustomSpec, Operation, ReplicationPolicy};
 pub use effect::{Delivery, Effect, Effects, Message, Participant, Timer};
@@ -80,11 +80,9 @@ pub use multi_primary::{MultiPrimary, MultiPrimarySpec};
 pub use placement::Placement;
 pub use policy::{Policy, PolicyNames, ReplicationSpec};
 pub use primary_backup::{Acknowledge, BackupMode, PrimaryBackup, PrimaryBackupSpec, ReadFrom};
-pub use quorum::{
-    Coordinator, HintsSpec, Quorum, QuorumSizes, QuorumSpec, ReadRepair, ReadsTo, Scope, WritesTo,
-};
+pub use quorum::{Coordinator, Quorum, QuorumSizes, QuorumSpec, Scope};
 pub use replica_set::ReplicaSet;
 pub use replicas::Replicas;
 pub use route::{PossibleRoute, Route};
 pub use single::{Single, SingleSpec};
-pub use stores::{Ack, Repair, StoreRead, Stores, StoresSpec};
+pub use stores::{Ack, Stores, StoresSpec};

@@ -30,11 +30,11 @@ pub struct MultiPrimarySpec {
     pub fan_out: FanOut,
     /// Replication lag: delay before another replica receives a write, in addition to the network
     /// delay; default none. It has this distribution at any rate of writes.
-    pub lag: Option<Dist<Span>>,
+    pub(crate) lag: Option<Dist<Span>>,
     /// Replay lag: time from accepting or receiving a write until reads at that replica find it;
     /// default none. With it, a replica can miss a write that it has just acknowledged, like a
     /// region of DynamoDB, whose reads go to any of three zones.
-    pub replay_lag: Option<Dist<Span>>,
+    pub(crate) replay_lag: Option<Dist<Span>>,
     /// Other lags for single replicas, by their locations: `per_replica.SYD.lag = "2s"`.
     #[serde(default)]
     pub per_replica: BTreeMap<String, ReplicaLagSpec>,

@@ -184,7 +184,7 @@ impl Placement {
 
     /// The time since which a location has known a replica to be down or unreachable;
     /// [`Time::NEVER`] if it is available.
-    pub fn down_since(&self, location: LocationIx, replica: ReplicaIx) -> Time {
+    pub(crate) fn down_since(&self, location: LocationIx, replica: ReplicaIx) -> Time {
         match self.down_since.get(location.index()) {
             Some(down_since) => down_since[replica],
             None => Time::NEVER,
@@ -192,7 +192,7 @@ impl Placement {
     }
 
     /// Whether a location knows that a replica is down or unreachable.
-    pub fn is_known_down(&self, location: LocationIx, replica: ReplicaIx) -> bool {
+    pub(crate) fn is_known_down(&self, location: LocationIx, replica: ReplicaIx) -> bool {
         self.down_since(location, replica) != Time::NEVER
     }
 }

@@ -265,7 +265,11 @@ impl Policy {
     }
 
     /// The leader that a location turns to. In a partition, this can be a replaced primary.
-    pub fn leader_for(&self, location: LocationIx, placement: &Placement) -> Option<ReplicaIx> {
+    pub(crate) fn leader_for(
+        &self,
+        location: LocationIx,
+        placement: &Placement,
+    ) -> Option<ReplicaIx> {
         placement
             .leader_for(location)
             .or(self.capabilities().leader)
@@ -346,7 +350,7 @@ impl Policy {
     }
 
     /// Whether a follower answers a read after it has applied all that the leader had committed.
-    pub fn reads_at_synchronised_followers(&self) -> bool {
+    pub(crate) fn reads_at_synchronised_followers(&self) -> bool {
         matches!(self, Policy::Consensus(consensus) if consensus.synchronises_followers())
     }
 
@@ -360,7 +364,7 @@ impl Policy {
 
     /// Whether a replica can lack a write for as long as nobody reads or writes its key, so that
     /// its state depends on more than the last writes.
-    pub fn lacks_writes_until_used(&self, has_faults: bool) -> bool {
+    pub(crate) fn lacks_writes_until_used(&self, has_faults: bool) -> bool {
         match self {
             Policy::Quorum(quorum) => quorum.lacks_writes_until_used(has_faults),
             Policy::Stores(stores) => stores.relies_on_reads(),
@@ -374,7 +378,7 @@ impl Policy {
     }
 
     /// How far followers that answer reads may be behind, if that is limited.
-    pub fn bounds(&self) -> Option<Bounds> {
+    pub(crate) fn bounds(&self) -> Option<Bounds> {
         match self {
             Policy::PrimaryBackup(policy) => policy.bounds(),
             Policy::Consensus(consensus) => consensus.bounds(),
@@ -383,7 +387,7 @@ impl Policy {
     }
 
     /// Whether a follower that exceeds its bounds sends reads to the leader.
-    pub fn redirects_reads(&self) -> bool {
+    pub(crate) fn redirects_reads(&self) -> bool {
         let bounds = self.bounds();
         bounds.is_some_and(|bounds| bounds.waits == WhoWaits::Nobody)
     }

@@ -32,7 +32,7 @@ const ACK_TIMEOUT: Span = Span::from_nanos(1_000_000_000);
 #[serde(deny_unknown_fields)]
 pub struct PrimaryBackupSpec {
     /// Location of the primary; one of the namespace's replicas.
-    pub primary: String,
+    pub(crate) primary: String,
     /// Which acknowledgements a write waits for; default `asynchronous`.
     #[serde(default)]
     pub mode: BackupMode,
@@ -44,10 +44,10 @@ pub struct PrimaryBackupSpec {
     pub fan_out: FanOut,
     /// Replication lag: delay before a backup receives a write, in addition to the network delay;
     /// default none. It has this distribution at any rate of writes.
-    pub lag: Option<Dist<Span>>,
+    pub(crate) lag: Option<Dist<Span>>,
     /// Replay lag: time from receiving a write until a backup applies it, so that reads find it;
     /// default none. Backups apply writes in the order in which they have received them.
-    pub replay_lag: Option<Dist<Span>>,
+    pub(crate) replay_lag: Option<Dist<Span>>,
     /// Other lags for single replicas, by their locations: `per_replica.SYD.lag = "2s"`.
     #[serde(default)]
     pub per_replica: BTreeMap<String, ReplicaLagSpec>,
@@ -58,20 +58,20 @@ pub struct PrimaryBackupSpec {
     /// tables of CockroachDB; default 0s. The write commits when that time has come and its backups
     /// have acknowledged it.
     #[serde(default)]
-    pub lead_time: Span,
+    pub(crate) lead_time: Span,
     /// Failover delay: when the primary has been down or cut off for this time, the nearest backup
     /// on the other side becomes the primary; default never. Writes that the new primary lacks are
     /// lost. An old primary that is cut off goes on accepting writes, and loses them when it
     /// reaches the new one.
-    pub promote_after: Option<Span>,
+    pub(crate) promote_after: Option<Span>,
     /// Fencing: a primary that has been cut off for this time refuses writes, as with
     /// `min-replicas-max-lag` of Redis or `ttl` of Patroni; default never.
-    pub fence_after: Option<Span>,
+    pub(crate) fence_after: Option<Span>,
     /// Whether a primary that has lost its disk, and was not replaced, serves again at once without
     /// its data, and its backups copy it, as in Redis without persistence. By default it copies its
     /// backups first.
     #[serde(default)]
-    pub wipes_backups: bool,
+    pub(crate) wipes_backups: bool,
     /// Maximum staleness of reads at backups; default unlimited.
     pub bounds: Option<Bounds>,
 }

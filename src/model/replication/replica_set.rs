@@ -4,30 +4,30 @@ use edgelag_base::ReplicaIx;
 
 /// A set of replicas, one bit for each.
 ///
-/// It can hold only the first [`ReplicaSet::CAPACITY`] replicas. Inserting a later one does
+/// It can hold only the first `ReplicaSet::CAPACITY` replicas. Inserting a later one does
 /// nothing, so policies that depend on such sets refuse larger namespaces.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct ReplicaSet(u64);
 
 impl ReplicaSet {
     /// The number of replicas that a set can hold.
-    pub const CAPACITY: u16 = 64;
+    pub(crate) const CAPACITY: u16 = 64;
 
     /// No replica.
-    pub const EMPTY: ReplicaSet = ReplicaSet(0);
+    pub(crate) const EMPTY: ReplicaSet = ReplicaSet(0);
 
     /// Every replica that a set can hold, whether the namespace has it or not.
-    pub const FULL: ReplicaSet = ReplicaSet(u64::MAX);
+    pub(crate) const FULL: ReplicaSet = ReplicaSet(u64::MAX);
 
     /// Whether the set has no replica.
     #[inline]
-    pub const fn is_empty(self) -> bool {
+    pub(crate) const fn is_empty(self) -> bool {
         self.0 == 0
     }
 
     /// The number of replicas in the set.
     #[inline]
-    pub const fn count(self) -> u16 {
+    pub(crate) const fn count(self) -> u16 {
         self.0.count_ones() as u16
     }
 
@@ -39,7 +39,7 @@ impl ReplicaSet {
 
     /// Adds a replica, unless it is beyond the capacity.
     #[inline]
-    pub const fn insert(&mut self, replica: ReplicaIx) {
+    pub(crate) const fn insert(&mut self, replica: ReplicaIx) {
         self.0 |= bit(replica);
     }
 

@@ -28,7 +28,6 @@ use super::merged_states::{MergingWrite, StateTable};
 
 /// The version of each key at each replica, now or at any time of a recorded history.
 #[derive(Clone, Debug)]
-#[expect(clippy::large_enum_variant, reason = "a namespace has only one")]
 pub enum Replicas {
     /// The current state; writes change it.
     Live(CurrentVersions),

@@ -25,12 +25,12 @@ pub struct SingleSpec {
     /// locations of the clients get keys in proportion to their operations. Default false: the
     /// namespace must list exactly one replica.
     #[serde(default)]
-    pub per_key: bool,
+    pub(crate) per_key: bool,
     /// Whether each write is also stored elsewhere before it is answered, as by the followers of a
     /// Durable Object. A replica that loses its disk then has all data again when its outage ends.
     /// The time for this storage belongs in `service.replica_write`. Default false.
     #[serde(default)]
-    pub durable: bool,
+    pub(crate) durable: bool,
 }
 
 /// The policy of a namespace that has one copy of each key.

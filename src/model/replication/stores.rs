@@ -31,10 +31,10 @@ pub struct StoresSpec {
     pub ack: Ack,
     /// Stores that a read contacts; default `race`.
     #[serde(default)]
-    pub read: StoreRead,
+    pub(crate) read: StoreRead,
     /// Makes stores miss some writes even without a fault, and says how they are repaired; default:
     /// stores miss no writes.
-    pub repair: Option<Repair>,
+    pub(crate) repair: Option<Repair>,
 }
 
 /// Number of stores that must acknowledge a write.
@@ -52,7 +52,7 @@ pub enum Ack {
 /// Stores that a read contacts.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub enum StoreRead {
+pub(crate) enum StoreRead {
     /// All stores; the first response counts.
     #[default]
     Race,
@@ -63,18 +63,18 @@ pub enum StoreRead {
 /// Missed writes and their later repair. Set at least one of `after` and `crawler`.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct Repair {
+pub(crate) struct Repair {
     /// Probability that a store misses a write, independently for each store and write.
-    pub missed: Probability,
+    pub(crate) missed: Probability,
     /// Delay after which a retry queue delivers a missed write.
-    pub after: Option<Dist<Span>>,
+    pub(crate) after: Option<Dist<Span>>,
     /// Interval at which a crawler visits each key and delivers missed writes. It visits each key
     /// at a fixed, random offset within the interval.
-    pub crawler: Option<Span>,
+    pub(crate) crawler: Option<Span>,
     /// Read repair: whether a read that finds different versions sends the newest one to the other
     /// stores; default false. Requires `read = "race"`.
     #[serde(default)]
-    pub by_reads: bool,
+    pub(crate) by_reads: bool,
 }
 
 impl Repair {

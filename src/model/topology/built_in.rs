@@ -11,7 +11,7 @@ pub struct BuiltInLocation {
     /// IATA code (`FRA`), or provider and region (`aws:eu-central-1`).
     pub name: &'static str,
     /// Whether it is an edge city or a cloud region.
-    pub kind: LocationKind,
+    pub(crate) kind: LocationKind,
     /// The city, for display.
     pub city: &'static str,
     /// Country code, ISO 3166-1 alpha-2.
@@ -25,7 +25,7 @@ pub struct BuiltInLocation {
 
 /// The type of a built-in location.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum LocationKind {
+pub(crate) enum LocationKind {
     /// A city with points of presence of edge networks.
     Edge,
     /// A data centre region of a cloud provider.

@@ -17,7 +17,7 @@ pub struct MetropolitanArea {
     /// Whether the population is not a figure of the United Nations.
     pub is_estimated: bool,
     /// Codes of the area and of further airports, and other names of the city.
-    pub aliases: Vec<&'static str>,
+    pub(crate) aliases: Vec<&'static str>,
 }
 
 impl MetropolitanArea {

@@ -3,7 +3,7 @@
 mod built_in;
 mod metros;
 
-pub use built_in::{BuiltInLocation, LocationKind, all, edge_cities, find, names};
+pub use built_in::{BuiltInLocation, all, edge_cities, find, names};
 pub use metros::{
     MetropolitanArea, locations_named, metropolitan_area, metropolitan_areas, names_of,
 };

@@ -162,7 +162,7 @@ pub struct DailyVariation {
 
 impl DailyVariation {
     /// The factor on the mean rate at an instant of the trial.
-    pub fn at(&self, now: Time) -> f64 {
+    pub(crate) fn at(&self, now: Time) -> f64 {
         let local_time = self.local_start + now.as_secs_f64();
         match &self.curve {
             DailyCurve::Sine { amplitude, peak } => {

@@ -25,19 +25,19 @@ const MAX_SUMMED_KEYS: u32 = 1_000_000;
 /// Keys of a namespace.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct KeysSpec {
+pub(crate) struct KeysSpec {
     /// Number of keys, 1 to 100 million. Default for replayed traces: the number of keys in them.
-    pub count: Option<u64>,
+    pub(crate) count: Option<u64>,
     /// Popularity: how operations are distributed over the keys; default `uniform`.
     #[serde(default)]
-    pub popularity: PopularitySpec,
+    pub(crate) popularity: PopularitySpec,
     /// Value size, drawn once for each key; default 1 kB.
     #[serde(default = "one_kilobyte")]
-    pub size: Dist<Bytes>,
+    pub(crate) size: Dist<Bytes>,
     /// Share of the keys that exist at the start of a trial; default 1. Reads of other keys return
     /// "not found" until the first write.
     #[serde(default = "defaults::all")]
-    pub existing: Probability,
+    pub(crate) existing: Probability,
 }
 
 fn one_kilobyte() -> Dist<Bytes> {

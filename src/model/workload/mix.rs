@@ -34,14 +34,14 @@ pub struct MixSpec {
     /// Weight of deletes; default 0.
     pub delete: f64,
     /// Mix of a YCSB workload, A to D or F, instead of weights.
-    pub ycsb: Option<Ycsb>,
+    pub(crate) ycsb: Option<Ycsb>,
 }
 
 /// A workload of the Yahoo! Cloud Serving Benchmark (Cooper, Silberstein, Tam, Ramakrishnan, Sears:
 /// Benchmarking cloud serving systems with YCSB, SoCC 2010, table 2). E is not supported, because
 /// it needs scans.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize, JsonSchema)]
-pub enum Ycsb {
+pub(crate) enum Ycsb {
     /// Update heavy: 50 % reads, 50 % writes.
     A,
     /// Read mostly: 95 % reads, 5 % writes.

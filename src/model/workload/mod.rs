@@ -17,14 +17,14 @@ pub use arrivals::{ArrivalGenerator, ArrivalProcess, ArrivalsSpec, BurstsSpec};
 pub use day::{DailyVariation, DaySpec};
 pub use hedge::Hedge;
 pub use home_keys::{HomeKeys, HomeShare, KeyShare};
-pub use keys::{Keys, KeysSpec};
-pub use mix::{Mix, MixSpec, OpKind, Ycsb};
+pub use keys::Keys;
+pub use mix::{Mix, MixSpec, OpKind};
 pub use peak::Peak;
 pub use popularity::{Popularity, PopularitySpec};
 pub use pulses::Pulses;
 pub use shuffle::Shuffle;
 pub use trace::{
-    BadRow, CLOUDFRONT_FIELDS, CLOUDFRONT_VERSION, CloudflareLine, ColumnRef, ColumnsSpec,
-    CompactReader, CompactRows, MANY_ROWS, ReplayedRow, RowBlock, TimeUnit, TraceKeys, TraceReader,
-    TraceRow, TraceRows, TraceSpec, TraceText, operation_kind, parse_date_time,
+    BadRow, CLOUDFRONT_FIELDS, CLOUDFRONT_VERSION, CloudflareLine, CompactReader, CompactRows,
+    MANY_ROWS, ReplayedRow, RowBlock, TraceKeys, TraceReader, TraceRow, TraceRows, TraceSpec,
+    TraceText, operation_kind, parse_date_time,
 };

@@ -60,7 +60,7 @@ impl Peak {
     }
 
     /// The mean height from the start of a trial to its horizon, from 0 to 1.
-    pub fn mean_height(&self, horizon: Time) -> f64 {
+    pub(crate) fn mean_height(&self, horizon: Time) -> f64 {
         self.shape.area(horizon) / horizon.as_secs_f64()
     }
 

@@ -76,7 +76,7 @@ impl Pulses {
     }
 
     /// The pulses that begin before the horizon, cut there.
-    pub fn periods(&self, horizon: Time) -> Vec<Range<Time>> {
+    pub(crate) fn periods(&self, horizon: Time) -> Vec<Range<Time>> {
         let start_of = |index| self.start(index).filter(|&start| start < horizon);
 
         (0..)

@@ -52,14 +52,14 @@ pub struct Answer {
     /// The table, in several blocks if one is too wide or if its figures cover different times.
     pub tables: Vec<Table>,
     /// Sentences about what the table leaves out.
-    pub remarks: Vec<String>,
+    pub(crate) remarks: Vec<String>,
     /// Each symbol that occurs in the table, with its meaning.
     pub symbols: Vec<String>,
     /// Users, store, faults and trials.
     pub simulated: Vec<Fact>,
     /// How far the round trips of the model are from real ones, for the page; `None` if the
     /// scenario states them.
-    pub accuracy: Option<String>,
+    pub(crate) accuracy: Option<String>,
     /// Whether the run is a single case with stale reads or broken flows, which `edgelag why` can
     /// explain.
     pub suggests_why: bool,

@@ -18,7 +18,7 @@ pub enum Statement {
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Leaders {
     /// The time that the figure covers, such as `During the fault`; empty without faults and peaks.
-    pub period: String,
+    pub(crate) period: String,
     /// Such as `Fewest stale reads`.
     pub label: String,
     /// Such as `7 systems`.

@@ -17,7 +17,7 @@ const SYMBOL_WIDTH: usize = 2;
 #[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
 pub struct Table {
     /// Whether each row is a case. Otherwise each row is a figure of the only case.
-    pub has_cases_as_rows: bool,
+    pub(crate) has_cases_as_rows: bool,
     /// The columns after that of the names.
     pub columns: Vec<TableColumn>,
     /// The rows, each with a cell for each column.
@@ -32,16 +32,16 @@ pub struct TableColumn {
     pub heading: String,
     /// The time that its values cover, such as `during the fault`; empty without faults and peaks.
     #[serde(skip_serializing_if = "String::is_empty")]
-    pub period: String,
+    pub(crate) period: String,
     /// What the user wants of its values, such as `< 5 s` or `lowest`; may be empty.
     #[serde(skip_serializing_if = "String::is_empty")]
-    pub goal: String,
+    pub(crate) goal: String,
     /// Whether it has the intervals of the column before it.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub has_intervals: bool,
+    pub(crate) has_intervals: bool,
     /// The colour of its bars; `None` if it has none.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub tone: Option<Tone>,
+    pub(crate) tone: Option<Tone>,
 }
 
 /// A case or a figure with its values.
@@ -63,13 +63,13 @@ pub struct TableCell {
     pub text: String,
     /// Whether the value misses a goal, or cannot be shown to meet it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub mark: Option<Mark>,
+    pub(crate) mark: Option<Mark>,
     /// Its 95 % interval, such as `24 to 26 %`; empty if that is unknown or within rounding.
     #[serde(default, skip_serializing_if = "String::is_empty")]
-    pub interval: String,
+    pub(crate) interval: String,
     /// The length of its bar, from 0 to 1; `None` without a value, and if rows are not cases.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub bar: Option<f64>,
+    pub(crate) bar: Option<f64>,
 }
 
 /// A judgement beside a name or a value.
@@ -99,7 +99,7 @@ impl Mark {
     ];
 
     /// The symbol, one column wide.
-    pub fn symbol(self) -> char {
+    pub(crate) fn symbol(self) -> char {
         match self {
             Mark::Best => '→',
             Mark::Meets => '✓',
@@ -129,7 +129,7 @@ impl TableColumn {
     }
 
     /// The heading with the period and the goal, for formats that have one row of headings.
-    pub fn full_heading(&self) -> String {
+    pub(crate) fn full_heading(&self) -> String {
         let mut text = self.heading.clone();
         if !self.period.is_empty() {
             text = format!("{text}, {}", self.period);

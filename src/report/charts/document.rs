@@ -91,7 +91,7 @@ fn file_style_sheet() -> String {
 }
 
 /// The CSS for the charts of a page. They follow its `color-scheme`, which a switch may change.
-pub fn style_sheet() -> String {
+pub(crate) fn style_sheet() -> String {
     SHAPES.to_owned() + &colour_rules(|light, dark| format!("light-dark({light},{dark})"))
 }
 

@@ -28,7 +28,7 @@ use serde::{Deserialize, Serialize};
 
 use canvas::{Canvas, Draw, Drawn};
 use document::Heading;
-pub use document::style_sheet;
+pub(crate) use document::style_sheet;
 pub use style::Tone;
 
 /// A chart with its words.
@@ -107,7 +107,7 @@ impl Chart {
         None
     }
 
-    /// An `svg` element without the title, for a page that has the [`style_sheet`].
+    /// An `svg` element without the title, for a page that has the `style_sheet`.
     pub fn to_element(&self) -> String {
         document::element(self.heading(), &self.plot)
     }

@@ -43,11 +43,11 @@ fn style() -> String {
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize)]
 pub struct Excerpt {
     /// The verdict with its warnings, in the words of the terminal.
-    pub verdict: String,
+    pub(crate) verdict: String,
     /// The charts, the tables, and what was simulated.
-    pub evidence: String,
+    pub(crate) evidence: String,
     /// The warnings about the scenario, which neither of the two has. These are plain text.
-    pub notes: Vec<String>,
+    pub(crate) notes: Vec<String>,
 }
 
 impl Excerpt {

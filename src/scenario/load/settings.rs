@@ -19,7 +19,7 @@ pub struct Setting {
     pub origin: String,
     /// The text `key.path=value`. The value is TOML, but a plain string needs no quotes. The end of
     /// the path is enough if only one key of the scenario has it.
-    pub assignment: String,
+    pub(crate) assignment: String,
     pub(super) kind: SettingKind,
 }
 

@@ -25,7 +25,7 @@ pub struct Diagnostic {
     /// Where the error is.
     pub primary: Label,
     /// Other places that explain the error.
-    pub secondary: Vec<Label>,
+    pub(crate) secondary: Vec<Label>,
     /// How to fix the error. Each item is shown as a line of its own.
     pub help: Vec<String>,
 }
@@ -54,12 +54,16 @@ fn non_empty(text: String) -> Option<String> {
 
 impl Diagnostic {
     /// An error with `label` beside its place. An empty label is omitted.
-    pub fn new(message: impl Into<String>, place: SourceRange, label: impl Into<String>) -> Self {
+    pub(crate) fn new(
+        message: impl Into<String>,
+        place: SourceRange,
+        label: impl Into<String>,
+    ) -> Self {
         Self::unlabelled(message, place).with_label(label)
     }
 
     /// An error that only underlines its place.
-    pub fn unlabelled(message: impl Into<String>, place: SourceRange) -> Self {
+    pub(crate) fn unlabelled(message: impl Into<String>, place: SourceRange) -> Self {
         Self {
             message: message.into(),
             primary: Label { place, text: None },
@@ -78,7 +82,7 @@ impl Diagnostic {
     }
 
     /// The error for a problem with the value at `place`.
-    pub fn from_problem(problem: Problem, place: SourceRange) -> Self {
+    pub(crate) fn from_problem(problem: Problem, place: SourceRange) -> Self {
         let mut diagnostic = Self::unlabelled(problem.message, place);
         diagnostic.help.extend(problem.help);
         diagnostic
@@ -86,21 +90,21 @@ impl Diagnostic {
 
     /// Sets the words beside the primary place.
     #[must_use]
-    pub fn with_label(mut self, label: impl Into<String>) -> Self {
+    pub(crate) fn with_label(mut self, label: impl Into<String>) -> Self {
         self.primary = Label::new(self.primary.place, label);
         self
     }
 
     /// Adds another place that explains the error.
     #[must_use]
-    pub fn with_secondary(mut self, place: SourceRange, label: impl Into<String>) -> Self {
+    pub(crate) fn with_secondary(mut self, place: SourceRange, label: impl Into<String>) -> Self {
         self.secondary.push(Label::new(place, label));
         self
     }
 
     /// Adds a line of help. An empty line is omitted.
     #[must_use]
-    pub fn with_help(mut self, help: impl Into<String>) -> Self {
+    pub(crate) fn with_help(mut self, help: impl Into<String>) -> Self {
         if let Some(help) = non_empty(help.into()) {
             self.help.push(help);
         }
@@ -129,7 +133,7 @@ impl Diagnostics {
     /// # Errors
     /// The list is not empty. The result has its errors sorted by place, without adjacent
     /// duplicates.
-    pub fn check(list: impl IntoIterator<Item = Diagnostic>) -> Result<(), Diagnostics> {
+    pub(crate) fn check(list: impl IntoIterator<Item = Diagnostic>) -> Result<(), Diagnostics> {
         let list: Vec<Diagnostic> = list.into_iter().collect();
         if list.is_empty() {
             return Ok(());

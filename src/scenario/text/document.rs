@@ -31,7 +31,7 @@ impl Document {
     ///
     /// # Errors
     /// The bytes are not UTF-8; otherwise as for [`Document::parse`].
-    pub fn from_bytes(name: &str, bytes: &[u8]) -> Result<Self, LoadError> {
+    pub(crate) fn from_bytes(name: &str, bytes: &[u8]) -> Result<Self, LoadError> {
         Self::parse(name, decode(name, bytes)?)
     }
 
@@ -61,7 +61,7 @@ impl Document {
     ///
     /// # Errors
     /// As for [`Document::from_bytes`].
-    pub fn from_private_bytes(name: &str, bytes: &[u8]) -> Result<Self, LoadError> {
+    pub(crate) fn from_private_bytes(name: &str, bytes: &[u8]) -> Result<Self, LoadError> {
         match Self::from_bytes(name, bytes) {
             Ok(document) if document.table("namespace").is_some() => Ok(document),
             Ok(document) => Ok(Self {
@@ -76,7 +76,7 @@ impl Document {
     }
 
     /// The texts that all places of this document refer to.
-    pub fn sources(&self) -> &SourceMap {
+    pub(crate) fn sources(&self) -> &SourceMap {
         &self.sources
     }
 
@@ -125,7 +125,7 @@ impl Document {
 
     /// Layers `over` on `base`: tables are merged key by key, everything else is replaced. Places
     /// in `over` stay valid.
-    pub fn layer(base: Document, over: Document, choices: &[&str]) -> Document {
+    pub(crate) fn layer(base: Document, over: Document, choices: &[&str]) -> Document {
         let mut merged = Document {
             sources: over.sources,
             root: base.root,
@@ -142,7 +142,7 @@ impl Document {
 
     /// Layers the table `over` on this document, as [`Document::layer`] does. The places in `over`
     /// must already refer to the texts of this document.
-    pub fn layer_table(&mut self, over: Table, choices: &[&str]) {
+    pub(crate) fn layer_table(&mut self, over: Table, choices: &[&str]) {
         if let Value::Table(table) = &mut self.root.value {
             table.merge(over, choices);
         }
@@ -154,7 +154,7 @@ impl Document {
     /// # Errors
     /// The path or the value is invalid, or the path leads through something other than a table or
     /// an existing element. After an error, the document may only be used to show that error.
-    pub fn apply_assignment(
+    pub(crate) fn apply_assignment(
         &mut self,
         path: &str,
         value: &str,
@@ -203,7 +203,7 @@ impl Document {
     ///
     /// # Errors
     /// The path is invalid, or leads through something other than a table or an existing element.
-    pub fn set_value(
+    pub(crate) fn set_value(
         &mut self,
         path: &str,
         path_place: &SourceRange,
@@ -230,7 +230,7 @@ impl Document {
     /// `place` is where the string is written, with its quotes. `text` is its value, and `part` is
     /// a range in `text`. If the string contains escapes, offsets in `text` do not match the
     /// source, and the whole `place` is returned.
-    pub fn place_within_string(
+    pub(crate) fn place_within_string(
         &self,
         place: &SourceRange,
         text: &str,
@@ -254,7 +254,7 @@ impl Document {
     }
 
     /// The table of the top-level keys.
-    pub fn root(&self) -> &Node {
+    pub(crate) fn root(&self) -> &Node {
         &self.root
     }
 
@@ -280,7 +280,7 @@ impl Document {
     }
 
     /// Removes and returns the node at a dotted path.
-    pub fn take(&mut self, path: &str) -> Option<Node> {
+    pub(crate) fn take(&mut self, path: &str) -> Option<Node> {
         let segments = parse_path(path, 0).ok()?;
         path::take(&mut self.root, &segments)
     }
@@ -290,7 +290,7 @@ impl Document {
     /// # Errors
     /// Reports as many errors at once as possible. Unknown keys are errors in every struct. If a
     /// `TryFrom` fails with a [`Problem`](edgelag_base::Problem), its help is kept.
-    pub fn deserialize<T: DeserializeOwned>(&self) -> Result<T, Diagnostics> {
+    pub(crate) fn deserialize<T: DeserializeOwned>(&self) -> Result<T, Diagnostics> {
         self.root.deserialize()
     }
 
@@ -298,7 +298,7 @@ impl Document {
     ///
     /// # Errors
     /// There is no value at `path`; otherwise as for [`Document::deserialize`].
-    pub fn deserialize_at<T: DeserializeOwned>(&self, path: &str) -> Result<T, Diagnostics> {
+    pub(crate) fn deserialize_at<T: DeserializeOwned>(&self, path: &str) -> Result<T, Diagnostics> {
         let Some(node) = self.get(path) else {
             let message = format!("missing key `{path}`");
             let label = format!("`{path}` is required in the scenario");
@@ -308,7 +308,7 @@ impl Document {
     }
 
     /// The whole document as one TOML text.
-    pub fn to_toml(&self) -> String {
+    pub(crate) fn to_toml(&self) -> String {
         let sweep = match self.table(ORDERED_TABLE) {
             Some(sweep) if !is_in_toml_order(sweep) => sweep,
             _ => return node_to_toml(&self.root),
@@ -384,7 +384,7 @@ fn entry_to_line(entry: &Entry) -> String {
 }
 
 /// Splits `path=value` at the first `=` outside quotes.
-pub fn split_assignment(assignment: &str) -> Option<(&str, &str)> {
+pub(crate) fn split_assignment(assignment: &str) -> Option<(&str, &str)> {
     let equals = find_unquoted(assignment, '=')?;
     Some((&assignment[..equals], &assignment[equals + 1..]))
 }

@@ -19,7 +19,7 @@ impl Node {
     /// Deserializes this part of a document.
     ///
     /// # Errors
-    /// As for [`Document::deserialize`](super::Document::deserialize).
+    /// As for `Document::deserialize`.
     pub fn deserialize<T: DeserializeOwned>(&self) -> Result<T, Diagnostics> {
         deserialize(self, None)
     }

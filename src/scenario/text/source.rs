@@ -40,7 +40,7 @@ pub struct Located<'a> {
 
 impl SourceMap {
     /// Adds a text and returns its start offset.
-    pub fn add(&mut self, name: impl Into<Arc<str>>, text: impl Into<Arc<str>>) -> usize {
+    pub(crate) fn add(&mut self, name: impl Into<Arc<str>>, text: impl Into<Arc<str>>) -> usize {
         let start = self.next_start();
         self.sources.push(MappedText {
             name: name.into(),
@@ -58,7 +58,7 @@ impl SourceMap {
     }
 
     /// Appends all texts of `other`. Returns the offset by which its places have to be shifted.
-    pub fn append(&mut self, other: SourceMap) -> usize {
+    pub(crate) fn append(&mut self, other: SourceMap) -> usize {
         let offset = self.next_start();
         for mut source in other.sources {
             source.start += offset;
@@ -123,7 +123,7 @@ pub struct LoadError {
 
 impl LoadError {
     /// Errors whose places are relative to the start of a single text.
-    pub fn in_text(name: &str, text: &str, diagnostics: impl Into<Diagnostics>) -> Self {
+    pub(crate) fn in_text(name: &str, text: &str, diagnostics: impl Into<Diagnostics>) -> Self {
         Self {
             sources: SourceMap::single(name, text),
             diagnostics: diagnostics.into(),

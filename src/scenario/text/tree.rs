@@ -158,7 +158,7 @@ pub enum Value {
 
 impl Value {
     /// The type with its article, for messages.
-    pub fn kind(&self) -> &'static str {
+    pub(crate) fn kind(&self) -> &'static str {
         match self {
             Value::String(_) => "a string",
             Value::Integer(_) => "an integer",
@@ -184,7 +184,7 @@ impl Table {
     }
 
     /// The number of entries.
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.entries.len()
     }
 
@@ -283,7 +283,7 @@ pub struct Entry {
     /// The key, without quotes and escapes.
     pub key: String,
     /// Where the key is written.
-    pub key_place: SourceRange,
+    pub(crate) key_place: SourceRange,
     /// The value, with its own place.
     pub node: Node,
 }

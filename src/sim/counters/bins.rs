@@ -31,7 +31,7 @@ impl Fraction {
 
     /// Counts an observation several times.
     #[inline]
-    pub fn count_times(&mut self, hit: bool, times: u64) {
+    pub(crate) fn count_times(&mut self, hit: bool, times: u64) {
         self.hits += u64::from(hit) * times;
         self.of += times;
     }
@@ -82,17 +82,17 @@ impl Default for AgeBins {
 
 impl AgeBins {
     /// Number of bins. The last one has no upper bound.
-    pub const COUNT: usize = AGE_BOUND_COUNT + 1;
+    pub(crate) const COUNT: usize = AGE_BOUND_COUNT + 1;
 
     /// The index of the bin that contains an age.
     #[inline]
-    pub fn bin(age: Span) -> usize {
+    pub(crate) fn bin(age: Span) -> usize {
         AGE_BOUNDS.bin_of(age.as_nanos())
     }
 
     /// Counts an observation of this age.
     #[inline]
-    pub fn count(&mut self, age: Span, hit: bool, weight: u64) {
+    pub(crate) fn count(&mut self, age: Span, hit: bool, weight: u64) {
         self.bins[AgeBins::bin(age)].count_times(hit, weight);
     }
 

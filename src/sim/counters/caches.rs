@@ -6,7 +6,7 @@ use super::{merge_fields, weighted};
 
 /// What a tier of caches did with a request.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum TierOutcome {
+pub(crate) enum TierOutcome {
     /// It answered from an entry.
     Hit,
     /// It let the request wait for a fetch in progress.
@@ -35,7 +35,7 @@ merge_fields!(TierTally {
 impl TierTally {
     /// Counts a measured request.
     #[inline]
-    pub fn count(&mut self, outcome: TierOutcome, weight: u64) {
+    pub(crate) fn count(&mut self, outcome: TierOutcome, weight: u64) {
         self.requests += weight;
         self.hits += u64::from(outcome == TierOutcome::Hit) * weight;
         self.coalesced += u64::from(outcome == TierOutcome::Coalesced) * weight;
@@ -67,7 +67,7 @@ merge_fields!(BoundedCacheTally {
 
 impl BoundedCacheTally {
     /// Counts a measured request for this many bytes.
-    pub fn count(&mut self, bytes: u64, is_hit: bool, weight: u64) {
+    pub(crate) fn count(&mut self, bytes: u64, is_hit: bool, weight: u64) {
         self.asked_bytes += weighted(bytes, weight);
         if is_hit {
             self.hit_bytes += weighted(bytes, weight);

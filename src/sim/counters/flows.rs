@@ -108,7 +108,13 @@ impl FlowTally {
     }
 
     /// Counts a flow that began at `location` and succeeded after this time and this many retries.
-    pub fn count_intact(&mut self, location: LocationIx, time: Span, retries: usize, weight: u64) {
+    pub(crate) fn count_intact(
+        &mut self,
+        location: LocationIx,
+        time: Span,
+        retries: usize,
+        weight: u64,
+    ) {
         if weight == 0 {
             return;
         }
@@ -123,13 +129,19 @@ impl FlowTally {
     }
 
     /// Counts a flow that began at `location` and broke at the step with this position.
-    pub fn count_broken(&mut self, location: LocationIx, step: usize, cause: Break, weight: u64) {
+    pub(crate) fn count_broken(
+        &mut self,
+        location: LocationIx,
+        step: usize,
+        cause: Break,
+        weight: u64,
+    ) {
         self.locations[location].broken[cause as usize] += weight;
         self.steps[step].broken[cause as usize] += weight;
     }
 
     /// Counts a flow in the phases in which it began. `broken` is `None` if it is intact.
-    pub fn count_in_phases(
+    pub(crate) fn count_in_phases(
         &mut self,
         times: &PhaseTimes,
         began: Time,

@@ -10,7 +10,7 @@ use crate::oracle::{Cause, Verdict};
 ///
 /// The reads must come in order of time, and each has the weight 1. Their counts are complete after
 /// [`HitTally::finish`].
-pub struct HitTally<'a> {
+pub(crate) struct HitTally<'a> {
     tally: &'a mut NamespaceTally,
     location: LocationIx,
     /// Operations that begin earlier are excluded from measurement.
@@ -31,7 +31,7 @@ impl<'a> HitTally<'a> {
     /// Prepares to count reads that get the same response. `bytes_per_answer` is 0 if bytes are not
     /// counted.
     #[inline]
-    pub fn new(
+    pub(crate) fn new(
         tally: &'a mut NamespaceTally,
         location: LocationIx,
         warmup: Time,
@@ -54,7 +54,7 @@ impl<'a> HitTally<'a> {
 
     /// Counts a read that began at `invoked`, with its cause if it was stale.
     #[inline]
-    pub fn count(&mut self, invoked: Time, verdict: Verdict, cause: Option<Cause>) {
+    pub(crate) fn count(&mut self, invoked: Time, verdict: Verdict, cause: Option<Cause>) {
         if invoked < Time::ZERO {
             return;
         }
@@ -100,7 +100,7 @@ impl<'a> HitTally<'a> {
 
     /// Adds the counts to the tally of the namespace.
     #[inline]
-    pub fn finish(mut self) {
+    pub(crate) fn finish(mut self) {
         self.flush_slice();
 
         if self.is_absent {

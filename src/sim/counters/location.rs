@@ -64,7 +64,7 @@ impl Default for LocationTally {
 
 impl LocationTally {
     /// Creates empty counts with latencies at this resolution.
-    pub fn new(resolution: Resolution) -> LocationTally {
+    pub(crate) fn new(resolution: Resolution) -> LocationTally {
         LocationTally {
             ops: std::array::from_fn(|_| OpTally::new(resolution)),
             later_edge: TierTally::default(),
@@ -173,7 +173,13 @@ impl LocationTally {
 
     /// Counts a completed probe from this location. `delay` is the index of its delay after the
     /// commit.
-    pub fn count_probe(&mut self, delay: usize, origin: ProbeOrigin, is_fresh: bool, weight: u64) {
+    pub(crate) fn count_probe(
+        &mut self,
+        delay: usize,
+        origin: ProbeOrigin,
+        is_fresh: bool,
+        weight: u64,
+    ) {
         if delay >= self.probes.len() {
             self.probes.resize(delay + 1, Default::default());
         }
@@ -192,7 +198,7 @@ impl LocationTally {
 
     /// Adds the counts of another tally, but not its latencies and its stale times. This builds the
     /// totals over all locations, which record those two separately.
-    pub fn add_counts(&mut self, other: &LocationTally) {
+    pub(crate) fn add_counts(&mut self, other: &LocationTally) {
         // Without `..`, a new count does not compile until it is added here.
         let LocationTally {
             ops,
@@ -277,7 +283,7 @@ pub enum ProbeOrigin {
 
 impl ProbeOrigin {
     /// The origin of a probe at `reader` for a write that entered at `writer`.
-    pub fn of(reader: LocationIx, writer: LocationIx) -> ProbeOrigin {
+    pub(crate) fn of(reader: LocationIx, writer: LocationIx) -> ProbeOrigin {
         if reader == writer {
             ProbeOrigin::Writer
         } else {

@@ -39,15 +39,16 @@ use serde::{Deserialize, Serialize};
 
 pub use answers::SiblingTally;
 pub use bins::{AgeBins, Fraction, LogHistogram};
-pub use caches::{BoundedCacheTally, TierOutcome, TierTally};
+pub(crate) use caches::TierOutcome;
+pub use caches::{BoundedCacheTally, TierTally};
 pub use fine_timeline::{FaultPeriod, FineSlice, FineTimeline};
 pub use flows::{FlowOutcomes, FlowTally, StepTally};
-pub use hits::HitTally;
+pub(crate) use hits::HitTally;
 pub use location::{LocationTally, OpTally, ProbeOrigin, UpdateTally, VerdictTally};
 pub use merge::Merge;
 use merge::merge_fields;
 pub use namespace::{FurtherUnits, NamespaceTally};
-pub use operation::{CompletedRead, EndedOperation};
+pub(crate) use operation::{CompletedRead, EndedOperation};
 pub use phases::{IncidentTally, PhaseOpTally, PhaseTally};
 pub use routing::RoutingTally;
 pub use sessions::{GuaranteeTally, SessionTally};
@@ -143,7 +144,7 @@ impl Observations {
     ///
     /// # Panics
     /// If the timeline has fewer slices.
-    pub fn even_out(&mut self, slices: &Range<usize>, draw: u64) {
+    pub(crate) fn even_out(&mut self, slices: &Range<usize>, draw: u64) {
         for namespace in &mut self.namespaces {
             namespace.even_out(slices, draw);
         }
@@ -153,7 +154,7 @@ impl Observations {
     }
 
     /// Ends the trial, after all its parts have been added: computes what needs all of them.
-    pub fn conclude(&mut self) {
+    pub(crate) fn conclude(&mut self) {
         for namespace in &mut self.namespaces {
             if let Some(incidents) = &mut namespace.incidents {
                 incidents.conclude();
@@ -164,6 +165,6 @@ impl Observations {
 
 /// An amount, such as bytes or nanoseconds, as often as an operation of this weight counts.
 #[inline]
-pub fn weighted(amount: u64, weight: u64) -> u128 {
+pub(crate) fn weighted(amount: u64, weight: u64) -> u128 {
     u128::from(amount) * u128::from(weight)
 }

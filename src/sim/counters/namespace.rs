@@ -22,7 +22,7 @@ use crate::oracle::{KeptUpdates, UpdateConflict};
 /// All measurements of one namespace in one trial.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct NamespaceTally {
-    /// Totals over all locations, complete after [`NamespaceTally::finish`]. Latencies have a finer
+    /// Totals over all locations, complete after `NamespaceTally::finish`. Latencies have a finer
     /// resolution here than per location.
     pub all: LocationTally,
     /// Per location of the case; `None` if it has neither clients nor probes.
@@ -157,13 +157,17 @@ impl NamespaceTally {
 
     /// The counts of a location, which are created if it has none yet.
     #[inline]
-    pub fn location(&mut self, location: LocationIx) -> &mut LocationTally {
+    pub(crate) fn location(&mut self, location: LocationIx) -> &mut LocationTally {
         self.locations[location].get_or_insert_with(new_location_tally)
     }
 
     /// The counts of the limited caches of a tier at a location.
     #[inline]
-    pub fn bounded_cache(&mut self, tier: usize, location: LocationIx) -> &mut BoundedCacheTally {
+    pub(crate) fn bounded_cache(
+        &mut self,
+        tier: usize,
+        location: LocationIx,
+    ) -> &mut BoundedCacheTally {
         let caches = &mut self.bounded_caches[tier];
         if caches.len() < self.locations.len() {
             caches.resize(self.locations.len(), BoundedCacheTally::default());
@@ -186,7 +190,7 @@ impl NamespaceTally {
 
     /// Counts a completed read or the completed get of an update.
     #[inline]
-    pub fn count_read(&mut self, location: LocationIx, read: &CompletedRead) {
+    pub(crate) fn count_read(&mut self, location: LocationIx, read: &CompletedRead) {
         if read.weight == 0
             || read.invoked < Time::ZERO
             || self.is_after_horizon(read.began, read.measured)
@@ -229,7 +233,7 @@ impl NamespaceTally {
 
     /// Counts a read that is forwarded to the replicas.
     #[inline]
-    pub fn count_origin_request(&mut self, now: Time, weight: u64) {
+    pub(crate) fn count_origin_request(&mut self, now: Time, weight: u64) {
         if now < Time::ZERO {
             return;
         }
@@ -246,7 +250,12 @@ impl NamespaceTally {
 
     /// Counts a measured read of a location that is forwarded to the replicas `now`.
     #[inline]
-    pub fn count_measured_origin_request(&mut self, location: LocationIx, now: Time, weight: u64) {
+    pub(crate) fn count_measured_origin_request(
+        &mut self,
+        location: LocationIx,
+        now: Time,
+        weight: u64,
+    ) {
         self.location(location).origin_requests += weight;
         if let Some(incidents) = &mut self.incidents {
             incidents.count_origin_request(now, weight);
@@ -254,7 +263,7 @@ impl NamespaceTally {
     }
 
     /// Counts the versions returned by a measured read or by the get of an update.
-    pub fn count_siblings(&mut self, kind: OpKind, returned: u32, weight: u64) {
+    pub(crate) fn count_siblings(&mut self, kind: OpKind, returned: u32, weight: u64) {
         let [of_reads, of_updates] = &mut self.siblings;
         if kind == OpKind::Read {
             of_reads.count(returned, weight);
@@ -264,7 +273,7 @@ impl NamespaceTally {
     }
 
     /// Counts a write, update or delete that is answered `now`.
-    pub fn count_write(&mut self, write: EndedOperation, now: Time) {
+    pub(crate) fn count_write(&mut self, write: EndedOperation, now: Time) {
         if self.ignores(write) {
             return;
         }
@@ -299,7 +308,7 @@ impl NamespaceTally {
     }
 
     /// Counts an operation that fails for good `now`.
-    pub fn count_failure(&mut self, operation: EndedOperation, failure: Failure, now: Time) {
+    pub(crate) fn count_failure(&mut self, operation: EndedOperation, failure: Failure, now: Time) {
         if self.ignores(operation) {
             return;
         }
@@ -322,18 +331,18 @@ impl NamespaceTally {
     }
 
     /// Counts a further attempt of a measured operation after a failure.
-    pub fn count_retry(&mut self, location: LocationIx, kind: OpKind, weight: u64) {
+    pub(crate) fn count_retry(&mut self, location: LocationIx, kind: OpKind, weight: u64) {
         self.location(location).op_mut(kind).retries += weight;
     }
 
     /// Counts a second request for a measured operation whose first one is slow.
-    pub fn count_hedge(&mut self, location: LocationIx, kind: OpKind, weight: u64) {
+    pub(crate) fn count_hedge(&mut self, location: LocationIx, kind: OpKind, weight: u64) {
         self.location(location).op_mut(kind).hedges += weight;
     }
 
     /// Counts the effect on updates of a commit whose client is at `location`. The updates that it
     /// overwrites count with their own weights.
-    pub fn count_update_conflict(
+    pub(crate) fn count_update_conflict(
         &mut self,
         location: LocationIx,
         conflict: &UpdateConflict,
@@ -352,7 +361,7 @@ impl NamespaceTally {
 
     /// Counts a followed write that commits before the `horizon`. `write.since` has the same order
     /// as `readers`.
-    pub fn count_followed(
+    pub(crate) fn count_followed(
         &mut self,
         readers: &[LocationIx],
         write: &SpreadWrite,
@@ -374,7 +383,7 @@ impl NamespaceTally {
 
     /// Notes a lost write that nothing has replaced, with its `age` at the horizon. All `readers`
     /// would return an older value for ever.
-    pub fn note_lasting_loss(&mut self, readers: &[LocationIx], age: Span) {
+    pub(crate) fn note_lasting_loss(&mut self, readers: &[LocationIx], age: Span) {
         for &reader in readers {
             let times = &mut self.location(reader).stale_times;
             times.note_outliving(age, Span::MAX);
@@ -383,7 +392,7 @@ impl NamespaceTally {
     }
 
     /// Ends the trial or a part of it: computes the totals over all locations.
-    pub fn finish(&mut self) {
+    pub(crate) fn finish(&mut self) {
         for tally in self.locations.iter_mut().flatten() {
             tally.finish(&mut self.all);
             self.all.add_counts(tally);

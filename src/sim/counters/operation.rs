@@ -8,40 +8,40 @@ use crate::oracle::{AnswerSource, Cause, Verdict};
 
 /// An operation that has been answered or has failed.
 #[derive(Clone, Copy, Debug)]
-pub struct EndedOperation {
+pub(crate) struct EndedOperation {
     /// Where it entered.
-    pub location: LocationIx,
+    pub(crate) location: LocationIx,
     /// What the client asked for.
-    pub kind: OpKind,
+    pub(crate) kind: OpKind,
     /// Its intended start at the client.
-    pub invoked: Time,
+    pub(crate) invoked: Time,
     /// Whether it began after the warm-up.
-    pub measured: bool,
+    pub(crate) measured: bool,
     /// How many operations it stands for.
-    pub weight: u64,
+    pub(crate) weight: u64,
 }
 
 /// A read, or the get of an update, that has returned a version.
 #[derive(Clone, Copy, Debug)]
-pub struct CompletedRead {
+pub(crate) struct CompletedRead {
     /// Read or update.
-    pub kind: OpKind,
+    pub(crate) kind: OpKind,
     /// The intended start of its last attempt at the client.
-    pub invoked: Time,
+    pub(crate) invoked: Time,
     /// The intended start of its first attempt.
-    pub began: Time,
+    pub(crate) began: Time,
     /// How the returned version compares with the actual commits.
-    pub verdict: Verdict,
+    pub(crate) verdict: Verdict,
     /// How the first tier of caches answered it; `None` without caches.
-    pub first_tier: Option<AnswerSource>,
+    pub(crate) first_tier: Option<AnswerSource>,
     /// Why it was stale; `None` if it was fresh.
-    pub cause: Option<Cause>,
+    pub(crate) cause: Option<Cause>,
     /// Its latency; `None` for the get of an update, which is still in progress.
-    pub latency: Option<Span>,
+    pub(crate) latency: Option<Span>,
     /// Whether it began after the warm-up.
-    pub measured: bool,
+    pub(crate) measured: bool,
     /// How many operations it stands for.
-    pub weight: u64,
+    pub(crate) weight: u64,
 }
 
 impl CompletedRead {

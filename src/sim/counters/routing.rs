@@ -25,7 +25,7 @@ merge_fields!(RoutingTally {
 
 impl RoutingTally {
     /// Counts the wait of a read, in addition to its place in [`RoutingTally::at_primary`].
-    pub fn count_wait(&mut self, wait: Span, weight: u64) {
+    pub(crate) fn count_wait(&mut self, wait: Span, weight: u64) {
         self.waiting += weight;
         self.waited_nanos += weighted(wait.as_nanos(), weight);
     }

@@ -36,7 +36,7 @@ merge_fields!(GuaranteeTally { judged, broken });
 
 impl GuaranteeTally {
     /// Counts an operation that tested a guarantee, and violated those in `violated`.
-    pub fn count(&mut self, tested: Guarantee, violated: ViolatedGuarantees, weight: u64) {
+    pub(crate) fn count(&mut self, tested: Guarantee, violated: ViolatedGuarantees, weight: u64) {
         self.judged[tested as usize] += weight;
         self.broken[tested as usize] += u64::from(violated.contains(tested)) * weight;
     }

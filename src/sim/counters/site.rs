@@ -152,12 +152,12 @@ impl SiteTally {
     }
 
     /// Counts an interval in which this number of servers were busy.
-    pub fn count_busy(&mut self, from: Time, to: Time, servers: u64) {
+    pub(crate) fn count_busy(&mut self, from: Time, to: Time, servers: u64) {
         self.add_busy(from, to, |nanos| nanos * u128::from(servers));
     }
 
     /// Counts the square of a service time several times; see [`SiteTally::busy_squares`].
-    pub fn count_square(&mut self, from: Time, to: Time, times: u128) {
+    pub(crate) fn count_square(&mut self, from: Time, to: Time, times: u128) {
         const NANOS_PER_MICRO: u64 = 1_000;
 
         let micros = self.measured_nanos(from, to) as u64 / NANOS_PER_MICRO;
@@ -167,7 +167,13 @@ impl SiteTally {
 
     /// Counts a time by its mean numbers of `busy` servers and `queued` requests, and by the
     /// greatest number of the latter.
-    pub fn count_means(&mut self, time: &Range<Time>, busy: f64, queued: f64, most_queued: u64) {
+    pub(crate) fn count_means(
+        &mut self,
+        time: &Range<Time>,
+        busy: f64,
+        queued: f64,
+        most_queued: u64,
+    ) {
         let times = |mean: f64| move |nanos: u128| (nanos as f64 * mean) as u128;
         self.add_busy(time.start, time.end, times(busy));
         self.add_queued(time.start, time.end, most_queued, times(queued));
@@ -199,7 +205,7 @@ impl SiteTally {
     }
 
     /// Counts an interval in which this number of requests waited.
-    pub fn count_queued(&mut self, requests: u64, from: Time, to: Time) {
+    pub(crate) fn count_queued(&mut self, requests: u64, from: Time, to: Time) {
         if requests == 0 || from == to {
             return;
         }
@@ -220,7 +226,7 @@ impl SiteTally {
     }
 
     /// Counts the waiting time of `weight` requests whose service `starts` at this time.
-    pub fn count_wait(&mut self, arrived: Time, starts: Time, weight: u64) {
+    pub(crate) fn count_wait(&mut self, arrived: Time, starts: Time, weight: u64) {
         if self.is_measured(arrived) {
             self.waits
                 .record_times(starts.since(arrived).as_nanos(), weight);
@@ -228,14 +234,14 @@ impl SiteTally {
     }
 
     /// Counts `weight` requests that found the queue full.
-    pub fn count_refusal(&mut self, now: Time, weight: u64) {
+    pub(crate) fn count_refusal(&mut self, now: Time, weight: u64) {
         if self.is_measured(now) {
             self.refused += weight;
         }
     }
 
     /// Counts the bytes of a value that is sent `weight` times at this time.
-    pub fn count_egress(&mut self, bytes: u64, sent: Time, weight: u64) {
+    pub(crate) fn count_egress(&mut self, bytes: u64, sent: Time, weight: u64) {
         if self.is_measured(sent) {
             self.egress += weighted(bytes, weight);
         }

@@ -15,11 +15,11 @@ pub struct SpreadWrite {
     /// Random number from the write's own stream, divided by its weight. The writes with the lowest
     /// numbers form the sample, so each has a chance in proportion to its weight (E. Ohlsson,
     /// Sequential Poisson sampling, Journal of Official Statistics 14, 1998).
-    pub order: u64,
+    pub(crate) order: u64,
     /// The written key.
     pub key: KeyId,
     /// The written version.
-    pub version: Version,
+    pub(crate) version: Version,
     /// Location of the client.
     pub from: LocationIx,
     /// Start of the operation, including the get of an update. If the client had already timed out,
@@ -54,7 +54,7 @@ pub struct SpreadSample {
 
 impl SpreadSample {
     /// Adds a write if its number is among the lowest.
-    pub fn insert(&mut self, write: SpreadWrite) {
+    pub(crate) fn insert(&mut self, write: SpreadWrite) {
         let position = self
             .writes
             .partition_point(|sampled| sampled.sort_key() < write.sort_key());

@@ -50,7 +50,7 @@ merge_fields!(Timeline { slices, .. });
 
 impl Timeline {
     /// Creates an empty timeline up to `horizon`.
-    pub fn new(horizon: Time) -> Timeline {
+    pub(crate) fn new(horizon: Time) -> Timeline {
         let width = slice_width(horizon);
         let empty = NamespaceSlice {
             latency: Histogram::new(Resolution::Coarse),
@@ -84,7 +84,7 @@ impl Timeline {
 
     /// The slice that contains `time`; the last one for times after the horizon.
     #[inline]
-    pub fn slice_at_mut(&mut self, time: Time) -> &mut NamespaceSlice {
+    pub(crate) fn slice_at_mut(&mut self, time: Time) -> &mut NamespaceSlice {
         self.slice_mut(self.index(time))
     }
 

@@ -50,11 +50,11 @@ pub(super) struct Wait {
 #[derive(Clone, Copy, Debug)]
 pub struct ThinTraffic<'a> {
     /// The instants at which the measured time is interrupted.
-    pub cuts: &'a [Time],
+    pub(crate) cuts: &'a [Time],
     /// The length of the measured time.
-    pub measured: Span,
+    pub(crate) measured: Span,
     /// The mean weight of an operation within that time.
-    pub weight: f64,
+    pub(crate) weight: f64,
 }
 
 impl ThinTraffic<'_> {
@@ -131,7 +131,7 @@ impl UnansweredTally {
 
     /// Sets `longest`, and frees the windows. Without further operations, another call changes
     /// nothing.
-    pub fn conclude(&mut self, thin: Option<ThinTraffic>) {
+    pub(crate) fn conclude(&mut self, thin: Option<ThinTraffic>) {
         // A single location shows that it is cut off. All locations together have more operations,
         // so they show more exactly when a general outage begins and ends.
         let mut together = Vec::new();

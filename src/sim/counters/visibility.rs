@@ -28,7 +28,7 @@ merge_fields!(Thresholds {
 impl Thresholds {
     /// Counts a random read `weight` times. `delays` must be the same in each call.
     #[inline]
-    pub fn record(&mut self, threshold: Span, delays: &[Span], weight: u64) {
+    pub(crate) fn record(&mut self, threshold: Span, delays: &[Span], weight: u64) {
         if threshold == Span::ZERO {
             self.at_once += weight;
             return;
@@ -124,7 +124,7 @@ merge_fields!(WeightSums { sum, squares });
 
 impl WeightSums {
     /// Adds the weight of one observation.
-    pub fn count(&mut self, weight: u64) {
+    pub(crate) fn count(&mut self, weight: u64) {
         let weight = u128::from(weight);
         self.sum += weight;
         self.squares = self.squares.saturating_add(weight * weight);

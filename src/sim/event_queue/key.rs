@@ -11,11 +11,11 @@ pub struct Priority(pub u8);
 /// An order among events of the same instant and priority that does not depend on when they were
 /// scheduled.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct EventRank {
+pub(crate) struct EventRank {
     /// Events with a lower number come first.
-    pub number: u32,
+    pub(crate) number: u32,
     /// Orders the events that have the same number.
-    pub part: u8,
+    pub(crate) part: u8,
 }
 
 impl EventRank {

@@ -6,5 +6,6 @@ mod pending;
 mod radix_heap;
 mod sorted_window;
 
-pub use key::{EventRank, Priority};
+pub(crate) use key::EventRank;
+pub use key::Priority;
 pub use pending::Pending;

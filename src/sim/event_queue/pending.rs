@@ -36,18 +36,18 @@ impl<E> Default for Pending<E> {
 }
 
 impl<E: Copy> Pending<E> {
-    /// The time of the last removed event, or a later time set by [`Pending::advance`].
+    /// The time of the last removed event, or a later time set by `Pending::advance`.
     pub fn now(&self) -> Time {
         self.now
     }
 
     /// Whether no events are pending.
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.len == 0
     }
 
     /// Moves the clock forward to an event outside the set, such as an arrival.
-    pub fn advance(&mut self, to: Time) {
+    pub(crate) fn advance(&mut self, to: Time) {
         debug_assert!(to >= self.now);
         self.now = to;
     }
@@ -58,14 +58,20 @@ impl<E: Copy> Pending<E> {
     }
 
     /// Schedules `event` at `at`, or now if `at` has passed.
-    pub fn schedule_at(&mut self, at: Time, priority: Priority, event: E) {
+    pub(crate) fn schedule_at(&mut self, at: Time, priority: Priority, event: E) {
         self.last_sequence += 1;
         self.insert(at, priority, self.last_sequence, event);
     }
 
     /// Schedules `event` after all unranked events of its priority at that instant. Ranked events
     /// come in the order of their ranks, no matter which was scheduled first.
-    pub fn schedule_ranked(&mut self, at: Time, priority: Priority, rank: EventRank, event: E) {
+    pub(crate) fn schedule_ranked(
+        &mut self,
+        at: Time,
+        priority: Priority,
+        rank: EventRank,
+        event: E,
+    ) {
         self.insert(at, priority, rank.sequence(), event);
     }
 
@@ -126,7 +132,7 @@ impl<E: Copy> Pending<E> {
     ///
     /// # Panics
     /// Events are still pending.
-    pub fn restart(&mut self) {
+    pub(crate) fn restart(&mut self) {
         assert!(self.is_empty(), "events are left");
         self.now = Time::MIN;
         self.last_sequence = 0;

@@ -45,18 +45,18 @@ impl Channel {
 #[derive(Default)]
 pub(crate) struct Channels {
     /// The arrival time of the last message.
-    last_arrival: FxHashMap<Channel, Time>,
+    arrivals: FxHashMap<Channel, Time>,
     /// The arrival time of the last commit notice.
-    last_notice: FxHashMap<Channel, Time>,
+    notices: FxHashMap<Channel, Time>,
     /// Until when the last message waits at its sender. Kept only if there are faults.
-    last_departure: FxHashMap<Channel, Time>,
+    departures: FxHashMap<Channel, Time>,
 }
 
 impl Channels {
     /// Registers a message and returns its arrival time: `at`, or later if an earlier message has
     /// not arrived by then.
     pub(crate) fn send_in_order(&mut self, channel: Channel, at: Time) -> Time {
-        let last = self.last_arrival.entry(channel).or_insert(Time::MIN);
+        let last = self.arrivals.entry(channel).or_insert(Time::MIN);
         *last = (*last).max(at);
         *last
     }
@@ -65,7 +65,7 @@ impl Channels {
     /// time. It waits for earlier messages and notices, but only later notices wait for it.
     pub(crate) fn send_notice(&mut self, channel: Channel, at: Time) -> Time {
         let at = self.after_earlier_messages(channel, at);
-        let last = self.last_notice.entry(channel).or_insert(Time::MIN);
+        let last = self.notices.entry(channel).or_insert(Time::MIN);
         *last = (*last).max(at);
         *last
     }
@@ -73,7 +73,7 @@ impl Channels {
     /// Until when earlier messages keep a new one at its sender.
     pub(crate) fn busy_until(&self, channel: Channel, delivery: Delivery) -> Time {
         let until = match delivery {
-            Delivery::InOrder => self.last_departure.get(&channel),
+            Delivery::InOrder => self.departures.get(&channel),
             Delivery::Independent | Delivery::Batched(_) => None,
         };
         until.copied().unwrap_or(Time::MIN)
@@ -81,7 +81,7 @@ impl Channels {
 
     /// Registers that a message which is delivered in order waits at its sender until `at`.
     pub(crate) fn hold_until(&mut self, channel: Channel, at: Time) {
-        self.last_departure.insert(channel, at);
+        self.departures.insert(channel, at);
     }
 
     /// The arrival time of an observer's message. It waits for earlier messages, but later messages
@@ -101,7 +101,7 @@ impl Channels {
 
     /// `at`, or the arrival of the last message over a channel if that is later.
     fn after_earlier_messages(&self, channel: Channel, at: Time) -> Time {
-        match self.last_arrival.get(&channel) {
+        match self.arrivals.get(&channel) {
             Some(&last) => last.max(at),
             None => at,
         }

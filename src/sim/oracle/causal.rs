@@ -11,7 +11,7 @@ use super::updates::KeptUpdates;
 use super::verdict::{Verdict, judge, newest_committed};
 
 /// Commit times of all writes so far, by key and coordinating replica.
-pub struct CausalLedger {
+pub(crate) struct CausalLedger {
     replica_count: usize,
     /// For each written key, one entry for each replica.
     histories: KeyMap<Box<[ReplicaWrites]>>,
@@ -27,7 +27,7 @@ struct ReplicaWrites {
 
 impl CausalLedger {
     /// Creates a ledger for this number of replicas, without writes.
-    pub fn new(replica_count: usize) -> CausalLedger {
+    pub(crate) fn new(replica_count: usize) -> CausalLedger {
         CausalLedger {
             replica_count,
             histories: KeyMap::default(),
@@ -35,7 +35,7 @@ impl CausalLedger {
     }
 
     /// Registers the next write that `replica` coordinates.
-    pub fn issue(&mut self, key: KeyId, replica: usize, is_update: bool) {
+    pub(crate) fn issue(&mut self, key: KeyId, replica: usize, is_update: bool) {
         let history = self.histories.get_or_insert_with(key, || {
             vec![ReplicaWrites::default(); self.replica_count].into()
         });
@@ -51,7 +51,7 @@ impl CausalLedger {
     /// # Panics
     ///
     /// If the write was not issued, or has already committed.
-    pub fn commit(&mut self, key: KeyId, replica: usize, number: u32, now: Time) {
+    pub(crate) fn commit(&mut self, key: KeyId, replica: usize, number: u32, now: Time) {
         let history = self.histories.get_mut(key).expect("the write was issued");
         history[replica].log.commit(number as usize - 1, now);
     }
@@ -59,7 +59,7 @@ impl CausalLedger {
     /// Judges a read of `key` that begins at `invoked` and returns at `now`. `included` is the
     /// number of writes of each replica in the result. The expected result includes all commits up
     /// to `invoked`.
-    pub fn judge(&self, key: KeyId, included: &[u32], invoked: Time, now: Time) -> Verdict {
+    pub(crate) fn judge(&self, key: KeyId, included: &[u32], invoked: Time, now: Time) -> Verdict {
         let mut verdict = Verdict::UNWRITTEN;
         let Some(history) = self.histories.get(key) else {
             return verdict;
@@ -78,7 +78,7 @@ impl CausalLedger {
     /// Counts the committed updates that the final values include. `final_writes` returns, for a
     /// key, the number of writes of each replica in its final value. `weight` returns how often an
     /// update of a key counts that has committed at a time.
-    pub fn count_kept_updates(
+    pub(crate) fn count_kept_updates(
         &self,
         mut final_writes: impl FnMut(KeyId) -> Vec<u32>,
         weight: impl Fn(KeyId, Time) -> u64,

@@ -101,7 +101,7 @@ impl Cause {
 ///
 /// `source` is how the tier `first` has answered the request. Whatever made replicas return the old
 /// value after the commit counts as [`Cause::ReplicaBehind`] here.
-pub fn cause(first: Tier, source: AnswerSource, snapshot: Snapshot, missed: Time) -> Cause {
+pub(crate) fn cause(first: Tier, source: AnswerSource, snapshot: Snapshot, missed: Time) -> Cause {
     // A cached "not found" has a cause of its own, whichever cache held it.
     let unless_negative = |cause: Cause| {
         if snapshot.version.is_absent() {

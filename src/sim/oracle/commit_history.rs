@@ -10,7 +10,7 @@ use super::verdict::{Hits, Verdict, judge, newest_committed};
 
 /// Commit times of all versions of all keys, in one list that threads can share.
 #[derive(Debug)]
-pub struct CommitHistory {
+pub(crate) struct CommitHistory {
     written: Arc<KeySet>,
     /// For each written key, the index of its first commit. A last entry holds the length of
     /// `commits`.
@@ -40,14 +40,14 @@ impl From<&Ledger> for CommitHistory {
 
 impl CommitHistory {
     /// The keys with at least one write, committed or not.
-    pub fn written(&self) -> Arc<KeySet> {
+    pub(crate) fn written(&self) -> Arc<KeySet> {
         Arc::clone(&self.written)
     }
 }
 
 /// Judges reads by a commit history. Fastest if reads are judged roughly in order of time.
 #[derive(Clone, Debug)]
-pub struct CommitReader {
+pub(crate) struct CommitReader {
     history: Arc<CommitHistory>,
     /// One for each written key, and one whose `start` marks the end of the last key's commits.
     cursors: Vec<KeyCursor>,
@@ -65,7 +65,7 @@ struct KeyCursor {
 
 impl CommitReader {
     /// Starts at the beginning of the history.
-    pub fn new(history: Arc<CommitHistory>) -> CommitReader {
+    pub(crate) fn new(history: Arc<CommitHistory>) -> CommitReader {
         let cursors = history
             .starts
             .iter()
@@ -76,7 +76,7 @@ impl CommitReader {
 
     /// Returns to the beginning of the history. This changes no verdict; it only speeds up the
     /// searches for early reads.
-    pub fn restart(&mut self) {
+    pub(crate) fn restart(&mut self) {
         for cursor in &mut self.cursors {
             cursor.newest = 0;
         }
@@ -84,7 +84,13 @@ impl CommitReader {
 
     /// Judges a read of `key` that begins at `invoked` and returns `version` at `now`.
     #[inline]
-    pub fn judge(&mut self, key: KeyId, version: Version, invoked: Time, now: Time) -> Verdict {
+    pub(crate) fn judge(
+        &mut self,
+        key: KeyId,
+        version: Version,
+        invoked: Time,
+        now: Time,
+    ) -> Verdict {
         let Some(index) = self.history.written.rank(key) else {
             return Verdict::UNWRITTEN;
         };
@@ -100,7 +106,7 @@ impl CommitReader {
     /// Prepares to judge a series of reads of `key` that all return `version` immediately. The
     /// reads must come in order of time, at `from` or later.
     #[inline]
-    pub fn hits(&self, key: KeyId, version: Version, from: Time) -> Hits<'_> {
+    pub(crate) fn hits(&self, key: KeyId, version: Version, from: Time) -> Hits<'_> {
         let Some(index) = self.history.written.rank(key) else {
             return Hits::OF_UNWRITTEN_KEY;
         };
@@ -114,7 +120,7 @@ impl CommitReader {
     /// The result has no meaning; the caller uses it only to keep the compiler from removing the
     /// load. No branch depends on the loaded value, so the processor can load the data of many keys
     /// in parallel.
-    pub fn prefetch(&self, key: KeyId) -> u64 {
+    pub(crate) fn prefetch(&self, key: KeyId) -> u64 {
         let cursor = self.cursors[self.history.written.rank_or_zero(key)];
         let commits = &self.history.commits;
 

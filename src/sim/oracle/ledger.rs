@@ -13,7 +13,7 @@ use super::write_order::{Place, WriteOrder};
 /// Old commits can be [freed](Ledger::free_before). Answers about the remaining versions stay the
 /// same; all others are wrong, which [`Ledger::has_freed_too_early`] reveals.
 #[derive(Default)]
-pub struct Ledger {
+pub(crate) struct Ledger {
     histories: KeyMap<KeyHistory>,
     order: WriteOrder,
     /// The number of freed commits.
@@ -23,16 +23,16 @@ pub struct Ledger {
 
 /// A version that a [`Ledger`] forgets.
 #[derive(Clone, Copy, Debug)]
-pub struct FreedVersion {
+pub(crate) struct FreedVersion {
     /// See [`Version::number`].
-    pub number: u32,
+    pub(crate) number: u32,
     /// When it committed; `None` if it has not, or if wrong clocks have discarded it.
-    pub committed: Option<Time>,
+    pub(crate) committed: Option<Time>,
 }
 
 impl Ledger {
     /// Issues the next version of a key to a new write. `absent` marks a delete.
-    pub fn issue(&mut self, key: KeyId, absent: bool) -> Version {
+    pub(crate) fn issue(&mut self, key: KeyId, absent: bool) -> Version {
         let history = self.histories.get_or_insert_with(key, KeyHistory::default);
         history.log.push_pending();
 
@@ -44,7 +44,13 @@ impl Ledger {
     /// number. `absent` marks a delete.
     ///
     /// A key must get all its versions from [`Ledger::issue`], or none.
-    pub fn issue_stamped(&mut self, key: KeyId, stamp: u32, absent: bool, begun: Time) -> Version {
+    pub(crate) fn issue_stamped(
+        &mut self,
+        key: KeyId,
+        stamp: u32,
+        absent: bool,
+        begun: Time,
+    ) -> Version {
         let history = self.histories.get_or_insert_with(key, KeyHistory::default);
         self.has_freed_too_early |= history.may_have_freed(stamp);
 
@@ -64,7 +70,7 @@ impl Ledger {
     }
 
     /// Issues the version with this place, such as one that another ledger has issued before.
-    pub fn issue_at(&mut self, key: KeyId, place: Place) {
+    pub(crate) fn issue_at(&mut self, key: KeyId, place: Place) {
         self.order.insert(key, place);
         let history = self.histories.get_or_insert_with(key, KeyHistory::default);
         self.has_freed_too_early |= history.may_have_freed(place.anchor);
@@ -73,7 +79,7 @@ impl Ledger {
 
     /// The order of the versions so far.
     #[inline]
-    pub fn order(&self) -> &WriteOrder {
+    pub(crate) fn order(&self) -> &WriteOrder {
         &self.order
     }
 
@@ -82,7 +88,7 @@ impl Ledger {
     /// # Panics
     ///
     /// If the version was not issued, or has already committed.
-    pub fn commit(&mut self, key: KeyId, version: Version, now: Time) {
+    pub(crate) fn commit(&mut self, key: KeyId, version: Version, now: Time) {
         let history = self.histories.get_mut(key).expect("the version was issued");
         let rank = history.rank(&self.order, key, version);
 
@@ -102,7 +108,7 @@ impl Ledger {
 
     /// Whether a version has committed. The initial version always has.
     #[inline]
-    pub fn has_committed(&self, key: KeyId, version: Version) -> bool {
+    pub(crate) fn has_committed(&self, key: KeyId, version: Version) -> bool {
         let Some(history) = self.histories.get(key) else {
             return true;
         };
@@ -113,14 +119,14 @@ impl Ledger {
     }
 
     /// Whether a later version than `version` has already committed.
-    pub fn is_outranked(&self, key: KeyId, version: Version) -> bool {
+    pub(crate) fn is_outranked(&self, key: KeyId, version: Version) -> bool {
         self.histories
             .get(key)
             .is_some_and(|history| history.newest > history.rank(&self.order, key, version))
     }
 
     /// When the first later version than `version` committed; [`Time::NEVER`] if none has.
-    pub fn replaced_at(&self, key: KeyId, version: Version) -> Time {
+    pub(crate) fn replaced_at(&self, key: KeyId, version: Version) -> Time {
         let Some(history) = self.histories.get(key) else {
             return Time::NEVER;
         };
@@ -128,7 +134,7 @@ impl Ledger {
     }
 
     /// When a written version or a later one first committed; [`Time::NEVER`] if none has.
-    pub fn reached_at(&self, key: KeyId, version: Version) -> Time {
+    pub(crate) fn reached_at(&self, key: KeyId, version: Version) -> Time {
         let Some(history) = self.histories.get(key) else {
             return Time::NEVER;
         };
@@ -137,7 +143,7 @@ impl Ledger {
 
     /// The number of the version that precedes the one with this number; 0 for the first write.
     /// Versions that wrong clocks have discarded do not count.
-    pub fn number_before(&self, key: KeyId, number: u32) -> u32 {
+    pub(crate) fn number_before(&self, key: KeyId, number: u32) -> u32 {
         match self.histories.get(key) {
             Some(history) if !history.places.is_empty() => {
                 let earlier = history
@@ -153,7 +159,7 @@ impl Ledger {
 
     /// Counts the committed versions later than `after`, up to and including `up_to`, each with the
     /// `weight` of the time of its commit. Versions that wrong clocks have discarded do not count.
-    pub fn count_commits(
+    pub(crate) fn count_commits(
         &self,
         key: KeyId,
         after: Version,
@@ -174,7 +180,7 @@ impl Ledger {
 
     /// The number of the first version that a stale read of `returned` has missed, which committed
     /// `at` that time. `None` if it has missed only an expiry.
-    pub fn first_missed(&self, key: KeyId, returned: Version, at: Time) -> Option<u32> {
+    pub(crate) fn first_missed(&self, key: KeyId, returned: Version, at: Time) -> Option<u32> {
         let history = self.histories.get(key)?;
         let rank = history.rank(&self.order, key, returned);
 
@@ -187,7 +193,7 @@ impl Ledger {
 
     /// Judges a read of `key` that begins at `invoked` and returns `version` at `now`. The ledger
     /// must know all commits up to `now`.
-    pub fn judge(&self, key: KeyId, version: Version, invoked: Time, now: Time) -> Verdict {
+    pub(crate) fn judge(&self, key: KeyId, version: Version, invoked: Time, now: Time) -> Verdict {
         let Some(history) = self.histories.get(key) else {
             return Verdict::UNWRITTEN;
         };
@@ -209,7 +215,7 @@ impl Ledger {
     /// Frees the versions before `oldest` that a commit has replaced, and calls `on_freed` with
     /// each. Those that are still pending are taken to have failed. Returns the first commit time
     /// of the remaining versions; `None` if nothing was freed.
-    pub fn free_before(
+    pub(crate) fn free_before(
         &mut self,
         key: KeyId,
         oldest: Version,
@@ -244,7 +250,7 @@ impl Ledger {
     /// Checks that [`Ledger::judge`] needs no freed commit for a read of `version` that began at
     /// `invoked`.
     #[inline]
-    pub fn check_kept(&mut self, key: KeyId, version: Version, invoked: Time) {
+    pub(crate) fn check_kept(&mut self, key: KeyId, version: Version, invoked: Time) {
         if self.freed > 0
             && let Some(history) = self.histories.get(key)
             && history.freed > 0
@@ -256,18 +262,18 @@ impl Ledger {
     }
 
     /// Whether the version, or one with a greater number, may have been freed.
-    pub fn may_have_freed(&self, key: KeyId, version: Version) -> bool {
+    pub(crate) fn may_have_freed(&self, key: KeyId, version: Version) -> bool {
         let history = self.histories.get(key);
         history.is_some_and(|it| it.freed > 0 && it.rank_of(Place::of(version)) == 0)
     }
 
     /// The number of commits that have been freed.
-    pub fn freed(&self) -> u64 {
+    pub(crate) fn freed(&self) -> u64 {
         self.freed
     }
 
     /// Whether a write or a [checked](Ledger::check_kept) read has needed a freed commit.
-    pub fn has_freed_too_early(&self) -> bool {
+    pub(crate) fn has_freed_too_early(&self) -> bool {
         self.has_freed_too_early
     }
 

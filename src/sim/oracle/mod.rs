@@ -1,8 +1,8 @@
 //! The ground truth: actual commits, and the verdict on each read.
 //!
-//! While a trial runs, a [`Ledger`] records the commits of a namespace, or a [`CausalLedger`] if
+//! While a trial runs, a `Ledger` records the commits of a namespace, or a `CausalLedger` if
 //! its replicas merge writes. If all writes are simulated before the reads, the ledger becomes a
-//! [`CommitHistory`]. Each of them gives a read its [`Verdict`], and [`cause`] explains a stale
+//! `CommitHistory`. Each of them gives a read its [`Verdict`], and `cause` explains a stale
 //! one.
 
 mod causal;
@@ -17,13 +17,16 @@ mod updates;
 mod verdict;
 mod write_order;
 
-pub use causal::CausalLedger;
-pub use cause::{AnswerSource, Cause, cause};
-pub use commit_history::{CommitHistory, CommitReader};
+pub(crate) use causal::CausalLedger;
+pub(crate) use cause::cause;
+pub use cause::{AnswerSource, Cause};
+pub(crate) use commit_history::{CommitHistory, CommitReader};
 pub use guarantees::{Guarantee, ViolatedGuarantees};
-pub use ledger::{FreedVersion, Ledger};
+pub(crate) use ledger::{FreedVersion, Ledger};
 pub use loss::Loss;
 pub use sessions::{ClientId, SessionOp, Violations, find_violations, find_violations_within};
-pub use updates::{KeptUpdates, LostUpdate, UpdateConflict, Updates};
-pub use verdict::{Hits, Verdict};
-pub use write_order::{Place, WriteOrder};
+pub use updates::KeptUpdates;
+pub(crate) use updates::{UpdateConflict, Updates};
+pub use verdict::Verdict;
+pub use write_order::Place;
+pub(crate) use write_order::WriteOrder;

@@ -64,7 +64,7 @@ pub struct SessionOp {
 #[derive(Clone, Debug)]
 pub struct Violations {
     /// The guarantees that each operation violated, in the order of the history.
-    pub violated: Vec<ViolatedGuarantees>,
+    pub(crate) violated: Vec<ViolatedGuarantees>,
     /// Whether the search was finished. If not, there may be further violations.
     pub is_complete: bool,
 }

@@ -8,7 +8,7 @@ use edgelag_base::{KeyId, LocationIx, Version};
 /// Finds the lost updates of a namespace. It records every write, and for each update also its
 /// *base*: the version that the update has read.
 #[derive(Debug, Default)]
-pub struct Updates {
+pub(crate) struct Updates {
     /// For each key, its writes in the order of their versions.
     writes_by_key: FxHashMap<KeyId, Vec<IssuedWrite>>,
     /// The number of committed updates that have been freed.
@@ -18,32 +18,32 @@ pub struct Updates {
 
 /// The effect of a commit on updates.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct UpdateConflict {
+pub(crate) struct UpdateConflict {
     /// Whether the write is an update.
-    pub is_update: bool,
+    pub(crate) is_update: bool,
     /// Whether it was built on an outdated version.
-    pub has_outdated_base: bool,
+    pub(crate) has_outdated_base: bool,
     /// The measured updates lost through this commit: overwritten by an update that had not read
     /// them. May include the write itself.
-    pub lost: Vec<LostUpdate>,
+    pub(crate) lost: Vec<LostUpdate>,
 }
 
 /// An update that another one has overwritten without having read it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct LostUpdate {
+pub(crate) struct LostUpdate {
     /// Location of its client.
-    pub location: LocationIx,
+    pub(crate) location: LocationIx,
     /// How many updates it stands for.
-    pub weight: u64,
+    pub(crate) weight: u64,
 }
 
 /// How many of the committed updates the final values include.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KeptUpdates {
     /// The committed updates that the final values include.
-    pub included: u64,
+    pub(crate) included: u64,
     /// All committed updates.
-    pub committed: u64,
+    pub(crate) committed: u64,
 }
 
 impl KeptUpdates {
@@ -56,7 +56,7 @@ impl KeptUpdates {
 impl Updates {
     /// Registers a write of a client at `location`. `base` is the version that an update has read;
     /// `None` for a plain write.
-    pub fn issue(
+    pub(crate) fn issue(
         &mut self,
         key: KeyId,
         version: Version,
@@ -82,7 +82,7 @@ impl Updates {
 
     /// Commits a write that stands for `weight` writes. `is_measured` is true after the warm-up. A
     /// write that was not registered has no effect.
-    pub fn commit(
+    pub(crate) fn commit(
         &mut self,
         key: KeyId,
         version: Version,
@@ -136,7 +136,7 @@ impl Updates {
 
     /// Frees the writes before `oldest` that no pending write can overwrite. Those before `oldest`
     /// that are still pending are taken to have failed.
-    pub fn free_before(&mut self, key: KeyId, oldest: Version) {
+    pub(crate) fn free_before(&mut self, key: KeyId, oldest: Version) {
         let Some(writes) = self.writes_by_key.get_mut(&key) else {
             return;
         };
@@ -175,12 +175,12 @@ impl Updates {
     }
 
     /// Whether a write has needed a freed one, so that conflicts may be wrong.
-    pub fn has_freed_too_early(&self) -> bool {
+    pub(crate) fn has_freed_too_early(&self) -> bool {
         self.has_freed_too_early
     }
 
     /// Counts the committed updates that the newest values include.
-    pub fn count_kept_updates(&self) -> KeptUpdates {
+    pub(crate) fn count_kept_updates(&self) -> KeptUpdates {
         let mut kept = KeptUpdates {
             included: 0,
             committed: self.freed,

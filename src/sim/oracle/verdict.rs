@@ -15,12 +15,12 @@ pub struct Verdict {
     /// Number of newer committed versions that the read missed; 0 if it is fresh.
     pub behind: u32,
     /// Commit time of the first missed version; [`Time::NEVER`] if fresh.
-    pub first_missed: Time,
+    pub(crate) first_missed: Time,
     /// Commit time of the newest version that had committed when the read began, which is the
     /// expected result. [`Time::NEVER`] if there is none.
-    pub last_commit: Time,
+    pub(crate) last_commit: Time,
     /// Whether the read returned a version that had not yet committed.
-    pub ahead: bool,
+    pub(crate) ahead: bool,
 }
 
 impl Verdict {
@@ -33,19 +33,19 @@ impl Verdict {
     };
 
     /// Whether a newer version had committed when the read began.
-    pub fn is_stale(&self) -> bool {
+    pub(crate) fn is_stale(&self) -> bool {
         self.behind > 0
     }
 
     /// Time from the commit of the first missed version to the start of the read.
-    pub fn overdue(&self, invoked: Time) -> Span {
+    pub(crate) fn overdue(&self, invoked: Time) -> Span {
         invoked.since(self.first_missed)
     }
 
     /// Time from [`Verdict::last_commit`] to the start of the read; `None` if no version had
     /// committed by then.
     #[inline]
-    pub fn time_since_last_commit(&self, invoked: Time) -> Option<Span> {
+    pub(crate) fn time_since_last_commit(&self, invoked: Time) -> Option<Span> {
         if self.last_commit == Time::NEVER {
             return None;
         }
@@ -106,7 +106,7 @@ fn count_committed(commits: &[Commit], time: Time) -> usize {
 /// Judges hits of one cache entry: reads that immediately return the same version, in order of
 /// time. It walks through the commits along with the reads, so no read needs a search.
 #[derive(Clone, Copy, Debug)]
-pub struct Hits<'a> {
+pub(crate) struct Hits<'a> {
     commits: &'a [Commit],
     /// The rank of the cached version.
     returned: usize,
@@ -146,7 +146,7 @@ impl<'a> Hits<'a> {
     /// Judges a read that begins and ends at `invoked`, which must not be earlier than the previous
     /// one.
     #[inline]
-    pub fn judge(&mut self, invoked: Time) -> Verdict {
+    pub(crate) fn judge(&mut self, invoked: Time) -> Verdict {
         let commits = self.commits;
         while self.newest < commits.len() && commits[self.newest].suffix_min <= invoked {
             self.newest += 1;

@@ -56,13 +56,13 @@ pub struct WriteOrder {
 impl WriteOrder {
     /// Whether this order differs from that of the versions.
     #[inline]
-    pub fn has_discarded(&self) -> bool {
+    pub(crate) fn has_discarded(&self) -> bool {
         !self.discarded.is_empty()
     }
 
     /// Where a version stands in the order of its key. Only discarded versions need a record.
     #[inline]
-    pub fn place(&self, key: KeyId, version: Version) -> Place {
+    pub(crate) fn place(&self, key: KeyId, version: Version) -> Place {
         let discarded = self.discarded.get(&(key, version.number()));
         discarded.copied().unwrap_or(Place::of(version))
     }

@@ -26,7 +26,7 @@ pub use lessons::{
     theory_rows,
 };
 pub use library::{Library, library};
-pub use scenario_text::ScenarioText;
+pub(crate) use scenario_text::ScenarioText;
 
 /// A request of the page.
 #[derive(Debug, Deserialize)]
@@ -50,7 +50,7 @@ enum Request {
     Try(lessons::Attempt),
 }
 
-/// Answers a request with a JSON object, which is a [`failure`] if the request fails. To stop it,
+/// Answers a request with a JSON object, which is a `failure` if the request fails. To stop it,
 /// the caller ends its process, or the worker of the page.
 pub fn answer(request: &[u8]) -> Vec<u8> {
     try_to_answer(request).unwrap_or_else(|error| failure(&error))
@@ -71,7 +71,7 @@ fn try_to_answer(request: &[u8]) -> Result<Vec<u8>, RequestError> {
 }
 
 /// The answer to a request that has failed: a JSON object whose only field is `failure`.
-pub fn failure(reason: &impl Display) -> Vec<u8> {
+pub(crate) fn failure(reason: &impl Display) -> Vec<u8> {
     #[derive(Serialize)]
     struct Failure {
         failure: String,
@@ -84,7 +84,7 @@ pub fn failure(reason: &impl Display) -> Vec<u8> {
 
 /// The `limits.memory` of the scenario that a request simulates; `None` for other requests, and for
 /// invalid ones.
-pub fn memory_limit(request: &[u8]) -> Option<Bytes> {
+pub(crate) fn memory_limit(request: &[u8]) -> Option<Bytes> {
     let scenario = match serde_json::from_slice(request).ok()? {
         Request::Run(request) => request.scenario,
         Request::Record(scenario) => scenario,

@@ -10,14 +10,14 @@ use edgelag_scenario::{Scenario, Setting};
 
 /// A scenario with the files that it names. The engine reads nothing else.
 #[derive(Debug, Serialize, Deserialize)]
-pub struct ScenarioText {
+pub(crate) struct ScenarioText {
     /// The name of its results, such as `quickstart`.
-    pub name: String,
+    pub(crate) name: String,
     /// The scenario in TOML.
-    pub text: String,
+    pub(crate) text: String,
     /// The texts of the files that the page contains, by the names that the scenario uses.
     #[serde(default)]
-    pub inputs: BTreeMap<String, String>,
+    pub(crate) inputs: BTreeMap<String, String>,
 }
 
 impl ScenarioText {

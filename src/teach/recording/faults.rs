@@ -20,11 +20,11 @@ pub struct RecordedFault {
     /// Whether the locations are down.
     pub is_outage: bool,
     /// The affected locations; for links, those at one end. Empty if all are affected.
-    pub locations: Vec<u16>,
+    pub(crate) locations: Vec<u16>,
     /// When the fault begins, which can be before the recording.
-    pub from_ns: i64,
+    pub(crate) from_ns: i64,
     /// When the fault ends, which can be after the recording.
-    pub until_ns: i64,
+    pub(crate) until_ns: i64,
 }
 
 /// The faults that affect a namespace during the recorded period.

@@ -22,11 +22,11 @@ pub struct RecordedMessage {
     /// When it arrives; `None` if it is lost, or still under way at the end of the recording.
     pub arrives_ns: Option<i64>,
     /// Whether a fault or chance drops it.
-    pub is_lost: bool,
+    pub(crate) is_lost: bool,
     /// The version that it carries or purges, if any.
     pub version: Option<u32>,
     /// The number of the request that caused it, which is also that of the operation.
-    pub request: u32,
+    pub(crate) request: u32,
 }
 
 /// The purpose of a message.

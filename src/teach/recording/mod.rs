@@ -15,7 +15,8 @@ mod story;
 pub use faults::RecordedFault;
 pub use messages::{MessageKind, RecordedMessage};
 pub use operations::RecordedOperation;
-pub use places::{Place, city};
+pub use places::Place;
+pub(crate) use places::city;
 pub use stores::{Held, Store, StoreKind};
 
 use serde::Serialize;
@@ -39,17 +40,17 @@ pub const MAX_STEPS: usize = 5_000;
 #[derive(Clone, Debug, Serialize)]
 pub struct Recording {
     /// The label of the case; empty if the scenario has only one case.
-    pub case: String,
+    pub(crate) case: String,
     /// The number of the trial, from 0.
-    pub trial: u32,
+    pub(crate) trial: u32,
     /// The name of the namespace.
-    pub namespace: String,
+    pub(crate) namespace: String,
     /// The number of the key in its namespace, from 0.
-    pub key: u32,
+    pub(crate) key: u32,
     /// The first instant of the recording.
-    pub from_ns: i64,
+    pub(crate) from_ns: i64,
     /// The first instant after the recording.
-    pub until_ns: i64,
+    pub(crate) until_ns: i64,
     /// Whether the recording ends early, because it has [`MAX_STEPS`] steps.
     pub is_cut: bool,
     /// All locations of the case.

@@ -22,17 +22,17 @@ pub struct RecordedOperation {
     pub begun_ns: i64,
     /// When the client receives the answer or stops waiting; `None` if that is after the end of the
     /// recording.
-    pub ended_ns: Option<i64>,
+    pub(crate) ended_ns: Option<i64>,
     /// The version that it returned or wrote, if known.
     pub version: Option<u32>,
     /// Whether it returned "not found" or deleted the key.
-    pub is_absent: bool,
+    pub(crate) is_absent: bool,
     /// The reason, if it failed.
-    pub failure: Option<&'static str>,
+    pub(crate) failure: Option<&'static str>,
     /// When a write committed.
     pub committed_ns: Option<i64>,
     /// How a read was answered.
-    pub source: Option<&'static str>,
+    pub(crate) source: Option<&'static str>,
     /// The number of newer committed versions that a read missed; 0 if it was fresh.
     pub behind: u32,
     /// When the first version that a stale read missed had committed.
@@ -42,7 +42,7 @@ pub struct RecordedOperation {
     /// Whether it started after the warm-up, so that results include it.
     pub is_measured: bool,
     /// The number of its request among the messages, if it caused any.
-    pub request: Option<u32>,
+    pub(crate) request: Option<u32>,
 }
 
 /// What identifies a read both in the history and in the trace, which share no number.

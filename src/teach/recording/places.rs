@@ -13,13 +13,13 @@ pub struct Place {
     /// Its name in the scenario.
     pub name: String,
     /// The city of a built-in location.
-    pub city: Option<&'static str>,
+    pub(crate) city: Option<&'static str>,
     /// North is positive; `None` without coordinates.
-    pub latitude: Option<f64>,
+    pub(crate) latitude: Option<f64>,
     /// East is positive; `None` without coordinates.
-    pub longitude: Option<f64>,
+    pub(crate) longitude: Option<f64>,
     /// What the namespace has there: `clients`, `upper`, and `primary` or `replica`.
-    pub roles: Vec<&'static str>,
+    pub(crate) roles: Vec<&'static str>,
 }
 
 /// All locations of a case, with their roles for a namespace.
@@ -65,7 +65,7 @@ fn roles(case: &Case, index: NamespaceIx, location: LocationIx) -> Vec<&'static 
 
 /// The city of a built-in location, or the city after which a location is named: `LHR` and `london`
 /// are London.
-pub fn city(name: &str) -> Option<&'static str> {
+pub(crate) fn city(name: &str) -> Option<&'static str> {
     let named_after = || edge_cities().find(|place| place.city.eq_ignore_ascii_case(name));
     let place = find(name).or_else(named_after)?;
     Some(place.city)

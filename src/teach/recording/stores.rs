@@ -18,11 +18,11 @@ pub struct Store {
     /// The position of its location in the recording.
     pub location: u16,
     /// The number of the replica, or of the cache among those of its type at the location.
-    pub number: u16,
+    pub(crate) number: u16,
     /// What it holds, in order of time.
     pub held: Vec<Held>,
     /// When the replica is down: start and end.
-    pub outages: Vec<(i64, i64)>,
+    pub(crate) outages: Vec<(i64, i64)>,
 }
 
 /// The type of a store.

@@ -74,7 +74,7 @@ struct EntryLimit {
     entries: f64,
 }
 
-/// `None` unless the caches are large, serve one namespace, count entries and admit all of them.
+/// `None` unless the caches are large, serve one namespace and count entries.
 fn capacity_at(case: &Case, location: LocationIx) -> Option<EntryLimit> {
     let caches = case.limited_edge(location)?;
     let eviction = match caches.capacity.eviction {

@@ -18,13 +18,13 @@ const NANOS_PER_SECOND: f64 = 1e9;
 
 /// A closed form, as reports print it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Formula {
+pub(crate) struct Formula {
     /// The right-hand side, such as `λ / (cμ)`.
-    pub expression: &'static str,
+    pub(crate) expression: &'static str,
     /// The meaning of its symbols.
-    pub symbols: &'static str,
+    pub(crate) symbols: &'static str,
     /// The publication, or the idea of the derivation.
-    pub source: &'static str,
+    pub(crate) source: &'static str,
 }
 
 /// An estimate beside the value that a formula gives.
@@ -38,7 +38,7 @@ pub struct TheoryRow {
     /// unknown.
     pub deviation: Option<f64>,
     /// How `theory` was computed.
-    pub formula: Formula,
+    pub(crate) formula: Formula,
 }
 
 /// A value that follows from a formula, with the row of the summary that estimates it.

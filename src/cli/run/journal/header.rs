@@ -43,9 +43,9 @@ pub struct JournalHeader {
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct PlannedCase {
     /// What its saved trials call it.
-    pub id: CaseId,
+    pub(crate) id: CaseId,
     /// The most trials that it can get.
-    pub max_trials: u32,
+    pub(crate) max_trials: u32,
 }
 
 /// The text of a scenario with the files that it names.

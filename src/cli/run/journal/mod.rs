@@ -19,7 +19,8 @@ use crate::output::display_path;
 use entries::{EntryReader, frame};
 
 pub use header::JournalHeader;
-pub(super) use header::{PlannedCase, ReadOn, StoredText, TrialIndex};
+pub(crate) use header::{PlannedCase, StoredText};
+pub(super) use header::{ReadOn, TrialIndex};
 
 /// An open file of saved trials.
 #[derive(Debug)]

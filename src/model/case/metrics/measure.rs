@@ -23,8 +23,6 @@ impl Measure {
     pub const READ_AVAILABILITY: Measure = Measure::rate(OpKind::Read, MetricName::Availability);
     /// The median latency of reads.
     pub const READ_P50: Measure = Measure::latency(OpKind::Read, Stat::P50);
-    /// The 99th percentile of the latency of reads.
-    pub const READ_P99: Measure = Measure::latency(OpKind::Read, Stat::P99);
     /// The share of the requests to edge caches that were answered from an entry.
     pub const CACHE_HITS: Measure = Measure::rate(OpKind::Read, MetricName::HitRatio);
     /// The share of the time that the servers of a location were busy.
@@ -110,7 +108,7 @@ impl Measure {
     }
 
     /// Whether its values are shares, from 0 to 1.
-    pub fn is_share(self) -> bool {
+    pub(crate) fn is_share(self) -> bool {
         self.definition().is_share(self.stat)
     }
 
@@ -121,7 +119,7 @@ impl Measure {
 
     /// A name for tables, such as `read latency p99`. It leaves out the operation if it is all of
     /// them, and the statistic `rate`.
-    pub fn name_in_tables(self) -> String {
+    pub(crate) fn name_in_tables(self) -> String {
         let mut words = Vec::new();
         if self.op != OpLabel::All {
             words.push(self.op.name());

@@ -15,20 +15,20 @@ use crate::replication::placement::Placement;
 /// Hinted handoff: writes that a replica missed are stored and delivered later.
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct HintsSpec {
+pub(crate) struct HintsSpec {
     /// Timeout: a replica that has not acknowledged a write after this time counts as having missed
     /// it; default 2s.
     #[serde(default = "defaults::seconds::<2>")]
-    pub after: Span,
+    pub(crate) after: Span,
     /// Longest outage for which hints are stored, as `max_hint_window` in Cassandra; default
     /// unlimited. A replica gets no more hints once the coordinator has known it to be down for
     /// longer.
-    pub window: Option<Span>,
+    pub(crate) window: Option<Span>,
     /// Interval between delivery attempts; default 10s. An attempt is skipped while an earlier one
     /// is still in transit or queued at the replica, as in Cassandra, whose hint dispatcher waits
     /// for the acknowledgement.
     #[serde(default = "defaults::seconds::<10>")]
-    pub retry: Span,
+    pub(crate) retry: Span,
 }
 
 impl HintsSpec {

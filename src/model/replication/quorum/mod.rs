@@ -10,8 +10,9 @@ mod hints;
 mod regions;
 mod spec;
 
-pub use hints::HintsSpec;
-pub use spec::{Coordinator, QuorumSpec, ReadRepair, ReadsTo, Scope, WritesTo};
+pub(crate) use hints::HintsSpec;
+pub use spec::{Coordinator, QuorumSpec, Scope};
+pub(crate) use spec::{ReadRepair, ReadsTo, WritesTo};
 
 use rand::RngExt;
 

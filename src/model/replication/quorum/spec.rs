@@ -24,32 +24,32 @@ pub struct QuorumSpec {
     pub w: u16,
     /// Which node coordinates an operation; default `nearest`.
     #[serde(default)]
-    pub coordinator: Coordinator,
+    pub(crate) coordinator: Coordinator,
     /// Replicas that a read contacts; default `all`.
     #[serde(default)]
-    pub reads_to: ReadsTo,
+    pub(crate) reads_to: ReadsTo,
     /// Replicas that a write is sent to; default `all`.
     #[serde(default)]
-    pub writes_to: WritesTo,
+    pub(crate) writes_to: WritesTo,
     /// Replicas whose responses count; default `all`.
     #[serde(default)]
     pub scope: Scope,
     /// Regions for `scope`, as lists of locations; by default each location is a region.
-    pub regions: Option<Vec<Vec<String>>>,
+    pub(crate) regions: Option<Vec<Vec<String>>>,
     /// Read repair: how a read updates replicas that returned older versions; default `none`.
     #[serde(default)]
-    pub read_repair: ReadRepair,
+    pub(crate) read_repair: ReadRepair,
     /// Hinted handoff: stores writes for replicas that missed them; default off.
-    pub hints: Option<HintsSpec>,
+    pub(crate) hints: Option<HintsSpec>,
     /// Sloppy quorum: whether other replicas stand in for home replicas that are down; default
     /// false. Requires `n` and `hints`.
     #[serde(default)]
-    pub sloppy: bool,
+    pub(crate) sloppy: bool,
     /// Anti-entropy: replicas periodically compare their data in pairs; default off.
-    pub anti_entropy: Option<ContactsSpec>,
+    pub(crate) anti_entropy: Option<ContactsSpec>,
     /// Hedged reads: a read without enough responses after this time contacts one more replica, as
     /// with `speculative_retry` in Cassandra; default off.
-    pub hedge: Option<HedgeAfter>,
+    pub(crate) hedge: Option<HedgeAfter>,
 }
 
 /// Which node coordinates an operation.
@@ -68,7 +68,7 @@ pub enum Coordinator {
 /// Replicas that a read contacts.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub enum ReadsTo {
+pub(crate) enum ReadsTo {
     /// All N; the first R responses count.
     #[default]
     All,
@@ -81,7 +81,7 @@ pub enum ReadsTo {
 /// Replicas that a write is sent to.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub enum WritesTo {
+pub(crate) enum WritesTo {
     /// All N.
     #[default]
     All,
@@ -108,7 +108,7 @@ pub enum Scope {
 /// How a read updates replicas that returned older versions.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub enum ReadRepair {
+pub(crate) enum ReadRepair {
     /// No repair.
     #[default]
     None,

@@ -177,7 +177,7 @@ impl CompactRows {
     }
 
     /// Whether a write follows a read at the same instant.
-    pub fn has_reads_before_writes(&self) -> bool {
+    pub(crate) fn has_reads_before_writes(&self) -> bool {
         self.has_reads_before_writes
     }
 

@@ -22,6 +22,5 @@ pub use keys::{RowBlock, TraceKeys};
 pub use lines::BadRow;
 pub use reader::{TraceReader, operation_kind};
 pub use rows::{TraceRow, TraceRows};
-pub use spec::{ColumnRef, ColumnsSpec, TraceSpec};
+pub use spec::TraceSpec;
 pub use text::TraceText;
-pub use time_unit::TimeUnit;

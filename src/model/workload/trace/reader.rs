@@ -103,19 +103,19 @@ impl TraceReader {
     /// Parses a time as the file writes it, and converts it to a time of the trial. `start` is the
     /// time of the file at which trials begin. `None` if the text is not a time or lies before
     /// `start`.
-    pub fn time_in_trial(&self, text: &str, start: u64) -> Option<Time> {
+    pub(crate) fn time_in_trial(&self, text: &str, start: u64) -> Option<Time> {
         let time = self.parse_time(text.trim().as_bytes())?;
         let since_start = time.checked_sub(start)?;
         Some(Time::ZERO + Span::from_nanos(since_start))
     }
 
     /// Whether the text is a time as in the file.
-    pub fn is_time(&self, text: &str) -> bool {
+    pub(crate) fn is_time(&self, text: &str) -> bool {
         self.parse_time(text.trim().as_bytes()).is_some()
     }
 
     /// A time of the file in its unit, and as a date if it probably is one.
-    pub fn describe_time(&self, nanos: u64) -> String {
+    pub(crate) fn describe_time(&self, nanos: u64) -> String {
         let unit = self.spec.unit;
         let number = format!("{} {}", nanos as f64 / unit.nanos() as f64, unit.name());
         if nanos < YEAR_2000 {

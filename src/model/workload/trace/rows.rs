@@ -27,7 +27,7 @@ pub struct TraceRow<'a> {
     /// The name of the key. It need not be UTF-8.
     pub key: &'a [u8],
     /// The size of the value, if the trace contains it.
-    pub size: Option<Bytes>,
+    pub(crate) size: Option<Bytes>,
     /// Time to live in caches, if the trace contains it.
     pub ttl: Option<Span>,
     /// Time after which the written value expires, if the trace contains it.

@@ -17,54 +17,54 @@ use super::time_unit::TimeUnit;
 pub struct TraceSpec {
     /// CSV file, sorted by time, or a log of CloudFront or Cloudflare; plain or compressed with
     /// gzip. The path is relative to the scenario.
-    pub file: String,
+    pub(crate) file: String,
     /// Whether the first line contains column names; default true. Without them, `columns` must
     /// give column numbers.
     #[serde(default = "defaults::yes")]
-    pub header: bool,
+    pub(crate) header: bool,
     /// Columns by name or number. Required only for columns whose names differ from the defaults.
     #[serde(default)]
-    pub columns: ColumnsSpec,
+    pub(crate) columns: ColumnsSpec,
     /// Unit of numeric times; default seconds. Dates such as `2024-05-01T00:00:01.250Z` are also
     /// accepted.
     #[serde(default)]
-    pub unit: TimeUnit,
+    pub(crate) unit: TimeUnit,
     /// Time in the file at which a trial starts, in the format of the file; default: the time of
     /// the first row. Earlier rows are skipped.
-    pub start: Option<String>,
+    pub(crate) start: Option<String>,
     /// Resolution of the times. Rows with the same time are spread evenly over this period, in the
     /// order of the file; "0s" keeps the times. By default, whole seconds and whole minutes are
     /// recognised in long traces with reads and writes.
-    pub resolution: Option<Span>,
+    pub(crate) resolution: Option<Span>,
 }
 
 /// Columns by name in the first line, or by number from 1.
 #[derive(Clone, PartialEq, Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct ColumnsSpec {
+pub(crate) struct ColumnsSpec {
     /// Start time of the operation; default `time`.
-    pub time: Option<ColumnRef>,
+    pub(crate) time: Option<ColumnRef>,
     /// Key, any text; default `key`.
-    pub key: Option<ColumnRef>,
+    pub(crate) key: Option<ColumnRef>,
     /// Location of the client; default `location`. Without this column, locations are drawn by
     /// `weights`.
-    pub location: Option<ColumnRef>,
+    pub(crate) location: Option<ColumnRef>,
     /// Operation type; default `operation`, then `op`. Without this column, all rows are reads.
-    pub operation: Option<ColumnRef>,
+    pub(crate) operation: Option<ColumnRef>,
     /// Value size in bytes; default `size`. The first size in the file applies to the key.
-    pub size: Option<ColumnRef>,
+    pub(crate) size: Option<ColumnRef>,
     /// Time to live in caches, in seconds regardless of `unit`; default `ttl`. The
     /// TTL of a read applies to the edge cache entry it fills. The TTL of a write or update applies
     /// in all tiers, unless a read sets another one. Empty or 0 uses the TTL of the tier.
-    pub ttl: Option<ColumnRef>,
+    pub(crate) ttl: Option<ColumnRef>,
     /// Time after which a written value expires, in seconds regardless of `unit`;
     /// default `expires`. Empty or 0 uses `expires` of the clients.
-    pub expires: Option<ColumnRef>,
+    pub(crate) expires: Option<ColumnRef>,
 }
 
 /// How a scenario selects a column of a trace.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum ColumnRef {
+pub(crate) enum ColumnRef {
     /// By the name in the first line.
     Name(String),
     /// By number, from 1.

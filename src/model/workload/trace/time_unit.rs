@@ -6,7 +6,7 @@ use serde::Deserialize;
 
 /// Unit of numeric times.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
-pub enum TimeUnit {
+pub(crate) enum TimeUnit {
     /// Seconds.
     #[default]
     #[serde(rename = "s")]

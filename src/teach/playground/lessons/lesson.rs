@@ -99,7 +99,7 @@ pub struct QuizOption {
 #[serde(deny_unknown_fields)]
 pub struct LessonFigure {
     /// The answer to a yes-or-no question. The figure then follows as its evidence.
-    pub yes_or_no: Option<String>,
+    pub(crate) yes_or_no: Option<String>,
     /// The value, in the `unit`.
     pub value: f64,
     /// The unit of the value, and of a predicted number.
@@ -187,7 +187,7 @@ pub struct Control {
     /// What the setting means in the story.
     pub label: String,
     /// Its dotted key, as for `--set`.
-    pub key: String,
+    pub(crate) key: String,
     /// The buttons, in their order.
     pub choices: Vec<Choice>,
     /// The label of the choice that the story has.
@@ -203,7 +203,7 @@ pub struct Choice {
     /// The text on the button.
     pub label: String,
     /// The value, as for `--set`.
-    pub value: String,
+    pub(crate) value: String,
 }
 
 impl Control {
