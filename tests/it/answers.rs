@@ -4,10 +4,13 @@ mod assumed;
 mod examples;
 mod rare_writes;
 
-use edgelag_report::{Answer, Statement, TableCell, TableRow};
 use indoc::{formatdoc, indoc};
 
-use crate::edgelag::{Folder, Ran, SMALL};
+use edgelag_report::{Answer, Statement, TableCell, TableRow};
+use edgelag_test_support::fixtures::workloads::FEW_KEYS;
+use edgelag_test_support::scenario_text::SMALL;
+
+use crate::edgelag::{Folder, Ran};
 
 /// The answer that `run.json` stores in the results folder `out`.
 pub(crate) fn stored_answer(folder: &Folder) -> Answer {
@@ -259,8 +262,6 @@ fn lost_writes_come_first() {
         "{lines:#?}"
     );
 }
-
-const FEW_KEYS: &str = include_str!("answers/few-keys.toml");
 
 /// Stale reads grow with the TTL. The search sees that in a few paired trials, and leaves the
 /// longer TTLs with wide intervals.

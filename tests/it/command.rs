@@ -1,11 +1,13 @@
 //! The command line: exit codes, streams and the results folder.
 
 mod namespaces;
+mod new_scenario;
 mod options;
 mod replacing;
 mod results;
 mod resuming;
 mod signals;
+mod tables;
 
 use std::fs;
 use std::io::Cursor;
@@ -14,9 +16,12 @@ use std::process::Command;
 use serde_json::Value;
 use snapbox::str;
 
-use crate::edgelag::{Folder, SMALL};
-use crate::repository::root;
-use crate::snapshot::{Transcript, stored};
+use edgelag_model::case::METRICS;
+use edgelag_test_support::repository::root;
+use edgelag_test_support::scenario_text::SMALL;
+use edgelag_test_support::snapshot::{Transcript, stored};
+
+use crate::edgelag::Folder;
 
 /// Results go to standard output and messages to standard error, for every command.
 #[test]
@@ -620,4 +625,22 @@ fn the_quickstart_is_quick() {
         .cpu_limit(15)
         .run()
         .exits(0);
+}
+
+/// `edgelag list metrics` shows every metric with its meaning.
+#[test]
+fn the_command_lists_them() {
+    let listed = Folder::empty()
+        .edgelag("list metrics")
+        .run()
+        .exits(0)
+        .stdout();
+    for metric in METRICS {
+        let has_it = |line: &str| line.starts_with(metric.name) && line.contains(metric.meaning);
+        assert!(
+            listed.lines().any(has_it),
+            "{} is not in {listed}",
+            metric.name
+        );
+    }
 }

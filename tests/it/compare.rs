@@ -1,7 +1,6 @@
 //! Comparisons of scenarios and variants: common random numbers, reported differences, and invalid
 //! comparisons.
 
-mod equal_workloads;
 mod mistakes;
 mod one_answer;
 mod systems;
@@ -14,10 +13,11 @@ use edgelag_experiment::{self as experiment, CaseTrials};
 use edgelag_model::workload::OpKind;
 use edgelag_scenario::{self as scenario, Scenario, Workloads};
 use edgelag_sim::counters::NamespaceTally;
+use edgelag_test_support::lab::{self, outcomes};
+use edgelag_test_support::scenario_text::SMALL;
+use edgelag_test_support::snapshot::assert_text;
 
-use crate::edgelag::{Folder, SMALL, TableRow};
-use crate::lab::{self, outcomes};
-use crate::snapshot::assert_text;
+use crate::edgelag::{Folder, TableRow};
 
 const HEADER: &str = "namespace,location,op,metric,stat,unit,a,b,value_a,value_b,difference,\
                       ci_lo,ci_hi,verdict,trials_needed";
@@ -476,7 +476,7 @@ fn small_differences_are_left_to_the_table() {
 fn a_setting_replaces_the_axis_of_its_key() {
     let seeds = with("[sweep]\nseed = [3, 4]\n");
     let cases_of = |text: &str, setting: &str| {
-        let scenario = crate::lab::load_with(text, &[setting.to_owned()]);
+        let scenario = edgelag_test_support::lab::load_with(text, &[setting.to_owned()]);
         format!("{:?}", scenario.cases)
     };
 
@@ -500,7 +500,7 @@ fn a_setting_leaves_the_other_keys_of_a_joint_axis() {
     for name in ["x", "x.y", "'x.y'"] {
         let axis = "{ keys = ['seed', 'trials'], values = [3, 4] }";
         let text = with(&format!("[sweep]\n{name} = {axis}\n"));
-        let cases = crate::lab::load_with(&text, &["trials=9".to_owned()]).cases;
+        let cases = edgelag_test_support::lab::load_with(&text, &["trials=9".to_owned()]).cases;
 
         let values: Vec<_> = cases.iter().map(|case| (case.seed, case.trials)).collect();
         assert_eq!(values, [(3, 9), (4, 9)]);
@@ -511,7 +511,7 @@ fn a_setting_leaves_the_other_keys_of_a_joint_axis() {
 fn a_setting_inside_a_swept_table_is_reported() {
     let text = with("[sweep]\nnamespace.kv.cache.edge = [{ ttl = '1s' }, { ttl = '2s' }]\n");
     assert_eq!(
-        crate::lab::load_with(&text, &["ttl=3s".to_owned()]).warnings()[0],
+        edgelag_test_support::lab::load_with(&text, &["ttl=3s".to_owned()]).warnings()[0],
         "the value of `namespace.kv.cache.edge.ttl` has no effect, because the sweep replaces all \
          of `namespace.kv.cache.edge`"
     );

@@ -1,6 +1,5 @@
-//! Exact error messages for invalid scenarios.
+//! Exact error messages of the program for invalid scenarios, and warnings in its results.
 
-mod capacity;
 mod faults;
 mod files;
 mod flows;
@@ -9,12 +8,13 @@ mod limits;
 mod policies;
 mod sites;
 mod together;
-mod warnings;
 
 use snapbox::{IntoData, str};
 
-use crate::edgelag::{Folder, Ran, SMALL};
-use crate::snapshot::{Transcript, assert_text, assert_text_like, stored};
+use edgelag_test_support::scenario_text::SMALL;
+use edgelag_test_support::snapshot::{Transcript, assert_text, assert_text_like, stored};
+
+use crate::edgelag::{Folder, Ran};
 
 /// The output of `edgelag check s.toml` for an invalid scenario.
 #[track_caller]
@@ -461,4 +461,36 @@ interrupted[..]
 ...
 "#]],
     );
+}
+
+/// A reader who gets only the results must see the warnings, too.
+#[test]
+fn results_contain_the_warnings() {
+    let folder = Folder::empty().file("s.toml", SMALL);
+    let ran = |more: &str| {
+        folder
+            .edgelag(&format!("run s.toml --trials 1 {more}"))
+            .run()
+            .exits(0)
+    };
+    let words = "one trial gives no confidence intervals";
+    assert!(
+        ran("--format markdown")
+            .stdout()
+            .contains(&format!("- **Note:** {words}"))
+    );
+
+    let document = ran("--format json").json();
+    assert!(document["notes"][0].as_str().unwrap().contains(words));
+    assert!(folder.text("results/s/run.json").contains(words));
+
+    let page = crate::report::page::words(&folder.text("results/s/report.html"));
+    assert!(
+        page.contains("One trial gives no confidence intervals"),
+        "{page}"
+    );
+
+    folder.edgelag("run s.toml").run().exits(0);
+    let manifest = folder.json("results/s/run.json");
+    assert!(manifest.get("warnings").is_none());
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use crate::repository::root;
+use edgelag_test_support::repository::root;
 
 /// All Markdown pages for readers.
 fn pages() -> Vec<PathBuf> {
@@ -151,7 +151,7 @@ fn pages_name_existing_tests() {
         let prose = prose(&fs::read_to_string(&page).unwrap());
         for name in prose
             .split('`')
-            .filter(|code| code.starts_with("tests/it/"))
+            .filter(|code| code.starts_with("tests/") || code.contains("/tests/it/"))
         {
             count += 1;
             if !root().join(name).exists() {

@@ -12,33 +12,13 @@ use std::time::Duration;
 use snapbox::IntoData;
 use tempfile::TempDir;
 
-use crate::snapshot::{Transcript, assert_text, assert_text_like};
+use edgelag_test_support::scenario_text::SMALL;
+use edgelag_test_support::snapshot::{Transcript, assert_text, assert_text_like};
 
 /// The default limit of [`Edgelag::cpu_limit`]. The longest command of a test takes half a minute.
 const CPU_SECONDS: u32 = 600;
 /// Commands that wait for something use no CPU time. They are killed after this time.
 const HANGS: Duration = Duration::from_mins(20);
-
-/// A scenario that runs in milliseconds and has stale reads. Tests change its settings.
-pub(crate) const SMALL: &str = r#"seed = 7
-trials = 4
-warmup = "2s"
-horizon = "22s"
-[locations]
-edges = ["FRA", "SIN"]
-[network]
-rtt.constant = "80ms"
-[namespace.kv]
-keys.count = 5
-replicas = ["FRA", "IAD", "SIN"]
-replication.quorum = { r = 1, w = 2 }
-cache.edge = { ttl = "2s" }
-[client.users]
-at = "edges"
-namespace = "kv"
-arrivals.poisson = "20/s"
-mix = { read = 0.9, write = 0.1 }
-"#;
 
 /// The cells of a row of a CSV file, by the names of their columns.
 pub(crate) type TableRow = BTreeMap<String, String>;

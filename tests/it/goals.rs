@@ -1,22 +1,17 @@
-//! Goals: exact error messages here; names, checks, the search and files in the submodules.
+//! Goals in the program: exact error messages here; runs and their files in the submodules.
 
-mod assessed;
-mod checks;
 mod files;
-mod incidents;
-mod looks;
-mod names;
-mod search;
-mod untested;
+mod runs;
 
 use std::collections::BTreeSet;
 
 use snapbox::{IntoData, str};
 
 use edgelag_model::case::METRICS;
+use edgelag_test_support::scenario_text::SMALL;
+use edgelag_test_support::snapshot::{Transcript, assert_text, stored};
 
-use crate::edgelag::{Folder, SMALL, TableRow};
-use crate::snapshot::{Transcript, assert_text, stored};
+use crate::edgelag::{Folder, TableRow};
 
 /// The error message of `check` for a goal in single quotes.
 #[track_caller]
@@ -309,7 +304,10 @@ fn is_in_table_of_metrics(row: &TableRow) -> bool {
 #[test]
 fn goals_can_name_every_row_of_a_summary() {
     let mut wrong = BTreeSet::new();
-    for folder in std::fs::read_dir(crate::repository::root().join("results/published")).unwrap() {
+    for folder in
+        std::fs::read_dir(edgelag_test_support::repository::root().join("results/published"))
+            .unwrap()
+    {
         let summary = folder.unwrap().path().join("summary.csv");
         let mut table = csv::Reader::from_path(summary).unwrap();
         for row in table.deserialize() {

@@ -12,10 +12,11 @@ use std::path::Path;
 use serde_json::Value;
 use sha2::{Digest, Sha256};
 
+use edgelag_test_support::pictures;
+use edgelag_test_support::repository::{assert_generated, root};
+
 use crate::answers::{assert_one_answer, stored_answer, verdict};
 use crate::edgelag::{Folder, Ran};
-use crate::report::pictures;
-use crate::repository::{assert_generated, root};
 
 /// Runs a scenario of `scenarios/`, and writes its results to `out` in the folder.
 #[track_caller]

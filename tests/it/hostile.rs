@@ -11,8 +11,10 @@ use std::os::unix::fs::symlink;
 use indoc::indoc;
 use snapbox::str;
 
+use edgelag_test_support::fixtures::workloads::FOUR;
+use edgelag_test_support::snapshot::{Transcript, stored};
+
 use crate::edgelag::Folder;
-use crate::snapshot::{Transcript, stored};
 
 /// A file outside the folder that must not change.
 const MINE: &str = "mine, and secret\n";
@@ -88,9 +90,7 @@ error: opening out/.edgelag.lock: it has another hard link
 
 #[test]
 fn a_sweep_writes_through_no_link() {
-    let folder = Folder::empty()
-        .file("s.toml", crate::sweep::FOUR)
-        .file("mine.txt", MINE);
+    let folder = Folder::empty().file("s.toml", FOUR).file("mine.txt", MINE);
     fs::create_dir(folder.at("out")).unwrap();
     symlink("../mine.txt", folder.at("out/.trials.edgelag.tmp")).unwrap();
     folder.edgelag("run s.toml -q -o out").run().exits(0);

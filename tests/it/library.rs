@@ -2,12 +2,15 @@
 
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use edgelag::{Error, Estimate, Metric, Op, Options, Results, Stage, Stat, Status, run};
 use indoc::{formatdoc, indoc};
 use snapbox::str;
 
+use edgelag::{Error, Estimate, Metric, Op, Options, Results, Stage, Stat, Status, run};
+use edgelag_test_support::fixtures::flows::CACHED_SITE;
+use edgelag_test_support::lab::assert_near;
+use edgelag_test_support::snapshot::assert_text;
+
 use crate::edgelag::Folder;
-use crate::snapshot::assert_text;
 
 const SCENARIO: &str = r#"
 title = "Two readers"
@@ -276,4 +279,17 @@ fn results_can_be_shared_between_threads() {
     is_shared::<Results>();
     is_shared::<Options>();
     is_shared::<Error>();
+}
+
+#[test]
+fn the_library_selects_flows_by_their_client() {
+    let results = run(CACHED_SITE, &Options::new().threads(1)).unwrap();
+    let times = results.metric(Metric::FlowTime);
+
+    assert_near(
+        times.clone().of_client("deploy").estimate().unwrap().value,
+        5.0,
+    );
+    let error = times.estimate().unwrap_err().to_string();
+    assert!(error.contains("of_client"), "{error}");
 }

@@ -1,184 +1,177 @@
-//! The engine of the playground: its answers natively, and the same bytes as WebAssembly.
+//! The server of the playground stops requests that are abandoned or too large.
 
-mod server;
-mod settings;
-mod starters;
-mod wasm;
+use std::io::{BufRead, BufReader, Read, Write};
+use std::net::TcpStream;
+use std::process::Child;
+use std::time::Duration;
 
-use std::collections::BTreeSet;
-
-use serde::Deserialize;
 use serde_json::{Value, json};
-use snapbox::str;
 
-use crate::edgelag::SMALL;
-use crate::snapshot::assert_text;
+use edgelag_test_support::scenario_text::SMALL;
 
-/// The answer of the native engine.
-fn ask(request: &Value) -> Value {
-    let answer = edgelag_teach::playground::answer(request.to_string().as_bytes());
-    serde_json::from_slice(&answer).expect("answers are JSON")
+use crate::edgelag::Folder;
+
+/// 200 million operations in a trial, whose record would take dozens of gigabytes.
+const LARGE: &str = r#"horizon = "20h"
+trials = 2
+sample = "off"
+namespace.kv = { keys.count = 1, replicas = ["FRA"], replication.single = {}, cache.edge.ttl = "1s" }
+client.u = { at = "SIN", namespace = "kv", arrivals.poisson = "3000/s", mix = { read = 0.9999, write = 0.0001 } }
+"#;
+
+struct Server {
+    process: Child,
+    address: String,
+    _folder: Folder,
 }
 
-const QUICKSTART: &str = include_str!("../../scenarios/quickstart.toml");
-
-fn items(list: &Value) -> &[Value] {
-    list.as_array()
-        .unwrap_or_else(|| panic!("{list} is no list"))
-}
-
-fn text_of(value: &Value) -> &str {
-    value
-        .as_str()
-        .unwrap_or_else(|| panic!("{value} is no text"))
-}
-
-fn library() -> Value {
-    serde_json::to_value(edgelag_teach::playground::library()).expect("it is JSON")
-}
-
-/// The part of a text at the place of an error. Places count in UTF-16, as strings of JavaScript do.
-fn marked_text(text: &str, error: &Value) -> String {
-    let [start, end] = <[usize; 2]>::deserialize(&error["place"]).expect("it has a place");
-    let units: Vec<u16> = text.encode_utf16().collect();
-    String::from_utf16_lossy(&units[start..end])
-}
-
-/// The fox is four bytes, two units of UTF-16, and one character.
-#[test]
-fn errors_have_places_in_the_text() {
-    let text = format!("# 🦊\n{}", QUICKSTART.replace("w = 2", "w = 9"));
-    let answer = ask(&json!({ "request": "check", "name": "mine", "text": text }));
-
-    let marked = marked_text(&text, &answer["errors"][0]);
-    assert!(marked == "9" || marked == "w = 9", "{marked}: {answer}");
-}
-
-#[test]
-fn an_invalid_request_fails() {
-    assert!(ask(&json!({ "request": "dance" }))["failure"].is_string());
-    let broken = json!({ "request": "run", "name": "mine", "text": "horizon" });
-    assert!(ask(&broken)["failure"].is_string());
-}
-
-/// The page passes the files that it contains with each request. Others are errors.
-#[test]
-fn scenarios_can_name_files_of_the_page() {
-    let text = "extends = \"base.toml\"\n[client.users]\ntrace.file = \"rows.csv\"\n";
-    let rows = "time,key,op\n0,a,read\n30,a,write\n31,a,read\n";
-    let inputs = json!({ "base.toml": QUICKSTART, "rows.csv": rows });
-    for request in ["check", "run", "record"] {
-        let request = json!({ "request": request, "name": "mine", "text": text, "inputs": inputs });
-        let answer = ask(&request);
-        assert!(
-            answer["failure"].is_null() && answer["errors"].is_null(),
-            "{answer}"
-        );
+impl Server {
+    fn start() -> Server {
+        let folder = Folder::empty();
+        let process = folder.edgelag("play --address 127.0.0.1:0").start();
+        Server::of(process, folder)
     }
 
-    let answer = ask(&json!({ "request": "check", "name": "mine", "text": text }));
-    let message = answer["errors"][0]["message"].as_str().unwrap();
-    assert_text(
-        message,
-        str![
-            "cannot read `base.toml`: the page does not contain it; run the scenario with \
-             `edgelag run`"
-        ],
-    );
-}
-
-/// All scenarios that the page offers are valid, and each has an address of its own.
-#[test]
-fn the_library_is_valid() {
-    let library = library();
-    let mut groups = vec![
-        &library["starters"],
-        &library["lessons"],
-        &library["examples"],
-    ];
-    for family in items(&library["systems"]) {
-        groups.push(&family["entries"]);
-    }
-
-    let mut names = BTreeSet::new();
-    for group in groups {
-        assert!(items(group).len() >= 4, "{group}");
-        for entry in items(group) {
-            let name = text_of(&entry["name"]);
-            assert!(names.insert(name), "two scenarios are called {name}");
-            assert_ne!(entry["title"], "");
-
-            let text = entry.get("text").unwrap_or(&entry["scenario"]);
-            let answer = ask(&json!({ "request": "check", "name": name, "text": text }));
-            assert!(answer["errors"].is_null(), "{name}: {answer}");
+    /// Waits until the process has printed its address.
+    fn of(mut process: Child, folder: Folder) -> Server {
+        let mut lines = BufReader::new(process.stdout.take().unwrap()).lines();
+        let line = lines.next().unwrap().unwrap();
+        Server {
+            process,
+            address: line.trim_start_matches("open http://").to_owned(),
+            _folder: folder,
         }
     }
 
-    for preset in edgelag_scenario::presets() {
-        assert!(names.contains(preset.name), "{} is missing", preset.name);
+    /// Sends a request. It is abandoned if the connection is dropped.
+    fn send(&self, request: &Value) -> TcpStream {
+        let body = request.to_string();
+        let mut stream = TcpStream::connect(&self.address).unwrap();
+        write!(
+            stream,
+            "POST /answer HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n\
+             Content-Length: {}\r\nConnection: close\r\n\r\n{body}",
+            body.len()
+        )
+        .unwrap();
+        stream
+    }
+
+    fn ask(&self, request: &Value) -> Value {
+        let mut stream = self.send(request);
+        stream
+            .set_read_timeout(Some(Duration::from_mins(1)))
+            .unwrap();
+        let mut response = String::new();
+        stream.read_to_string(&mut response).expect("it answers");
+        let (_, body) = response.split_once("\r\n\r\n").unwrap();
+        serde_json::from_str(body).unwrap()
+    }
+
+    /// The ids of the processes that the server has started.
+    #[cfg(target_os = "linux")]
+    fn engines(&self) -> Vec<String> {
+        let parent = format!("\nPPid:\t{}\n", self.process.id());
+        let mut ids = Vec::new();
+        for process in std::fs::read_dir("/proc").unwrap().flatten() {
+            let status = std::fs::read_to_string(process.path().join("status"));
+            if status.is_ok_and(|status| status.contains(&parent)) {
+                ids.push(process.file_name().to_string_lossy().into_owned());
+            }
+        }
+        ids
     }
 }
 
-/// One replica is too few for `w = 2`. That must not prevent the comparison of the other values.
-#[test]
-fn a_comparison_omits_impossible_values() {
-    let values = [
-        r#"["IAD"]"#,
-        r#"["IAD", "FRA"]"#,
-        r#"["IAD", "FRA", "SIN"]"#,
-    ];
-    let answer = ask(&json!({
-        "request": "run", "name": "mine", "text": QUICKSTART, "trials": 2,
-        "vary": { "path": "namespace.preferences.replicas", "values": values },
-    }));
-
-    let evidence = text_of(&answer["report"]["evidence"]);
-    assert_eq!(evidence.matches("Washington, Frankfurt</bdi>").count(), 2);
-    assert!(!evidence.contains("<bdi>Washington</bdi>"));
+impl Drop for Server {
+    fn drop(&mut self) {
+        let _ = self.process.kill();
+        let _ = self.process.wait();
+    }
 }
 
-/// The page inserts these parts as HTML, and a link of somebody else can hold any names.
-#[test]
-fn names_do_not_become_markup() {
-    let text = QUICKSTART
-        .replace("namespace.preferences", "namespace.\"<img>\"")
-        .replace("\"preferences\"", "\"<img>\"")
-        .replace("title = \"", "title = \"<img>");
-    let variants = r#"
-        [variant."<img>"]
-        "client.users.mix" = { read = 0.5, write = 0.5 }
-        [variant.other]
-    "#;
-    let text = text + variants;
-    let answer = ask(&json!({ "request": "run", "name": "<img>", "text": text, "trials": 2 }));
-
-    let report = &answer["report"];
-    let html = [text_of(&report["verdict"]), text_of(&report["evidence"])].concat();
-    assert!(html.contains("&lt;img&gt;") && !html.contains("<img"));
+/// The kinds of requests that simulate a scenario.
+fn long_requests(text: &str) -> [Value; 3] {
+    [
+        json!({ "request": "record", "name": "x", "text": text }),
+        json!({ "request": "run", "name": "x", "text": text, "trials": 40 }),
+        json!({
+            "request": "explain", "name": "x", "text": text, "case": "", "trial": 0,
+            "namespace": "kv", "key": 0, "location": "SIN", "begun_ns": 0,
+        }),
+    ]
 }
 
-/// The request to explain the stale read that the moving world of [`SMALL`] shows first.
-fn request_to_explain() -> Value {
-    let recording = ask(&json!({ "request": "record", "name": "small", "text": SMALL }));
-    let featured = recording["featured"].as_u64().expect("a read is stale");
-    let read = &recording["operations"][featured as usize];
-    let location = &recording["locations"][read["location"].as_u64().expect("a position") as usize];
+/// The server has four engines, so the last check is answered only if one has stopped.
+#[cfg(target_os = "linux")]
+#[test]
+fn abandoned_requests_stop() {
+    use crate::edgelag::until;
 
-    let mut request = json!({
-        "request": "explain", "name": "small", "text": SMALL,
-        "location": location["name"], "begun_ns": read["begun_ns"], "with_remedies": true,
+    let server = Server::start();
+    for request in long_requests(LARGE) {
+        let connections: Vec<TcpStream> = (0..5).map(|_| server.send(&request)).collect();
+        until("all engines work", || server.engines().len() == 4);
+        drop(connections);
+
+        let check = json!({ "request": "check", "name": "x", "text": SMALL });
+        assert_eq!(server.ask(&check), ask(&check));
+        until("no engine works", || server.engines().is_empty());
+    }
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn no_engine_outlives_a_killed_server() {
+    use crate::edgelag::until;
+
+    let server = Server::start();
+    let _connection = server.send(&long_requests(LARGE)[1]);
+    until("an engine works", || server.engines().len() == 1);
+    let status = format!("/proc/{}/status", server.engines()[0]);
+
+    drop(server);
+    until("the engine has ended", || {
+        std::fs::read_to_string(&status).map_or(true, |text| text.contains("(zombie)"))
     });
-    for key in ["case", "trial", "namespace", "key"] {
-        request[key] = recording[key].clone();
-    }
-    request
 }
 
-/// The stale read that the moving world shows first can be explained, with its diagram.
+#[cfg(target_os = "linux")]
 #[test]
-fn stale_reads_of_the_moving_world_are_explained() {
-    let answer = ask(&request_to_explain());
-    assert!(answer["sentences"][0].is_string(), "{answer}");
-    assert_eq!(answer["remedies"][0]["is_recommended"], true, "{answer}");
-    assert!(text_of(&answer["svg"]).starts_with("<svg"));
+fn a_server_answers_after_its_program_is_replaced() {
+    use std::process::{Command, Stdio};
+
+    // A link is cheaper than a copy, but has to be on the same file system.
+    let installation = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
+    let program = installation.path().join("edgelag");
+    std::fs::hard_link(env!("CARGO_BIN_EXE_edgelag"), &program).unwrap();
+
+    let mut play = Command::new(&program);
+    play.args(["play", "--address", "127.0.0.1:0"]);
+    let process = play.stdout(Stdio::piped()).spawn().unwrap();
+    let server = Server::of(process, Folder::empty());
+
+    std::fs::remove_file(&program).unwrap();
+    std::fs::write(&program, "another version").unwrap();
+
+    let check = json!({ "request": "check", "name": "x", "text": SMALL });
+    assert_eq!(server.ask(&check), ask(&check));
+}
+
+#[test]
+fn a_recording_stops_at_the_memory_limit_of_its_scenario() {
+    let server = Server::start();
+    let [record, _, explain] = long_requests(&format!("limits.memory = '50MiB'\n{LARGE}"));
+
+    for request in [record, explain] {
+        let answer = server.ask(&request);
+        let failure = answer["failure"].as_str().unwrap();
+        assert!(failure.contains("needs more memory"), "{failure}");
+    }
+}
+
+/// The answer of the native engine.
+pub(crate) fn ask(request: &Value) -> Value {
+    let answer = edgelag_teach::playground::answer(request.to_string().as_bytes());
+    serde_json::from_slice(&answer).expect("answers are JSON")
 }

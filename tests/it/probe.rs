@@ -1,16 +1,15 @@
 //! Judged histories of operations, and `edgelag probe`, which measures them at a store.
 
-mod damaged;
-
 use snapbox::str;
 
 use edgelag_measure::{History, visibility};
 use edgelag_report::{HistoryColumns, WriteEnd, write_history};
+use edgelag_test_support::history_checker::{Op, is_linearizable, missed, parse};
+use edgelag_test_support::lab::{first_history, load};
+use edgelag_test_support::scenario_text::SMALL;
+use edgelag_test_support::snapshot::{Transcript, assert_text_like, stored};
 
-use crate::edgelag::{Edgelag, Folder, Ran, SMALL, interrupted, signal, until};
-use crate::histories::checker::{Op, is_linearizable, missed, parse};
-use crate::lab::{first_history, load};
-use crate::snapshot::{Transcript, assert_text_like, stored};
+use crate::edgelag::{Edgelag, Folder, Ran, interrupted, signal, until};
 
 const COLUMNS: &str = "client,op,key,value,start_ns,end_ns,ok,version\n";
 

@@ -9,7 +9,7 @@ mod scenario;
 /// The answers to the lessons.
 mod teachers_key;
 
-use crate::repository::assert_generated;
+use edgelag_test_support::repository::assert_generated;
 
 /// `SNAPSHOTS=overwrite` writes the files. The page about scenarios is made from the committed
 /// schema, so it follows only in a second run.

@@ -1,238 +1,16 @@
-//! Replay of traces.
+//! Replayed traces in the messages, manifests and shares of the program.
 
-mod cdn_logs;
-mod formats;
-mod layers;
-mod seconds;
-mod ttl;
-
-use std::io::Write;
-use std::process::Command;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicU32, Ordering};
-
-use flate2::Compression;
-use flate2::write::GzEncoder;
 use indoc::{formatdoc, indoc};
 use snapbox::str;
 
-use edgelag_base::SourceFile;
-use edgelag_scenario::{self as scenario, Scenario};
-use edgelag_sim::{History, Outcome, Record, record_trial};
+use edgelag_test_support::fixtures::traces::{
+    NAMESPACE, NEGATIVE_TTL, TRACE, TTL_WORLD, TWO_ROWS, stale_reads, world,
+};
+use edgelag_test_support::lab::{first_history, load_with_file};
+use edgelag_test_support::scenario_text::SMALL;
+use edgelag_test_support::snapshot::assert_text;
 
 use crate::edgelag::Folder;
-use crate::lab::{first_history, load, load_with_file, try_load};
-use crate::repository::root;
-use crate::snapshot::{Transcript, assert_text, stored};
-
-/// Clients that replay `t.csv`.
-const TRACE: &str = r#"trace.file = "t.csv""#;
-const ONE_ROW: &str = "time,location,key\n1,FRA,a\n";
-
-/// Three cities on a deterministic network, without clients. The two uneven delays prevent one from
-/// being a multiple of another.
-fn world(clients: &str) -> String {
-    formatdoc! {r#"
-        seed = 5
-        trials = 1
-        start = "cold"
-        warmup = "10s"
-        horizon = "100s"
-        locations.edges = ["FRA", "SIN", "SJC"]
-        network.rtt.constant = "43ms"
-        [namespace.kv]
-        keys = {{ count = 40, popularity.zipf = 0.9 }}
-        replicas = ["FRA", "IAD"]
-        replication.quorum = {{ r = 1, w = 1 }}
-        cache.edge.ttl = "7s"
-        [client.users]
-        at = "edges"
-        namespace = "kv"
-        {clients}
-    "#}
-}
-
-fn history(scenario: &Scenario) -> History {
-    first_history(&scenario.cases[0])
-}
-
-/// All operations of a trial as a text, for comparisons.
-fn records(scenario: &Scenario) -> String {
-    format!("{:?}", history(scenario).records)
-}
-
-fn stale_reads(history: &History) -> usize {
-    history
-        .records
-        .iter()
-        .filter(|record| matches!(record.outcome, Outcome::Read { behind: 1.., .. }))
-        .count()
-}
-
-fn location<'s>(scenario: &'s Scenario, record: &Record) -> &'s str {
-    &scenario.cases[0].locations[record.location].name
-}
-
-/// The history of a trial as a trace.
-fn exported(scenario: &Scenario, history: &History) -> String {
-    let mut csv = "time,location,operation,key\n".to_owned();
-    for record in &history.records {
-        let place = location(scenario, record);
-        let nanos = record.begun.as_nanos();
-        let seconds = format!("{}.{:09}", nanos / 1_000_000_000, nanos % 1_000_000_000);
-        let op = record.kind.name();
-        csv += &format!("{seconds},{place},{op},number {}\n", record.key.0);
-    }
-    csv
-}
-
-/// The trace contains everything random. Each operation therefore starts and ends at the same time
-/// and location, and returns or writes the same version with the same staleness and cause.
-#[test]
-fn replaying_a_history_reproduces_the_run() {
-    let clients = "arrivals.poisson = \"30/s\"\nmix = { read = 0.9, write = 0.08, delete = 0.02 }";
-    // A choice among equally near replicas would be random, too. So each city has its own.
-    let with_replicas = |clients| world(clients).replace("\"IAD\"]", "\"SIN\", \"SJC\"]");
-    let synthetic = load(&with_replicas(clients));
-    let before = history(&synthetic);
-    let trace = exported(&synthetic, &before);
-    let replayed = load_with_file(
-        &with_replicas(r#"trace = { file = "t.csv", start = "0" }"#),
-        &trace,
-    );
-    let after = history(&replayed);
-
-    let stale = stale_reads(&before);
-    assert!(
-        before.records.len() > 8_000 && stale > 100,
-        "{} operations, {stale} stale",
-        before.records.len()
-    );
-    assert_eq!(before.records.len(), after.records.len());
-
-    for (original, replay) in before.records.iter().zip(&after.records) {
-        assert_eq!(location(&synthetic, original), location(&replayed, replay));
-        assert_eq!(original.kind, replay.kind);
-        assert_eq!(original.begun, replay.begun);
-        assert_eq!(original.ended, replay.ended);
-        assert_eq!(original.version, replay.version);
-        assert_eq!(original.outcome, replay.outcome);
-        assert_eq!(original.cause, replay.cause);
-        assert_eq!(original.measured, replay.measured);
-    }
-}
-
-/// An operation that a row of a trace has started.
-#[derive(Debug, PartialEq)]
-struct Begun<'s> {
-    nanos: u64,
-    location: &'s str,
-    op: &'static str,
-    key: u32,
-}
-
-fn begun(scenario: &Scenario) -> Vec<Begun<'_>> {
-    history(scenario)
-        .records
-        .iter()
-        .map(|record| Begun {
-            nanos: record.begun.as_nanos(),
-            location: location(scenario, record),
-            op: record.kind.name(),
-            key: record.key.0,
-        })
-        .collect()
-}
-
-/// By hand: a column mapping, milliseconds, a start time, a scale of two, operation names of other
-/// systems, quotes, a byte order mark and Windows line ends. Keys are numbered by first appearance
-/// after the start, and equal times keep their order.
-#[test]
-fn rows_follow_the_configured_format() {
-    let trace = "\u{feff}op, when ,where,\"the key\",rest\r\nget,900,FRA,early,\r\n\
-                 GET,1000,FRA,\"a, b\",x\r\nset,1001,SIN,b,\r\n\r\n\
-                 del,1001,SIN,\"a, b\",\"y\"\r\nget,1001,SJC,c,\r\nget,119000,FRA,late,";
-    let text = world(indoc! {r#"
-        [client.users.trace]
-        file = "t.csv"
-        unit = "ms"
-        start = "1000"
-        columns = { time = "when", location = "where", operation = "op", key = "the key" }
-    "#});
-    let scenario = load_with_file(&text, trace);
-
-    let expected = [
-        (0, "FRA", "read", 0),
-        (1_000_000, "SIN", "write", 1),
-        (1_000_000, "SIN", "delete", 0),
-        (1_000_000, "SJC", "read", 2),
-    ]
-    .map(|(nanos, location, op, key)| Begun {
-        nanos,
-        location,
-        op,
-        key,
-    });
-    assert_eq!(begun(&scenario), expected);
-
-    // The last row begins at 118 s.
-    let warnings = scenario.warnings().join("\n");
-    assert!(
-        warnings.contains("clients `users` replay 4 of the 6 rows of `t.csv`: 1 is before"),
-        "{warnings}"
-    );
-    assert!(warnings.contains("1 is after the horizon"), "{warnings}");
-    assert_text(
-        &warnings,
-        str![[r#"
-one trial gives no confidence intervals; set `trials` to 2 or more
-clients `users` replay 4 of the 6 rows of `t.csv`: 1 is before the start of a trial, 1 is after the horizon
-the column `rest` of `t.csv` is ignored
-"#]],
-    );
-}
-
-/// Without a location column, locations are random with weights 3 to 1. Without an operation
-/// column, all rows are reads. The trial begins with the first row.
-#[test]
-fn missing_columns_are_sampled() {
-    let mut trace = "time,key\n".to_owned();
-    for row in 0..8_000 {
-        trace += &format!("{},k{}\n", 5_000.0 + f64::from(row) / 100.0, row % 7);
-    }
-
-    let text = world("trace.file = \"t.csv\"\nweights.each = { FRA = 3, SIN = 1, SJC = 0 }");
-    let scenario = load_with_file(&text, &trace);
-    let all = begun(&scenario);
-    assert_eq!(all.len(), 8_000);
-    assert_eq!(all[0].nanos, 0);
-    assert!(
-        all.iter()
-            .all(|row| row.op == "read" && row.location != "SJC")
-    );
-
-    let in_frankfurt = all.iter().filter(|row| row.location == "FRA").count() as f64;
-    let standard_deviation = (8_000.0f64 * 0.75 * 0.25).sqrt();
-    assert!((in_frankfurt - 6_000.0).abs() < 4.0 * standard_deviation);
-}
-
-/// Keys have their first size in the trace. By hand, 3 · 10 + 2 · 7 bytes in 90 s come from the
-/// replicas, because nothing is cached.
-#[test]
-fn keys_have_the_sizes_in_the_trace() {
-    let trace = indoc! {"
-        time,location,key,size
-        20,FRA,a,10
-        21,FRA,b,7
-        30,FRA,a,99
-        40,FRA,b,
-        50,FRA,a,10
-    "};
-    let text = world(r#"trace = { file = "t.csv", start = "0" }"#)
-        .replace(r#"ttl = "7s""#, r#"ttl = "0s""#);
-    let (observations, _) = record_trial(&load_with_file(&text, trace).cases[0], 0).unwrap();
-    assert_eq!(observations.namespaces[0].all.origin_bytes, 44);
-}
 
 const BAD: &str = indoc! {"
     time,location,operation,key,size
@@ -301,146 +79,6 @@ warning: clients `users` replay 3 of the 9 rows of `t.csv`: 6 cannot be replayed
     );
 }
 
-/// Of a hundred errors, ten are shown.
-#[test]
-fn at_most_ten_invalid_rows_are_shown() {
-    let mut trace = "time,location,key\n".to_owned();
-    for row in 0..100 {
-        trace += &format!("{row},FRA,a\n{row},X{row},a\n");
-    }
-
-    let failure = refused(TRACE, &trace);
-    assert_text(
-        &failure,
-        str![[r#"
-error: `t.csv` has 100 rows that cannot be replayed
-  --> case.toml:16:1
-   |
-16 | trace.file = "t.csv"
-   | ^^^^^
-   |
-   = help: t.csv:3: `X0` is not a location of the clients; their locations are `FRA`, `SIN`, `SJC`
-   = help: t.csv:5: `X1` is not a location of the clients; their locations are `FRA`, `SIN`, `SJC`
-   = help: t.csv:7: `X2` is not a location of the clients; their locations are `FRA`, `SIN`, `SJC`
-   = help: t.csv:9: `X3` is not a location of the clients; their locations are `FRA`, `SIN`, `SJC`
-   = help: t.csv:11: `X4` is not a location of the clients; their locations are `FRA`, `SIN`, `SJC`
-   = help: t.csv:13: `X5` is not a location of the clients; their locations are `FRA`, `SIN`, `SJC`
-   = help: t.csv:15: `X6` is not a location of the clients; their locations are `FRA`, `SIN`, `SJC`
-   = help: t.csv:17: `X7` is not a location of the clients; their locations are `FRA`, `SIN`, `SJC`
-   = help: t.csv:19: `X8` is not a location of the clients; their locations are `FRA`, `SIN`, `SJC`
-   = help: t.csv:21: `X9` is not a location of the clients; their locations are `FRA`, `SIN`, `SJC`
-   = help: and 90 more
-   = help: correct them, or skip them with --skip-bad-rows (skip_bad_rows = true)
-
-"#]],
-    );
-    assert!(
-        !failure.contains("t.csv:23:") && failure.contains("and 90 more"),
-        "{failure}"
-    );
-}
-
-#[track_caller]
-fn refused(clients: &str, trace: &str) -> String {
-    try_load(&world(clients), trace).expect_err("it is invalid")
-}
-
-/// Ignored columns are listed with their number. `op` is recognised as the operation.
-#[test]
-fn ignored_columns_are_reported() {
-    let load =
-        |trace: &str| load_with_file(&world(r#"trace = { file = "t.csv", start = "0" }"#), trace);
-    let scenario = load(indoc! {"
-        time,location,key,op,city,age
-        1e1,FRA,a,set,x,9
-        20,FRA,a,get,x,9
-    "});
-    let kinds: Vec<_> = begun(&scenario)
-        .iter()
-        .map(|row| (row.nanos, row.op))
-        .collect();
-    assert_eq!(kinds, [(10_000_000_000, "write"), (20_000_000_000, "read")]);
-
-    let warning = "the columns `city`, `age` of `t.csv` are ignored";
-    assert!(
-        scenario.warnings().contains(&warning.to_owned()),
-        "{:?}",
-        scenario.warnings()
-    );
-
-    let scenario = load("time,location,key,operation,op\n1,FRA,a,get,set\n");
-    let warning = "the column `op` of `t.csv` is ignored".to_owned();
-    assert!(
-        scenario.warnings().contains(&warning),
-        "{:?}",
-        scenario.warnings()
-    );
-}
-
-/// An unbalanced quote affects only its own line.
-#[test]
-fn a_quote_ends_with_its_line() {
-    let trace = indoc! {r#"
-        time,location,key
-        1,FRA,"a
-        2,FRA,b
-        3,"FRA,c
-        4,FRA,"d"
-        5,FRB,e
-        6,,f
-        7
-    "#};
-
-    let failure = refused(TRACE, trace);
-    assert_text(
-        failure,
-        str![[r#"
-error: `t.csv` has 5 rows that cannot be replayed
-  --> case.toml:16:1
-   |
-16 | trace.file = "t.csv"
-   | ^^^^^
-   |
-   = help: t.csv:2: the quote at character 7 is not closed on this line
-   = help: t.csv:4: the quote at character 3 is not closed on this line
-   = help: t.csv:6: `FRB` is not a location of the clients; their locations are `FRA`, `SIN`, `SJC`
-   = help: t.csv:7: the location is missing
-   = help: t.csv:8: it has 1 field, but the first line has 3
-   = help: correct them, or skip them with --skip-bad-rows (skip_bad_rows = true)
-
-"#]],
-    );
-
-    assert_eq!(
-        begun(&load_with_file(&skipping_bad_rows(TRACE), trace)).len(),
-        2
-    );
-}
-
-fn skipping_bad_rows(clients: &str) -> String {
-    world(clients).replace("trials = 1", "trials = 1\nskip_bad_rows = true")
-}
-
-#[test]
-fn skipping_must_leave_a_row() {
-    let text = skipping_bad_rows(TRACE);
-    let failure = try_load(&text, "time,location,key\n1,,a\n2,,b\n").expect_err("no row is left");
-    assert_text(
-        &failure,
-        str![[r#"
-error: all 2 rows of `t.csv` cannot be replayed
-  --> case.toml:17:1
-   |
-17 | trace.file = "t.csv"
-   | ^^^^^
-   |
-   = help: t.csv:2: the location is missing (also 1 other row)
-
-"#]],
-    );
-    assert!(!failure.contains("--skip-bad-rows"), "{failure}");
-}
-
 /// A pipe cannot be read twice and may block.
 #[cfg(unix)]
 #[test]
@@ -460,233 +98,187 @@ error: cannot read `/dev/null`: it is not a regular file
 "#]]);
 }
 
+/// All trials replay the same rows. Other clients would arrive at random times.
 #[test]
-fn invalid_trace_settings_are_reported() {
-    let mut messages = Transcript::default();
-    let mut add = |clients: &str, trace: &str| {
-        messages.add(format!("{clients}, with {trace}"), refused(clients, trace));
-    };
+fn replays_say_what_their_intervals_cover() {
+    let replay = SMALL.replace(
+        "arrivals.poisson = \"20/s\"\nmix = { read = 0.9, write = 0.1 }",
+        r#"trace.file = "t.csv""#,
+    );
+    let others = indoc! {r#"
+        [client.others]
+        at = "edges"
+        namespace = "kv"
+        arrivals.poisson = "1/s"
+    "#};
+    let folder = Folder::empty()
+        .file(
+            "t.csv",
+            indoc! {"
+                time,location,key
+                0,FRA,a
+                5,FRA,b
+                6,FRA,b
+            "},
+        )
+        .file("replay.toml", &replay)
+        .file("both.toml", format!("{replay}{others}"));
 
-    add("", ONE_ROW);
-    for conflicting in [
-        r#"arrivals.poisson = "1/s""#,
-        "mix = { read = 1 }",
-        r#"day.sine = { peak = "9h", night = 0.1 }"#,
-        "weights.each = { FRA = 1, SIN = 1, SJC = 1 }",
-    ] {
-        add(&format!("{TRACE}\n{conflicting}"), ONE_ROW);
-    }
-    for file in [
-        "",
-        "time,location,key\n",
-        "ts,location,key\n1,FRA,a\n",
-        "ts,key\n",
-        "time;location;key\n1;FRA;a\n",
-        "time\tkey\n",
-        "BZh91AY\n",
-        "time,\"key\n",
-    ] {
-        add(TRACE, file);
-    }
-    for option in [r#"columns.key = "id""#, r#"start = "noon""#] {
-        add(
-            &format!(r#"trace = {{ file = "t.csv", {option} }}"#),
-            ONE_ROW,
+    for (scenario, is_replay) in [("replay", true), ("both", false)] {
+        let text = folder
+            .edgelag(&format!("run {scenario}.toml"))
+            .run()
+            .exits(0)
+            .stdout();
+        assert_eq!(
+            text.contains("same trace in each trial"),
+            is_replay,
+            "{text}"
         );
     }
-
-    messages.assert_eq(stored("replay/invalid_trace_settings_are_reported"));
 }
 
+/// With a trace of more than 64 MiB, shares give the results of the whole sweep, as long as the
+/// trace file is unchanged and in the same place.
 #[test]
-fn skipping_needs_a_trace() {
-    let text = skipping_bad_rows("arrivals.poisson = \"1/s\"\n[limits]\n");
-    let failure = try_load(&text, ONE_ROW).expect_err("there is no trace");
-    assert_text(
-        failure,
-        str![[r#"
-error: `skip_bad_rows` has no effect: no client replays a trace
- --> case.toml:3:17
-  |
-3 | skip_bad_rows = true
-  |                 ^^^^
-
-"#]],
-    );
-}
-
-#[test]
-fn a_namespace_needs_all_keys_of_its_traces() {
-    let many: String = (0..41).map(|key| format!("{key},FRA,k{key}\n")).collect();
-    let failure = refused(TRACE, &format!("time,location,key\n{many}"));
-    assert_text(
-        &failure,
-        str![[r#"
-error: the traces of this namespace name 41 keys, but it has only 40
- --> case.toml:9:8
-  |
-9 | keys = { count = 40, popularity.zipf = 0.9 }
-  |        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^
-  |
-  = help: set keys.count = 41 or more
-
-"#]],
-    );
-}
-
-#[test]
-fn lines_have_at_most_64_kib() {
-    let long = format!("{ONE_ROW}2,FRA,{}\n3,FRA,b\n", "x".repeat(70_000));
-    assert_text(
-        refused(TRACE, &long),
-        str![[r#"
-error: cannot read `t.csv`: line 3 exceeds the limit of 64 KiB
-  --> case.toml:16:1
-   |
-16 | trace.file = "t.csv"
-   | ^^^^^
-
-"#]],
-    );
-}
-
-/// Removes the rows of the trace from memory, as if there were too many. Trials then read the file
-/// again.
-fn without_rows(mut scenario: Scenario) -> Scenario {
-    let trace = scenario.cases[0].populations[0]
-        .trace
-        .as_mut()
-        .expect("it is replayed");
-    assert!(trace.rows.take().is_some());
-    scenario
-}
-
-/// With and without locations and TTLs, and with rows before the start and after the horizon.
-#[test]
-fn long_traces_are_replayed_from_their_file() {
-    for columns in ["time,key,op", "time,key,op,ttl", "time,key,op,ttl,location"] {
-        let mut trace = format!("{columns}\n");
-        for row in 0..3_000 {
-            let time = row / 20;
-            let key = row * 7 % 31;
-            let op = ["get", "get", "set"][row % 3];
-            let fields = [
-                time.to_string(),
-                key.to_string(),
-                op.into(),
-                (row % 5).to_string(),
-                "SIN".into(),
-            ];
-            trace += &fields[..columns.split(',').count()].join(",");
-            trace.push('\n');
-        }
-
-        // Only rows in memory can be spread.
-        let text = world(r#"trace = { file = "t.csv", start = "9", resolution = "0s" }"#);
-        let in_memory = records(&load_with_file(&text, &trace));
-        let from_file = records(&without_rows(load_with_file(&text, &trace)));
-        assert!(in_memory.len() > 100_000, "{columns}");
-        assert!(in_memory == from_file, "{columns}");
-
-        let rounded = without_rows(load_with_file(&world(TRACE), &trace));
-        let warnings = rounded.warnings().concat();
-        assert!(warnings.contains("distorts short staleness"), "{warnings}");
+fn large_traces_work_with_shares() {
+    let mut trace = "time,location,key,rest\n".to_owned();
+    let rest = "x".repeat(65_000);
+    for row in 0..1_040 {
+        trace += &format!("{}.5,FRA,k{},{rest}\n", row / 11, row % 3);
     }
-}
+    assert!(trace.len() > 64 << 20);
 
-/// A scenario whose trace is [`ONE_ROW`] while it is loaded, and another text afterwards.
-fn with_changing_trace(later: &'static str) -> Scenario {
-    let opened = Arc::new(AtomicU32::new(0));
-    let file = SourceFile::new(move || {
-        // Loading reads the file once.
-        let is_loading = opened.fetch_add(1, Ordering::Relaxed) == 0;
-        let text = if is_loading { ONE_ROW } else { later };
-        Ok(Box::new(text.as_bytes()))
-    });
-    scenario::load("case", world(TRACE).as_bytes(), &[], &|_| Ok(file.clone()))
-        .expect("it is right")
-}
+    let text = formatdoc! {r#"
+        {NAMESPACE}client.users = {{ at = "FRA", namespace = "kv", trace.file = "t.csv" }}
+        [sweep]
+        "namespace.kv.cache.edge.ttl" = ["1s", "5s"]
+    "#}
+    .replace("w = 1 } }", r#"w = 1 }, cache.edge.ttl = "1s" }"#);
+    let folder = Folder::empty().file("s.toml", &text).file("t.csv", &trace);
+    folder
+        .edgelag("run s.toml --quiet --out whole")
+        .run()
+        .exits(0);
 
-/// If the file has another row when read again, an error is reported.
-#[test]
-fn a_trace_that_changes_is_an_error() {
-    for later in [
-        "time,location,key\n1,FRA,a\n2,FRA,b\n",
-        "time,location,key\n1,SIN,a\n",
-        "time\n",
-        "time,location,key\n1,FRA,z\n",
-    ] {
-        let short = with_changing_trace(later);
-        let long = without_rows(with_changing_trace(later));
-        for scenario in [short, long] {
-            let case = &scenario.cases[0];
-            let trace = case.populations[0].trace.as_ref().expect("it is replayed");
-            assert_eq!(trace.broken_reason(), None);
-
-            record_trial(case, 0).expect("nothing waits");
-            assert!(trace.broken_reason().is_some(), "{later}");
-        }
-    }
-}
-
-/// A compressed trace gives the same history as its text.
-#[test]
-fn a_trace_can_be_compressed() {
-    let mut trace = "time,location,key,operation\n".to_owned();
-    for row in 0..2_000 {
-        let time = row / 30;
-        let key = row * 7 % 31;
-        let op = ["get", "get", "set"][row % 3];
-        trace += &format!("{time},SIN,{key},{op}\n");
+    for share in ["1/2", "2/2"] {
+        folder
+            .edgelag(&format!("run s.toml --quiet --shard {share}"))
+            .run()
+            .exits(0);
     }
 
-    let mut packer = GzEncoder::new(Vec::new(), Compression::default());
-    packer
-        .write_all(trace.as_bytes())
-        .expect("memory can be written");
-    let packed = SourceFile::from(packer.finish().expect("memory can be written"));
-    let text = world(r#"trace.file = "t.csv.gz""#);
-    let files = |_: &str| Ok(packed.clone());
-    let scenario = scenario::load("case", text.as_bytes(), &[], &files).expect("it is right");
+    assert!(folder.bytes("results/s-shards/1-of-2/trials.edgelag").len() < 1 << 20);
+    folder
+        .edgelag("report results/s-shards --quiet --out merged")
+        .run()
+        .exits(0);
+    assert_eq!(
+        folder.text("merged/summary.csv"),
+        folder.text("whole/summary.csv")
+    );
 
-    let plain = load_with_file(&world(TRACE), &trace);
-    assert!(records(&scenario) == records(&plain));
-}
-
-/// Two traces of one namespace share their keys.
-#[test]
-fn traces_of_a_namespace_share_its_keys() {
-    let text = world(r#"trace = { file = "a.csv", start = "0" }"#)
-        + indoc! {r#"
-            [client.others]
-            at = "IAD"
-            namespace = "kv"
-            trace = { file = "b.csv", start = "0" }
-        "#};
-
-    let files = |name: &str| match name {
-        "a.csv" => Ok("time,location,key\n20,FRA,x\n40,FRA,y\n".into()),
-        _ => Ok("time,location,key,operation\n30,IAD,y,put\n".into()),
+    let folder = folder.file("t.csv", TWO_ROWS);
+    let refusal = || {
+        let report = folder.edgelag("report results/s-shards --quiet --out other");
+        report.run().exits(2).stderr()
     };
-    let scenario = scenario::load("case", text.as_bytes(), &[], &files).expect("it is right");
-    let all: Vec<_> = begun(&scenario)
-        .iter()
-        .map(|row| (row.op, row.key))
-        .collect();
-    assert_eq!(all, [("read", 0), ("write", 1), ("read", 1)]);
+    assert_text(
+        refusal(),
+        str![[r#"
+error: t.csv has changed since the trials were run
+  = help: the file is too large to be stored with the trials: use the machine that ran them, or copy it to this path
+
+"#]],
+    );
+
+    std::fs::remove_file(folder.at("t.csv")).expect("it was there");
+    assert_text(
+        refusal(),
+        str![[r#"
+error: cannot read t.csv: No such file or directory (os error 2)
+  = help: the file is too large to be stored with the trials: use the machine that ran them, or copy it to this path
+
+"#]],
+    );
 }
 
-/// The committed trace equals the output of its script.
+/// By hand: each second has a write and nine reads in Singapore. A write in Singapore commits after
+/// 10 ms and reaches the backup there after 270 ms. In whole seconds, no read begins in this
+/// period; if they are spread, those after 100 and 200 ms do. A write in Frankfurt commits at once
+/// and reaches the backup after 260 ms. In whole seconds, all reads begin in this period.
 #[test]
-#[ignore = "needs Python 3"]
-fn the_script_reproduces_the_committed_trace() {
-    let made = Command::new("python3")
-        .arg(root().join("tools/trace.py"))
-        .output()
-        .expect("this test needs Python 3");
-    let committed = std::fs::read(root().join("scenarios/trace-replay.csv")).expect("it is there");
-    assert!(
-        made.status.success() && made.stdout == committed,
-        "tools/trace.py makes another trace"
-    );
+fn rows_of_a_second_are_spread() {
+    let text = indoc! {r#"
+        trials = 2
+        horizon = "200s"
+        network.rtt.constant = "20ms"
+        [namespace.kv]
+        replicas = ["FRA", "SIN"]
+        replication.primary-backup = { primary = "FRA", lag = "250ms" }
+        [client.users]
+        at = ["SIN", "FRA"]
+        namespace = "kv"
+        trace = { file = "t.csv", start = "0"MORE }
+    "#};
+
+    let spread = r#", resolution = "1s""#;
+    let exact = r#", resolution = "0s""#;
+    for (writer, more, stale) in [
+        ("SIN", exact, 0),
+        ("SIN", spread, 2 * 200),
+        ("SIN", "", 2 * 200),
+        ("FRA", exact, 9 * 200),
+        ("FRA", spread, 2 * 200),
+        ("FRA", "", 2 * 200),
+    ] {
+        let mut trace = "time,key,op,location\n".to_owned();
+        for second in 0..200 {
+            trace += &format!("{second},a,set,{writer}\n");
+            for _ in 0..9 {
+                trace += &format!("{second},a,get,SIN\n");
+            }
+        }
+
+        let folder = Folder::empty()
+            .file("case.toml", text.replace("MORE", more))
+            .file("t.csv", trace.clone());
+        let warned = folder.edgelag("check case.toml").run().exits(0).stderr();
+        assert_eq!(
+            warned.contains("are multiples of 1 s"),
+            more.is_empty(),
+            "{warned}"
+        );
+        assert!(!warned.contains("ends after"), "{warned}");
+
+        let longer = folder
+            .edgelag("check case.toml")
+            .set("horizon=500s")
+            .run()
+            .exits(0)
+            .stderr();
+        assert!(
+            longer.contains("`t.csv` ends after 200 s, but the horizon is 500 s"),
+            "{longer}"
+        );
+
+        let scenario = load_with_file(&text.replace("MORE", more), &trace);
+        let history = first_history(&scenario.cases[0]);
+        assert_eq!(stale_reads(&history), stale, "{writer} {more}");
+    }
+}
+
+/// Zero means no TTL.
+#[test]
+fn the_manifest_counts_the_rows_with_a_ttl() {
+    let folder = Folder::empty()
+        .file("case.toml", TTL_WORLD)
+        .file("t.csv", NEGATIVE_TTL.replace("-5", "0"));
+    folder
+        .edgelag("run case.toml --quiet --out out")
+        .run()
+        .exits(0);
+
+    let manifest = folder.json("out/run.json");
+    assert_eq!(manifest["cases"][0]["traces"][0]["rows_with_ttl"], 1);
 }

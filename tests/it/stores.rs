@@ -1,11 +1,534 @@
-//! Replicated stores as they behave: failover, lag, positions in the log and routing. Each test
-//! derives the value that it expects.
+//! Which reads are stale, and the causes and stories that edgelag gives.
 
-mod failover;
-mod lag;
-mod per_key;
-mod positions;
-mod regions;
-mod routing;
-mod split_brain;
-mod truth;
+use std::collections::BTreeMap;
+
+use indoc::{formatdoc, indoc};
+use serde_json::Value;
+
+use edgelag_model::case::Case;
+use edgelag_report::{HistoryColumns, WriteEnd, write_history};
+use edgelag_sim::counters::NamespaceTally;
+use edgelag_sim::oracle::Cause;
+use edgelag_sim::{History, record_trial};
+use edgelag_test_support::exported_history::{self, Row};
+use edgelag_test_support::generator::{Feature, READS_AND_WRITES, Scenarios};
+use edgelag_test_support::lab::{
+    agrees_within, count_stale, first_history, load, reads, run, trial,
+};
+
+use crate::edgelag::Folder;
+
+/// The output of a command for a scenario, on one line.
+#[track_caller]
+fn said(text: &str, command: &str, options: &str) -> String {
+    let folder = Folder::empty().file("s.toml", text);
+    let ran = folder.edgelag(&format!("{command} s.toml {options}")).run();
+    let words = ran.exits(0).stdout();
+    words.split_whitespace().collect::<Vec<_>>().join(" ")
+}
+
+#[track_caller]
+fn why(text: &str, options: &str) -> Value {
+    serde_json::from_str(&said(text, "why", &format!("--format json {options}"))).unwrap()
+}
+
+#[track_caller]
+fn assert_says(text: &str, words: &str) {
+    assert!(text.contains(words), "no `{words}` in: {text}");
+}
+
+/// The tested remedy whose name begins with these words.
+#[track_caller]
+fn remedy<'a>(answer: &'a Value, name: &str) -> &'a Value {
+    let tested = answer["remedies"]["tested"].as_array().unwrap();
+    let found = tested
+        .iter()
+        .find(|one| one["remedy"].as_str().unwrap().starts_with(name));
+    found.unwrap_or_else(|| panic!("no `{name}` in {}", answer["remedies"]))
+}
+
+/// The part of a figure that remains with a remedy.
+#[track_caller]
+fn remaining(remedy: &Value, figure: &str) -> f64 {
+    let asked = remedy["asked"].as_array().unwrap();
+    let change = asked
+        .iter()
+        .chain([&remedy["stale"]])
+        .find(|change| change["figure"] == figure)
+        .unwrap_or_else(|| panic!("no `{figure}` in {remedy}"));
+    change["after"]["value"].as_f64().unwrap() / change["before"]["value"].as_f64().unwrap()
+}
+
+fn verdict(answer: &Value) -> &str {
+    answer["remedies"]["verdict"].as_str().unwrap()
+}
+
+fn stale_reads(tally: &NamespaceTally) -> u64 {
+    let (_, stale) = count_stale(tally);
+    stale
+}
+
+fn with_cause(tally: &NamespaceTally, cause: Cause) -> u64 {
+    tally.all.causes[cause as usize]
+}
+
+/// A strict quorum of three nodes, each of which writes once a second to one of ten keys.
+fn wrong_clock(error: &str) -> String {
+    formatdoc! {"
+        trials = 20
+        horizon = '600s'
+        network.rtt.constant = '1ms'
+        locations.own = {{ n1 = {{}}, n2 = {{}}, n3 = {{}} }}
+        [namespace.db]
+        keys.count = 10
+        replicas = ['n1', 'n2', 'n3']
+        replication.quorum = {{ r = 2, w = 2 }}
+        conflicts.clock.skew.normal = '0ms'
+        [client.app]
+        at = ['n1', 'n2', 'n3']
+        namespace = 'db'
+        arrivals.poisson = '1/s'
+        mix = {{ write = 1 }}
+        sessions = {{ users = 1, read_back = {{ at = 'n2', after = '10ms' }} }}
+        [fault.f]
+        what.clock = {{ at = 'n1', {error} }}
+        at = '0s'
+        for = '600s'
+    "}
+}
+
+/// If the clock of n1 is 2 s ahead, a write of the two other nodes is discarded if n1 has written
+/// its key in the last 2 s: 2/3 (1 − e^−0.2) = 12.1 %. If it is 3 s behind, a write of n1 is
+/// discarded if another node has done so in 3 s: 1/3 (1 − e^−0.6) = 15.0 %. As many read-backs miss
+/// their write. The first seconds have fewer predecessors, and another write may come within the
+/// 10 ms: together less than 0.001. Of 36,000 writes, four standard errors are 8 % of the share.
+#[test]
+fn writes_that_a_wrong_clock_discards_are_lost_and_missed() {
+    for (error, expected) in [("ahead = '2s'", 0.120_846), ("behind = '3s'", 0.150_396)] {
+        let found = run(&wrong_clock(error));
+
+        for (what, share) in [
+            ("lost", found.write("lost_writes", "rate")),
+            ("outranked", found.write("outranked_writes", "rate")),
+            ("read-backs", found.read("stale_read_backs", "rate")),
+            ("own writes", found.read("ryw_violations", "rate")),
+            ("stale", found.read("stale_rate", "rate")),
+        ] {
+            agrees_within(0.08, what, share, expected, 0.001);
+        }
+        let mut others =
+            found.each(|tally| stale_reads(tally) - with_cause(tally, Cause::WrongClock));
+        assert!(others.all(|count| count == 0));
+    }
+}
+
+#[test]
+fn the_answer_begins_with_the_writes_that_a_wrong_clock_discards() {
+    let answer = said(&wrong_clock("ahead = '2s'"), "run", "--trials 5");
+    assert!(
+        answer.starts_with("12 % of the run's acknowledged writes"),
+        "{answer}"
+    );
+    assert_says(&answer, "Cause: wrong clocks.");
+}
+
+/// With right clocks and round trips of 200 ms, many writes overlap, and one of them wins.
+#[test]
+fn concurrent_writes_of_which_one_wins_are_no_loss() {
+    let text = wrong_clock("ahead = '20ms'")
+        .replace("'1ms'", "'200ms'")
+        .replace("count = 10", "count = 1");
+    let tally = &trial(&text).namespaces[0];
+
+    assert!(tally.commits > 1_500);
+    assert_eq!(tally.lost_writes, 0);
+    assert_eq!(stale_reads(tally), 0);
+}
+
+/// The writes of an exported history that began after one with a later time stamp had committed.
+fn outranked(writes: &[&Row]) -> Vec<Row> {
+    let mut found = Vec::new();
+    for &write in writes {
+        let is_outranked = writes
+            .iter()
+            .any(|other| other.end < Some(write.start) && other.version > write.version);
+        if is_outranked {
+            found.push(write.clone());
+        }
+    }
+    found
+}
+
+/// Counts in the exported history, by the definitions. A read is surely stale if a write began
+/// after the commit of its version, and had committed when the read began.
+#[test]
+fn discarded_writes_agree_with_the_exported_history() {
+    let scenarios = Scenarios::any_policy()
+        .mixes(&[READS_AND_WRITES])
+        .never(Feature::Bounds)
+        .allow(&[Feature::Caches, Feature::Sessions]);
+
+    let mut discarded = 0;
+    let mut missed_in_real_time = 0;
+    scenarios.check(80, |sample| {
+        let rule = sample.pick(&["clock", "hybrid-clock"]);
+        let sample = sample
+            .with(&format!(
+                "namespace.kv.conflicts.{rule}.skew.uniform = '1s'"
+            ))
+            .with("warmup = '0s', start = 'cold'");
+        let (observations, history) = record_trial(sample.case(), 0).expect("nothing waits");
+        let all = rows(sample.case(), &history, WriteEnd::Commit);
+
+        let mut writes: BTreeMap<&str, Vec<&Row>> = BTreeMap::new();
+        for write in all.iter().filter(|row| row.ok && !row.reads()) {
+            writes.entry(&write.key).or_default().push(write);
+        }
+        let lost: usize = writes.values().map(|of_key| outranked(of_key).len()).sum();
+        assert_eq!(observations.namespaces[0].lost_writes, lost as u64);
+        discarded += lost;
+
+        for read in all.iter().filter(|row| row.ok && row.reads()) {
+            let of_key = writes.get(read.key.as_str()).map_or(&[][..], Vec::as_slice);
+            let Some(returned) = of_key.iter().find(|write| write.version == read.version) else {
+                continue;
+            };
+            let missed: Vec<_> = of_key
+                .iter()
+                .filter(|write| returned.end < Some(write.start) && write.end <= Some(read.start))
+                .collect();
+
+            assert!(read.behind >= Some(missed.len() as u64), "{read:?}");
+            missed_in_real_time += usize::from(missed.iter().any(|one| one.version < read.version));
+        }
+    });
+
+    assert!(
+        discarded > 50 && missed_in_real_time > 50,
+        "{discarded} {missed_in_real_time}"
+    );
+}
+
+/// All nodes have each write after 1 ms, so a hybrid clock has seen nearly every stamp.
+#[test]
+fn the_remedy_for_a_wrong_clock_is_a_hybrid_one() {
+    let answer = why(&wrong_clock("ahead = '2s'"), "--trials 4");
+
+    assert_eq!(answer["reads"][0]["cause"], "wrong_clock");
+    assert_says(
+        &answer["reads"][0].to_string(),
+        "a wrong clock had given it the later time stamp",
+    );
+    assert_says(
+        verdict(&answer),
+        "of acknowledged writes are lost. Best remedy: hybrid clocks.",
+    );
+    assert!(remaining(remedy(&answer, "hybrid clocks"), "lost_writes") < 0.01);
+    assert!(remaining(remedy(&answer, "order writes by arrival"), "lost_writes") == 0.0);
+}
+
+fn reads_of_the_past(age: &str, rtt: &str) -> String {
+    formatdoc! {"
+        trials = 20
+        warmup = '20s'
+        horizon = '120s'
+        network.rtt.constant = '{rtt}'
+        locations.own = {{ a = {{}}, b = {{}}, c = {{}} }}
+        [namespace.db]
+        keys.count = 100
+        replicas = ['a', 'b', 'c']
+        replication.consensus = {{ leader = 'a', reads.past = '{age}' }}
+        [client.app]
+        at = 'b'
+        namespace = 'db'
+        arrivals.poisson = '50/s'
+        mix = {{ write = 0.1, read = 0.9 }}
+    "}
+}
+
+/// A key gets 0.05 writes a second, so 1 − e^−0.5 = 39.3 % of the reads of 10 s ago are stale. None
+/// is stale because of its replica: even one that is further behind waits for that state.
+#[test]
+fn reads_of_the_past_are_a_cause_of_their_own() {
+    let found = run(&reads_of_the_past("10s", "10ms"));
+    let share = found.share(|tally| (with_cause(tally, Cause::PastRead), reads(tally)));
+    agrees_within(0.04, "reads of the past", share, 0.393_469, 0.001);
+
+    for (age, rtt) in [("10s", "10ms"), ("500ms", "400ms")] {
+        let tally = &trial(&reads_of_the_past(age, rtt)).namespaces[0];
+        assert!(stale_reads(tally) > 0);
+        assert_eq!(with_cause(tally, Cause::PastRead), stale_reads(tally));
+    }
+}
+
+#[test]
+fn the_remedy_for_reads_of_the_past_is_the_present() {
+    let text = reads_of_the_past("10s", "10ms");
+    assert_says(
+        &said(&text, "run", "--trials 3"),
+        "Cause: reads of the past.",
+    );
+
+    let answer = why(&text, "--trials 4");
+    assert_says(
+        &answer["reads"][0].to_string(),
+        "Reads ask for the state of 10 s ago.",
+    );
+    assert!(remaining(remedy(&answer, "read the present"), "stale") == 0.0);
+}
+
+/// Changes take up to 2 s, and an older one that arrives later replaces a newer one.
+const OVERWRITING: &str = indoc! {"
+    trials = 3
+    warmup = '20s'
+    horizon = '320s'
+    network.rtt.constant = '1ms'
+    locations.own.a = {}
+    [namespace.ledger]
+    keys.count = 20
+    replicas = ['a']
+    replication.single = {}
+    [namespace.search]
+    keys.count = 20
+    replicas = ['a']
+    replication.single = {}
+    source.namespace = 'ledger'
+    source.lag.uniform = { min = '0s', max = '2s' }
+    source.unordered = true
+    source.overwrites = true
+    [client.writers]
+    at = 'a'
+    namespace = 'ledger'
+    arrivals.poisson = '2/s'
+    mix = { write = 1 }
+    [client.readers]
+    at = 'a'
+    namespace = 'search'
+    arrivals.poisson = '50/s'
+"};
+
+/// Every change has arrived 2 s after its commit. So a read that is overdue for longer has met an
+/// overwritten value, and none does if versions are compared.
+#[test]
+fn an_older_change_that_overwrites_is_a_cause_of_its_own() {
+    for (overwrites, has_any) in [("overwrites = true", true), ("overwrites = false", false)] {
+        let scenario = load(&OVERWRITING.replace("overwrites = true", overwrites));
+        let history = first_history(&scenario.cases[0]);
+        let all = rows(&scenario.cases[0], &history, WriteEnd::Commit);
+
+        let mut overwritten = 0;
+        for (row, record) in all.iter().zip(&history.records) {
+            let is_overwritten = record.cause == Some(Cause::Overwritten);
+            assert!(
+                is_overwritten || row.overdue <= Some(2_000_000_000),
+                "{row:?}"
+            );
+            overwritten += usize::from(is_overwritten);
+        }
+        assert_eq!(overwritten > 0, has_any);
+    }
+}
+
+/// Changes arrive in the order of their commits, so none replaces a newer one. That holds although
+/// the wrong clock of `a` gives many of them an earlier time stamp than their predecessors.
+#[test]
+fn a_later_change_with_an_earlier_stamp_overwrites_nothing() {
+    let text = indoc! {"
+        trials = 1
+        horizon = '60s'
+        network.rtt.constant = '1ms'
+        locations.own = { a = {}, b = {} }
+        [namespace.ledger]
+        keys.count = 1
+        replicas = ['a', 'b']
+        replication.multi-primary = {}
+        conflicts.clock.skew.normal = '0ms'
+        [namespace.search]
+        keys.count = 1
+        replicas = ['a']
+        replication.single = {}
+        source = { namespace = 'ledger', lag = '80ms', overwrites = true }
+        [client.writers]
+        at = ['a', 'b']
+        namespace = 'ledger'
+        arrivals.poisson = '2/s'
+        mix = { write = 1 }
+        [client.readers]
+        at = 'a'
+        namespace = 'search'
+        arrivals.poisson = '50/s'
+        [fault.clock]
+        what.clock = { at = 'a', ahead = '2s' }
+        at = '0s'
+        for = '60s'
+    "};
+    let history = first_history(&load(text).cases[0]);
+
+    let has = |cause| history.records.iter().any(|read| read.cause == Some(cause));
+    assert!(has(Cause::ChangeStream) && !has(Cause::Overwritten));
+}
+
+#[test]
+fn the_remedy_for_overwriting_changes_is_to_compare_versions() {
+    let answer = why(OVERWRITING, "");
+
+    assert_eq!(answer["reads"][0]["cause"], "overwritten");
+    assert_says(
+        &answer["reads"][0].to_string(),
+        "because that older change arrived later",
+    );
+    assert_says(verdict(&answer), "Best remedy: compare versions.");
+}
+
+/// Backups lag by 2 s. The primary p fails at 30 s, and s takes its place at 40 s.
+fn promotion(replicas: &str) -> String {
+    formatdoc! {"
+        trials = 2
+        horizon = '100s'
+        network.rtt.constant = '2ms'
+        locations.own = {{ p = {{}}, s = {{}}, t = {{}} }}
+        [namespace.db]
+        keys.count = 200
+        replicas = {replicas}
+        replication.primary-backup.primary = 'p'
+        replication.primary-backup.fan_out = 'log'
+        replication.primary-backup.lag = '2s'
+        replication.primary-backup.promote_after = '10s'
+        outages = [{{ replicas = ['p'], at = '30s', for = '30s' }}]
+        [client.app]
+        at = ['p', 's', 't']
+        namespace = 'db'
+        arrivals.poisson = '50/s'
+        mix = {{ write = 0.05, read = 0.95 }}
+    "}
+}
+
+/// The writes of the last 2 s before the outage are only at p, which drops them at the promotion.
+#[test]
+fn the_story_of_a_write_that_a_promotion_loses() {
+    let text = promotion("['p', 's', 't']");
+    let promoted = "The backup in s was promoted at 40.000 s, in place of the primary in p.";
+
+    let at_p = said(&text, "why", "--at 89.876s --location p");
+    assert_says(&at_p, "(write lost in a promotion)");
+    assert_says(&at_p, promoted);
+    assert_says(
+        &at_p,
+        "The replica in p had version 1, but went back to version 0 at 40.000 s, because of the \
+         promotion.",
+    );
+
+    let at_s = said(&text, "why", "--at 37.98s --location s");
+    assert_says(&at_s, promoted);
+    assert_says(
+        &at_s,
+        "The replica in s never had version 3. A later write, version 4, reached s",
+    );
+}
+
+/// A write that a backup has acknowledged survives the promotion of the only backup. With two
+/// backups and equal lags, both have it.
+#[test]
+fn the_remedy_for_lost_writes_is_to_wait_for_a_backup() {
+    for replicas in ["['p', 's']", "['p', 's', 't']"] {
+        let answer = why(&promotion(replicas), "");
+
+        assert_says(
+            verdict(&answer),
+            "of acknowledged writes are lost. Best remedy: wait for",
+        );
+        let waiting = remedy(&answer, "wait for one backup");
+        assert_eq!(waiting["effect"], "helps");
+        assert!(remaining(waiting, "lost_writes") == 0.0);
+    }
+}
+
+/// Users at a backup read their writes back after 100 ms.
+fn read_backs(policy: &str) -> String {
+    formatdoc! {"
+        horizon = '60s'
+        network.rtt.constant = '2ms'
+        locations.own = {{ p = {{}}, s = {{}} }}
+        [namespace.db]
+        keys.count = 200
+        replicas = ['p', 's']
+        replication.primary-backup = {{ primary = 'p', {policy} }}
+        [client.app]
+        at = 's'
+        namespace = 'db'
+        arrivals.poisson = '50/s'
+        mix = {{ write = 0.1, read = 0.9 }}
+        sessions = {{ users = 200, read_back.after = '100ms' }}
+    "}
+}
+
+/// Each of them makes a read-back find its write. The time at the primary exceeds the lag of 0.8 s.
+#[test]
+fn the_remedies_for_missed_own_writes_are_all_tested() {
+    let answer = why(&read_backs("lag = '800ms'"), "--trials 4");
+
+    for name in [
+        "session token",
+        "primary for 1 s after a write",
+        "lag bounded to",
+        "wait for one backup",
+    ] {
+        assert!(
+            remaining(remedy(&answer, name), "own_missed") < 0.01,
+            "{name}"
+        );
+    }
+}
+
+/// The backup acknowledges a write on receipt, and applies it 0.8 s later.
+#[test]
+fn a_write_that_is_received_but_not_applied() {
+    let policy = "mode = 'synchronous', fan_out = 'log', replay_lag = '800ms', \
+                  read_from = 'random-backup'";
+    let answer = why(&read_backs(policy), "--trials 4 --all-remedies");
+
+    let story = answer["reads"][0].to_string();
+    assert_says(&story, "The replica in s received version");
+    assert_says(&story, "but applied it only at");
+    assert_says(&story, "Reads go to a random backup.");
+    let waiting = remedy(&answer, "wait until all replicas have applied");
+    assert!(remaining(waiting, "stale") == 0.0);
+}
+
+/// The primary p is cut off from 20 to 60 s, and replaced after 10 s. It loses all that it accepts
+/// in these 40 s, or in 1 s if it is fenced by then.
+#[test]
+fn the_remedy_for_a_split_brain_is_to_fence() {
+    let outage = "outages = [{ replicas = ['p'], at = '30s', for = '30s' }]";
+    let text = promotion("['p', 's', 't']")
+        .replace(outage, "")
+        .replace("replication.primary-backup.lag = '2s'", "")
+        + indoc! {"
+            [fault.cut]
+            what.cut-off.at = 'p'
+            at = '20s'
+            for = '40s'
+        "};
+
+    let answer = why(&text, "--trials 8");
+    assert_eq!(answer["reads"][0]["cause"], "promotion");
+    let fence = remedy(&answer, "fence after 1 s");
+    assert_eq!(fence["effect"], "helps");
+    assert!(remaining(fence, "lost_writes") < 0.1);
+
+    let mut stories = (55..59).map(|second| {
+        said(
+            &text,
+            "why",
+            &format!("--location s --at {second}s --trials 4"),
+        )
+    });
+    assert!(stories.any(|story| story.contains("The write was sent to the old primary in p")));
+}
+
+/// The rows of a history. Writes end with the answer to their client or with their commit.
+fn rows(case: &Case, history: &History, write_end: WriteEnd) -> Vec<Row> {
+    let mut bytes = Vec::new();
+    write_history(&mut bytes, case, history, write_end, HistoryColumns::Judged).unwrap();
+    exported_history::parse(&bytes)
+}

@@ -3,36 +3,15 @@
 
 mod content;
 mod damage;
-mod names;
 mod shards;
 mod slurm;
 
 use rand::RngExt;
 
 use edgelag_base::RngStream;
+use edgelag_test_support::fixtures::workloads::FOUR;
 
 use crate::edgelag::{Edgelag, Folder, Ran, until};
-
-/// Four points with three trials each.
-pub(crate) const FOUR: &str = r#"seed = 3
-trials = 3
-horizon = "10s"
-[network]
-rtt.constant = "80ms"
-[namespace.kv]
-keys.count = 5
-replicas = ["IAD", "SIN"]
-replication.quorum = { r = 1, w = 1 }
-timeout = "1s"
-[client.users]
-at = ["SIN", "FRA"]
-namespace = "kv"
-arrivals.poisson = "20/s"
-mix = { read = 0.9, write = 0.1 }
-[sweep]
-"namespace.kv.replication.quorum.w" = [1, 2]
-"client.users.arrivals.poisson" = { from = "10/s", to = "20/s", steps = 2 }
-"#;
 
 /// Names and bytes of a sweep's results.
 #[track_caller]

@@ -3,9 +3,10 @@
 use indoc::indoc;
 use toml::Table;
 
+use edgelag_test_support::lab::{load, load_with_file, try_load};
+use edgelag_test_support::snapshot::{Transcript, stored};
+
 use crate::edgelag::Folder;
-use crate::lab::{load, load_with_file, try_load};
-use crate::snapshot::{Transcript, stored};
 
 /// Optional tables of many kinds.
 const TABLES: &str = r#"

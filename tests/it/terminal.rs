@@ -8,8 +8,10 @@ mod width;
 use indoc::{formatdoc, indoc};
 use unicode_width::UnicodeWidthStr;
 
-use crate::edgelag::{Folder, SMALL};
-use crate::snapshot::{assert_text, stored};
+use edgelag_test_support::scenario_text::SMALL;
+use edgelag_test_support::snapshot::{assert_text, stored};
+
+use crate::edgelag::Folder;
 
 /// The number of columns of a line, without codes for colours.
 fn width(line: &str) -> usize {

@@ -6,7 +6,7 @@ mod style;
 
 use std::fs;
 
-use crate::repository::{has_extension, root};
+use edgelag_test_support::repository::{has_extension, root};
 
 /// All files below a folder with these extensions, sorted, as relative paths with their texts.
 fn files(folder: &str, extensions: &[&str]) -> Vec<(String, String)> {
@@ -33,6 +33,13 @@ fn files(folder: &str, extensions: &[&str]) -> Vec<(String, String)> {
     }
 
     found.sort();
+    found
+}
+
+/// The Rust files below a folder, without integration tests.
+fn product_files(folder: &str) -> Vec<(String, String)> {
+    let mut found = files(folder, &["rs"]);
+    found.retain(|(name, _)| !name.contains("/tests/it/"));
     found
 }
 
@@ -80,8 +87,8 @@ fn the_simulation_has_no_interior_mutability() {
     const WAYS: [&str; 3] = ["std::cell", "Mutex", "RwLock"];
 
     let mut wrong = Vec::new();
-    for folder in ["src/model", "src/sim/oracle", "src/sim"] {
-        for (name, text) in files(folder, &["rs"]) {
+    for folder in ["src/model", "src/sim"] {
+        for (name, text) in product_files(folder) {
             for (number, line) in code(&text) {
                 if WAYS.iter().any(|way| line.contains(way)) {
                     wrong.push(format!("{name}:{number}: {}", line.trim()));
@@ -98,7 +105,7 @@ fn the_simulation_has_no_interior_mutability() {
 #[test]
 fn independent_chances_are_counted_in_one_module() {
     let mut makers_of_shares = Vec::new();
-    for (name, text) in files("src", &["rs"]) {
+    for (name, text) in product_files("src") {
         if name.starts_with("src/stats") || name.starts_with("src/measure") {
             continue;
         }

@@ -2,7 +2,9 @@
 
 use indoc::formatdoc;
 
-use crate::edgelag::{Folder, SMALL};
+use edgelag_test_support::scenario_text::SMALL;
+
+use crate::edgelag::Folder;
 
 /// A row about the stale reads at all locations.
 #[derive(Debug, PartialEq)]

@@ -7,9 +7,10 @@ use edgelag_measure::{
     Conformity, MeasurementFile, Observation, Places, Purpose, Validated, observations,
 };
 use edgelag_stats::Estimate;
+use edgelag_test_support::measurement_files::{HISTORY_COLUMNS, STALE_HISTORY};
+use edgelag_test_support::snapshot::{assert_text, stored};
 
 use crate::edgelag::{Folder, Ran, interrupted};
-use crate::snapshot::{assert_text, stored};
 
 /// A store in Frankfurt that needs an exponential time of 10 ms on average. Users in Singapore are
 /// 80 ms away.
@@ -712,4 +713,21 @@ fn the_first_signal_ends_every_kind_of_prediction() {
             .exits(143)
             .prints_nothing();
     }
+}
+
+/// Without its last row, this history would have no stale read.
+#[test]
+fn a_lost_line_end_does_not_hide_a_stale_read() {
+    let [first, second, stale] = STALE_HISTORY;
+    let text = format!("{HISTORY_COLUMNS},remark\n{first},\n{second},{stale},\n");
+    Folder::with_small()
+        .file("h.csv", text)
+        .edgelag("validate small.toml h.csv")
+        .run()
+        .exits(2)
+        .prints_nothing()
+        .stderr_eq(str![[r#"
+error: cannot read h.csv: line 3: it has 17 fields, but there are 9 columns
+
+"#]]);
 }

@@ -1,80 +1,9 @@
-//! Explanations of stale reads: they match the exported history, the suggested changes have the
-//! stated effect, and tracing does not affect the trial.
+//! `why`: its explanations of stale reads, and the stated effect of the changes that it suggests.
 
 mod command;
 mod elsewhere;
-pub(crate) mod exported;
 mod inputs;
 mod known;
-mod one_key;
-mod published;
 mod reasons;
 mod remedies;
-mod statements;
 mod typical;
-
-use edgelag_base::{KeyId, NamespaceIx};
-use edgelag_sim::inspect::trace_trial;
-use edgelag_sim::record_trial;
-
-use crate::generator::{Feature, READS_AND_UPDATES, READS_AND_WRITES, Sample, Scenarios};
-
-/// One of the three most popular keys of any namespace.
-fn popular_key(sample: &Sample) -> (NamespaceIx, KeyId) {
-    let mut keys = Vec::new();
-    for (position, namespace) in sample.case().namespaces.iter().enumerate() {
-        for key in 0..namespace.catalogue.count().min(3) {
-            keys.push((NamespaceIx::from_position(position), KeyId(key as u32)));
-        }
-    }
-    sample.pick(&keys)
-}
-
-/// Compares all results of a trial with and without tracing a key. Returns the number of steps.
-fn assert_leaves_no_trace(sample: &Sample) -> usize {
-    let (observations, history) = record_trial(sample.case(), 0).expect("nothing waits");
-    let (namespace, key) = popular_key(sample);
-    let traced = trace_trial(sample.case(), 0, namespace, key).expect("nothing waits");
-
-    assert_eq!(observations.fingerprint, traced.observations.fingerprint);
-    assert_eq!(observations.events, traced.observations.events);
-    assert!(
-        format!("{observations:?}") == format!("{:?}", traced.observations),
-        "the counts differ"
-    );
-    assert!(
-        format!("{history:?}") == format!("{:?}", traced.history),
-        "the histories differ"
-    );
-    traced.trace.steps.len()
-}
-
-/// Scenarios of all policies with outages and caches, in which writes may depend on reads.
-fn with_outages_and_caches() -> Scenarios {
-    Scenarios::any_policy()
-        .mixes(&[READS_AND_WRITES, READS_AND_UPDATES])
-        .allow(&[Feature::Outages, Feature::StaleIfError])
-        .sometimes(Feature::Caches, 67)
-}
-
-/// Tracing changes nothing, over random scenarios of all policies with faults.
-#[test]
-#[ignore = "slow: 4 s"]
-fn tracing_changes_nothing_under_any_policy() {
-    let scenarios = with_outages_and_caches()
-        .allow(&[Feature::Sessions])
-        .sometimes(Feature::LocalCaches, 35);
-
-    let mut steps = 0;
-    scenarios.check(120, |sample| steps += assert_leaves_no_trace(sample));
-    assert!(steps > 10_000, "{steps}");
-}
-
-/// Tracing changes nothing, over random caches with many simultaneous events.
-#[test]
-#[ignore = "slow: 3 s"]
-fn tracing_changes_nothing_in_any_cache() {
-    let mut steps = 0;
-    Scenarios::simultaneous_events().check(120, |sample| steps += assert_leaves_no_trace(sample));
-    assert!(steps > 10_000, "{steps}");
-}

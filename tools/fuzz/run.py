@@ -27,12 +27,16 @@ SEEDS = {
         "scenarios/**/*.toml",
         "src/scenario/presets/*.toml",
         "tools/fuzz/corpus/*.toml",
-        "tests/it/**/*.rs",
+        "tests/**/*.rs",
+        "src/*/tests/**/*.rs",
     ],
     "trace": [
         "tools/fuzz/corpus/*.csv",
         "tests/it/replay.rs",
-        "tests/it/replay/*.rs",
+        "tests/support/fixtures/traces.rs",
+        "src/scenario/tests/it/replay.rs",
+        "src/scenario/tests/it/replay/*.rs",
+        "src/sim/tests/it/trace_ttl.rs",
         "tools/fuzz/seeds/trace/*",
     ],
     "measurements": [
@@ -40,11 +44,13 @@ SEEDS = {
         "src/measure/**/*.rs",
         "tests/it/calibrate*.rs",
         "tests/it/calibrate/**/*",
+        "tests/support/measurement_files.rs",
         "tools/fuzz/seeds/trace/*",
     ],
     "history": [
         "src/measure/history/*.rs",
-        "tests/it/histories/**/*.rs",
+        "tests/it/histories.rs",
+        "src/report/tests/it/histories/*.rs",
         "tools/fuzz/seeds/history/*",
     ],
 }

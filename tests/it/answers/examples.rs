@@ -3,9 +3,10 @@
 //! The snapshots show that a text has changed, not that its numbers are right. Read a changed one
 //! as a hurried new user would: the verdict has to agree with the table.
 
+use edgelag_test_support::repository::root;
+use edgelag_test_support::snapshot::stored;
+
 use crate::edgelag::Folder;
-use crate::repository::root;
-use crate::snapshot::stored;
 
 /// The models that are not published scenarios.
 const MODELS: &str = "tests/it/answers/examples";

@@ -11,7 +11,9 @@ use serde_json::Value;
 use sha2::{Digest, Sha256};
 use snapbox::str;
 
-use crate::edgelag::{Edgelag, Folder, Ran, SMALL, signal, until};
+use edgelag_test_support::scenario_text::SMALL;
+
+use crate::edgelag::{Edgelag, Folder, Ran, signal, until};
 
 const MINE: &str = "a week of work\n";
 

@@ -4,9 +4,10 @@ use std::fs;
 
 use snapbox::str;
 
+use edgelag_test_support::repository::has_extension;
+
 use super::assert_complete;
 use crate::edgelag::{Edgelag, Folder, interrupted, until};
-use crate::repository::has_extension;
 
 /// No folder can be created below a regular file, not even by root.
 #[test]

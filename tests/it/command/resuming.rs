@@ -4,7 +4,9 @@ use std::time::{Duration, Instant};
 
 use indoc::formatdoc;
 
-use crate::edgelag::{Folder, Ran, SMALL, interrupted, signal, until};
+use edgelag_test_support::scenario_text::SMALL;
+
+use crate::edgelag::{Folder, Ran, interrupted, signal, until};
 
 const RESUME: &str = "rerun the command to resume";
 

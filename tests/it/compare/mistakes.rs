@@ -3,9 +3,11 @@
 use indoc::indoc;
 use snapbox::{IntoData, str};
 
+use edgelag_test_support::scenario_text::SMALL;
+use edgelag_test_support::snapshot::{Transcript, assert_text, stored};
+
 use super::with;
-use crate::edgelag::{Folder, SMALL, interrupted, until};
-use crate::snapshot::{Transcript, assert_text, stored};
+use crate::edgelag::{Folder, interrupted, until};
 
 /// The output of `edgelag ARGS` for the small scenario with invalid variants, as `s.toml`. Its last
 /// line is the 18th.

@@ -3,10 +3,11 @@
 use serde_json::Value;
 use unicode_width::UnicodeWidthStr;
 
+use edgelag_test_support::generator::part::{Part, all, fields, maybe, number, one_of, set};
+use edgelag_test_support::generator::{Context, Feature, Sample, Scenarios, policy};
+
 use crate::answers::{self, stored_answer, verdict};
 use crate::edgelag::Folder;
-use crate::generator::part::{Part, all, fields, maybe, number, one_of, set};
-use crate::generator::{Context, Feature, Sample, Scenarios, policy};
 
 /// Two to four random systems for the same small workload, some with faults, caches or prices.
 fn comparisons() -> Scenarios {

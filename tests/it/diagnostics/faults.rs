@@ -3,8 +3,9 @@
 use indoc::indoc;
 use snapbox::str;
 
+use edgelag_test_support::snapshot::{Transcript, assert_text, stored};
+
 use super::{refused, small};
-use crate::snapshot::{Transcript, assert_text, stored};
 
 /// The error messages for the small scenario with a fault.
 #[track_caller]

@@ -3,10 +3,11 @@
 use indoc::indoc;
 use snapbox::str;
 
+use edgelag_test_support::repository::has_extension;
+use edgelag_test_support::snapshot::{Transcript, stored};
+
 use super::{refused, small};
 use crate::edgelag::Folder;
-use crate::repository::has_extension;
-use crate::snapshot::{Transcript, stored};
 
 #[test]
 fn files_that_extend_one_another_in_a_cycle() {

@@ -2,9 +2,10 @@
 
 use indoc::{formatdoc, indoc};
 
+use edgelag_test_support::snapshot::{Transcript, stored};
+
 use super::refused;
 use crate::edgelag::Folder;
-use crate::snapshot::{Transcript, stored};
 
 /// A deployment, and visitors whose table ends the text and lacks `steps`.
 const SITE: &str = r#"horizon = "60s"
@@ -119,7 +120,7 @@ fn with_flows(count: usize) -> String {
 /// With the two steps of the deployment and that of the visitors, the 100th flow exceeds the limit.
 #[test]
 fn all_steps_together_are_limited() {
-    crate::lab::load(&with_flows(99));
+    edgelag_test_support::lab::load(&with_flows(99));
     let message = only_error(&with_flows(100));
     assert!(message.starts_with("error: the steps of all clients exceed the limit of 2000"));
 }

@@ -3,9 +3,11 @@
 use indoc::{formatdoc, indoc};
 use snapbox::str;
 
+use edgelag_test_support::scenario_text::SMALL;
+use edgelag_test_support::snapshot::{Transcript, stored};
+
 use super::{refused, small};
-use crate::edgelag::{Folder, Ran, SMALL};
-use crate::snapshot::{Transcript, stored};
+use crate::edgelag::{Folder, Ran};
 
 /// An edit of the small scenario that must be refused: its name, and the texts to replace.
 type Bad = (&'static str, &'static [(&'static str, &'static str)]);

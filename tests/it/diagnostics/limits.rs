@@ -8,11 +8,12 @@ use snapbox::str;
 
 use edgelag_base::SourceFile;
 use edgelag_scenario as scenario;
+use edgelag_test_support::lab::try_load;
+use edgelag_test_support::scenario_text::SMALL;
+use edgelag_test_support::snapshot::{Transcript, assert_text, stored};
 
 use super::small;
-use crate::edgelag::{Folder, SMALL};
-use crate::lab::try_load;
-use crate::snapshot::{Transcript, assert_text, stored};
+use crate::edgelag::Folder;
 
 /// The arrivals and the mix of [`SMALL`], which a trace replaces.
 const ARRIVALS: &str = "arrivals.poisson = \"20/s\"\nmix = { read = 0.9, write = 0.1 }";

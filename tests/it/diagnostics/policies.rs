@@ -4,8 +4,9 @@
 use indoc::formatdoc;
 use snapbox::str;
 
+use edgelag_test_support::snapshot::{Transcript, assert_text, stored};
+
 use super::{refused, says, small};
-use crate::snapshot::{Transcript, assert_text, stored};
 
 const POLICY: &str = "replication.quorum = { r = 1, w = 2 }";
 

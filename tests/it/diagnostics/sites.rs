@@ -3,9 +3,10 @@
 use indoc::{formatdoc, indoc};
 use snapbox::str;
 
+use edgelag_test_support::scenario_text::SMALL;
+use edgelag_test_support::snapshot::{Transcript, assert_text, stored};
+
 use super::refused;
-use crate::edgelag::SMALL;
-use crate::snapshot::{Transcript, assert_text, stored};
 
 /// The error messages for the small scenario with additional lines.
 #[track_caller]

@@ -3,9 +3,10 @@
 use indoc::indoc;
 use snapbox::str;
 
+use edgelag_test_support::snapshot::{Transcript, assert_text, stored};
+
 use super::small;
 use crate::edgelag::Folder;
-use crate::snapshot::{Transcript, assert_text, stored};
 
 /// A misspelt key, an unknown location, an unknown namespace, a missing unit and an unknown metric.
 #[test]

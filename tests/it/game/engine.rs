@@ -5,8 +5,9 @@ use std::fs;
 
 use serde::Serialize;
 
+use edgelag_test_support::repository::root;
+
 use crate::edgelag::Folder;
-use crate::repository::root;
 
 /// The scenario behind the maps. The browser tests run it, too.
 const CITIES: &str = "tests/browser/game/cities.toml";

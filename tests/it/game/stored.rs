@@ -7,10 +7,10 @@ use std::fs;
 use serde::Serialize;
 
 use edgelag_model::case::Case;
+use edgelag_test_support::repository::{assert_generated, root};
 
 use super::engine::{self, COMPARISON, Cost};
 use crate::edgelag::Folder;
-use crate::repository::{assert_generated, root};
 
 /// The positions of the page's sliders, in seconds.
 const TTLS: [u32; 11] = [0, 1, 2, 5, 10, 20, 30, 45, 60, 90, 120];

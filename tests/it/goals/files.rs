@@ -2,7 +2,8 @@
 
 use serde_json::json;
 
-use super::assessed::{EXACT, requiring};
+use edgelag_test_support::fixtures::goals::{EXACT, requiring};
+
 use crate::edgelag::Folder;
 
 const GOALS: &str = "results/s/goals.csv";

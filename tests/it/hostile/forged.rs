@@ -10,9 +10,10 @@ use edgelag_cli::JournalHeader;
 use edgelag_cli::args::Shard;
 use edgelag_experiment::{DecodedTrial, decode, encode};
 use edgelag_sim::counters::Observations;
+use edgelag_test_support::fixtures::workloads::FOUR;
+use edgelag_test_support::snapshot::assert_text;
 
 use crate::edgelag::{Folder, Ran};
-use crate::snapshot::assert_text;
 
 const JOURNAL: &str = "results/s-shards/1-of-1/trials.edgelag";
 
@@ -51,7 +52,7 @@ struct SavedShard {
 
 impl SavedShard {
     fn new() -> SavedShard {
-        let folder = Folder::empty().file("s.toml", crate::sweep::FOUR);
+        let folder = Folder::empty().file("s.toml", FOUR);
         folder.edgelag("run s.toml -q --shard 1/1").run().exits(0);
         let entries = entries(&folder.bytes(JOURNAL));
         SavedShard { folder, entries }

@@ -6,8 +6,10 @@ use std::process::{Command, Stdio};
 
 use snapbox::str;
 
-use crate::edgelag::{Folder, SMALL};
-use crate::snapshot::{Transcript, stored};
+use edgelag_test_support::scenario_text::SMALL;
+use edgelag_test_support::snapshot::{Transcript, stored};
+
+use crate::edgelag::Folder;
 
 const EXPORT: &str = "history export small.toml --out";
 

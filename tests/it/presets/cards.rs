@@ -1,8 +1,7 @@
 //! Cards of presets: published figures next to those of edgelag.
 
 use edgelag_scenario::preset_named;
-
-use crate::repository::root;
+use edgelag_test_support::repository::root;
 
 /// The cards that `tools/cards` has written.
 fn published_cards() -> String {

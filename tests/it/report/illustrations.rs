@@ -3,9 +3,10 @@
 use indoc::indoc;
 use serde_json::Value;
 
+use edgelag_test_support::pictures;
+
 use crate::answers::{stored_answer, verdict};
 use crate::edgelag::Folder;
-use crate::report::pictures;
 
 /// One store whose reads take an exponential time of 10 ms on average, and whose writes take 30 ms.
 const EXPONENTIAL: &str = r#"

@@ -2,16 +2,18 @@
 //! without external resources.
 
 use base64::prelude::{BASE64_STANDARD, Engine};
-use edgelag_report::PageContent;
-use edgelag_scenario::{Topic, preset_named, values_of_preset};
 use indoc::indoc;
 use serde_json::Value;
 use sha2::{Digest, Sha256};
 use snapbox::str;
 
-use crate::edgelag::{Folder, SMALL};
-use crate::repository::root;
-use crate::snapshot::{Transcript, stored};
+use edgelag_report::PageContent;
+use edgelag_scenario::{Topic, preset_named, values_of_preset};
+use edgelag_test_support::repository::root;
+use edgelag_test_support::scenario_text::SMALL;
+use edgelag_test_support::snapshot::{Transcript, stored};
+
+use crate::edgelag::Folder;
 
 fn small() -> Folder {
     let folder = Folder::with_small();

@@ -2,9 +2,11 @@
 
 use indoc::indoc;
 
+use edgelag_test_support::lab;
+use edgelag_test_support::scenario_text::SMALL;
+
 use crate::answers::{answer_to, stored_answer};
-use crate::edgelag::{Folder, SMALL};
-use crate::lab;
+use crate::edgelag::Folder;
 use crate::report::page;
 
 /// Each key is read once in 10 s, so no read is thinned, and all have about the same weight.

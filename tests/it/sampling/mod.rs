@@ -1,15 +1,5 @@
-//! Weighted samples of large traffic: beside full runs, beside formulas, and what they refuse.
+//! The commands on weighted samples of large traffic, and the memory that they need.
 
-mod beside_full;
 mod commands;
-mod comparison;
-mod couplings;
-mod coverage;
 mod evidence;
-mod laws;
-mod long_effects;
 mod memory;
-mod observers;
-mod plans;
-mod servers;
-mod weights;

@@ -3,9 +3,10 @@
 use indoc::indoc;
 use serde_json::Value;
 
+use edgelag_test_support::lab::{first_history, load_with_file};
+
 use super::SCENARIO;
 use super::server::{Server, json};
-use crate::lab::{first_history, load_with_file};
 
 /// Many simulated clients, which read the keys that were put.
 fn busy_scenario() -> String {

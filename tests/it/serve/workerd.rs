@@ -6,8 +6,9 @@ use std::process::{Child, Command, Stdio};
 use indoc::formatdoc;
 use minreq::Response;
 
+use edgelag_test_support::repository::root;
+
 use super::server::Server;
-use crate::repository::root;
 
 /// The processes of workerd, which end with the test.
 struct Workers {

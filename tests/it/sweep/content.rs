@@ -6,10 +6,11 @@ use snapbox::str;
 
 use edgelag_base::SourceFile;
 use edgelag_scenario::{Scenario, Setting, load, presets};
+use edgelag_test_support::fixtures::workloads::FOUR;
+use edgelag_test_support::repository::root;
 
 use super::undisturbed;
 use crate::edgelag::Folder;
-use crate::repository::root;
 
 /// A scenario with access to the files of the project.
 fn loaded(text: &str, settings: &[&str]) -> Scenario {
@@ -154,7 +155,7 @@ error: shard/trials.edgelag contains 2 trials of another scenario, seed or setti
 /// A longer TTL gives more stale reads.
 #[test]
 fn a_long_sweep_gives_the_trend_and_a_short_table() {
-    let (scenario, _) = super::FOUR.split_once("[sweep]").unwrap();
+    let (scenario, _) = FOUR.split_once("[sweep]").unwrap();
     let axis = r#""namespace.kv.cache.edge.ttl" = { from = "50ms", to = "5s", steps = 100 }"#;
     let folder = Folder::empty().file("s.toml", format!("{scenario}[sweep]\n{axis}\n"));
     let text = folder.edgelag("run s.toml").run().exits(0).stdout();

@@ -4,9 +4,11 @@ use std::fs;
 
 use snapbox::str;
 
-use super::{FOUR, undisturbed};
+use edgelag_test_support::fixtures::workloads::FOUR;
+use edgelag_test_support::snapshot::{Transcript, assert_text_like, stored};
+
+use super::undisturbed;
 use crate::edgelag::Folder;
-use crate::snapshot::{Transcript, assert_text_like, stored};
 
 const JOURNAL: &str = "results/s/trials.edgelag";
 

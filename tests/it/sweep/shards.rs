@@ -4,9 +4,11 @@ use std::fs;
 
 use snapbox::str;
 
-use super::{FOUR, undisturbed};
+use edgelag_test_support::fixtures::workloads::FOUR;
+use edgelag_test_support::snapshot::{Transcript, stored};
+
+use super::undisturbed;
 use crate::edgelag::Folder;
-use crate::snapshot::{Transcript, stored};
 
 fn shared(of: u32) -> Folder {
     let folder = Folder::empty().file("s.toml", FOUR);

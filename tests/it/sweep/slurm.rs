@@ -3,9 +3,10 @@
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use edgelag_test_support::repository::root;
+
 use super::undisturbed;
 use crate::edgelag::{Folder, until};
-use crate::repository::root;
 
 const TASKS: &str = "4";
 

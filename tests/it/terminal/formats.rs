@@ -2,8 +2,10 @@
 
 use serde_json::Value;
 
-use crate::edgelag::{Folder, SMALL};
-use crate::snapshot::{assert_text, stored};
+use edgelag_test_support::scenario_text::SMALL;
+use edgelag_test_support::snapshot::{assert_text, stored};
+
+use crate::edgelag::Folder;
 
 /// Goals that pass, fail, and cannot be decided by a single interval.
 const GOALS: &str = "require = ['stale_rate < 90%', 'latency{op=\"read\"}.p50 > 1h', \

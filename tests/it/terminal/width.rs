@@ -5,9 +5,11 @@ use std::fs;
 
 use unicode_width::UnicodeWidthStr;
 
+use edgelag_test_support::repository::root;
+use edgelag_test_support::scenario_text::SMALL;
+
 use super::width;
-use crate::edgelag::{Folder, Ran, SMALL};
-use crate::repository::root;
+use crate::edgelag::{Folder, Ran};
 
 /// The exit code of a Rust program that panics.
 const PANIC: i32 = 101;

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{assert_none, files, without_tests};
+use super::{assert_none, product_files, without_tests};
 
 /// Files that define each other's types: a distribution may consist of distributions.
 const MUTUAL: [&str; 2] = ["base/dist/sampler", "base/dist/spec"];
@@ -50,7 +50,7 @@ fn imports(own: &str, text: &str, modules: &BTreeSet<String>) -> BTreeSet<String
 
 #[test]
 fn no_files_import_each_other_in_a_circle() {
-    let files = files("src", &["rs"]).into_iter().map(|(name, text)| {
+    let files = product_files("src").into_iter().map(|(name, text)| {
         let name = name
             .trim_start_matches("src/")
             .trim_end_matches(".rs")

@@ -1,11 +1,11 @@
 //! Ways to save a line that make code harder to read, and that Clippy has no lint for.
 
-use super::{assert_none, code, files};
+use super::{assert_none, code, product_files};
 
 /// The lines of the program that match, with their places.
 fn lines_that(is_wrong: impl Fn(&str) -> bool) -> Vec<String> {
     let mut wrong = Vec::new();
-    for (name, text) in files("src", &["rs"]) {
+    for (name, text) in product_files("src") {
         for (number, line) in code(&text) {
             let line = line.trim();
             if is_wrong(line) {

@@ -6,9 +6,11 @@ use indoc::{formatdoc, indoc};
 use serde_json::Value;
 use snapbox::str;
 
-use crate::edgelag::{Folder, SMALL};
-use crate::repository::has_extension;
-use crate::snapshot::{Transcript, assert_text, assert_text_like, stored};
+use edgelag_test_support::repository::has_extension;
+use edgelag_test_support::scenario_text::SMALL;
+use edgelag_test_support::snapshot::{Transcript, assert_text, assert_text_like, stored};
+
+use crate::edgelag::Folder;
 
 const RESULTS: &str = "results/small";
 

@@ -3,9 +3,10 @@
 use indoc::formatdoc;
 use serde_json::Value;
 
+use edgelag_test_support::pictures::words;
+
 use super::known::{MILLISECOND, SECOND, instant};
 use crate::edgelag::Folder;
-use crate::report::pictures::words;
 
 /// One key and one replica in IAD. A client in GRU writes once. Clients in FRA and SIN read every
 /// 4 s through caches with a TTL of 11.5 s. Round trips between any two locations take 100 ms, and

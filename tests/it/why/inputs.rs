@@ -5,7 +5,9 @@ use std::fs;
 use indoc::indoc;
 use snapbox::str;
 
-use crate::edgelag::{Folder, SMALL};
+use edgelag_test_support::scenario_text::SMALL;
+
+use crate::edgelag::Folder;
 
 const ROUND_TRIPS: &str = indoc! {"
     from,to,rtt_ms

@@ -4,46 +4,7 @@ use std::fs;
 
 use serde_json::Value;
 
-use edgelag_experiment::Results;
-use edgelag_explain::{StaleKey, TrialContext, Why};
-
-use super::with_outages_and_caches;
 use crate::edgelag::Folder;
-use crate::report::pictures::assert_clear_texts;
-
-/// Explains reads of random scenarios of all policies with faults. Each is in the history as a
-/// stale read, and has a chart whose texts can be read.
-#[test]
-fn a_run_explains_a_stale_read_under_any_policy() {
-    let mut explained = 0;
-    with_outages_and_caches().check(150, |sample| {
-        let outcomes = sample.run(1);
-        let operations = Results::of(&outcomes).operations(sample.scenario());
-        let stale_key = StaleKey::of(&outcomes[0]);
-        let Some(read) = stale_key.and_then(|key| key.explain(sample.scenario(), operations))
-        else {
-            return;
-        };
-        let facts = &read.explanation.facts;
-        assert!(facts.behind > 0 && facts.missed.committed <= facts.read.begun);
-
-        let why = Why {
-            scenario: "random",
-            trial_context: TrialContext {
-                case: &sample.scenario().cases[read.case],
-                single_case: &sample.scenario().single_case(read.case),
-                trial: read.trial,
-                files: &|_: &str| Err("no file is needed".to_owned()),
-            },
-            reads: &[],
-            flows: &[],
-            remedies: None,
-        };
-        assert_clear_texts("the chart", &why.diagram(&read.explanation));
-        explained += 1;
-    });
-    assert!(explained > 30, "{explained}");
-}
 
 /// Whether the page in `results` shows a stale read. Asserts that the files there agree.
 fn shows_a_stale_read(folder: &Folder, results: &str) -> bool {

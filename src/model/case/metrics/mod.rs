@@ -1,6 +1,5 @@
 //! The metrics of `summary.csv`: meaning, unit, statistics and range. Goals, confidence bounds,
-//! `edgelag list metrics`, the page and the README use this table. `tests/it/metrics.rs` compares it
-//! with published results and the README.
+//! `edgelag list metrics`, the page and the README use this table.
 
 mod columns;
 mod measure;

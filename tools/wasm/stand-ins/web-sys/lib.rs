@@ -5,7 +5,7 @@
 //! runs in a worker, which has no page, and our charts measure their text themselves.
 //!
 //! So nothing here is ever called, unless a chart uses a caption, a legend or a right-hand axis of
-//! plotters. That would panic, and `tests/it/playground/wasm.rs` would fail.
+//! plotters. That would panic, and `src/teach/tests/it/playground/wasm.rs` would fail.
 
 /// Window, document and element in one.
 #[derive(Debug)]

@@ -1,0 +1,301 @@
+//! Monthly costs: examples calculated by hand, and invariants.
+
+mod servers;
+mod systems;
+
+use indoc::indoc;
+use rand::RngExt;
+
+use edgelag_base::RngStream;
+use edgelag_experiment::{self as experiment, CaseTrials, Summary};
+use edgelag_model::case::MetricName;
+use edgelag_model::price::{CostItem, ItemPrice, PriceSpec};
+use edgelag_model::workload::OpKind;
+use edgelag_scenario::Scenario;
+use edgelag_sim::Execution;
+use edgelag_test_support::fixtures::cost::{LISTED, in_step};
+use edgelag_test_support::generator::{Sample, Scenarios};
+use edgelag_test_support::lab::{FindByName, all_rows, load, load_with};
+
+fn run(scenario: &Scenario, execution: Execution) -> Vec<CaseTrials<'_>> {
+    experiment::run(&scenario.cases, 2, execution, &|_| true).expect("it applies")
+}
+
+fn summary(scenario: &Scenario, execution: Execution) -> Summary {
+    experiment::summarise(&run(scenario, execution))
+}
+
+fn cost(summary: &Summary, namespace: &str, part: &str) -> f64 {
+    let found = summary.find(namespace, part, "cost", "per_month");
+    found
+        .unwrap_or_else(|| panic!("{namespace} has no {part}"))
+        .value
+}
+
+const OWN: &str = indoc! {"
+    [namespace.own]
+    keys = { count = 3_000, size.constant = '1MB' }
+    replicas = ['here', 'there', 'yonder']
+    replication.quorum = { r = 1, w = 2 }
+    visibility = { delays = [], writes = 0 }
+    [namespace.own.price]
+    base_per_month = 5
+    reads = { each_million = 0.40, included = 5_000_000 }
+    writes = { each_million = 0.50, each_replica = true }
+    origin_requests = { each_million = 1, unit = '300kB' }
+    origin_bytes = { each_gb = 0.01 }
+    egress = { each_gb = 0.09, included = '920GB' }
+    storage = { each_gb = 0.02, each_replica = true }
+"};
+
+/// By hand: a month is 2,592 times 1,000 s, so it has 25.92 million reads, 2.592 million writes and
+/// 259,200 deletions. The price list includes 10 million reads, then 0.50 per million; 1 million
+/// writes, then 5.00; 1 million deletions; and 1 of 3 GB, then 0.50. The other list charges 0.40
+/// per million for all but 5 million reads. Without a cache all reads go to the replicas, and each
+/// transfers 1 MB twice: 25,920 GB. Its requests have units of 300 kB, so each read is four. Three
+/// replicas store 9 GB and are billed for 7.776 million writes.
+#[test]
+fn costs_match_a_calculation_by_hand() {
+    let scenario = load(&in_step(&format!("{LISTED}{OWN}")));
+    for execution in [Execution::General, Execution::Direct] {
+        let summary = summary(&scenario, execution);
+        for (namespace, part, expected) in [
+            ("listed", "reads", 7.96),
+            ("listed", "writes", 7.96),
+            ("listed", "deletes", 0.0),
+            ("listed", "storage", 1.0),
+            ("listed", "egress", 0.0),
+            ("listed", "*", 16.92),
+            ("own", "reads", 8.368),
+            ("own", "writes", 3.888),
+            ("own", "origin_requests", 103.68),
+            ("own", "origin_bytes", 259.20),
+            ("own", "egress", 2_250.0),
+            ("own", "storage", 0.18),
+            ("own", "base", 5.0),
+            ("own", "*", 2_630.316),
+            ("*", "reads", 16.328),
+            ("*", "*", 2_647.236),
+        ] {
+            let found = cost(&summary, namespace, part);
+            assert!(
+                (found - expected).abs() < 1e-9 * expected.max(1.0),
+                "{namespace} {part}: {found}"
+            );
+        }
+
+        let whole = summary
+            .find("*", "*", "cost", "per_month")
+            .expect("it is there");
+        assert_eq!(whole.interval, Some((whole.value, whole.value)));
+        assert_eq!(whole.trials, 3);
+    }
+}
+
+/// The results for values of this size behind a cache of 1 MB.
+fn with_sizes(size: &str) -> Summary {
+    let own = OWN
+        .replace("size.constant = '1MB'", size)
+        .replace("visibility =", "cache.edge.ttl = '10s'\nvisibility =");
+    let site = indoc! {"
+        [site.all]
+        at = 'here'
+        service.replica_read = '1ms'
+        cache.bytes = '1MB'
+    "};
+    let scenario = load(&in_step(&format!("{own}{site}")));
+    summary(&scenario, Execution::General)
+}
+
+/// By hand: a value of 10^9 GB never fits into the cache, so the 10,000 reads of a trial fetch
+/// 10^13 GB, and a month has 2,592 times as much. Three replicas store 3,000 such values each. Of
+/// the Pareto sizes, one in 42 has the greatest size, which is 1.8 · 10^10 GB.
+#[test]
+fn sums_of_huge_sizes_do_not_overflow() {
+    let constant = with_sizes("size.constant = '1000000000GB'");
+    for (part, expected) in [
+        ("origin_bytes", 2_592e13 * 0.01),
+        ("egress", 2_592e13 * 0.09),
+        ("storage", 9e12 * 0.02),
+    ] {
+        let found = cost(&constant, "own", part);
+        assert!((found / expected - 1.0).abs() < 1e-3, "{part}: {found}");
+    }
+
+    let pareto = with_sizes("size.pareto = { shape = 0.1, min = '1kB' }");
+    let found = cost(&pareto, "own", "storage");
+    assert!(found > 10.0 * 1.8e10 * 3.0 * 0.02, "{found}");
+}
+
+/// Hits count as egress too: eleven reads of 1 MB per second are 11 GB in 1,000 s, and 2,592 times
+/// as much in a month.
+#[test]
+fn hits_count_as_egress_once() {
+    let cached = LISTED.replace("count = 3_000", "count = 1").replace(
+        "price.list = 'workers-kv-paid'",
+        "cache.edge.ttl = '10h'\nprice.egress = { each_gb = 1 }",
+    );
+    let scenario = load_with(
+        &in_step(&cached.replace("listed", "own")),
+        &["client.own-writers.mix={ read = 1 }".to_owned()],
+    );
+
+    for execution in [Execution::General, Execution::Direct] {
+        let found = cost(&summary(&scenario, execution), "own", "egress");
+        assert!((found - 11.0 * 2_592.0).abs() < 1e-6, "{found}");
+    }
+}
+
+/// The quota accepts one write per second. With a write every 400 ms that is one in three: 1,000 in
+/// 1,200 s, and 2,160 times as many in a month.
+#[test]
+fn rejected_writes_cost_nothing() {
+    let refused = LISTED
+        .replace(
+            "price.list = 'workers-kv-paid'",
+            "price.writes = { each_million = 1_000_000 }",
+        )
+        .replace("count = 3_000", "count = 1")
+        + "quota.writes_per_key = '1/s'\n";
+
+    let settings = [
+        "horizon='1210s'",
+        "client.own-writers.arrivals.every='400ms'",
+    ]
+    .map(str::to_owned);
+    let scenario = load_with(&in_step(&refused.replace("listed", "own")), &settings);
+    let found = cost(&summary(&scenario, Execution::General), "own", "writes");
+    assert!((found - 1_000.0 * 2_160.0).abs() < 1e-6, "{found}");
+}
+
+/// With operations at regular intervals, half the horizon gives the same monthly cost.
+#[test]
+fn monthly_cost_does_not_depend_on_the_horizon() {
+    let text = in_step(LISTED);
+    for horizon in ["510s", "1010s", "2010s"] {
+        let scenario = load_with(&text, &[format!("horizon='{horizon}'")]);
+        let found = cost(&summary(&scenario, Execution::Direct), "listed", "*");
+        assert!((found - 16.92).abs() < 1e-9, "{horizon}: {found}");
+    }
+}
+
+/// Student's interval of five costs, each calculated by hand from the reads of a trial; t(4, 0.975)
+/// = 2.776445 (any table).
+#[test]
+fn the_interval_follows_from_the_costs_of_trials() {
+    let text = in_step(LISTED);
+    let settings = [
+        "trials=5",
+        "client.listed-readers.arrivals={ poisson = '40/s' }",
+    ]
+    .map(str::to_owned);
+    let scenario = load_with(&text, &settings);
+    let outcomes = run(&scenario, Execution::Direct);
+
+    let mut costs = Vec::new();
+    for trial in &outcomes[0].trials {
+        let reads = trial.namespaces[0].all.op(OpKind::Read).judged.reads;
+        let reads_of_a_month = reads as f64 * 2_592.0;
+        costs.push((reads_of_a_month - 10e6) * 0.5e-6);
+    }
+    let mean = costs.iter().sum::<f64>() / 5.0;
+    let deviation = (costs.iter().map(|cost| (cost - mean).powi(2)).sum::<f64>() / 4.0).sqrt();
+    let half = 2.776_445 * deviation / 5f64.sqrt();
+
+    let summary = experiment::summarise(&outcomes);
+    let found = summary
+        .find("listed", "reads", "cost", "per_month")
+        .expect("it is there");
+    let (lo, hi) = found.interval.expect("five trials have one");
+
+    assert!(
+        (found.value - mean).abs() < 1e-9,
+        "{} for {mean}",
+        found.value
+    );
+    assert!(
+        (lo - (mean - half)).abs() < 1e-5 && (hi - (mean + half)).abs() < 1e-5,
+        "{lo} to {hi} for ± {half}"
+    );
+}
+
+/// Cost never decreases with usage, included usage is free, and cost has no jumps.
+#[test]
+fn cost_increases_with_usage() {
+    let mut rng = RngStream::of_trial(6, 0).named("tariffs").rng();
+    for index in 0..300 {
+        let included: u64 = rng.random_range(0..5_000_000);
+        let first: f64 = rng.random_range(0.0..9.0);
+        let text = format!("reads = {{ each_million = {first}, included = {included} }}");
+        let price = toml::from_str::<PriceSpec>(&text)
+            .unwrap_or_else(|error| panic!("{text}: {error}"))
+            .with_defaults_from(None);
+        let (item, ItemPrice { tariff, .. }) = &price.parts[0];
+        assert_eq!(*item, CostItem::Reads);
+        assert_eq!(tariff.cost(included as f64), 0.0, "{index}: {text}");
+
+        let mut used = 0.0;
+        for _ in 0..40 {
+            let more = rng.random_range(0.0..1_000_000.0);
+            let increase = tariff.cost(used + more) - tariff.cost(used);
+            let most = more / 1e6 * 9.0;
+            assert!(
+                (0.0..=most + 1e-9).contains(&increase),
+                "{index}: {text}: {increase} for {more} after {used}"
+            );
+            used += more;
+        }
+        assert_eq!(tariff.cost(0.0), 0.0, "{index}: {text}");
+    }
+}
+
+/// All executions give the same cost, also for answers of varying size. Without a cache, and with a
+/// value for every key, answered bytes equal the bytes from the origin.
+#[test]
+#[ignore = "slow: 6 s"]
+fn executions_give_the_same_cost() {
+    let mut weighed = 0;
+    let mut alike = 0;
+    Scenarios::simultaneous_events().check(240, |sample| {
+        let priced = with_sizes_and_prices(sample);
+        let text = priced.text();
+        let has_all_values = !text.contains("existing = 0") && !text.contains("mix.delete");
+
+        let mut bills = Vec::new();
+        for execution in [Execution::General, Execution::Direct] {
+            let outcomes = run(priced.scenario(), execution);
+            let tallies = &outcomes[0].trials[0].namespaces;
+            for (namespace, tally) in priced.case().namespaces.iter().zip(tallies) {
+                weighed += u32::from(tally.answered_bytes > 0);
+                if namespace.edge.is_none() && has_all_values {
+                    assert_eq!(tally.answered_bytes, tally.all.origin_bytes);
+                    alike += u32::from(tally.answered_bytes > 0);
+                }
+            }
+
+            let mut bill = all_rows(&outcomes);
+            bill.retain(|row| row.metric() == MetricName::Cost);
+            bills.push(bill);
+        }
+
+        assert_eq!(bills[0], bills[1]);
+    });
+
+    assert!(
+        weighed > 100 && alike > 5,
+        "{weighed} and {alike} have something to weigh"
+    );
+}
+
+/// The scenario with values of varying size, and a price for everything.
+fn with_sizes_and_prices(sample: &Sample) -> Sample {
+    let settings = "keys.size.uniform = { min = '10B', max = '9kB' }, \
+                    price = { reads.each_million = 1, writes.each_million = 2, \
+                    deletes.each_million = 3, origin_requests.each_million = 4, \
+                    origin_bytes.each_gb = 5, egress.each_gb = 6, storage.each_gb = 7 }";
+    let namespaces = sample.case().namespaces.iter();
+    let tables: Vec<String> = namespaces
+        .map(|namespace| format!("namespace.{} = {{ {settings} }}", namespace.name))
+        .collect();
+    sample.with(&tables.join(", "))
+}

@@ -1,0 +1,193 @@
+//! The servers that are billed are the servers that are simulated, at the prices of their regions.
+
+use indoc::{formatdoc, indoc};
+
+use edgelag_experiment::{self as experiment, Summary};
+use edgelag_model::price::price_lists;
+use edgelag_model::topology;
+use edgelag_scenario as scenario;
+use edgelag_sim::Execution;
+use edgelag_test_support::lab::{load, load_with};
+
+use super::{cost, run};
+
+const BRIEFLY: &str = "trials = 2\nwarmup = '0s'\nhorizon = '100ms'\n";
+
+fn summary(text: &str, settings: &[String]) -> Summary {
+    let scenario = load_with(&format!("{BRIEFLY}{text}"), settings);
+    experiment::summarise(&run(&scenario, Execution::Direct))
+}
+
+#[track_caller]
+fn assert_dollars(found: f64, expected: f64) {
+    assert!(
+        (found - expected).abs() < 0.005,
+        "{found} USD, by hand {expected} USD"
+    );
+}
+
+/// A namespace with replicas at these locations and with these prices, and its clients.
+fn namespace(name: &str, replicas: &str, price: &str) -> String {
+    formatdoc! {"
+        [namespace.{name}]
+        keys = {{ count = 1000, size.constant = '1MB' }}
+        replicas = {replicas}
+        replication.quorum = {{ r = 1, w = 1 }}
+        price = {{ {price} }}
+        [client.{name}]
+        at = 'IAD'
+        namespace = '{name}'
+        arrivals.poisson = '1/s'
+    "}
+}
+
+const NETWORK: &str = "network.rtt.constant = '10ms'\n";
+
+const SITES: &str = indoc! {"
+    [site.large]
+    at = 'IAD'
+    servers = 5
+    service.replica_read = '1ms'
+    [site.small]
+    at = 'FRA'
+    servers = 2
+    service.replica_write = '1ms'
+"};
+
+/// By hand, from the hourly price of the machine in us-east-1 for 720 hours, and from the hourly
+/// prices of an m5.2xlarge in the regions: 0.384 USD in Ashburn, 0.460 in Frankfurt, 0.480 in
+/// Singapore, and 0.384 in Oregon.
+#[test]
+fn presets_cost_their_machines_in_their_regions() {
+    let m5_2xlarge = |hourly: &[f64]| 720.0 * hourly.iter().sum::<f64>();
+    let three_continents = (0.384 + 0.460 + 0.480) / 0.384;
+
+    for (preset, dollars) in [
+        ("postgres-async", 720.0 * 0.145 * three_continents),
+        ("redis-replicas", 720.0 * 0.156 * three_continents),
+        ("cassandra-local-quorum", 3.0 * m5_2xlarge(&[0.384, 0.460])),
+        // South Carolina is nearest to Ashburn or Ohio, and Belgium to Paris: 0.448 USD.
+        ("cockroachdb", m5_2xlarge(&[0.384, 0.384, 0.448])),
+    ] {
+        let found = summary(&format!("extends = 'preset:{preset}'"), &[]);
+        assert_dollars(cost(&found, "kv", "servers"), dollars);
+    }
+}
+
+/// No preset bills a replica that answers any load, and twice the servers cost twice as much.
+#[test]
+fn each_preset_bills_the_servers_that_it_simulates() {
+    let mut billed = 0;
+    for preset in scenario::presets() {
+        let case = &load(preset.text).cases[0];
+        if !case.namespaces[0].pays_for_servers() {
+            continue;
+        }
+        billed += 1;
+
+        let mut twice = String::new();
+        for (index, &at) in case.namespaces[0].placement.at.iter().enumerate() {
+            let location = &case.locations[at].name;
+            let Some(servers) = case.servers_of_replicas(at) else {
+                panic!("{} bills {location}, which has no capacity", preset.name);
+            };
+            twice += &formatdoc! {"
+                [site.twice-{index}]
+                at = '{location}'
+                servers = {}
+                service.replica_read = '1ms'
+            ",
+            2 * servers};
+        }
+
+        let base = format!(
+            "extends = 'preset:{}'\nnamespace.kv.outages = []\n",
+            preset.name
+        );
+        let usual = cost(&summary(&base, &[]), "kv", "servers");
+        let doubled = cost(&summary(&format!("{base}{twice}"), &[]), "kv", "servers");
+        assert_dollars(doubled, 2.0 * usual);
+    }
+
+    assert!(billed >= 10, "{billed} presets");
+}
+
+/// Five servers in IAD, two in FRA, and one for the replica without a site. A price without a list
+/// is the same everywhere.
+#[test]
+fn a_replica_without_capacity_is_one_server_and_gets_a_warning() {
+    let kv = namespace("kv", "['IAD', 'FRA', 'SIN']", "server_per_month = 10");
+    let text = format!("{NETWORK}{kv}{SITES}");
+    assert_dollars(cost(&summary(&text, &[]), "kv", "servers"), 80.0);
+
+    let warning = "the replica of `kv` in SIN is billed as one server, but answers any load; give it \
+                   a capacity: [site.NAME] at = \"replicas\", with `servers` and \
+                   `service.replica_read`";
+    let warns = |text: &str| {
+        let warnings = load(&format!("{BRIEFLY}{text}")).warnings_besides_answer();
+        warnings.iter().any(|found| found == warning)
+    };
+    assert!(warns(&text));
+    assert!(!warns(&text.replace("at = 'FRA'", "at = ['FRA', 'SIN']")));
+    assert!(!warns(&text.replace("server_per_month", "base_per_month")));
+}
+
+/// The first namespace pays for the five servers in IAD, so the second has only the two in FRA.
+#[test]
+fn shared_servers_are_billed_once() {
+    let first = namespace("first", "['IAD']", "server_per_month = 10");
+    let second = namespace("second", "['IAD', 'FRA']", "server_per_month = 10");
+    let found = summary(&format!("{NETWORK}{first}{second}{SITES}"), &[]);
+
+    assert_dollars(cost(&found, "first", "servers"), 50.0);
+    assert_dollars(cost(&found, "second", "servers"), 20.0);
+    assert_dollars(cost(&found, "*", "servers"), 70.0);
+}
+
+/// Servers with another price are other machines, so the second namespace pays for all seven.
+#[test]
+fn servers_with_different_prices_are_not_shared() {
+    let first = namespace("first", "['IAD']", "server_per_month = 10");
+    let second = namespace("second", "['IAD', 'FRA']", "server_per_month = 20");
+    let found = summary(&format!("{NETWORK}{first}{second}{SITES}"), &[]);
+
+    assert_dollars(cost(&found, "first", "servers"), 50.0);
+    assert_dollars(cost(&found, "second", "servers"), 140.0);
+}
+
+/// An m5.2xlarge costs 0.384 USD an hour in us-east-1, 0.508 in Cape Town, the nearest region to
+/// Johannesburg, and 0.480 in Sydney, the nearest to Auckland. Each replica has one server, and
+/// stores 1 GB.
+#[test]
+fn a_replica_costs_what_it_does_in_the_nearest_region() {
+    for (location, factor) in [
+        ("aws:us-east-1", 1.0),
+        ("JNB", 0.508 / 0.384),
+        ("AKL", 0.480 / 0.384),
+        ("nowhere", 1.0),
+    ] {
+        let price = "list = 'ec2-m5', server_per_month = 100, storage = { each_gb = 10, \
+                     each_replica = true }, base_per_month = 7";
+        let kv = namespace("kv", &format!("['{location}']"), price);
+        let found = summary(&format!("{NETWORK}locations.own.nowhere = {{}}\n{kv}"), &[]);
+
+        assert_dollars(cost(&found, "kv", "servers"), 100.0 * factor);
+        assert_dollars(cost(&found, "kv", "storage"), 10.0 * factor);
+        assert_dollars(cost(&found, "kv", "base"), 7.0);
+    }
+}
+
+/// Loading a scenario relies on this.
+#[test]
+fn lists_of_servers_and_of_dynamodb_have_built_in_regions() {
+    for (name, list) in price_lists() {
+        let factors = list.region_factors();
+        let has_regions = list.price.server_per_month.is_some() || name.starts_with("dynamodb");
+        assert_eq!(!factors.is_empty(), has_regions, "{name}");
+
+        for (region, factor) in factors {
+            assert!(topology::find(region).is_some(), "{name}: {region}");
+            assert!((1.0..2.0).contains(&factor), "{name}: {region}");
+        }
+    }
+}

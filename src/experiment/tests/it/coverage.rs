@@ -1,0 +1,185 @@
+//! Coverage of 95 % confidence intervals: scenarios with known answers, run with 400 seeds. Between
+//! 91 % and 98.25 % of the intervals must contain the true value. A correct interval fails this
+//! once in some thousand runs (binomial distribution, with one point of slack for Student's
+//! assumption of normality).
+
+mod seldom;
+
+use edgelag_experiment::{self as experiment, Compared, Scope, Summary};
+use edgelag_stats::Estimate;
+use edgelag_test_support::fixtures::coverage::{STALE_RATE, behind_a_ttl, covers};
+use edgelag_test_support::lab::{FindByName, load_with, measure, outcomes};
+use edgelag_test_support::scenario_text::scenario;
+
+const SEEDS: u32 = 400;
+
+/// The number of seeds whose interval contains each true value.
+fn held<const N: usize>(
+    text: &str,
+    figures: impl Fn(&Summary) -> [Estimate; N],
+    truth: [f64; N],
+) -> [u32; N] {
+    let mut held = [0; N];
+    for seed in 1..=SEEDS {
+        let scenario = load_with(text, &[format!("seed={seed}")]);
+        let found = figures(&experiment::summarise(&outcomes(&scenario)));
+        for figure in 0..N {
+            held[figure] += u32::from(covers(found[figure].interval, truth[figure]));
+        }
+    }
+    held
+}
+
+#[track_caller]
+fn promised(what: &str, held: u32) {
+    let share = f64::from(held) / f64::from(SEEDS);
+    assert!(
+        (0.91..=0.9825).contains(&share),
+        "{what}: {share} of the intervals hold the truth"
+    );
+}
+
+/// Stale reads behind a TTL of 60 s with 0.5 reads/s and 0.05 writes/s: 0.66122 of all reads, and
+/// hits l T / (1 + l T) = 30 / 31. One write makes many reads stale. Intervals that treat reads as
+/// independent would contain the true value less than half of the time.
+#[test]
+#[ignore = "slow: 5 s"]
+fn intervals_of_rates_contain_the_true_value() {
+    let figures = |summary: &Summary| {
+        ["stale_rate", "hit_ratio"]
+            .map(|metric| summary.find("kv", "read", metric, "rate").unwrap())
+    };
+    let text = behind_a_ttl("3600s", "0.05/s").text();
+    let [stale, hits] = held(&text, figures, [STALE_RATE, 30.0 / 31.0]);
+    promised("stale rate", stale);
+    promised("hit ratio", hits);
+}
+
+/// Two variants that differ in the TTL of `kv` and in the latency of `plain`.
+const TWO_VARIANTS: &str = r#"
+trials = 10
+warmup = "600s"
+horizon = "3600s"
+locations.own = { edge = {}, origin = {} }
+network.rtt.constant = "0ms"
+network.legs.request = "0ms"
+network.legs.read_request.exponential.mean = "10ms"
+[namespace.kv]
+keys.count = 1
+replicas = ["origin"]
+replication.quorum = { r = 1, w = 1 }
+cache.edge = { ttl = "60s" }
+visibility.writes = 0
+[namespace.plain]
+keys.count = 1
+replicas = ["origin"]
+replication.quorum = { r = 1, w = 1, coordinator = "local" }
+visibility.writes = 0
+[client.readers]
+at = "edge"
+namespace = "kv"
+arrivals.poisson = "0.5/s"
+[client.writers]
+at = "origin"
+namespace = "kv"
+arrivals.poisson = "0.05/s"
+mix = { write = 1 }
+[client.others]
+at = "edge"
+namespace = "plain"
+arrivals.poisson = "0.5/s"
+[variant.long]
+[variant.short]
+namespace.kv.cache.edge.ttl = "20s"
+network.legs.read_request.exponential.mean = "12ms"
+"#;
+
+/// The intervals of one difference, over all seeds.
+#[derive(Debug, Default)]
+struct Intervals {
+    held: u32,
+    /// The sum of their half-widths.
+    paired: f64,
+    /// The same if the variants were independent.
+    unpaired: f64,
+}
+
+impl Intervals {
+    fn add(&mut self, row: &Compared, truth: f64) {
+        self.held += u32::from(covers(row.difference.interval, truth));
+
+        let (low, high) = row.difference.interval.unwrap();
+        self.paired += (high - low) / 2.0;
+        self.unpaired += half_width(row.a.estimate).hypot(half_width(row.b.estimate));
+    }
+}
+
+fn half_width(estimate: Estimate) -> f64 {
+    estimate
+        .interval
+        .map_or(0.0, |(_, high)| high - estimate.value)
+}
+
+/// Stale reads behind a TTL T with read rate l and write rate m: of the 1 + l T reads of a cycle, l
+/// (T − (1 − e^(−m T)) / m) are stale. For l = 0.5/s and m = 0.05/s that is 0.661222 with 60 s and
+/// 0.334436 with 20 s (the fetch time of 10 ms changes both by less than 0.001). Also exponential
+/// latencies with means of 10 and 12 ms, whose medians differ by 2 ln 2 ms. Unpaired variants would
+/// have wider intervals.
+#[test]
+#[ignore = "slow: 18 s"]
+fn intervals_of_differences_contain_the_true_value() {
+    let stale = |ttl: f64| 0.5 * (ttl - (1.0 - (-0.05 * ttl).exp()) / 0.05) / (1.0 + 0.5 * ttl);
+    let wanted = [
+        ("kv", "stale_rate", "rate", stale(20.0) - stale(60.0)),
+        ("plain", "latency", "mean", 0.002),
+        ("plain", "latency", "p50", 0.002 * std::f64::consts::LN_2),
+    ];
+
+    let mut found: [Intervals; 3] = Default::default();
+    for seed in 1..=SEEDS {
+        let scenario = load_with(TWO_VARIANTS, &[format!("seed={seed}")]);
+        let outcomes = outcomes(&scenario);
+        let comparison = experiment::compare(&outcomes, &experiment::summarise(&outcomes));
+
+        for (intervals, (namespace, metric, stat, truth)) in found.iter_mut().zip(wanted) {
+            let row = comparison.rows.iter().find(|row| {
+                *row.a.scope() == Scope::of_namespace(namespace)
+                    && row.a.measure() == measure("read", metric, stat)
+            });
+            intervals.add(row.expect("it was measured"), truth);
+        }
+    }
+
+    for (intervals, (_, metric, stat, _)) in found.iter().zip(wanted) {
+        println!("{metric} {stat}: {intervals:?}");
+        promised(&format!("difference of {metric} {stat}"), intervals.held);
+        assert!(
+            intervals.paired < 0.95 * intervals.unpaired,
+            "{metric}: {intervals:?}"
+        );
+    }
+}
+
+/// Latencies that are exponential with mean 10 ms: median 10 ln 2, 99th percentile 10 ln 100, in
+/// ms.
+#[test]
+#[ignore = "slow: 9 s"]
+fn intervals_of_percentiles_contain_the_true_value() {
+    let text = scenario()
+        .trials(10)
+        .times("0s", "3000s")
+        .network("legs.read_request.exponential.mean = '10ms'")
+        .namespace("kv")
+        .replicas("there", "quorum = { r = 1, w = 1, coordinator = 'local' }")
+        .visibility("")
+        .readers("here", "1/s");
+
+    let figures = |summary: &Summary| {
+        ["mean", "p50", "p99"].map(|stat| summary.find("kv", "read", "latency", stat).unwrap())
+    };
+    let truth = [0.01, 0.01 * std::f64::consts::LN_2, 0.01 * 100f64.ln()];
+    let [mean, median, p99] = held(&text.text(), figures, truth);
+    promised("mean", mean);
+    promised("median", median);
+    promised("99th percentile", p99);
+}

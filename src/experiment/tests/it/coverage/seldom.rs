@@ -1,0 +1,176 @@
+//! Coverage of intervals for rare events. A single event affects many operations, and most seeds
+//! see few events.
+
+use edgelag_experiment::{Scope, Summary};
+use edgelag_stats::Estimate;
+use edgelag_test_support::fixtures::coverage::behind_a_ttl;
+use edgelag_test_support::lab::{FindByName, measure};
+use edgelag_test_support::scenario_text::scenario;
+
+use super::{SEEDS, held};
+
+/// These bounds may be conservative but must contain the true value for at least 95 % of the seeds,
+/// less three standard errors.
+#[track_caller]
+fn at_least_promised(what: &str, held: u32) {
+    let share = f64::from(held) / f64::from(SEEDS);
+    println!("{what}: {share}");
+    assert!(
+        share >= 0.95 - 3.0 * (0.95 * 0.05 / f64::from(SEEDS)).sqrt(),
+        "{what}: {share} hold the truth"
+    );
+}
+
+fn availability<const N: usize>(namespaces: [&str; N], summary: &Summary) -> [Estimate; N] {
+    namespaces.map(|namespace| {
+        summary
+            .find(namespace, "read", "availability", "rate")
+            .expect("it may fail")
+    })
+}
+
+/// Stores fail once in 20,000, 5,000 or 1,500 s, for 20 s on average (exponential), which is d /
+/// (d + 1 / r) of the time. Ten trials of 1,000 s see a failure in one of two cases, two failures,
+/// or seven on average.
+#[test]
+#[ignore = "slow: 6 s"]
+fn intervals_of_availability_with_random_faults() {
+    const MEAN: f64 = 20.0;
+    let stores = [("rare", 20_000.0), ("some", 5_000.0), ("often", 1_500.0)];
+    let mut text = r#"
+        trials = 10
+        warmup = "200s"
+        horizon = "1200s"
+        locations.own = { here = {} }
+        network.rtt.constant = "0ms"
+    "#
+    .to_owned();
+
+    for (store, apart) in stores {
+        text += &format!(
+            r#"
+            [namespace.{store}]
+            keys.count = 1
+            replicas = ["here"]
+            replication.single = {{}}
+            timeout = "1ms"
+            visibility = {{ delays = [], writes = 0 }}
+            [client.{store}]
+            at = "here"
+            namespace = "{store}"
+            arrivals.poisson = "0.2/s"
+            [fault.{store}]
+            what.store-down.namespaces = ["{store}"]
+            rate = "{}/s"
+            for.exponential.mean = "{MEAN}s"
+            "#,
+            1.0 / apart
+        );
+    }
+
+    let names = stores.map(|(store, _)| store);
+    let truth = stores.map(|(_, apart)| 1.0 - MEAN / (MEAN + apart));
+    let found = held(&text, |summary| availability(names, summary), truth);
+    for ((store, _), held) in stores.into_iter().zip(found) {
+        at_least_promised(&format!("availability, faults come {store}"), held);
+    }
+}
+
+/// Links lose 1 in 10,000 or 1 in 1,000 messages independently; ten trials send 4,000. With
+/// requests and answers lost with probability p, 1 − (1 − p)² of the reads fail.
+#[test]
+#[ignore = "slow: 5 s"]
+fn intervals_of_failures_by_lost_messages() {
+    let text = r#"
+        trials = 10
+        horizon = "1000s"
+        locations.own = { here = {}, there = {}, beyond = {} }
+        network.rtt.constant = "0ms"
+        [namespace.rare]
+        keys.count = 1
+        replicas = ["there"]
+        replication.single = {}
+        timeout = "1ms"
+        visibility = { delays = [], writes = 0 }
+        [namespace.some]
+        keys.count = 1
+        replicas = ["beyond"]
+        replication.single = {}
+        timeout = "1ms"
+        visibility = { delays = [], writes = 0 }
+        [client.rare]
+        at = "here"
+        namespace = "rare"
+        arrivals.poisson = "0.2/s"
+        [client.some]
+        at = "here"
+        namespace = "some"
+        arrivals.poisson = "0.2/s"
+        [fault.rare]
+        what.link-lossy = { from = "here", to = "there", share = 0.0001 }
+        at = "0s"
+        for = "1h"
+        [fault.some]
+        what.link-lossy = { from = "here", to = "beyond", share = 0.001 }
+        at = "0s"
+        for = "1h"
+    "#;
+
+    let truth = [1e-4f64, 1e-3].map(|lost| (1.0 - lost).powi(2));
+    let found = held(
+        text,
+        |summary| availability(["rare", "some"], summary),
+        truth,
+    );
+
+    for (name, held) in ["rare", "some"].into_iter().zip(found) {
+        at_least_promised(&format!("availability, losses are {name}"), held);
+    }
+}
+
+/// Stale reads behind a TTL T of 60 s with l = 0.5 reads/s as in [`super`], but only one write in
+/// 4,000 s. Ten trials of 600 s see one or two writes on average, and one seed in five sees none.
+/// Of the 1 + l T reads of a cycle, l (T − (1 − e^(−m T)) / m) are stale.
+#[test]
+fn intervals_of_staleness_with_few_writes() {
+    let ttl = 60.0;
+    let reads = 0.5;
+    let writes = 0.00025f64;
+    let truth = reads * (ttl - (1.0 - (-writes * ttl).exp()) / writes) / (1.0 + reads * ttl);
+    let stale = |summary: &Summary| [summary.find("kv", "read", "stale_rate", "rate").unwrap()];
+    let [held] = held(&behind_a_ttl("1200s", "0.00025/s").text(), stale, [truth]);
+    at_least_promised("stale rate, few writes", held);
+}
+
+/// One server with eight places in the queue and a load of 0.5 (M/M/1/9). It rejects (1 − ρ) ρ^9 /
+/// (1 − ρ^10) of the requests, one in 1,000, in groups while the queue is full. Ten trials send
+/// 4,000.
+#[test]
+#[ignore = "slow: 5 s"]
+fn intervals_of_rejections_by_a_rarely_full_queue() {
+    let text = scenario()
+        .trials(10)
+        .times("200ms", "1s")
+        .namespace("kv")
+        .replicas("here", "single = {}")
+        .readers("here", "500/s")
+        .table(
+            "site.here",
+            "at = 'here', service.replica_read.exponential.mean = '1ms', queue = 8",
+        );
+
+    let truth = 0.5 * 0.5f64.powi(9) / (1.0 - 0.5f64.powi(10));
+    let figures = |summary: &Summary| {
+        let refused = summary.get(
+            "",
+            &Scope::ALL.at("here"),
+            measure("*", "overloaded", "rate"),
+        );
+        let [answered] = availability(["kv"], summary);
+        [refused.expect("it has a queue").estimate, answered]
+    };
+
+    let [refused, answered] = held(&text.text(), figures, [truth, 1.0 - truth]);
+    at_least_promised("refused requests", refused);
+    at_least_promised("availability with a queue", answered);
+}

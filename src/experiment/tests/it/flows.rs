@@ -1,0 +1,310 @@
+//! The rows and figures of flows, and their place in goals and comparisons.
+
+use indoc::indoc;
+
+use edgelag_experiment::{
+    self as experiment, Check, Doubt, FigureValue, Figures, Lack, Missing, Results, Scope, Status,
+};
+use edgelag_model::case::{Break, Cities, Figure, Measure, Period, Selection, Stat};
+use edgelag_scenario::{Scenario, why_no_value};
+use edgelag_sim::Execution;
+use edgelag_test_support::fixtures::flows::{CACHED_SITE, SIGNUP};
+use edgelag_test_support::lab;
+use edgelag_test_support::lab::assert_near;
+use edgelag_test_support::scenario_text::SMALL;
+
+/// The results of a scenario with one case.
+struct Run {
+    scenario: Scenario,
+    results: Results,
+}
+
+impl Run {
+    #[track_caller]
+    fn of(text: &str) -> Run {
+        let scenario = lab::load(text);
+        let outcomes = experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true).unwrap();
+        let results = Results::of(&outcomes);
+        drop(outcomes);
+        Run { scenario, results }
+    }
+
+    fn get(&self, selection: impl Into<Selection>) -> Result<FigureValue, Missing> {
+        Figures::new(&self.scenario.cases[0], &self.results.summary.cases()[0]).get(selection)
+    }
+
+    #[track_caller]
+    fn number(&self, selection: impl Into<Selection>) -> f64 {
+        self.get(selection).unwrap().value()
+    }
+}
+
+#[track_caller]
+pub(crate) fn check(goal: &str, text: &str) -> Check {
+    let mut run = Run::of(&format!("require = ['{goal}']\n{text}"));
+    run.results.assessments.remove(0).checks.remove(0)
+}
+
+fn with_two_retries() -> String {
+    SIGNUP.replace("retries = 3", "retries = 2")
+}
+
+fn by_cause(cause: Break) -> Figure {
+    Figure::Other(Measure::broken_by(cause))
+}
+
+/// Half of the flows take 0.2 s without a retry, and half 3.2 s with three.
+#[test]
+fn unbroken_flows_have_a_time_and_retries() {
+    let run = Run::of(SIGNUP);
+    let most_retries = Figure::Other(Measure::FLOW_RETRIES.with_stat(Stat::Max));
+
+    assert_eq!(run.number(Figure::Broken), 0.0);
+    assert_near(run.number(Figure::FlowTime(Stat::Mean)), 1.7);
+    assert_near(run.number(Figure::FLOW_P99), 3.2);
+    assert_eq!(run.number(Figure::FlowRetries), 1.5);
+    assert_eq!(run.number(most_retries), 3.0);
+}
+
+/// The last attempt is after 2.2 s, so all flows from `a` break, although they read at `b`.
+#[test]
+fn broken_flows_count_by_cause_and_where_their_users_are() {
+    let run = Run::of(&with_two_retries());
+    let at = |city: &str| Selection::of(Figure::Broken).in_cities(Cities::One(city.to_owned()));
+
+    assert_eq!(run.number(Figure::Broken), 0.5);
+    assert_eq!(run.number(by_cause(Break::OwnMissed)), 0.5);
+    assert_eq!(run.number(at("a")), 1.0);
+    assert_eq!(run.number(at("b")), 0.0);
+    assert_near(run.number(Figure::FLOW_P99), 0.2);
+
+    let impossible = Err(Missing::Untested(Lack::Provocation));
+    assert_eq!(run.get(by_cause(Break::TooNew)), impossible);
+}
+
+#[test]
+fn flows_that_all_break_meet_no_goal_for_their_time() {
+    let only_at_a = with_two_retries().replace(r#"at = ["a", "b"]"#, "at = 'a'");
+    assert_eq!(
+        check("flow.p99 < 9s", &only_at_a).value,
+        Err(Missing::NoAnswers)
+    );
+}
+
+/// With n independent chances, the bound for an event that never occurred is 1 − 0.05^(1/n). There
+/// are 4 × 5 deployments, not 10,000 visits; but each of 4 × 200 signups tests its own write.
+#[test]
+fn the_bound_for_no_broken_flow_follows_from_the_number_of_changes() {
+    for (text, changes) in [(CACHED_SITE, 20.0), (SIGNUP, 800.0)] {
+        let broken = Run::of(text).get(Figure::Broken).unwrap().estimate;
+        assert_eq!(broken.value, 0.0);
+        let (_, bound) = broken.interval.unwrap();
+        assert_near(bound, 1.0 - 0.05_f64.powf(1.0 / changes));
+    }
+
+    assert_eq!(check("broken < 20%", CACHED_SITE).status, Status::Meets);
+    assert_eq!(check("broken < 1%", CACHED_SITE).status, Status::Undecided);
+}
+
+/// Writes of one key alone make no version that belongs to a change.
+#[test]
+fn other_writes_are_no_changes() {
+    let editors = indoc! {"
+        [client.editors]
+        at = 'a'
+        namespace = 'pages'
+        arrivals.poisson = '1/s'
+        mix.write = 1
+    "};
+    let run = Run::of(&format!("{CACHED_SITE}{editors}"));
+
+    let visitors = Scope::of_flow("visitors");
+    let changes = run
+        .results
+        .summary
+        .get("", &visitors, Measure::FLOW_CHANGES);
+    assert_eq!(changes.unwrap().estimate.n, 20);
+}
+
+#[test]
+fn flows_without_a_change_are_untested_even_beside_others() {
+    let never = CACHED_SITE.replace(
+        r#"arrivals.every = "100s""#,
+        "arrivals.poisson = '0.000001/h'",
+    );
+    let own = indoc! {"
+        [namespace.db]
+        keys.count = 1000
+        replicas = ['a']
+        replication.single = {}
+        [client.own]
+        at = 'a'
+        arrivals.every = '1s'
+        steps = [{ write = 'db' }, { read = 'db' }]
+    "};
+    let untested = Missing::Untested(Lack::Changes);
+
+    for text in [never.clone(), format!("{never}{own}")] {
+        assert_eq!(Run::of(&text).get(Figure::Broken), Err(untested));
+        for goal in ["broken == 0", "broken < 99%"] {
+            assert_eq!(check(goal, &text).doubt, Some(Doubt::NoValue(untested)));
+        }
+    }
+    let named = check("broken{client=own} == 0", &format!("{never}{own}"));
+    assert_eq!(named.status, Status::Meets);
+}
+
+/// Pages stay for a day, so nearly all visits break in truth; but none within hours.
+#[test]
+fn a_run_that_ends_before_old_versions_are_dropped_meets_no_goal() {
+    let text = CACHED_SITE
+        .replace("\"30s\"", "'24h'")
+        .replace("\"40s\"", "'5h'");
+
+    for goal in ["broken == 0", "broken < 20%", "broken_too_new == 0"] {
+        let doubt = check(goal, &text).doubt;
+        assert!(
+            matches!(doubt, Some(Doubt::OutlastsRun { .. })),
+            "{goal}: {doubt:?}"
+        );
+    }
+    assert_eq!(check("broken_too_old == 0", &text).status, Status::Meets);
+}
+
+#[test]
+fn flows_that_cannot_break_are_not_shown_as_good() {
+    let text = CACHED_SITE.replace(r#"keep = "40s""#, "requires = 'nothing'");
+    let untested = Err(Missing::Untested(Lack::Provocation));
+
+    assert_eq!(check("broken == 0", &text).value, untested);
+    assert_eq!(
+        check("broken{client=deploy} == 0", CACHED_SITE).value,
+        untested
+    );
+}
+
+#[test]
+fn a_deployment_counts_only_if_it_is_named_or_breaks() {
+    let run = Run::of(CACHED_SITE);
+    assert_eq!(run.number(Figure::FLOW_P99), 0.0);
+    assert_near(
+        run.number(Selection::of(Figure::FLOW_P99).of_flow("deploy")),
+        5.0,
+    );
+
+    // Its site is down all the time, which the visitors do not notice.
+    let cut_off = CACHED_SITE
+        .replace("b = {} }", "b = {}, c = {} }")
+        .replace("[client.deploy]\nat = \"a\"", "[client.deploy]\nat = 'c'");
+    let fault = indoc! {"
+        [fault.down]
+        what.site-down.at = 'c'
+        at = '0s'
+        for = '600s'
+    "};
+    let broken = Run::of(&format!("{cut_off}{fault}"))
+        .get(Figure::Broken)
+        .unwrap();
+
+    assert_eq!(broken.value(), 1.0);
+    assert_eq!(broken.flow.as_deref(), Some("deploy"));
+}
+
+/// The users' own site is down for 20 of 100 s, so their first step fails at once.
+#[test]
+fn with_a_fault_the_figure_is_that_during_it() {
+    let text = r#"
+trials = 3
+warmup = "0s"
+horizon = "100s"
+network.rtt.constant = "0ms"
+locations.own = { a = {}, b = {} }
+[namespace.db]
+keys.count = 100
+replicas = ["a"]
+replication.single = {}
+[client.users]
+at = "b"
+arrivals.every = "1s"
+steps = [{ write = "db" }, { read = "db" }]
+[fault.down]
+what.site-down.at = "b"
+at = "40s"
+for = "20s"
+"#;
+    let run = Run::of(text);
+    let in_period = |period| run.number(Selection::of(Figure::Broken).in_period(period));
+
+    assert_eq!(run.number(Figure::Broken), 1.0);
+    assert_eq!(run.number(by_cause(Break::Failed)), 1.0);
+    assert_eq!(in_period(Period::Before), 0.0);
+    assert_eq!(in_period(Period::After), 0.0);
+    assert_eq!(in_period(Period::WholeRun), 0.2);
+
+    assert_eq!(check("broken < 50%", text).status, Status::Misses);
+    assert_eq!(
+        check(r#"broken{during="*"} < 50%"#, text).status,
+        Status::Meets
+    );
+}
+
+#[test]
+fn wrong_labels_are_refused() {
+    for (goal, message) in [
+        (
+            "broken{client=visitor} < 1%",
+            "has no client with steps named `visitor`",
+        ),
+        (
+            "broken{namespace=pages} < 1%",
+            "`broken` is reported only for whole flows",
+        ),
+        (
+            "stale{client=visitors} < 1%",
+            "`stale` is reported only for all clients together",
+        ),
+        ("flow < 1s", "write e.g. `flow.p99`"),
+        (
+            "flow{location=b}.p99 < 1s",
+            "only for all locations together",
+        ),
+        ("broken flows < 1%", "write it as `broken`"),
+    ] {
+        let said = lab::try_load(&format!("require = ['{goal}']\n{CACHED_SITE}"), "").unwrap_err();
+        assert!(said.contains(message), "{said}");
+    }
+}
+
+#[track_caller]
+fn why_no_result(goal: &str, text: &str) -> String {
+    let scenario = lab::load(&format!("require = ['{goal}']\n{text}"));
+    let case = &scenario.cases[0];
+    why_no_value(case, &case.goals[0].selection).expect("there is a reason")
+}
+
+#[test]
+fn goals_without_a_result_say_why() {
+    for goal in ["broken < 1%", "flow.p99 < 1s"] {
+        assert_eq!(
+            why_no_result(goal, SMALL),
+            "no client has `steps`, so there are no flows"
+        );
+    }
+
+    assert_eq!(
+        why_no_result("flow_retries < 1", CACHED_SITE),
+        "no step has `retries`"
+    );
+    assert_eq!(
+        why_no_result("broken_own_missed == 0", CACHED_SITE),
+        "no step can break for this cause"
+    );
+    assert_eq!(
+        why_no_result("broken{client=visitors, location=a} == 0", CACHED_SITE),
+        "no flow of `visitors` begins at a"
+    );
+    assert_eq!(
+        why_no_result("broken{client=deploy} == 0", CACHED_SITE),
+        "no step of `deploy` can fail, or requires a version that changes"
+    );
+}

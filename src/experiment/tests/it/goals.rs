@@ -1,0 +1,7 @@
+//! Checks of goals, and the search for the best case that meets them.
+
+mod checks;
+mod incidents;
+mod looks;
+mod search;
+mod untested;

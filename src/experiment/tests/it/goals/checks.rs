@@ -1,0 +1,362 @@
+//! Checks of goals in scenarios with known results. What is unknown or forbidden never meets one.
+
+use indoc::indoc;
+
+use edgelag_experiment::{Doubt, Lack, Missing, Status};
+use edgelag_model::case::Figure;
+use edgelag_test_support::assessed::{assess, assess_all, check, check_of, value_of};
+use edgelag_test_support::fixtures::goals::{EXACT, requiring};
+use edgelag_test_support::scenario_text::SMALL;
+
+/// By hand: each operation takes 80 ms, and there are 40 in a second.
+#[test]
+fn exact_values_meet_or_miss_their_goals() {
+    let expected = [
+        ("read.p99 < 81ms", Status::Meets),
+        ("read.p99 <= 79ms", Status::Misses),
+        ("read{location=SIN}.mean > 79ms", Status::Meets),
+        ("write.max < 79ms", Status::Misses),
+        ("stale == 0", Status::Meets),
+        ("load > 35/s", Status::Meets),
+        ("load > 45/s", Status::Misses),
+        ("timed_out == 0", Status::Meets),
+        ("retries < 0.1", Status::Meets),
+    ];
+    let assessment = assess(&expected.map(|(goal, _)| goal), EXACT);
+
+    assert_eq!(assessment.checks.len(), expected.len());
+    for (check, (goal, status)) in assessment.checks.iter().zip(expected) {
+        assert_eq!(check.status, status, "{goal}");
+    }
+    assert!((assessment.checks[0].used - 80.0 / 81.0).abs() < 0.002);
+    assert_eq!(assessment.tightest().unwrap().goal.text, "load > 45/s");
+}
+
+/// A single trial has no interval, only the estimate and the bound for events that never occurred.
+/// By hand: about 160 writes commit in 40 s, so the rate of such an event lies below 1 −
+/// 0.05^(1/160) = 1.9 %.
+#[test]
+fn one_trial_has_estimates_and_bounds_only() {
+    let text = EXACT.replace("trials = 3", "trials = 1");
+    for (goal, status) in [
+        ("read.p99 < 81ms", Status::Undecided),
+        ("read.p99 < 79ms", Status::Misses),
+        ("read.max < 81ms", Status::Meets),
+        ("stale == 0", Status::Meets),
+        ("stale < 10%", Status::Meets),
+        ("stale < 0.1%", Status::Undecided),
+    ] {
+        assert_eq!(check(goal, &text).status, status, "{goal}");
+    }
+}
+
+/// Many reads are stale behind a TTL of 2 s. A limit just above the value is within the interval;
+/// one just below is, too, but a value beyond its limit is never a candidate.
+#[test]
+fn a_limit_within_the_interval_is_undecided_or_missed() {
+    let rate = value_of(&check("stale < 90%", SMALL)).value();
+
+    let close = check(&format!("stale < {}", rate * 1.02), SMALL);
+    assert_eq!(close.status, Status::Undecided);
+    assert!(close.trials_needed().unwrap() > 4, "{close:?}");
+
+    let beyond = check(&format!("stale < {}", rate * 0.98), SMALL);
+    assert_eq!(beyond.status, Status::Misses);
+}
+
+/// With a timeout, 480 writes without a failure only bound the rate by 3 / 480. A bound of 0.1 %
+/// needs 2,994 writes: 19 trials, or one more or less as the writes vary.
+#[test]
+fn what_cannot_fail_needs_no_samples() {
+    assert_eq!(assess(&["failed < 0.001%"], EXACT).status(), Status::Meets);
+
+    let with_timeout = EXACT.replace("keys.count = 5", "keys.count = 5\ntimeout = '1s'");
+    let assessment = assess(&["failed < 0.1%"], &with_timeout);
+    let needed = check_of(&assessment, Figure::FailedWrites).trials_needed();
+    assert!((17..=21).contains(&needed.unwrap()), "{needed:?}");
+}
+
+/// One trial of 40 s with 16,000 reads without failures or stale reads. But no fault occurred; it
+/// would last 10 s and come once a day. With the timeout of 5 s it fits twice into the trial, so
+/// availability is above 1 − (1 − 0.05^(1/2)) = 22 %. Nothing was written either, so no read could
+/// be stale.
+#[test]
+fn trials_without_faults_or_writes_do_not_prove_availability_or_freshness() {
+    let writers = indoc! {"
+        [client.writers]
+        at = 'SIN'
+        namespace = 'kv'
+        arrivals.poisson = '1/d'
+        mix = { write = 1 }
+    "};
+
+    let fault = indoc! {"
+        [fault.rare]
+        what.site-down.at = 'IAD'
+        rate = '1/d'
+        for = '10s'
+    "};
+    let reads = EXACT
+        .replace("trials = 3", "trials = 1")
+        .replace("mix = { read = 0.9, write = 0.1 }", "")
+        .replace("40/s", "400/s");
+
+    for (more, goal, status) in [
+        ("", "availability >= 99.9%", Status::Meets),
+        (fault, "availability >= 99.9%", Status::Undecided),
+        (fault, "availability > 20%", Status::Meets),
+        ("", "stale < 1%", Status::Undecided),
+        (fault, "stale < 1%", Status::Undecided),
+        (writers, "stale < 1%", Status::Undecided),
+    ] {
+        let found = check(goal, &format!("{reads}{more}")).status;
+        assert_eq!(found, status, "{goal} with {more}");
+    }
+}
+
+#[test]
+fn a_goal_without_a_value_is_undecided_and_says_why() {
+    let expected = [
+        ("cost < 5 USD", Missing::NoPrice),
+        ("busy < 50%", Missing::NotSimulated),
+        ("hits > 1%", Missing::NotSimulated),
+        ("own_missed == 0", Missing::Untested(Lack::Provocation)),
+        ("ryw_violations == 0", Missing::Untested(Lack::Provocation)),
+        ("lost_writes == 0", Missing::Untested(Lack::Provocation)),
+    ];
+    let assessment = assess(&expected.map(|(goal, _)| goal), EXACT);
+
+    for (check, (goal, missing)) in assessment.checks.iter().zip(expected) {
+        assert_eq!(check.doubt, Some(Doubt::NoValue(missing)), "{goal}");
+    }
+    assert_eq!(assessment.status(), Status::Undecided);
+}
+
+/// A second namespace whose reads take no time, and which has a price.
+const SECOND_NAMESPACE: &str = r#"[namespace.near]
+keys.count = 5
+replicas = ["SIN"]
+replication.single = {}
+price.list = "workers-kv-paid"
+[client.neighbours]
+at = "SIN"
+namespace = "near"
+arrivals.poisson = "60/s"
+"#;
+
+/// By hand: the namespaces take 80 and 0 ms, and have 40 and 60 operations a second.
+#[test]
+fn the_worst_namespace_counts_but_load_and_cost_are_sums() {
+    let goals = [
+        "read.p50 < 50ms",
+        "read{namespace=near}.p50 < 50ms",
+        "load > 90/s",
+        "cost < 1e9 USD",
+        "cost{namespace=near} < 1e9 USD",
+        "failed_writes < 1%",
+    ];
+    let checks = assess(&goals, &format!("{EXACT}{SECOND_NAMESPACE}")).checks;
+
+    assert_eq!(checks[0].status, Status::Misses);
+    assert_eq!(value_of(&checks[0]).namespace.as_deref(), Some("kv"));
+    assert_eq!(checks[1].status, Status::Meets);
+    assert!((value_of(&checks[2]).value() - 100.0).abs() < 3.0);
+    assert_eq!(
+        checks[3].value,
+        Err(Missing::NoPrice),
+        "a part of the bill is unknown"
+    );
+    assert_eq!(checks[4].status, Status::Meets);
+    assert_eq!(checks[5].status, Status::Meets, "nobody writes to `near`");
+}
+
+/// By hand: a write takes one round trip of 80 ms and an update two. One in four of them is an
+/// update, so together their median is 80 ms, their p90 160 ms and their mean 100 ms.
+#[test]
+fn writes_and_updates_together_are_the_writes() {
+    let text = EXACT.replace("read = 0.9, write = 0.1", "write = 0.75, update = 0.25");
+    let checks = assess(
+        &["write.p50 < 1s", "write.p90 < 1s", "write.mean < 1s"],
+        &text,
+    )
+    .checks;
+
+    for (check, seconds) in checks.iter().zip([0.08, 0.16, 0.1]) {
+        assert!(
+            (value_of(check).value() - seconds).abs() < 0.002,
+            "{check:?}"
+        );
+    }
+}
+
+/// Paris is near London, and Melbourne near Sydney, but either is more than 16,000 km from the
+/// other city: over 160 ms there and back at the speed of light in fibre.
+#[test]
+fn the_worst_city_counts() {
+    let text = r#"trials = 3
+horizon = "60s"
+locations.edges = ["London", "Sao Paulo", "Sydney"]
+network.rtt.geo = { profile = "backbone" }
+[namespace.kv]
+keys.count = 100
+replicas = ["Paris"]
+replication.single = {}
+[client.users]
+at = "edges"
+namespace = "kv"
+arrivals.poisson = "30/s"
+[sweep]
+"namespace.kv.replicas" = [["Paris"], ["Melbourne"]]
+"#;
+    let assessments = assess_all(&requiring(
+        &["latency{op=read,location=each}.p99 < 150ms"],
+        text,
+    ));
+
+    for assessment in &assessments {
+        assert_eq!(assessment.checks.len(), 1);
+        assert_eq!(assessment.status(), Status::Misses);
+        assert!(value_of(&assessment.checks[0]).value() > 0.16);
+    }
+    assert_eq!(
+        value_of(&assessments[0].checks[0]).location.as_deref(),
+        Some("SYD")
+    );
+}
+
+/// SIN cannot reach the replica within the timeout, so it has no latency.
+#[test]
+fn a_city_without_answers_does_not_meet_a_goal() {
+    let text = EXACT
+        .replace("keys.count = 5", "keys.count = 5\ntimeout = '50ms'")
+        .replace(r#"at = "SIN""#, "at = ['IAD', 'SIN']");
+
+    let check = check("read{location=each}.p99 < 90ms", &text);
+    assert_eq!(check.doubt, Some(Doubt::NoValue(Missing::NoAnswers)));
+}
+
+/// By hand: one server needs 5 ms for a read, so 100 and 190 reads a second load it to 50 and 95 %.
+#[test]
+fn servers_must_not_saturate_unless_a_goal_allows_it() {
+    let text = r#"trials = 3
+horizon = "300s"
+[namespace.kv]
+keys.count = 10
+replicas = ["IAD"]
+replication.single = {}
+[site.origin]
+at = "IAD"
+servers = 1
+service.replica_read = "5ms"
+[client.users]
+at = "IAD"
+namespace = "kv"
+arrivals.poisson = "100/s"
+"#;
+    let saturated = text.replace("100/s", "190/s");
+
+    let assessment = assess(&["read.p50 < 1s"], text);
+    assert!(assessment.is_load_checked());
+    assert_eq!(assessment.status(), Status::Meets);
+
+    let assessment = assess(&["read.p50 < 1s"], &saturated);
+    assert_eq!(assessment.status(), Status::Misses);
+    assert!(assessment.tightest().unwrap().goal.is_default);
+
+    assert_eq!(assess(&["busy > 1%"], &saturated).status(), Status::Meets);
+    assert!(assess(&[], &saturated).checks.is_empty());
+    assert!(!assess(&["stale == 0"], EXACT).is_load_checked());
+}
+
+/// Workers KV accepts no TTL below 30 s (`limits.min_ttl` of the preset). With 4 s, nothing stays
+/// stale for 20 s, so only the limit of the system rules that case out.
+#[test]
+fn a_setting_that_the_system_does_not_allow_misses() {
+    let text = r#"extends = "preset:workers-kv"
+trials = 2
+horizon = "100s"
+locations.edges = ["IAD", "FRA", "NRT"]
+namespace.kv.cache.edge.refresh_ahead = "0s"
+[client.users]
+arrivals.poisson = "100/s"
+mix = { read = 0.97, write = 0.03 }
+[sweep.ttl]
+keys = ["namespace.kv.cache.edge.ttl", "namespace.kv.cache.upper.ttl"]
+values = ["4s", "30s"]
+"#;
+    let [short, long] = assess_all(&requiring(&["stale_for < 20s"], text))
+        .try_into()
+        .unwrap();
+
+    assert_eq!(short.exceeded_limits[0].key, "min_ttl");
+    assert_ne!(short.checks[0].status, Status::Misses);
+    assert_eq!(short.status(), Status::Misses);
+    assert!(!long.is_forbidden());
+    assert_eq!(long.status(), Status::Misses);
+}
+
+/// Workers KV keeps old values for its TTL of 60 s, and DynamoDB replicates within a second or two
+/// (their presets). The slowest system once had "no data" in a run this short, and missed no goal.
+#[test]
+fn the_slowest_system_misses_even_in_a_short_run() {
+    let text = r#"trials = 3
+horizon = "70s"
+locations.edges = ["IAD", "FRA", "NRT"]
+namespace.kv.keys.count = 3000
+compare.systems = ["workers-kv", "dynamodb-mrec"]
+[client.users]
+at = "edges"
+namespace = "kv"
+arrivals.poisson = "100/s"
+mix = { read = 0.9, write = 0.1 }
+"#;
+    let assessments = assess_all(&requiring(&["stale_for.p99 < 5s"], text));
+
+    assert_eq!(assessments[0].checks[0].status, Status::Misses);
+    assert_eq!(assessments[1].checks[0].status, Status::Meets);
+}
+
+/// Caches keep old values for an hour, so a run of 41 s cannot show that they go within two.
+#[test]
+fn old_values_that_outlast_the_run_leave_a_goal_undecided() {
+    let text = EXACT.replace("keys.count = 5", "keys.count = 5\ncache.edge.ttl = '1h'");
+    let checks = assess(
+        &["stale_for < 2h", "stale_for < 5s"],
+        &format!("start = 'cold'\n{text}"),
+    )
+    .checks;
+
+    assert!(value_of(&checks[0]).is_at_least);
+    let Some(Doubt::OutlastsRun { horizon }) = checks[0].doubt else {
+        panic!("{:?}", checks[0]);
+    };
+    assert!(horizon.as_secs_f64() > 41.0);
+    assert_eq!(checks[1].status, Status::Misses);
+}
+
+/// A primary in IAD that is replaced after 15 s.
+const PRIMARY: &str = r#"trials = 2
+horizon = "100s"
+network.rtt.constant = "60ms"
+[namespace.db]
+keys.count = 1000
+replicas = ["IAD", "SEA"]
+replication.primary-backup = { primary = "IAD", fan_out = "log", promote_after = "15s" }
+[client.east]
+at = ["IAD", "FRA"]
+namespace = "db"
+arrivals.poisson = "20/s"
+mix = { write = 0.5, read = 0.5 }
+[fault.trouble]
+at = "30s"
+"#;
+
+/// Real systems lose writes if a primary is cut off and replaced: 56 % in Jepsen's test of Redis
+/// Sentinel, and those of 43 s in GitHub's incident of October 2018.
+#[test]
+fn a_goal_of_no_lost_writes_is_missed_if_a_primary_is_cut_off() {
+    for (location, status) in [("IAD", Status::Misses), ("FRA", Status::Meets)] {
+        let text = format!("{PRIMARY}what.cut-off.at = ['{location}']\nfor = '43s'");
+        assert_eq!(check("lost_writes == 0", &text).status, status);
+    }
+}

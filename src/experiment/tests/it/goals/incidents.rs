@@ -1,0 +1,150 @@
+//! Goals in scenarios with faults and peaks, which a long run must not dilute.
+
+use indoc::indoc;
+
+use edgelag_experiment::{Check, Status};
+use edgelag_model::case::{Figure, Phase, Stage};
+use edgelag_test_support::assessed::{assess, check, value_of};
+use edgelag_test_support::fixtures::goals::{EXACT, requiring};
+use edgelag_test_support::incidents::{BURST, OUTAGE};
+use edgelag_test_support::lab;
+
+#[track_caller]
+fn assert_between(check: &Check, least: f64, most: f64) {
+    let value = value_of(check).value();
+    assert!((least..=most).contains(&value), "{check:?}");
+}
+
+/// By hand: reads wait for the replica up to their timeout of 5 s, so at least those of 55 s fail.
+/// That is 92 % of the fault, and 0.76 % of the run.
+#[test]
+fn failures_are_those_during_the_fault() {
+    let goals = [
+        "availability{op=read} > 99%",
+        "failed{during=outage} < 1%",
+        "failed{during=*} < 2%",
+        "unanswered_for < 30s",
+        "failed_after < 1%",
+    ];
+    let checks = assess(&goals, OUTAGE).checks;
+
+    for check in &checks[..2] {
+        assert_eq!(check.status, Status::Misses);
+        assert_between(check, 55.0 / 60.0, 0.946);
+        assert_eq!(value_of(check).phase, Some(Phase::of_all(Stage::During)));
+    }
+
+    assert_eq!(checks[2].status, Status::Meets);
+    assert_between(&checks[2], 0.0074, 0.0091);
+
+    assert_eq!(checks[3].status, Status::Misses);
+    assert_between(&checks[3], 59.5, 60.5);
+    assert_eq!(checks[4].status, Status::Meets);
+}
+
+/// A slow link fails no read. Over both faults, only 55 / 660 = 8 % of the reads fail.
+#[test]
+fn the_worst_fault_counts_unless_a_goal_names_one() {
+    let slow = indoc! {"
+        [fault.slow]
+        what.link-slow = { from = 'IAD', to = 'FRA', added = '1ms' }
+        at = '10min'
+        for = '10min'
+    "};
+    let text = format!("{OUTAGE}{slow}");
+
+    assert_eq!(
+        check("failed{during=slow} < 1%", &text).status,
+        Status::Meets
+    );
+
+    let of_worst = check("failed < 20%", &text);
+    assert_eq!(of_worst.status, Status::Misses);
+    assert_eq!(
+        value_of(&of_worst).phase.as_ref().unwrap().to_string(),
+        "during:outage"
+    );
+}
+
+/// The outages take a sixth of the time, and in these trials none meets the peak.
+#[test]
+fn a_peak_does_not_hide_random_outages() {
+    let incidents = indoc! {"
+        [fault.outage]
+        what.site-down.at = 'IAD'
+        rate = '30/h'
+        for = '20s'
+        [peak.sale]
+        factor = 2
+        at = '2s'
+        for = '2s'
+    "};
+    let text = format!("{}{incidents}", EXACT.replace("41s", "300s"));
+
+    assert_eq!(
+        check("failed{during=sale} == 0", &text).status,
+        Status::Meets
+    );
+    assert_eq!(check("failed == 0", &text).status, Status::Misses);
+}
+
+/// The summary has no rows for a city during a fault. The goal must not be met for that reason.
+#[test]
+fn a_goal_for_a_city_must_say_that_it_covers_the_whole_run() {
+    let said = lab::try_load(&requiring(&["failed{location=FRA} < 2%"], OUTAGE), "").unwrap_err();
+    assert!(said.contains(r#"during="*""#), "{said}");
+
+    let check = check("failed{location=FRA, during=*} < 2%", OUTAGE);
+    assert_eq!(check.status, Status::Meets);
+}
+
+#[test]
+fn invalid_periods_are_refused() {
+    for (goal, expected) in [
+        ("failed{during=outrage} < 1%", "did you mean `outage`?"),
+        (
+            "cost{during=outage} < 1 USD",
+            "`cost` is reported only for the whole run",
+        ),
+        (
+            "read{during=outage}.p95 < 1s",
+            "or use the statistic p50 or p99",
+        ),
+        (
+            "failed{during=outage, location=FRA} < 1%",
+            "only for the whole run",
+        ),
+    ] {
+        let said = lab::try_load(&requiring(&[goal], OUTAGE), "").unwrap_err();
+        assert!(said.contains(expected), "{said}");
+    }
+}
+
+/// By hand: for 60 s, 400 reads a second of 5 ms each are twice what one server can do, so it is
+/// always busy and half of them are rejected. Over the run, its load is (180 · 0.25 + 60) / 240 =
+/// 44 %.
+#[test]
+fn the_load_of_servers_is_that_of_the_peak() {
+    let goals = [
+        "utilisation < 80%",
+        "busy{during=sale} < 80%",
+        "failed < 40%",
+        "utilisation.rate < 80%",
+    ];
+    let checks = assess(&goals, BURST).checks;
+
+    assert_eq!(
+        checks.len(),
+        goals.len(),
+        "a goal for `busy` replaces the default one"
+    );
+    assert_between(&checks[0], 0.999, 1.001);
+    assert_between(&checks[1], 0.999, 1.001);
+    assert_between(&checks[2], 0.485, 0.515);
+    assert_between(&checks[3], 0.43, 0.45);
+    assert_eq!(checks[0].goal.selection.figure, Figure::Busy);
+    assert_eq!(checks[0].status, Status::Misses);
+
+    let by_default = assess(&["stale == 0"], BURST);
+    assert_eq!(by_default.status(), Status::Misses);
+}

@@ -1,0 +1,181 @@
+//! A goal is not met by a run that could not have missed it.
+
+use indoc::indoc;
+
+use edgelag_experiment::{Doubt, Lack, Missing, Status};
+use edgelag_test_support::assessed::{assess, check, value_of};
+use edgelag_test_support::fixtures::goals::{EXACT, MIX, with_cache};
+
+#[track_caller]
+fn assert_lacks(lack: Lack, goals: &[&str], text: &str) {
+    for check in assess(goals, text).checks {
+        if !check.goal.is_default {
+            let goal = &check.goal.text;
+            let untested = Missing::Untested(lack);
+            assert_eq!(check.doubt, Some(Doubt::NoValue(untested)), "{goal}");
+            assert_eq!(check.value, Err(untested), "{goal}");
+        }
+    }
+}
+
+#[test]
+fn staleness_needs_writes() {
+    let only_reads = with_cache(&EXACT.replace(MIX, ""), "5s");
+    let goals = ["stale == 0", "stale < 1%", "behind < 1", "ahead_rate == 0"];
+    assert_lacks(Lack::Writes, &goals, &only_reads);
+
+    for goal in ["stale_for < 9s", "own_missed == 0", "went_back == 0"] {
+        assert_eq!(check(goal, &only_reads).status, Status::Undecided, "{goal}");
+    }
+}
+
+#[test]
+fn a_namespace_that_is_only_read_leaves_the_goal_to_the_others() {
+    let constants = indoc! {"
+        [namespace.constants]
+        keys.count = 5
+        replicas = ['SIN']
+        replication.single = {}
+        [client.readers]
+        at = 'SIN'
+        namespace = 'constants'
+        arrivals.poisson = '5/s'
+    "};
+    let text = format!("{EXACT}{constants}");
+
+    assert_eq!(check("stale == 0", &text).status, Status::Meets);
+    assert_lacks(Lack::Writes, &["stale{namespace=constants} == 0"], &text);
+}
+
+/// With reads, old values would last for the TTL of 1 s.
+#[test]
+fn the_staleness_of_caches_needs_reads() {
+    let only_writes = with_cache(&EXACT.replace(MIX, "mix.write = 1"), "1s");
+    assert_lacks(Lack::Reads, &["stale_for < 500ms"], &only_writes);
+}
+
+/// Each operation takes 80 ms, so none ends within the measured millisecond.
+#[test]
+fn a_run_that_is_shorter_than_its_operations_meets_no_goal() {
+    let text = EXACT
+        .replace(r#"warmup = "1s""#, "warmup = '0s'")
+        .replace("41s", "1ms")
+        .replace("40/s", "50000/s");
+    let goals = [
+        "stale == 0",
+        "failed < 1%",
+        "stale_for < 1s",
+        "read.max < 1s",
+    ];
+
+    for check in assess(&goals, &text).checks {
+        let Some(Doubt::OutlastsRun { horizon }) = check.doubt else {
+            panic!("{check:?}");
+        };
+        assert!(horizon.as_secs_f64() > 0.08);
+    }
+}
+
+#[test]
+fn an_incident_in_the_warm_up_tests_nothing() {
+    let text = EXACT.replace(r#"warmup = "1s""#, "warmup = '20s'");
+    let goals = [
+        "failed < 5%",
+        "stale == 0",
+        "stale_for < 1s",
+        "unanswered_for < 9s",
+    ];
+
+    for incident in [
+        "[fault.early]\nwhat.site-down.at = 'IAD'",
+        "[peak.early]\nfactor = 4",
+    ] {
+        let early = format!("{text}{incident}\nat = '1s'\nfor = '2s'\n");
+        assert_lacks(Lack::Incident, &goals, &early);
+
+        let of_whole_run = check("failed{during=*} < 5%", &early);
+        assert_eq!(of_whole_run.status, Status::Meets);
+    }
+}
+
+#[test]
+fn a_measured_incident_does_not_vouch_for_another() {
+    let incidents = indoc! {"
+        [fault.early]
+        what.site-down.at = 'IAD'
+        at = '0.1s'
+        for = '0.5s'
+        [peak.sale]
+        factor = 2
+        at = '20s'
+        for = '10s'
+    "};
+    let text = format!("{EXACT}{incidents}");
+
+    assert_lacks(Lack::Incident, &["failed < 5%"], &text);
+    assert_eq!(
+        check("failed{during=sale} < 5%", &text).status,
+        Status::Meets
+    );
+}
+
+#[test]
+fn a_random_fault_that_never_occurred_tests_nothing() {
+    let rare = indoc! {"
+        [fault.rare]
+        what.site-down.at = 'IAD'
+        rate = '1/d'
+        for = '10s'
+    "};
+    let goals = ["failed == 0", "unanswered_for < 1s", "read.max < 1s"];
+    assert_lacks(Lack::RandomFault, &goals, &format!("{EXACT}{rare}"));
+}
+
+/// By hand: 36 reads a second of 50 ms each are 1.8 times what the server can do, and those of 5 ms
+/// load it to 18 %.
+#[test]
+fn saturated_servers_without_a_timeout_do_not_prove_that_nothing_fails() {
+    let site = indoc! {"
+        [site.origin]
+        at = 'IAD'
+        servers = 1
+        service.replica_read"};
+
+    let saturated = format!("{EXACT}{site} = '50ms'\n");
+    assert_lacks(Lack::Timeout, &["failed < 1%"], &saturated);
+
+    let idle = format!("{EXACT}{site} = '5ms'\n");
+    assert_eq!(assess(&["failed < 1%"], &idle).status(), Status::Meets);
+}
+
+/// The clients' own site is down for 30 s. With a confidence of 95 %, 5 of 100 seeds may meet a
+/// limit below that; 11 are three standard deviations more. Nor can rare operations hide more than
+/// the fault lasts.
+#[test]
+fn rare_operations_do_not_shorten_an_outage() {
+    let outage = indoc! {"
+        [fault.outage]
+        what.site-down.at = 'SIN'
+        at = '20s'
+        for = '30s'
+    "};
+    let goals = ["unanswered_for < 30s", "unanswered_for < 70s"];
+
+    for (rate, is_at_least) in [("0.1/s", true), ("1/s", false)] {
+        let mut wrongly_met = 0;
+        for seed in 1..=100 {
+            let text = EXACT
+                .replace(MIX, "")
+                .replace("seed = 7", &format!("seed = {seed}"))
+                .replace("41s", "200s")
+                .replace("40/s", rate);
+            let checks = assess(&goals, &format!("{text}{outage}")).checks;
+
+            wrongly_met += usize::from(checks[0].status == Status::Meets);
+            assert_eq!(checks[1].status, Status::Meets, "{rate}, {seed}");
+            assert_eq!(value_of(&checks[1]).is_at_least, is_at_least);
+        }
+
+        assert!(wrongly_met <= 11, "{wrongly_met} at {rate}");
+    }
+}

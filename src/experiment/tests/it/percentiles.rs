@@ -1,0 +1,164 @@
+//! Percentiles are those of all trials together: one value that occurs, with an interval that
+//! covers.
+
+use std::collections::BTreeMap;
+
+use edgelag_experiment::{self as experiment, Summary};
+use edgelag_model::network::Profile;
+use edgelag_sim::Execution;
+use edgelag_stats::Estimate;
+use edgelag_test_support::lab::{FindByName, load, load_with, run};
+use edgelag_test_support::scenario_text::scenario;
+
+const GEOGRAPHIC: &str = "rtt.geo.profile = 'backbone'";
+
+fn summarise(text: &str, settings: &[String]) -> Summary {
+    let scenario = load_with(text, settings);
+    let outcomes = experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true);
+    experiment::summarise(&outcomes.expect("one thread starts"))
+}
+
+fn contains(estimate: Estimate, value: f64) -> bool {
+    let interval = estimate.interval;
+    interval.is_some_and(|(low, high)| low <= value && value <= high)
+}
+
+#[test]
+fn a_case_knows_whether_it_uses_the_formula() {
+    let all_legs = "legs = { request = '1ms', response = '1ms', read_request = '1ms', \
+                    read_response = '1ms', write_request = '1ms', write_ack = '1ms' }";
+    for (network, readers, expected) in [
+        (GEOGRAPHIC.to_owned(), "SYD", Some(Profile::Backbone)),
+        (GEOGRAPHIC.to_owned(), "FRA", None),
+        (format!("{GEOGRAPHIC}, {all_legs}"), "SYD", None),
+        ("rtt.constant = '80ms'".to_owned(), "SYD", None),
+    ] {
+        let text = scenario()
+            .times("0s", "10s")
+            .network(&network)
+            .replicas("FRA", "single = {}")
+            .readers(readers, "1/s");
+
+        let found = load(&text.text()).cases[0].network.profile_in_use();
+        assert_eq!(found, expected, "{network}, readers at {readers}");
+    }
+}
+
+/// A change passes two timers of 30 s, whose phases each trial draws once. Its delay is the sum of
+/// two uniform times, whose p99 is 60 s − 30 s · √0.02 = 55.76 s. The mean of the trials' p99 is
+/// 44.7 s. In the long run, a trial has the 1,000 values that such a mean needed.
+#[test]
+#[ignore = "slow: 8 s"]
+fn a_percentile_does_not_depend_on_the_horizon() {
+    let text = r#"
+        trials = 200
+        horizon = "20min"
+        [namespace.last]
+        keys.count = 10
+        replicas = ["IAD"]
+        replication.single = {}
+        source = { namespace = "middle", batch = "30s" }
+        [namespace.middle]
+        keys.count = 10
+        replicas = ["IAD"]
+        replication.single = {}
+        source = { namespace = "kv", batch = "30s" }
+        [namespace.kv]
+        keys.count = 10
+        replicas = ["IAD"]
+        replication.single = {}
+        [client.readers]
+        at = ["IAD"]
+        namespace = "last"
+        arrivals.poisson = "1/min"
+        [client.writers]
+        at = ["IAD"]
+        namespace = "kv"
+        arrivals.poisson = "6/min"
+        mix.write = 1
+    "#;
+
+    for horizon in ["20min", "200min"] {
+        let summary = summarise(text, &[format!("horizon={horizon}")]);
+        let p99 = summary.find("last", "read", "stale_for", "p99").unwrap();
+        assert!(
+            (p99.value - 55.76).abs() < 1.5 && contains(p99, 55.76),
+            "{horizon}: {p99:?}"
+        );
+    }
+}
+
+/// Half of the users are beside the replica, where a read takes about 4 ms. The others need more
+/// than 250 ms. The mean of the trials' medians was 97 ms.
+#[test]
+fn a_median_between_two_groups_is_that_of_one_group() {
+    for replica in ["FRA", "SYD"] {
+        let users = "arrivals.poisson = '20/s', mix = { read = 0.9, write = 0.1 }, \
+                     access.lognormal = { median = '2ms', sigma = 0.5 }";
+        let text = scenario()
+            .seed(3)
+            .trials(6)
+            .times("0s", "30s")
+            .network(GEOGRAPHIC)
+            .replicas(replica, "single = {}")
+            .clients("users", "FRA SYD", users);
+
+        let median = run(&text.text()).read("latency", "p50");
+        assert!(median.value < 0.03 || median.value > 0.25, "{median:?}");
+        assert!(contains(median, 0.1), "{median:?}");
+    }
+}
+
+/// Eight cities with edge caches, as in the quickstart. The slowest city has an eighth of the
+/// writes, so their p90 lies beside a gap.
+const EIGHT_CITIES: &str = r#"
+    trials = 5
+    warmup = "4s"
+    horizon = "34s"
+    locations.edges = ["SJC", "IAD", "LHR", "FRA", "NRT", "SYD", "GRU", "JNB"]
+    network.rtt.geo.profile = "backbone"
+    [namespace.kv]
+    keys = { count = 10, popularity.zipf = 0.99 }
+    replicas = ["IAD", "FRA", "SIN"]
+    replication.quorum = { r = 1, w = 2 }
+    cache.edge.ttl = "2s"
+    visibility = { delays = [], writes = 0 }
+    [client.users]
+    at = "edges"
+    namespace = "kv"
+    arrivals.poisson = "16/s"
+    mix = { read = 0.9, write = 0.1 }
+    access.lognormal = { median = "2ms", sigma = 0.5 }
+"#;
+
+/// 920 to 980 of 1,000 runs must have an interval that contains the truth. The truth comes from a
+/// run that is 300 times as long, with another seed.
+#[test]
+#[ignore = "slow: 40 s"]
+fn intervals_of_reads_and_writes_contain_the_true_percentiles() {
+    const RUNS: u32 = 1_000;
+    const PERCENTILES: [(&str, &str); 7] = [
+        ("read", "p50"),
+        ("read", "p90"),
+        ("read", "p99"),
+        ("read", "p99.9"),
+        ("write", "p50"),
+        ("write", "p90"),
+        ("write", "p99"),
+    ];
+    let long_run = summarise(EIGHT_CITIES, &["seed=0".into(), "horizon=9004s".into()]);
+
+    let mut covered: BTreeMap<(&str, &str), u32> = BTreeMap::new();
+    for seed in 1..=RUNS {
+        let summary = summarise(EIGHT_CITIES, &[format!("seed={seed}")]);
+        for (op, stat) in PERCENTILES {
+            let truth = long_run.find("kv", op, "latency", stat).unwrap().value;
+            let estimate = summary.find("kv", op, "latency", stat).unwrap();
+            *covered.entry((op, stat)).or_default() += u32::from(contains(estimate, truth));
+        }
+    }
+
+    println!("{covered:?}");
+    let is_as_promised = covered.values().all(|runs| (920..=980).contains(runs));
+    assert!(is_as_promised, "{covered:?}");
+}

@@ -1,0 +1,177 @@
+//! Coverage of the 95 % intervals of sampled runs: of 500 runs with five trials, at least 92 % must
+//! contain the true stale reads, 99th percentile of reads, and origin load. That is three standard
+//! deviations of the binomial distribution below 95 %.
+
+use edgelag_experiment::{self as experiment, Figures};
+use edgelag_model::case::{Case, Figure};
+use edgelag_sim::Execution;
+use edgelag_stats::Estimate;
+use edgelag_test_support::lab::{self, load_with};
+
+const RUNS: u32 = 500;
+const FIGURES: [Figure; 3] = [Figure::Stale, Figure::READ_P99, Figure::Origin];
+
+fn figures_of(case: &Case) -> [Estimate; 3] {
+    let cases = std::slice::from_ref(case);
+    let outcomes = experiment::run(cases, 2, Execution::Direct, &|_| true).expect("it runs");
+    let summary = experiment::summarise_overall(&outcomes);
+    let figures = Figures::new(case, &summary.cases()[0]);
+    FIGURES.map(|figure| figures.get(figure).expect("it is measured").estimate)
+}
+
+/// `truth` has the order of [`FIGURES`].
+#[track_caller]
+fn assert_covered(text: &str, sample: u32, truth: [f64; 3]) {
+    let settings = ["trials=5".to_owned(), format!("sample={sample}")];
+    let mut case = load_with(text, &settings).cases.remove(0);
+    let plan = case.sample.as_ref().expect("it is sampled");
+    assert!(plan.periods.iter().any(|period| period.weight > 1));
+    println!(
+        "{:.0} of {:.0} operations",
+        plan.operations,
+        case.operations()
+    );
+
+    let mut held = [0; 3];
+    let mut sums = [0.0; 3];
+    for seed in 1..=RUNS {
+        case.seed = u64::from(seed);
+        for (at, estimate) in figures_of(&case).iter().enumerate() {
+            // A run without an interval counts as a miss.
+            if let Some((low, high)) = estimate.interval
+                && (low..=high).contains(&truth[at])
+            {
+                held[at] += 1;
+            }
+            sums[at] += estimate.value;
+        }
+    }
+
+    let means = sums.map(|sum| sum / f64::from(RUNS));
+    println!("{held:?} held; means {means:.5?} for {truth:.5?}");
+    assert!(held.iter().all(|&held| 100 * held >= 92 * RUNS), "{held:?}");
+}
+
+/// A cache whose key is read at the rate l and written at the rate m goes through cycles: a wait of
+/// 1 / l, a fetch of mean d, and the TTL T. A cycle has 1 + l (d + T) reads and one origin request.
+/// Of these reads, l (T − (1 − e^(−m T)) / m) are stale, and 1 + l d wait for the fetch. That wait
+/// is exponential also for those who join it, so if they are the share s of all reads, the 99th
+/// percentile is d ln(100 s).
+#[test]
+#[ignore = "slow: 2,500 trials"]
+fn intervals_contain_the_values_of_the_formula() {
+    const KEYS: u32 = 100_000;
+    const TTL: f64 = 10.0;
+    const FETCH: f64 = 0.01;
+    const READS_OF_A_CITY: f64 = 50.0;
+    const WRITES: f64 = 2.0;
+    let text = r#"
+        horizon = "24h"
+        locations.own = { east = {}, west = {}, origin = {} }
+        network.rtt.constant = "0ms"
+        network.legs.request = "0ms"
+        network.legs.read_request.exponential.mean = "10ms"
+        [namespace.kv]
+        keys = { count = 100_000, popularity.zipf = 1 }
+        replicas = ["origin"]
+        replication.quorum = { r = 1, w = 1 }
+        cache.edge.ttl = "10s"
+        visibility.writes = 0
+        [client.readers]
+        namespace = "kv"
+        at = ["east", "west"]
+        arrivals.poisson = "50/s"
+        [client.writers]
+        namespace = "kv"
+        at = "origin"
+        writes = "2/s"
+    "#;
+
+    let harmonic: f64 = (1..=KEYS).map(|rank| 1.0 / f64::from(rank)).sum();
+    let mut stale = 0.0;
+    let mut waiting = 0.0;
+    let mut fetches = 0.0;
+    for rank in 1..=KEYS {
+        let share = 1.0 / (f64::from(rank) * harmonic);
+        let reads = share * READS_OF_A_CITY;
+        let writes = share * WRITES;
+        let cycles = 1.0 / (1.0 / reads + FETCH + TTL);
+
+        stale += cycles * reads * (TTL + (-writes * TTL).exp_m1() / writes);
+        waiting += cycles * (1.0 + reads * FETCH);
+        fetches += cycles;
+    }
+
+    let p99 = FETCH * (100.0 * waiting / READS_OF_A_CITY).ln();
+    assert_covered(text, 5_000, [stale / READS_OF_A_CITY, p99, 2.0 * fetches]);
+}
+
+/// The truth is that of 40 full trials. They have over a hundred times the operations of a sampled
+/// run, so their error is a small part of its interval.
+#[test]
+#[ignore = "slow: 2,500 trials"]
+fn intervals_contain_the_values_of_full_trials() {
+    let text = r#"
+        horizon = "30min"
+        network.jitter.exponential.mean = "10ms"
+        [namespace.kv]
+        keys = { count = 10_000, popularity.zipf = 1.1 }
+        replicas = ["IAD", "FRA", "SIN"]
+        replication.quorum = { r = 1, w = 2 }
+        cache.edge.ttl = "5s"
+        cache.upper = { ttl = "5s", at = ["FRA"] }
+        visibility.writes = 0
+        [client.users]
+        namespace = "kv"
+        at = ["LHR", "MAD"]
+        reads = "50/s"
+        writes = "2/s"
+    "#;
+
+    let settings = ["trials=40", "seed=0", r#"sample="off""#].map(str::to_owned);
+    let truth = figures_of(&load_with(text, &settings).cases[0]);
+    assert_covered(text, 5_000, truth.map(|estimate| estimate.value));
+}
+
+/// A key that is written at the rate m rejects the share m / (1 + m) of its writes if it allows one
+/// a second, like a counter with a dead time. The keys that are read most are always in the sample,
+/// and show a few rejections. Most rejections are on the others, of which the sample meets none.
+#[test]
+#[ignore = "slow: 125 trials"]
+fn the_interval_of_a_rare_event_allows_for_the_keys_that_are_absent() {
+    const KEYS: f64 = 1e8;
+    const WRITES: f64 = 300.0;
+    const RUNS: u32 = 25;
+    let text = r#"
+        horizon = "24h"
+        trials = 5
+        sample = 100_000
+        [namespace.kv]
+        keys = { count = 100_000_000, popularity.zipf = 1 }
+        replicas = ["IAD"]
+        replication.single = {}
+        quota.writes_per_key = "1/s"
+        visibility.writes = 0
+        [client.users]
+        namespace = "kv"
+        at = "IAD"
+        reads = "1000/s"
+        writes = "300/s"
+        write_keys.popularity.zipf = 0.4
+    "#;
+
+    // All rates are below 0.003, so the share is Σ m² / Σ m. The sum of k^−s up to K is
+    // K^(1−s) / (1 − s) + ζ(s), with ζ(0.4) = −1.135 and ζ(0.8) = −4.438.
+    let sum = KEYS.powf(0.6) / 0.6 - 1.135;
+    let sum_of_squares = KEYS.powf(0.2) / 0.2 - 4.438;
+    let rejected = WRITES * sum_of_squares / (sum * sum);
+
+    let mut held = 0;
+    for seed in 1..=RUNS {
+        let found = lab::run(&format!("seed = {seed}\n{text}"));
+        let failed = lab::complement(found.write("availability", "rate"));
+        let (low, high) = failed.interval.expect("five trials have an interval");
+        held += u32::from((low..=high).contains(&rejected));
+    }
+    assert!(100 * held >= 92 * RUNS, "{held} of {RUNS} have {rejected}");
+}

@@ -1,0 +1,4 @@
+//! Intervals and goals of weighted samples.
+
+mod coverage;
+mod observers;

@@ -1,0 +1,137 @@
+//! Followed writes, probes and the waits of flows estimate the same in a sample as in a full run.
+
+use edgelag_experiment::{Check, Doubt, Lack, Missing, Status};
+use edgelag_test_support::lab;
+use edgelag_test_support::sample_comparison::Comparison;
+
+use crate::flows::check;
+
+const SAMPLE: u32 = 20_000;
+/// The width of a bucket of a histogram.
+const SLACK: f64 = 0.002;
+
+/// Each trial has 100,000 operations, of which a sample simulates about a fifth. Writes to hot keys
+/// meet an entry in every cache, and those to the others mostly none. So unweighted times are far
+/// too long.
+fn scenario(store: &str) -> String {
+    format!(
+        r#"
+trials = 20
+horizon = "1000s"
+network = {{ rtt.constant = "100ms", jitter.exponential.mean = "20ms" }}
+[namespace.kv]
+keys = {{ count = 2000, popularity.zipf = 0.9 }}
+replicas = ["IAD", "FRA", "SIN"]
+visibility.delays = ["0s", "1s"]
+{store}
+[client.users]
+at = ["SJC", "IAD", "FRA", "NRT"]
+namespace = "kv"
+arrivals.poisson = "25/s"
+mix = {{ read = 0.9, write = 0.1 }}
+"#
+    )
+}
+
+const QUORUM: &str = "replication.quorum = { r = 1, w = 1 }";
+
+#[test]
+#[ignore = "slow: 15 s"]
+fn times_behind_caches_are_those_of_the_full_traffic() {
+    for caches in [
+        "cache.edge.ttl = '2s'",
+        "cache = { edge.ttl = '2s', upper = { ttl = '2s', at = ['IAD'] } }",
+        "cache.edge = { ttl = '2s', purge.loss = 0.3 }",
+    ] {
+        let runs = Comparison::run(&scenario(&format!("{QUORUM}\n{caches}")), SAMPLE);
+        for stat in ["mean", "p50"] {
+            runs.assert_alike(stat, SLACK, |run| run.read("stale_for", stat));
+        }
+        runs.assert_alike("probes", SLACK, |run| {
+            run.fresh_at("probe", "elsewhere", 1.0)
+        });
+    }
+}
+
+#[test]
+#[ignore = "slow: 10 s"]
+fn times_of_a_quorum_are_those_of_the_full_traffic() {
+    let runs = Comparison::run(&scenario(QUORUM), SAMPLE);
+
+    runs.assert_alike("mean", SLACK, |run| run.read("stale_for", "mean"));
+    runs.assert_alike("thresholds", SLACK, |run| {
+        run.read("fresh_at_commit", "rate")
+    });
+    runs.assert_alike("probes", SLACK, |run| {
+        run.fresh_at("probe", "elsewhere", 0.0)
+    });
+}
+
+/// By hand: the read comes 0.5 s after the write, which needs 2.5 s. So each flow breaks, and would
+/// have had to wait 2 s longer. 100,000 flows begin in a trial.
+#[test]
+fn each_broken_flow_has_a_wait_with_its_weight() {
+    let text = r#"
+trials = 1
+horizon = "1000s"
+sample = 10_000
+network.rtt.constant = "0ms"
+locations.own = { a = {}, b = {} }
+[namespace.db]
+keys.count = 1000
+replicas = ["a", "b"]
+replication.multi-primary.lag.constant = "2.5s"
+[client.signup]
+at = "a"
+arrivals.poisson = "100/s"
+steps = [{ write = "db" }, { read = "db", at = "b", after = "500ms" }]
+"#;
+
+    assert!(lab::load(text).cases[0].sample.is_some());
+    let trial = lab::trial(text);
+    let flows = trial.flows[0].outcomes();
+    let step = &trial.flows[0].steps[1];
+
+    // At least 1,000 flows are simulated, so the standard error is at most 3.2 %.
+    assert!((87_000..113_000).contains(&flows.count()), "{flows:?}");
+    assert_eq!(step.wait_needed.count(), flows.count());
+    let two_seconds = Some(2_000_000_000);
+    assert_eq!(step.wait_needed.min(), two_seconds);
+    assert_eq!(step.wait_needed.max(), two_seconds);
+}
+
+/// Checks a goal in two sampled trials, with edge caches in front of the store.
+fn check_in_sample(goal: &str, store: &str) -> Check {
+    let store = format!("{store}\ncache.edge.ttl = '2s'");
+    let text = scenario(&store).replace("trials = 20", "trials = 2");
+    check(goal, &format!("sample = {SAMPLE}\n{text}"))
+}
+
+/// By hand: a store misses one write in a million, and gets it within a minute. The 20,000 writes
+/// of two trials hardly show that, and a sample must not rule it out. Without such misses, entries
+/// of 2 s and delays of less than a second keep any old value below 5 s.
+#[test]
+fn a_sample_proves_only_maxima_that_hold_for_all_traffic() {
+    let missing = "replication.stores = { ack = 'first', read = 'nearest', \
+                   repair = { missed = 1e-6, crawler = '1min' } }";
+
+    assert_eq!(
+        check_in_sample("stale_for < 5s", QUORUM).status,
+        Status::Meets
+    );
+    assert_eq!(
+        check_in_sample("stale_for < 1s", missing).status,
+        Status::Misses
+    );
+    assert_eq!(
+        check_in_sample("stale_for < 65s", missing).status,
+        Status::Meets
+    );
+
+    let open = check_in_sample("stale_for < 5s", missing);
+    assert_eq!(
+        open.doubt,
+        Some(Doubt::NoValue(Missing::Untested(Lack::RareWrites)))
+    );
+    assert!(open.value.is_ok_and(|longest| longest.is_at_least));
+}

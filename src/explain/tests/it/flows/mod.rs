@@ -1,0 +1,4 @@
+//! Explanations of broken flows, and their remedies.
+
+mod remedies;
+mod why;

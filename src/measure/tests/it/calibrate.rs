@@ -1,0 +1,110 @@
+//! From files of measurements to a valid part of a scenario.
+
+mod accounting;
+mod damage;
+mod formats;
+mod guesses;
+mod hostile;
+mod specimens;
+mod variations;
+
+use indoc::formatdoc;
+
+use edgelag_measure::{Fragment, MeasurementFile, Places, Purpose, ReadError, fragment};
+use edgelag_test_support::lab::load_with_file;
+use edgelag_test_support::measured_law::{log, samples};
+
+fn try_calibrate(name: &str, text: &str) -> Result<Fragment, ReadError> {
+    let file = MeasurementFile::read(name, text.as_bytes(), Purpose::Calibration)?;
+    fragment(vec![file], &Places::new())
+}
+
+/// The part of a scenario for a file. A scenario with replicas at its sites can be loaded.
+#[track_caller]
+fn calibrated(name: &str, text: &str) -> String {
+    let text = match try_calibrate(name, text) {
+        Ok(fragment) => fragment.text,
+        Err(error) => panic!("{name}: {error}"),
+    };
+    let sites = text
+        .lines()
+        .filter_map(|line| line.strip_prefix("[site.")?.strip_suffix(']'));
+    let mut replicas: Vec<&str> = sites
+        .filter(|site| *site != "store")
+        .chain(["FRA"])
+        .collect();
+    replicas.sort_unstable();
+    replicas.dedup();
+
+    let scenario = formatdoc! {"
+        extends = 'measured.toml'
+        horizon = '20s'
+        locations.edges = ['FRA']
+        network.rtt.constant = '10ms'
+        [namespace.store]
+        keys.count = 10
+        replicas = {replicas:?}
+        replication.quorum = {{ r = 1, w = 1 }}
+        [client.more]
+        at = 'FRA'
+        namespace = 'store'
+        arrivals.poisson = '1/s'
+    "};
+
+    load_with_file(&scenario, &text);
+    text
+}
+
+/// Waits for a server depend on the first two moments of its service time (Pollaczek and
+/// Khinchine). A straight line from the last quantile to the maximum would double the second one.
+/// Between quantiles a and b, the mean of the squares is (a² + ab + b²) / 3.
+#[test]
+fn no_tail_is_invented() {
+    for count in [300, 3_000, 100_000] {
+        let samples = samples(count);
+        let text = calibrated("pgbench.log", &log(&samples));
+        let mut mean = 0.0;
+        let mut squares = 0.0;
+        for &[(from, a), (to, b)] in quantile_table(&text).array_windows() {
+            mean += (to - from) * (a + b) / 2.0;
+            squares += (to - from) * (a * a + a * b + b * b) / 3.0;
+        }
+
+        let millis = samples.iter().map(|&nanos| nanos as f64 / 1e6);
+        let true_mean = millis.clone().sum::<f64>() / count as f64;
+        let true_squares = millis.map(|time| time * time).sum::<f64>() / count as f64;
+        assert!(
+            (mean / true_mean - 1.0).abs() < 0.02,
+            "{count}: mean {mean} for {true_mean}"
+        );
+        assert!(
+            (squares / true_squares - 1.0).abs() < 0.1,
+            "{count}: squares {squares} for {true_squares}"
+        );
+    }
+}
+
+/// The share and the time in ms of each `{ at = …, value = "…" }` in a part of a scenario.
+fn quantile_table(text: &str) -> Vec<(f64, f64)> {
+    let mut points = Vec::new();
+    for entry in text.split("at = ").skip(1) {
+        let Some((share, rest)) = entry.split_once(", value = \"") else {
+            continue;
+        };
+        let (time, _) = rest.split_once('"').unwrap();
+        points.push((share.parse().unwrap(), parse_millis(time)));
+    }
+    points
+}
+
+/// Milliseconds of a time with one unit.
+fn parse_millis(text: &str) -> f64 {
+    let number_end = text.find(|c: char| c.is_ascii_alphabetic()).unwrap();
+    let unit = match &text[number_end..] {
+        "us" => 1e-3,
+        "ms" => 1.0,
+        "s" => 1e3,
+        unit => panic!("{unit}"),
+    };
+    text[..number_end].parse::<f64>().unwrap() * unit
+}

@@ -1,0 +1,216 @@
+//! Each format with times of 1 to 100 ms: their median is 50.5 ms, and 90 % are below 90.5 ms.
+
+use indoc::indoc;
+
+use edgelag_test_support::measurement_files::{compact, samples};
+use edgelag_test_support::snapshot::{Transcript, stored};
+
+use super::calibrated;
+
+#[test]
+fn samples_have_their_quantiles() {
+    let mut fragments = Transcript::default();
+    for (name, text) in samples() {
+        let text = calibrated(name, &text);
+        for (quantile, expected) in [("p50 ", 50.5), ("p90 ", 90.5)] {
+            let Some((_, rest)) = text.split_once(quantile) else {
+                panic!("{name}: no {quantile}\n{text}");
+            };
+            let value: f64 = rest.split("ms").next().unwrap().parse().unwrap();
+            assert!(
+                (value / expected - 1.0).abs() < 0.01,
+                "{name}: {quantile} {value} ms"
+            );
+        }
+
+        assert!(
+            !name.contains("ping") || text.contains("b.example"),
+            "{name}\n{text}"
+        );
+        assert!(text.contains("100 samples"), "{name}\n{text}");
+        assert!(text.contains("too few samples for p95"), "{name}\n{text}");
+        fragments.add(name, text);
+    }
+
+    fragments.assert_eq(stored("calibrate/formats/samples_have_their_quantiles"));
+}
+
+/// Prometheus' answer with the cumulative values of the buckets up to 10 ms, 100 ms and 1 s.
+fn prometheus_histogram([to_10_ms, to_100_ms, all]: [&str; 3]) -> String {
+    // Sorted as text, as Prometheus does.
+    let buckets = [
+        ("+Inf", all),
+        ("0.01", to_10_ms),
+        ("0.1", to_100_ms),
+        ("1.0", all),
+    ];
+    let series = buckets.map(|(bound, value)| {
+        let labels = format!(r#"{{"le":"{bound}","method":"GET","region":"FRA"}}"#);
+        format!(r#"{{"metric":{labels},"value":[1,"{value}"]}}"#)
+    });
+    let series = series.join(",");
+    format!(r#"{{"status":"success","data":{{"resultType":"vector","result":[{series}]}}}}"#)
+}
+
+const OTLP_HISTOGRAM: &str = r#"
+{"resourceMetrics": [{"scopeMetrics": [{"metrics": [{
+  "unit": "s",
+  "histogram": {
+    "dataPoints": [{
+      "attributes": [{"key": "http.request.method", "value": {"stringValue": "GET"}}],
+      "count": "1000",
+      "sum": 90.0,
+      "bucketCounts": ["500", "400", "100", "0"],
+      "explicitBounds": [0.01, 0.1, 1]
+    }],
+    "aggregationTemporality": 2
+  }
+}]}]}]}"#;
+
+/// 50 samples up to 10 ms, 40 more up to 100 ms and 10 up to 1 s: p90 is exactly 100 ms, and half
+/// of the second bucket is 70 %.
+#[test]
+fn histograms_are_interpolated_in_their_buckets() {
+    let counts = prometheus_histogram(["500", "900", "1000"]);
+    // `rate(…[5m])` has the same samples, divided by 300 s.
+    let rates = prometheus_histogram(["1.6666666666666667", "3", "3.3333333333333335"]);
+    // Cumulative counts are exported again and again.
+    let otlp = format!("{}\n", compact(OTLP_HISTOGRAM)).repeat(3);
+
+    let mut fragments = Transcript::default();
+    for (name, text) in [("prometheus", counts), ("rates", rates), ("otlp", otlp)] {
+        let text = calibrated(name, &text);
+        for words in [
+            "reads, 1000 samples: p50 10ms (bucket 0ns to 10ms), p90 100ms (bucket 10ms to 100ms)",
+            r#"{ at = 0.5, value = "10ms" }, { at = 0.9, value = "100ms" }"#,
+        ] {
+            assert!(text.contains(words), "{name}: no {words}\n{text}");
+        }
+        fragments.add(name, text);
+    }
+
+    fragments.assert_eq(stored(
+        "calibrate/formats/histograms_are_interpolated_in_their_buckets",
+    ));
+}
+
+const CLOUDWATCH: &str = concat!(
+    r#"{"Datapoints": ["#,
+    r#"{"Unit": "Seconds", "SampleCount": 3, "ExtendedStatistics": {"p50": 0.01, "p99.9": 0.2}}, "#,
+    r#"{"Unit": "Seconds", "SampleCount": 1, "ExtendedStatistics": {"p50": 0.02, "p99.9": 0.4}}"#,
+    "]}"
+);
+
+const DASHBOARD: &str = r#""Time","p50","p99","requests"
+1,10 ms,1 s,30 req/s
+2,20 ms,2 s,10 req/s
+"#;
+
+/// With 1,200 and 400 requests a second.
+const DASHBOARD_WITH_COMMAS: &str = "\
+Time;GET p50;GET 99th percentile;PUT p50;requests
+1;10,5 ms;1 s;7 ms;1,2K req/s
+2;20,5 ms;2 s;7 ms;400 req/s
+";
+
+const REDIS_BENCHMARK: &str = r#""test","rps","avg_latency_ms","p50_latency_ms","p99_latency_ms"
+"GET","9","3","2","9"
+"#;
+
+const YCSB: &str = "\
+[OVERALL], RunTime(ms), 2000
+[READ], Operations, 30
+[READ], 95thPercentileLatency(us), 900
+[READ], 99thPercentileLatency(us), 1900
+[CLEANUP], Operations, 5
+";
+
+const MTR: &str = "\
+Start: now
+HOST: vm  Loss%   Snt   Last   Avg  Best  Wrst StDev
+ 1.|-- 10.1.1.1 0.0%  60  9.0 9.0 8.0 9.0 1.0
+2.|-- 10.1.1.2 0.0%  60  160.0 162.0 159.0 170.0 1.0
+";
+
+const FPING_SUMMARY: &str = "sin.example : xmt/rcv/%loss = 80/80/0%, min/avg/max = 159/162/170\n";
+
+const PGBENCH_INTERVALS: &str = "\
+1800000000 100 5000000 0 10000 90000
+1800000005 100 7000000 0 20000 90000
+";
+
+/// HdrHistogram's table of percentiles, with ten samples at each millisecond.
+fn percentile_table() -> String {
+    let mut table = "       Value     Percentile TotalCount 1/(1-Percentile)\n\n".to_owned();
+    for time in 1..=100 {
+        let share = f64::from(time) / 100.0;
+        table += &format!("  {time}.000 {share:.12}  {}  1.00\n", time * 10);
+    }
+    table
+}
+
+/// Files with percentiles become tables of percentiles. What a file cannot tell is missing, and
+/// said.
+#[test]
+fn summaries_give_what_they_have() {
+    let mut fragments = Transcript::default();
+    let mut gives = |name: &str, file: &str, words: &str| {
+        let text = calibrated(name, file);
+        assert!(text.contains(words), "no {words}\n{text}");
+        fragments.add(name, text);
+    };
+
+    gives(
+        "a.txt",
+        CLOUDWATCH,
+        r#"replica_read = { p50 = "12.5ms", "p99.9" = "250ms" }"#,
+    );
+    gives("a.csv", DASHBOARD, r#"p50 = "12.5ms", p99 = "1.25s""#);
+    gives(
+        "a.csv",
+        DASHBOARD_WITH_COMMAS,
+        r#"replica_read = { p50 = "13ms", p99 = "1.25s" }"#,
+    );
+    gives(
+        "a.csv",
+        indoc! {"
+            operation,p50,p99
+            read,12 ms,80 ms
+            write,20 ms,90 ms
+        "},
+        r#"replica_write = { p50 = "20ms", p99 = "90ms" }"#,
+    );
+    gives(
+        "a.csv",
+        "operation,p50,p99\nread,12 ms,80 ms\n",
+        "the mean is a guess: any above 6.68ms is possible",
+    );
+    gives(
+        "a.csv",
+        REDIS_BENCHMARK,
+        r#"replica_read = { p50 = "2ms", p99 = "9ms", mean = "3ms" }"#,
+    );
+    gives("a.txt", YCSB, r#"p95 = "900us", p99 = "1.9ms""#);
+    gives(
+        "a.txt",
+        &percentile_table(),
+        "1000 samples: least 1ms, p50 50ms, p90 90ms, p95 95ms, p99 99ms",
+    );
+    gives(
+        "mtr-fra-sin.txt",
+        MTR,
+        r#"FRA.SIN.shifted = { by = "159ms", rest.exponential.mean = "3ms" }"#,
+    );
+    gives(
+        "from-fra.txt",
+        FPING_SUMMARY,
+        r#"FRA.SIN.shifted = { by = "159ms""#,
+    );
+    gives(
+        "a.log",
+        PGBENCH_INTERVALS,
+        r#"by = "10ms", rest.exponential.mean = "50ms""#,
+    );
+
+    fragments.assert_eq(stored("calibrate/formats/summaries_give_what_they_have"));
+}

@@ -1,0 +1,41 @@
+//! Files that are made to exhaust the machine, or to break the result.
+
+use super::specimens::hdr_histogram;
+use super::{calibrated, try_calibrate};
+
+/// Each count of one byte takes 16 in memory, so each file would need at least 1 GiB.
+#[test]
+fn a_small_histogram_log_cannot_fill_the_memory() {
+    for (intervals, buckets, reason) in [
+        (1, 1 << 26, "unpacks to far more"),
+        (64, 1 << 20, "too many buckets"),
+        (4000, 20_000, "unpacks to far more"),
+    ] {
+        let histogram = hdr_histogram(&vec![2; buckets]);
+        let text: String = (0..intervals)
+            .map(|start| format!("{start}.0,1.0,1.0,{histogram}\n"))
+            .collect();
+
+        let error = try_calibrate("big.hlog", &text).unwrap_err().to_string();
+        assert!(error.contains(reason), "{error}");
+    }
+}
+
+/// [`calibrated`] loads the result as a part of a scenario.
+#[test]
+fn hidden_characters_in_names_leave_the_result_valid() {
+    for hidden in ['\u{202e}', '\u{200b}', '\u{1b}', '\u{7f}', '\u{e0041}'] {
+        let name = format!("a{hidden}b");
+        for text in [
+            format!("{name} : 1.5 2.5\n"),
+            format!("PING {name} (10.0.0.1)\n64 bytes from a: ttl=61 time=8 ms\n"),
+            format!("from,to,rtt_ms\n{name},SIN,5\n"),
+            format!("location,p50,p99,rps\n{name},12,80,5\n"),
+            format!("{name} - - [21/Dec/2026:08:40:09 +0000] \"GET /{name} HTTP/1.1\" 200 512\n"),
+        ] {
+            let result = calibrated(&name, &text);
+            assert!(!result.contains(hidden), "{result}");
+            assert!(result.contains("own.a_b = {}"), "{result}");
+        }
+    }
+}

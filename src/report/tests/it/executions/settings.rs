@@ -1,0 +1,289 @@
+//! Random scenarios that combine all settings. The general execution is the reference.
+
+use std::collections::BTreeSet;
+
+use serde_json::Value;
+
+use edgelag_sim::counters::Observations;
+use edgelag_sim::{Execution, run_trial};
+use edgelag_test_support::executions::{Agreement, assert_executions_agree};
+use edgelag_test_support::generator::{Feature, Sample, Scenarios};
+
+use super::run;
+
+/// Adds to every second scenario the settings that only refine others. `None` if it stays as it is.
+fn with_refinements(sample: &Sample) -> Option<Sample> {
+    let mut fields = Vec::new();
+    if sample.has("client.users.token") && !sample.has("client.users.token.covers") {
+        fields.push("client.users.token.covers = 'log'".to_owned());
+    }
+
+    let policy = "namespace.kv.replication.multi-primary";
+    if sample.has(&format!("{policy}.lag")) {
+        let replica = sample.locations("namespace.kv.replicas")[0];
+        fields.push(format!("{policy}.per_replica.{replica}.lag = '30ms'"));
+    }
+
+    if fields.is_empty() || sample.pick(&[true, false]) {
+        return None;
+    }
+    Some(sample.with(&fields.join(", "))).filter(Sample::is_valid)
+}
+
+/// Calls `on_compared` with each scenario that was compared.
+fn assert_agreement(cases: usize, mut on_compared: impl FnMut(&Sample)) {
+    let mut saving = 0;
+    let mut divided_by_key = 0;
+    let cases = Scenarios::all_settings().check(cases, |sample| {
+        let refined = with_refinements(sample);
+        let sample = refined.as_ref().unwrap_or(sample);
+        let case = sample.case();
+        let agreement = assert_executions_agree(case);
+        if agreement == Agreement::TooLongToCompare {
+            return;
+        }
+        saving += usize::from(agreement == Agreement::DirectSavesEvents);
+        divided_by_key += usize::from(case.needs_time_order() && case.key_groups(3) > 1);
+
+        // No scenario may break tables, charts and the page. They take much longer than trials.
+        if sample.number("seed").is_multiple_of(50) {
+            run(sample.scenario(), Execution::Direct, 1);
+        }
+        on_compared(sample);
+    });
+
+    assert!(
+        saving > cases / 8 && divided_by_key > cases / 20,
+        "of {cases}, {saving} save events and {divided_by_key} divide keys"
+    );
+}
+
+/// As [`assert_agreement`], with flows. They join all keys and need the order of time, so they
+/// would hide most shortcuts from the other scenarios.
+fn assert_agreement_on_flows(cases: usize, mut on_compared: impl FnMut(&Sample)) {
+    let scenarios = Scenarios::all_settings()
+        .always(Feature::Flows)
+        .allow(&[Feature::SecondNamespace, Feature::ChangeStreams]);
+
+    let mut compared = 0;
+    let cases = scenarios.check(cases, |sample| {
+        if sample.case().reported_flows().next().is_none() {
+            return;
+        }
+
+        let agreement = assert_executions_agree(sample.case());
+        if agreement == Agreement::TooLongToCompare {
+            return;
+        }
+        compared += 1;
+
+        if sample.number("seed").is_multiple_of(50) {
+            run(sample.scenario(), Execution::Direct, 1);
+        }
+        on_compared(sample);
+    });
+
+    assert!(
+        compared > cases / 3,
+        "of {cases}, only {compared} have flows"
+    );
+}
+
+/// As [`assert_agreement`], for weighted samples, which need longer times and more traffic. Hot
+/// reads depend on the state of caches, so any difference in that state would show.
+fn assert_agreement_on_samples(cases: usize, mut on_compared: impl FnMut(&Sample)) {
+    let scenarios = Scenarios::read_heavy()
+        .sometimes(Feature::Servers, 15)
+        .allow(&[Feature::BoundedQueues])
+        .sometimes(Feature::Bandwidth, 5)
+        .sometimes(Feature::ReadQuotas, 10);
+
+    let mut compared = 0;
+    let cases = scenarios.check(cases, |full| {
+        let Some(sampled) = full.sampled() else {
+            return;
+        };
+        // A load that a sample cannot follow must be refused by all alike.
+        let bytes_of = |execution, threads| {
+            let trial = run_trial(sampled.case(), 0, execution, threads, &|_| true);
+            trial.map(|trial| Observations { events: 0, ..trial }.to_bytes())
+        };
+
+        let general = bytes_of(Execution::General, 1);
+        for threads in [1, 3] {
+            assert!(
+                bytes_of(Execution::Direct, threads) == general,
+                "the executions differ, with {threads} threads"
+            );
+        }
+
+        if general.is_ok() {
+            compared += 1;
+            on_compared(&sampled);
+        }
+    });
+
+    assert!(
+        5 * compared >= cases,
+        "only {compared} of {cases} were sampled"
+    );
+}
+
+#[test]
+fn executions_agree_on_samples() {
+    assert_agreement_on_samples(100, |_| {});
+}
+
+#[test]
+#[ignore = "slow: 15 s"]
+fn executions_agree_on_flows() {
+    assert_agreement_on_flows(60, |_| {});
+}
+
+/// A new setting fails here until the generator has it.
+#[test]
+#[ignore = "slow: 90 s"]
+fn executions_agree_on_all_settings() {
+    let schema = include_str!("../../../../../scenarios/scenario.schema.json");
+    let schema: Value = serde_json::from_str(schema).expect("it is JSON");
+    let mut missing = BTreeSet::new();
+    visit(
+        &schema,
+        "",
+        None,
+        &mut |setting| missing.insert(setting),
+        &schema,
+    );
+
+    assert!(
+        missing.len() > 300,
+        "the schema has only {} settings",
+        missing.len()
+    );
+
+    let mut note_settings = |sample: &Sample| {
+        if missing.is_empty() {
+            return;
+        }
+        let document: Value = toml::from_str(&sample.text()).expect("it was loaded");
+        let mut found = |setting| {
+            missing.remove(&setting);
+            true
+        };
+        visit(&schema, "", Some(&document), &mut found, &schema);
+    };
+
+    assert_agreement(1_500, &mut note_settings);
+    assert_agreement_on_flows(200, &mut note_settings);
+    assert_agreement_on_samples(300, &mut note_settings);
+    assert!(missing.is_empty(), "no compared scenario has {missing:#?}");
+}
+
+/// More of the same. Differences have been as rare as one in 8,000 scenarios.
+#[test]
+#[ignore = "slow: 600 s"]
+fn before_release_executions_agree_on_rare_combinations() {
+    assert_agreement(21_000, |_| {});
+}
+
+#[test]
+#[ignore = "slow: 300 s"]
+fn before_release_executions_agree_on_rare_samples() {
+    assert_agreement_on_samples(3_000, |_| {});
+}
+
+/// Calls `found` with each key and each named value of a schema, as `Definition.key` or
+/// `Definition=value`. With a `value`, only with those that it has. `found` returns whether to
+/// visit what the key contains.
+fn visit(
+    schema: &Value,
+    name: &str,
+    value: Option<&Value>,
+    found: &mut dyn FnMut(String) -> bool,
+    all: &Value,
+) {
+    if let Some(name) = schema["$ref"]
+        .as_str()
+        .and_then(|path| path.rsplit('/').next())
+    {
+        if !NOT_COMPARED.contains(&name) {
+            visit(&all["definitions"][name], name, value, found, all);
+        }
+        return;
+    }
+
+    for branch in ["oneOf", "anyOf", "allOf"]
+        .iter()
+        .filter_map(|key| schema[key].as_array())
+        .flatten()
+    {
+        visit(branch, name, value, found, all);
+    }
+
+    for word in schema["enum"]
+        .as_array()
+        .into_iter()
+        .flatten()
+        .chain(schema.get("const"))
+    {
+        if value.is_none_or(|value| value == word) && word != "off" {
+            found(format!("{name}={word}"));
+        }
+    }
+
+    for (key, inner) in schema["properties"].as_object().into_iter().flatten() {
+        let has_it = value.map(|value| value.get(key));
+        let name = format!("{name}.{key}");
+        if has_it != Some(None) && !NOT_COMPARED.contains(&name.as_str()) && found(name.clone()) {
+            visit(inner, &name, has_it.flatten(), found, all);
+        }
+    }
+
+    for inner in ["items", "additionalProperties"]
+        .iter()
+        .filter_map(|key| schema.get(key))
+    {
+        match value {
+            None => visit(inner, name, None, found, all),
+            Some(Value::Array(items)) => {
+                for item in items {
+                    visit(inner, name, Some(item), found, all);
+                }
+            }
+            Some(Value::Object(named)) => {
+                for item in named.values() {
+                    visit(inner, name, Some(item), found, all);
+                }
+            }
+            Some(_) => {}
+        }
+    }
+}
+
+/// Definitions and keys of the schema that act before or after trials, or only spell something
+/// else.
+const NOT_COMPARED: &[&str] = &[
+    ".title",
+    ".require",
+    ".minimise",
+    ".maximise",
+    ".limits",
+    ".extends",
+    ".sweep",
+    ".play",
+    ".compare",
+    ".variant",
+    ".skip_bad_rows",
+    "NamespaceSpec.limits",
+    "CacheSpec.lists",
+    "PriceSpec",
+    "LargestSpec",
+    "CombinationsSpec",
+    "LocationsSpec.own",
+    "DistSpec2",
+    "Mix.ycsb",
+    "TraceSpec.header",
+    "TraceSpec.columns",
+    "TimeUnit",
+    "ReplicationSpec.custom",
+];

@@ -1,0 +1,337 @@
+//! Exported histories of trials, verified by a checker that uses only the export.
+
+mod checker;
+mod linearizable;
+
+use std::collections::BTreeMap;
+
+use indoc::formatdoc;
+
+use edgelag_model::case::Case;
+use edgelag_report::{HistoryColumns, WriteEnd, write_history};
+use edgelag_sim::{Execution, record_trial, run_trial};
+use edgelag_test_support::generator::part::{Part, fields, maybe, one_of, set};
+use edgelag_test_support::generator::policy::Reads;
+use edgelag_test_support::generator::{
+    ALL_OPERATIONS, Context, Feature, READS_AND_WRITES, Scenarios, policy,
+};
+use edgelag_test_support::history_checker::{Op, broken, is_linearizable, missed, parse};
+use edgelag_test_support::lab::{first_history, load};
+
+const NO_DELETES: &[&str] = &[
+    READS_AND_WRITES,
+    "read = 0.6, write = 0.2, update = 0.2",
+    "update = 1",
+];
+
+const GUARANTEES: [&str; 4] = [
+    "read_your_writes",
+    "monotonic_reads",
+    "monotonic_writes",
+    "writes_follow_reads",
+];
+
+#[track_caller]
+fn case(text: &str) -> Case {
+    load(text).cases.remove(0)
+}
+
+/// The history of the first trial, with both definitions of the end of a write.
+fn histories(case: &Case) -> [Vec<Op>; 2] {
+    let history = first_history(case);
+    [WriteEnd::Return, WriteEnd::Commit].map(|write_end| {
+        let mut csv = Vec::new();
+        write_history(&mut csv, case, &history, write_end, HistoryColumns::Judged)
+            .expect("memory can be written");
+        parse(&csv)
+    })
+}
+
+/// Scenarios with a few hundred operations, most of them by users who move.
+fn with_users() -> Scenarios {
+    Scenarios::simple()
+        .rates(1..=6)
+        .sometimes(Feature::MoreClients, 80)
+        .sometimes(Feature::Sessions, 75)
+        .sometimes(Feature::ReadBacks, 67)
+}
+
+fn with_caches_and_failures() -> Scenarios {
+    with_users()
+        .mixes(&[
+            READS_AND_WRITES,
+            ALL_OPERATIONS,
+            "read = 0.8, update = 0.2",
+            "update = 1",
+        ])
+        .sometimes(Feature::Caches, 67)
+        .with_in_context(failure)
+}
+
+/// Nothing; or requests that time out, so that the result of some writes is unknown; or a replica
+/// that is down for a while.
+fn failure(context: &Context) -> Part {
+    let replica = context.replicas[0];
+    let outage = format!("outages = [{{ replicas = ['{replica}'], at = '4s', for = '3s' }}]");
+    let failure = one_of([set("timeout", "200ms"), fields(&outage)]);
+    maybe(67, set("namespace.kv", failure))
+}
+
+/// Session guarantees depend on the completion of operations, staleness on commits. The program's
+/// verdict on each operation matches the definitions exactly.
+#[test]
+#[ignore = "slow: 15 s"]
+fn the_program_agrees_with_a_naive_checker_on_every_operation() {
+    let mut stale = 0;
+    let mut unknown = 0;
+    let mut violations = [0; GUARANTEES.len()];
+    with_caches_and_failures().check(240, |sample| {
+        let [returns, commits] = histories(sample.case());
+        unknown += returns.iter().filter(|op| op.end == u64::MAX).count();
+
+        for (op, broken) in returns.iter().zip(broken(&returns)) {
+            assert_eq!(op.reported.broken, broken, "{op:?}");
+            for (count, guarantee) in violations.iter_mut().zip(GUARANTEES) {
+                *count += usize::from(broken.contains(guarantee));
+            }
+        }
+
+        for (at, op) in commits.iter().enumerate().filter(|(_, op)| !op.writes) {
+            let (behind, overdue) = missed(&commits, at);
+            assert_eq!(op.reported.missed_versions, behind.to_string(), "{op:?}");
+            assert_eq!(op.reported.overdue_nanos, overdue.to_string(), "{op:?}");
+            stale += usize::from(behind > 0);
+        }
+    });
+
+    assert!(
+        stale > 5_000 && unknown > 100 && violations.iter().all(|&count| count > 100),
+        "too few: {stale} stale reads, {unknown} unknown results, {violations:?} violations"
+    );
+}
+
+#[test]
+fn trials_of_all_policies_with_faults_get_the_verdicts_of_the_naive_checker() {
+    assert_naive_verdicts(112);
+}
+
+#[test]
+#[ignore = "slow: 18 s"]
+fn five_hundred_trials_get_the_verdicts_of_the_naive_checker() {
+    assert_naive_verdicts(560);
+}
+
+fn assert_naive_verdicts(cases: usize) {
+    let scenarios = with_users()
+        .replicas(3..=3)
+        .policies(&[
+            policy::single,
+            policy::multi_primary,
+            policy::stores,
+            policy::quorum,
+            policy::primary_backup,
+            policy::gossip,
+            |context| policy::consensus_with(context, &[Reads::Lease, Reads::Local]),
+        ])
+        .mixes(NO_DELETES)
+        .sometimes(Feature::Failover, 80)
+        .sometimes(Feature::Caches, 25)
+        .with_in_context(failure)
+        .with_in_context(|context| {
+            let edge = context.edges[0];
+            fields(&format!(
+                "fault.cut = {{ what.cut-off.at = '{edge}', at = '8s', for = '2s' }}"
+            ))
+        });
+
+    let mut not_linearizable = 0;
+    let mut violated = [0; GUARANTEES.len()];
+    let cases = scenarios.check(cases, |sample| {
+        let [returns, _] = histories(sample.case());
+        not_linearizable += usize::from(!is_linearizable(&returns));
+
+        let broken = broken(&returns);
+        for (op, broken) in returns.iter().zip(&broken) {
+            assert_eq!(&op.reported.broken, broken, "{op:?}");
+        }
+        for (count, guarantee) in violated.iter_mut().zip(GUARANTEES) {
+            *count += usize::from(broken.iter().any(|broken| broken.contains(guarantee)));
+        }
+    });
+
+    // Each guarantee is violated in some trials, and holds in others.
+    let usual = cases * 5 / 112..cases * 100 / 112;
+    assert!(
+        usual.contains(&not_linearizable),
+        "{not_linearizable} of {cases}"
+    );
+    assert!(
+        violated.iter().all(|count| usual.contains(count)),
+        "{violated:?} of {cases}"
+    );
+}
+
+/// Operations are sorted by start, and writes come before the reads that return them.
+#[test]
+fn histories_are_sorted() {
+    with_caches_and_failures().check(60, |sample| {
+        let [returns, commits] = histories(sample.case());
+        for ops in [&returns, &commits] {
+            assert!(ops.is_sorted_by_key(|op| op.start));
+            assert!(ops.iter().all(|op| op.start <= op.end));
+        }
+
+        for (returned, committed) in returns.iter().zip(&commits) {
+            if returned.writes {
+                assert!(
+                    returned.end >= committed.end,
+                    "a write returns after its commit"
+                );
+            } else {
+                assert_eq!(returned.end, committed.end);
+            }
+        }
+    });
+}
+
+/// Recording a trial does not change any of its counts.
+#[test]
+#[ignore = "slow: 5 s"]
+fn recording_does_not_change_a_trial() {
+    let with_sessions = with_caches_and_failures();
+    let without_sessions = with_caches_and_failures().never(Feature::Sessions);
+    for scenarios in [with_sessions, without_sessions] {
+        scenarios.check(100, |sample| {
+            let unrecorded = run_trial(sample.case(), 0, Execution::General, 1, &|_| true)
+                .expect("nothing is interrupted");
+            let (recorded, _) = record_trial(sample.case(), 0).expect("nothing waits");
+            assert!(
+                format!("{unrecorded:?}") == format!("{recorded:?}"),
+                "the counts differ"
+            );
+        });
+    }
+}
+
+/// With one replica and no cache, all clients see the replica's order of operations.
+#[test]
+fn a_single_replica_is_linearizable() {
+    let scenarios = with_users()
+        .replicas(1..=1)
+        .policies(&[policy::quorum])
+        .mixes(NO_DELETES);
+
+    let mut operations = 0;
+    scenarios.check(100, |sample| {
+        let [returns, _] = histories(sample.case());
+        assert!(is_linearizable(&returns));
+        assert!(returns.iter().all(|op| op.reported.broken.is_empty()));
+        operations += returns.len();
+    });
+    assert!(operations > 10_000, "{operations}");
+}
+
+/// R + W > N: a read sees all committed writes, so no read is stale and session guarantees hold.
+/// Without read repair, one read may see a write in progress and the next one may not.
+#[test]
+#[ignore = "slow: 3 s"]
+fn a_strict_quorum_is_never_stale_and_not_linearizable() {
+    let any = with_users()
+        .replicas(2..=5)
+        .policies(&[|context| policy::minimal_quorum(context, 1)])
+        .mixes(NO_DELETES);
+    // Here users often read a key twice while a write of it is in progress.
+    let slow_writes = any
+        .clone()
+        .mixes(&["read = 0.9, write = 0.1"])
+        .replace(
+            "network.legs",
+            fields("write_request.exponential.mean = '1s'"),
+        )
+        .replace("namespace.kv.keys", set("count", 1))
+        .replace("client.users.sessions", fields("users = 1"))
+        .with(set("namespace.kv.replication.quorum.reads_to", "random"));
+
+    let mut not_linearizable = 0;
+    let mut went_back = 0;
+    for (scenarios, cases) in [(any, 100), (slow_writes, 30)] {
+        scenarios.check(cases, |sample| {
+            let [returns, commits] = histories(sample.case());
+            for (at, read) in commits.iter().enumerate().filter(|(_, op)| !op.writes) {
+                let (behind, _) = missed(&commits, at);
+                assert_eq!(behind, 0, "{read:?}");
+            }
+
+            for op in &returns {
+                let broken = &op.reported.broken;
+                assert!(!broken.contains("read_your_writes"), "{op:?}");
+                went_back += usize::from(broken.contains("monotonic_reads"));
+            }
+            not_linearizable += usize::from(!is_linearizable(&returns));
+        });
+    }
+
+    assert!(
+        not_linearizable > 0 && went_back > 0,
+        "{not_linearizable} are not linearizable, {went_back} reads went back"
+    );
+}
+
+/// Asserts that a binomial count lies within five standard deviations of its mean.
+#[track_caller]
+fn assert_share(count: u32, all: u32, share: f64) {
+    let expected = f64::from(all) * share;
+    let sigma = (expected * (1.0 - share)).sqrt();
+    assert!(
+        (f64::from(count) - expected).abs() < 5.0 * sigma,
+        "{count} for {expected}"
+    );
+}
+
+/// With three locations, one in five operations of a user goes to one of the two others. Users who
+/// return are found at each other location in one of ten operations. Users who stay there are
+/// equally likely at all locations. Each user has the same share of operations.
+#[test]
+fn users_move_with_the_configured_probability() {
+    for sticky in [true, false] {
+        let case = case(&formatdoc! {r#"
+            trials = 1
+            horizon = "1000s"
+            network.rtt.constant = "0s"
+            [namespace.kv]
+            keys.count = 1
+            replicas = ["FRA"]
+            replication.quorum = {{ r = 1, w = 1 }}
+            [client.users]
+            at = ["FRA", "SIN", "IAD"]
+            namespace = "kv"
+            arrivals.poisson = "30/s"
+            sessions = {{ users = 4, route_change = 0.2, sticky = {sticky} }}
+        "#});
+
+        let history = first_history(&case);
+        let mut at = BTreeMap::new();
+        let mut of_user = BTreeMap::new();
+        let mut moves = [0u32; 3];
+        for record in &history.records {
+            let was = if sticky {
+                at.insert(record.client, record.location)
+                    .unwrap_or(record.client.home)
+            } else {
+                record.client.home
+            };
+            moves[(record.location.index() + 3 - was.index()) % 3] += 1;
+            *of_user.entry(record.client).or_insert(0u32) += 1;
+        }
+
+        let all: u32 = moves.iter().sum();
+        assert_share(moves[0], all, 0.8);
+        assert_share(moves[1], all, 0.1);
+        assert_share(moves[2], all, 0.1);
+
+        assert_eq!(of_user.len(), 12);
+        for count in of_user.into_values() {
+            assert_share(count, all, 1.0 / 12.0);
+        }
+    }
+}

@@ -1,0 +1,174 @@
+//! Linearizability of policies, verified with exported histories, and guarantees of tokens.
+
+use edgelag_test_support::generator::part::{Part, fields, one_of, set};
+use edgelag_test_support::generator::policy::{self, ALL_MODES, Mode, Policy, ReadFrom, Reads};
+use edgelag_test_support::generator::{Context, Feature, Scenarios};
+use edgelag_test_support::history_checker::is_linearizable;
+
+use super::histories;
+
+/// Unique values and no deletions, as the checker requires.
+const MIXES: &[&str] = &[
+    "read = 0.7, write = 0.3",
+    "read = 0.6, write = 0.2, update = 0.2",
+    "read = 0.3, write = 0.7",
+];
+
+fn linearizable_policy(context: &Context) -> Part {
+    if context.replicas.len() == 1 {
+        // A single replica is linearizable under any policy.
+        return one_of([
+            // A replica that applies its own writes late is stale by design.
+            policy::multi_primary(context).without("replication.multi-primary.replay_lag"),
+            policy::quorum(context),
+            policy::consensus_with(context, &[Reads::Lease, Reads::Local, Reads::Log]),
+        ]);
+    }
+
+    let reads = [Reads::Lease, Reads::ReadIndex, Reads::Log, Reads::Follower];
+    let log = policy::consensus_with(context, &reads);
+    one_of([
+        policy::primary_backup_with(context, ALL_MODES, ReadFrom::Primary),
+        policy::atomic_quorum(context),
+        log.clone(),
+        log,
+    ])
+}
+
+/// One replica orders all operations of a key: the leader of a log while it has a lease or a
+/// majority, or the primary. With R and W above one half and blocking repair, a read stores its
+/// result at enough replicas that no later read misses it (Attiya, Bar-Noy, Dolev, J. ACM 42(1),
+/// 1995). Half of the histories have outages, so leaders are elected.
+#[test]
+#[ignore = "slow: 3 s"]
+fn linearizable_policies_are_linearizable() {
+    let scenarios = Scenarios::any_policy()
+        .allow(&[Feature::Outages, Feature::Faults])
+        .replicas(1..=5)
+        .policies(&[linearizable_policy])
+        .mixes(MIXES)
+        .always(Feature::Sessions);
+
+    let mut operations = 0;
+    let mut unknown = 0;
+    scenarios.check(400, |sample| {
+        let [returns, _] = histories(sample.case());
+        assert!(is_linearizable(&returns), "the history is not linearizable");
+        operations += returns.len();
+        unknown += returns.iter().filter(|op| op.end == u64::MAX).count();
+    });
+    assert!(
+        operations > 50_000 && unknown > 100,
+        "{operations} operations, {unknown} writes with an unknown result"
+    );
+}
+
+/// The smallest majorities, with this kind of read repair.
+fn majorities(context: &Context, read_repair: &str) -> Part {
+    let majority = context.replicas.len() / 2 + 1;
+    let sizes = fields(&format!("r = {majority}, w = {majority}"));
+    policy::quorum_of(context, sizes)
+        .overridden_by(set("replication.quorum.read_repair", read_repair))
+}
+
+/// The number of these scenarios, out of 40, whose history is not linearizable.
+fn count_violations(scenarios: &Scenarios, policy: Policy) -> usize {
+    let mut violations = 0;
+    scenarios.clone().policies(&[policy]).check(40, |sample| {
+        let [returns, _] = histories(sample.case());
+        violations += usize::from(!is_linearizable(&returns));
+    });
+    violations
+}
+
+/// With R + W > N, only a write in progress can be seen by one read and missed by the next. Few
+/// random scenarios have such reads, so these have one key, slow writes and random replicas.
+#[test]
+fn majorities_are_linearizable_only_with_blocking_read_repair() {
+    let slow_writes = fields("write_request.exponential.mean = '1s'");
+    let scenarios = Scenarios::simple()
+        .rates(1..=6)
+        .replicas(3..=5)
+        .mixes(&["read = 0.9, write = 0.1"])
+        .always(Feature::Sessions)
+        .replace("network.legs", slow_writes)
+        .replace("namespace.kv.keys", set("count", 1))
+        .replace(
+            "namespace.kv.replication.quorum.reads_to",
+            one_of(["random"]),
+        );
+
+    let without = count_violations(&scenarios, |context| majorities(context, "none"));
+    let late = count_violations(&scenarios, |context| majorities(context, "asynchronous"));
+    let blocking = count_violations(&scenarios, |context| majorities(context, "blocking"));
+
+    assert!(without >= 5 && late >= 5, "{without} and {late} of 40");
+    assert_eq!(blocking, 0);
+}
+
+/// Under each of these policies some read returns an older version than an earlier read.
+#[test]
+fn other_policies_are_not() {
+    let policies: [(&str, Policy); 5] = [
+        ("asynchronous backups", |context| {
+            policy::primary_backup_with(context, &[Mode::Asynchronous], ReadFrom::Nearest)
+        }),
+        ("a log read locally", |context| {
+            policy::consensus_with(context, &[Reads::Local])
+        }),
+        ("a log read in the past", |context| {
+            policy::consensus_with(context, &[Reads::Past])
+        }),
+        ("many primaries", policy::multi_primary),
+        ("gossip", policy::gossip),
+    ];
+    let scenarios = Scenarios::any_policy()
+        .replicas(3..=5)
+        .mixes(MIXES)
+        .always(Feature::Sessions);
+
+    for (name, policy) in policies {
+        assert!(count_violations(&scenarios, policy) > 0, "{name}");
+    }
+}
+
+/// A replica or cache answers a read with a token only if it has everything that the user has read
+/// or written.
+#[test]
+fn tokens_guarantee_read_your_writes_and_monotonic_reads() {
+    let scenarios = Scenarios::any_policy()
+        .mixes(MIXES)
+        .always(Feature::Sessions)
+        .always(Feature::Tokens)
+        .sometimes(Feature::Caches, 67)
+        .allow(&[Feature::Outages]);
+    let with_primary = scenarios.clone().policies(&[
+        |context| policy::consensus_with(context, &[Reads::Local]),
+        |context| {
+            let modes = [Mode::Asynchronous, Mode::SemiSynchronous];
+            policy::primary_backup_with(context, &modes, ReadFrom::Nearest)
+        },
+    ]);
+
+    let without_primary = scenarios
+        .policies(&[policy::multi_primary, policy::gossip])
+        .replace(
+            "client.users.token.when_behind",
+            one_of(["wait", "other-replica"]),
+        );
+
+    let mut operations = 0;
+    for scenarios in [with_primary, without_primary] {
+        scenarios.check(100, |sample| {
+            let [returns, _] = histories(sample.case());
+            for op in &returns {
+                let broken = &op.reported.broken;
+                assert!(!broken.contains("read_your_writes"), "{op:?}");
+                assert!(!broken.contains("monotonic_reads"), "{op:?}");
+            }
+            operations += returns.len();
+        });
+    }
+
+    assert!(operations > 20_000, "{operations}");
+}

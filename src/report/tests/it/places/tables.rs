@@ -1,0 +1,99 @@
+//! Reads the tables of a run.
+
+use std::collections::BTreeMap;
+
+use edgelag_experiment as experiment;
+use edgelag_report::{Bundle, TABLES};
+use edgelag_sim::Execution;
+use edgelag_test_support::lab::load_with_file;
+
+/// A row by column name.
+#[derive(Clone, Debug)]
+pub(crate) struct Row(BTreeMap<String, String>);
+
+impl Row {
+    pub(crate) fn text(&self, column: &str) -> &str {
+        self.0
+            .get(column)
+            .unwrap_or_else(|| panic!("no column {column}"))
+    }
+
+    pub(crate) fn number(&self, column: &str) -> f64 {
+        self.text(column)
+            .parse()
+            .unwrap_or_else(|_| panic!("{column} is no number: {}", self.text(column)))
+    }
+}
+
+/// The sum over the rows of the total, and that over the rows of single locations.
+#[derive(Default)]
+pub(super) struct Sums {
+    pub(super) total: f64,
+    pub(super) locations: f64,
+}
+
+/// The tables of a run by name.
+pub(crate) struct Tables(BTreeMap<String, Vec<u8>>);
+
+impl Tables {
+    #[track_caller]
+    pub(crate) fn of(text: &str) -> Tables {
+        Tables::with_file(text, "")
+    }
+
+    /// The tables of a scenario that reads a file.
+    #[track_caller]
+    pub(crate) fn with_file(text: &str, file: &str) -> Tables {
+        let scenario = load_with_file(text, file);
+        let outcomes = experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true)
+            .expect("one thread can be started");
+        let results = experiment::Results::of(&outcomes);
+        let report = Bundle {
+            name: "case",
+            ..Bundle::new(&scenario, &results)
+        }
+        .report();
+        Tables(report.tables().into_iter().collect())
+    }
+
+    pub(crate) fn has(&self, name: &str) -> bool {
+        self.0.contains_key(name)
+    }
+
+    /// A table without rows has no file.
+    pub(crate) fn all(&self, name: &str) -> Vec<Row> {
+        assert!(TABLES.iter().any(|table| table.name == name), "{name}");
+        let content = self.0.get(name).map_or(&[][..], Vec::as_slice);
+
+        csv::Reader::from_reader(content)
+            .deserialize()
+            .map(|row| Row(row.expect("it is written as CSV")))
+            .collect()
+    }
+
+    /// The rows with this value in a column.
+    pub(crate) fn rows(&self, name: &str, column: &str, value: &str) -> Vec<Row> {
+        let mut rows = self.all(name);
+        rows.retain(|row| row.text(column) == value);
+        rows
+    }
+
+    /// Adds up a number of each row, separately for each text in the column `key`.
+    pub(super) fn sums(
+        &self,
+        name: &str,
+        key: &str,
+        of: impl Fn(&Row) -> f64,
+    ) -> BTreeMap<String, Sums> {
+        let mut by_key: BTreeMap<String, Sums> = BTreeMap::new();
+        for row in self.all(name) {
+            let sums = by_key.entry(row.text(key).to_owned()).or_default();
+            if row.text("location") == "*" {
+                sums.total += of(&row);
+            } else {
+                sums.locations += of(&row);
+            }
+        }
+        by_key
+    }
+}

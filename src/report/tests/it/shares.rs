@@ -1,0 +1,215 @@
+//! Shares lie between 0 and 1 and within their intervals, in all tables of many random scenarios
+//! with updates, retries, faults and warm-ups. Each operation is counted exactly once.
+
+use edgelag_base::Failure;
+use edgelag_experiment as experiment;
+use edgelag_model::workload::OpKind;
+use edgelag_test_support::generator::part::{fields, one_of};
+use edgelag_test_support::generator::{
+    Feature, READS_AND_UPDATES, READS_AND_WRITES, Sample, Scenarios,
+};
+use edgelag_test_support::lab::{FindByName, first_history};
+
+use crate::places::tables::{Row, Tables};
+
+/// A table with intervals: the column of the estimate, and a test for rows that are shares.
+type TableOfShares = (&'static str, &'static str, fn(&Row) -> bool);
+
+const TABLES: [TableOfShares; 6] = [
+    ("summary.csv", "value", |row| {
+        row.text("unit") == "1" && row.text("stat") == "rate"
+    }),
+    ("latency.csv", "latency_s", |_| false),
+    ("staleness.csv", "share_of_reads", |_| true),
+    ("visibility.csv", "p_fresh", |_| true),
+    ("causes.csv", "share_of_reads", |_| true),
+    ("timeline.csv", "value", |row| {
+        row.text("unit") == "1" && row.text("metric") != "queue_length"
+    }),
+];
+
+/// The number of shares.
+fn assert_shares_are_shares(text: &str) -> usize {
+    let tables = Tables::of(text);
+    let mut shares = 0;
+    for (table, column, is_share) in TABLES {
+        for row in tables.all(table) {
+            let value = row.number(column);
+            let (low, high) = match row.text("ci_lo") {
+                "" => (value, value),
+                _ => (row.number("ci_lo"), row.number("ci_hi")),
+            };
+
+            assert!(low <= value && value <= high, "{table}: {row:?} in\n{text}");
+            if is_share(&row) {
+                assert!(low >= 0.0 && high <= 1.0, "{table}: {row:?} in\n{text}");
+                shares += 1;
+            }
+        }
+    }
+
+    shares
+}
+
+#[test]
+#[ignore = "slow: 6 s"]
+fn shares_lie_between_0_and_1_and_within_their_intervals() {
+    let scenarios = Scenarios::any_policy()
+        .trials(2..=2)
+        .replicas(2..=4)
+        .mixes(&[
+            READS_AND_UPDATES,
+            "update = 1",
+            "read = 0.4, write = 0.2, update = 0.3, delete = 0.1",
+        ])
+        .allow(&[Feature::Timeouts, Feature::Faults])
+        .sometimes(Feature::Caches, 33)
+        .sometimes(Feature::WriteQuotas, 33)
+        .sometimes(Feature::Retries, 33)
+        .sometimes(Feature::Sessions, 33)
+        .replace("warmup", one_of(["0s", "2s", "9s"]));
+
+    let mut shares = 0;
+    scenarios.check(150, |sample| {
+        shares += assert_shares_are_shares(&sample.text());
+    });
+    assert!(shares > 10_000, "{shares}");
+}
+
+/// Three scenarios that once exceeded 100 %: increments kept of 413 %, because only one of two
+/// replicas had the writes, and lost updates that had committed during the warm-up.
+#[test]
+fn shares_that_once_exceeded_1() {
+    let uncommitted = r#"
+        trials = 3
+        horizon = "60s"
+        warmup = "10s"
+        [locations]
+        edges = ["FRA", "SIN"]
+        [network]
+        rtt.constant = "20ms"
+        [namespace.kv]
+        keys.count = 1
+        replicas = ["FRA", "IAD"]
+        replication.quorum = { r = 1, w = 2 }
+        timeout = "500ms"
+        [client.users]
+        at = "edges"
+        namespace = "kv"
+        arrivals.poisson = "1/s"
+        mix.update = 1
+        retries.retries = 2
+        [fault.y]
+        what.site-down = { at = "IAD", disk = "lost" }
+        at = "20s"
+        for = "30s"
+        "#;
+
+    let slow_clients = r#"
+        trials = 3
+        warmup = "10s"
+        horizon = "7min"
+        [locations]
+        edges = ["DFW", "GRU", "HKG"]
+        [namespace.kv]
+        keys.count = 1
+        replicas = ["FRA"]
+        replication.stores.ack = "all"
+        [client.users]
+        at = "edges"
+        namespace = "kv"
+        arrivals.poisson = "1/s"
+        mix.update = 1
+        access.constant = "1s"
+        "#;
+
+    let short = r#"
+        seed = 4
+        trials = 2
+        warmup = "2s"
+        horizon = "4s"
+        network.rtt.constant = "1s"
+        [namespace.kv]
+        keys.count = 1
+        replicas = ["FRA"]
+        replication.single = {}
+        [client.u]
+        at = ["SIN", "IAD"]
+        namespace = "kv"
+        arrivals.poisson = "3/s"
+        mix.update = 1
+        "#;
+
+    for text in [uncommitted, slow_clients, short] {
+        assert!(assert_shares_are_shares(text) > 0);
+    }
+}
+
+/// Reads with a token wait at most 100 ms for the replica to catch up, and have no other reason to
+/// fail. The summary reports these failures and matches the history. The same holds for other
+/// failures.
+#[test]
+fn each_operation_is_either_answered_or_failed() {
+    let scenarios = Scenarios::any_policy()
+        .replicas(2..=4)
+        .mixes(&[READS_AND_WRITES, "read = 0.6, write = 0.2, delete = 0.2"]);
+    let waiting_for_tokens = scenarios
+        .clone()
+        .policies(&[|_| fields("replication.multi-primary.lag.constant = '2s'")])
+        .always(Feature::Sessions)
+        .replace(
+            "client.users.token",
+            fields("when_behind = 'wait', timeout = '100ms'"),
+        );
+
+    let failing = scenarios
+        .allow(&[Feature::Faults])
+        .sometimes(Feature::Timeouts, 33)
+        .sometimes(Feature::WriteQuotas, 33);
+
+    let mut failed = 0;
+    waiting_for_tokens.check(50, |sample| failed += assert_all_have_ended(sample));
+    failing.check(100, |sample| failed += assert_all_have_ended(sample));
+    assert!(failed > 1_000, "{failed}");
+}
+
+/// The number of failures.
+fn assert_all_have_ended(sample: &Sample) -> usize {
+    let summary = experiment::summarise(&sample.run(1));
+    let history = first_history(sample.case());
+
+    let mut all_failed = 0;
+    for kind in OpKind::ALL {
+        let name = kind.name();
+        let records = history
+            .records
+            .iter()
+            .filter(|record| record.kind == kind && record.measured);
+        let begun = records.clone().count();
+        let failed = records.filter(|record| record.failure.is_some()).count();
+        if begun == 0 {
+            continue;
+        }
+
+        let Some(answered) = summary.find("kv", name, "availability", "rate") else {
+            assert_eq!(failed, 0, "no row reports the failures of {name}");
+            continue;
+        };
+        assert_eq!(answered.n, begun as u64);
+        let share = failed as f64 / begun as f64;
+        assert!(
+            (1.0 - answered.value - share).abs() < 1e-9,
+            "{answered:?} for {share}"
+        );
+
+        let failures = Failure::ALL
+            .into_iter()
+            .filter_map(|failure| summary.find("kv", name, failure.name(), "rate"));
+        let sum = answered.value + failures.map(|failure| failure.value).sum::<f64>();
+        assert!((sum - 1.0).abs() < 1e-9, "{sum} of {name}");
+
+        all_failed += failed;
+    }
+
+    all_failed
+}

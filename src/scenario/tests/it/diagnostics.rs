@@ -1,0 +1,4 @@
+//! Errors and warnings of loading. Those tested through `edgelag check` are in the root package.
+
+mod capacity;
+mod warnings;

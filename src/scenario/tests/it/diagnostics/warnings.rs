@@ -1,0 +1,340 @@
+//! Warnings about scenarios whose results would mislead. Each has a counterpart without a warning.
+
+use snapbox::str;
+
+use edgelag_test_support::lab::load;
+use edgelag_test_support::scenario_text::{ScenarioText, scenario};
+use edgelag_test_support::snapshot::assert_text;
+
+/// All warnings about a scenario, one in each line.
+fn warnings(text: &ScenarioText) -> String {
+    let warnings = load(&text.text()).warnings();
+    warnings
+        .iter()
+        .map(|warning| format!("{warning}\n"))
+        .collect()
+}
+
+fn warns(text: &ScenarioText, words: &str) -> bool {
+    warnings(text).contains(words)
+}
+
+fn slow_store_behind_ttl(ttl: &str) -> ScenarioText {
+    scenario()
+        .times("0s", "100s")
+        .keys("count = 100")
+        .replicas("origin", "single = {}")
+        .with(&format!("cache.edge.ttl = '{ttl}'"))
+        .clients("users", "edge", "arrivals.poisson = '200/s'")
+        .table("site.store", "at = 'origin', service.replica_read = '30ms'")
+}
+
+/// Each of 100 keys is read twice a second through a TTL of 1 s, so one in three reads misses:
+/// 200/3 reads of 30 ms in a second are a load of 2.0.
+#[test]
+fn misses_of_caches_can_overload_servers() {
+    assert_text(
+        warnings(&slow_store_behind_ttl("1s")),
+        str![[r#"
+offered load exceeds capacity: the load on the servers of origin is about 2.0, because caches miss too often; the queue grows without bound
+
+"#]],
+    );
+    assert!(!warns(&slow_store_behind_ttl("10s"), "offered load"));
+}
+
+/// Two `[site]` tables, the first of which names the only edge.
+fn two_sites(first: &str, second: &str) -> ScenarioText {
+    scenario()
+        .times("0s", "100s")
+        .keys("count = 100")
+        .replicas("origin", "single = {}")
+        .with("cache.edge.ttl = '10s'")
+        .clients("users", "edge", "arrivals.poisson = '2/s'")
+        .table("site.first", &format!("at = 'edge', {first}"))
+        .table("site.second", second)
+}
+
+/// Law: two tables that set different parts of a location equal one table that sets both.
+#[test]
+fn tables_of_one_site_add_up() {
+    let parts = [
+        "service.hit = '1ms'",
+        "bandwidth = '1Gbit/s'",
+        "cache.entries = 10",
+    ];
+    let sites_of = |text: &ScenarioText| {
+        let case = load(&text.text()).cases.remove(0);
+        format!("{:?} {:?}", case.sites, case.capacities)
+    };
+
+    for first in parts {
+        for second in parts.into_iter().filter(|&part| part != first) {
+            let apart = two_sites(first, &format!("at = 'edges', {second}"));
+            let together = two_sites(first, &format!("at = 'edge', {first}, {second}"));
+            assert_eq!(sites_of(&apart), sites_of(&together));
+            assert!(!warns(&apart, "replaces"));
+        }
+    }
+}
+
+/// A group may include the location unnoticed. The answer of a run would not show that.
+#[test]
+fn a_group_that_replaces_servers_is_reported_before_a_run() {
+    let by_group = two_sites("service.hit = '1ms'", "at = 'edges', service.hit = '2ms'");
+    assert_eq!(
+        load(&by_group.text()).warnings_besides_answer(),
+        ["[site.second] replaces the servers and service times of [site.first] at edge"]
+    );
+
+    let by_name = two_sites("service.hit = '1ms'", "at = 'edge', service.hit = '2ms'");
+    assert!(!warns(&by_name, "replaces"));
+}
+
+fn random_fault(rate: &str) -> ScenarioText {
+    scenario()
+        .trials(4)
+        .times("0s", "600s")
+        .keys("count = 100")
+        .replicas("origin", "single = {}")
+        .clients("users", "edge", "arrivals.poisson = '2/s'")
+        .table(
+            "fault.rare",
+            &format!("what.site-down.at = 'origin', rate = '{rate}', for = '10s'"),
+        )
+}
+
+/// The preset has caches at both locations, but a replica only at FRA.
+#[test]
+fn a_dropped_service_time_is_reported_where_it_occurs() {
+    for (at, expected) in [("FRA", true), ("NRT", false)] {
+        let site = format!("at = '{at}'\nservice = {{ hit = '1ms', fill = '1ms' }}");
+        let text = format!("extends = 'preset:workers-kv'\n[site.mine]\n{site}");
+
+        let warnings = load(&text).warnings().join("\n");
+        assert_eq!(
+            warnings.contains("[site.mine] replaces the servers"),
+            expected,
+            "{warnings}"
+        );
+    }
+}
+
+/// A trial of 10 minutes has 0.07 faults at a rate of ten a day, and four trials have 0.3.
+#[test]
+fn faults_that_hardly_occur_are_reported() {
+    assert_text(
+        warnings(&random_fault("10/d")),
+        str![[r#"
+fault `rare` occurs about 0.3 times in all trials together, so the results hardly show it; set a longer horizon, more trials, or a fixed time with `at`
+
+"#]],
+    );
+    assert!(!warns(&random_fault("10/h"), "fault `rare`"));
+}
+
+fn clients_with_timeout(timeout: &str) -> ScenarioText {
+    scenario()
+        .times("0s", "100s")
+        .keys("count = 100")
+        .replicas("origin", "single = {}")
+        .with("timeout = '1s', cache.edge = { ttl = '10s', stale_if_error = '1h' }")
+        .clients(
+            "users",
+            "edge",
+            &format!("arrivals.poisson = '2/s', timeout = '{timeout}'"),
+        )
+}
+
+/// A cache serves the expired entry when its fetch has timed out.
+#[test]
+fn clients_that_give_up_before_caches_do_are_reported() {
+    assert_text(
+        warnings(&clients_with_timeout("500ms")),
+        str![[r#"
+clients `users` give up after 500ms, before caches serve expired entries (`stale_if_error`): until an outage is noticed, these wait 1s for the replicas; make the timeout of namespace `store` shorter
+
+"#]],
+    );
+    assert!(!warns(&clients_with_timeout("2s"), "give up"));
+}
+
+fn daily_traffic(horizon: &str) -> ScenarioText {
+    scenario()
+        .times("0s", horizon)
+        .keys("count = 100")
+        .network("")
+        .replicas("FRA", "single = {}")
+        .with("price.reads = { each_million = 1 }")
+        .clients(
+            "users",
+            "SIN",
+            "arrivals.poisson = '1/s', day.sine = { peak = '20h', night = 0.1 }",
+        )
+}
+
+#[test]
+fn monthly_costs_of_partial_days_are_reported() {
+    assert_text(
+        warnings(&daily_traffic("1h")),
+        str![[r#"
+monthly costs are calculated from 1h, but the traffic of clients `users` follows the time of day; measure whole days
+
+"#]],
+    );
+    assert!(!warns(&daily_traffic("48h"), "follows the time of day"));
+}
+
+fn limited_link(bandwidth: &str) -> ScenarioText {
+    scenario()
+        .times("0s", "100s")
+        .keys("count = 100, size = '1kB'")
+        .replicas("origin", "single = {}")
+        .clients("users", "edge", "arrivals.poisson = '100/s'")
+        .table(
+            "site.edge",
+            &format!("at = 'edge', bandwidth = '{bandwidth}'"),
+        )
+}
+
+/// 100 values of 1 kB a second are 0.8 Mbit/s.
+#[test]
+fn an_overloaded_link_is_reported() {
+    assert_text(
+        warnings(&limited_link("400kbit/s")),
+        str![[r#"
+offered load exceeds capacity: the load on the link of edge is 2.00; its queue grows without bound
+
+"#]],
+    );
+    assert!(!warns(&limited_link("1Mbit/s"), "the load on the link"));
+}
+
+/// 20 reads a second of one key, whose fetches take 100 ms. The namespace has these caches.
+fn slow_fetches(caches: &str) -> ScenarioText {
+    scenario()
+        .times("0s", "100s")
+        .network("rtt.constant = '60ms'")
+        .replicas("origin", "single = {}")
+        .with(caches)
+        .clients("users", "edge", "arrivals.poisson = '20/s'")
+        .table(
+            "site.store",
+            "at = 'origin', servers = 100, service.replica_read = '40ms'",
+        )
+}
+
+/// The reads need twice as much time as there is. Without coalescing they do not wait.
+#[test]
+fn reads_that_wait_for_unshared_fetches_are_reported() {
+    let text = |rules: &str| slow_fetches(&format!("cache.edge = {{ {rules} }}"));
+
+    assert!(warns(
+        &text("ttl = '0s'"),
+        "20 reads a second need 100 ms each"
+    ));
+    assert_text(
+        warnings(&text("ttl = '0s'")),
+        str![[r#"
+reads of the same key of `store` wait for one another in edge: the edge cache does not store values, so they cannot share a fetch, and 20 reads a second need 100 ms each; set namespace.store.cache.edge.coalesce = false
+
+"#]],
+    );
+    assert!(!warns(
+        &text("ttl = '0s', coalesce = false"),
+        "wait for one another"
+    ));
+    assert!(!warns(&text("ttl = '1s'"), "wait for one another"));
+}
+
+/// No key exists, and "not found" is not stored.
+#[test]
+fn reads_that_wait_for_unshared_fetches_of_absent_keys_are_reported() {
+    let absent = |rules: &str| {
+        slow_fetches(&format!("cache.edge = {{ ttl = '1s', {rules} }}"))
+            .keys("count = 1, existing = 0")
+    };
+
+    assert_text(
+        warnings(&absent("negative = false")),
+        str![[r#"
+reads of the same key of `store` wait for one another in edge: the edge cache does not store "not found", so they cannot share a fetch, and 20 reads a second need 100 ms each; set namespace.store.cache.edge.coalesce = false
+
+"#]],
+    );
+    assert_text(
+        warnings(&absent("negative_ttl = '0s'")),
+        str![[r#"
+reads of the same key of `store` wait for one another in edge: the edge cache does not store "not found", so they cannot share a fetch, and 20 reads a second need 100 ms each; set namespace.store.cache.edge.coalesce = false
+
+"#]],
+    );
+    assert!(!warns(&absent("negative = true"), "wait for one another"));
+}
+
+/// Without entries of its own, the edge cache passes all reads on.
+#[test]
+fn reads_that_wait_for_unshared_fetches_of_an_upper_cache_are_reported() {
+    let upper = |edge_ttl: &str| {
+        slow_fetches(&format!(
+            "cache.edge = {{ ttl = '{edge_ttl}', coalesce = false }}"
+        ))
+        .with("cache.upper = { at = ['edge'], ttl = '0s' }")
+    };
+
+    assert_text(
+        warnings(&upper("0s")),
+        str![[r#"
+reads of the same key of `store` wait for one another in edge: the upper cache does not store values, so they cannot share a fetch, and 20 reads a second need 100 ms each; set namespace.store.cache.upper.coalesce = false
+
+"#]],
+    );
+    assert!(!warns(&upper("1s"), "wait for one another"));
+}
+
+fn service_time(time: &str) -> ScenarioText {
+    scenario()
+        .times("0s", "100s")
+        .replicas("origin", "single = {}")
+        .readers("edge", "2/s")
+        .table(
+            "site.store",
+            &format!("at = 'origin', service.replica_read = {{ {time} }}"),
+        )
+}
+
+/// p50 and p99 allow each mean above 0.49 · 12 + 0.01 · 80 ms. That of the log-normal distribution
+/// through both is 17 ms. With a p90 of 500 ms, it is 12 · exp(σ² / 2) = 830 ms for σ = ln(500
+/// / 12) / 1.2816, and nothing limits the tail.
+#[test]
+fn few_percentiles_say_little_about_the_mean() {
+    assert_text(
+        warnings(&service_time("p50 = '12ms', p99 = '80ms'")),
+        str![[r#"
+`site.store.service.replica_read`: these percentiles allow any mean above 6.7ms; edgelag assumes 17ms. The mean decides how busy servers are: add `mean`, or else `p90`
+
+"#]],
+    );
+
+    assert_text(
+        warnings(&service_time("p50 = '12ms', p90 = '500ms'")),
+        str![[r#"
+`site.store.service.replica_read`: these percentiles allow any mean above 55ms; edgelag assumes 830ms. The mean decides how busy servers are: add `mean`, or else `p75`
+offered load exceeds capacity: the load on the servers of origin is 1.03; the queue grows without bound
+
+"#]],
+    );
+
+    assert_text(
+        warnings(&service_time("p50 = '12ms', p99 = '80ms', mean = '20ms'")),
+        str![[r#"
+`site.store.service.replica_read`: p90 may be anything from 12ms to 80ms; add it if the shape matters
+
+"#]],
+    );
+
+    assert!(!warns(
+        &service_time("p50 = '13ms', p90 = '20ms', p99 = '30ms'"),
+        "replica_read"
+    ));
+}

@@ -1,0 +1,261 @@
+//! Flows in settings, sweeps and bases, their warnings, and what else follows from their steps.
+
+use indoc::{formatdoc, indoc};
+
+use edgelag_base::Time;
+use edgelag_model::case::Case;
+use edgelag_scenario::presets;
+use edgelag_test_support::fixtures::flows::UNCACHED_SITE;
+use edgelag_test_support::lab::{load, load_with, load_with_file, reads, run};
+
+fn with_settings(text: &str, settings: &[&str]) -> Case {
+    let settings: Vec<String> = settings.iter().map(|&setting| setting.into()).collect();
+    load_with(text, &settings).cases.remove(0)
+}
+
+/// The seconds for which the visitors' assets are kept.
+fn keep(case: &Case) -> f64 {
+    let requirement = case.flows[1].steps[1].requirement.unwrap();
+    requirement.keep.unwrap().as_secs_f64()
+}
+
+fn keeps(text: &str) -> Vec<f64> {
+    load(text).cases.iter().map(keep).collect()
+}
+
+/// The seconds before time zero at which the clients of each namespace begin.
+fn leads(case: &Case) -> Vec<f64> {
+    let namespaces = case.namespaces.iter();
+    namespaces
+        .map(|namespace| Time::ZERO.since(namespace.begins).as_secs_f64())
+        .collect()
+}
+
+#[test]
+fn every_kind_of_path_reaches_a_step() {
+    for path in [
+        "client.visitors.steps.2.keep",
+        "visitors.steps.2.keep",
+        "keep",
+    ] {
+        let case = with_settings(UNCACHED_SITE, &[&format!("{path}=7s")]);
+        assert_eq!(keep(&case), 7.0, "{path}");
+    }
+
+    for path in [
+        "'client.visitors.steps.2.keep'",
+        "client.visitors.steps.2.keep",
+    ] {
+        let sweep = formatdoc! {"
+            {UNCACHED_SITE}
+            [sweep]
+            {path} = ['2s', '3s']"};
+        assert_eq!(keeps(&sweep), [2.0, 3.0]);
+
+        let variants = formatdoc! {"
+            {UNCACHED_SITE}
+            [variant.a]
+            [variant.b]
+            {path} = '3s'"};
+        assert_eq!(keeps(&variants), [1.0, 3.0]);
+    }
+
+    let extending = indoc! {"
+        extends = 'site.toml'
+        [client.visitors]
+        steps.2.keep = '4s'"};
+    assert_eq!(
+        keep(&load_with_file(extending, UNCACHED_SITE).cases[0]),
+        4.0
+    );
+}
+
+/// Nothing of a preset's own operations may be left, not even its read-backs.
+#[test]
+fn steps_replace_the_operations_of_every_preset() {
+    for preset in presets() {
+        let base = load(preset.text).cases.remove(0);
+        let namespace = &base.namespaces[base.populations[0].namespace].name;
+        let name = preset.name;
+        let text = formatdoc! {"
+            extends = 'preset:{name}'
+            client.users.steps = [{{ write = '{namespace}' }}, {{ read = '{namespace}' }}]"};
+        let case = &load(&text).cases[0];
+
+        let steps = &case.flows[0].steps;
+        let write = &case.populations[steps[0].population];
+        let read = &case.populations[steps[1].population];
+        assert_eq!(write.reads_per_second(), 0.0, "{name}");
+        assert_eq!(read.writes_per_second(), 0.0, "{name}");
+        assert!(read.reads_per_second() > 0.0, "{name}");
+    }
+}
+
+#[test]
+fn steps_and_single_operations_replace_each_other() {
+    let single = [
+        "client.visitors.namespace=pages",
+        "client.visitors.reads=7/s",
+    ];
+    let case = with_settings(UNCACHED_SITE, &single);
+    assert_eq!(case.flows.len(), 1);
+    assert_eq!(case.populations[1].reads_per_second(), 7.0);
+
+    let arrivals = "client.visitors.arrivals.poisson=3/s";
+    let steps = "client.visitors.steps=[{ write = 'pages' }]";
+    for flow in [[arrivals, steps], [steps, arrivals]] {
+        let case = with_settings(UNCACHED_SITE, &[single, flow].concat());
+        assert!(case.populations[1].reads_per_second() == 0.0);
+        assert_eq!(case.populations[1].writes_per_second(), 3.0);
+    }
+}
+
+#[test]
+fn flows_run_on_other_systems() {
+    let systems = ["compare.systems=['workers-kv', 'dynamodb', 'etcd']".to_owned()];
+    for case in load_with(UNCACHED_SITE, &systems).cases {
+        assert_eq!(case.namespaces.len(), 2);
+        assert_eq!(case.flows.len(), 2);
+    }
+}
+
+#[test]
+fn a_read_that_silently_requires_nothing_is_pointed_out() {
+    assert_eq!(load(UNCACHED_SITE).warnings(), [""; 0]);
+
+    let no_keep = UNCACHED_SITE.replace(r#", keep = "1s""#, "");
+    let only_assets = no_keep.replace(r#", { write = "pages" }"#, "");
+    assert_eq!(load(&only_assets).warnings(), [""; 0]);
+
+    let separate = only_assets
+        + indoc! {"
+            [client.editors]
+            at = 'IAD'
+            namespace = 'pages'
+            writes = '1/s'"};
+    assert_eq!(
+        load(&separate).warnings(),
+        [
+            "step 2 of clients `visitors` accepts any version, because no flow writes both `pages` \
+          and `assets`; if they belong together, write them in the `steps` of one client, or set \
+          client.visitors.steps.2.requires = \"nothing\" to confirm"
+        ]
+    );
+
+    let compared = load(&formatdoc! {"
+        {separate}
+        [variant.a]
+        [variant.b]
+        warmup = '1s'"});
+    assert_eq!(compared.warnings(), load(&separate).warnings());
+
+    let confirmed = ["client.visitors.steps.2.requires=nothing".to_owned()];
+    assert_eq!(load_with(&separate, &confirmed).warnings(), [""; 0]);
+}
+
+#[test]
+fn a_misspelt_name_of_a_key_is_pointed_out() {
+    let settings = [
+        "client.deploy.steps=[{ write = 'pages', key = 'index' }]",
+        "client.visitors.steps=[{ read = 'pages', key = 'idnex' }, { read = 'pages', key = 'idnex' }]",
+    ];
+    assert_eq!(
+        load_with(UNCACHED_SITE, &settings.map(str::to_owned)).warnings(),
+        [
+            "step 1 of clients `visitors` reads `idnex` in `pages`, which nobody writes; steps write \
+          `index` in `pages`; give them the same `key`, or set \
+          client.visitors.steps.1.requires = \"nothing\" to confirm"
+        ]
+    );
+}
+
+/// Users who read back what they wrote say nothing about which keys are read most.
+#[test]
+fn hot_writes_are_pointed_out_once_and_only_if_they_can_be_changed() {
+    let skewed = UNCACHED_SITE.replace(
+        "keys.count = 10",
+        "keys = { count = 1000, popularity.zipf = 1.2 }",
+    );
+    let swept = load(&format!("{skewed}[sweep]\nseed = [1, 2, 3]")).warnings();
+    assert_eq!(swept.len(), 1, "{swept:?}");
+    assert!(
+        swept[0].ends_with("(3 of 3 points, first: seed=1)"),
+        "{swept:?}"
+    );
+
+    for steps in [
+        "{ write = 'pages' }, { read = 'pages' }",
+        "{ read = 'pages' }, { write = 'pages' }",
+    ] {
+        let settings = [
+            "client.deploy=off".into(),
+            format!("visitors.steps=[{steps}]"),
+        ];
+        assert_eq!(load_with(&skewed, &settings).warnings(), [""; 0]);
+    }
+}
+
+#[test]
+fn the_bursts_of_a_flow_are_one_incident() {
+    let bursts =
+        "client.visitors.arrivals={ bursts = { at = ['10s'], for = '5s', rate = '50/s' } }";
+    let incidents =
+        with_settings(UNCACHED_SITE, &[bursts, "client.visitors.steps.2.at=SIN"]).incidents();
+    assert_eq!(incidents.len(), 1);
+    assert_eq!(incidents[0].places.len(), 1);
+}
+
+/// A flow that waits for half the horizon sends its second step at the full rate from time zero on:
+/// 5 a second. Without an early start it would be 2.5. The standard error is √(600) / 120 = 0.2.
+#[test]
+fn flows_are_under_way_at_time_zero() {
+    // The counts are those of the first namespace.
+    let text = UNCACHED_SITE.replace(
+        r#"{ read = "pages" }, { read = "assets", keep = "1s" }"#,
+        "{ read = 'assets' }, { read = 'pages', after = '30s' }",
+    );
+    let rate = run(&text).each(reads).sum::<u64>() as f64 / 120.0;
+    assert!((rate - 5.0).abs() < 0.8, "{rate}");
+}
+
+/// The lead is the TTL or the wait, and one second for the lag.
+#[test]
+fn only_the_namespaces_of_a_flow_begin_together() {
+    let text = formatdoc! {"
+        {UNCACHED_SITE}[namespace.other]
+        keys.count = 10
+        replicas = ['IAD']
+        replication.single = {{}}"};
+    let cached = "namespace.pages.cache.edge.ttl=20s";
+    let waiting = "client.visitors.steps.2.after=30s";
+
+    assert_eq!(leads(&with_settings(&text, &[])), [0.0; 3]);
+    assert_eq!(
+        leads(&with_settings(&text, &[waiting, "warmup=30s"])),
+        [0.0; 3]
+    );
+
+    let brief = "client.visitors.steps.2.after=500ms";
+    assert_eq!(leads(&with_settings(&text, &[brief])), [0.0; 3]);
+    assert_eq!(leads(&with_settings(&text, &[cached])), [21.0, 21.0, 0.0]);
+    assert_eq!(leads(&with_settings(&text, &[waiting])), [31.0, 31.0, 0.0]);
+    assert_eq!(
+        leads(&with_settings(&text, &[waiting, "start=cold"])),
+        [0.0; 3]
+    );
+}
+
+/// A trace has no operations before time zero, so neither have its read-backs.
+#[test]
+fn read_backs_do_not_warm_the_caches_of_a_trace() {
+    let text = indoc! {"
+        horizon = '60s'
+        namespace.kv = { replicas = ['IAD'], replication.single = {}, cache.edge.ttl = '5s' }
+        [client.users]
+        at = 'FRA'
+        namespace = 'kv'
+        trace.file = 'a.csv'
+        sessions = { users = 1, read_back.after = '1s' }"};
+    let case = &load_with_file(text, "time,key,operation\n1,a,write\n2,a,read\n").cases[0];
+    assert_eq!(leads(case), [0.0]);
+}

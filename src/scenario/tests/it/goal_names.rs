@@ -1,0 +1,188 @@
+//! What the names in goals stand for.
+
+use edgelag_model::case::{Cities, Figure, Goal, METRICS, Measure, MetricName, Operator, Stat};
+use edgelag_model::workload::OpKind;
+use edgelag_scenario::{Scenario, Setting};
+use edgelag_test_support::fixtures::goals::{EXACT, requiring};
+use edgelag_test_support::lab;
+
+fn goals(goal: &str, text: &str) -> Vec<Goal> {
+    lab::load(&requiring(&[goal], text)).cases.remove(0).goals
+}
+
+fn figures(goal: &str, text: &str) -> Vec<Figure> {
+    let goals = goals(goal, text);
+    goals.iter().map(|goal| goal.selection.figure).collect()
+}
+
+fn error(text: &str) -> String {
+    lab::try_load(text, "").unwrap_err()
+}
+
+fn load_with(text: &str, setting: Setting) -> Result<Scenario, String> {
+    let no_files = |_: &str| Err("no files".to_owned());
+    edgelag_scenario::load("s.toml", text.as_bytes(), &[setting], &no_files)
+        .map_err(|error| error.to_string())
+}
+
+/// The law behind "names in the table are not names in goals": whatever a table shows can be
+/// required, by its name; and its label is that name, or leads to it.
+#[test]
+fn each_figure_is_found_by_its_name_and_by_its_label() {
+    let percentiles = [
+        Figure::StaleFor(Stat::P99),
+        Figure::Read(Stat::P99_9),
+        Figure::Write(Stat::Mean),
+    ];
+
+    for figure in Figure::all_named().chain(percentiles) {
+        let name = figure.name();
+        assert_eq!(figures(&format!("{name} == 0"), EXACT), [figure]);
+
+        if figure.label() != name {
+            let said = error(&requiring(&[&format!("{} == 0", figure.label())], EXACT));
+            assert!(said.contains(&format!("write it as `{name}`")), "{said}");
+        }
+    }
+}
+
+/// The name that a result file gives to the figure of a goal selects that figure again.
+#[test]
+fn each_row_of_the_summary_can_be_required() {
+    for metric in METRICS {
+        for op in metric.ops {
+            for stat in metric.stats_at(None) {
+                let goal = format!(r#"{}{{op="{op}"}}.{stat} == 0"#, metric.name);
+                let [figure] = figures(&goal, EXACT).try_into().unwrap();
+                assert_eq!(
+                    figures(&format!("{} == 0", figure.name()), EXACT),
+                    [figure],
+                    "{goal}"
+                );
+            }
+        }
+    }
+}
+
+/// The name that a user took from an earlier table. The suggestion was `t_visibility`, which the
+/// scenario does not measure.
+#[test]
+fn other_words_for_how_long_lead_to_stale_for() {
+    for goal in [
+        "visible_everywhere.p99 < 5s",
+        "visible everywhere p99 < 5s",
+        "max_staleness < 5s",
+        "staleness < 5s",
+    ] {
+        let said = error(&requiring(&[goal], EXACT));
+        assert!(said.contains("`stale_for`"), "{said}");
+    }
+}
+
+#[test]
+fn metrics_stand_for_the_figures_that_show_them() {
+    for (goal, expected) in [
+        ("stale_rate < 1%", &[Figure::Stale][..]),
+        ("hit_ratio > 1%", &[Figure::Hits]),
+        ("utilisation < 80%", &[Figure::Busy]),
+        ("cost{op=*}.per_month < 5 USD", &[Figure::Cost]),
+        ("latency{op=write}.p99 < 1s", &[Figure::WRITE_P99]),
+        ("latency.p50 < 1s", &[Figure::READ_P50, Figure::WRITE_P50]),
+        ("failed < 1%", &[Figure::FailedReads, Figure::FailedWrites]),
+        ("failed{op=write} < 1%", &[Figure::FailedWrites]),
+    ] {
+        assert_eq!(figures(goal, EXACT), expected, "{goal}");
+    }
+
+    let only_reads = EXACT.replace("read = 0.9, write = 0.1", "read = 1");
+    assert_eq!(figures("failed < 1%", &only_reads), [Figure::FailedReads]);
+}
+
+/// Many writes that succeed must not hide the few updates that the goal is about.
+#[test]
+fn one_of_several_kinds_of_writes_keeps_its_own_goal() {
+    let mixed = EXACT.replace("write = 0.1", "write = 0.09, update = 0.01");
+    let of_updates = Measure::rate(OpKind::Update, MetricName::Availability);
+
+    let [goal] = goals("availability{op=update} > 99%", &mixed)
+        .try_into()
+        .unwrap();
+    assert_eq!(goal.selection.figure, Figure::Other(of_updates));
+    assert_eq!(goal.operator, Operator::Greater);
+    assert_eq!(goal.limit, 0.99);
+}
+
+#[test]
+fn an_availability_limits_the_failures() {
+    let [goal] = goals("availability{op=read} >= 99.9%", EXACT)
+        .try_into()
+        .unwrap();
+    assert_eq!(goal.selection.figure, Figure::FailedReads);
+    assert_eq!(goal.operator, Operator::LessOrEqual);
+    assert_eq!(goal.limit, 0.001);
+
+    let scenario = lab::load(&format!("maximise = 'availability{{op=read}}'\n{EXACT}"));
+    assert!(scenario.cases[0].objective.as_ref().unwrap().minimise);
+}
+
+#[test]
+fn labels_stand_before_or_after_the_statistic() {
+    for goal in [
+        "read{location=Singapore}.p99 < 1s",
+        r#"read.p99{location="SIN"} < 1s"#,
+    ] {
+        let selection = goals(goal, EXACT).remove(0).selection;
+        assert_eq!(selection.figure, Figure::READ_P99);
+        assert_eq!(selection.cities, Cities::One("SIN".to_owned()));
+    }
+}
+
+#[test]
+fn options_replace_the_goals_and_the_objective() {
+    let text = requiring(&["stale < 1%"], &format!("maximise = 'load'\n{EXACT}"));
+
+    let required = Setting::require(&["read.p99 < 1s".to_owned()]);
+    let goals = load_with(&text, required).unwrap().cases.remove(0).goals;
+    assert_eq!(goals.len(), 1);
+    assert_eq!(goals[0].text, "read.p99 < 1s");
+
+    let scenario = load_with(&text, Setting::minimise("stale")).unwrap();
+    let objective = scenario.cases[0].objective.as_ref().unwrap();
+    assert!(objective.minimise);
+    assert_eq!(objective.selection.figure, Figure::Stale);
+
+    // The marker is below the name, although the goal has quotes.
+    let wrong = Setting::require(&[r#"stale{location="SNI"} < 1%"#.to_owned()]);
+    let said = load_with(&text, wrong).unwrap_err();
+    assert!(said.contains("--require:1:26"), "{said}");
+    assert!(said.contains(" ^^^^^\n"), "{said}");
+}
+
+#[test]
+fn a_scenario_has_one_objective_with_one_figure() {
+    for (top, tables, expected) in [
+        (
+            "minimise = 'stale'\nmaximise = 'load'",
+            "",
+            "cannot be combined",
+        ),
+        (
+            "minimise = 'latency.p99'",
+            "",
+            "select one: `read.p99` or `write.p99`",
+        ),
+        (
+            "minimise = 'stale < 1%'",
+            "",
+            "unexpected text after the figure",
+        ),
+        (
+            "minimise = 'stale'",
+            "[variant.a]\n[variant.b]\nminimise = 'cost'",
+            "`a` and `b` have different objectives",
+        ),
+    ] {
+        let said = error(&format!("{top}\n{EXACT}{tables}\n"));
+        assert!(said.contains(expected), "{said}");
+    }
+}

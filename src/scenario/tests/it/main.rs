@@ -1,0 +1,20 @@
+//! The integration tests of this crate: one binary with a module per topic.
+
+#![allow(clippy::unwrap_used, reason = "a panic is how a test fails")]
+#![allow(
+    clippy::needless_raw_string_hashes,
+    reason = "snapbox writes its snapshots so"
+)]
+
+mod diagnostics;
+mod equal_workloads;
+mod flows;
+mod goal_names;
+mod location_groups;
+mod namespaces;
+mod options;
+mod planning;
+mod presets;
+mod replay;
+mod sweep_names;
+mod systems;

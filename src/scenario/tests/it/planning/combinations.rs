@@ -1,0 +1,102 @@
+//! `{ choose = …, from = […] }`. Expected cases are listed by hand.
+
+use indoc::indoc;
+
+use edgelag_model::case::Case;
+use edgelag_test_support::lab::{load, load_with};
+use edgelag_test_support::snapshot::{Transcript, stored};
+
+use super::errors_of;
+
+const TWO_OF_FOUR: &str = "{ choose = 2, from = ['SIN', 'FRA', 'GRU', 'NRT'] }";
+
+/// Its primary is in Washington (IAD).
+const POSTGRES: &str = "extends = 'preset:postgres-async'\n";
+/// Its policy names no replica.
+const DYNAMODB: &str = "extends = 'preset:dynamodb-mrec'\n";
+
+fn replicas(case: &Case) -> String {
+    let locations = case.namespaces[0].placement.at.iter();
+    let names: Vec<&str> = locations.map(|&at| &*case.locations[at].name).collect();
+    names.join(" ")
+}
+
+#[test]
+fn each_combination_is_a_case_in_the_order_of_the_list() {
+    let expected = [
+        "SIN FRA", "SIN GRU", "SIN NRT", "FRA GRU", "FRA NRT", "GRU NRT",
+    ];
+    for scenario in [
+        load(&format!("{DYNAMODB}namespace.kv.replicas = {TWO_OF_FOUR}")),
+        load(&format!(
+            "{DYNAMODB}sweep.'namespace.kv.replicas' = {TWO_OF_FOUR}"
+        )),
+        load(&format!(
+            "{DYNAMODB}sweep.namespace.kv.replicas = {TWO_OF_FOUR}"
+        )),
+        load_with(DYNAMODB, &[format!("namespace.kv.replicas={TWO_OF_FOUR}")]),
+    ] {
+        let found: Vec<String> = scenario.cases.iter().map(replicas).collect();
+        assert_eq!(found, expected);
+        assert_eq!(scenario.cases[1].label, "replicas=[SIN,GRU]");
+
+        // Results folders and `why` load the merged text again.
+        assert_eq!(load(&scenario.merged_toml).cases.len(), expected.len());
+        let extracted = scenario.single_case(4);
+        let case = extracted.load_with(&[], &|_| Err(String::new())).unwrap();
+        assert_eq!(replicas(&case), expected[4]);
+    }
+}
+
+#[test]
+fn combinations_multiply_with_a_sweep_unless_it_replaces_them() {
+    let text = format!("{DYNAMODB}namespace.kv.replicas = {TWO_OF_FOUR}\n[sweep]\n");
+    assert_eq!(load(&format!("{text}seed = [1, 2]")).cases.len(), 12);
+
+    let replaced = load(&format!("{text}namespace.kv.replicas = [['IAD', 'FRA']]"));
+    assert_eq!(replaced.cases.len(), 1);
+}
+
+#[test]
+fn a_primary_can_be_in_every_combination() {
+    let scenario = load(&format!(
+        "{POSTGRES}namespace.kv.replicas = {{ choose = 1, from = ['FRA', 'SIN'], plus = ['IAD'] }}"
+    ));
+    let found: Vec<String> = scenario.cases.iter().map(replicas).collect();
+    assert_eq!(found, ["IAD FRA", "IAD SIN"]);
+}
+
+/// 30 of 60 have 1.2e17 combinations, and 50 of 100 have 1e29, so building them would never end.
+#[test]
+fn too_many_combinations_are_refused_before_they_are_built() {
+    for (choose, count) in [(30, "118264581564861424"), (50, "more than 9e18")] {
+        let names: Vec<String> = (0..2 * choose).map(|n| format!("site{n}")).collect();
+        let errors = errors_of(&format!(
+            "{DYNAMODB}namespace.kv.replicas = {{ choose = {choose}, from = {names:?} }}"
+        ));
+        let expected = format!("makes {count} cases; the limit is 1000");
+        assert!(errors.contains(&expected), "{errors}");
+    }
+}
+
+#[test]
+fn mistakes_are_reported() {
+    let mut messages = Transcript::default();
+    for value in [
+        "{ choose = 2, from = ['IAD', 'FRA', 'SIN'] }",
+        "{ choose = 3, from = ['IAD', 'FRA'] }",
+        "{ choose = 0, from = ['IAD', 'FRA'] }",
+        "{ choose = 1, from = ['IAD', 'FRA'], plus = ['IAD'] }",
+        "{ choose = 1, from = ['Frankfort'], plus = ['IAD'] }",
+        "{ choose = 1, from = 'europe' }",
+        indoc! {"
+            { choose = 1, from = ['IAD'] }
+            [variant.a]
+            [variant.b]"},
+    ] {
+        let text = format!("{POSTGRES}namespace.kv.replicas = {value}");
+        messages.add(value.replace('\n', " "), errors_of(&text));
+    }
+
+    messages.assert_eq(stored("planning/mistakes_in_combinations"));
+}

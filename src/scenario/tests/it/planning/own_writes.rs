@@ -1,0 +1,135 @@
+//! Users who read their own writes, and guarantees that no operation tests.
+
+use indoc::indoc;
+
+use edgelag_sim::oracle::Guarantee;
+use edgelag_sim::{Record, Status, record_trial};
+use edgelag_test_support::generator::{Feature, Scenarios};
+use edgelag_test_support::lab::{first_history, load, rows, run, trial};
+
+use super::FOUR_CITIES;
+
+/// Four of six cities read from a replica. A write and its answer travel as far as the copy for the
+/// replica does. The replica stores it in 1.75 ms, and the read takes 1 ms. So a reload after 20 ms
+/// misses the write if the replay takes more than 19.25 ms. The preset's log-normal replay (median
+/// 10 ms, σ = 1) does that with probability 1 − Φ(ln 1.925) = 0.26, which gives at most 0.17 in
+/// all. In London and Tokyo, the detour of the read leaves the replica a few milliseconds more.
+#[test]
+fn a_sixth_of_the_users_miss_their_write_in_their_own_city() {
+    let text = indoc! {"
+        extends = 'preset:postgres-async'
+        horizon = '70s'
+        [client.users]
+        sessions = { users = 1000, read_back.after = '20ms' }
+    "};
+    let missed = run(text).read("stale_read_backs", "rate").value;
+    assert!((0.125..0.185).contains(&missed), "{missed}");
+
+    let with_token = run(&format!("{text}token.when_behind = 'wait'"));
+    assert_eq!(with_token.read("stale_read_backs", "rate").value, 0.0);
+}
+
+/// Messages take no time, so each write is followed at once by its read-back.
+#[test]
+fn a_read_back_enters_where_its_user_is() {
+    for sticky in [true, false] {
+        let text = format!(
+            "{FOUR_CITIES}writes = '5/s'\n\
+             sessions = {{ users = 3, route_change = 0.5, sticky = {sticky}, read_back.after = '0s' }}"
+        );
+        let scenario = load(&text.replace("20ms", "0s"));
+        let history = first_history(&scenario.cases[0]);
+
+        let mut away = 0;
+        for [write, read] in history.records.as_chunks().0 {
+            assert!(write.writes() && !read.writes() && read.client == write.client);
+            let home = write.client.home;
+            assert_eq!(read.location, if sticky { write.location } else { home });
+            away += usize::from(write.location != home);
+        }
+        assert!(away > 100, "{away}");
+    }
+}
+
+/// A purge arrives long before the read-back, also at a cache that only read-backs fill.
+#[test]
+fn caches_of_read_backs_are_purged() {
+    let cache = "cache.edge = { ttl = '1h', purge = { by = 'key', delay = '10ms' } }\nkeys.count";
+    let text =
+        format!("{FOUR_CITIES}writes = '5/s'\nsessions.users = 3\n").replace("keys.count", cache);
+
+    for read_back in ["{ after = '1s' }", "{ after = '1s', at = 'GRU' }"] {
+        let counts = trial(&format!("{text}sessions.read_back = {read_back}"));
+        let read_backs = counts.namespaces[0].all.sessions.read_backs;
+        assert!(read_backs.of > 200);
+        assert_eq!(read_backs.hits, 0);
+    }
+}
+
+/// Nothing is written, so no operation can violate anything.
+#[test]
+fn a_guarantee_that_nothing_tests_has_no_row() {
+    let text = format!("{FOUR_CITIES}reads = '100/s'\nsessions.users = 3");
+    let metrics: Vec<&str> = rows(&text).iter().map(|row| row.metric().name()).collect();
+    assert!(metrics.contains(&"stale_rate"));
+    assert!(!metrics.iter().any(|name| name.ends_with("_violations")));
+}
+
+/// Whether `earlier` lets `later` test a guarantee, from the table in the guide.
+fn enables(earlier: &Record, later: &Record, guarantee: Guarantee) -> bool {
+    let precedes = earlier.client == later.client
+        && earlier.status() == Status::Done
+        && earlier.ended <= later.begun
+        && earlier.version.number() > 0;
+    let wrote_key = earlier.key == later.key && earlier.writes();
+    let read_key = earlier.key == later.key && !earlier.writes();
+
+    precedes
+        && match guarantee {
+            Guarantee::ReadYourWrites => !later.writes() && wrote_key,
+            Guarantee::MonotonicReads => !later.writes() && read_key,
+            Guarantee::MonotonicWrites if later.writes() => wrote_key,
+            Guarantee::WritesFollowReads if later.writes() => read_key,
+            Guarantee::MonotonicWrites | Guarantee::WritesFollowReads => !earlier.writes(),
+        }
+}
+
+/// Each operation is compared with all earlier ones. No violation is outside the tests.
+#[test]
+fn only_operations_that_could_violate_a_guarantee_count() {
+    let scenarios = Scenarios::simple()
+        .rates(1..=6)
+        .always(Feature::Sessions)
+        .allow(&[Feature::ReadBacks, Feature::Caches]);
+
+    let mut tested = 0;
+    let mut untested = 0;
+    scenarios.check(40, |sample| {
+        if !sample.has("client.users.sessions") {
+            return;
+        }
+        let (counts, history) = record_trial(sample.case(), 0).unwrap();
+        let violations = history.violations();
+
+        for guarantee in Guarantee::ALL {
+            let mut expected = 0;
+            for (index, record) in history.records.iter().enumerate() {
+                let mut earlier = history.records[..index].iter();
+                let is_test = earlier.any(|earlier| enables(earlier, record, guarantee));
+                assert!(is_test || !violations[index].contains(guarantee));
+
+                if record.measured && record.status() == Status::Done {
+                    expected += u64::from(is_test);
+                    untested += u64::from(!is_test);
+                }
+            }
+
+            let sessions = counts.namespaces[0].all.sessions;
+            let position = guarantee as usize;
+            let judged = sessions.reads.judged[position] + sessions.writes.judged[position];
+            assert_eq!(judged, expected, "{guarantee:?}");
+            tested += judged;
+        }
+    });
+    assert!(tested > 1_000 && untested > 1_000, "{tested}, {untested}");
+}

@@ -1,0 +1,212 @@
+//! Peaks of traffic. Expected counts are areas of rectangles and trapezoids, found by hand.
+
+use indoc::{formatdoc, indoc};
+
+use edgelag_base::Time;
+use edgelag_model::case::Case;
+use edgelag_sim::{Execution, record_trial, run_trial};
+use edgelag_test_support::lab::{first_history, load};
+use edgelag_test_support::snapshot::{Transcript, stored};
+
+use super::{FOUR_CITIES, assert_close, errors_of};
+
+/// Rises from 10 s to 20 s, stays at five times the traffic, and falls from 40 s to 50 s.
+const SALE: &str = indoc! {"
+
+    [peak.sale]
+    at = '10s'
+    for = '40s'
+    ramp = '10s'
+    factor = 5
+"};
+
+/// The mean factor of [`SALE`] in each 5 s of a minute.
+const FACTORS: [f64; 12] = [1.0, 1.0, 2.0, 4.0, 5.0, 5.0, 5.0, 5.0, 4.0, 2.0, 1.0, 1.0];
+
+fn case_with(traffic: &str) -> Case {
+    load(&format!("{FOUR_CITIES}{traffic}")).cases.remove(0)
+}
+
+/// Asserts that a count is within four standard deviations of a Poisson distribution.
+#[track_caller]
+fn assert_poisson(count: usize, expected: f64) {
+    let deviation = (count as f64 - expected).abs();
+    assert!(deviation <= 4.0 * expected.sqrt(), "{count} for {expected}");
+}
+
+/// Asserts the operations that start in each 5 s of a trial, of which a quarter are writes, and
+/// that the case expects as many in all.
+#[track_caller]
+fn assert_counts(traffic: &str, expected: [f64; 12]) {
+    let case = case_with(&format!("{traffic}{SALE}"));
+    assert_close(case.operations(), expected.iter().sum());
+
+    let history = first_history(&case);
+    let mut operations = [0; 12];
+    let mut writes = [0; 12];
+    for record in &history.records {
+        let slice = (record.begun.as_secs_f64() / 5.0) as usize;
+        operations[slice] += 1;
+        writes[slice] += usize::from(record.writes());
+    }
+
+    for (slice, expected) in expected.into_iter().enumerate() {
+        assert_poisson(operations[slice], expected);
+        assert_poisson(writes[slice], expected / 4.0);
+    }
+}
+
+#[test]
+fn a_peak_multiplies_steady_traffic() {
+    let expected = FACTORS.map(|factor| 2_000.0 * factor);
+    assert_counts("reads = '300/s'\nwrites = '100/s'", expected);
+    assert_counts(
+        "arrivals.every = '10ms'\nmix = { read = 3, write = 1 }",
+        expected,
+    );
+}
+
+/// Bursts fill every second slice. The peak starts in the middle of the second burst.
+#[test]
+fn a_peak_multiplies_bursts() {
+    let bursts = "arrivals.bursts = { at = ['0s', '10s', '20s', '30s', '40s', '50s'], \
+                  for = '5s', rate = '100/s' }\n\
+                  mix = { read = 3, write = 1 }";
+    let mut expected = FACTORS.map(|factor| 2_000.0 * factor);
+    for pause in expected.iter_mut().skip(1).step_by(2) {
+        *pause = 0.0;
+    }
+    assert_counts(bursts, expected);
+}
+
+/// At midnight UTC, only Singapore (7 h of local solar time) and Tokyo (9 h) are awake. They have
+/// twice their mean rate.
+#[test]
+fn a_peak_follows_the_time_of_day() {
+    let mut weights = [0; 24];
+    weights[4..16].fill(1);
+    let traffic = formatdoc! {"
+        reads = '300/s'
+        writes = '100/s'
+        day.hourly.weights = {weights:?}"};
+    assert_counts(&traffic, FACTORS.map(|factor| 2_000.0 * factor));
+}
+
+/// The bursts last from 0 to 8 s, 20 to 28 s and 40 to 48 s. The peak covers the last 3 s of the
+/// second one and the first 5 s of the third one.
+#[test]
+fn a_peak_can_start_within_a_burst() {
+    let case = case_with(indoc! {"
+        arrivals.bursts = { at = ['0s', '20s', '40s'], for = '8s', rate = '100/s' }
+        [peak.sale]
+        at = '25s'
+        for = '20s'
+        factor = 3"});
+    let expected = 400.0 * (24.0 + 2.0 * 8.0);
+    assert_close(case.operations(), expected);
+    let (_, history) = record_trial(&case, 0).unwrap();
+    assert_poisson(history.records.len(), expected);
+}
+
+/// The horizon cuts the peak halfway up its ramp, where the factor is 3.
+#[test]
+fn the_horizon_cuts_a_peak() {
+    let case = case_with(&format!(
+        "reads = '100/s'{}",
+        SALE.replace("at = '10s'", "at = '55s'")
+    ));
+    assert_close(case.operations(), 100.0 * (55.0 + 2.0 * 5.0));
+}
+
+fn starts_of_reads(peak: &str) -> Vec<Time> {
+    let history = first_history(&case_with(&format!("reads = '20/s'{peak}")));
+    history.records.iter().map(|record| record.begun).collect()
+}
+
+#[test]
+fn a_peak_keeps_the_usual_operations() {
+    let with_peak = starts_of_reads(SALE);
+    for start in starts_of_reads("") {
+        assert!(with_peak.binary_search(&start).is_ok());
+    }
+}
+
+#[test]
+fn both_executions_agree_on_a_peak() {
+    let text = format!("{FOUR_CITIES}reads = '90/s'\nwrites = '10/s'{SALE}")
+        .replace("keys.count", "cache.edge.ttl = '5s'\nkeys.count");
+    let case = &load(&text).cases[0];
+
+    let general = run_trial(case, 0, Execution::General, 1, &|_| true).unwrap();
+    let mut direct = run_trial(case, 0, Execution::Direct, 2, &|_| true).unwrap();
+    direct.events = general.events;
+    assert!(direct.to_bytes() == general.to_bytes());
+}
+
+/// One server with 2 ms for each request has a load of 0.24 at 120 requests/s. The mean of the
+/// trial is 0.72, and the peak has 1.2, with 100 writes/s.
+#[test]
+fn load_and_limits_are_checked_at_the_peak() {
+    let site = indoc! {"
+        [site.store]
+        at = 'FRA'
+        servers = 1
+        service = { replica_read = '2ms', replica_write = '2ms' }"};
+    let limits = "limits = { writes = '90/s', source = 'the manual' }\nkeys.count";
+    let text = format!("{FOUR_CITIES}reads = '100/s'\nwrites = '20/s'{SALE}{site}")
+        .replace("keys.count", limits);
+
+    assert_eq!(
+        load(&text).warnings(),
+        [
+            "offered load exceeds capacity: the load on the servers of FRA is 1.20 during \
+             `peak.sale`; the queue grows as long as this load lasts",
+            "beyond a limit of the system: `kv` has 100 writes/s; the limit is 90/s (the manual)"
+        ]
+    );
+}
+
+#[test]
+fn closed_loops_do_not_change() {
+    let robots = indoc! {"
+        [client.robots]
+        at = 'FRA'
+        namespace = 'kv'
+        arrivals.closed = { clients = 1, think = '1s' }"};
+    let scenario = load(&format!("{FOUR_CITIES}writes = '1/s'{SALE}{robots}"));
+
+    assert_eq!(scenario.cases[0].populations[1].streams.len(), 1);
+    assert_eq!(
+        scenario.warnings(),
+        [
+            "peaks do not change the traffic of clients `robots`: closed loops and traces have no \
+          rate to multiply"
+        ]
+    );
+}
+
+#[test]
+fn mistakes_are_reported() {
+    let valid = format!("{FOUR_CITIES}reads = '100/s'{SALE}");
+    let mut messages = Transcript::default();
+    for (old, new) in [
+        ("factor = 5", "factor = 0.5"),
+        ("ramp = '10s'", "ramp = '21s'"),
+        ("at = '10s'", "at = '60s'"),
+        (
+            "factor = 5",
+            indoc! {"
+                factor = 5
+                [peak.late]
+                at = '49s'
+                for = '1s'
+                factor = 2"},
+        ),
+        ("reads = '100/s'", "trace.file = 'trace.csv'"),
+        ("reads = '100/s'", "writes = '1e9/s'"),
+    ] {
+        messages.add(new.replace('\n', " "), errors_of(&valid.replace(old, new)));
+    }
+
+    messages.assert_eq(stored("planning/mistakes_in_peaks"));
+}

@@ -1,0 +1,152 @@
+//! `reads`, `writes` and the other total rates. All expected rates follow from the text by hand.
+
+use indoc::formatdoc;
+
+use edgelag_model::case::Case;
+use edgelag_model::workload::OpKind;
+use edgelag_test_support::lab::{load, load_with, load_with_file, trial};
+use edgelag_test_support::snapshot::{Transcript, stored};
+
+use super::{FOUR_CITIES, assert_close, errors_of};
+
+const TOTALS: &str = "reads = '300/s'\nwrites = '100/s'\n";
+const ARRIVALS: &str = "arrivals.poisson = '10/s'\nmix = { read = 0.5, update = 0.5 }\n";
+
+/// Asserts the total rate of each kind of operations. Those that are not listed must have none.
+#[track_caller]
+fn assert_rates(case: &Case, expected: &[(OpKind, f64)]) {
+    for kind in OpKind::ALL {
+        let mut total = 0.0;
+        for stream in &case.populations[0].streams {
+            total += stream.per_second * stream.mix.share(kind);
+        }
+
+        let listed = expected.iter().find(|(other, _)| *other == kind);
+        assert_close(total, listed.map_or(0.0, |&(_, rate)| rate));
+    }
+}
+
+#[test]
+fn each_kind_has_its_rate() {
+    let text = formatdoc! {"
+        {FOUR_CITIES}{TOTALS}updates = '60/min'
+        deletes = '2/s'"};
+    let expected = [
+        (OpKind::Read, 300.0),
+        (OpKind::Write, 100.0),
+        (OpKind::Update, 1.0),
+        (OpKind::Delete, 2.0),
+    ];
+    assert_rates(&load(&text).cases[0], &expected);
+}
+
+#[test]
+fn totals_are_split_evenly_or_by_weight() {
+    let weights = "weights.each = { FRA = 5, IAD = 2, SIN = 1, NRT = 0 }";
+    for (weights, expected) in [("", [100.0; 4]), (weights, [250.0, 100.0, 50.0, 0.0])] {
+        let scenario = load(&format!("{FOUR_CITIES}{TOTALS}{weights}"));
+        let streams = &scenario.cases[0].populations[0].streams;
+        let rates: Vec<f64> = streams.iter().map(|stream| stream.per_second).collect();
+        assert_eq!(rates, expected);
+    }
+}
+
+#[test]
+fn both_forms_give_the_same_trial() {
+    let for_each_city = "arrivals.poisson = '100/s'\nmix = { read = 3, write = 1 }\n";
+    for day in ["", "day.sine = { peak = '20h', night = 0.2 }"] {
+        let by_totals = trial(&format!("{FOUR_CITIES}{TOTALS}{day}"));
+        let by_arrivals = trial(&format!("{FOUR_CITIES}{for_each_city}{day}"));
+        assert!(by_totals.to_bytes() == by_arrivals.to_bytes());
+    }
+}
+
+/// The last case of `base` with these keys of the users, for each way to set them.
+fn overridden(base: &str, keys: &[(&str, &str)]) -> Vec<Case> {
+    let mut table = String::new();
+    let mut paths = String::new();
+    let mut axes = String::new();
+    let mut settings = Vec::new();
+    for (key, value) in keys {
+        table += &format!("{key} = '{value}'\n");
+        paths += &format!("'client.users.{key}' = '{value}'\n");
+        axes += &format!("'client.users.{key}' = ['{value}']\n");
+        settings.push(format!("client.users.{key}={value}"));
+    }
+
+    let extending = format!("extends = 'base.toml'\n[client.users]\n{table}");
+    let scenarios = [
+        load_with_file(&extending, base),
+        load_with(base, &settings),
+        load(&format!("{base}[sweep]\n{axes}")),
+        load(&format!("{base}[variant.a]\n[variant.b]\n{paths}")),
+        load(&format!(
+            "{base}[variant.a]\n[variant.b.client.users]\n{table}"
+        )),
+    ];
+
+    let mut cases = Vec::new();
+    for mut scenario in scenarios {
+        let extracted = scenario.single_case(scenario.cases.len() - 1);
+        cases.push(extracted.load_with(&[], &|_| Err(String::new())).unwrap());
+        cases.extend(scenario.cases.pop());
+    }
+    cases
+}
+
+#[test]
+fn totals_replace_arrivals_and_their_mix() {
+    let base = format!("{FOUR_CITIES}{ARRIVALS}");
+    for case in overridden(&base, &[("reads", "70/s"), ("writes", "7/s")]) {
+        assert_rates(&case, &[(OpKind::Read, 70.0), (OpKind::Write, 7.0)]);
+    }
+}
+
+#[test]
+fn a_total_keeps_the_other_totals() {
+    for case in overridden(&format!("{FOUR_CITIES}{TOTALS}"), &[("reads", "70/s")]) {
+        assert_rates(&case, &[(OpKind::Read, 70.0), (OpKind::Write, 100.0)]);
+    }
+}
+
+/// A quarter of the operations are still writes.
+#[test]
+fn arrivals_replace_totals_but_keep_their_shares() {
+    let base = format!("{FOUR_CITIES}{TOTALS}");
+    for case in overridden(&base, &[("arrivals.poisson", "10/s")]) {
+        assert_rates(&case, &[(OpKind::Read, 30.0), (OpKind::Write, 10.0)]);
+    }
+}
+
+#[test]
+fn writes_do_not_vanish_silently() {
+    let base = format!("{FOUR_CITIES}{ARRIVALS}");
+    let mut settings = vec!["client.users.reads=70/s".to_owned()];
+    assert_eq!(
+        load_with(&base, &settings).warnings(),
+        [
+            "clients `users` have `reads` but no `writes`, so no read can be stale; set \
+          client.users.writes to a rate, or to \"0/s\" to confirm"
+        ]
+    );
+
+    settings.push("client.users.writes=0/s".to_owned());
+    assert!(load_with(&base, &settings).warnings().is_empty());
+}
+
+#[test]
+fn mistakes_are_reported() {
+    let mut messages = Transcript::default();
+    for keys in [
+        "reads = '1/s'\narrivals.poisson = '1/s'",
+        "writes = '1/s'\nmix.read = 1",
+        "reads = '1/s'\ntrace.file = 'trace.csv'",
+        "reads = '1e308/s'\nwrites = '1e308/s'",
+        "writes = '1/s'\nhedge.after = '10ms'",
+    ] {
+        let heading = keys.replace('\n', ", ");
+        messages.add(heading, errors_of(&format!("{FOUR_CITIES}{keys}")));
+    }
+
+    messages.assert_eq(stored("planning/mistakes_in_total_rates"));
+}

@@ -1,0 +1,435 @@
+//! The presets: each can be combined with any workload, names its sources, and reproduces published
+//! figures.
+
+mod consistency;
+mod databases;
+mod edge_stores;
+mod limits;
+mod objects_and_tables;
+mod own_servers;
+mod sources;
+mod workers_kv;
+
+use std::collections::BTreeMap;
+
+use edgelag_model::workload::OpKind;
+use edgelag_scenario::{self as scenario, Preset, Scenario, Setting};
+use edgelag_test_support::fixtures::workloads::FEW_KEYS;
+use edgelag_test_support::lab::{self, Finding};
+use edgelag_test_support::scenario_text::SMALL;
+
+fn load(preset: &Preset, settings: &[&str]) -> Scenario {
+    let settings: Vec<_> = settings
+        .iter()
+        .map(|&setting| Setting::new("test", setting))
+        .collect();
+    scenario::load(preset.name, preset.text.as_bytes(), &settings, &|_| {
+        panic!("a preset reads no file")
+    })
+    .unwrap_or_else(|failure| panic!("{}: {failure:?}", preset.name))
+}
+
+fn find(name: &str) -> &'static Preset {
+    let found = scenario::presets()
+        .iter()
+        .find(|preset| preset.name == name);
+    found.unwrap_or_else(|| panic!("no preset `{name}`"))
+}
+
+/// The results of a preset with settings.
+fn show(name: &str, settings: &[&str]) -> Finding {
+    lab::run_all(&load(find(name), settings))
+        .pop()
+        .expect("a preset has a case")
+}
+
+/// Workloads that extend a preset refer to its namespace and clients by name.
+#[test]
+fn each_has_one_namespace_and_one_population() {
+    for preset in scenario::presets() {
+        for case in load(preset, &[]).cases {
+            let namespaces: Vec<&str> = case
+                .namespaces
+                .iter()
+                .map(|namespace| &*namespace.name)
+                .collect();
+            let populations: Vec<&str> = case
+                .populations
+                .iter()
+                .filter(|clients| !clients.follows_a_step())
+                .map(|clients| &*clients.name)
+                .collect();
+
+            assert_eq!(namespaces, ["kv"], "{}", preset.name);
+            assert_eq!(populations, ["users"], "{}", preset.name);
+        }
+    }
+}
+
+#[test]
+fn each_runs() {
+    for preset in scenario::presets() {
+        let mut settings = vec![
+            "trials=2",
+            "warmup=1s",
+            "horizon=6s",
+            "namespace.kv.visibility.writes=0.1",
+        ];
+        if preset.text.contains("outages") {
+            settings
+                .push(r#"namespace.kv.outages=[{ replicas = ["IAD"], at = "2s", for = "2s" }]"#);
+        }
+
+        let scenario = load(preset, &settings);
+        let outcomes = lab::outcomes(&scenario);
+        for trial in &outcomes[0].trials {
+            let all = &trial.namespaces[0].all;
+            let of: u64 = OpKind::ALL
+                .into_iter()
+                .map(|op| all.op(op).latency.count())
+                .sum();
+            assert!(of > 10, "{}: {of} operations", preset.name);
+        }
+    }
+}
+
+/// A setting of another kind replaces the distribution of the preset. By hand: the last replica has
+/// a write 1 s and less than 200 ms of network delay after its commit. The lag of the preset takes
+/// at most 6 ms.
+#[test]
+fn another_distribution_replaces_that_of_the_preset() {
+    let settings = [
+        "trials=1",
+        "horizon=40s",
+        "namespace.kv.replication.primary-backup.lag.constant='1s'",
+    ];
+    let last = show("redis-replicas", &settings)
+        .read("stale_for", "p50")
+        .value;
+    assert!((1.0..1.2).contains(&last), "{last} s");
+}
+
+/// The systems in the table of published configurations, and their presets.
+const SYSTEMS: &[(&str, &[&str])] = &[
+    ("Workers KV", &["kv-outage-2025-06-12"]),
+    ("Workers KV 2025", &["workers-kv"]),
+    ("Workers KV Instant", &["workers-kv-instant"]),
+    ("Durable Objects", &["durable-objects"]),
+    (
+        "PostgreSQL",
+        &["postgres-async", "postgres-sync", "postgres-failover"],
+    ),
+    ("MySQL, MariaDB", &["mysql-replicas"]),
+    ("Aurora", &["aurora-global"]),
+    ("MongoDB", &["mongodb-majority", "mongodb-nearest"]),
+    ("Redis, Valkey", &["redis-replicas", "elasticache-global"]),
+    ("S3", &["s3-replication"]),
+    ("Fastly KV", &["fastly-kv"]),
+    ("Alibaba ESA", &["alibaba-esa"]),
+    ("Global Config", &["vercel-edge-config"]),
+    ("CloudFront KVS", &["cloudfront-kvs"]),
+    ("Gcore", &["gcore-fastedge"]),
+    ("Quicksilver", &["quicksilver", "quicksilver-v2"]),
+    ("Netlify", &["netlify-blobs", "netlify-blobs-strong"]),
+    ("Vercel Blob", &["vercel-blob"]),
+    ("DynamoDB", &["dynamodb", "dynamodb-gsi"]),
+    ("DynamoDB MREC", &["dynamodb-mrec"]),
+    ("DynamoDB, DAX", &["dynamodb-dax"]),
+    ("DynamoDB MRSC", &["dynamodb-mrsc", "dynamodb-mrsc-witness"]),
+    (
+        "Cosmos strong, bounded, session, eventual",
+        &[
+            "cosmos-strong",
+            "cosmos-bounded",
+            "cosmos-session",
+            "cosmos-eventual",
+        ],
+    ),
+    (
+        "Cassandra",
+        &[
+            "cassandra-local-quorum",
+            "cassandra-each-quorum",
+            "cassandra-one",
+        ],
+    ),
+    ("Riak", &["riak", "dynamo-quorum"]),
+    ("Deno KV", &["deno-kv", "deno-kv-strong"]),
+    ("LiteFS", &["litefs"]),
+    ("Turso", &["turso-embedded"]),
+    ("D1", &["d1-replicas"]),
+    ("Corrosion", &["corrosion"]),
+    ("Spanner", &["spanner", "spanner-stale"]),
+    (
+        "Cockroach",
+        &["cockroachdb", "cockroachdb-follower", "cockroachdb-global"],
+    ),
+    ("YugabyteDB", &["yugabytedb-follower"]),
+    ("FoundationDB", &["foundationdb"]),
+    ("Redis Active-Active", &["redis-active-active"]),
+    ("etcd", &["etcd", "etcd-serializable"]),
+    ("Consul", &["consul", "consul-consistent", "consul-stale"]),
+    ("ZooKeeper", &["zookeeper", "zookeeper-sync"]),
+    ("memcache", &["fb-memcache"]),
+    ("TAO", &["tao", "primary-backup"]),
+    (
+        "CDN purge",
+        &["cdn-purge", "cdn-purge-fastly", "cdn-shield-fastly"],
+    ),
+    ("DNS", &["dns"]),
+];
+
+#[test]
+fn every_system_has_a_preset() {
+    let mut uses: BTreeMap<&str, u32> = scenario::presets()
+        .iter()
+        .map(|preset| (preset.name, 0))
+        .collect();
+    for (system, presets) in SYSTEMS {
+        assert!(!presets.is_empty(), "{system}");
+        for name in *presets {
+            let Some(count) = uses.get_mut(name) else {
+                panic!("{system}: no preset `{name}`");
+            };
+            *count += 1;
+        }
+    }
+
+    assert!(
+        uses.values().all(|&uses| uses == 1),
+        "a preset that stands for no system, or for two: {uses:?}"
+    );
+}
+
+/// The maximum time in seconds until the last location serves a write: a TTL that counts from the
+/// origin, a period, or a published limit.
+#[test]
+fn writes_are_visible_everywhere_within_published_limits() {
+    let limits = [
+        // 60 s for cached copies, source [1] of each preset. Fetches in progress add a moment.
+        ("netlify-blobs", 60.5),
+        ("vercel-blob", 60.5),
+        ("workers-kv", 61.0),
+        // "Up to 10 seconds" (Vercel).
+        ("vercel-edge-config", 10.0),
+        // A syncInterval of 60 s plus network delay; 300 s (Alibaba ESA, and the TTL in dns).
+        ("turso-embedded", 60.5),
+        ("alibaba-esa", 300.5),
+        ("dns", 300.5),
+    ];
+
+    for (name, limit) in limits {
+        let found = show(name, &["trials=1"]);
+        let last = found.read("stale_for", "p99").value;
+        assert!(
+            last <= limit && last > 0.01 * limit,
+            "{name}: {last} s, of at most {limit} s"
+        );
+    }
+}
+
+/// Systems with a typical time but no published limit: the share of locations that serve a write by
+/// then.
+#[test]
+fn most_writes_are_visible_within_typical_times() {
+    let usual = [
+        // "Usually within 1 second"; "within seconds", earlier 20 s.
+        ("dynamodb-mrec", 1.0, 0.8),
+        ("alibaba-esa", 20.0, 0.98),
+        // "Typically less than a second"; "usually less than one second".
+        ("aurora-global", 1.0, 0.95),
+        ("elasticache-global", 1.0, 0.95),
+        ("dynamodb-dax", 1.0, 0.95),
+        // Typically "1 to 2 seconds" (Gcore), and "less than 5 s" (Deno).
+        ("gcore-fastedge", 2.0, 0.95),
+        ("deno-kv", 5.0, 0.95),
+        // "We commonly expect sub-second replication lag" (GitHub).
+        ("mysql-replicas", 1.0, 0.95),
+        // "Seconds".
+        ("corrosion", 5.0, 0.99),
+        ("quicksilver", 5.0, 0.99),
+    ];
+
+    for (name, after, least) in usual {
+        let found = show(name, &["trials=1"]);
+        let early = seen(&found, 0.01 * after);
+        let then = seen(&found, after);
+        assert!(
+            then >= least && early < least,
+            "{name}: {early}, and {then} after {after} s"
+        );
+    }
+}
+
+/// The share of pairs of write and location that serve the write this many seconds after its
+/// commit.
+fn seen(found: &Finding, after: f64) -> f64 {
+    let reached = found
+        .curves
+        .propagation
+        .iter()
+        .rfind(|point| point.at <= after);
+    reached.map_or(0.0, |point| point.estimate.value)
+}
+
+/// TAO, USENIX ATC 2013: the lag of a replica is below 1 s for 85 % of the time, 3 s for 99 %, 10 s
+/// for 99.8 %. These shares of 15,000 writes at two replicas must have arrived by then, and few
+/// more.
+#[test]
+fn tao_lags_as_published() {
+    let found = show("tao", &[]);
+    for (after, share, most) in [(1.0, 0.85, 0.88), (3.0, 0.99, 0.993), (10.0, 0.998, 0.9995)] {
+        let seen = seen(&found, after);
+        let error = 4.0 * (share * (1.0 - share) / 15_000.0_f64).sqrt();
+        assert!(
+            (share - error..most + error).contains(&seen),
+            "{seen} after {after} s"
+        );
+    }
+}
+
+/// The outage of 2025-06-12, in which 90.22 % of the requests failed. The TTL was chosen to
+/// reproduce this share during the outage.
+#[test]
+fn the_outage_reproduces_the_published_failure_rate() {
+    let found = show("kv-outage-2025-06-12", &[]);
+    let failed = 1.0 - found.read("availability", "rate").value;
+    assert!((failed - 0.9022).abs() < 0.01, "{failed}");
+}
+
+/// Published limits of latency in milliseconds, at p50 or another percentile.
+#[test]
+#[ignore = "slow: 4 s"]
+fn read_latencies_match_published_limits() {
+    let limits = [
+        // Often below 1 ms, p99 15 ms; p50 4 ms, p99 10 ms; 90 % within 1 ms, 99.9 % within 7 ms.
+        ("vercel-edge-config", "p50", 1.0),
+        ("vercel-edge-config", "p99", 15.0),
+        ("cosmos-session", "p50", 4.0),
+        ("cosmos-session", "p99", 10.0),
+        ("quicksilver-v2", "p90", 1.0),
+        ("quicksilver-v2", "p99.9", 7.0),
+        ("fastly-kv", "p50", 1.0),
+        ("gcore-fastedge", "p50", 1.0),
+        ("redis-active-active", "p50", 1.0),
+        // "Microseconds". Measured: 7.2 and 5.6 ms at p50 (Consul).
+        ("dynamodb-dax", "p50", 1.0),
+        ("consul", "p50", 7.2),
+        ("consul-stale", "p50", 5.6),
+        // Up to 300 ms for reads that are not local.
+        ("fastly-kv", "p99.9", 300.0),
+    ];
+
+    for (name, stat, limit) in limits {
+        let latency = 1e3 * show(name, &["trials=1"]).read("latency", stat).value;
+        assert!(
+            latency <= limit && latency > 0.1 * limit,
+            "{name} {stat}: {latency} ms, of at most {limit} ms"
+        );
+    }
+}
+
+fn stale_share(name: &str, settings: &[&str]) -> f64 {
+    show(name, settings).read("stale_rate", "rate").value
+}
+
+/// Soft purges behind a shield: the shield must not serve what it renews, as Fastly advises. Hard
+/// purges leave fewest reads stale.
+#[test]
+fn a_shield_that_revalidates_keeps_old_content_alive() {
+    let not_at_shield = "namespace.kv.cache.upper.stale_while_revalidate='off'";
+    let both = stale_share("cdn-shield-fastly", &["trials=1"]);
+    let advised = stale_share("cdn-shield-fastly", &["trials=1", not_at_shield]);
+    let hard = stale_share("cdn-purge-fastly", &["trials=1"]);
+
+    assert!(
+        both > 2.0 * advised && advised > 5.0 * hard,
+        "{both}, {advised}, {hard}"
+    );
+}
+
+/// Purges: half of them complete worldwide within 150 ms (Cloudflare), or 150 ms on average
+/// (Fastly).
+#[test]
+#[ignore = "slow: 6 s"]
+fn purge_times_match_published_figures() {
+    let cloudflare = show("cdn-purge", &["trials=20"]);
+    let median = 1e3 * cloudflare.read("stale_for", "p50").value;
+    assert!((100.0..150.0).contains(&median), "{median} ms");
+
+    let fastly = show("cdn-purge-fastly", &["trials=20"]);
+    let mean = 1e3 * fastly.read("stale_for", "mean").value;
+    assert!((140.0..160.0).contains(&mean), "{mean} ms");
+}
+
+/// Users with a token never see an older state than before.
+#[test]
+fn tokens_keep_sessions() {
+    for name in ["cosmos-session", "litefs", "d1-replicas", "zookeeper"] {
+        let found = show(name, &["trials=2", "client.users.sessions.users=3"]);
+        for guarantee in ["ryw_violations", "monotonic_reads_violations"] {
+            assert_eq!(
+                found.read(guarantee, "rate").value,
+                0.0,
+                "{name}: {guarantee}"
+            );
+        }
+    }
+
+    // Without tokens there are violations.
+    let found = show(
+        "primary-backup",
+        &["trials=2", "client.users.sessions.users=3"],
+    );
+    assert!(found.read("ryw_violations", "rate").value > 0.001);
+}
+
+/// Updates with compare-and-set: nearly all succeed, some after retries, and none is lost.
+#[test]
+fn updates_with_compare_and_set_succeed() {
+    let found = show("dynamodb-mrsc", &["trials=2", "namespace.kv.keys.count=10"]);
+    let taken = found.figure("update", "availability", "rate").value;
+    assert!(taken > 0.5, "{taken}");
+}
+
+/// `rest` is a key with alternatives, but clients may have this name.
+#[test]
+fn names_are_not_taken_for_keys() {
+    let text = SMALL.replace("client.users", "client.rest");
+    lab::load_with(&text, &["client.rest.timeout=2s".to_owned()]);
+}
+
+/// Compositions have a workload of their own, and can be extended like any preset.
+#[test]
+fn compositions_can_be_run_and_extended() {
+    for preset in scenario::compositions() {
+        let cases = load(preset, &["trials=1"]).cases;
+        assert!(
+            !cases.is_empty() && cases.iter().all(|case| !case.populations.is_empty()),
+            "{}",
+            preset.name
+        );
+        let extended = format!("extends = \"preset:{}\"\n", preset.name);
+        lab::load(&extended);
+    }
+}
+
+/// `why` loads the merged text, in which nothing is known to come from a preset. A service time
+/// that a system loses under the user's cities would be an error there.
+#[test]
+fn each_system_loads_again_from_its_merged_text() {
+    let workload = FEW_KEYS;
+    let no_files = |_: &str| Err("there are no files".to_owned());
+
+    for preset in scenario::presets() {
+        if load(preset, &[]).cases[0].namespaces.len() > 1 {
+            continue;
+        }
+        let on = Setting::from_set(format!(r#"compare.systems=["{}"]"#, preset.name));
+        let on_system = scenario::load("s.toml", workload.as_bytes(), &[on], &no_files).unwrap();
+
+        if let Err(error) = on_system.single_case(0).load_with(&[], &no_files) {
+            panic!("{}: {error}", preset.name);
+        }
+    }
+}

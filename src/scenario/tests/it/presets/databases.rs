@@ -1,0 +1,137 @@
+//! Presets of replicated databases, held against statements of their sources.
+
+use indoc::formatdoc;
+
+use edgelag_test_support::lab::{self, Finding};
+
+use super::show;
+
+/// Users who read each of their writes back at once.
+const READ_BACK: &str = "client.users.sessions={ users = 100, read_back.after = '0s' }";
+
+/// The results of a system under a workload with a network of its own, next to the first replica.
+fn under_other_workload(system: &str, location: &str) -> Finding {
+    let workload = formatdoc! {"
+        trials = 2
+        horizon = '60s'
+        network.rtt.geo.profile = 'backbone'
+        namespace.kv.keys.count = 10
+        client.app = {{ at = '{location}', namespace = 'kv', reads = '50/s', writes = '5/s' }}
+    "};
+    let on_system = format!("compare.systems=['{system}']");
+
+    lab::run_all(&lab::load_with(&workload, &[on_system]))
+        .pop()
+        .expect("the system has a case")
+}
+
+/// Microsoft, consistency levels: a write reaches three of four replicas, and an eventual read asks
+/// any one. So some read-backs are stale, but at most one in four.
+#[test]
+fn eventual_reads_of_cosmos_db_can_be_stale_within_a_region() {
+    let found = show("cosmos-eventual", &[READ_BACK]);
+
+    let stale = found.read("stale_read_backs", "rate").value;
+    assert!(stale > 0.0 && stale <= 0.25, "{stale}");
+}
+
+/// The same page: with bounded staleness a read asks two of the four, so one of them has the write.
+#[test]
+fn bounded_reads_of_cosmos_db_are_fresh_in_the_write_region() {
+    let settings = ["trials=2", "client.users.at='azure:eastus'", READ_BACK];
+    let found = show("cosmos-bounded", &settings);
+
+    assert_eq!(found.read("stale_read_backs", "rate").value, 0.0);
+}
+
+/// The same page: reads take 4 ms or less at p50. That is the time of the service, so it stays when
+/// the clients are replaced. The median of 6,000 reads has a standard error of 0.03 ms.
+#[test]
+fn reads_of_cosmos_db_take_their_time_under_any_workload() {
+    for level in ["eventual", "session", "bounded", "strong"] {
+        let found = under_other_workload(&format!("cosmos-{level}"), "azure:eastus");
+
+        let millis = 1e3 * found.read("latency", "p50").value;
+        assert!((3.5..4.1).contains(&millis), "{level}: {millis} ms");
+    }
+}
+
+/// A backup lags by less than 1 s for 85 % of the writes, so half of them reach the backup in
+/// Frankfurt only after 0.5 s. The network alone would take 0.05 s.
+#[test]
+fn the_textbook_backups_lag_under_any_workload() {
+    let found = under_other_workload("primary-backup", "FRA");
+
+    let seconds = found.read("stale_for", "p50").value;
+    assert!((0.4..0.7).contains(&seconds), "{seconds} s");
+}
+
+/// HashiCorp: stale reads are "generally consistent to within 50 milliseconds of the leader". This
+/// is the time after which Raft tells idle followers of a commit. The network adds about 1 ms.
+#[test]
+fn followers_of_consul_are_50_ms_behind() {
+    let found = show("consul-stale", &["trials=1"]);
+
+    let millis = 1e3 * found.read("stale_for", "p50").value;
+    assert!((50.0..53.0).contains(&millis), "{millis} ms");
+}
+
+/// A witness of Spanner serves no reads. The nearest other replica is more than 1,000 km from
+/// Iowa, which takes light in fibre 10 ms there and back.
+#[test]
+fn the_witness_of_spanner_answers_no_reads() {
+    let settings = ["trials=1", "client.users.at='gcp:us-central1'"];
+    let found = show("spanner-stale", &settings);
+
+    let millis = 1e3 * found.read("latency", "p50").value;
+    assert!(millis > 10.0, "{millis} ms");
+}
+
+/// The leader is down for all 30 s of the measurement, and writes fail until another one leads. The
+/// ranges are those of the timers, less up to 1 s, for which a write can wait.
+#[test]
+fn leaders_are_replaced_after_the_published_times() {
+    let systems = [
+        // All groups have leaders when the leases of 10 s have ended.
+        ("spanner", "gcp:us-east4", 4.0..10.0),
+        // Six missed heartbeats of 500 ms, and up to as much again.
+        ("yugabytedb-follower", "aws:us-east-2", 2.0..6.0),
+        // syncLimit is 10 s. The mean of eight elections has a standard error of 0.5 s.
+        ("zookeeper", "IAD", 7.0..12.0),
+        ("zookeeper-sync", "IAD", 7.0..12.0),
+        // The remote region takes over after "a few seconds".
+        ("foundationdb", "IAD", 1.0..4.0),
+    ];
+
+    for (name, leader, expected) in systems {
+        let outage =
+            format!("namespace.kv.outages=[{{ replicas = ['{leader}'], at = '5s', for = '30s' }}]");
+        let settings = [
+            "trials=8",
+            "warmup=5s",
+            "horizon=35s",
+            "namespace.kv.timeout=1s",
+            &outage,
+        ];
+        let found = show(name, &settings);
+
+        let seconds = 30.0 * (1.0 - found.write("availability", "rate").value);
+        assert!(expected.contains(&seconds), "{name}: {seconds} s");
+    }
+}
+
+/// A follower of ZooKeeper closes its connections when the leader has been silent for syncLimit,
+/// 10 s. So it serves no older data, although it is cut off for 40 s.
+#[test]
+fn a_member_of_zookeeper_that_is_cut_off_stops_serving() {
+    let settings = [
+        "trials=2",
+        "warmup=5s",
+        "horizon=45s",
+        "fault.cut={ what.cut-off.at = 'SIN', at = '5s', for = '40s' }",
+    ];
+    let found = show("zookeeper", &settings);
+
+    let seconds = found.read("stale_for", "max").value;
+    assert!((9.0..10.1).contains(&seconds), "{seconds} s");
+}

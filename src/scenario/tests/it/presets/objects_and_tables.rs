@@ -1,0 +1,233 @@
+//! Presets of Durable Objects, Cassandra, DynamoDB and Riak, held against statements of their
+//! sources.
+
+use indoc::indoc;
+
+use edgelag_base::Span;
+use edgelag_test_support::lab::{self, Finding};
+
+use super::{find, load, show};
+
+/// Cloudflare, data location: an object is created near its first user. So with all operations at
+/// home, a read in a city that has objects takes 1 ms of work and no long way.
+#[test]
+fn a_durable_object_lives_near_its_user() {
+    let settings = [
+        "trials=2",
+        "client.users.at=['SJC', 'FRA', 'SIN', 'SYD']",
+        "client.users.keys.at_home=1",
+    ];
+    let found = show("durable-objects", &settings);
+
+    let slow_read = found.read("latency", "p99").value;
+    assert!(slow_read < 0.005, "{slow_read} s");
+    assert_eq!(found.read("stale_rate", "rate").value, 0.0);
+}
+
+fn share_answered_by_objects(count: u32) -> f64 {
+    let settings = [
+        "trials=2",
+        "warmup=2s",
+        "horizon=7s",
+        "client.users={ at = 'IAD', namespace = 'kv', reads = '4000/s' }",
+        &format!("namespace.kv.keys={{ count = {count}, popularity = 'uniform' }}"),
+    ];
+    let found = show("durable-objects", &settings);
+    found.read("availability", "rate").value
+}
+
+/// Cloudflare, limits: each object serves about 1,000 requests a second, and a namespace can have
+/// any number of objects. Of 40,000 reads, the share that one object answers has a standard
+/// deviation of 0.25 × 0.5 %.
+#[test]
+fn the_limit_of_durable_objects_holds_for_each_object() {
+    let of_one = share_answered_by_objects(1);
+    assert!((of_one - 0.25).abs() < 0.005, "{of_one}");
+    assert_eq!(share_answered_by_objects(100), 1.0);
+}
+
+/// Cloudflare, SQLite in Durable Objects: three of five followers have each acknowledged write.
+#[test]
+fn a_durable_object_loses_no_write_with_its_disk() {
+    for fault in [
+        "namespace.kv.outages=[{ replicas = ['IAD'], at = '20s', for = '5s', disk = 'lost' }]",
+        "fault.fire={ what.site-down = { at = 'IAD', disk = 'lost' }, at = '20s', for = '5s' }",
+    ] {
+        let mut settings = vec!["trials=2", "horizon=40s", fault];
+        let found = show("durable-objects", &settings);
+        assert_eq!(found.write("lost_writes", "rate").value, 0.0, "{fault}");
+        assert_eq!(found.read("stale_rate", "rate").value, 0.0, "{fault}");
+
+        settings.push("namespace.kv.replication.single.durable=false");
+        let found = show("durable-objects", &settings);
+        assert!(found.write("lost_writes", "rate").value > 0.0, "{fault}");
+    }
+}
+
+/// Cassandra, dynamo.adoc: a read asks only as many replicas as it needs, and one more if it is
+/// slow. A request takes 0.1 ms × e^(1.35² / 2) on average, with a coefficient of variation of 2.3.
+/// So the work for 60,000 reads is known to 1 %, and speculative retries add 1 % at most.
+#[test]
+fn cassandra_asks_only_the_replicas_that_it_needs() {
+    let seconds_per_request = 1e-4 * (1.35_f64.powi(2) / 2.0).exp();
+
+    for (name, needed) in [
+        ("cassandra-one", 1.0),
+        ("cassandra-local-quorum", 2.0),
+        ("cassandra-each-quorum", 2.0),
+    ] {
+        let settings = [
+            "trials=2",
+            "horizon=40s",
+            "client.users={ at = 'IAD', namespace = 'kv', reads = '1000/s' }",
+            "site.nodes={ at = 'replicas', servers = 32, \
+             service.replica_read.lognormal = { median = '0.1ms', sigma = 1.35 } }",
+        ];
+        let found = show(name, &settings);
+
+        let mut busy_servers = 0.0;
+        for node in ["IAD", "us-2", "us-3"] {
+            busy_servers += 32.0 * found.site(node, "utilisation", "rate").value;
+        }
+        let requests_per_read = busy_servers / seconds_per_request / 1000.0;
+        assert!(
+            (requests_per_read / needed - 1.0).abs() < 0.05,
+            "{name}: {requests_per_read}"
+        );
+    }
+}
+
+/// cassandra.yaml: 5 s for reads, 2 s for writes. Tables retry speculatively at p99.
+#[test]
+fn cassandra_has_its_default_timeouts_and_retries() {
+    let seconds = |count: u64| Some(Span::from_nanos(count * 1_000_000_000));
+
+    for name in [
+        "cassandra-one",
+        "cassandra-local-quorum",
+        "cassandra-each-quorum",
+    ] {
+        let scenario = load(find(name), &[]);
+        let namespace = &scenario.cases[0].namespaces[0];
+
+        assert_eq!(namespace.timeout, seconds(5), "{name}");
+        assert_eq!(namespace.write_timeout, seconds(2), "{name}");
+        assert!(namespace.policy.hedges_by_quantile(), "{name}");
+    }
+}
+
+/// The timeouts of a system apply unless the workload's own file has others, and stay with it.
+#[test]
+fn timeouts_follow_their_system() {
+    let seconds = |count: u64| Some(Span::from_nanos(count * 1_000_000_000));
+    let own = indoc! {"
+        horizon = '60s'
+        network.rtt.geo.profile = 'backbone'
+        namespace.kv.keys.count = 10
+        client.app = { at = 'IAD', namespace = 'kv', reads = '50/s', writes = '5/s' }
+    "};
+    let patient = format!("{own}namespace.kv.timeout = '9s'");
+    let extended = "extends = 'preset:cassandra-one'";
+
+    for (workload, system, expected) in [
+        (own, "cassandra-one", (seconds(5), seconds(2))),
+        (&patient, "cassandra-one", (seconds(9), seconds(2))),
+        (&patient, "etcd", (seconds(9), seconds(9))),
+        (extended, "etcd", (None, None)),
+    ] {
+        let scenario = lab::load_with(workload, &[format!("compare.systems=['{system}']")]);
+
+        let namespace = &scenario.cases[0].namespaces[0];
+        let timeouts = (namespace.timeout, namespace.write_timeout);
+        assert_eq!(timeouts, expected, "{workload} on {system}");
+    }
+}
+
+/// The share of about 20,000 writes that a read in the same region misses after this time.
+fn stale_read_backs(name: &str, after: &str, further: &[&str]) -> f64 {
+    let clients = format!(
+        "client.users={{ at = 'aws:us-east-1', namespace = 'kv', writes = '50/s', \
+         sessions = {{ users = 1000, read_back.after = '{after}' }} }}"
+    );
+    let settings = [
+        "trials=2",
+        "horizon=210s",
+        "namespace.kv.keys={ count = 10000, popularity = 'uniform' }",
+        &clients,
+    ];
+
+    let found = show(name, &[&settings[..], further].concat());
+    found.read("stale_read_backs", "rate").value
+}
+
+/// A. DeBrie measured these shares, with 5,000 reads each. The tolerance is four standard errors of
+/// the simulated share. A region of a global table is assumed to behave like a table.
+#[test]
+fn dynamodb_is_stale_within_a_region_as_measured() {
+    for (name, after, measured) in [
+        ("dynamodb", "0s", 0.005),
+        ("dynamodb", "10ms", 0.0032),
+        ("dynamodb-mrec", "0s", 0.005),
+        ("dynamodb-gsi", "0s", 0.0346),
+        ("dynamodb-gsi", "100ms", 0.0028),
+    ] {
+        let stale = stale_read_backs(name, after, &[]);
+
+        let tolerance = 4.0 * (measured / 20_000.0_f64).sqrt();
+        assert!(
+            (stale - measured).abs() < tolerance,
+            "{name} after {after}: {stale}"
+        );
+    }
+}
+
+/// AWS, read consistency: a strongly consistent read reflects all earlier successful writes. The
+/// heads of the presets name these settings.
+#[test]
+fn strongly_consistent_reads_of_dynamodb_are_fresh() {
+    for (name, setting) in [
+        ("dynamodb", "primary-backup.read_from=primary"),
+        ("dynamodb-mrec", "multi-primary.replay_lag=0s"),
+    ] {
+        let setting = format!("namespace.kv.replication.{setting}");
+        assert_eq!(stale_read_backs(name, "0s", &[&setting]), 0.0, "{name}");
+    }
+}
+
+/// AWS, DAX.consistency: a miss is an eventually consistent read of the table.
+#[test]
+fn the_table_behind_dax_is_eventually_consistent() {
+    let without_cache = [
+        "namespace.kv.cache.edge='off'",
+        "site.region.service.hit='off'",
+    ];
+    assert!(stale_read_backs("dynamodb-dax", "0s", &without_cache) > 0.0);
+}
+
+/// The results of a system under a workload with a network of its own.
+fn under_other_workload(system: &str) -> Finding {
+    let workload = indoc! {"
+        trials = 2
+        horizon = '60s'
+        network.rtt.geo.profile = 'backbone'
+        namespace.kv.keys.count = 10
+        client.app = { at = 'IAD', namespace = 'kv', reads = '50/s', writes = '5/s' }"};
+    let on_system = format!("compare.systems=['{system}']");
+
+    lab::run_all(&lab::load_with(workload, &[on_system]))
+        .pop()
+        .expect("the system has a case")
+}
+
+/// Bailis et al., Table 3: a request to a node of Riak and its response take at least 1.5 ms each.
+#[test]
+fn riak_keeps_its_delays_under_another_workload() {
+    let median = under_other_workload("riak").read("latency", "p50").value;
+    assert!(median >= 0.003, "{median} s");
+}
+
+#[test]
+fn an_index_of_dynamodb_runs_another_workload() {
+    let found = under_other_workload("dynamodb-gsi");
+    assert!(found.read("stale_for", "p50").value > 0.0);
+}

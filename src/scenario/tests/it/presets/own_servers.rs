@@ -1,0 +1,126 @@
+//! Presets of databases on servers of one's own, held against what their sources say about
+//! capacity, failovers and read concerns.
+
+use indoc::formatdoc;
+
+use edgelag_test_support::lab::{self, Finding};
+
+use super::{find, load, show};
+
+/// Whether `check` warns of overload if a preset gets this many reads a second at one location.
+fn is_overloaded(preset: &str, location: &str, rate: u32) -> bool {
+    let at = format!("client.users.at=['{location}']");
+    let arrivals = format!("client.users.arrivals.poisson='{rate}/s'");
+    let settings = [
+        &at,
+        &arrivals,
+        "client.users.mix={ read = 1 }",
+        "warmup=0s",
+        "horizon=200ms",
+    ];
+
+    let warnings = load(find(preset), &settings).warnings();
+    warnings
+        .iter()
+        .any(|warning| warning.starts_with("offered load exceeds capacity"))
+}
+
+/// redis/docs, benchmarks: one thread executes 72,000 commands a second. PostgreSQL has two vCPUs
+/// and reads in 0.46 ms on average, so 4,400 a second; CockroachDB has eight and takes 1.05 ms, so
+/// 7,600.
+#[test]
+fn a_machine_answers_no_more_than_its_processors_can() {
+    for (preset, location, bearable, too_many) in [
+        ("redis-replicas", "IAD", 65_000, 80_000),
+        ("redis-replicas", "SIN", 65_000, 2_000_000),
+        ("redis-active-active", "FRA", 65_000, 80_000),
+        ("elasticache-global", "aws:eu-west-1", 65_000, 80_000),
+        ("postgres-async", "FRA", 4_000, 5_000),
+        ("cockroachdb", "gcp:us-east1", 7_000, 8_500),
+    ] {
+        assert!(!is_overloaded(preset, location, bearable), "{preset}");
+        assert!(is_overloaded(preset, location, too_many), "{preset}");
+    }
+}
+
+/// The median time in seconds without an answered write after the loss of the leader, in 200
+/// trials.
+fn failover(preset: &str, leader: &str) -> f64 {
+    let outage =
+        format!("namespace.kv.outages=[{{ replicas = ['{leader}'], at = '2s', for = '40s' }}]");
+    let at = format!("client.users.at=['{leader}']");
+    let settings = [
+        &outage,
+        &at,
+        "client.users.mix={ write = 1 }",
+        "client.users.arrivals.poisson='10/s'",
+        "namespace.kv.timeout='300ms'",
+        "trials=200",
+        "warmup=1s",
+        "horizon=45s",
+    ];
+    show(preset, &settings).write("unanswered_for", "p50").value
+}
+
+/// MongoDB notices the loss after 10 s, and has a new primary within 12 s in the median.
+/// CockroachDB has a new leaseholder after 2.5 to 6.2 s. The lease of Patroni lasts 30 s from a
+/// renewal that was up to 10 s ago, and a promotion takes some seconds.
+///
+/// The first of two times that are uniform in T to 2 T has the density 1.41 / T at its median. So
+/// the median of 200 failovers of MongoDB has the standard error 0.21 s.
+#[test]
+#[ignore = "slow: 10 s"]
+fn failovers_take_as_long_as_published() {
+    for (preset, leader, published) in [
+        ("mongodb-majority", "IAD", 10.0..12.0),
+        ("cockroachdb", "gcp:us-east1", 2.5..6.2),
+        ("postgres-failover", "IAD", 25.0..33.0),
+    ] {
+        let seconds = failover(preset, leader);
+        assert!(published.contains(&seconds), "{preset}: {seconds} s");
+    }
+}
+
+/// `mongodb-nearest` with three voting members that are 200 ms apart, and reads at a secondary.
+fn mongodb_secondary(setting: &str) -> Finding {
+    lab::run(&formatdoc! {"
+        extends = 'preset:mongodb-nearest'
+        trials = 4
+        network.rtt.constant = '200ms'
+        [namespace.kv]
+        keys = {{ count = 20, popularity.zipf = 0 }}
+        replicas = ['IAD', 'FRA', 'SIN']
+        replication.consensus.learners = []
+        {setting}
+        [client.users]
+        at = 'FRA'
+        arrivals.poisson = '60/s'
+        mix = {{ read = 1 }}
+        [client.writers]
+        at = 'IAD'
+        namespace = 'kv'
+        arrivals.poisson = '20/s'
+        mix = {{ write = 1 }}
+    "})
+}
+
+/// A secondary has a write 100 ms before its commit, and learns of the commit 100 ms after it. Each
+/// key is written once a second, so 1 − e⁻⁰·¹ = 9.5 % of the reads fall into either time. MongoDB
+/// 8.3 had no stale read and 14 % early ones with "local", and 8.3 ± 0.8 % stale ones with
+/// "majority".
+///
+/// 28,800 reads of 9,600 writes give a standard error of 0.2 points. The range allows four of them,
+/// and 0.4 points for the time of storing.
+#[test]
+fn a_secondary_of_mongodb_serves_what_it_has_applied() {
+    let in_a_tenth_of_a_second = 0.083..0.107;
+
+    let local = mongodb_secondary("");
+    assert_eq!(local.read("stale_rate", "rate").value, 0.0);
+    let early = local.read("ahead_rate", "rate").value;
+    assert!(in_a_tenth_of_a_second.contains(&early), "{early}");
+
+    let majority = mongodb_secondary("replication.consensus.uncommitted_reads = false");
+    let stale = majority.read("stale_rate", "rate").value;
+    assert!(in_a_tenth_of_a_second.contains(&stale), "{stale}");
+}

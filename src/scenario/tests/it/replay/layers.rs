@@ -1,0 +1,122 @@
+//! Traces in scenarios that extend others.
+
+use std::io::Cursor;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+use indoc::{formatdoc, indoc};
+use snapbox::str;
+
+use edgelag_base::SourceFile;
+use edgelag_model::case::Case;
+use edgelag_scenario::{self as scenario, Scenario};
+use edgelag_test_support::fixtures::traces::{NAMESPACE, TWO_ROWS};
+use edgelag_test_support::snapshot::assert_text;
+
+const ARRIVALS: &str = indoc! {r#"
+    [client.users]
+    at = ["FRA", "SIN"]
+    namespace = "kv"
+    arrivals.poisson = "7/s"
+    mix = { read = 0.9, write = 0.1 }
+    day.sine = { peak = "20h", night = 0.2 }
+"#};
+const REPLAYED: &str = "trace = { file = \"t.csv\", start = \"0\" }\n";
+
+fn load(text: &str, base: &str) -> Result<Scenario, String> {
+    let files = |name: &str| match name {
+        "t.csv" => Ok(TWO_ROWS.into()),
+        _ => Ok(base.into()),
+    };
+    scenario::load("case", text.as_bytes(), &[], &files).map_err(|failure| failure.to_string())
+}
+
+fn with_trace() -> String {
+    formatdoc! {r#"
+        {NAMESPACE}[client.users]
+        at = ["FRA", "SIN"]
+        namespace = "kv"
+        {REPLAYED}"#}
+}
+
+fn has_trace(case: &Case) -> bool {
+    case.populations[0].trace.is_some()
+}
+
+/// The extending file determines how operations begin: a trace replaces arrivals, mix and day, and
+/// arrivals replace a trace. Both in the same file are an error.
+#[test]
+fn a_trace_replaces_inherited_arrivals() {
+    let base = format!("{NAMESPACE}{ARRIVALS}");
+    let over = format!("extends = \"base.toml\"\nclient.users.{REPLAYED}");
+    assert!(has_trace(&load(&over, &base).unwrap().cases[0]));
+
+    let variant = formatdoc! {"
+        {base}[variant.as-it-is]
+        [variant.recorded.client.users]
+        {REPLAYED}"};
+    let variants = load(&variant, "").expect("it is right").cases;
+    assert!(variants.iter().any(has_trace));
+
+    let base = with_trace();
+    let over = "extends = \"base.toml\"\nclient.users.arrivals.poisson = \"7/s\"\n";
+    assert!(!has_trace(&load(over, &base).unwrap().cases[0]));
+
+    let both = formatdoc! {r#"
+        extends = "base.toml"
+        client.users.arrivals.poisson = "7/s"
+        client.users.{REPLAYED}"#};
+    let failure = load(&both, &base).expect_err("it is wrong");
+    assert_text(
+        &failure,
+        str![[r#"
+error: `arrivals` and `trace` cannot be combined: a trace sets the times of operations
+ --> case:2:14
+  |
+2 | client.users.arrivals.poisson = "7/s"
+  |              ^^^^^^^^
+  |
+  = help: remove one of them
+
+"#]],
+    );
+}
+
+/// The points of a sweep share their trace. Only what changes the replayed rows reads it again,
+/// here the horizon.
+#[test]
+fn a_sweep_reads_its_trace_once() {
+    let text = with_trace();
+    let opened = Arc::new(AtomicUsize::new(0));
+    let files = |_: &str| {
+        let opened = opened.clone();
+        Ok(SourceFile::new(move || {
+            opened.fetch_add(1, Ordering::Relaxed);
+            Ok(Box::new(Cursor::new(
+                "time,location,key\n1,FRA,a\n60,SIN,b\n",
+            )))
+        }))
+    };
+
+    for (sweep, times_read, rows) in [
+        (
+            "'network.rtt.constant' = ['1ms', '2ms', '3ms']",
+            1,
+            vec![2, 2, 2],
+        ),
+        ("horizon = ['50s', '100s']", 2, vec![1, 2]),
+    ] {
+        let text = format!("{text}[sweep]\n{sweep}\n");
+        let cases = scenario::load("case", text.as_bytes(), &[], &files)
+            .expect("it is right")
+            .cases;
+        assert_eq!(opened.swap(0, Ordering::Relaxed), times_read);
+
+        assert_eq!(cases.len(), rows.len());
+        for (case, rows) in cases.iter().zip(rows) {
+            let trace = case.populations[0].trace.as_ref().expect("it is replayed");
+            assert_eq!(trace.counts.rows, rows);
+            assert_eq!(trace.keys.count() as u64, rows, "each row has its own key");
+        }
+    }
+}

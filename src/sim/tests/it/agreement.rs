@@ -1,0 +1,129 @@
+//! Compares independent measurements of the same quantity: sampled thresholds, propagation of
+//! writes, and probes.
+
+use edgelag_stats::Estimate;
+use edgelag_test_support::lab::{Finding, RESOLUTION, run, standard_error};
+use edgelag_test_support::scenario_text::scenario;
+
+/// How far two independent estimates of a share may be apart: four standard errors, and the
+/// resolution of histograms.
+fn tolerance(first: &Estimate, second: &Estimate) -> f64 {
+    4.0 * standard_error(first).hypot(standard_error(second)) + RESOLUTION
+}
+
+/// Two readers, a writer elsewhere, three replicas, and delays of tens of milliseconds.
+fn store(replication: &str) -> Finding {
+    let legs = "request.exponential.mean = '10ms', response.exponential.mean = '10ms', \
+                read_request.exponential.mean = '20ms', read_response.exponential.mean = '20ms', \
+                write_request.exponential.mean = '60ms', write_ack.exponential.mean = '5ms'";
+    let text = scenario()
+        .seed(31)
+        .times("0s", "600s")
+        .network(&format!("legs = {{ {legs} }}"))
+        .namespace("kv")
+        .replicas("a b c", replication)
+        .visibility(
+            "delays = ['0s', '10ms', '30ms', '80ms', '200ms'], from = ['near', 'a'], writes = 1",
+        )
+        .readers("near far", "1/s")
+        .writers("writer", "1/s");
+    run(&text.text())
+}
+
+/// A random read is fresh from its threshold on. The share of fresh probes at each delay must
+/// therefore equal the share of thresholds below it, for every way of asking replicas.
+#[test]
+fn thresholds_agree_with_probes() {
+    for replication in [
+        "quorum = { r = 1, w = 1 }",
+        "quorum = { r = 2, w = 1 }",
+        "quorum = { r = 1, w = 1, reads_to = 'nearest' }",
+        "quorum = { r = 1, w = 1, reads_to = 'random' }",
+        "quorum = { r = 2, w = 1, coordinator = 'local', reads_to = 'random' }",
+        "quorum = { r = 1, w = 2, coordinator = { at = 'b' } }",
+        "primary-backup = { primary = 'b', mode = 'asynchronous' }",
+        "primary-backup = { primary = 'b', mode = { semi-synchronous = 1 }, read_from = 'primary' }",
+        "stores = { ack = 'first', read = 'race' }",
+        "stores = { ack = 'first', read = 'nearest' }",
+    ] {
+        let found = store(replication);
+        for seconds in [0.0, 0.01, 0.03, 0.08, 0.2] {
+            let drawn = found.fresh_at("threshold", "*", seconds);
+            let probed = found.fresh_at("probe", "elsewhere", seconds);
+            assert!(
+                (drawn.value - probed.value).abs() <= tolerance(&drawn, &probed),
+                "{replication} at {seconds} s: threshold {drawn:?} and probe {probed:?}"
+            );
+        }
+    }
+}
+
+/// One edge and one replica, which stores a write at its commit. Returns the results of propagation
+/// and of probes.
+fn edge(rules: &str) -> Finding {
+    let text = scenario()
+        .seed(32)
+        .times("20s", "2000s")
+        .network("legs.response.exponential.mean = '400ms'")
+        .namespace("kv")
+        .replicas("origin", "quorum = { r = 1, w = 1 }")
+        .with(&format!("cache.edge = {{ ttl = '2s', {rules} }}"))
+        .visibility("delays = ['500ms', '1s', '1500ms', '2s', '3s', '4s'], writes = 1")
+        .readers("edge", "3/s")
+        .writers("origin", "0.2/s");
+    run(&text.text())
+}
+
+/// The share of writes that have reached a location after this time.
+fn spread_by(found: &Finding, seconds: f64) -> Estimate {
+    let nanos = (seconds * 1e9) as u64;
+    found.share(|tally| {
+        let mut reached = 0;
+        let mut all = 0;
+        for location in tally.locations.iter().flatten() {
+            for bucket in location.stale_times.sample.ended.buckets() {
+                all += bucket.count;
+                if bucket.value <= nanos {
+                    reached += bucket.count;
+                }
+            }
+        }
+        (reached, all)
+    })
+}
+
+/// With coalesced fetches, a location that serves a write continues to serve it. The share of
+/// locations that a write has reached must therefore equal the share of fresh probes.
+#[test]
+fn the_spread_of_writes_agrees_with_probes() {
+    for rules in [
+        "coalesce = true",
+        r#"refresh_ahead = "500ms""#,
+        r#"stale_while_revalidate = "1s""#,
+    ] {
+        let found = edge(rules);
+        for seconds in [0.5, 1.0, 1.5, 2.0, 3.0, 4.0] {
+            let spread = spread_by(&found, seconds);
+            let probed = found.fresh_at("probe", "elsewhere", seconds);
+            assert!(
+                (spread.value - probed.value).abs() <= tolerance(&spread, &probed),
+                "{rules} at {seconds} s: spread {spread:?} and probe {probed:?}"
+            );
+        }
+    }
+}
+
+/// Without coalescing, a slow fetch can restore an old value. A location then serves a write
+/// permanently no earlier than a probe sees it.
+#[test]
+fn without_coalescing_propagation_is_no_faster_than_probes() {
+    let found = edge("coalesce = false");
+    for seconds in [0.5, 1.0, 1.5, 2.0, 3.0, 4.0] {
+        let spread = spread_by(&found, seconds);
+        let probed = found.fresh_at("probe", "elsewhere", seconds);
+        assert!(
+            spread.value <= probed.value + tolerance(&spread, &probed),
+            "at {seconds} s: spread {spread:?} and probe {probed:?}"
+        );
+    }
+}

@@ -1,0 +1,349 @@
+//! Arrival times of operations, compared with closed forms and invariants. Uses the streams of
+//! arrivals alone if possible.
+
+use indoc::indoc;
+use snapbox::str;
+
+use edgelag_base::{LocationIx, RngStream, Span, Time};
+use edgelag_model::case::{Case, Stream};
+use edgelag_model::workload::{ArrivalGenerator, ArrivalProcess, OpKind};
+use edgelag_scenario as scenario;
+use edgelag_test_support::lab::{first_history, load, try_load};
+use edgelag_test_support::scenario_text::three_cities;
+use edgelag_test_support::snapshot::{Transcript, assert_text, stored};
+
+/// Asserts that a Poisson count is within four standard deviations of its mean, which fails once in
+/// sixteen thousand cases.
+#[track_caller]
+fn assert_poisson(what: &str, count: f64, mean: f64) {
+    assert!(
+        (count - mean).abs() < 4.0 * mean.sqrt(),
+        "{what}: {count} of {mean}"
+    );
+}
+
+/// All arrival times before the horizon.
+fn instants(process: &ArrivalProcess, rng_stream: RngStream, horizon: Time) -> Vec<Time> {
+    let mut arrivals = ArrivalGenerator::new(process, rng_stream, Time::ZERO, horizon);
+    let mut times = Vec::new();
+    while arrivals.next_time() < horizon {
+        let mut next = Vec::new();
+        arrivals.take_until(100, horizon, &mut next);
+        times.append(&mut next);
+    }
+    times
+}
+
+fn stream_at<'c>(case: &'c Case, name: &str) -> &'c Stream {
+    let position = case.locations.iter().position(|place| place.name == name);
+    let location = LocationIx(position.expect("it is there") as u16);
+    case.populations[0]
+        .streams
+        .iter()
+        .find(|stream| stream.location == location)
+        .expect("clients are there")
+}
+
+/// The mean rate of each hour of local solar time is the mean of the sine over the hour. By hand:
+/// with a night level of a fifth a = 2/3, and ∫ cos over an hour from h on is 12/π ·
+/// (sin(π(h+1−20)/12) − sin(π(h−20)/12)).
+#[test]
+fn daily_traffic_follows_local_solar_time() {
+    let scenario = load(&three_cities(
+        "arrivals.poisson = \"3/s\"\nday.sine = { peak = \"20h\", night = 0.2 }",
+    ));
+    // Longitudes from the built-in table; 15 degrees correspond to an hour.
+    for (name, longitude) in [("FRA", 8.5431), ("SIN", 103.994), ("SJC", -121.9286)] {
+        let case = &scenario.cases[0];
+        let process = &stream_at(case, name).process;
+        assert!(
+            (process.per_second(case.horizon) - 3.0).abs() < 1e-9,
+            "two whole days have the mean rate"
+        );
+
+        let mut hours = [0.0f64; 24];
+        for at in instants(process, RngStream::of_trial(7, 0).named(name), case.horizon) {
+            let hour = at.as_nanos() as f64 / 3.6e12 + longitude / 15.0;
+            hours[hour.rem_euclid(24.0) as usize] += 1.0;
+        }
+
+        for (hour, count) in hours.into_iter().enumerate() {
+            let sine = |h: f64| (std::f64::consts::PI * (h - 20.0) / 12.0).sin();
+            let hour = hour as f64;
+            let mean =
+                1.0 + 2.0 / 3.0 * 12.0 / std::f64::consts::PI * (sine(hour + 1.0) - sine(hour));
+            let expected = 3.0 * 3_600.0 * 2.0 * mean;
+            assert!(
+                (count - expected).abs() < 5.0 * expected.sqrt(),
+                "{name} at {hour}: {count} of {expected}"
+            );
+        }
+    }
+}
+
+/// Hourly weights: all arrivals lie between 9:00 and 11:00, three quarters of them in the first
+/// hour.
+#[test]
+fn arrivals_follow_hourly_weights() {
+    let mut weights = [0; 24];
+    (weights[9], weights[10]) = (3, 1);
+    let clients = format!("arrivals.poisson = \"1/s\"\nday.hourly = {{ weights = {weights:?} }}");
+    let scenario = load(&three_cities(&clients));
+    let case = &scenario.cases[0];
+    let process = &stream_at(case, "FRA").process;
+    let all = instants(process, RngStream::of_trial(8, 0), case.horizon);
+    let hour = |at: &Time| (at.as_nanos() as f64 / 3.6e12 + 8.5431 / 15.0).rem_euclid(24.0);
+
+    assert!(all.iter().all(|at| (9.0..11.0).contains(&hour(at))));
+    let first = all.iter().filter(|at| hour(at) < 10.0).count() as f64;
+    assert_poisson("the first hour", first, 0.75 * 2.0 * 86_400.0);
+
+    // The first arrivals come eight and a half hours after the start at 0:34, so a horizon of one
+    // hour has none.
+    let one_hour = Time::ZERO + Span::from_nanos(3_600 * 1_000_000_000);
+    assert_eq!(process.per_second(one_hour), 0.0);
+}
+
+#[derive(PartialEq)]
+struct Read {
+    location: String,
+    key: u32,
+    /// In seconds.
+    begun: f64,
+}
+
+/// The reads of the first trial.
+fn reads(case: &Case) -> Vec<Read> {
+    first_history(case)
+        .records
+        .iter()
+        .filter(|record| record.kind == OpKind::Read)
+        .map(|record| Read {
+            location: case.locations[record.location].name.clone(),
+            key: record.key.0,
+            begun: record.begun.as_nanos() as f64 / 1e9,
+        })
+        .collect()
+}
+
+/// At its height, a flash crowd with factor 21 makes 20 of 21 reads, all of its own key. During
+/// ramp-up and ramp-down it makes half as many in the same time. There are no such reads at other
+/// times.
+#[test]
+fn a_flash_crowd_reads_only_its_key_during_its_time() {
+    let clients = indoc! {r#"
+        arrivals.poisson = "2/s"
+        flash.goal = { key = 49, at = "100s", for = "400s", ramp = "100s", factor = 21 }
+    "#};
+    let scenario = load(&three_cities(clients).replace("48h", "600s"));
+    let mut of_key = reads(&scenario.cases[0]);
+    of_key.retain(|read| read.key == 49);
+    let count = |name: &str, from: f64, to: f64| {
+        of_key
+            .iter()
+            .filter(|read| read.location == name && (from..to).contains(&read.begun))
+            .count() as f64
+    };
+
+    for name in ["FRA", "SIN", "SJC"] {
+        for (from, to, expected) in [
+            (200.0, 400.0, 8_000.0),
+            (100.0, 200.0, 2_000.0),
+            (400.0, 500.0, 2_000.0),
+            (100.0, 150.0, 500.0),
+        ] {
+            // The last of fifty keys receives half a percent of the other reads, by hand 50^-0.9 /
+            // Σ i^-0.9.
+            let found = count(name, from, to) - 0.0055 * 2.0 * (to - from);
+            assert_poisson(&format!("{name} from {from} s"), found, expected);
+        }
+        assert!(count(name, 0.0, 100.0) + count(name, 500.0, 600.0) < 20.0);
+    }
+}
+
+/// Reads outside a flash crowd keep their keys and times.
+#[test]
+fn a_flash_crowd_does_not_change_other_reads() {
+    let [plain, crowded] = [
+        "",
+        r#"flash.x = { key = 3, at = "100s", for = "50s", extra = "20/s" }"#,
+    ]
+    .map(|crowd| {
+        let text = three_cities(&format!("arrivals.poisson = \"2/s\"\n{crowd}"));
+        reads(&load(&text.replace("48h", "300s")).cases[0])
+    });
+
+    assert!(crowded.len() > plain.len() + 2_000);
+    assert!(plain.iter().all(|read| crowded.contains(read)));
+}
+
+/// Weights divide the rate: 3 to 1 to 0 of eight reads per second.
+#[test]
+fn weights_divide_the_rate() {
+    let weights = "weights.each = { FRA = 3, SIN = 1, SJC = 0 }";
+    let scenario = load(
+        &three_cities(&format!("arrivals.poisson = \"8/s\"\n{weights}")).replace("48h", "2000s"),
+    );
+    let case = &scenario.cases[0];
+    let rates = ["FRA", "SIN", "SJC"].map(|name| stream_at(case, name).per_second);
+    assert_eq!(rates, [6.0, 2.0, 0.0]);
+
+    let all = reads(case);
+    let in_frankfurt = all.iter().filter(|read| read.location == "FRA").count();
+    assert_poisson("FRA", in_frankfurt as f64, 12_000.0);
+    assert!(all.iter().all(|read| read.location != "SJC"));
+}
+
+/// Two bursts of ten seconds in each 100 s contain all operations, at the configured rate.
+#[test]
+fn operations_lie_within_bursts() {
+    let starts = (0..10).flat_map(|round| [100 * round + 5, 100 * round + 40]);
+    let at: Vec<String> = starts.map(|start| format!("{start}s")).collect();
+    let clients = format!("arrivals.bursts = {{ at = {at:?}, for = '10s', rate = '30/s' }}");
+    let scenario = load(&three_cities(&clients).replace("48h", "945s"));
+    let case = &scenario.cases[0];
+
+    // By hand: nine full rounds of twenty seconds, ten seconds of the first burst of the tenth
+    // round, and five of its second.
+    let expected = 30.0 * (9.0 * 20.0 + 10.0 + 5.0);
+    assert!((stream_at(case, "FRA").per_second * 945.0 - expected).abs() < 1e-6);
+
+    let mut in_frankfurt = reads(case);
+    in_frankfurt.retain(|read| read.location == "FRA");
+    assert_poisson("FRA", in_frankfurt.len() as f64, expected);
+    for read in in_frankfurt {
+        let second = read.begun % 100.0;
+        let is_in_burst = (5.0..15.0).contains(&second) || (40.0..50.0).contains(&second);
+        assert!(is_in_burst, "{} s", read.begun);
+    }
+}
+
+/// The operation mixes of YCSB's core workloads (Cooper et al., SoCC 2010, table 2). Its updates do
+/// not read first, so they are writes.
+#[test]
+fn ycsb_mixes_have_the_published_shares() {
+    let kinds = [OpKind::Read, OpKind::Write, OpKind::Update, OpKind::Delete];
+    for (letter, shares) in [
+        ("A", [0.5, 0.5, 0.0, 0.0]),
+        ("B", [0.95, 0.05, 0.0, 0.0]),
+        ("C", [1.0, 0.0, 0.0, 0.0]),
+        ("D", [0.95, 0.05, 0.0, 0.0]),
+        ("F", [0.5, 0.0, 0.5, 0.0]),
+    ] {
+        let mut text = three_cities(&format!("arrivals.poisson = '1/s'\nmix.ycsb = '{letter}'"));
+        if letter == "D" {
+            let latest = "popularity.latest = { zipf = 0.99, every = '10s' }";
+            text = text.replace("popularity.zipf = 0.9", latest);
+        }
+        let scenario = load(&text);
+        let found = kinds.map(|kind| scenario.cases[0].populations[0].mix.share(kind));
+
+        for (found, share) in found.iter().zip(shares) {
+            assert!((found - share).abs() < 1e-12, "{letter}");
+        }
+    }
+}
+
+/// The error messages for clients with these lines.
+#[track_caller]
+fn errors(clients: &str) -> String {
+    let text = three_cities(clients);
+    let files = |_: &str| Err("there is no such file".to_owned());
+    let loaded = scenario::load("case", text.as_bytes(), &[], &files);
+    loaded.expect_err("it is wrong").to_string()
+}
+
+/// Invalid settings are reported with a valid alternative.
+#[test]
+fn invalid_arrivals_are_reported() {
+    let mut messages = Transcript::default();
+    let poisson = |more: &str| format!("arrivals.poisson = \"1/s\"\n{more}");
+    let regular = |more: &str| format!("arrivals.every = \"1s\"\n{more}");
+    let flash = |more: &str| poisson(&format!(r#"flash.x = {{ at = "1s", for = "9s", {more} }}"#));
+
+    for clients in [
+        poisson(r#"mix.ycsb = "E""#),
+        poisson(r#"mix.ycsb = "D""#),
+        poisson(r#"mix = { ycsb = "A", read = 1 }"#),
+        regular(r#"day.sine = { peak = "20h", night = 0 }"#),
+        poisson(r#"day.sine = { peak = "24h", night = 0 }"#),
+        poisson("day.hourly.weights = [1, 2]"),
+        poisson("weights.each = { FRA = 1, SIN = 1 }"),
+        poisson("weights.each = { FRA = 1, SIN = 1, SJX = 1 }"),
+        poisson("weights.each = { FRA = 1, SIN = -1, SJC = 1 }"),
+        regular("weights.each = { FRA = 1, SIN = 1, SJC = 1 }"),
+        flash("key = 50, factor = 2"),
+        flash(r#"key = 1, factor = 2, extra = "5/s""#),
+        flash("key = 1, factor = 0.5"),
+        flash("key = 1, factor = 2").replace("1s", "48h"),
+        r#"arrivals.bursts = { at = ["50h", "60h"], for = "10s", rate = "30/s" }"#.to_owned(),
+        flash(r#"key = 1, factor = 5, ramp = "5s""#),
+        flash("key = 1, factor = 5") + "\nmix = { write = 1 }",
+        r#"arrivals.bursts = { at = ["5s", "9s"], for = "10s", rate = "30/s" }"#.to_owned(),
+    ] {
+        messages.add(&clients, errors(&clients));
+    }
+    messages.assert_eq(stored("arrivals/invalid_arrivals_are_reported"));
+}
+
+#[test]
+fn daily_traffic_needs_a_longitude() {
+    let text = three_cities("arrivals.poisson = \"1/s\"\nday.sine = { peak = \"20h\", night = 0 }")
+        .replace(r#"at = "edges""#, r#"at = "moon""#)
+        .replace("[namespace.kv]", "[locations.own.moon]\n[namespace.kv]");
+
+    let failure = try_load(&text, "").expect_err("the longitude is unknown");
+    assert_text(
+        &failure,
+        str![[r#"
+error: `day` needs the longitude of `moon`
+  --> case.toml:18:1
+   |
+18 | day.sine = { peak = "20h", night = 0 }
+   | ^^^
+   |
+   = help: set { latitude = …, longitude = … } under [locations.own], or remove `day`
+
+"#]],
+    );
+}
+
+fn expected_operations(text: &str) -> f64 {
+    load(text).cases[0].operations()
+}
+
+/// The expected number of operations follows the mean rate over the horizon.
+#[test]
+fn expected_operations_follow_the_mean_rate() {
+    let plain = expected_operations(&three_cities(r#"arrivals.poisson = "11.2/s""#));
+    let daily = indoc! {r#"
+        arrivals.poisson = "11.2/s"
+        day.sine = { peak = "20h", night = 0.1 }"#};
+    let bursts = r#"arrivals.bursts = { at = ["0s", "24h"], for = "12h", rate = "22.4/s" }"#;
+
+    for clients in [daily, bursts] {
+        let operations = expected_operations(&three_cities(clients));
+        assert!((operations / plain - 1.0).abs() < 1e-9, "{clients}");
+    }
+
+    let weighted = indoc! {r#"
+        arrivals.poisson = "33.6/s"
+        weights.each = { FRA = 2, SIN = 1, SJC = 7 }"#};
+    let own = indoc! {r#"
+        arrivals.poisson = "6.72/s"
+        [client.b]
+        at = "SIN"
+        namespace = "kv"
+        arrivals.poisson = "3.36/s"
+        [client.c]
+        at = "SJC"
+        namespace = "kv"
+        arrivals.poisson = "23.52/s""#};
+
+    let weighted = expected_operations(&three_cities(weighted));
+    let own = expected_operations(&three_cities(own).replace(r#"at = "edges""#, r#"at = "FRA""#));
+    assert!(
+        (weighted / own - 1.0).abs() < 1e-9,
+        "{weighted} with weights, {own} with a rate each"
+    );
+}

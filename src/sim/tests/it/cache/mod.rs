@@ -1,0 +1,16 @@
+//! Caches in whole scenarios: the rules of their tiers, and limited capacity.
+
+mod batches;
+mod caps;
+mod errors;
+mod naive;
+mod polls;
+mod recorded;
+mod renewal;
+mod rules;
+mod scenarios;
+mod start;
+mod tier_ttls;
+
+/// All eviction policies in the syntax of scenarios.
+const POLICIES: [&str; 5] = ["'fifo'", "'lru'", "'lfu'", "'sieve'", "'s3-fifo'"];

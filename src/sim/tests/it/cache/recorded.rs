@@ -1,0 +1,57 @@
+//! Trials whose operations are recorded have the same measurements as others.
+
+use indoc::formatdoc;
+
+use edgelag_sim::{Execution, record_trial, run_trial};
+use edgelag_test_support::lab::{load, without_events};
+
+use super::POLICIES;
+
+/// With writes, expiring entries, deleted values, and replicas at two of three locations.
+#[test]
+fn recorded_trials_have_the_same_measurements() {
+    let replications = [
+        "replicas = [\"FRA\"]\nreplication.single = {}",
+        "replicas = [\"FRA\", \"SIN\"]\n\
+         replication.quorum = { r = 1, w = 1, reads_to = \"nearest\" }",
+        "replicas = [\"FRA\", \"SIN\"]\n\
+         replication.quorum = { r = 1, w = 1, reads_to = \"random\" }",
+        "replicas = [\"FRA\", \"SIN\"]\nreplication.primary-backup.primary = \"FRA\"",
+    ];
+
+    for (policy, replication) in POLICIES.into_iter().zip(replications.into_iter().cycle()) {
+        let capacity = format!("entries = 20, eviction = {policy}");
+        let text = formatdoc! {r#"
+            seed = 9
+            trials = 1
+            warmup = "5s"
+            horizon = "60s"
+            locations.edges = ["FRA", "SIN", "SJC"]
+            network.rtt.constant = "43ms"
+            [namespace.kv]
+            keys = {{ count = 200, popularity.zipf = 0.9, existing = 0.9 }}
+            {replication}
+            cache.edge.ttl = "7s"
+            visibility.writes = 0
+            [client.users]
+            at = "edges"
+            namespace = "kv"
+            arrivals.poisson = "100/s"
+            mix = {{ read = 0.9, write = 0.07, delete = 0.03 }}
+            [site.all]
+            at = "edges"
+            cache = {{ {capacity} }}
+        "#};
+
+        let case = &load(&text).cases[0];
+        let (recorded, _) = record_trial(case, 0).expect("nothing waits");
+        for execution in [Execution::General, Execution::Direct] {
+            let measured = run_trial(case, 0, execution, 1, &|_| true).expect("nothing waits");
+            assert_eq!(measured.fingerprint, recorded.fingerprint, "{capacity}");
+            assert!(
+                without_events(&measured) == without_events(&recorded),
+                "{capacity}"
+            );
+        }
+    }
+}

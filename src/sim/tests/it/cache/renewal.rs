@@ -1,0 +1,87 @@
+//! What warnings and "at least" say about a tier without a TTL behind another tier.
+
+use edgelag_test_support::caches::twenty_keys;
+use edgelag_test_support::lab::{load, run};
+use edgelag_test_support::scenario_text::ScenarioText;
+
+const ENDLESS: &str = "can keep an old value without end";
+
+fn two_tiers(edge: &str, upper: &str) -> ScenarioText {
+    let caches = format!("cache.edge = {{ {edge} }}, cache.upper = {{ {upper}, at = ['origin'] }}");
+    twenty_keys(&caches, 1.0, 0.05, 200).visibility("delays = [], writes = 1")
+}
+
+/// The bound is the time for which an edge keeps a value, plus that of the upper tier: nothing for
+/// a single edge cache; for n of them, an interval of the timer, or n sliding TTLs.
+#[test]
+fn the_tier_in_front_can_bound_the_staleness() {
+    let with_edge = "ttl = 'never', refresh_with_edge = true";
+    for (edge, upper, bound) in [
+        ("refresh_every = '10s'", with_edge, 10.0),
+        ("refresh_every = '10s', sub_caches = 3", with_edge, 20.0),
+        ("ttl = '10s'", "sliding_ttl = '5s'", 10.0),
+        ("ttl = '10s'", "sliding_ttl = '10s'", 10.0),
+        ("ttl = '10s'", "sliding_ttl = '5s', ttl = '1d'", 10.0),
+        ("ttl = '10s', sub_caches = 2", "sliding_ttl = '5s'", 20.0),
+        ("refresh_every = '10s'", "sliding_ttl = '5s'", 10.0),
+    ] {
+        let text = two_tiers(edge, upper).text();
+        assert_eq!(load(&text).warnings(), [""; 0], "{edge}; {upper}");
+
+        let longest = run(&text).read("stale_for", "max");
+        let is_bounded = longest.value <= bound * 1.01 && longest.interval.is_none();
+        assert!(is_bounded, "{edge}; {upper}: {longest:?}");
+    }
+}
+
+/// Each of these lets fetches follow one another within the sliding TTL, or lets an edge drop a
+/// value before a poll has renewed it in the upper tier.
+#[test]
+fn where_no_bound_is_certain_the_warning_stays() {
+    let warns = |text: ScenarioText| load(&text.text()).warnings().join("\n").contains(ENDLESS);
+
+    let sliding = "sliding_ttl = '6s'";
+    let with_edge = "ttl = 'never', refresh_with_edge = true";
+    for (edge, upper) in [
+        ("ttl = '5s'", sliding),
+        ("ttl = '10s', sub_caches = 2", sliding),
+        ("ttl = '10s', refresh_ahead = '5s'", sliding),
+        ("ttl = '10s', negative_ttl = '1s'", sliding),
+        ("ttl = '10s', purge = {}", sliding),
+        ("ttl = '10s', ttl_from = 'origin'", sliding),
+        ("ttl = '1h', ttl_capped = true, sub_caches = 2", sliding),
+        ("ttl = '10s'", with_edge),
+        ("refresh_every = '10s', sliding_ttl = '2s'", with_edge),
+        ("refresh_every = '10s', negative = false", with_edge),
+        ("refresh_every = '10s'", "ttl = 'never'"),
+    ] {
+        assert!(warns(two_tiers(edge, upper)), "{edge}; {upper}");
+    }
+
+    let second_edge =
+        |text: ScenarioText| text.clients("more", "origin", "arrivals.poisson = '9/s'");
+    assert!(warns(second_edge(two_tiers("ttl = '10s'", sliding))));
+    assert!(!warns(second_edge(two_tiers("ttl = '12s'", sliding))));
+}
+
+#[test]
+fn only_an_upper_ttl_that_ends_entries_limits_a_sweep() {
+    for (upper, is_limiting) in [
+        ("ttl = '30s'", true),
+        ("ttl = '30s', refresh_every = '1s'", false),
+        ("refresh_every = '1s'", false),
+        ("sliding_ttl = '30s'", false),
+        ("ttl = 'never'", false),
+    ] {
+        let sweep = "'namespace.store.cache.edge.ttl' = ['5s', '60s']";
+        let text = two_tiers("ttl = '10s'", upper).table("sweep", sweep).text();
+        let warnings = load(&text).warnings().join("\n");
+
+        assert_eq!(
+            warnings.contains("limits the effect"),
+            is_limiting,
+            "{upper}"
+        );
+        assert!(!warnings.contains("years"), "{warnings}");
+    }
+}

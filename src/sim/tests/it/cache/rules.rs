@@ -1,0 +1,469 @@
+//! Rules of caches in every tier: no TTL, a sliding TTL, a capped TTL and timers; and the cause of
+//! stale reads. Messages take no time. A key is read λ times a second, and written μ times.
+
+use edgelag_model::case::MetricName;
+use edgelag_sim::Execution;
+use edgelag_sim::oracle::Cause;
+use edgelag_stats::Estimate;
+use edgelag_test_support::caches::twenty_keys;
+use edgelag_test_support::lab::{
+    Finding, agrees, agrees_within, load, rows, run, run_by, try_load,
+};
+use edgelag_test_support::scenario_text::scenario;
+
+use super::naive::{self, Rules};
+
+/// Each rule alone in each tier. The upper cache stands behind an edge that passes all reads on.
+fn in_each_tier(rules: &str) -> [String; 3] {
+    [
+        format!("cache.local = {{ {rules} }}"),
+        format!("cache.edge = {{ {rules} }}"),
+        format!(
+            "cache.edge = {{ ttl = '0s', coalesce = false }}, \
+             cache.upper = {{ {rules}, at = ['origin'] }}"
+        ),
+    ]
+}
+
+pub(super) fn stale(found: &Finding) -> Estimate {
+    found.read("stale_rate", "rate")
+}
+
+/// The share of all reads that are stale for a cause.
+fn caused_by(found: &Finding, cause: Cause) -> Estimate {
+    let mut points = found.curves.causes.iter();
+    let point = points.find(|point| point.cause == cause);
+    point.expect("the cause occurs").of_reads
+}
+
+fn has_cause(found: &Finding, cause: Cause) -> bool {
+    let mut points = found.curves.causes.iter();
+    points.any(|point| point.cause == cause && point.of_reads.value > 0.0)
+}
+
+/// The longest time for which a value was still read after it had been replaced.
+fn most_overdue_seconds(found: &Finding) -> f64 {
+    let nanos = found.each(|tally| tally.overdue.max()).max().flatten();
+    nanos.expect("reads are stale") as f64 / 1e9
+}
+
+/// A read misses if the gap before it is longer than T, with probability e^(−λT). It is fresh if it
+/// misses, or if the previous read was fresh and no write lies in a shorter gap. So the fresh share
+/// is f = e^(−λT) + f λ/(λ + μ) (1 − e^(−(λ+μ)T)). The first setting gives 97.8 % stale reads,
+/// where a fixed TTL gives 2.2 %.
+#[test]
+fn each_hit_restarts_a_sliding_ttl() {
+    struct Example {
+        reads: f64,
+        writes: f64,
+        ttl: f64,
+        seconds: u32,
+    }
+    let examples = [
+        Example {
+            reads: 0.05,
+            writes: 1.0 / 3600.0,
+            ttl: 180.0,
+            seconds: 43_200,
+        },
+        Example {
+            reads: 0.5,
+            writes: 0.1,
+            ttl: 4.0,
+            seconds: 1_000,
+        },
+    ];
+
+    for Example {
+        reads,
+        writes,
+        ttl,
+        seconds,
+    } in examples
+    {
+        let misses = f64::exp(-reads * ttl);
+        let stays_fresh = reads / (reads + writes) * (1.0 - f64::exp(-(reads + writes) * ttl));
+        let expected = 1.0 - misses / (1.0 - stays_fresh);
+
+        for caches in in_each_tier(&format!("sliding_ttl = '{ttl}s'")) {
+            let found = run(&twenty_keys(&caches, reads, writes, seconds).text());
+            agrees_within(0.02, &caches, stale(&found), expected, 0.0);
+            agrees_within(0.02, &caches, found.origin_fraction(), misses, 0.0);
+        }
+    }
+}
+
+/// Without a TTL, a read misses only if a write has purged the entry since the previous read.
+#[test]
+fn only_purges_end_entries_without_a_ttl() {
+    let reads = 0.5;
+    let writes = 0.1;
+    for caches in in_each_tier("ttl = 'never', purge = {}") {
+        let found = run(&twenty_keys(&caches, reads, writes, 1_000).text());
+        let misses = writes / (reads + writes);
+        agrees_within(0.02, &caches, found.origin_fraction(), misses, 0.0);
+        assert!(!has_cause(&found, Cause::EdgeCache));
+        assert!(stale(&found).value <= 0.0);
+    }
+}
+
+/// An entry that is filled at the start is stale from the first write on. Over a time H, that is a
+/// share of 1 − (1 − e^(−μH)) / (μH). The first read comes 0.2 s late, which changes less than
+/// 0.1 %.
+#[test]
+fn without_ttl_or_purge_a_written_key_stays_stale() {
+    let text = twenty_keys("cache.local.ttl = 'never'", 5.0, 0.01, 300).top_level("start = 'cold'");
+    let expected = 1.0 - (1.0 - f64::exp(-3.0)) / 3.0;
+    agrees_within(0.06, "stale", stale(&run(&text.text())), expected, 0.001);
+}
+
+/// The age of an entry is uniform between 0 and the interval P, so a share of 1 − (1 − e^(−μP)) /
+/// (μP) of the reads is stale. Each cache polls each key once in P, however often it is read.
+#[test]
+fn a_timer_refreshes_all_entries() {
+    for (interval, processes) in [(30.0, 1.0), (5.0, 3.0)] {
+        let writes = 0.05;
+        let expected = 1.0 - (1.0 - f64::exp(-writes * interval)) / (writes * interval);
+        let polls = 20.0 * processes / interval;
+
+        let rules = format!("refresh_every = '{interval}s', sub_caches = {processes}");
+        for caches in in_each_tier(&rules) {
+            let found = run(&twenty_keys(&caches, 0.5, writes, 900).text());
+            agrees_within(0.03, &caches, stale(&found), expected, 0.0);
+            for metric in ["polls", "origin_requests"] {
+                let counted = found.read(metric, "rate").value;
+                assert!(
+                    (counted - polls).abs() < 1e-9,
+                    "{caches}: {counted} {metric}"
+                );
+            }
+        }
+    }
+}
+
+/// 20 keys are polled every 10 s: 2 requests a second, or 5.26 million in a month of 730 hours. The
+/// 100 reads a second never leave the application.
+#[test]
+fn polls_of_local_caches_are_billed_and_their_hits_are_not() {
+    let caches = "cache.local.refresh_every = '10s', price.reads.each_million = 1";
+    let rows = rows(&twenty_keys(caches, 5.0, 0.01, 100).text());
+    let mut costs = rows.iter().filter(|row| row.metric() == MetricName::Cost);
+    let cost = costs.next().expect("there is a price").estimate.value;
+    assert!((cost - 5.256).abs() < 0.1, "{cost}");
+}
+
+fn sliding(sliding_ttl: f64, rules: Rules) -> Rules {
+    Rules {
+        sliding_ttl,
+        ..rules
+    }
+}
+
+fn capped(ttl: f64) -> Rules {
+    Rules {
+        is_capped: true,
+        ..Rules::ttl(ttl)
+    }
+}
+
+/// Combinations without a closed form. The naive simulation has a standard error of up to 0.2
+/// percentage points, which is the slack.
+#[test]
+fn combined_rules_agree_with_a_naive_simulation() {
+    let refreshed_on_read = Rules {
+        stale_while_revalidate: 100.0,
+        ..Rules::ttl(10.0)
+    };
+    let polled = Rules {
+        refresh_every: 6.0,
+        ..Rules::NO_TTL
+    };
+
+    for tiers in [
+        vec![sliding(3.0, Rules::ttl(20.0))],
+        vec![sliding(3.0, refreshed_on_read)],
+        vec![sliding(4.0, polled)],
+        vec![capped(12.0), Rules::ttl(20.0)],
+        vec![capped(f64::INFINITY), Rules::ttl(15.0)],
+        vec![capped(8.0), capped(12.0), Rules::ttl(30.0)],
+        vec![Rules::ttl(3.0), sliding(6.0, Rules::ttl(40.0))],
+        vec![capped(60.0), sliding(6.0, Rules::ttl(40.0))],
+        vec![polled, Rules::ttl(10.0)],
+    ] {
+        let expected = naive::simulate(&tiers, 0.5, 0.05);
+        for caches in arrangements(&tiers) {
+            let found = run(&twenty_keys(&caches, 0.5, 0.05, 600).text());
+            agrees_within(0.05, &caches, stale(&found), expected.stale, 0.002);
+            let hits = found.read("hit_ratio", "rate");
+            agrees_within(0.02, &caches, hits, expected.hits, 0.002);
+        }
+    }
+}
+
+/// All ways to give some rules, in their order, to tiers.
+fn arrangements(tiers: &[Rules]) -> Vec<String> {
+    let names: &[&[&str]] = match tiers.len() {
+        1 => &[&["local"], &["edge"]],
+        2 => &[&["local", "edge"], &["local", "upper"], &["edge", "upper"]],
+        _ => &[&["local", "edge", "upper"]],
+    };
+
+    let mut arrangements = Vec::new();
+    for names in names {
+        let mut tables = Vec::new();
+        for (&name, rules) in names.iter().zip(tiers) {
+            let place = if name == "upper" {
+                ", at = ['origin']"
+            } else {
+                ""
+            };
+            tables.push(format!("cache.{name} = {{ {}{place} }}", rules.text()));
+        }
+        arrangements.push(tables.join(", "));
+    }
+
+    arrangements
+}
+
+fn run_node_and_resolver(ttl_capped: bool) -> Finding {
+    let node = format!("cache.edge = {{ ttl = '5s', ttl_capped = {ttl_capped} }}");
+    let resolver = "cache.upper = { ttl = '30s', at = ['origin'] }";
+    run(&twenty_keys(&format!("{node}, {resolver}"), 5.0, 0.2, 120).text())
+}
+
+/// A node keeps an answer for 5 s, but no longer than the 30 s of its resolver. A cycle of the
+/// resolver has six misses of the node, among 5 × 30 + 1 reads: 96.0 % hits. No value is served
+/// later than 30 s after it was fetched; without the cap, it could be 35 s.
+#[test]
+fn a_capped_ttl_ends_with_the_entry_upstream() {
+    let with_cap = run_node_and_resolver(true);
+    let oldest = most_overdue_seconds(&with_cap);
+    assert!((29.0..=30.03).contains(&oldest), "{oldest}");
+    agrees(
+        "hits",
+        with_cap.read("hit_ratio", "rate"),
+        1.0 - 6.0 / 151.0,
+    );
+
+    let without_cap = run_node_and_resolver(false);
+    assert!(most_overdue_seconds(&without_cap) > 30.5);
+}
+
+/// The first cache is purged, and refills from a second that keeps the old value for up to 60 s.
+/// After that, only the first holds it. With an hour's TTL, that is about 95 % of the stale reads.
+#[test]
+fn the_cause_leaves_a_cache_whose_entry_has_expired() {
+    for (ttl, writes, seconds) in [(3_600.0, 1.0 / 1_200.0, 21_600), (90.0, 0.02, 3_000)] {
+        let purged = Rules {
+            is_purged: true,
+            ..Rules::ttl(ttl)
+        };
+        let tiers = [purged, Rules::ttl(60.0)];
+        let expected = naive::simulate(&tiers, 0.1, writes);
+
+        let causes = [
+            (Cause::LocalCache, Cause::EdgeCache),
+            (Cause::LocalCache, Cause::UpperCache),
+            (Cause::EdgeCache, Cause::UpperCache),
+        ];
+        for (caches, (first, second)) in arrangements(&tiers).iter().zip(causes) {
+            let found = run(&twenty_keys(caches, 0.1, writes, seconds).text());
+            let by_first = expected.stale - expected.stale_by_second;
+            let by_second = expected.stale_by_second;
+            agrees_within(0.2, caches, caused_by(&found, first), by_first, 0.002);
+            agrees_within(0.05, caches, caused_by(&found, second), by_second, 0.0002);
+        }
+    }
+}
+
+/// The backup is 2 s behind, and the cache keeps what it gets from there for a minute. The backup
+/// is old only within 2 s of a write, a share of 1 − e^(−2μ) of the time, so it cannot be the cause
+/// of more reads. After a purge, all stale reads return a value that the backup had held too long.
+#[test]
+fn the_cause_leaves_a_replica_that_has_caught_up() {
+    let writes = 0.01;
+    let text = scenario()
+        .times("0s", "600s")
+        .keys("count = 20, popularity = 'uniform'")
+        .replicas(
+            "origin app",
+            "primary-backup = { primary = 'origin', lag = '2s' }",
+        )
+        .network("rtt.constant = '1ms'")
+        .with("cache.edge = { ttl = '60s', purge = {} }")
+        .readers("app", "40/s")
+        .writers("origin", &format!("{}/s", 20.0 * writes))
+        .text();
+
+    for execution in [Execution::General, Execution::Direct] {
+        let found = run_by(execution, &text);
+        let while_behind = 1.0 - f64::exp(-2.0 * writes);
+        let by_replica = caused_by(&found, Cause::ReplicaBehind).value;
+        assert!(
+            (0.5..1.1).contains(&(by_replica / while_behind)),
+            "{by_replica}"
+        );
+        assert!(caused_by(&found, Cause::EdgeCache).value > 10.0 * by_replica);
+    }
+}
+
+/// Runs one tier of caches, through which some clients also write.
+fn run_tier_with_editors(tier: &str, rules: &str) -> Finding {
+    let text = twenty_keys(&format!("cache.{tier} = {{ {rules} }}"), 1.0, 0.1, 50)
+        .top_level("start = 'cold'")
+        .network("rtt.constant = '200ms'")
+        .clients("editors", "app", "arrivals.poisson = '2/s', mix.write = 1")
+        .text();
+    run(&text)
+}
+
+/// Without servers and faults, a local cache and an edge cache differ only in their names.
+#[test]
+fn a_local_cache_alone_behaves_as_an_edge_cache() {
+    for rules in [
+        "ttl = '10s', refresh_ahead = '3s', write_through = 1",
+        "ttl = '2s', stale_while_revalidate = '5s', sub_caches = 3",
+        "ttl = '0s', coalesce = false",
+        "ttl = 'never', sliding_ttl = '2s', purge = { lease = true }",
+    ] {
+        let local = run_tier_with_editors("local", rules);
+        let edge = run_tier_with_editors("edge", rules);
+
+        let local_lookups: Vec<_> = local.each(|tally| tally.all.first).collect();
+        let edge_lookups: Vec<_> = edge.each(|tally| tally.all.first).collect();
+        assert_eq!(local_lookups, edge_lookups, "{rules}");
+
+        let local_fetches: Vec<_> = local.each(|tally| tally.all.origin_requests).collect();
+        let edge_fetches: Vec<_> = edge.each(|tally| tally.all.origin_requests).collect();
+        assert_eq!(local_fetches, edge_fetches, "{rules}");
+
+        assert_eq!(
+            stale(&local).value.to_bits(),
+            stale(&edge).value.to_bits(),
+            "{rules}"
+        );
+    }
+}
+
+/// The warnings about a local cache with these rules, whose keys are written once an hour.
+fn warnings(rules: &str, seconds: u32) -> String {
+    let caches = format!("cache.local = {{ {rules} }}");
+    let text = twenty_keys(&caches, 0.05, 1.0 / 3600.0, seconds).text();
+    load(&text).warnings().join("\n")
+}
+
+/// There is a warning if, and only if, a result depends on how long the caches have run.
+#[test]
+fn caches_that_never_settle_are_reported() {
+    let endless = "can keep an old value without end";
+    assert!(warnings("ttl = 'never'", 43_200).contains(endless));
+    assert!(warnings("sliding_ttl = '3min'", 600).contains(endless));
+    for rules in [
+        "sliding_ttl = '3min'",
+        "refresh_every = '1min'",
+        "ttl = 'never', purge = {}",
+    ] {
+        assert!(!warnings(rules, 43_200).contains("caches of"), "{rules}");
+    }
+}
+
+/// A fetch takes 200 ms, so a poll is nearly always under way when the sliding TTL of 1 s ends. It
+/// must not revive the entry. A read hits only if it follows another within 1.2 s at most: less
+/// than 1 − e^(−0.012) of them do.
+#[test]
+fn polls_do_not_keep_an_idle_entry_alive() {
+    let caches = "cache.local = { sliding_ttl = '1s', refresh_every = '100ms' }";
+    let text = twenty_keys(caches, 0.01, 0.001, 500).network("rtt.constant = '200ms'");
+    let found = run(&text.text());
+
+    let hits = found.read("hit_ratio", "rate").value;
+    assert!(hits < 0.02, "{hits}");
+    // Each of 0.2 reads a second causes at most five polls, one after the other.
+    let polls = found.read("polls", "rate").value;
+    assert!((0.5..1.1).contains(&polls), "{polls}");
+}
+
+/// Timers and caps bound how long reads are stale, also after the last writes of a trial. Neither
+/// the maximum nor a warning may say otherwise.
+#[test]
+fn timers_and_caps_bound_the_staleness() {
+    for (caches, bound) in [
+        ("cache.local.refresh_every = '10s'", 10.0),
+        (
+            "cache = { local.refresh_every = '4s', edge.refresh_every = '6s' }",
+            10.0,
+        ),
+        (
+            "cache = { local = { ttl = 'never', ttl_capped = true }, edge.ttl = '5s' }",
+            5.0,
+        ),
+    ] {
+        let text = twenty_keys(caches, 2.0, 0.1, 100).visibility("delays = [], writes = 1");
+        let warnings = load(&text.text()).warnings();
+        assert!(warnings.is_empty(), "{caches}: {warnings:?}");
+
+        let longest = run(&text.text()).read("stale_for", "max");
+        assert!(longest.value <= bound * 1.01, "{caches}: {longest:?}");
+        assert_eq!(longest.interval, None, "{caches}");
+    }
+}
+
+/// Values of writes, and values that are fetched while the upper tier is down, come from no entry
+/// that could cap them. They must not stay for ever.
+#[test]
+fn a_cap_also_ends_values_that_bypass_the_next_tier() {
+    let local = "cache.local = { ttl = 'never', ttl_capped = true, write_through = 1 }";
+    let caches = format!("{local}, cache.upper = {{ ttl = '2s', at = ['middle'] }}");
+    let down = "what.site-down.at = 'middle', at = '10s', for = '10s', noticed_after = '0s'";
+
+    let text = twenty_keys(&caches, 2.0, 0.1, 60)
+        .clients("editors", "app", "arrivals.poisson = '1/s', mix.write = 1")
+        .top_level("locations.own.middle = {}")
+        .table("fault.down", down);
+    let seconds = most_overdue_seconds(&run(&text.text()));
+    assert!((1.9..=2.01).contains(&seconds), "{seconds}");
+}
+
+/// A tier whose entries never expire caps nothing, even if a timer keeps them fresh.
+#[test]
+fn a_cap_by_a_tier_without_a_ttl_is_no_bound() {
+    let caches =
+        "cache = { local = { ttl = 'never', ttl_capped = true }, edge.refresh_every = '2s' }";
+    let warnings = load(&twenty_keys(caches, 2.0, 0.1, 60).text()).warnings();
+    assert!(warnings.join("\n").contains("without end"), "{warnings:?}");
+}
+
+#[test]
+fn rules_without_sense_are_refused() {
+    for (caches, message) in [
+        ("cache.local.sub_caches = 2", "missing key `ttl`"),
+        (
+            "cache.edge.sliding_ttl = '0s'",
+            "`sliding_ttl` must be longer than 0s",
+        ),
+        (
+            "cache.edge.refresh_every = '0s'",
+            "`refresh_every` must be 1ms or longer",
+        ),
+        (
+            "cache.edge = { ttl = '1s', ttl_capped = true }",
+            "`ttl_capped` has no effect",
+        ),
+        (
+            "cache.edge = { ttl = '1s', entries = 5 }",
+            "`entries` applies only to local caches",
+        ),
+        (
+            "cache.local = { ttl = '1s', at = ['app'] }",
+            "`at` applies only to the upper tier",
+        ),
+        (
+            "cache.local = { ttl = 'never', refresh_ahead = '1s' }",
+            "entries never expire",
+        ),
+    ] {
+        let text = twenty_keys(caches, 1.0, 0.1, 10).text();
+        let error = try_load(&text, "").err().unwrap_or_default();
+        assert!(error.contains(message), "{caches}: {error}");
+    }
+}

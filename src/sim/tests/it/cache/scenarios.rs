@@ -1,0 +1,216 @@
+//! Caches of limited capacity in whole scenarios.
+
+use edgelag_experiment::{self as experiment, CaseTrials, Row};
+use edgelag_model::case::MetricName;
+use edgelag_sim::Execution;
+use edgelag_sim::counters::Observations;
+use edgelag_test_support::generator::part::{all, fields, one_of, set};
+use edgelag_test_support::generator::{Feature, Scenarios};
+use edgelag_test_support::lab::{self, all_rows, load, metric_named};
+
+/// The results of a scenario, and what identifies the course of each trial.
+#[derive(PartialEq)]
+struct Run {
+    rows: Vec<Row>,
+    fingerprints: Vec<u64>,
+    events: Vec<u64>,
+}
+
+fn run(text: &str) -> Run {
+    let scenario = load(text);
+    let outcomes: Vec<CaseTrials> =
+        experiment::run(&scenario.cases, 2, Execution::General, &|_| true).expect("it applies");
+
+    let trials = &outcomes[0].trials;
+    Run {
+        rows: all_rows(&outcomes),
+        fingerprints: trials.iter().map(|trial| trial.fingerprint).collect(),
+        events: trials.iter().map(|trial| trial.events).collect(),
+    }
+}
+
+const OF_CAPACITY: [&str; 4] = [
+    "byte_hit_ratio",
+    "evictions",
+    "cache_entries",
+    "cache_bytes",
+];
+
+/// A bounded cache that is never full gives the same results as an unbounded one, under any policy.
+#[test]
+fn a_capacity_that_holds_everything_is_none() {
+    let evictions = super::POLICIES.map(|policy| fields(&format!("cache.eviction = {policy}")));
+    let site = all([
+        fields("at = 'edges', cache.entries = 1_000_000"),
+        one_of(evictions),
+    ]);
+    let scenarios = Scenarios::simultaneous_events()
+        .always(Feature::Caches)
+        .never(Feature::SecondNamespace)
+        .with(set("client.users.at", "edges"))
+        .replace("site.all", site);
+
+    let mut limited = 0;
+    scenarios.check(60, |sample| {
+        let mut bounded = run(&sample.text());
+        let rows = &mut bounded.rows;
+        for row in rows.iter() {
+            if row.metric().name().ends_with("evictions") {
+                assert_eq!(row.estimate.value, 0.0);
+            }
+        }
+        if rows
+            .iter()
+            .any(|row| row.metric() == MetricName::CacheEntries)
+        {
+            limited += 1;
+        }
+
+        rows.retain(|row| !OF_CAPACITY.contains(&row.metric().name()));
+        let unbounded = run(&sample.without("site").text());
+        assert!(bounded == unbounded, "the capacity changes the results");
+    });
+    assert!(limited > 20, "{limited}");
+}
+
+/// A capacity of 0 is how a scenario says that one location has no cache.
+#[test]
+fn a_location_without_capacity_has_no_hits() {
+    let text = r#"
+        trials = 2
+        horizon = "20s"
+        locations.edges = ["FRA", "SIN"]
+        [namespace.kv]
+        keys.count = 1
+        replicas = ["FRA"]
+        replication.single = {}
+        cache.edge = { ttl = "5s", sub_caches = 2, write_through = 0.5 }
+        [client.users]
+        at = "edges"
+        namespace = "kv"
+        reads = "40/s"
+        writes = "1/s"
+        [site.store]
+        at = "FRA"
+    "#;
+
+    for limit in ["entries = 0", "bytes = '0B'"] {
+        for policy in super::POLICIES {
+            let cache = format!("cache = {{ {limit}, eviction = {policy} }}");
+            let rows = run(&format!("{text}{cache}")).rows;
+            let hit_ratio = |city| {
+                let mut in_city = rows.iter().filter(|it| it.scope().location() == Some(city));
+                let row = in_city.find(|it| it.metric() == MetricName::HitRatio);
+                row.expect("the city has reads").estimate.value
+            };
+
+            assert_eq!(hit_ratio("FRA"), 0.0, "{cache}");
+            assert!(hit_ratio("SIN") > 0.8, "{cache}");
+        }
+    }
+}
+
+/// Two namespaces share 40 kB at three edges and in an upper tier, with write-through, purges by
+/// tag, updates and sessions.
+const SHARED: &str = r#"
+    seed = 3
+    trials = 2
+    warmup = "20s"
+    horizon = "200s"
+    locations.edges = ["FRA", "SIN", "GRU"]
+    [namespace.small]
+    keys = { count = 500, popularity.zipf = 0.9, size.lognormal = { median = "1kB", sigma = 1.0 } }
+    replicas = ["IAD", "FRA", "SIN"]
+    replication.quorum = { r = 1, w = 2 }
+    cache.edge = { ttl = "60s", write_through = 0.5, refresh_ahead = "1s", stale_if_error = "10s" }
+    cache.upper = { ttl = "60s", at = ["FRA"], purge = { by.tags = 7 } }
+    timeout = "150ms"
+    [namespace.large]
+    keys = { count = 50, size.uniform = { min = "1kB", max = "30kB" } }
+    replicas = ["IAD"]
+    replication.single = {}
+    cache.edge = { ttl = "10s", stale_while_revalidate = "5s", purge = {} }
+    cache.upper = { ttl = "30s", at = ["FRA"] }
+    [client.small]
+    at = "edges"
+    namespace = "small"
+    arrivals.poisson = "50/s"
+    mix = { read = 0.9, write = 0.05, update = 0.05 }
+    sessions = { users = 20 }
+    [client.large]
+    at = "edges"
+    namespace = "large"
+    arrivals.poisson = "20/s"
+    mix = { read = 0.98, write = 0.02 }
+    [site.all]
+    at = "edges"
+    cache = { bytes = "40kB", eviction = POLICY }
+"#;
+
+/// The bytes that all namespaces hold in one cache.
+fn cached_bytes(trial: &Observations, tier: usize, location: usize) -> u128 {
+    let mut bytes = 0;
+    for namespace in &trial.namespaces {
+        if let Some(cache) = namespace.bounded_caches[tier].get(location) {
+            bytes += cache.bytes;
+        }
+    }
+    bytes
+}
+
+/// Together they never exceed the shared capacity, and leave less than one object of it unused.
+#[test]
+#[ignore = "slow: 3 s"]
+fn namespaces_share_the_capacity_of_a_location() {
+    for policy in super::POLICIES {
+        let scenario = load(&SHARED.replace("POLICY", policy));
+        let outcomes = lab::outcomes(&scenario);
+        for trial in &outcomes[0].trials {
+            for (tier, locations) in [(0, 3), (1, 1)] {
+                let full: Vec<u128> = (0..outcomes[0].case.locations.len())
+                    .map(|location| cached_bytes(trial, tier, location))
+                    .filter(|&bytes| bytes > 0)
+                    .collect();
+                assert_eq!(full.len(), locations, "{policy}");
+                assert!(
+                    full.iter().all(|&bytes| (10_000..=40_000).contains(&bytes)),
+                    "{policy}: {full:?}"
+                );
+            }
+
+            for namespace in &trial.namespaces {
+                let caches = namespace.bounded_caches.iter().flatten();
+                let evictions: u64 = caches.map(|cache| cache.evictions).sum();
+                assert!(evictions > 100, "{policy}");
+            }
+        }
+    }
+}
+
+/// If each value is larger than the cache, nothing is stored, and every request that is not
+/// coalesced is fetched.
+#[test]
+fn a_cache_smaller_than_any_object_stays_empty() {
+    let rows = run(TINY_CACHE).rows;
+    for metric in ["hit_ratio", "byte_hit_ratio", "cache_entries"] {
+        let row = rows.iter().find(|row| row.metric() == metric_named(metric));
+        assert_eq!(row.expect(metric).estimate.value, 0.0, "{metric}");
+    }
+}
+
+const TINY_CACHE: &str = r#"
+    horizon = "100s"
+    trials = 2
+    [namespace.kv]
+    keys = { count = 10, size = "1kB" }
+    replicas = ["FRA"]
+    replication.single = {}
+    cache.edge = { ttl = "60s" }
+    [client.users]
+    at = ["SIN"]
+    namespace = "kv"
+    arrivals.poisson = "20/s"
+    [site.edge]
+    at = "SIN"
+    cache = { bytes = "500B" }
+"#;

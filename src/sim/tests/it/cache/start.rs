@@ -1,0 +1,293 @@
+//! Caches start in their steady state, so no warm-up is needed.
+
+use indoc::{formatdoc, indoc};
+use snapbox::str;
+
+use edgelag_base::Time;
+use edgelag_test_support::lab::{self, Finding, TRIALS, agrees_within, load, standard_error};
+use edgelag_test_support::scenario_text::{ScenarioText, scenario};
+use edgelag_test_support::snapshot::assert_text;
+
+fn run(text: &ScenarioText) -> Finding {
+    lab::run(&text.text())
+}
+
+/// The share of stale reads in the first sixtieth of the horizon.
+fn stale_at_first(found: &Finding) -> f64 {
+    let mut stale = 0;
+    let mut reads = 0;
+    for slice in found.each(|tally| tally.all.timeline[0].stale) {
+        stale += slice.hits;
+        reads += slice.of;
+    }
+    stale as f64 / reads as f64
+}
+
+/// Mean number of requests to the replicas per trial.
+fn fetched(found: &Finding) -> f64 {
+    found.each(|tally| tally.all.origin_requests).sum::<u64>() as f64 / f64::from(TRIALS)
+}
+
+/// Two edges share an upper cache. Both tiers have a TTL of 60 s. Each edge has 400 reads a second
+/// over 200 keys, which have 0.4 writes a second.
+///
+/// After an entry expires, the first edge to request it causes the upper cache to renew it. The
+/// other edge gets the renewed entry a time d later. Expiry is more likely in the longer of the two
+/// gaps between their requests, so d has the density 2 (1 − d/T)/T. With write rate μ, T = 60 s and
+/// x = μT = 0.12, an entry is fresh with probability e = (1 − exp(−x))/x = 0.9423, and the second
+/// edge's with 2 (1 − e)/x = 0.9612 times that. Together 7.60 % of the reads are stale. Monte Carlo
+/// simulations give 7.4 % (1,000 keys) and 7.55 % (200,000 keys). If all caches start empty, d is
+/// nearly 0: 6.1 %.
+#[test]
+fn two_tiers_start_with_independent_ages() {
+    let text = scenario()
+        .seed(2)
+        .times("0s", "61s")
+        .namespace("kv")
+        .keys("count = 200")
+        .replicas("IAD", "single = {}")
+        .with("cache = { edge.ttl = '60s', upper = { at = ['FRA'], ttl = '60s' } }")
+        .visibility("writes = 0")
+        .clients("w", "IAD", "arrivals.poisson = '0.4/s', mix.write = 1")
+        .clients("r", "CDG NRT", "arrivals.poisson = '400/s'");
+
+    let found = run(&text);
+    agrees_within(0.05, "stale", found.read("stale_rate", "rate"), 0.0760, 0.0);
+    let first = stale_at_first(&found);
+    assert!(
+        (first - 0.0760).abs() < 0.004,
+        "{first} in the first second"
+    );
+    found.assert_reads("hit_ratio", "rate", 120.0 / 121.0);
+}
+
+/// One edge reads 100 keys, each of which is written at μ = 0.05/s.
+fn reads_and_writes(reads: &str, replicas: &str, policy: &str) -> ScenarioText {
+    scenario()
+        .namespace("kv")
+        .keys("count = 100")
+        .replicas(replicas, policy)
+        .visibility("writes = 0")
+        .clients("w", "IAD", "arrivals.poisson = '5/s', mix.write = 1")
+        .clients("r", "FRA", &format!("arrivals.poisson = '{reads}'"))
+}
+
+/// Each key is read at λ = 0.5/s.
+fn one_tier(ttl: u32) -> ScenarioText {
+    reads_and_writes("50/s", "IAD", "single = {}").with(&format!("cache.edge.ttl = '{ttl}s'"))
+}
+
+/// Entries read in the second half of their 60 s are refreshed. A key is read every 10 s on
+/// average: three times in the first half, then once more. Only that read can miss, if it comes
+/// after the expiry, with probability exp(−3).
+#[test]
+fn refresh_ahead_starts_in_steady_state() {
+    let text = reads_and_writes("10/s", "IAD", "single = {}")
+        .times("0s", "61s")
+        .with("cache.edge = { ttl = '60s', refresh_ahead = '30s' }");
+    let found = run(&text);
+    let misses = 1.0 - found.read("hit_ratio", "rate").value;
+    let expected = (-3.0f64).exp() / 4.0;
+    assert!(
+        (misses / expected - 1.0).abs() < 0.1,
+        "{misses} for {expected}"
+    );
+}
+
+/// A backup pulls changes every T = 60 s, and keys are written with rate μ = 0.05/s, so 1 − (1 −
+/// exp(−μT))/(μT) of the reads are stale.
+#[test]
+fn replica_lag_starts_in_steady_state() {
+    let backup = "primary-backup = { primary = 'IAD', fan_out.pull = '60s' }";
+    let found = run(&reads_and_writes("50/s", "IAD FRA", backup).times("0s", "60s"));
+    let expected = 1.0 - (1.0 - (-3.0f64).exp()) / 3.0;
+    let stale = found.read("stale_rate", "rate");
+    agrees_within(0.05, "stale", stale, expected, 0.0);
+}
+
+/// Hits λT/(1 + λT) and stale reads λ(T − (1 − exp(−μT))/μ)/(1 + λT), as in `closed_forms`, in the
+/// first sixtieth of 600 s alone. This time is much shorter than the longer TTLs.
+#[test]
+fn closed_forms_hold_from_the_start() {
+    let read_rate = 0.5;
+    let write_rate = 0.05;
+    for ttl in [1, 5, 20, 60, 300] {
+        let found = run(&one_tier(ttl).times("0s", "600s"));
+        let ttl = f64::from(ttl);
+        let reads_per_cycle = 1.0 + read_rate * ttl;
+
+        let hits = found.share(|tally| {
+            let edge = tally.all.timeline[0].first;
+            (edge.hits, edge.of)
+        });
+        let expected = read_rate * ttl / reads_per_cycle;
+        agrees_within(0.1, &format!("hits, {ttl} s"), hits, expected, 0.0);
+
+        let stale = found.share(|tally| {
+            let stale = tally.all.timeline[0].stale;
+            (stale.hits, stale.of)
+        });
+        let stale_time = ttl - (1.0 - (-write_rate * ttl).exp()) / write_rate;
+        let expected = read_rate * stale_time / reads_per_cycle;
+        agrees_within(0.2, &format!("stale, {ttl} s"), stale, expected, 0.0);
+    }
+}
+
+/// An LRU cache for 200 of 2,000 keys has the same hit ratio in the first minute as after half an
+/// hour.
+#[test]
+fn bounded_caches_start_full() {
+    let text = scenario()
+        .network("rtt.constant = '10ms'")
+        .namespace("kv")
+        .keys("count = 2_000, popularity.zipf = 0.9")
+        .replicas("IAD", "single = {}")
+        .with("cache.edge.ttl = '30s'")
+        .visibility("writes = 0")
+        .clients("r", "FRA", "arrivals.poisson = '100/s'")
+        .table("site.edge", "at = 'FRA', cache.entries = 200");
+
+    let hits = |text: ScenarioText| run(&text).read("hit_ratio", "rate");
+    let first = hits(text.clone().times("0s", "60s"));
+    let later = hits(text.top_level("start = 'cold'").times("30min", "31min"));
+    let slack = 4.0 * standard_error(&later);
+    agrees_within(0.01, "hits", first, later.value, slack);
+}
+
+/// In an empty cache the first read of each key misses.
+#[test]
+fn a_cold_start_has_empty_caches() {
+    let found = run(&one_tier(300).top_level("start = 'cold'").times("0s", "1s"));
+    // 50 reads of 100 keys include 100 (1 − exp(−1/2)) = 39.3 different ones, each of which misses
+    // once.
+    let fetched = fetched(&found);
+    assert!(
+        (fetched - 39.3).abs() < 4.0 * 39.3_f64.sqrt() / f64::from(TRIALS).sqrt(),
+        "{fetched}"
+    );
+}
+
+/// A restart empties the caches of an edge 10 s after the start of a stationary trial. In the next
+/// 10 s each of 100 keys, read 5 times on average, misses once.
+#[test]
+fn a_restart_by_a_fault_leaves_caches_empty() {
+    let restart = "what.site-down = { at = 'FRA', caches_only = true }, at = '10s', for = '1ms'";
+    let text = one_tier(3_600)
+        .times("10s", "20s")
+        .table("fault.restart", restart);
+    let after = fetched(&run(&text));
+    // 100 (1 − exp(−5)) = 99.3
+    assert!((after - 99.3).abs() < 2.0, "{after} keys were fetched anew");
+}
+
+fn warnings(text: &ScenarioText) -> String {
+    load(&text.clone().trials(10).text()).warnings().join("\n")
+}
+
+#[test]
+fn a_warm_up_that_is_too_short_is_reported() {
+    let cold = |warmup: &str| {
+        one_tier(60)
+            .top_level("start = 'cold'")
+            .times(warmup, "120s")
+    };
+    for text in [one_tier(60).times("0s", "60s"), cold("60s")] {
+        assert_eq!(warnings(&text), "");
+    }
+
+    let short = warnings(&cold("10s"));
+    assert!(short.contains(r#"set warmup = "60s""#), "{short}");
+    assert_text(
+        short,
+        str![[
+            r#"caches of `kv` start empty and need 60 s to reach their long-run state; to exclude this phase, set warmup = "60s""#
+        ]],
+    );
+
+    let long_ttl = warnings(&one_tier(3_600).times("0s", "60s"));
+    assert!(long_ttl.contains("need 3600 s"), "{long_ttl}");
+    assert!(long_ttl.contains("only 120 s"), "{long_ttl}");
+    assert_text(
+        long_ttl,
+        str![[
+            r#"caches of `kv` need 3600 s to reach their long-run state, but only 120 s are simulated before the measurement; rarely read keys miss too often, and reads are less stale than in a long run; set horizon = "1800s" or longer"#
+        ]],
+    );
+}
+
+/// Points of a sweep need 10 s, 600 s and 6 h. The horizon that the warning recommends suffices for
+/// all of them, and no horizon that is much shorter does.
+#[test]
+fn the_recommended_horizon_suffices_for_the_longest_ttl() {
+    let sweep = "'namespace.kv.cache.edge.ttl' = ['10s', '600s', '6h']";
+    let at = |horizon: &str| warnings(&one_tier(60).times("0s", horizon).table("sweep", sweep));
+    let warning = at("60s");
+    assert_text(
+        &warning,
+        str![[
+            r#"caches of `kv` need 21600 s to reach their long-run state, but only 120 s are simulated before the measurement; rarely read keys miss too often, and reads are less stale than in a long run; set horizon = "10800s" or longer (2 of 3 points, longest: ttl=6h)"#
+        ]],
+    );
+
+    let (_, horizon) = warning.split_once("set horizon = \"").unwrap();
+    let horizon = horizon.split('"').next().unwrap();
+    assert_eq!(horizon, "10800s");
+    assert_eq!(at(horizon), "");
+    assert!(at("10000s").contains("ttl=6h"));
+}
+
+/// The seconds by which a trial starts before its measurement, with these lines for the clients and
+/// these fields for the edge caches. The TTL is 60 s.
+fn lead(clients: &str, cache: &str, more: &str) -> f64 {
+    let text = formatdoc! {"
+        horizon = '100s'
+        locations.edges = ['FRA', 'SIN']
+        network.rtt.constant = '20ms'
+        site.edge = {{ at = 'edges', cache = {{ {cache} }} }}
+        [namespace.kv]
+        keys = {{ count = 5_000, size = '100B' }}
+        replicas = ['IAD']
+        replication.single = {{}}
+        cache.edge.ttl = '60s'
+        [client.users]
+        at = 'edges'
+        namespace = 'kv'
+        {clients}
+        {more}
+    "};
+    let begins = load(&text).cases[0].namespaces[0].begins;
+    Time::ZERO.since(begins).as_secs_f64()
+}
+
+/// The time in which a cache is replaced is estimated from mean sizes, nominal rates and the
+/// popularity of the namespace. Where these do not describe the reads, trials must still start one
+/// TTL early.
+#[test]
+fn only_plain_reads_through_lru_caches_start_later() {
+    let poisson = "arrivals.poisson = '200/s'";
+    let small = "entries = 100";
+    let large = indoc! {"
+        [namespace.large]
+        keys = { count = 5_000, size = '100kB' }
+        replicas = ['IAD']
+        replication.single = {}
+        cache.edge.ttl = '60s'
+        [client.few]
+        at = 'edges'
+        namespace = 'large'
+        arrivals.poisson = '0.05/s'"};
+
+    assert!(lead(poisson, small, "") < 5.0);
+    for (clients, cache, more) in [
+        (poisson, "bytes = '2MB'", large),
+        (poisson, small, "keys.at_home = 0.99"),
+        (poisson, small, "mix = { read = 99, write = 1 }"),
+        (poisson, "entries = 100, eviction = 'sieve'", ""),
+        ("arrivals.closed={clients=2,think='1ms'}", small, ""),
+    ] {
+        assert!(
+            lead(clients, cache, more) > 60.0,
+            "{clients} {cache} {more}"
+        );
+    }
+}

@@ -1,0 +1,115 @@
+//! TTLs of two cache tiers: set together by a sweep, and checked against each other.
+
+use edgelag_model::case::Case;
+use edgelag_scenario::Scenario;
+use edgelag_test_support::lab::{load, try_load};
+use edgelag_test_support::snapshot::{Transcript, stored};
+
+const TEXT: &str = r#"extends = "preset:workers-kv"
+namespace.kv.cache.edge.refresh_ahead = '1s'
+"#;
+const BOTH: &str = r#"keys = ["namespace.kv.cache.edge.ttl", "namespace.kv.cache.upper.ttl"]"#;
+
+fn with_sweep(entry: &str) -> Scenario {
+    load(&format!("{TEXT}sweep = {{ {entry} }}\n"))
+}
+
+/// The TTLs of the edge and of the upper tier, in seconds.
+fn ttls(case: &Case) -> [f64; 2] {
+    let edge = case.namespaces[0].edge.as_ref().unwrap();
+    let upper = case.namespaces[0].upper.as_ref().unwrap();
+    [
+        edge.ttl.mean.as_secs_f64(),
+        upper.rules.ttl.mean.as_secs_f64(),
+    ]
+}
+
+fn warns_of_the_upper_tier(scenario: &Scenario) -> bool {
+    scenario
+        .warnings()
+        .iter()
+        .any(|warning| warning.starts_with("the upper tier's TTL of 1m limits"))
+}
+
+#[test]
+fn a_sweep_can_set_several_keys_to_the_same_value() {
+    for values in [
+        "['30s', '60s', '90s']",
+        "{ from = '30s', to = '90s', steps = 3 }",
+    ] {
+        let scenario = with_sweep(&format!(
+            "ttl = {{ {BOTH}, values = {values} }}, seed = [1, 2]"
+        ));
+        assert_eq!(scenario.axes.len(), 2);
+        assert_eq!(scenario.axes[0].numbers.len(), 3);
+        assert!(!warns_of_the_upper_tier(&scenario));
+
+        let labels: Vec<&String> = scenario.cases.iter().map(|case| &case.label).collect();
+        assert_eq!(
+            labels[..3],
+            ["ttl=30s seed=1", "ttl=30s seed=2", "ttl=60s seed=1"]
+        );
+        for (case, seconds) in scenario.cases.iter().step_by(2).zip([30.0, 60.0, 90.0]) {
+            assert_eq!(ttls(case), [seconds, seconds], "{}", case.label);
+        }
+
+        // A case can be run again by its own settings.
+        let again = scenario
+            .single_case(0)
+            .load_with(&[], &|_| Err("no files".to_owned()))
+            .unwrap();
+        assert_eq!(ttls(&again), [30.0, 30.0]);
+    }
+}
+
+/// A shorter TTL of the edge has little effect, because that of the upper tier stays at 60 s.
+#[test]
+fn a_sweep_of_the_edge_alone_is_warned_of() {
+    let shorter = with_sweep("'namespace.kv.cache.edge.ttl' = ['30s', '60s']");
+    assert!(warns_of_the_upper_tier(&shorter));
+
+    let longer = with_sweep("'namespace.kv.cache.edge.ttl' = ['60s', '90s']");
+    assert!(!warns_of_the_upper_tier(&longer));
+}
+
+#[test]
+fn joint_keys_must_be_names() {
+    let mut messages = Transcript::default();
+    for entry in [
+        "ttl = { keys = [1], values = [1, 2] }",
+        "ttl = { keys = [], values = [1, 2] }",
+        "ttl = { keys = ['seed'], values = 1 }",
+        "ttl = { keys = ['seed'], values = [1, 1] }",
+        "ttl = { keys = ['namespace.vk.cache.edge.ttl'], values = ['5s'] }",
+    ] {
+        let error = try_load(&format!("{TEXT}sweep = {{ {entry} }}\n"), "").unwrap_err();
+        messages.add(entry, error);
+    }
+    messages.assert_eq(stored("cache/tier_ttls/joint_keys_must_be_names"));
+}
+
+/// The preset refreshes entries 10 s before they expire. The error must point at the TTL that the
+/// user has set, not into the preset. With the limits of the service, such a TTL is not allowed
+/// instead.
+#[test]
+fn a_short_ttl_is_reported_where_the_user_set_it() {
+    let extended = "extends = \"preset:workers-kv\"\nnamespace.kv.limits = 'off'\n";
+    for (text, line) in [
+        (
+            format!("{extended}[namespace.kv.cache.edge]\nttl = \"5s\"\n"),
+            "case.toml:4:7",
+        ),
+        (
+            format!("{extended}[sweep]\n\"namespace.kv.cache.edge.ttl\" = [\"5s\", \"60s\"]\n"),
+            "case.toml:4:34",
+        ),
+        (
+            format!("{extended}[namespace.kv.cache.edge]\nrefresh_ahead = \"2min\"\n"),
+            "case.toml:4:17",
+        ),
+    ] {
+        let error = try_load(&text, "").unwrap_err();
+        assert!(error.starts_with("error: `refresh_ahead` is "), "{error}");
+        assert!(error.lines().nth(1).unwrap().contains(line), "{error}");
+    }
+}

@@ -1,0 +1,77 @@
+//! Caches of limited capacity under independent requests, with a TTL so long that only capacity
+//! matters. Compares with the exact occupancy of LRU (W. F. King, Analysis of demand paging
+//! algorithms, 1971) and FIFO (E. Gelenbe, A unified approach to the evaluation of a class of
+//! replacement algorithms, 1973), and with Che's approximation of LRU (H. Che, Y. Tung, Z. Wang,
+//! Hierarchical Web caching systems, JSAC 20(7), 2002).
+
+use edgelag_sim::Execution;
+use edgelag_test_support::lab::{Finding, agrees, agrees_but_for, run, run_by};
+
+use super::edge_and_origin;
+
+fn scenario(keys: u32, exponent: f64, entries: u32, eviction: &str) -> String {
+    edge_and_origin("4000s", "ttl = '1000000s'")
+        .keys(&format!("count = {keys}, popularity.zipf = {exponent}"))
+        .readers("edge", "20/s")
+        .writers("origin", "0/s")
+        .table(
+            "site.edge",
+            &format!("at = 'edge', cache = {{ entries = {entries}, eviction = '{eviction}' }}"),
+        )
+        .text()
+}
+
+/// Each miss stores one entry and evicts another, so the eviction rate equals the fetch rate.
+fn agrees_with(found: &Finding, hits: f64) {
+    found.assert_reads("hit_ratio", "rate", hits);
+    found.assert_reads("byte_hit_ratio", "rate", hits);
+    agrees("misses", found.origin_fraction(), 1.0 - hits);
+    agrees(
+        "evictions",
+        found.figure("*", "evictions", "rate"),
+        20.0 * (1.0 - hits),
+    );
+}
+
+/// The cache holds 3 of 8 keys.
+#[test]
+#[ignore = "slow: 5 s"]
+fn caches_of_three_keys_match_exact_hit_ratios() {
+    agrees_with(&run(&scenario(8, 1.0, 3, "lru")), 0.535_615_335_901_961);
+    agrees_with(
+        &run_by(Execution::General, &scenario(8, 1.0, 3, "fifo")),
+        0.508_958_086_229_269_9,
+    );
+}
+
+/// The cache holds 4 of 10 keys.
+#[test]
+#[ignore = "slow: 5 s"]
+fn caches_of_four_keys_match_exact_hit_ratios() {
+    agrees_with(
+        &run_by(Execution::General, &scenario(10, 0.8, 4, "lru")),
+        0.520_602_416_893_305_9,
+    );
+    let fifo = run(&scenario(10, 0.8, 4, "fifo"));
+    agrees_with(&fifo, 0.496_875_636_273_996);
+    // The cache fills quickly.
+    assert_eq!(fifo.figure("*", "cache_entries", "mean").value, 4.0);
+}
+
+/// The cache holds 500 of 10,000 keys; Che's approximation of LRU within 0.003.
+#[test]
+#[ignore = "slow: 7 s"]
+fn large_caches_match_known_hit_ratios() {
+    let lru = run(&scenario(10_000, 0.8, 500, "lru"));
+    agrees_but_for(
+        "Che",
+        lru.read("hit_ratio", "rate"),
+        0.331_186_233_742_238_16,
+        0.003,
+    );
+    agrees(
+        "exact FIFO",
+        run(&scenario(10_000, 0.8, 500, "fifo")).read("hit_ratio", "rate"),
+        0.293_819_620_197_916_63,
+    );
+}

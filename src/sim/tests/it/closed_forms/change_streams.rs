@@ -1,0 +1,263 @@
+//! Namespaces whose writes arrive over a stream of changes. All locations are one, so only the
+//! stream and caches delay them. λ is the rate of writes per key.
+
+use indoc::{formatdoc, indoc};
+use snapbox::str;
+
+use edgelag_sim::Outcome;
+use edgelag_sim::oracle::Cause;
+use edgelag_test_support::lab::{
+    agrees_within, first_history, load, load_with_file, run, try_load,
+};
+use edgelag_test_support::snapshot::{Transcript, assert_text, stored};
+
+/// Ten keys, each written 0.2 times and read 5 times per second. Writes go to `db`, reads to `kv`.
+fn fed(source: &str, more: &str) -> String {
+    formatdoc! {"
+        trials = 20
+        warmup = '100s'
+        horizon = '500s'
+        [locations.own]
+        a = {{}}
+        [network]
+        rtt.constant = '0s'
+        [namespace.kv]
+        keys.count = 10
+        replicas = ['a']
+        replication.single = {{}}
+        source = {{ {source} }}
+        visibility.writes = 0
+        [namespace.db]
+        keys.count = 10
+        replicas = ['a']
+        replication.single = {{}}
+        visibility.writes = 0
+        [client.writers]
+        at = 'a'
+        namespace = 'db'
+        arrivals.poisson = '2/s'
+        mix.write = 1
+        [client.readers]
+        at = 'a'
+        namespace = 'kv'
+        arrivals.poisson = '50/s'
+        {more}"}
+}
+
+const WRITES: f64 = 0.2;
+const READS: f64 = 5.0;
+
+/// Runs a scenario and compares its share of stale reads.
+#[track_caller]
+fn assert_stale(text: &str, expected: f64) {
+    let stale = run(text).read("stale_rate", "rate");
+    agrees_within(0.02, "stale reads", stale, expected, 0.0);
+}
+
+/// With a lag L, a read is stale if a write has committed within the last L: 1 − exp(−λL).
+#[test]
+fn reads_miss_the_writes_of_the_lag() {
+    let text = fed("namespace = 'db', lag.constant = '1s'", "");
+    assert_stale(&text, 1.0 - (-WRITES).exp());
+}
+
+/// Changes that are sent every B leave at most B after their commit. A read misses those since the
+/// last time, which was uniformly up to B ago: 1 − (1 − exp(−λB)) / (λB).
+#[test]
+fn reads_miss_what_the_stream_has_collected() {
+    let mean = WRITES * 4.0;
+    let expected = 1.0 - (1.0 - (-mean).exp()) / mean;
+    assert_stale(&fed("namespace = 'db', batch = '4s'", ""), expected);
+}
+
+/// A cache with TTL T answers rT of 1 + rT reads, uniformly up to T after its fetch. So a read at
+/// age s misses the writes of the last L + s.
+#[test]
+fn a_cache_adds_its_age_to_the_lag() {
+    let text = fed(
+        "namespace = 'db', lag.constant = '1s'",
+        "[namespace.kv.cache.edge]\nttl = '5s'\n",
+    );
+    let lag = 1.0;
+    let ttl = 5.0;
+    let fresh_after = |seconds: f64| (-WRITES * seconds).exp();
+    let stale_hits = READS * (ttl - fresh_after(lag) * (1.0 - fresh_after(ttl)) / WRITES);
+    let stale_misses = 1.0 - fresh_after(lag);
+    assert_stale(&text, (stale_misses + stale_hits) / (1.0 + READS * ttl));
+}
+
+/// The lags of a chain add up. Reads are judged by the first commit.
+#[test]
+fn lags_add_up_along_a_chain() {
+    let between = indoc! {"
+        [namespace.between]
+        keys.count = 10
+        replicas = ['a']
+        replication.single = {}
+        source = { namespace = 'db', lag.constant = '2s' }
+    "};
+    let text = fed("namespace = 'between', lag.constant = '1s'", between);
+    assert_stale(&text, 1.0 - (-WRITES * 3.0).exp());
+}
+
+/// The stream is paused for 100 of 400 s, and each key is written on average 20 times meanwhile. A
+/// read misses the writes since the pause began: at s with probability 1 − exp(−λs).
+#[test]
+fn changes_wait_while_the_stream_is_paused() {
+    let pause = indoc! {"
+        [fault.consumer]
+        what.changes-paused.namespaces = ['kv']
+        at = '200s'
+        for = '100s'
+    "};
+    let missed = 100.0 - (1.0 - (-WRITES * 100.0).exp()) / WRITES;
+    assert_stale(&fed("namespace = 'db'", pause), missed / 400.0);
+}
+
+/// Changes with an exponential lag of mean 1/λ overtake one another. The newest write of a key was
+/// t ago, with density λ exp(−λt), and has arrived by now with probability 1 − exp(−λt). So a store
+/// that compares versions gives 1/2 old values. If the last to arrive wins, no older write may have
+/// arrived since, either: with v = exp(−λt), the share of fresh reads is ∫ 1 − exp(v − 1) dv from 0
+/// to 1, which is 1/e.
+#[test]
+fn changes_that_overtake_others_do_more_harm_if_they_overwrite_them() {
+    let source = "namespace = 'db', lag.exponential.mean = '5s', unordered = true";
+    assert_stale(&fed(source, ""), 0.5);
+
+    let overwriting = format!("{source}, overwrites = true");
+    assert_stale(&fed(&overwriting, ""), 1.0 - (-1.0_f64).exp());
+}
+
+/// Both namespaces replay columns of one file, which name the keys in different orders. x is
+/// written at 10 s for 5 s, and y at 20 s. The change of x arrives at 11 s, with the time at which
+/// its value expires.
+#[test]
+fn changes_of_a_trace_reach_the_same_keys_and_expire() {
+    let rows = indoc! {"
+        time,location,op,key,expires,then,reads,also
+        10,a,set,x,5,10.5,get,y
+        20,a,set,y,,10.6,get,x
+        30,a,set,y,,16,get,x
+    "};
+    let text = indoc! {"
+        trials = 1
+        horizon = '40s'
+        locations.own.a = {}
+        network.rtt.constant = '0s'
+        [namespace.kv]
+        keys.count = 2
+        replicas = ['a']
+        replication.single = {}
+        source = { namespace = 'db', lag.constant = '1s' }
+        [namespace.db]
+        keys.count = 2
+        replicas = ['a']
+        replication.single = {}
+        [client.writers]
+        at = 'a'
+        namespace = 'db'
+        trace = { file = 't.csv', start = '0' }
+        [client.readers]
+        at = 'a'
+        namespace = 'kv'
+        trace.file = 't.csv'
+        trace.start = '0'
+        trace.columns = { time = 'then', operation = 'reads', key = 'also' }
+    "};
+
+    let history = first_history(&load_with_file(text, rows).cases[0]);
+    let reads = history
+        .records
+        .iter()
+        .filter_map(|record| match record.outcome {
+            Outcome::Read { behind, .. } => Some((behind, record.version.is_absent())),
+            Outcome::Write { .. } => None,
+        });
+
+    assert_eq!(
+        reads.collect::<Vec<_>>(),
+        [(0, false), (1, false), (0, true)]
+    );
+}
+
+/// The cause says which part of the way was late: the stream, or the cache behind it.
+#[test]
+fn causes_tell_the_stream_from_the_cache() {
+    let text = fed(
+        "namespace = 'db', lag.constant = '3s'",
+        "[namespace.kv.cache.edge]\nttl = '3s'\n",
+    );
+    let history = first_history(&load(&text).cases[0]);
+
+    let mut by_stream = 0;
+    let mut by_cache = 0;
+    for cause in history.records.iter().filter_map(|read| read.cause) {
+        match cause {
+            Cause::ChangeStream => by_stream += 1,
+            Cause::EdgeCache => by_cache += 1,
+            other => panic!("{other:?}"),
+        }
+    }
+    assert!(
+        by_stream > 1_000 && by_cache > 1_000,
+        "{by_stream} {by_cache}"
+    );
+}
+
+/// A key is written twice a second, and the receiving store accepts one write each second. A
+/// rejected change is not sent again if a newer one follows, so the newest values arrive, and
+/// nothing is sent after the horizon.
+#[test]
+fn changes_above_the_quota_make_room_for_newer_ones() {
+    let quota = "[namespace.kv.quota]\nwrites_per_key = '1/s'\n";
+    let text = fed("namespace = 'db'", quota).replace("'2/s'", "'20/s'");
+    let commits: Vec<u64> = run(&text).each(|tally| tally.commits).collect();
+    assert!(
+        commits
+            .iter()
+            .all(|commits| (2_000..=4_010).contains(commits)),
+        "{commits:?}"
+    );
+}
+
+#[test]
+fn sources_must_fit() {
+    let mut messages = Transcript::default();
+    for (source, more) in [
+        ("namespace = 'kv'", ""),
+        ("namespace = 'dbs'", ""),
+        ("namespace = 'db'", "mix.write = 1"),
+        (
+            "namespace = 'db'",
+            indoc! {"
+                [fault.some]
+                what.changes-paused.namespaces = ['db']
+                at = '1s'
+                for = '1s'"},
+        ),
+    ] {
+        let error = try_load(&fed(source, more), "").expect_err("it does not fit");
+        messages.add(format!("{source}\n{more}"), error);
+    }
+
+    messages.assert_eq(stored("closed_forms/change_streams/sources_must_fit"));
+}
+
+#[test]
+fn a_source_must_have_the_same_keys() {
+    let other_keys = fed("namespace = 'db'", "").replacen("count = 10", "count = 11", 1);
+    let error = try_load(&other_keys, "").expect_err("the keys differ");
+    assert_text(
+        &error,
+        str![[r#"
+error: `kv` has 11 keys, but its source `db` has 10
+ --> case.toml:9:1
+  |
+9 | keys.count = 11
+  | ^^^^
+  |
+  = help: set keys.count = 10
+
+"#]],
+    );
+}

@@ -1,0 +1,161 @@
+//! Lost updates, and conflicts of writes decided by clocks, compared with exact results.
+
+use rand::RngExt;
+
+use edgelag_base::{LocationIx, RngStream, Span, Time};
+use edgelag_model::conflicts::{Clocks, ConflictsSpec};
+use edgelag_stats::Estimate;
+use edgelag_test_support::lab::{Finding, agrees, run};
+use edgelag_test_support::scenario_text::{ScenarioText, scenario};
+
+use super::blind_updates;
+
+/// 1 − exp(−LD) for L = 2 updates per second that take D = 0.3 s from read to commit.
+const CLASH: f64 = 0.451_188_363_905_973_6;
+
+/// Clients update one counter by get, change and put. Each update takes 0.3 s from read to commit.
+fn counter(horizon: &str, arrivals: &str) -> ScenarioText {
+    scenario()
+        .seed(8)
+        .times("100s", horizon)
+        .network("legs.write_request.constant = '300ms'")
+        .replicas("here", "quorum = { r = 1, w = 1 }")
+        .clients(
+            "users",
+            "here",
+            &format!("arrivals.{arrivals}, mix.update = 1"),
+        )
+}
+
+/// The share of the increments that the counter has in the end.
+fn kept_updates(found: &Finding) -> Estimate {
+    found.share(|tally| tally.updates_kept.as_fraction())
+}
+
+/// Many clients update one counter by get, change and put. Each update takes D = 0.3 from read to
+/// commit, at a rate of L = 2 per second. An update is overwritten by another that has not read it
+/// with probability 1 − exp(−LD), and 1/(1 + LD) of the increments are kept.
+#[test]
+#[ignore = "slow: 4 s"]
+fn concurrent_updates_are_lost_in_an_open_loop() {
+    let found = run(&counter("100000s", "poisson = '2/s'").text());
+    let overwritten =
+        found.share(|tally| (tally.all.updates.overwritten, tally.all.updates.committed));
+    agrees("blind", blind_updates(&found), CLASH);
+    agrees("overwritten", overwritten, CLASH);
+    agrees("kept", kept_updates(&found), 0.625);
+}
+
+/// As before, but D = 0.3 is the time in which the clients think between get and put. It is no part
+/// of the latency, and timeouts of the get and of the put do not include it.
+#[test]
+#[ignore = "slow: 6 s"]
+fn updates_are_lost_while_clients_think() {
+    let found = run(r#"
+        seed = 8
+        trials = 20
+        warmup = "100s"
+        horizon = "100000s"
+        locations.own.here = {}
+        network.legs.write_request.constant = "1ms"
+        [namespace.store]
+        keys.count = 1
+        replicas = ["here"]
+        replication.quorum = { r = 1, w = 1 }
+        visibility = { delays = [], writes = 0 }
+        [client.users]
+        at = "here"
+        namespace = "store"
+        arrivals.poisson = "2/s"
+        mix.update = 1
+        think = "299ms"
+        timeout = "100ms"
+        "#);
+
+    agrees("blind", blind_updates(&found), CLASH);
+    agrees("kept", kept_updates(&found), 0.625);
+
+    let latency = found.figure("update", "latency", "p99").value;
+    assert!((latency / 0.001 - 1.0).abs() < 0.002, "{latency}");
+    assert_eq!(found.figure("update", "availability", "rate").value, 1.0);
+}
+
+/// Two clients update one counter in closed loops. Each thinks for 0.5 on average (λ = 2) and takes
+/// D = 0.3 from read to commit. The other's commit falls into that time with probability λD/(1 +
+/// λD).
+#[test]
+#[ignore = "slow: 3 s"]
+fn concurrent_updates_are_lost_in_a_closed_loop() {
+    let found = run(&counter("60000s", "closed = { clients = 2, think = '500ms' }").text());
+    agrees("blind", blind_updates(&found), 0.375);
+}
+
+/// Compares the share of pairs in which the later of two writes at different nodes has the earlier
+/// timestamp. Each pair has its own clock offsets.
+#[track_caller]
+fn assert_later_loses(skew: &str, gap_nanos: impl Fn(RngStream) -> u64, expected: f64) {
+    const PAIRS: u32 = 400_000;
+    let spec: ConflictsSpec =
+        toml::from_str(&format!("clock.skew = {skew}")).expect("it is a rule");
+    let horizon = Time::ZERO + Span::from_nanos(10_000_000_000);
+    let [here, there] = [LocationIx(0), LocationIx(1)];
+
+    let mut lost = 0;
+    for pair in 0..PAIRS {
+        let rng_stream = RngStream::of_trial(9, 0).substream(pair.into());
+        let offsets = [rng_stream.named("a"), rng_stream.named("b")].into_iter();
+        let mut clocks = Clocks::new(&spec, offsets, Time::ZERO, horizon, std::iter::empty())
+            .expect("they order writes");
+
+        let first = Time::ZERO + Span::from_nanos(5_000_000_000);
+        let second = first + Span::from_nanos(gap_nanos(rng_stream));
+        lost += u32::from(clocks.stamp(here, here, first) > clocks.stamp(there, there, second));
+    }
+
+    // A share of independent pairs. Timestamps are rounded to microseconds, which has little effect.
+    let found = f64::from(lost) / f64::from(PAIRS);
+    let error = (expected * (1.0 - expected) / f64::from(PAIRS)).sqrt();
+    assert!(
+        (found - expected).abs() < 4.0 * error,
+        "{found} for {expected}"
+    );
+}
+
+/// Gap of 10 ms: Φ(−g/(σ√2)) with normal offsets of σ = 5 ms, (1 − g/2ε)²/2 with uniform offsets of
+/// up to ε = 8 ms. Exponential gap with mean 20 ms and σ = 5 ms: 1/2 − exp(μ²s²/2)Φ(−μs), s = σ√2.
+#[test]
+fn a_later_write_may_have_an_earlier_timestamp() {
+    let exponential =
+        |rng_stream: RngStream| (-20e6 * (1.0 - rng_stream.rng().random::<f64>()).ln()) as u64;
+    let fixed = |_| 10_000_000;
+
+    assert_later_loses("{ normal = '5ms' }", fixed, 0.078_649_603_525_142_58);
+    assert_later_loses("{ uniform = '8ms' }", fixed, 0.070_312_5);
+    assert_later_loses("{ normal = '5ms' }", exponential, 0.114_826_726_134_501_57);
+}
+
+fn outranked_writes(rule: &str, rtt: &str) -> u64 {
+    let text = scenario()
+        .times("0s", "100s")
+        .network(&format!("rtt.constant = '{rtt}'"))
+        .replicas("a b c", "multi-primary = {}")
+        .with(&format!("conflicts.{rule}.skew.uniform = '50ms'"))
+        .visibility("")
+        .clients(
+            "users",
+            "a b c",
+            "arrivals.poisson = '3/s', mix = { read = 1, write = 1 }",
+        );
+    let found = run(&text.text());
+    found.each(|tally| tally.outranked.hits).sum::<u64>()
+}
+
+/// Ten writes of one key per second at all locations, with clock offsets of up to 50 ms. With
+/// physical clocks some writes are outranked when issued. Hybrid clocks continue from the
+/// timestamps they have received, so no write is outranked by one that its node had seen.
+#[test]
+fn hybrid_clocks_put_a_write_after_what_it_has_seen() {
+    assert!(outranked_writes("clock", "0s") > 0);
+    assert_eq!(outranked_writes("hybrid-clock", "0s"), 0);
+    assert!(outranked_writes("hybrid-clock", "100ms") > 0);
+}

@@ -1,0 +1,333 @@
+//! The effects of faults, compared with exact results.
+
+use edgelag_base::{RngStream, Time};
+use edgelag_experiment::{self as experiment, Status};
+use edgelag_model::case::Case;
+use edgelag_model::workload::OpKind;
+use edgelag_sim::Execution;
+use edgelag_test_support::lab::{self, FindByName, agrees, load, millis, run, run_by};
+use edgelag_test_support::scenario_text::{ScenarioText, scenario};
+
+/// Five replicas fail independently; each is down with probability q = MTTR / (MTTF + MTTR) = 0.1.
+/// A read needs three of them: Σ C(5, i) (1 − q)^i q^(5 − i) over i ≥ 3. Operations take no time,
+/// and Poisson arrivals see time averages.
+#[test]
+fn a_quorum_is_available_as_often_as_enough_replicas_are_up() {
+    let text = scenario()
+        .seed(6)
+        .times("100s", "3100s")
+        .keys("count = 10")
+        .replicas(
+            "a b c d e",
+            "quorum = { r = 3, w = 3, coordinator = 'local' }",
+        )
+        .with("timeout = '10ms'")
+        .clients("users", "here", "arrivals.poisson = '2/s'")
+        .table(
+            "fault.replica",
+            "what.site-down.at = ['a', 'b', 'c', 'd', 'e'], each = true, rate = \
+             '0.111111111111/s', for.exponential.mean = '1s', noticed_after = '1h'",
+        );
+
+    let found = run(&text.text());
+    found.assert_reads("availability", "rate", 0.991_44);
+    found.assert_reads("timed_out", "rate", 1.0 - 0.991_44);
+}
+
+/// The first time in a trial at which two faults are in progress, or else the horizon.
+fn first_overlap(case: &Case, trial: u32) -> Time {
+    let rng_stream = RngStream::of_trial(1, trial);
+    let mut changes = Vec::new();
+    for (number, fault) in (0u16..).zip(&case.faults) {
+        let own_stream = rng_stream.substream(number.into());
+        for occurrence in fault.occurrences(number, own_stream, case.horizon) {
+            changes.push((occurrence.from, 1));
+            changes.push((occurrence.until, -1));
+        }
+    }
+    changes.sort_unstable();
+
+    let mut in_progress = 0;
+    for (time, change) in changes {
+        in_progress += change;
+        if in_progress == 2 {
+            return time;
+        }
+    }
+    case.horizon
+}
+
+/// Three replicas fail at the rate λ = 0.001/s and return at the rate μ = 0.1/s. By the Markov
+/// chain, the mean time until two of them are down is (5λ + μ) / (6λ²) = 17,500 s.
+#[test]
+#[ignore = "slow: 5 s"]
+fn a_quorum_is_first_lost_after_the_expected_time() {
+    let fault = "what.site-down.at = ['a', 'b', 'c'], each = true, rate = '0.001/s', \
+                 for.exponential.mean = '10s'";
+    let text = scenario()
+        .trials(10)
+        .times("0s", "400000s")
+        .replicas("a b c", "quorum = { r = 2, w = 2 }")
+        .visibility("")
+        .clients("users", "a", "arrivals.poisson = '1/h'")
+        .table("fault.replica", fault);
+
+    let scenario = load(&text.text());
+    let case = &scenario.cases[0];
+    assert_eq!(case.faults.len(), 3);
+
+    let trials = 4_000;
+    let times: Vec<f64> = (0..trials)
+        .map(|trial| first_overlap(case, trial).since(Time::ZERO).as_secs_f64())
+        .collect();
+    let mean = times.iter().sum::<f64>() / f64::from(trials);
+    let variance =
+        times.iter().map(|time| (time - mean).powi(2)).sum::<f64>() / f64::from(trials - 1);
+    let error = (variance / f64::from(trials)).sqrt();
+    println!("{mean:.0} s, standard error {error:.0} s");
+    assert!(
+        (mean - 17_500.0).abs() < 4.0 * error && error < 350.0,
+        "{mean} ± {error}"
+    );
+}
+
+/// Clients at `here` read from `there`, with a round trip of 20 ms.
+fn remote_reads(seed: u32, horizon: &str) -> ScenarioText {
+    scenario()
+        .seed(seed)
+        .times("1s", horizon)
+        .network("rtt.constant = '20ms'")
+        .keys("count = 10")
+        .replicas("there", "single = {}")
+        .with("timeout = '100ms'")
+        .clients("users", "here", "arrivals.poisson = '20/s'")
+}
+
+/// Requests and answers are each lost with probability p = 0.1, so 1 − 0.9² = 0.19 of the reads
+/// fail: they would be resent after 200 ms, but time out after 100 ms.
+#[test]
+fn a_lossy_link_loses_requests_and_answers() {
+    let lossy =
+        "what.link-lossy = { from = 'here', to = 'there', share = 0.1 }, at = '0s', for = '1h'";
+    let found = run(&remote_reads(8, "501s").table("fault.cable", lossy).text());
+    found.assert_reads("timed_out", "rate", 0.19);
+}
+
+/// Connections resend lost messages after 200 ms, and wait twice as long after each further loss.
+/// With p = 0.1 this takes Σ 200 · 2^k · p^(k+1) = 200 p / (1 − 2 p) = 25 ms in each direction, in
+/// addition to the round trip of 20 ms.
+#[test]
+fn connections_resend_lost_requests_and_answers() {
+    let lossy =
+        "what.link-lossy = { from = 'here', to = 'there', share = 0.1 }, at = '0s', for = '1h'";
+    let text = remote_reads(8, "2001s").table("fault.cable", lossy).text();
+    let found = run(&text.replace("timeout = '100ms'", "timeout = '30s'"));
+    assert_eq!(found.read("availability", "rate").value, 1.0);
+    agrees("latency", millis(found.read("latency", "mean")), 70.0);
+}
+
+/// Only answers are lost, and requests take three times as long plus 5 ms: 10 · 3 + 5 + 10 = 45 ms.
+#[test]
+fn a_link_with_slow_requests_and_lossy_answers() {
+    let slow =
+        "link-slow = { from = 'here', to = 'there', one_way = true, added = '5ms', factor = 3 }";
+    let lossy = "link-lossy = { from = 'there', to = 'here', one_way = true, share = 0.2 }";
+    let text = remote_reads(9, "3501s")
+        .table(
+            "fault.there",
+            &format!("what.{slow}, at = '0s', for = '1h'"),
+        )
+        .table(
+            "fault.back",
+            &format!("what.{lossy}, at = '0s', for = '1h'"),
+        );
+
+    let found = run(&text.text());
+    found.assert_reads("timed_out", "rate", 0.2);
+    let slowest = found
+        .each(|tally| tally.all.op(OpKind::Read).latency.max())
+        .flatten()
+        .max();
+    let fastest = found
+        .each(|tally| tally.all.op(OpKind::Read).latency.min())
+        .flatten()
+        .min();
+    assert_eq!(fastest, Some(45_000_000));
+    assert_eq!(slowest, Some(45_000_000));
+}
+
+/// Reads of ten thousand keys through a cache, which is down from 147 s to 150 s and then empty.
+fn cold_restart(horizon: &str) -> ScenarioText {
+    scenario()
+        .seed(10)
+        .trials(10)
+        .times("20s", horizon)
+        .keys("count = 10_000")
+        .replicas("origin", "single = {}")
+        .with("cache.edge.ttl = '10s'")
+        .clients("users", "edge", "arrivals.poisson = '1000/s'")
+        .table(
+            "fault.restart",
+            "what.site-down.at = 'edge', at = '147s', for = '3s'",
+        )
+}
+
+/// Ten thousand keys with a TTL of 10 s are read once in 10 s each. The cache fetches each key
+/// every 20 s, about 1,500 keys per slice of 3 s. After a cold restart it fetches every key that is
+/// read: 10,000 (1 − e^−0.3) = 2,592 in the first slice. The ratio of the busiest slices after and
+/// before is 1.643 by an independent Monte Carlo simulation of the renewals (60 trials, standard
+/// error 0.005). Operations fail while the cache is down, and none fails afterwards.
+#[test]
+fn a_cold_cache_causes_an_origin_surge() {
+    let found = run(&cold_restart("180s").text());
+    let failed = found.read("unavailable", "rate");
+    assert!((failed.value - 3.0 / 160.0).abs() < 0.001, "{failed:?}");
+
+    let surge = found.figure("*", "origin_surge", "mean");
+    assert!((surge.value - 1.643).abs() < 0.05, "{surge:?}");
+    assert_eq!(found.figure("*", "recovery", "max").value, 0.0);
+    assert_eq!(found.figure("*", "recovered", "rate").value, 1.0);
+}
+
+/// The same cold restart, and a harmless fault later, whose baseline contains the surge. The
+/// restart decides.
+#[test]
+fn the_largest_surge_counts() {
+    let text = cold_restart("280s").table(
+        "fault.nothing",
+        "what.site-slow = { at = 'edge', added = '1ms' }, at = '200s', for = '1s'",
+    );
+    let surge = run(&text.text()).figure("*", "origin_surge", "mean");
+    assert!(surge.value > 1.4, "{surge:?}");
+}
+
+/// A fault that only delays answers. The busiest slice has 50 % more requests than the mean, but
+/// not more than the busiest slice before the fault.
+#[test]
+fn a_fault_without_extra_requests_causes_no_surge() {
+    let text = scenario()
+        .seed(12)
+        .trials(200)
+        .times("0s", "60s")
+        .keys("count = 10")
+        .replicas("here", "single = {}")
+        .clients("users", "here", "arrivals.poisson = '20/s'")
+        .table(
+            "fault.nothing",
+            "what.site-slow = { at = 'here', added = '1ms' }, at = '20s', for = '1s'",
+        );
+
+    let found = run(&text.text());
+    let surge = found.figure("*", "origin_surge", "mean");
+    let (lo, hi) = surge.interval.unwrap();
+    assert!(lo < 1.0 && 1.0 < hi && hi - lo < 0.06, "{surge:?}");
+}
+
+/// All keys are written while a link is slow, and caches keep entries for an hour. Reads are fresh
+/// before the fault and stale ever after, in each trial. Goals on recovery are missed, and the
+/// median is beyond the horizon.
+#[test]
+fn a_goal_on_recovery_is_missed_without_recovery() {
+    let text = scenario()
+        .top_level("require = ['recovery < 10s', 'recovered > 90%', 'recovery.max < 1h']")
+        .seed(13)
+        .trials(10)
+        .times("0s", "60s")
+        .keys("count = 10")
+        .replicas("here", "single = {}")
+        .with("cache.edge.ttl = '1h'")
+        .clients("users", "there", "arrivals.poisson = '20/s'")
+        .clients(
+            "writers",
+            "here",
+            "arrivals.bursts = { at = ['21s'], for = '1s', rate = '1000/s' }, mix.write = 1",
+        )
+        .table(
+            "fault.cut",
+            "what.link-slow = { from = 'here', to = 'there', added = '1ms' }, at = '20s', for = \
+             '5s'",
+        );
+
+    let scenario = load(&text.text());
+    let outcomes = lab::outcomes(&scenario);
+    let results = experiment::Results::of(&outcomes);
+    let summary = &results.summary;
+    let recovered = summary.find("store", "*", "recovered", "rate").unwrap();
+    let median = summary.find("store", "*", "recovery", "p50").unwrap();
+
+    assert_eq!(recovered.value, 0.0);
+    assert_eq!(median.value, f64::INFINITY);
+
+    // Measured from 25 s on. The last short slice ends at 59.9 s, and recovery needs one second of
+    // fresh reads.
+    assert_eq!(median.interval, Some((33.9, f64::INFINITY)));
+
+    let verdicts: Vec<Status> = results.checks().map(|(_, check)| check.status).collect();
+    assert_eq!(verdicts, [Status::Misses; 3]);
+}
+
+/// A client reads every second, and entries live for 10 s. The origin fails at 100 s, just before
+/// the entry is fetched again. Reads wait for this fetch and two further ones, for 5, 4, 3, 2 and
+/// 1 s each, and then get the expired entry. At 115 s the cache knows of the fault. From then on it
+/// serves the entry at once. So 300 reads wait for 45 s in all. An upper cache without the entry
+/// passes the failure on at once.
+#[test]
+fn expired_entries_are_served_at_once_while_the_origin_is_known_to_be_down() {
+    for fault in [
+        "store-down.namespaces = ['store']",
+        "site-down.at = ['origin']",
+        "cut-off.at = ['origin']",
+        "link-down = { from = ['edge'], to = ['origin'], one_way = true }",
+    ] {
+        for upper in ["", ", upper = { ttl = '0s', at = ['edge'] }"] {
+            let text = scenario()
+                .top_level("start = 'cold'\nhorizon = '300s'")
+                .replicas("origin", "single = {}")
+                .with(&format!(
+                    "cache = {{ edge = {{ ttl = '10s', stale_if_error = '1h' }}{upper} }}"
+                ))
+                .clients("readers", "edge", "arrivals.every = '1s'")
+                .table(
+                    "fault.down",
+                    &format!("what.{fault}, at = '100s', for = '100s', noticed_after = '15s'"),
+                )
+                .text();
+
+            for execution in [Execution::General, Execution::Direct] {
+                let found = run_by(execution, &text);
+                let waited = found.read("latency", "mean").value * 300.0;
+                assert!((waited - 45.0).abs() < 0.5, "{fault}, {upper}: {waited} s");
+                assert_eq!(
+                    found.read("availability", "rate").value,
+                    1.0,
+                    "{fault}, {upper}"
+                );
+            }
+        }
+    }
+}
+
+/// The stale share at an edge with these rules, whose links to two of three replicas fail.
+fn stale_share_with_links_down(rules: &str) -> f64 {
+    let cut = "what.link-down = { from = 'edge', to = ['b', 'c'] }, at = '10s', for = '40s'";
+    let text = scenario()
+        .seed(3)
+        .times("0s", "60s")
+        .keys("count = 5")
+        .network("rtt.constant = '10ms'")
+        .replicas("a b c", "quorum = { r = 2, w = 2, coordinator.at = 'a' }")
+        .with(&format!("cache.edge = {{ {rules} }}"))
+        .table("fault.link", cut)
+        .readers("edge", "20/s")
+        .writers("a", "5/s");
+    run(&text.text()).read("stale_rate", "rate").value
+}
+
+/// The edge loses two of three replicas, but the coordinator in `a` reaches them. So reads succeed,
+/// and hardly any is answered from an expired entry.
+#[test]
+fn an_outage_that_the_coordinator_does_not_see_is_none() {
+    let plain = stale_share_with_links_down("ttl = '1s'");
+    let with_fallback = stale_share_with_links_down("ttl = '1s', stale_if_error = '1h'");
+    assert!((with_fallback - plain).abs() < 0.01);
+}

@@ -1,0 +1,64 @@
+//! Reads of several keys with one request, whose latency is that of the slowest key.
+
+use edgelag_test_support::lab::{Finding, agrees, run};
+use edgelag_test_support::scenario_text::scenario;
+
+/// Each of 2,000 keys is read at λ = 0.2/s through a cache with T = 10 s, k = 5 keys at a time. A
+/// key misses with probability 1 − h = 1/(1 + λT), and a fetch takes D = 10 ms. So the mean latency
+/// is D(1 − h^k), where h = 2/3, apart from reads that join a fetch: less than λD = 0.2 %.
+#[test]
+fn the_slowest_key_determines_the_latency() {
+    let text = scenario()
+        .seed(20)
+        .times("0s", "100s")
+        .keys("count = 2000")
+        .network("legs.request = '10ms'")
+        .replicas(
+            "origin",
+            "quorum = { r = 1, w = 1, coordinator = { at = 'origin' } }",
+        )
+        .with("cache.edge.ttl = '10s'")
+        .table("locations.own.edge", "")
+        .table(
+            "client.readers",
+            "at = 'edge', arrivals.poisson = '80/s', steps = [{ read = 'store', keys = 5 }]",
+        );
+
+    let found = run(&text.text());
+    found.assert_reads("hit_ratio", "rate", 2.0 / 3.0);
+    found.assert_reads("latency", "mean", 0.008_683_127_572_016_46);
+    found.assert_reads("operations", "rate", 400.0);
+}
+
+/// Requests for four keys, each of which the replica answers after an exponential time of mean
+/// m = 20 ms. The clients have these further fields.
+fn four_keys_at_once(fields: &str) -> Finding {
+    let text = scenario()
+        .seed(20)
+        .times("0s", "1000s")
+        .keys("count = 50")
+        .network("legs.request.exponential.mean = '20ms'")
+        .replicas(
+            "origin",
+            "quorum = { r = 1, w = 1, coordinator = { at = 'origin' } }",
+        )
+        .table("locations.own.edge", "").table("client.readers",
+            &format!("at = 'edge', arrivals.poisson = '20/s', steps = [{{ read = 'store', keys = 4 }}], {fields}"),
+        );
+    run(&text.text())
+}
+
+/// The latest of four keys takes m(1 + 1/2 + 1/3 + 1/4). The request itself has one delay of 3 ms
+/// in each direction.
+#[test]
+fn a_request_ends_with_the_last_of_its_answers() {
+    let latency = four_keys_at_once("access = '3ms'").read("latency", "mean");
+    agrees("latency", latency, 0.006 + 0.02 * (25.0 / 12.0));
+}
+
+/// A client that gives up after 2m needs all keys in time: (1 − e^(−2))^4.
+#[test]
+fn a_request_fails_with_the_last_of_its_answers() {
+    let answered = four_keys_at_once("timeout = '40ms'").read("availability", "rate");
+    agrees("answered", answered, 0.558_973_154_307_191_4);
+}

@@ -1,0 +1,110 @@
+//! Times that are known by few percentiles, as dashboards show them.
+
+use edgelag_test_support::lab::{Finding, RESOLUTION, agrees_within, millis, run};
+use edgelag_test_support::scenario_text::scenario;
+
+/// Reads that take only the time of a replica, and never wait for it.
+fn served(time: &str) -> Finding {
+    let text = scenario()
+        .seed(3)
+        .times("0s", "100s")
+        .replicas("here", "single = {}")
+        .readers("here", "500/s")
+        .table(
+            "site.store",
+            &format!("at = 'here', servers = 1_000, service.replica_read = {time}"),
+        );
+    run(&text.text())
+}
+
+/// Compares statistics of the latency of reads with values in ms, within a relative tolerance.
+#[track_caller]
+fn assert_latencies(found: &Finding, tolerance: f64, expected: &[(&str, f64)]) {
+    for &(stat, value) in expected {
+        let latency = millis(found.read("latency", stat));
+        agrees_within(tolerance, stat, latency, value, RESOLUTION * value);
+    }
+}
+
+/// The log-normal distribution through both has sigma = ln(80 / 12) / 2.326348 and the mean 12
+/// exp(sigma² / 2).
+#[test]
+fn two_percentiles_define_a_log_normal_distribution() {
+    let found = served("{ p50 = '12ms', p99 = '80ms' }");
+    let expected = [
+        ("p50", 12.0),
+        ("p90", 34.124_1),
+        ("p99", 80.0),
+        ("p99.9", 149.152_4),
+        ("mean", 16.733_6),
+    ];
+    assert_latencies(&found, 0.01, &expected);
+}
+
+/// Two humps with the same percentiles as above have another mean. It leaves the percentiles as
+/// they are.
+#[test]
+fn a_mean_is_met_as_well() {
+    for (mean, more) in [(14.0, ""), (25.0, ""), (19.0, ", p999 = '300ms'")] {
+        let found = served(&format!(
+            "{{ p50 = '12ms', p99 = '80ms', mean = '{mean}ms'{more} }}"
+        ));
+        assert_latencies(
+            &found,
+            0.01,
+            &[("p50", 12.0), ("p99", 80.0), ("mean", mean)],
+        );
+    }
+}
+
+/// Messages with delays of their own are independent, also if the round trips of another pair were
+/// measured. The sum of two exponential delays with mean 40 ms has a gamma distribution of shape 2:
+/// p50 1.678347 · 40 ms and p99 6.638352 · 40 ms.
+#[test]
+fn measured_round_trips_leave_other_pairs_alone() {
+    let network = "rtt.between = { far = { here = { uniform = { min = '1ms', max = '2ms' } }, \
+                   other = '1ms' }, other.here = '1ms' }, link = [{ from = ['other'], to = \
+                   ['here'], legs = { request.exponential.mean = '40ms', \
+                   response.exponential.mean = '40ms' } }]";
+    let text = scenario()
+        .seed(4)
+        .times("0s", "100s")
+        .network(network)
+        .replicas("here", "single = {}")
+        .readers("other", "500/s")
+        .writers("far", "1/s");
+
+    let found = run(&text.text());
+    assert_latencies(&found, 0.005, &[("p50", 67.133_9), ("p99", 265.534_1)]);
+}
+
+/// A round trip is uniform between 100 and 200 ms, so 10 % of the reads take more than 190 ms.
+/// Between users and an upper cache, between the coordinator and a replica, and between a cache and
+/// its store, the law is the same.
+#[test]
+fn a_request_and_its_answer_take_a_measured_round_trip() {
+    let between = "rtt.between.far.here = { uniform = { min = '100ms', max = '200ms' } }";
+    let text = scenario()
+        .seed(4)
+        .times("0s", "100s")
+        .network(between)
+        .keys("count = 200_000");
+    let direct = text.clone().replicas("here", "single = {}");
+    let asked = text
+        .clone()
+        .replicas("far here", "quorum = { r = 2, w = 2 }");
+    let upper = text
+        .replicas("here", "single = {}")
+        .with("cache.edge.ttl = '100ms', cache.upper = { at = ['here'], ttl = '100ms' }");
+
+    for text in [direct, asked, upper] {
+        let found = run(&text.readers("far", "500/s").text());
+        let expected = [
+            ("p50", 150.0),
+            ("p90", 190.0),
+            ("p99", 199.0),
+            ("mean", 150.0),
+        ];
+        assert_latencies(&found, 0.005, &expected);
+    }
+}

@@ -1,0 +1,177 @@
+//! Queueing results for one replica with all clients nearby, so only its servers take time. The
+//! mean service time is 1 ms; times are in milliseconds.
+
+use edgelag_stats::Estimate;
+use edgelag_test_support::lab::{Finding, RESOLUTION, agrees_within, millis, run};
+use edgelag_test_support::scenario_text::scenario;
+
+/// Poisson reads with `rate` per second, served as in `site`.
+fn station(rate: f64, horizon: u32, site: &str) -> Finding {
+    let text = scenario()
+        .seed(11)
+        .times("2s", &format!("{horizon}s"))
+        .keys("count = 10")
+        .replicas("here", "quorum = { r = 1, w = 1 }")
+        .clients("users", "here", &format!("arrivals.poisson = '{rate}/s'"))
+        .table("site.store", &format!("at = 'here', {site}"));
+    run(&text.text())
+}
+
+const EXPONENTIAL: &str = "service.replica_read.exponential.mean = '1ms'";
+
+/// Queues correlate successive requests, so trials vary more.
+#[track_caller]
+fn agrees(what: &str, found: Estimate, expected: f64) {
+    agrees_within(0.02, what, found, expected, 0.0);
+}
+
+#[track_caller]
+fn agrees_in_resolution(what: &str, found: Estimate, expected: f64) {
+    agrees_within(0.02, what, found, expected, RESOLUTION * expected);
+}
+
+/// A statistic of the time in the queue.
+fn wait(found: &Finding, stat: &str) -> Estimate {
+    millis(found.site("here", "queue_wait", stat))
+}
+
+/// A statistic of the time in the queue and in service.
+fn latency(found: &Finding, stat: &str) -> Estimate {
+    millis(found.read("latency", stat))
+}
+
+fn queue_length(found: &Finding) -> Estimate {
+    found.site("here", "queue_length", "mean")
+}
+
+fn utilisation(found: &Finding) -> Estimate {
+    found.site("here", "utilisation", "rate")
+}
+
+/// M/M/1 with load ρ = 0.8. The time in the system is exponential with the mean 1 / (1 − ρ). The
+/// share ρ of requests waits, for a time of the same distribution.
+#[test]
+#[ignore = "slow: 5 s"]
+fn one_server_matches_m_m_1() {
+    let found = station(800.0, 402, EXPONENTIAL);
+
+    agrees("utilisation", utilisation(&found), 0.8);
+    agrees("share that waits", found.waits("here"), 0.8);
+    agrees("queue length", queue_length(&found), 3.2);
+    agrees("mean wait", wait(&found, "mean"), 4.0);
+    agrees_in_resolution(
+        "p99 of the wait",
+        wait(&found, "p99"),
+        21.910_133_173_369_41,
+    );
+
+    agrees("mean time", latency(&found, "mean"), 5.0);
+    agrees_in_resolution("p50", latency(&found, "p50"), 3.465_735_902_799_727);
+    agrees_in_resolution("p90", latency(&found, "p90"), 11.512_925_464_970_232);
+    agrees_in_resolution("p99", latency(&found, "p99"), 23.025_850_929_940_464);
+}
+
+/// M/M/5 with load 0.8. Erlang's C formula gives the share of requests that wait.
+#[test]
+#[ignore = "slow: 3 s"]
+fn five_servers_match_erlang_c() {
+    let found = station(4_000.0, 62, &format!("servers = 5, {EXPONENTIAL}"));
+    let erlang_c = 0.554_112_554_112_554_1;
+
+    agrees("share that waits", found.waits("here"), erlang_c);
+    agrees(
+        "queue length",
+        queue_length(&found),
+        2.216_450_216_450_216_4,
+    );
+    // The servers can do one request per millisecond more than arrive.
+    agrees("mean wait", wait(&found, "mean"), erlang_c);
+    agrees_in_resolution(
+        "p99 of the wait",
+        wait(&found, "p99"),
+        4.014_782_739_385_915,
+    );
+
+    agrees("mean time", latency(&found, "mean"), 1.554_112_554_112_554);
+    agrees_in_resolution("p50", latency(&found, "p50"), 1.204_394_923_580_198_7);
+    agrees_in_resolution("p99", latency(&found, "p99"), 6.079_662_524_508_263);
+}
+
+/// M/M/5/5: requests never wait, and are rejected if all five servers are busy (Erlang B).
+#[test]
+fn servers_without_a_queue_match_erlang_b() {
+    let servers = format!("servers = 5, queue = 0, {EXPONENTIAL}");
+    let found = station(4_000.0, 12, &servers);
+    let erlang_b = 0.199_066_874_027_993_78;
+
+    agrees("refused", found.read("overloaded", "rate"), erlang_b);
+    let refused_there = found.site("here", "overloaded", "rate");
+    agrees("refused there", refused_there, erlang_b);
+    agrees("mean time", latency(&found, "mean"), 1.0);
+}
+
+/// M/G/1 with load 0.7: the mean wait follows the Pollaczek-Khinchine formula for any distribution.
+#[test]
+#[ignore = "slow: 10 s"]
+fn mean_waits_match_pollaczek_khinchine() {
+    // Two exponentials, each with half of the load; the squared coefficient of variation is 4.
+    let weight = 0.5 * (1.0 + 0.6f64.sqrt());
+    let [short, long] = [weight, 1.0 - weight].map(|weight| {
+        let mean = (0.5e6 / weight).round();
+        format!("{{ weight = {weight}, of.exponential.mean = '{mean}ns' }}")
+    });
+    let mixture = format!("mixture = [{short}, {long}]");
+    let constant = "constant = '1ms'";
+    let gamma = "gamma = { shape = 2, mean = '1ms' }";
+    let lognormal = "lognormal = { median = '606531ns', sigma = 1 }";
+
+    for (law, mean_wait) in [
+        (constant, 1.166_666_666_666_666_5),
+        (gamma, 1.749_999_999_999_999_6),
+        (lognormal, 3.171_328_799_868_885_3),
+        (&mixture, 5.833_333_333_333_332),
+    ] {
+        let found = station(700.0, 252, &format!("service.replica_read = {{ {law} }}"));
+        agrees(law, wait(&found, "mean"), mean_wait);
+        agrees("share that waits", found.waits("here"), 0.7);
+        if law == constant {
+            agrees_in_resolution("p99 of M/D/1", wait(&found, "p99"), 6.485_499_428_958_139);
+        }
+    }
+}
+
+/// M/M/1/5, the one in service included: with ρ = 0.9, the share (1 − ρ) ρ⁵ / (1 − ρ⁶) of
+/// requests finds it full.
+#[test]
+#[ignore = "slow: 3 s"]
+fn a_full_queue_rejects_requests() {
+    let found = station(900.0, 102, &format!("queue = 4, {EXPONENTIAL}"));
+    let refused = found.read("overloaded", "rate");
+    let answered = found.read("operations", "rate");
+
+    agrees("refused", refused, 0.126_022_549_988_368_6);
+    agrees("answered", answered, 786.579_705_010_468_3);
+    agrees("mean time", latency(&found, "mean"), 2.790_285_951_503_016);
+}
+
+/// M/G/∞: the mean number in service is the arrival rate times the mean service time, for any
+/// distribution. Requests never wait.
+#[test]
+fn requests_do_not_wait_for_free_servers() {
+    for law in [
+        r#"constant = "2s""#,
+        r#"lognormal = { median = "1213061319ns", sigma = 1 }"#,
+    ] {
+        let servers = format!("servers = 1000, service.replica_read = {{ {law} }}");
+        let found = station(3.0, 20_002, &servers);
+
+        let share = utilisation(&found);
+        let busy_servers = Estimate {
+            value: share.value * 1000.0,
+            interval: share.interval.map(|(lo, hi)| (lo * 1000.0, hi * 1000.0)),
+            ..share
+        };
+        agrees(law, busy_servers, 6.0);
+        assert_eq!(wait(&found, "mean").value, 0.0);
+    }
+}

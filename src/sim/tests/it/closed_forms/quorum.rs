@@ -1,0 +1,257 @@
+//! Latencies of quorums: the k-th fastest of n round trips. Times are milliseconds.
+
+use edgelag_model::workload::OpKind;
+use edgelag_test_support::lab::{
+    RESOLUTION, TRIALS, agrees, agrees_in_resolution, agrees_within, millis, run,
+};
+use edgelag_test_support::scenario_text::scenario;
+
+use super::names;
+
+/// Clients at their coordinator `hub` begin one operation per second. Each waits for `k` of the
+/// replicas `r1` to `rn`.
+struct Quorum<'a> {
+    /// `read` or `write`.
+    operation: &'a str,
+    k: usize,
+    n: usize,
+    network: &'a str,
+    /// The number of operations in all trials together.
+    operations: u32,
+}
+
+impl Quorum<'_> {
+    #[track_caller]
+    fn assert_latency(&self, mean: f64, percentiles: &[(&str, f64)]) {
+        let Quorum {
+            operation, k, n, ..
+        } = *self;
+        let sizes = match operation {
+            "read" => format!("n = {n}, r = {k}, w = 1"),
+            _ => format!("n = {n}, r = 1, w = {k}"),
+        };
+        let policy = format!("quorum = {{ {sizes}, coordinator = 'local' }}");
+        let clients = format!("arrivals.every = '1s', mix.{operation} = 1");
+        let text = scenario()
+            .seed(20)
+            .times("0s", &format!("{}s", self.operations / TRIALS))
+            .network(self.network)
+            .replicas(&names("r", n), &policy)
+            .clients("clients", "hub", &clients);
+
+        let found = run(&text.text());
+        agrees(
+            "mean",
+            millis(found.figure(operation, "latency", "mean")),
+            mean,
+        );
+        for &(stat, expected) in percentiles {
+            let latency = millis(found.figure(operation, "latency", stat));
+            agrees_in_resolution(stat, latency, expected);
+        }
+    }
+}
+
+/// The 2nd of 3 exponential round trips of rate 0.1: mean Σ 1/(0.1 i) over i = 2..3; the q-quantile
+/// is −ln(1 − B)/0.1 with B that of Beta(2, 2), an order statistic of uniforms (David and Nagaraja,
+/// §2.1).
+#[test]
+#[ignore = "slow: 4 s"]
+fn the_second_of_three_exponential() {
+    let quorum = Quorum {
+        operation: "read",
+        k: 2,
+        n: 3,
+        network: "legs = { read_request = '0s', read_response.exponential.mean = '10ms' }",
+        operations: 5_000_000,
+    };
+    let percentiles = [
+        ("p50", 6.931_471_805_599_452),
+        ("p95", 19.998_885_871_102_32),
+        ("p99", 28.318_609_507_231_464),
+        ("p99.9", 39.970_225_606_447_28),
+    ];
+    quorum.assert_latency(8.333_333_333_333_332, &percentiles);
+}
+
+/// Cassandra's `speculative_retry = 95p`. Each read asks one random replica, and another one after
+/// d, the 0.95-quantile of earlier reads. So d = 10 ln 20 ms, and the 0.99-quantile is (d + 10 ln
+/// 100)/2 = 38.0 ms instead of 46.1 ms, as derived for the hedged reads of clients in
+/// `failures.rs`.
+#[test]
+fn a_second_request_after_a_percentile_shortens_the_tail() {
+    let text = scenario()
+        .seed(4)
+        .times("20s", "50s")
+        .network("legs = { read_request = '0s', read_response.exponential.mean = '10ms' }")
+        .replicas(
+            "r1 r2 r3",
+            "quorum = { r = 1, w = 1, coordinator = 'local', reads_to = 'random', hedge.quantile \
+             = 0.95 }",
+        )
+        .readers("hub", "100/s");
+
+    let wait = 10.0 * f64::ln(20.0);
+    let last = 10.0 * f64::ln(100.0);
+    let expected = f64::midpoint(wait, last);
+
+    // The standard deviation of the quantile after 2,000 reads.
+    let slack = RESOLUTION * expected + 10.0 * (0.05f64 * 0.95 / 2_000.0).sqrt() / 0.05 / 2.0;
+    let p99 = millis(run(&text.text()).read("latency", "p99"));
+    agrees_within(0.01, "p99", p99, expected, slack);
+}
+
+/// The 3rd of 5 by the same formulas, for writes.
+#[test]
+#[ignore = "slow: 9 s"]
+fn the_third_of_five_exponential() {
+    let quorum = Quorum {
+        operation: "write",
+        k: 3,
+        n: 5,
+        network: "legs = { write_request = '0s', write_ack.exponential.mean = '10ms' }",
+        operations: 4_000_000,
+    };
+    let percentiles = [
+        ("p50", 6.931_471_805_599_452),
+        ("p95", 16.646_579_726_018_373),
+        ("p99", 22.477_196_725_200_88),
+        ("p99.9", 30.459_335_712_195_177),
+    ];
+    quorum.assert_latency(7.833_333_333_333_333, &percentiles);
+}
+
+/// Each replica has its own log-normal delay.
+fn lognormal_answers(leg: &str, medians_and_sigmas: &[(f64, f64)]) -> String {
+    let mut links = Vec::new();
+    for (replica, (median, sigma)) in (1..).zip(medians_and_sigmas) {
+        let delay = format!("lognormal = {{ median = '{median}ms', sigma = {sigma} }}");
+        links.push(format!("{{ to = 'r{replica}', legs.{leg}.{delay} }}"));
+    }
+    format!("rtt.constant = '0s', link = [{}]", links.join(", "))
+}
+
+/// The 3rd of 5 log-normal round trips with different parameters: the tail of a Poisson-binomial
+/// count of their distribution functions, integrated numerically.
+#[test]
+fn the_third_of_five_that_differ() {
+    let trips = [
+        (5.0, 0.3),
+        (40.0, 0.3),
+        (80.0, 0.4),
+        (120.0, 0.4),
+        (200.0, 0.5),
+    ];
+    let quorum = Quorum {
+        operation: "read",
+        k: 3,
+        n: 5,
+        network: &lognormal_answers("read_response", &trips),
+        operations: 1_000_000,
+    };
+    let percentiles = [
+        ("p50", 74.527_152_441_046_38),
+        ("p95", 125.087_789_017_455_78),
+        ("p99", 153.078_359_436_477_8),
+    ];
+    quorum.assert_latency(78.320_640_964_716_96, &percentiles);
+}
+
+/// The 2nd of 3 acknowledgements with different parameters, by the same integral.
+#[test]
+fn the_second_of_three_that_differ() {
+    let trips = [(1.0, 0.2), (12.0, 0.5), (35.0, 0.5)];
+    let quorum = Quorum {
+        operation: "write",
+        k: 2,
+        n: 3,
+        network: &lognormal_answers("write_ack", &trips),
+        operations: 1_000_000,
+    };
+    let percentiles = [
+        ("p50", 11.883_187_372_718_025),
+        ("p95", 25.337_771_265_306_806),
+        ("p99", 33.863_439_206_524_17),
+    ];
+    quorum.assert_latency(13.152_141_577_726_477, &percentiles);
+}
+
+/// The 2nd of 3 round trips of two exponential legs of rates 0.2 and 0.1: each is hypoexponential
+/// with 1 − (0.1 exp(−0.2t) − 0.2 exp(−0.1t))/(0.1 − 0.2), and a binomial tail counts them.
+#[test]
+fn a_round_trip_is_the_sum_of_two_legs() {
+    let quorum = Quorum {
+        operation: "read",
+        k: 2,
+        n: 3,
+        network: "legs.read_request.exponential.mean = '5ms', \
+                  legs.read_response.exponential.mean = '10ms'",
+        operations: 1_500_000,
+    };
+    let percentiles = [
+        ("p50", 12.279_471_772_995_155),
+        ("p95", 26.573_388_398_948_758),
+        ("p99", 35.099_460_003_168_87),
+    ];
+    quorum.assert_latency(13.499_999_999_999_996, &percentiles);
+}
+
+/// A write that all of 10 replicas acknowledge, each after an exponential time of rate 0.05: the
+/// mean is the 10th harmonic number over 0.05, the 99th percentile −ln(1 − 0.99^(1/10))/0.05.
+#[test]
+fn a_write_to_all_waits_for_the_last_of_ten() {
+    let quorum = Quorum {
+        operation: "write",
+        k: 10,
+        n: 10,
+        network: "legs = { write_request.exponential.mean = '20ms', write_ack = '0s' }",
+        operations: 600_000,
+    };
+    quorum.assert_latency(58.579_365_079_365_076, &[("p99", 138.064_735_889_521_96)]);
+}
+
+/// A leader with round trips of 0, 11, 69, 78 and 139 ms commits with a majority at the third
+/// smallest, to the nanosecond, and with all of them at the greatest.
+#[test]
+fn constant_round_trips_to_the_nanosecond() {
+    let quorum = |w: u32| format!("quorum = {{ r = 1, w = {w}, coordinator.at = 'r1' }}");
+    let backups = |mode: &str| format!("primary-backup = {{ primary = 'r1', mode = {mode} }}");
+    let settings = [
+        (quorum(1), 0.0),
+        (quorum(3), 0.069),
+        (quorum(5), 0.139),
+        (backups("'asynchronous'"), 0.0),
+        (backups("{ semi-synchronous = 2 }"), 0.069),
+        (backups("'synchronous'"), 0.139),
+    ];
+
+    for (replication, seconds) in settings {
+        let text = scenario()
+            .times("0s", "100s")
+            .network("rtt.matrix = 'rtt.csv'")
+            .replicas("r1 r2 r3 r4 r5", &replication)
+            .visibility("")
+            .clients("clients", "r1", "arrivals.every = '1s', mix.write = 1");
+        let found = run(&text.text());
+        let nanos = (seconds * 1e9) as u64;
+        let extremes = found.each(|tally| {
+            let latency = &tally.all.op(OpKind::Write).latency;
+            (latency.count(), latency.min(), latency.max())
+        });
+        let extremes: Vec<_> = extremes.collect();
+
+        assert_eq!(
+            extremes,
+            [(100, Some(nanos), Some(nanos)); 20],
+            "{replication}"
+        );
+
+        for stat in ["p50", "p99.9", "max"] {
+            assert_eq!(
+                found.write("latency", stat).value,
+                seconds,
+                "{replication}: {stat}"
+            );
+        }
+    }
+}

@@ -1,0 +1,434 @@
+//! How long old values can be read: `stale_for`.
+
+use indoc::indoc;
+
+use edgelag_experiment::Row;
+use edgelag_model::case::{MetricName, Stat};
+use edgelag_stats::Estimate;
+use edgelag_test_support::lab::{rows, run};
+
+/// The rows of `stale_for` in one run.
+struct StaleFor(Vec<Row>);
+
+impl StaleFor {
+    #[track_caller]
+    fn of(text: &str) -> StaleFor {
+        let mut rows = rows(text);
+        rows.retain(|row| row.metric() == MetricName::StaleFor);
+        StaleFor(rows)
+    }
+
+    /// In the namespace `kv`.
+    #[track_caller]
+    fn at(&self, location: Option<&str>, stat: Stat) -> Estimate {
+        let row = self.0.iter().find(|row| {
+            row.namespace() == Some("kv") && row.location() == location && row.stat() == stat
+        });
+        row.expect("the row exists").estimate
+    }
+
+    #[track_caller]
+    fn overall(&self, stat: Stat) -> Estimate {
+        self.at(None, stat)
+    }
+}
+
+/// Asserts that the truth lies in the interval, widened to twice its size, and that the interval is
+/// narrow enough to tell.
+#[track_caller]
+fn assert_covers(estimate: Estimate, truth: f64) {
+    let (low, high) = estimate.interval.expect("there are enough writes");
+    let margin = (high - low) / 2.0;
+
+    assert!(margin < 0.3 * truth, "{estimate:?} says little");
+    assert!(
+        (low - margin..=high + margin).contains(&truth),
+        "{estimate:?} instead of {truth}"
+    );
+}
+
+/// Asserts a maximum that the trials were long enough to show.
+#[track_caller]
+fn assert_up_to(estimate: Estimate, least: f64, most: f64) {
+    assert!((least..=most).contains(&estimate.value), "{estimate:?}");
+    assert_eq!(estimate.interval, None, "{estimate:?}");
+}
+
+#[track_caller]
+fn assert_at_least(estimate: Estimate, least: f64, most: f64) {
+    assert!((least..=most).contains(&estimate.value), "{estimate:?}");
+    assert!(estimate.is_lower_bound(), "{estimate:?}");
+}
+
+/// One store in Washington, and readers behind an edge cache in Frankfurt. Each of 50 keys is read
+/// 0.1 times a second.
+fn cached(horizon: &str, edge: &str, writers: &str) -> String {
+    format!(
+        r#"
+        trials = 10
+        horizon = "{horizon}"
+        network.rtt.constant = "2ms"
+
+        [namespace.kv]
+        keys.count = 50
+        replicas = ["IAD"]
+        replication.single = {{}}
+        cache.edge = {{ {edge} }}
+
+        [client]
+        readers = {{ at = "FRA", namespace = "kv", arrivals.poisson = "5/s" }}
+        writers = {{ at = "IAD", namespace = "kv", {writers} }}
+        "#
+    )
+}
+
+const SOFT_PURGE: &str = "ttl = '1h', stale_while_revalidate = '1d', purge.soft = true";
+const WRITES: &str = "arrivals.poisson = '1/s', mix.write = 1";
+
+/// The results of trials of 3 min, and of trials that are ten times as long.
+#[track_caller]
+fn short_and_long(edge: &str) -> [StaleFor; 2] {
+    // Short trials have few writes beyond the 99th percentile, so it takes more of them.
+    let short = cached("3min", edge, WRITES).replace("trials = 10", "trials = 40");
+    let long = cached("30min", edge, WRITES);
+    [StaleFor::of(&short), StaleFor::of(&long)]
+}
+
+/// The first read after a soft purge renews the entry, so the time is exponential with a mean of
+/// 10 s: the median is 10 ln 2 and the 99th percentile 10 ln 100. No read comes after the horizon,
+/// but that must not make the last writes take a day.
+#[test]
+fn a_soft_purge_lasts_until_the_next_read() {
+    for found in short_and_long(SOFT_PURGE) {
+        assert_covers(found.overall(Stat::P50), 6.931);
+        assert_covers(found.overall(Stat::P90), 23.026);
+        assert_covers(found.overall(Stat::P99), 46.052);
+        assert_at_least(found.overall(Stat::Max), 46.0, 200.0);
+    }
+}
+
+/// Law: the intervals of both horizons overlap, whatever ends the old values. No percentile is only
+/// a lower bound, whose interval would overlap with too much.
+#[test]
+fn percentiles_do_not_depend_on_the_horizon() {
+    let lost_purges = "ttl = '30s', stale_while_revalidate = '1d', purge.loss = 0.5";
+
+    for edge in ["ttl = '10s'", SOFT_PURGE, lost_purges] {
+        let [short, long] = short_and_long(edge);
+
+        for stat in [Stat::P50, Stat::P90, Stat::P99] {
+            let (short_low, short_high) = short.overall(stat).interval.unwrap();
+            let (long_low, long_high) = long.overall(stat).interval.unwrap();
+
+            assert!(short_high.is_finite(), "{edge}: {stat}");
+            assert!(long_high.is_finite(), "{edge}: {stat}");
+            assert!(
+                short_low <= long_high && long_low <= short_high,
+                "{edge}: {stat} is {short_low} to {short_high}, or {long_low} to {long_high}"
+            );
+        }
+    }
+}
+
+/// The purges of this preset are soft, and many of its keys are not read again in a trial of a few
+/// minutes. That says nothing about the 25 h for which their entries could be served.
+#[test]
+fn entries_that_nobody_has_read_again_give_a_lower_bound() {
+    let found = StaleFor::of("extends = 'preset:cdn-shield-fastly'");
+
+    assert_at_least(found.overall(Stat::P99), 60.0, 3600.0);
+    assert_at_least(found.overall(Stat::Max), 60.0, 3600.0);
+}
+
+/// A fifth of the purges is lost, and the next write of the key, once an hour, sends another one.
+/// So P(longer than t) = 0.2 · 0.989 · exp(−0.8 t / 1 h), where 0.989 is the chance of an entry.
+/// That is 1 % at 3.73 h.
+#[test]
+fn a_lost_purge_lasts_until_the_next_one() {
+    let found = StaleFor::of(
+        r#"
+        horizon = "12h"
+
+        [namespace.kv]
+        keys.count = 100
+        replicas = ["IAD"]
+        replication.single = {}
+        cache.edge = { ttl = "24h", purge = { loss = "20%" } }
+
+        [client]
+        readers = { at = "IAD", namespace = "kv", arrivals.poisson = "2/s" }
+        writers = { at = "IAD", namespace = "kv", arrivals.poisson = "100/h", mix.write = 1 }
+        "#,
+    );
+
+    assert_covers(found.overall(Stat::P99), 3.73 * 3600.0);
+    assert_at_least(found.overall(Stat::Max), 3.73 * 3600.0, 12.0 * 3600.0);
+}
+
+/// An entry is served for at most its TTL after a fetch of 1 ms, also if the key was deleted. The
+/// last writes outlive each trial, but like all others they would end within the TTL.
+#[test]
+fn a_ttl_bounds_the_maximum_of_writes_and_deletes() {
+    for operation in ["write", "delete"] {
+        let writers = format!("arrivals.poisson = '1/s', mix.{operation} = 1");
+
+        for horizon in ["1min", "10min"] {
+            let found = StaleFor::of(&cached(horizon, "ttl = '10s'", &writers));
+
+            assert_up_to(found.overall(Stat::Max), 9.5, 10.001);
+            assert_up_to(found.at(Some("FRA"), Stat::Max), 9.5, 10.001);
+        }
+    }
+}
+
+/// An entry with a TTL of 300 s exists in 30 of 31 cases, with a remaining time that is uniform.
+/// So after 70 s three quarters of the old values are still there, and the median is 145 s.
+#[test]
+fn times_beyond_the_horizon_are_lower_bounds() {
+    let found = StaleFor::of(&cached("70s", "ttl = '300s'", WRITES));
+
+    // Reads also miss writes from before the measured time.
+    assert_at_least(found.overall(Stat::Max), 60.0, 300.001);
+    for stat in [Stat::P50, Stat::P99] {
+        assert_at_least(found.overall(stat), 60.0, 70.0);
+        assert_at_least(found.at(Some("FRA"), stat), 60.0, 70.0);
+    }
+    assert_at_least(found.overall(Stat::Mean), 50.0, 70.0);
+
+    let curve = run(&cached("70s", "ttl = '300s'", WRITES))
+        .curves
+        .propagation;
+    let last = curve.last().expect("writes were followed");
+    assert!(last.estimate.value < 0.35, "{last:?}");
+}
+
+/// Without followed writes, only stale reads tell how long it takes.
+#[test]
+fn reads_alone_give_a_maximum() {
+    let unobserved = |edge: &str| {
+        let text = cached("70s", edge, WRITES);
+        StaleFor::of(&text.replace("keys.count", "visibility.writes = 0\nkeys.count"))
+    };
+
+    assert_up_to(unobserved("ttl = '10s'").overall(Stat::Max), 8.0, 10.001);
+    assert_at_least(unobserved("ttl = '1h'").overall(Stat::Max), 50.0, 3600.0);
+}
+
+/// Only read-backs read at `r`, which has each write after the lag of 3 s and half a round trip.
+#[test]
+fn the_place_of_a_read_back_counts() {
+    let text = r#"
+        trials = 3
+        horizon = "70s"
+        network.rtt.constant = "1ms"
+        locations.own = { p = {}, r = {} }
+
+        [namespace.kv]
+        keys.count = 10000
+        replicas = ["p", "r"]
+        replication.primary-backup = { primary = "p", lag = "3s" }
+
+        [client.app]
+        at = "p"
+        namespace = "kv"
+        arrivals.poisson = "10/s"
+        mix.write = 1
+        sessions = { users = 10, read_back = { at = "r", after = "100ms" } }
+    "#;
+    assert_eq!(run(text).read("fresh_at_commit", "rate").value, 0.0);
+
+    let found = StaleFor::of(text);
+    assert_up_to(found.overall(Stat::Max), 3.0005, 3.0005);
+    assert_up_to(found.at(Some("r"), Stat::Max), 3.0005, 3.0005);
+    assert!((found.overall(Stat::P50).value - 3.0005).abs() < 0.003);
+}
+
+/// Workers KV caches for 60 s, which a trial of 70 s can show. A late store adds some seconds.
+#[test]
+fn a_trial_that_is_hardly_longer_than_the_ttl_has_a_result() {
+    let found = StaleFor::of(
+        r#"
+        extends = "preset:workers-kv"
+        trials = 3
+        warmup = "0s"
+        horizon = "70s"
+        locations.edges = ["IAD", "FRA", "NRT"]
+        namespace.kv.keys.count = 3000
+        client.users = { arrivals.poisson = "100/s", mix = { read = 0.9, write = 0.1 } }
+        "#,
+    );
+
+    for stat in [Stat::P99, Stat::Max] {
+        let estimate = found.overall(stat);
+        assert!((55.0..80.0).contains(&estimate.value), "{estimate:?}");
+    }
+}
+
+/// Only some of the logouts are followed. Among the others, one reaches a store late and is then
+/// cached for a whole TTL of 60 s.
+#[test]
+fn the_maximum_includes_stale_reads_of_writes_that_are_not_followed() {
+    let found = run(r#"
+        extends = "preset:workers-kv"
+        trials = 2
+        horizon = "150s"
+        locations.edges = ["JFK", "SFO", "ORD", "LHR", "FRA", "GRU", "BOM", "SIN", "NRT", "SYD"]
+        namespace.kv.keys.count = 30_000
+        namespace.kv.visibility.writes = "1%"
+        client.users = { arrivals.poisson = "303/s", mix = { read = 200, write = 1, delete = 1 } }
+        "#);
+
+    let seconds = |nanos: u64| nanos as f64 / 1e9;
+    let read = found.each(|tally| tally.overdue.max().unwrap_or(0)).max();
+    let followed = found.each(|tally| tally.all.stale_times.sample.ended.max());
+
+    assert!(followed.max() < read, "the reads were not needed");
+    assert!(Some(found.read("stale_for", "max").value) >= read.map(seconds));
+}
+
+/// Three timers of 30 s with independent phases: the sum of three uniform times has a mean of 45 s,
+/// and exceeds 90 − 30 · 0.06^(1/3) = 78.3 s in 1 % of the cases.
+#[test]
+fn times_add_up_along_streams_of_changes() {
+    let store = "keys.count = 10, replicas = ['IAD'], replication.single = {}";
+    let found = StaleFor::of(&format!(
+        r#"
+        trials = 400
+        horizon = "20min"
+
+        [namespace]
+        registry = {{ {store} }}
+        response = {{ {store}, source = {{ namespace = "registry", batch = "30s" }} }}
+        client = {{ {store}, source = {{ namespace = "response", batch = "30s" }} }}
+        kv = {{ {store}, source = {{ namespace = "client", batch = "30s" }} }}
+
+        [client]
+        callers = {{ at = "IAD", namespace = "kv", arrivals.poisson = "0.1/s" }}
+        nodes = {{ at = "IAD", namespace = "registry", arrivals.poisson = "1/min", mix.write = 1 }}
+        "#
+    ));
+
+    assert_covers(found.overall(Stat::Mean), 45.0);
+    assert_covers(found.overall(Stat::P99), 78.26);
+    assert_up_to(found.overall(Stat::Max), 78.0, 90.01);
+}
+
+/// Three replicas with clients at each, and one fault.
+fn replicated(replication: &str, fault: &str) -> StaleFor {
+    StaleFor::of(&format!(
+        r#"
+        trials = 3
+        horizon = "60s"
+        network.rtt.constant = "40ms"
+        fault.tokyo = {{ {fault} }}
+
+        [namespace.kv]
+        keys.count = 1000
+        replicas = ["IAD", "FRA", "NRT"]
+        replication = {{ {replication} }}
+
+        [client.users]
+        at = ["IAD", "FRA", "NRT"]
+        namespace = "kv"
+        arrivals.poisson = "10/s"
+        mix = {{ read = 1, write = 1 }}
+        "#
+    ))
+}
+
+const TOKYO_IS_CUT_OFF: &str = "what.cut-off.at = 'NRT', at = '20s'";
+
+/// Tokyo lacks all writes for 20 s. Behind a majority quorum it refuses reads; as a backup it
+/// answers them.
+#[test]
+fn a_location_is_not_stale_while_it_refuses_reads() {
+    let fault = format!("{TOKYO_IS_CUT_OFF}, for = '20s'");
+
+    let quorum = replicated("quorum = { r = 2, w = 2 }", &fault);
+    assert_up_to(quorum.overall(Stat::Max), 0.0, 0.0);
+
+    let backups = replicated("primary-backup.primary = 'IAD'", &fault);
+    assert_up_to(backups.at(Some("NRT"), Stat::Max), 19.5, 35.0);
+    assert_up_to(backups.at(Some("FRA"), Stat::Max), 0.02, 0.02);
+}
+
+/// The trial ends the fault, so it cannot tell how long the backup would have stayed behind.
+#[test]
+fn a_fault_that_lasts_until_the_horizon_gives_a_lower_bound() {
+    let fault = format!("{TOKYO_IS_CUT_OFF}, for = '40s'");
+    let found = replicated("primary-backup.primary = 'IAD'", &fault);
+
+    assert_at_least(found.overall(Stat::Max), 39.5, 40.1);
+    assert_up_to(found.at(Some("FRA"), Stat::Max), 0.02, 0.02);
+}
+
+/// The partition lasts for an hour. Its first 3 s show less than the TTL does.
+#[test]
+fn a_fault_that_has_hardly_begun_gives_a_lower_bound() {
+    let text = cached("100s", "ttl = '30s'", WRITES);
+    let fault = indoc! {"
+        [fault.late]
+        what.cut-off.at = 'FRA'
+        at = '97s'
+        for = '1h'"};
+    let found = StaleFor::of(&format!("{text}{fault}"));
+
+    assert_at_least(found.overall(Stat::Max), 28.0, 34.0);
+    assert_at_least(found.at(Some("FRA"), Stat::Max), 28.0, 34.0);
+}
+
+/// In both cases an old value can last for the whole TTL, but less than one write in a million
+/// leaves one behind.
+#[test]
+fn a_ttl_that_no_write_has_met_gives_a_lower_bound() {
+    let lossy = "ttl = '30s', purge = { lease = true, loss = 1e-7 }";
+    let rarely_lost = cached("40s", lossy, WRITES);
+    let rarely_cached = cached("40s", "ttl = '30s'", WRITES)
+        .replace("keys.count = 50", "keys.count = 1_000_000")
+        .replace("\"5/s\"", "\"0.02/s\"");
+
+    for text in [rarely_lost, rarely_cached] {
+        let found = StaleFor::of(&text);
+        assert_at_least(found.overall(Stat::Max), 0.0, 0.01);
+        assert_at_least(found.at(Some("FRA"), Stat::Max), 0.0, 0.01);
+        assert!(!found.overall(Stat::Mean).is_lower_bound());
+    }
+}
+
+/// No entry outlasts a write, so the TTL does not matter.
+#[test]
+fn a_ttl_does_not_count_if_each_write_replaces_the_entry() {
+    let purged = cached("40s", "ttl = '30s', purge.lease = true", WRITES);
+    let written_through = cached("40s", "ttl = '30s', write_through = 1", WRITES)
+        .replace(r#"at = "IAD""#, r#"at = "FRA""#);
+
+    for text in [purged, written_through] {
+        assert_up_to(StaleFor::of(&text).overall(Stat::Max), 0.0, 0.01);
+    }
+}
+
+/// The only replica loses its disk at 20 s, with writes from the start on. Most keys are never
+/// written again.
+#[test]
+fn a_lost_write_is_stale_for_ever() {
+    let found = StaleFor::of(
+        r#"
+        trials = 2
+        horizon = "60s"
+
+        [client.users]
+        at = "IAD"
+        namespace = "kv"
+        arrivals.poisson = "4/s"
+        mix = { read = 1, write = 1 }
+
+        [namespace.kv]
+        keys.count = 100_000
+        replicas = ["IAD"]
+        replication.single = {}
+        outages = [{ replicas = ["IAD"], at = "20s", for = "1s", disk = "lost" }]
+        "#,
+    );
+
+    assert_at_least(found.overall(Stat::Max), 55.0, 120.0);
+}

@@ -1,0 +1,271 @@
+//! Cases at the limits of how the direct execution splits a trial. Unless a test says otherwise,
+//! the general execution is the reference.
+
+use indoc::{formatdoc, indoc};
+
+use edgelag_base::Failure;
+use edgelag_model::workload::OpKind;
+use edgelag_sim::inspect::run_by_location;
+use edgelag_sim::{Execution, run_trial};
+use edgelag_test_support::executions::assert_executions_agree;
+use edgelag_test_support::generator::Scenarios;
+use edgelag_test_support::lab::{load, load_with_file, without_events};
+
+fn agree(text: &str) {
+    assert_executions_agree(&load(text).cases[0]);
+}
+
+fn with_probes(policy: &str) -> String {
+    formatdoc! {r#"
+        trials = 1
+        horizon = "10s"
+        [namespace.kv]
+        keys.count = 5
+        replicas = ["FRA", "SIN", "SJC"]
+        replication.{policy}
+        visibility.delays = ["0s"]
+        [client.users]
+        at = ["LHR", "NRT"]
+        namespace = "kv"
+        arrivals.poisson = "10/s"
+        mix = {{ read = 0.5, write = 0.5 }}
+    "#}
+}
+
+#[test]
+fn executions_agree_on_probes() {
+    for policy in [
+        "quorum = { r = 2, w = 2 }",
+        "quorum = { r = 1, w = 2 }",
+        "quorum = { r = 2, w = 2 }\ntimeout = \"30ms\"",
+        "quorum = { r = 2, w = 2 }\ncache.edge.ttl = \"1s\"",
+        r#"primary-backup = { primary = "FRA", read_from = "primary" }"#,
+        r#"primary-backup = { primary = "FRA" }"#,
+        r#"consensus = { leader = "FRA" }"#,
+        r#"consensus = { leader = "FRA", reads = "local" }"#,
+    ] {
+        agree(&with_probes(policy));
+    }
+}
+
+/// With such short tombstones, old values return. Users who have seen the delete would wait for it
+/// forever.
+#[test]
+fn tokens_of_forgotten_deletes_time_out() {
+    let text = indoc! {r#"
+        trials = 1
+        horizon = "20s"
+        [namespace.kv]
+        keys.count = 200
+        replicas = ["FRA", "SIN"]
+        replication.gossip = { every = "100ms", tombstones = "0s" }
+        [client.users]
+        at = "FRA"
+        namespace = "kv"
+        arrivals.poisson = "20/s"
+        mix = { read = 0.7, delete = 0.3 }
+        sessions.users = 1
+        token.when_behind = "wait"
+    "#};
+
+    let trial = run_trial(&load(text).cases[0], 0, Execution::Direct, 1, &|_| true)
+        .expect("it exceeds no limit");
+    assert!(trial.namespaces[0].all.op(OpKind::Read).failed[Failure::TimedOut as usize] > 0);
+}
+
+/// By hand: the first read stores the key for 60 s instead of 2 s, so both others are hits.
+#[test]
+fn reads_of_a_trace_set_their_ttl() {
+    let text = indoc! {r#"
+        trials = 1
+        horizon = "20s"
+        client.c = { at = "FRA", namespace = "kv", trace.file = "t.csv" }
+        namespace.kv = { replicas = ["IAD"], replication.single = {}, cache.edge.ttl = "2s" }
+    "#};
+    let scenario = load_with_file(
+        text,
+        indoc! {"
+            time,key,op,ttl
+            0,k,read,60
+            5,k,read,60
+            10,k,read,60
+        "},
+    );
+
+    for execution in [Execution::Direct, Execution::General] {
+        let trial =
+            run_trial(&scenario.cases[0], 0, execution, 1, &|_| true).expect("it exceeds no limit");
+        assert_eq!(trial.namespaces[0].all.first.hits, 2, "{execution:?}");
+    }
+}
+
+/// The read takes no time, so it has ended when the next row begins.
+#[test]
+fn a_read_does_not_miss_the_write_in_the_next_row() {
+    for policy in ["single = {}", "quorum = { r = 1, w = 1 }"] {
+        let text = formatdoc! {r#"
+            trials = 1
+            horizon = "1s"
+            network.rtt.constant = "40ms"
+            client.c = {{ at = "FRA", namespace = "kv", trace.file = "t.csv" }}
+            namespace.kv = {{ replicas = ["FRA"], replication.{policy} }}
+        "#};
+
+        let scenario = load_with_file(&text, "time,key,op\n0.1,k,read\n0.1,k,delete\n");
+        for execution in [Execution::Direct, Execution::General] {
+            let trial = run_trial(&scenario.cases[0], 0, execution, 1, &|_| true)
+                .expect("it exceeds no limit");
+            let tally = &trial.namespaces[0];
+            assert_eq!(tally.all.op(OpKind::Read).judged.stale, 0, "{text}");
+            assert_eq!(tally.not_found, 0, "{text}");
+        }
+    }
+}
+
+/// The expected numbers of groups follow from "Threads" in `docs/src/model/execution.md`.
+#[test]
+fn only_independent_keys_are_divided() {
+    let groups = |quorum: &str, more: &str| {
+        let text = formatdoc! {r#"
+            horizon = "10s"
+            namespace.kv.keys.count = 2_000_000
+            namespace.kv.replicas = ["FRA", "IAD", "SIN"]
+            namespace.kv.replication.quorum = {{ r = 1, w = 1{quorum} }}
+            client.users.at = "FRA"
+            client.users.namespace = "kv"
+            client.users.reads = "10/s"
+            client.users.updates = "1/s"
+            {more}
+        "#};
+        load(&text).cases[0].key_groups(4)
+    };
+    assert_eq!(groups("", ""), 4);
+
+    for (quorum, more) in [
+        (", reads_to = 'nearest', hedge.quantile = 0.9", ""),
+        ("", "namespace.kv.quota.writes = '1000/s'"),
+        ("", "client.users.sessions.users = 2"),
+        (
+            "",
+            "site.all = { at = 'FRA', service.replica_read = '1ms' }",
+        ),
+    ] {
+        assert_eq!(groups(quorum, more), 1, "{quorum}{more}");
+    }
+}
+
+/// Delays vary so much that writes would overtake those of other keys, if the log did not keep
+/// their order.
+#[test]
+fn threads_keep_the_order_of_a_log() {
+    let text = indoc! {r#"
+        trials = 1
+        horizon = "2s"
+        network = { rtt.constant = "10ms", jitter.exponential.mean = "50ms" }
+        [namespace.kv]
+        replicas = ["IAD", "FRA"]
+        keys.count = 10
+        replication.multi-primary.fan_out = "log"
+        [client.c]
+        at = ["IAD", "FRA"]
+        namespace = "kv"
+        arrivals.poisson = "200/s"
+        mix = { read = 0.5, update = 0.5 }
+    "#};
+    agree(text);
+}
+
+/// Followed writes must notice that a replica takes an old value back.
+#[test]
+fn followed_deletes_are_forgotten() {
+    let text = indoc! {r#"
+        trials = 20
+        horizon = "500ms"
+        network.rtt.constant = "10ms"
+        [namespace.kv]
+        replicas = ["LHR", "IAD", "NRT"]
+        keys.count = 2
+        replication.gossip = { every = "20ms", tombstones = "4ms" }
+        cache.edge = { ttl = "30ms", purge = { delay = "0ms", lease = true } }
+        [client.c]
+        at = ["NRT", "SYD"]
+        namespace = "kv"
+        arrivals.every = "4ms"
+        mix = { read = 0.7, write = 0.2, delete = 0.1 }
+    "#};
+    agree(text);
+}
+
+/// The namespace with the lag has no third replica.
+#[test]
+fn outages_concern_only_the_replicas_of_their_namespace() {
+    let text = indoc! {r#"
+        trials = 1
+        horizon = "1s"
+        client.a = { at = "IAD", namespace = "a", arrivals.poisson = "50/s", mix.write = 1 }
+        client.b = { at = "IAD", namespace = "b", arrivals.poisson = "50/s" }
+        [namespace.a]
+        replicas = ["IAD", "FRA"]
+        keys.count = 1
+        replication.primary-backup = { primary = "IAD", lag = "50ms" }
+        [namespace.b]
+        replicas = ["IAD", "FRA", "NRT"]
+        replication.quorum = { r = 1, w = 1 }
+        keys.count = 1
+        outages = [{ replicas = ["NRT"], at = "500ms", for = "100ms" }]
+    "#};
+    agree(text);
+}
+
+/// About ten reads of a location are in progress when it goes down. All fail at once, and the
+/// budget allows ten retries, so their order decides which reads are retried.
+#[test]
+fn executions_agree_on_who_may_retry() {
+    let text = indoc! {r#"
+        trials = 10
+        seed = 1
+        horizon = "20s"
+        [namespace.kv]
+        keys.count = 15
+        replicas = ["FRA"]
+        replication.single = {}
+        [client.users]
+        at = ["FRA", "SIN", "SJC"]
+        namespace = "kv"
+        arrivals.poisson = "60/s"
+        retries = { backoff = "100ms", budget = "10%" }
+        [fault.some]
+        what.site-down = { at = "SJC", clients = "next-nearest" }
+        rate = "600/h"
+        for = "2s"
+        noticed_after = "0s"
+    "#};
+
+    assert_executions_agree(&load(text).cases[0]);
+}
+
+/// Groups of locations with few reads are simulated key by key, others in order of time.
+#[test]
+#[ignore = "slow: 3 s"]
+fn groups_have_the_same_results_by_key_and_in_order_of_time() {
+    let mut compared = 0;
+    Scenarios::simultaneous_events().check(240, |sample| {
+        // Staleness bounds and some reads of a log need the order of time.
+        if sample.case().needs_time_order() {
+            return;
+        }
+
+        let in_time_order = run_by_location(sample.case(), 0, false).expect("it exceeds no limit");
+        let by_key = run_by_location(sample.case(), 0, true).expect("it exceeds no limit");
+        assert!(
+            without_events(&in_time_order) == without_events(&by_key),
+            "the counts differ"
+        );
+        compared += 1;
+    });
+
+    assert!(
+        compared > 150,
+        "only {compared} scenarios have no such order"
+    );
+}

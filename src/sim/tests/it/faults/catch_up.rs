@@ -1,0 +1,164 @@
+//! Central stores that return after a fault receive the writes that they missed.
+
+use indoc::formatdoc;
+
+use edgelag_scenario::{self as scenarios, Scenario};
+use edgelag_sim::Outcome;
+use edgelag_test_support::lab::{first_history, load, load_with_file};
+use edgelag_test_support::scenario_text::scenario;
+
+/// A write at `a` at 10 s, and a read at `b` at 20 s. A fault separates the two stores from 5 s to
+/// 15 s.
+const TEXT: &str = r#"
+    trials = 1
+    horizon = "30s"
+    locations.own = { a = {}, b = {} }
+    network.rtt.constant = "10ms"
+    [namespace.kv]
+    keys.count = 1
+    replicas = ["a", "b"]
+    replication.stores = { ack = "first", read = "nearest" }
+    [client.c]
+    at = ["a", "b"]
+    namespace = "kv"
+    trace = { file = "trace.csv", start = "0" }
+    [fault.f]
+    what = FAULT
+    at = "5s"
+    for = "10s"
+"#;
+const TRACE: &str = "time,key,op,location\n10,x,set,a\n20,x,get,b\n";
+const FAULTS: [&str; 3] = [
+    "{ site-down.at = 'b' }",
+    "{ cut-off.at = 'b' }",
+    "{ link-down = { to = 'b' } }",
+];
+
+fn loaded(fault: &str) -> Scenario {
+    load_with_file(&TEXT.replace("FAULT", fault), TRACE)
+}
+
+/// The number of versions that the read misses.
+fn behind(scenario: &Scenario) -> u32 {
+    let history = first_history(&scenario.cases[0]);
+    let read = history
+        .records
+        .iter()
+        .find_map(|record| match record.outcome {
+            Outcome::Read { behind, .. } => Some(behind),
+            Outcome::Write { .. } => None,
+        });
+    read.expect("there is a read")
+}
+
+/// By hand: the store requests what it missed at 15 s, and has it at most 50 ms later.
+#[test]
+fn a_store_that_returns_catches_up() {
+    for fault in FAULTS {
+        let healing = loaded(fault);
+        assert_eq!(behind(&healing), 0, "{fault}");
+        let warnings = healing.warnings().join("\n");
+        assert!(!warnings.contains("stale after it"), "{fault}");
+    }
+}
+
+/// Whether a warning says that reads stay stale after a site was down.
+fn warns_of_gap(quorum: &str, fault: &str) -> bool {
+    let text = formatdoc! {"
+        trials = 2
+        horizon = '9s'
+        [namespace.kv]
+        keys.count = 1
+        replicas = ['FRA', 'IAD', 'SIN']
+        replication.quorum = {{ {quorum} }}
+        cache.edge.ttl = '1s'
+        [client.c]
+        at = 'FRA'
+        namespace = 'kv'
+        arrivals.poisson = '9/s'
+        [fault.f]
+        at = '1s'
+        for = '1s'
+        what.site-down = {{ {fault} }}
+    "};
+    load(&text)
+        .warnings()
+        .iter()
+        .any(|warning| warning.contains("reads stay stale after it"))
+}
+
+/// Quorums without any repair have the same gap, unless each read asks a replica that has the
+/// write. Faults of caches and clocks make no replica miss a write.
+#[test]
+fn quorums_without_repair_are_warned_of() {
+    assert!(warns_of_gap("r = 1, w = 2", "at = 'FRA'"));
+    assert!(!warns_of_gap("r = 2, w = 2", "at = 'FRA'"));
+    assert!(!warns_of_gap("r = 1, w = 2, hints = {}", "at = 'FRA'"));
+    assert!(!warns_of_gap(
+        "r = 1, w = 2",
+        "at = 'FRA', caches_only = true"
+    ));
+}
+
+/// The milliseconds at which reads begin that miss the whole outage of their follower. Asserts that
+/// all other reads miss only the writes that are on their way.
+fn times_of_old_reads(policy: &str, serves: bool) -> Vec<u64> {
+    let text = scenario()
+        .trials(1)
+        .times("0s", "25s")
+        .network("rtt.constant = '200ms'")
+        .replicas("a b c", policy)
+        .with("outages = [{ replicas = ['c'], at = '10s', for = '10s', noticed_after = '0s' }]")
+        .with(&format!(
+            "catch_up = {{ rate = '1000/s', serves = {serves} }}"
+        ))
+        .clients("writer", "a", "arrivals.every = '10ms', mix.write = 1")
+        .clients("reader", "c", "arrivals.every = '9ms'");
+    let history = first_history(&load(&text.text()).cases[0]);
+
+    let mut times = Vec::new();
+    for record in history.records {
+        let Outcome::Read { behind, .. } = record.outcome else {
+            continue;
+        };
+        if behind >= 1_000 {
+            times.push(record.begun.as_nanos() / 1_000_000);
+        } else {
+            assert!(behind <= 21, "{policy}: {behind} at {:?}", record.begun);
+        }
+    }
+    times
+}
+
+/// A follower 100 ms away is down from 10 s to 20 s, while the leader commits 100 writes per second
+/// of one key. By hand: at 20.1 s the leader learns that it misses 10.2 s of writes, so 1,020. At
+/// 1,000 per second, the last arrives 1.12 s later. Until then the follower answers from what it
+/// had at 10 s, as Redis replicas, hot standbys of PostgreSQL and members of etcd do; with
+/// `serves = false`, others answer. Afterwards it lags by 100 ms, 10 writes, as before. A backup
+/// needs 0.8 s more to open its connection, and then 80 ms more for the writes of that time.
+#[test]
+fn a_follower_that_returns_serves_old_data_until_it_has_caught_up() {
+    for (policy, caught_up) in [
+        (
+            "consensus = { leader = 'a', reads = 'local' }",
+            21_200..21_230,
+        ),
+        ("primary-backup = { primary = 'a' }", 22_080..22_110),
+    ] {
+        let times = times_of_old_reads(policy, true);
+        let [first, last] = [times[0], times[times.len() - 1]];
+        assert!((20_000..20_010).contains(&first), "{policy}: {first}");
+        assert!(caught_up.contains(&last), "{policy}: {last}");
+
+        assert!(times_of_old_reads(policy, false).is_empty(), "{policy}");
+    }
+}
+
+/// Real systems repair what replicas miss; no preset may stay stale after an outage.
+#[test]
+fn every_preset_heals() {
+    for preset in scenarios::presets() {
+        let policy = &load(preset.text).cases[0].namespaces[0].policy;
+        assert!(!policy.keeps_gaps(), "{}", preset.name);
+    }
+}

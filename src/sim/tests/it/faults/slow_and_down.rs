@@ -1,0 +1,159 @@
+//! Worked examples of slow sites, and of requests lost with a failed site.
+
+use snapbox::str;
+
+use edgelag_base::Failure;
+use edgelag_experiment as experiment;
+use edgelag_model::workload::OpKind;
+use edgelag_sim::Execution;
+use edgelag_test_support::lab::{load, trial};
+use edgelag_test_support::scenario_text::scenario;
+use edgelag_test_support::snapshot::assert_text;
+
+/// A server with simultaneous faults, each with a name and the factor by which it slows the server.
+fn slow_server(faults: &[(&str, f64)]) -> String {
+    let mut text = scenario()
+        .trials(1)
+        .times("0s", "10s")
+        .replicas("here", "single = {}")
+        .clients("users", "here", "arrivals.every = '10ms'")
+        .table("site.store", "at = 'here', service.replica_read = '4ms'");
+    for (name, factor) in faults {
+        let slow = format!("what.site-slow = {{ at = 'here', factor = {factor:?} }}");
+        let fields = format!("{slow}, at = '1s', for = '1004ms'");
+        text = text.table(&format!("fault.{name}"), &fields);
+    }
+    text.text()
+}
+
+/// One server gets a request every 10 ms and needs 4 ms for each, or 16 ms during a fault of
+/// 1,004 ms with factor 4. It then starts 63 requests, whatever the phase. Request k, counted from
+/// 0, waits 6k ms. The first one afterwards waits 63 * 16 ms less 63 * 10 ms, and each later one
+/// 6 ms less than the one before. Factors of simultaneous faults multiply.
+#[test]
+fn a_slow_server_delays_requests_started_during_the_fault() {
+    let waited_during: u128 = (0..63).map(|k| 6 * k).sum();
+    let waited_after: u128 = (0..63).map(|k| 378 - 6 * k).sum();
+    let busy_nanos = 63 * 16_000_000 + 937 * 4_000_000;
+
+    for faults in [&[("one", 4.0)][..], &[("one", 2.0), ("two", 2.0)]] {
+        let trial = trial(&slow_server(faults));
+        let site = trial.sites[0].as_deref().expect("it has a server");
+        assert_eq!(site.waits.count(), 1_000);
+        assert_eq!(site.waits.sum() / 1_000_000, waited_during + waited_after);
+        // The last service can end after the horizon, which cuts off less than 4 ms.
+        assert_eq!(site.busy.next_multiple_of(4_000_000), busy_nanos);
+    }
+}
+
+/// The load is 16 ms of service in every 10 ms.
+#[test]
+fn a_server_that_a_fault_overloads_is_warned_of() {
+    let warnings = load(&slow_server(&[("one", 4.0)])).warnings().concat();
+    assert!(
+        warnings.contains("servers of here is 1.60 during `fault.one`"),
+        "{warnings}"
+    );
+    assert_text(
+        &warnings,
+        str![
+            "offered load exceeds capacity: the load on the servers of here is 1.60 during \
+             `fault.one`; the queue grows until the fault endsone trial gives no confidence \
+             intervals; set `trials` to 2 or more"
+        ],
+    );
+}
+
+/// The link gets a value every 50 ms and needs 100 ms for each. When the site fails after 10 s, 99
+/// of 200 values have left. The others are lost, and so are the 40 requested during the outage.
+/// Afterwards the link is free: of the 160 values until the horizon, value k takes 100 ms plus 50k
+/// ms, as before the fault. Lost values do not count as egress. The site's own clients can use it
+/// as soon as the fault ends, although others had noticed the fault.
+#[test]
+fn values_waiting_for_a_link_are_lost_when_the_site_fails() {
+    let text = scenario()
+        .trials(1)
+        .times("0s", "20s")
+        .keys("count = 1, size = '1kB'")
+        .replicas("here", "single = {}")
+        .clients("users", "here", "arrivals.every = '50ms'")
+        .table("site.store", "at = 'here', bandwidth = '10kB/s'")
+        .table(
+            "fault.down",
+            "what.site-down.at = 'here', at = '10s', for = '2s'",
+        );
+
+    let trial = trial(&text.text());
+    let reads = trial.namespaces[0].all.op(OpKind::Read);
+    let millis = |count: u128| (0..count).map(|k| 100 + 50 * k).sum::<u128>();
+    assert_eq!(reads.latency.count(), 99 + 160);
+    assert_eq!(reads.latency.sum() / 1_000_000, millis(99) + millis(160));
+    assert_eq!(reads.failed.iter().sum::<u64>(), 101 + 40);
+    assert_eq!(
+        trial.sites[0].as_deref().map(|site| site.egress),
+        Some((99 + 160) * 1_000)
+    );
+}
+
+/// The same for answers to clients elsewhere, which time out. In the second before the failure nine
+/// values leave, and part of a tenth.
+#[test]
+fn remote_clients_get_no_value_from_a_failed_link() {
+    let text = scenario()
+        .trials(1)
+        .times("0s", "20s")
+        .keys("count = 1, size = '1kB'")
+        .replicas("NRT", "single = {}")
+        .with("timeout = '5s'")
+        .clients(
+            "users",
+            "FRA",
+            "arrivals.bursts = { at = ['9s'], for = '1s', rate = '100/s' }",
+        )
+        .table("site.store", "at = 'NRT', bandwidth = '10kB/s'")
+        .table(
+            "fault.down",
+            "what.site-down.at = 'NRT', at = '10s', for = '2s'",
+        );
+
+    let trial = trial(&text.text());
+    let reads = trial.namespaces[0].all.op(OpKind::Read);
+    assert_eq!(reads.latency.count(), 9);
+    assert_eq!(
+        reads.failed.iter().sum::<u64>(),
+        reads.failed[Failure::TimedOut as usize]
+    );
+    assert!(reads.failed.iter().sum::<u64>() > 50, "about 100 began");
+}
+
+/// A sweep may start with an additional delay of zero, which equals a link without the fault: 80 ms
+/// round trip, and 180 ms with 50 ms more each way.
+#[test]
+fn a_slow_link_may_have_no_added_delay() {
+    let text = scenario()
+        .trials(1)
+        .times("0s", "100s")
+        .network("rtt.constant = '80ms'")
+        .namespace("kv")
+        .keys("count = 10")
+        .replicas("IAD", "single = {}")
+        .visibility("")
+        .clients("users", "FRA", "arrivals.poisson = '1/s'")
+        .table(
+            "fault.slow",
+            "what.link-slow = { added = '10ms' }, at = '20s', for = '40s'",
+        )
+        .table(
+            "sweep",
+            "'fault.slow.what.link-slow.added' = ['0ms', '50ms']",
+        );
+
+    let scenario = load(&text.text());
+    let outcomes =
+        experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true).expect("it runs");
+    for (case, expected) in [(0, 80.0), (1, 180.0)] {
+        let reads = outcomes[case].trials[0].namespaces[0].all.op(OpKind::Read);
+        let slowest = reads.latency.max().expect("there are reads") as f64 / 1e6;
+        assert!((slowest / expected - 1.0).abs() < 0.01, "{slowest} ms");
+    }
+}

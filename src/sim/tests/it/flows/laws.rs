@@ -1,0 +1,309 @@
+//! Laws of flows, over random scenarios.
+
+use edgelag_model::case::Break;
+use edgelag_sim::counters::{FlowTally, Observations};
+use edgelag_stats::Histogram;
+use edgelag_test_support::generator::part::{Part, fields, set};
+use edgelag_test_support::generator::policy::{self, ALL_MODES, ReadFrom, Reads};
+use edgelag_test_support::generator::{Context, Feature, Sample, Scenarios};
+
+use super::counts::{MS, all_broken, begun, broken, count_above, last_flow, last_step};
+
+/// Adds the clients `name`, after all others.
+fn with_clients(sample: &Sample, name: &str, settings: &str) -> Sample {
+    sample.with(&format!("client.{name} = {{ {settings} }}"))
+}
+
+/// Adds clients at all edges who begin ten flows a second.
+fn with_flow(sample: &Sample, steps: &str) -> Sample {
+    let settings = format!("at = 'edges', arrivals.every = '100ms', steps = [{steps}]");
+    with_clients(sample, "visitors", &settings)
+}
+
+/// Caches, faults and clients who do not wait for long.
+fn troubled() -> Scenarios {
+    Scenarios::any_policy()
+        .allow(&[
+            Feature::Caches,
+            Feature::Purges,
+            Feature::Outages,
+            Feature::Faults,
+        ])
+        .with_impatient_clients()
+}
+
+/// A trial without the counts that depend on how its operations are grouped into flows.
+fn operations_of(sample: &Sample) -> Observations {
+    Observations {
+        flows: Vec::new(),
+        events: 0,
+        ..sample.trial()
+    }
+}
+
+/// Asserts that the same operations got the same answers at the same times.
+#[track_caller]
+fn assert_same_operations(one: &Sample, other: &Sample) {
+    let one = operations_of(one);
+    let other = operations_of(other);
+    assert_eq!(one.fingerprint, other.fingerprint);
+    assert!(one.to_bytes() == other.to_bytes(), "the counts differ");
+}
+
+fn backups_with_log(context: &Context) -> Part {
+    let options = "fan_out = 'log', read_from = 'nearest', lag.exponential.mean = '300ms'";
+    policy::primary_backup_with(context, ALL_MODES, ReadFrom::Nearest)
+        .without("replication.primary-backup.fan_out")
+        .without("replication.primary-backup.lag")
+        .overridden_by(set("replication.primary-backup", fields(options)))
+}
+
+fn followers_that_answer(context: &Context) -> Part {
+    policy::consensus_with(context, &[Reads::Local]).without("replication.consensus.witnesses")
+}
+
+/// A replica applies a log in order, so whoever finds the second write of a change there also finds
+/// the first. One writer makes the changes one after the other. Without the log, the law fails.
+#[test]
+fn in_one_log_a_later_write_never_appears_without_an_earlier_one() {
+    let mut broken_without_log = 0;
+    let scenarios = Scenarios::any_policy()
+        .policies(&[backups_with_log, followers_that_answer])
+        .replace("namespace.kv.keys", fields("count = 2"));
+
+    scenarios.check(40, |sample| {
+        let writer = "arrivals.closed = { clients = 1, think = '200ms' }, at = 'FRA', \
+            steps = [{ write = 'kv', key = 'a' }, { write = 'kv', key = 'b' }]";
+        let readers = format!(
+            "at = {:?}, arrivals.poisson = '30/s', steps = [{{ read = 'kv', key = 'b' }}, \
+             {{ read = 'kv', key = 'a', requires = 'at-least' }}]",
+            sample.locations("namespace.kv.replicas")
+        );
+        let sample = with_clients(sample, "deploy", writer);
+        let sample = with_clients(&sample, "visitors", &readers);
+        assert_eq!(broken(&sample.trial(), Break::TooOld), 0);
+
+        let fan_out = "namespace.kv.replication.primary-backup.fan_out";
+        if sample.has(fan_out) {
+            broken_without_log += broken(&sample.without(fan_out).trial(), Break::TooOld);
+        }
+    });
+    assert!(broken_without_log > 100, "only {broken_without_log} broke");
+}
+
+/// The times of flows that read this number of keys at once.
+fn times_to_read(sample: &Sample, keys: i32) -> Histogram {
+    let steps = format!("steps = [{{ read = 'kv', keys = {keys} }}]");
+    let settings = format!("at = 'FRA', arrivals.every = '5ms', {steps}");
+    let trial = with_clients(sample, "visitors", &settings).trial();
+    last_flow(&trial).time.clone()
+}
+
+/// Reads that do not affect one another take independent times, and a step takes the longest. So if
+/// one read ends by t with probability p, then n do with p^n. Both shares are estimated from 2,000
+/// flows, and may differ by five standard errors.
+#[test]
+fn parallel_reads_multiply_their_distribution_functions() {
+    let mut with_random_times = 0;
+    let scenarios = Scenarios::simple().trials(1..=1).rates(1..=2);
+
+    scenarios.check(30, |sample| {
+        let keys = sample.pick(&[2, 3, 5]);
+        let one = times_to_read(sample, 1);
+        let several = times_to_read(sample, keys);
+
+        let t = one.quantile(0.75).expect("flows have ended");
+        let p = one.count_up_to(t) as f64 / 2_000.0;
+        let found = several.count_up_to(t) as f64 / 2_000.0;
+        let expected = p.powi(keys);
+        let slope = f64::from(keys) * p.powi(keys - 1);
+        let variance = (expected * (1.0 - expected) + slope * slope * p * (1.0 - p)) / 2_000.0;
+
+        // The last term allows for times that are too rare to occur among the single reads.
+        let tolerance = 5.0 * variance.sqrt() + 10.0 * f64::from(keys) / 2_000.0;
+        assert!(
+            (found - expected).abs() <= tolerance,
+            "{found} for {expected}"
+        );
+        with_random_times += usize::from(p < 0.9);
+    });
+    assert!(with_random_times >= 8, "only {with_random_times}");
+}
+
+/// Asserts that each flow appears once in each of the counts that concern it.
+fn assert_counts_add_up(tally: &FlowTally) {
+    let outcomes = tally.outcomes();
+    assert_eq!(tally.time.count(), outcomes.intact);
+    assert_eq!(tally.retries.iter().sum::<u64>(), outcomes.intact);
+
+    for cause in Break::ALL {
+        let at_steps = tally.steps.iter().map(|step| step.broken[cause as usize]);
+        assert_eq!(at_steps.sum::<u64>(), outcomes.broken[cause as usize]);
+    }
+    for step in &tally.steps {
+        let missed = step.broken[Break::TooOld as usize] + step.broken[Break::OwnMissed as usize];
+        assert_eq!(step.wait_needed.count() + step.wait_unknown, missed);
+        assert!(step.keep_needed.count() >= step.broken[Break::TooNew as usize]);
+    }
+}
+
+#[test]
+fn each_flow_that_begins_ends_intact_or_broken() {
+    let mut causes = [0; Break::ALL.len()];
+    let scenarios = troubled()
+        .always(Feature::Flows)
+        .allow(&[Feature::SecondNamespace, Feature::ChangeStreams]);
+
+    scenarios.check(60, |sample| {
+        if !sample.has("client.visitors.steps") {
+            return;
+        }
+        let regular = sample
+            .without("client.visitors.arrivals")
+            .with("client.visitors.arrivals.every = '100ms'");
+        let trial = regular.trial();
+
+        for (flow, tally) in regular.case().flows.iter().zip(&trial.flows) {
+            assert_counts_add_up(tally);
+            if flow.name == "visitors" {
+                assert_eq!(tally.outcomes().count(), regular.regular_operations());
+            }
+            for (sum, count) in causes.iter_mut().zip(tally.outcomes().broken) {
+                *sum += count;
+            }
+        }
+    });
+    assert!(causes.iter().all(|&count| count > 50), "{causes:?}");
+}
+
+#[test]
+fn a_flow_of_one_step_is_a_single_operation() {
+    troubled().check(40, |sample| {
+        let op = sample.pick(&["read", "write", "update", "delete"]);
+        let single = sample
+            .without("client.users.mix")
+            .with(&format!("client.users.mix.{op} = 1"));
+        let single = with_clients(
+            &single,
+            "others",
+            "at = 'edges', namespace = 'kv', \
+            arrivals.poisson = '5/s', mix = { read = 0.5, write = 0.5 }",
+        );
+        let flow = single
+            .without("client.users.mix")
+            .without("client.users.namespace")
+            .with(&format!("client.users.steps = [{{ {op} = 'kv' }}]"));
+
+        // Clients who only write cannot hedge.
+        if single.is_valid() {
+            assert_same_operations(&single, &flow);
+        }
+    });
+}
+
+#[test]
+fn read_back_is_a_write_and_a_read() {
+    troubled().check(30, |sample| {
+        let later = sample.pick(&["after = '0s'", "after.exponential.mean = '1s', at = 'SIN'"]);
+        let users = "at = ['FRA', 'NRT'], arrivals.poisson = '5/s', \
+            sessions.users = 4, sessions.route_change = 0.3";
+        let short = format!("namespace = 'kv', mix.write = 1, sessions.read_back = {{ {later} }}");
+        let long = format!("steps = [{{ write = 'kv' }}, {{ read = 'kv', {later} }}]");
+
+        let short = with_clients(sample, "visitors", &format!("{users}, {short}"));
+        let long = with_clients(sample, "visitors", &format!("{users}, {long}"));
+        assert_same_operations(&short, &long);
+    });
+}
+
+/// A trial with flows that read a key again after 1 s.
+fn read_twice(sample: &Sample, keep_millis: u64) -> Observations {
+    let second = format!("{{ read = 'kv', after = '1s', keep = '{keep_millis}ms' }}");
+    with_flow(sample, &format!("{{ read = 'kv' }}, {second}")).trial()
+}
+
+/// `keep` of the last step changes no operation. So the flows that break are those that needed more
+/// in any other run, within the 0.1 % of the histogram.
+#[test]
+fn a_longer_keep_saves_the_flows_that_needed_less() {
+    let mut saved = 0;
+    troubled().check(30, |sample| {
+        let keep = sample.pick(&[30, 200, 1_000]);
+        let short = read_twice(sample, 0);
+        let long = read_twice(sample, keep);
+        assert_eq!(short.fingerprint, long.fingerprint);
+
+        let needed = &last_step(&short).keep_needed;
+        let least = count_above(needed, keep * MS * 1_002 / 1_000);
+        let most = count_above(needed, keep * MS * 998 / 1_000);
+        let too_new = broken(&long, Break::TooNew);
+        assert!(
+            (least..=most).contains(&too_new),
+            "{too_new}, not {least} to {most}"
+        );
+
+        assert!(all_broken(&long) <= all_broken(&short));
+        saved += all_broken(&short) - all_broken(&long);
+    });
+    assert!(saved > 300, "only {saved} were saved");
+}
+
+fn leader_that_confirms(context: &Context) -> Part {
+    policy::consensus_with(context, &[Reads::ReadIndex, Reads::Log])
+}
+
+/// A read that begins after a write has ended finds it, or fails.
+#[test]
+fn stores_with_fresh_reads_never_miss_an_own_write() {
+    let mut intact = 0;
+    let scenarios = Scenarios::any_policy()
+        .policies(&[policy::single, policy::strict_quorum, leader_that_confirms])
+        .allow(&[Feature::Outages, Feature::Faults]);
+
+    scenarios.check(40, |sample| {
+        let op = sample.pick(&["write", "update", "delete"]);
+        let steps = format!("{{ {op} = 'kv' }}, {{ read = 'kv', at = ['SIN', 'GRU'] }}");
+        let trial = with_flow(sample, &steps).trial();
+
+        assert_eq!(all_broken(&trial), broken(&trial, Break::Failed));
+        intact += begun(&trial) - all_broken(&trial);
+    });
+    assert!(intact > 5_000, "only {intact} were intact");
+}
+
+/// Adds flows that write some keys, wait, and read them at any edge.
+fn with_read_back(sample: &Sample, keys: u32, wait_nanos: u64) -> Sample {
+    let write = format!("{{ write = 'kv', keys = {keys} }}");
+    let read = format!("{{ read = 'kv', keys = {keys}, at = 'edges', after = '{wait_nanos}ns' }}");
+
+    // With a warm start, a long wait starts the flows earlier, and they are no longer the same.
+    with_flow(sample, &format!("{write}, {read}")).with("start = 'cold'")
+}
+
+/// Without caches and repairs, reads change nothing. So the same flows read later what they missed.
+#[test]
+fn waiting_as_long_as_needed_breaks_no_flow() {
+    let mut saved = 0;
+    let scenarios = Scenarios::any_policy()
+        .never(Feature::ReadRepair)
+        .allow(&[Feature::PartialQuorums]);
+
+    scenarios.check(80, |sample| {
+        let keys = sample.pick(&[1, 1, 3]);
+        let hasty = with_read_back(sample, keys, 0).trial();
+        let step = last_step(&hasty);
+
+        // The histogram rounds by 0.1 %. A flow cannot be longer than the trial.
+        let longest = step.wait_needed.max().unwrap_or(0);
+        let patient = with_read_back(sample, keys, longest + longest / 1_000);
+        if patient.is_valid() {
+            let still_missed = broken(&patient.trial(), Break::OwnMissed);
+            assert!(
+                still_missed <= step.wait_unknown,
+                "{still_missed} after {longest} ns"
+            );
+            saved += step.wait_needed.count();
+        }
+    });
+    assert!(saved > 2_000, "only {saved} were saved");
+}

@@ -1,0 +1,8 @@
+//! Flows: steps that follow one another, the versions that they require, and the times to choose.
+
+mod counts;
+mod formulas;
+mod laws;
+mod versions;
+mod wait;
+mod warm_start;

@@ -1,0 +1,91 @@
+//! Which version a read requires when changes overlap, keys vanish, or steps have several keys.
+
+use edgelag_model::case::Break;
+use edgelag_test_support::fixtures::flows::client;
+use edgelag_test_support::lab;
+
+/// The share of the last client's flows that break for a cause. `more` has further tables.
+fn share(cause: Break, keys: u32, more: &str) -> f64 {
+    let store = format!("keys.count = {keys}, replicas = ['IAD'], replication.single = {{}}");
+    let text = format!(
+        "horizon = '10min'
+        namespace.a = {{ {store} }}
+        namespace.b = {{ {store} }}
+        {more}"
+    );
+
+    let outcomes = lab::trial(&text).flows.last().unwrap().outcomes();
+    assert!(outcomes.count() > 50);
+    outcomes.broken[cause as usize] as f64 / outcomes.count() as f64
+}
+
+fn visitors(second: &str) -> String {
+    let steps = format!("{{ read = 'a' }}, {{ read = 'b', {second} }}");
+    client("visitors", "poisson = '10/s'", &steps)
+}
+
+/// Each change writes `b` first, and no read is stale, in whichever order the changes began.
+#[test]
+fn changes_that_overtake_one_another_leave_no_key_behind() {
+    let steps = "{ read = 'a' }, { write = 'b', after.exponential.mean = '5s' }, { write = 'a' }";
+    let tables = client("deploy", "poisson = '1/s'", steps) + &visitors("requires = 'at-least'");
+
+    assert!(share(Break::TooOld, 1, &tables) <= 0.0);
+}
+
+/// `b` is gone for 45 of every 60 s, of which `keep` covers a part. The first change comes within
+/// a minute, which is a tenth of the trial.
+#[test]
+fn a_deleted_key_is_gone_after_it_was_kept() {
+    let steps = "{ write = 'b' }, { write = 'a' }, { delete = 'b', after = '15s' }";
+    for (keep, expected) in [(0, 0.75), (30, 0.25)] {
+        let tables =
+            client("deploy", "every = '60s'", steps) + &visitors(&format!("keep = '{keep}s'"));
+        let gone = share(Break::TooNew, 1, &tables) / expected;
+        assert!((0.85..1.1).contains(&gone), "{keep} {gone}");
+    }
+}
+
+#[test]
+fn an_expired_value_is_not_the_same_but_at_least_as_new() {
+    for (requires, expected) in [("same", 1.0), ("at-least", 0.0)] {
+        let steps =
+            format!("{{ write = 'a' }}, {{ read = 'a', after = '2s', requires = '{requires}' }}");
+        let tables = client("users", "every = '5s'", &steps) + "expires.constant = '1s'";
+        assert!((share(Break::TooNew, 1, &tables) - expected).abs() < 1e-9);
+    }
+}
+
+/// Without caches or delays, the keys that a change writes together always agree.
+#[test]
+fn a_change_links_only_the_items_that_both_steps_write() {
+    let steps = "{ write = 'a' }, { write = 'b', keys = 20 }";
+    let tables = client("deploy", "poisson = '1/s'", steps) + &visitors("");
+
+    assert!(share(Break::TooNew, 1_000, &tables) <= 0.0);
+}
+
+#[test]
+fn a_key_that_is_drawn_twice_does_not_replace_itself() {
+    let steps = "{ write = 'a', keys = 20 }, { read = 'a', keys = 20, requires = 'same' }";
+
+    assert!(share(Break::TooNew, 100, &client("users", "every = '5s'", steps)) <= 0.0);
+}
+
+/// FRA has no write for a minute, so every last read misses it.
+#[test]
+fn a_read_in_between_does_not_relieve_a_flow_of_its_own_write() {
+    let lagging = "[namespace.db]
+        keys.count = 1
+        replicas = ['IAD', 'FRA']
+        replication.primary-backup = { primary = 'IAD', mode = 'asynchronous', \
+          read_from = 'nearest', lag.constant = '1min' }\n";
+
+    for between in ["", ", at = 'FRA', requires = 'nothing'"] {
+        let steps = format!(
+            "{{ write = 'db' }}, {{ read = 'db'{between} }}, {{ read = 'db', at = 'FRA' }}"
+        );
+        let tables = lagging.to_owned() + &client("users", "every = '5s'", &steps);
+        assert!(share(Break::OwnMissed, 1, &tables) >= 1.0);
+    }
+}

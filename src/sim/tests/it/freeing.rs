@@ -1,0 +1,155 @@
+//! A trial frees old commits, and this changes no measurement.
+
+use edgelag_base::Freeing;
+use edgelag_model::case::Case;
+use edgelag_sim::counters::Observations;
+use edgelag_sim::inspect::{freed_commits, run_with_freeing};
+use edgelag_sim::{Execution, run_trial};
+use edgelag_test_support::generator::{Feature, Scenarios};
+use edgelag_test_support::lab::{load, load_with};
+
+/// Ten keys get 500 writes per second for 300 s.
+const MANY_WRITES: &str = r#"
+horizon = "300s"
+start = "cold"
+network.rtt.constant = "80ms"
+[namespace.kv]
+keys = { count = 10 }
+replicas = ["IAD", "FRA", "SIN"]
+replication.primary-backup = { primary = "IAD", lag.exponential.mean = "100ms" }
+cache.edge = { ttl = "1s" }
+visibility.writes = 0
+[client.users]
+at = ["FRA", "GRU"]
+namespace = "kv"
+arrivals.poisson = "300/s"
+mix = { read = 1, write = 1, update = 4 }
+"#;
+
+fn bytes_of(mut observations: Observations) -> Vec<u8> {
+    observations.events = 0;
+    observations.to_bytes()
+}
+
+fn usual_trial(case: &Case) -> Observations {
+    run_trial(case, 0, Execution::Direct, 1, &|_| true).expect("it exceeds no limit")
+}
+
+fn without_freeing(case: &Case) -> Vec<u8> {
+    let kept = run_with_freeing(case, 0, Execution::General, Freeing::Never);
+    bytes_of(kept.expect("it exceeds no limit"))
+}
+
+/// A version stays for its TTL and a margin of 10 s, and at most twice as long: 11,000 of the
+/// 150,000 commits, whose standard deviation is 400.
+#[test]
+#[ignore = "slow: 5 s"]
+fn old_commits_are_freed() {
+    for setting in [
+        "client.users.expires=500ms",
+        "namespace.kv.conflicts={ clock.skew.normal = '50ms' }",
+    ] {
+        let scenario = load_with(MANY_WRITES, &[setting.to_owned()]);
+        let case = &scenario.cases[0];
+
+        let freed = freed_commits(case, Freeing::WhenLarge).expect("it exceeds no limit");
+        assert!(freed > Some(137_000), "{freed:?} with {setting}");
+
+        assert!(bytes_of(usual_trial(case)) == without_freeing(case));
+    }
+}
+
+/// The promoted backup lacks the last writes, and others fail. A version stays 5 s longer, for the
+/// fault: at most 16,000 of the commits, which are 2,500 fewer.
+#[test]
+#[ignore = "slow: 5 s"]
+fn old_commits_are_freed_after_a_fault() {
+    let settings = [
+        "namespace.kv.timeout=1s",
+        "namespace.kv.replication.primary-backup.promote_after=2s",
+        "fault.cut={ what.cut-off.at = 'IAD', at = '100s', for = '5s' }",
+    ];
+    let scenario = load_with(MANY_WRITES, &settings.map(str::to_owned));
+    let case = &scenario.cases[0];
+
+    let freed = freed_commits(case, Freeing::WhenLarge).expect("it exceeds no limit");
+    assert!(freed > Some(129_000), "{freed:?}");
+
+    let usual = usual_trial(case);
+    assert!(usual.namespaces[0].lost_writes > 0);
+    assert!(bytes_of(usual) == without_freeing(case));
+}
+
+/// Answers take up to 30 s, so they are older than everything that is kept.
+#[test]
+#[ignore = "slow: 3 s"]
+fn a_trial_that_has_freed_too_early_is_repeated() {
+    let slow_clients = "access.uniform = { min = '0s', max = '30s' }";
+    let text = MANY_WRITES.replace("300s", "150s") + slow_clients;
+    let scenario = load(&text);
+    let case = &scenario.cases[0];
+    assert_eq!(freed_commits(case, Freeing::WhenLarge), Ok(None));
+
+    assert!(bytes_of(usual_trial(case)) == without_freeing(case));
+}
+
+/// The reference is a trial that frees nothing. Without a margin for messages, some trials free too
+/// early and others do not; the law needs both.
+fn assert_freeing_changes_nothing(scenarios: &Scenarios, cases: usize, least_of_each: usize) {
+    let mut in_time = 0;
+    let mut too_early = 0;
+    scenarios.check(cases, |sample| {
+        // Some of these send hints again every few nanoseconds, until a timeout of seconds.
+        let case = sample.case();
+        if case.horizon.as_nanos() < 1_000 {
+            return;
+        }
+
+        let expected = without_freeing(case);
+        for execution in [Execution::General, Execution::Direct] {
+            let freed = run_with_freeing(case, 0, execution, Freeing::Always);
+            let freed = bytes_of(freed.expect("it has the same queues"));
+            assert!(freed == expected, "{execution:?} differs");
+        }
+
+        match freed_commits(case, Freeing::Always).expect("it has the same queues") {
+            Some(freed) => in_time += usize::from(freed > 0),
+            None => too_early += 1,
+        }
+    });
+
+    println!("{in_time} free in time, {too_early} too early");
+    assert!(in_time >= least_of_each && too_early >= least_of_each);
+}
+
+#[test]
+#[ignore = "slow: 10 s"]
+fn freeing_changes_no_measurement() {
+    assert_freeing_changes_nothing(&Scenarios::all_settings(), 400, 5);
+}
+
+/// Traces keep all commits, so these scenarios have none.
+#[test]
+#[ignore = "slow: 10 s"]
+fn freeing_changes_nothing_during_faults() {
+    let scenarios = Scenarios::all_settings()
+        .never(Feature::Traces)
+        .always(Feature::Faults)
+        .sometimes(Feature::Updates, 60)
+        .sometimes(Feature::Clocks, 30);
+    assert_freeing_changes_nothing(&scenarios, 400, 10);
+}
+
+/// Without faults and traces, more scenarios have time to free something.
+#[test]
+#[ignore = "slow: 10 s"]
+fn freeing_changes_no_verdict_and_no_conflict() {
+    let scenarios = Scenarios::all_settings()
+        .never(Feature::Faults)
+        .never(Feature::Outages)
+        .never(Feature::Traces)
+        .sometimes(Feature::Updates, 60)
+        .sometimes(Feature::Clocks, 30)
+        .sometimes(Feature::ChangeStreams, 60);
+    assert_freeing_changes_nothing(&scenarios, 400, 20);
+}

@@ -1,0 +1,227 @@
+//! Isolated writes, sampled directly from delays and policy. They must give the same results as
+//! widely spaced writes of the traffic, for every policy.
+
+use std::sync::Mutex;
+
+use indoc::formatdoc;
+
+use edgelag_sim::{Execution, run_trial};
+use edgelag_test_support::lab::{Finding, TRIALS, agrees, load, run, standard_error};
+
+/// Writers at three locations, two of them with replicas. All messages arrive long before the next
+/// write.
+fn store(replication: &str, isolated_writes: u64) -> String {
+    format!(
+        r#"
+        seed = 33
+        trials = {TRIALS}
+        horizon = "50000s"
+        [network]
+        rtt.geo = {{ profile = "backbone" }}
+        jitter.exponential.mean = "30ms"
+        [[network.link]]
+        to = "FRA"
+        legs.write_request.mixture = [
+            {{ weight = 2, of.pareto = {{ min = "20ms", shape = 3 }} }},
+            {{ weight = 1, of.exponential.mean = "90ms" }},
+        ]
+        [namespace.kv]
+        keys.count = 1
+        replicas = ["IAD", "FRA", "SIN"]
+        replication.{replication}
+        [namespace.kv.visibility]
+        delays = ["0s", "10ms", "30ms", "80ms", "200ms"]
+        from = ["LHR", "IAD", "NRT"]
+        writes = 1
+        isolated_writes = {isolated_writes}
+        [client.writers]
+        at = ["GRU", "SIN"]
+        namespace = "kv"
+        arrivals.every = "100s"
+        mix = {{ read = 1, write = 2, delete = 1 }}
+        [client.updaters]
+        at = "FRA"
+        namespace = "kv"
+        arrivals.every = "25s"
+        mix = {{ update = 1 }}
+        "#
+    )
+}
+
+const POLICIES: [&str; 13] = [
+    "quorum = { r = 1, w = 1 }",
+    "quorum = { r = 2, w = 1 }",
+    "quorum = { r = 1, w = 2, coordinator = 'local' }",
+    "quorum = { r = 1, w = 1, reads_to = 'nearest' }",
+    "quorum = { r = 2, w = 1, coordinator = 'local', reads_to = 'random' }",
+    "quorum = { r = 1, w = 2, coordinator = { at = 'SIN' } }",
+    "primary-backup = { primary = 'FRA', mode = 'asynchronous' }",
+    "primary-backup = { primary = 'FRA', mode = { semi-synchronous = 1 } }",
+    "primary-backup = { primary = 'SIN', mode = 'synchronous' }",
+    "primary-backup = { primary = 'SIN', read_from = 'primary' }",
+    "stores = { ack = 'first', read = 'race' }",
+    "stores = { ack = { k = 2 }, read = 'nearest' }",
+    "stores = { ack = 'first', read = 'nearest', repair = { missed = 0.2, \
+     after.exponential.mean = '200ms' } }",
+];
+
+/// The number of sampled reads.
+fn drawn(found: &Finding) -> u64 {
+    found
+        .each(|tally| tally.thresholds.at_once + tally.thresholds.later.count())
+        .sum()
+}
+
+/// The simulated traffic provides the expected values.
+#[test]
+#[ignore = "slow: 17 s"]
+fn isolated_writes_show_what_writes_of_the_traffic_show() {
+    for replication in POLICIES {
+        let followed = run(&store(replication, 0));
+        let isolated = run(&store(replication, 25_000));
+        assert!(drawn(&followed) > 100_000);
+        assert_eq!(drawn(&isolated), 25_000 * u64::from(TRIALS));
+
+        for seconds in [0.0, 0.01, 0.03, 0.08, 0.2] {
+            let expected = followed.fresh_at("threshold", "*", seconds);
+            let found = isolated.fresh_at("threshold", "*", seconds);
+            let apart = (expected.value - found.value).abs();
+            let error = standard_error(&expected).hypot(standard_error(&found));
+
+            let comparison = format!(
+                "{replication} at {seconds} s: {} for {}, z = {:.2}",
+                found.value,
+                expected.value,
+                apart / error
+            );
+            println!("{comparison}");
+            assert!(apart <= 4.0 * error, "{comparison}");
+        }
+    }
+}
+
+/// Sampling takes most of the time of such a trial.
+#[test]
+fn sampling_reports_progress() {
+    let scenario = load(&store(POLICIES[0], 1_000_000));
+    let parts = Mutex::new(Vec::new());
+    let on_progress = |part| {
+        parts.lock().expect("nobody panics").push(part);
+        true
+    };
+    assert!(run_trial(&scenario.cases[0], 0, Execution::General, 1, &on_progress).is_ok());
+
+    let parts = parts.into_inner().expect("nobody panics");
+    assert!(
+        parts.len() > 50 && parts.iter().all(|&part| part >= 0.0),
+        "{parts:?}"
+    );
+    assert!((parts.iter().sum::<f64>() - 1.0).abs() < 0.02, "{parts:?}");
+}
+
+#[test]
+fn sampling_can_be_interrupted() {
+    let scenario = load(&store(POLICIES[0], 900_000_000));
+    let done = Mutex::new(0.0);
+    let stop_after_a_thousandth = |part: f64| {
+        let mut done = done.lock().expect("nobody panics");
+        *done += part;
+        *done < 0.001
+    };
+
+    let trial = run_trial(
+        &scenario.cases[0],
+        0,
+        Execution::General,
+        1,
+        &stop_after_a_thousandth,
+    );
+    assert!(trial.is_err());
+}
+
+/// Each write commits immediately at a replica whose answers to reads take one second. The other
+/// replica receives it 70.03 ms later and answers immediately. Reads are fresh from exactly then
+/// on, although buckets of a histogram are up to 0.1 % wide.
+#[test]
+fn counts_are_exact_at_the_configured_delays() {
+    let found = run(r#"
+        trials = 2
+        horizon = "10s"
+        locations.own = { here = {}, slow = {}, late = {} }
+        [network]
+        rtt.constant = "0s"
+        [[network.link]]
+        from = "here"
+        to = "slow"
+        legs = { read_request = "1s", write_request = "0s" }
+        [[network.link]]
+        from = "here"
+        to = "late"
+        legs = { read_request = "0s", write_request = "70.03ms" }
+        [namespace.kv]
+        keys.count = 1
+        replicas = ["slow", "late"]
+        replication.quorum = { r = 1, w = 1, coordinator = "local" }
+        visibility = { delays = ["69ms", "70ms", "70.02ms", "70.03ms", "71ms"], writes = 0, isolated_writes = 1000 }
+        [client.users]
+        at = "here"
+        namespace = "kv"
+        arrivals.poisson = "1/s"
+        mix = { read = 1, write = 1 }
+        "#);
+
+    let fresh = [0.069, 0.07, 0.070_02, 0.070_03, 0.071]
+        .map(|at| found.fresh_at("threshold", "*", at).value);
+    assert_eq!(fresh, [0.0, 0.0, 0.0, 1.0, 1.0]);
+
+    // No event in 2,000 independent pairs: 1 − 0.05^(1/2000).
+    let (low, high) = found
+        .fresh_at("threshold", "*", 0.07)
+        .interval
+        .expect("there are two trials");
+    assert!(
+        low == 0.0 && (high / 0.001_496_7 - 1.0).abs() < 0.01,
+        "{high}"
+    );
+
+    let curve = found
+        .curves
+        .visibility
+        .iter()
+        .filter(|point| point.source == "threshold");
+    assert!(curve.clone().count() > 5);
+
+    for point in curve {
+        assert_eq!(point.fresh.value == 1.0, point.at >= 0.070_03, "{point:?}");
+    }
+}
+
+/// Request and answer take half of one measured round trip each. With exponential halves of mean 1,
+/// a write to two replicas commits at twice the shorter half X, and reaches the other replica an
+/// exponential time E after X. A read has its first answer from that replica with probability 1/2,
+/// and reaches it after the shorter half Y. It is stale if E > X + Y, where X and Y have mean 1/2:
+/// 1/2 · (2/3)² = 2/9.
+#[test]
+fn isolated_writes_take_measured_round_trips() {
+    let round_trip = "{ exponential.mean = '80ms' }";
+    let found = run(&formatdoc! {"
+        seed = 3
+        trials = {TRIALS}
+        horizon = '1s'
+        locations.own = {{ hub = {{}}, a = {{}}, b = {{}} }}
+        network.rtt.between = {{ hub = {{ a = {round_trip}, b = {round_trip} }}, a.b = '1ms' }}
+        [namespace.kv]
+        keys.count = 1
+        replicas = ['a', 'b']
+        replication.quorum = {{ r = 1, w = 1, coordinator = 'local' }}
+        visibility = {{ delays = ['0s'], writes = 0, isolated_writes = 5_000 }}
+        [client.users]
+        at = 'hub'
+        namespace = 'kv'
+        arrivals.every = '1s'
+        mix = {{ read = 1, write = 1 }}
+    "});
+
+    let fresh = found.fresh_at("threshold", "*", 0.0);
+    agrees("fresh at the commit", fresh, 7.0 / 9.0);
+}

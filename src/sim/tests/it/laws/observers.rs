@@ -1,0 +1,272 @@
+//! Measurement does not affect the simulation: all results of clients are identical with every
+//! observer and without any.
+
+use indoc::indoc;
+
+use edgelag_base::{KeyId, NamespaceIx};
+use edgelag_model::workload::OpKind;
+use edgelag_sim::counters::{LocationTally, Observations};
+use edgelag_sim::inspect::trace_trial;
+use edgelag_sim::{Execution, run_trial};
+use edgelag_test_support::generator::{Feature, Sample, Scenarios};
+use edgelag_test_support::lab::load;
+
+/// Scenarios with all features that can couple reads and writes.
+pub(super) fn coupled() -> Scenarios {
+    Scenarios::any_policy()
+        .sometimes(Feature::Caches, 70)
+        .sometimes(Feature::UpperTiers, 40)
+        .sometimes(Feature::Purges, 20)
+        .sometimes(Feature::StaleIfError, 20)
+        .sometimes(Feature::LocalCaches, 20)
+        .sometimes(Feature::WriteQuotas, 33)
+        .sometimes(Feature::ReadQuotas, 33)
+        .sometimes(Feature::Merging, 35)
+        .sometimes(Feature::Clocks, 35)
+        .sometimes(Feature::AtomicUpdates, 60)
+        .sometimes(Feature::Bandwidth, 25)
+        .sometimes(Feature::Capacity, 25)
+        .allow(&[Feature::Outages, Feature::Faults, Feature::Sessions])
+        .allow(&[Feature::Servers, Feature::BoundedQueues])
+        .with_impatient_clients()
+}
+
+/// The scenario with these settings of observers.
+fn observed(sample: &Sample, visibility: &str) -> Sample {
+    let from = "from = ['SYD', 'FRA', 'SIN', 'IAD']";
+    sample.without("namespace.kv.visibility").with(&format!(
+        "namespace.kv.visibility = {{ {visibility}, {from} }}"
+    ))
+}
+
+/// Copies the counts of observers from `other`.
+fn without_observers(mut seen: Observations, other: &Observations) -> String {
+    seen.events = other.events;
+    for (here, there) in seen.namespaces.iter_mut().zip(&other.namespaces) {
+        here.thresholds.clone_from(&there.thresholds);
+        here.spread.clone_from(&there.spread);
+        here.followed_weights = there.followed_weights;
+        here.probe_weights = there.probe_weights;
+
+        copy_observed(&mut here.all, &there.all);
+        for pair in here.locations.iter_mut().zip(&there.locations) {
+            if let (Some(here), Some(there)) = pair {
+                copy_observed(here, there);
+            }
+        }
+    }
+
+    format!("{seen:?}")
+}
+
+fn copy_observed(to: &mut LocationTally, from: &LocationTally) {
+    to.probes.clone_from(&from.probes);
+    to.stale_times.clone_from(&from.stale_times);
+}
+
+/// Compares a trial without observers with one in which every write is probed and sampled, every
+/// operation is recorded and a key is traced. Returns `None` if the scenario is invalid or has too
+/// many waiting requests.
+fn is_undisturbed(sample: &Sample) -> Option<bool> {
+    let delays = "delays = ['0s', '4ns', '60ns', '1ms', '70ms', '500ms', '2s']";
+    let unobserved = observed(sample, "delays = [], writes = 0.0");
+    let mut probed = observed(sample, &format!("{delays}, writes = 1.0"));
+    if !unobserved.is_valid() || !probed.is_valid() {
+        return None;
+    }
+    let isolated = probed.with("namespace.kv.visibility.isolated_writes = 20");
+    if isolated.is_valid() {
+        probed = isolated;
+    }
+
+    let alone = run_trial(unobserved.case(), 0, Execution::General, 1, &|_| true).ok()?;
+    let traced = trace_trial(probed.case(), 0, NamespaceIx(0), KeyId(0)).ok()?;
+    Some(without_observers(traced.observations, &alone) == format!("{alone:?}"))
+}
+
+/// Returns the number of compared scenarios.
+#[track_caller]
+fn assert_undisturbed(scenarios: &Scenarios, cases: usize) -> usize {
+    let mut compared = 0;
+    scenarios.check(cases, |sample| {
+        if let Some(is_undisturbed) = is_undisturbed(sample) {
+            assert!(is_undisturbed, "observers change the results");
+            compared += 1;
+        }
+    });
+    compared
+}
+
+/// Covers all policies with caches, quotas, queues, sessions, faults, hedged reads and retries.
+#[test]
+#[ignore = "slow: 7 s"]
+fn observers_change_nothing() {
+    let compared = assert_undisturbed(&coupled(), 360);
+    assert!(compared >= 300, "{compared} are too few");
+}
+
+/// Covers scenarios in which many events coincide.
+#[test]
+fn observers_change_nothing_if_events_coincide() {
+    let compared = assert_undisturbed(&Scenarios::simultaneous_events(), 100);
+    assert!(compared >= 100, "{compared} are too few");
+}
+
+/// All trials of a scenario, simulated message by message.
+fn trials(text: &str) -> Vec<Observations> {
+    let case = &load(text).cases[0];
+    (0..case.trials)
+        .map(|trial| {
+            run_trial(case, trial, Execution::General, 1, &|_| true).expect("nothing waits")
+        })
+        .collect()
+}
+
+fn answered_probes(trial: &Observations) -> u64 {
+    let probes = &trial.namespaces[0].all.probes;
+    probes.iter().flatten().map(|probes| probes.of).sum()
+}
+
+/// One key, read every 10 s and written every 50 s. Writes take 20 s on average to reach each
+/// replica.
+const REPAIRED: &str = r#"
+trials = 60
+horizon = "2000s"
+[locations.own]
+dc = {}
+n1 = {}
+n2 = {}
+n3 = {}
+[network]
+rtt.constant = "1ms"
+legs.write_request.exponential.mean = "20s"
+[namespace.kv]
+keys.count = 1
+replicas = ["n1", "n2", "n3"]
+visibility.from = "dc"
+replication.POLICY
+[client.readers]
+at = "dc"
+namespace = "kv"
+arrivals.every = "10s"
+mix = { read = 1 }
+[client.writers]
+at = "dc"
+namespace = "kv"
+arrivals.every = "50s"
+mix = { write = 1 }
+"#;
+
+const READ_REPAIR: &str =
+    "quorum = { r = 1, w = 1, coordinator = 'local', read_repair = 'asynchronous' }";
+
+/// Only clients' reads trigger read repair. An independent Monte Carlo simulation gives 15.1 %
+/// stale reads; with 12,000 reads the standard error is below 0.5 %. With repair by probes it would
+/// be 2.1 %.
+#[test]
+fn probes_do_not_trigger_read_repair() {
+    let mut reads = 0;
+    let mut stale = 0;
+    for trial in trials(&REPAIRED.replace("POLICY", READ_REPAIR)) {
+        assert!(answered_probes(&trial) > 0);
+        let judged = trial.namespaces[0].all.op(OpKind::Read).judged;
+        reads += judged.reads;
+        stale += judged.stale;
+    }
+
+    let rate = stale as f64 / reads as f64;
+    assert!((rate - 0.151).abs() < 0.015, "{rate}");
+}
+
+fn fingerprints_with_repair(policy: &str) -> Vec<u64> {
+    let trials = trials(&REPAIRED.replace("POLICY", policy));
+    trials.iter().map(|trial| trial.fingerprint).collect()
+}
+
+#[test]
+fn probes_change_no_answer_under_any_kind_of_repair() {
+    for policy in [
+        READ_REPAIR,
+        "quorum = { r = 2, w = 1, coordinator = 'local', read_repair = 'blocking' }",
+        "stores = { ack = 'first', repair = { missed = 0.3, after.constant = '100s', \
+         by_reads = true } }",
+    ] {
+        let unprobed = format!("{policy}\nvisibility.writes = 0");
+        assert_eq!(
+            fingerprints_with_repair(policy),
+            fingerprints_with_repair(&unprobed),
+            "{policy}"
+        );
+    }
+}
+
+/// Two writes a second under a quota of four. An independent simulation answers 99.2 % of them. If
+/// probes counted towards the quota, it would be 66 %.
+#[test]
+fn probes_do_not_use_quotas() {
+    let text = indoc! {r#"
+        trials = 4
+        horizon = "2000s"
+        [network]
+        rtt.constant = "0ms"
+        [namespace.kv]
+        keys.count = 1
+        replicas = ["IAD"]
+        replication.single = {}
+        quota.requests = "4/s"
+        visibility.from = "FRA"
+        [client.writers]
+        at = "FRA"
+        namespace = "kv"
+        arrivals.poisson = "2/s"
+        mix = { write = 1 }
+    "#};
+
+    let mut answered = 0;
+    let mut failed = 0;
+    for trial in trials(text) {
+        let writes = trial.namespaces[0].all.op(OpKind::Write);
+        answered += writes.latency.count();
+        failed += writes.failed.iter().sum::<u64>();
+    }
+
+    let share = answered as f64 / (answered + failed) as f64;
+    assert!((share - 0.992).abs() < 0.003, "{share}");
+}
+
+/// By hand: a write every 10 s, and a probe 10 s after each commit. The store is down from 10 s to
+/// 30 s. The first probe finds the store down and needs its own fetch. It gets an answer only if
+/// the cache may serve stale entries after errors.
+#[test]
+fn probes_get_stale_entries_after_errors_as_readers_do() {
+    let text = indoc! {r#"
+        trials = 1
+        warmup = "0s"
+        horizon = "60s"
+        [network]
+        rtt.constant = "80ms"
+        [namespace.kv]
+        keys.count = 1
+        replicas = ["IAD"]
+        replication.single = {}
+        cache.edge = { ttl = "1s", coalesce = false OLD }
+        visibility = { writes = 1.0, delays = ["10s"], from = ["FRA"] }
+        [client.writers]
+        at = "IAD"
+        namespace = "kv"
+        arrivals.every = "10s"
+        mix = { write = 1 }
+        [client.readers]
+        at = "FRA"
+        namespace = "kv"
+        arrivals.every = "100ms"
+        mix = { read = 1 }
+        [fault.store]
+        what.store-down.namespaces = ["kv"]
+        at = "10s"
+        for = "20s"
+    "#};
+
+    let answered = |fallback: &str| answered_probes(&trials(&text.replace("OLD", fallback))[0]);
+    assert_eq!(answered(r#", stale_if_error = "1h""#), answered("") + 1);
+}

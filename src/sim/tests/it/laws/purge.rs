@@ -1,0 +1,148 @@
+//! Invariants of caches that are purged by writes.
+
+use edgelag_test_support::generator::part::{Part, all, fields, maybe, millis, one_of, set};
+use edgelag_test_support::generator::{READS_AND_WRITES, Sample};
+
+use super::{
+    MAX_JITTER, RTT, assert_no_staler, cached, one_store, one_store_with_bounded_delays,
+    stale_reads_of,
+};
+
+fn by_key_or_tag() -> Part {
+    one_of([set("by", "key"), set("by.tags", 2)])
+}
+
+/// The scenario with these settings of purges in each of its tiers.
+fn with_purges(sample: &Sample, settings: &str) -> Sample {
+    let purged = sample.with(&format!("namespace.kv.cache.edge.purge = {{ {settings} }}"));
+    if !sample.has("namespace.kv.cache.upper") {
+        return purged;
+    }
+    purged.with(&format!(
+        "namespace.kv.cache.upper.purge = {{ {settings} }}"
+    ))
+}
+
+/// With leases, a cache holds no value that was read before the arrival of a purge, and the only
+/// store has a write when it commits. A hit therefore misses a write for at most the time of a
+/// purge: half the round trip, one jitter and the purge delay. A coalesced read also misses commits
+/// during the way of the answer: half the round trip and two jitters, within the origin and to the
+/// edge.
+#[test]
+#[ignore = "slow: 4 s"]
+fn reads_with_leases_are_overdue_by_at_most_a_purge() {
+    let edge = all([
+        fields("ttl = '1h', purge.lease = true, purge.delay.uniform.min = '0ms'"),
+        set("purge.delay.uniform.max", millis(0..=500)),
+        set("purge", by_key_or_tag()),
+        maybe(33, set("sub_caches", 3)),
+    ]);
+    let scenarios = one_store_with_bounded_delays().replace("namespace.kv.cache.edge", edge);
+
+    let mut stale_reads = 0;
+    let mut beyond_without_lease = 0;
+    scenarios.check(100, |sample| {
+        let jitter = sample.millis(MAX_JITTER);
+        let delay = sample.millis("namespace.kv.cache.edge.purge.delay.uniform.max");
+        let most = (sample.millis(RTT) / 2 + 1 + jitter + delay.max(jitter)) * 1_000_000;
+
+        for trial in sample.trials() {
+            let overdue = &trial.namespaces[0].overdue;
+            stale_reads += overdue.count();
+            let longest = overdue.max().unwrap_or(0);
+            assert!(longest <= most, "{longest} ns are more than {most} ns");
+        }
+
+        for trial in with_purges(sample, "lease = false").trials() {
+            if trial.namespaces[0].overdue.max().unwrap_or(0) > most {
+                beyond_without_lease += 1;
+            }
+        }
+    });
+
+    assert!(
+        stale_reads > 1_000,
+        "the bound was not tried: {stale_reads} stale reads"
+    );
+    assert!(
+        beyond_without_lease > 10,
+        "the bound holds without a lease but for {beyond_without_lease} trials"
+    );
+}
+
+/// Purges that never arrive change only the number of sent messages.
+#[test]
+#[ignore = "slow: 3 s"]
+fn lost_purges_change_nothing() {
+    let mut rows_with_purges = 0;
+    cached().check(40, |unpurged| {
+        let by = unpurged.pick(&["by = 'key'", "by.tags = 2"]);
+        let all_lost = with_purges(unpurged, &format!("{by}, loss = '100%'"));
+        for (unpurged, all_lost) in unpurged.trials().iter().zip(&all_lost.trials()) {
+            assert_eq!(unpurged.fingerprint, all_lost.fingerprint);
+        }
+
+        let mut expected = unpurged.rows();
+        expected.retain(|row| !row.metric().name().ends_with("_purges"));
+        let (purges, others): (Vec<_>, Vec<_>) = all_lost
+            .rows()
+            .into_iter()
+            .partition(|row| row.metric().name().ends_with("_purges"));
+        assert_eq!(others, expected);
+
+        rows_with_purges += purges.iter().filter(|row| row.estimate.value > 0.0).count();
+    });
+
+    assert!(
+        rows_with_purges >= 40,
+        "purges were sent in {rows_with_purges} rows only"
+    );
+}
+
+/// Without expiry a cache keeps its first value forever. A purge can only replace it by a later
+/// value from the only store, so no read returns an older version. (With several replicas a later
+/// read may return an older version. With a TTL, the purged value might have been refreshed at a
+/// better time.)
+#[test]
+fn without_expiry_purges_make_no_read_staler() {
+    let purge = all([
+        by_key_or_tag(),
+        maybe(50, set("loss", 0.3)),
+        maybe(50, set("lease", true)),
+    ]);
+    let tier = all([set("ttl", "1h"), set("purge", purge)]);
+    let upper = all([tier.clone(), set("at", vec!["FRA", "SIN"])]);
+    let caches = all([set("edge", tier), maybe(50, set("upper", upper))]);
+
+    let mut before = 0;
+    let mut after = 0;
+    one_store()
+        .replace("namespace.kv.cache", caches)
+        .check(60, |purged| {
+            let unpurged = purged
+                .without("namespace.kv.cache.edge.purge")
+                .without("namespace.kv.cache.upper.purge");
+            for (unpurged, purged) in unpurged.trials().iter().zip(&purged.trials()) {
+                assert_no_staler(purged, unpurged);
+                before += stale_reads_of(unpurged);
+                after += stale_reads_of(purged);
+            }
+        });
+
+    assert!(
+        before > 1_000 && after * 4 < before * 3,
+        "{before} stale reads without purges, {after} with them"
+    );
+}
+
+/// With one tag per key, the messages are the same as for purges by key, although the simulation
+/// groups keys by tag.
+#[test]
+fn one_tag_per_key_equals_purges_by_key() {
+    cached().mixes(&[READS_AND_WRITES]).check(30, |sample| {
+        // No namespace has more than 30 keys.
+        let by_tag = with_purges(sample, "by.tags = 30, loss = 0.1");
+        let by_key = with_purges(sample, "by = 'key', loss = 0.1");
+        assert_eq!(by_key.rows(), by_tag.rows());
+    });
+}

@@ -1,0 +1,32 @@
+//! The integration tests of this crate: one binary with a module per topic.
+
+#![allow(clippy::unwrap_used, reason = "a panic is how a test fails")]
+#![allow(
+    clippy::needless_raw_string_hashes,
+    reason = "snapbox writes its snapshots so"
+)]
+
+mod agreement;
+mod arrivals;
+mod by_hand;
+mod cache;
+mod closed_forms;
+mod executions;
+mod expiry;
+mod faults;
+mod flows;
+mod freeing;
+mod guarantees;
+mod isolated;
+mod laws;
+mod merging;
+mod pbs;
+mod policies;
+mod queues;
+mod refsim;
+mod sampling;
+mod stores;
+mod trace_ttl;
+mod tracing;
+mod unending;
+mod user_metrics;

@@ -1,0 +1,300 @@
+//! Queues, timeouts and retries: invariants over many random scenarios, and worked examples.
+
+mod refused;
+
+use edgelag_experiment::{self as experiment, RunError};
+use edgelag_model::workload::OpKind;
+use edgelag_sim::Execution;
+use edgelag_sim::counters::Observations;
+use edgelag_test_support::generator::part::fields;
+use edgelag_test_support::generator::{Feature, Scenarios, policy};
+use edgelag_test_support::lab::{load, metric_named, rows, run, trial};
+use edgelag_test_support::scenario_text::scenario;
+
+/// Completed and failed operations by kind.
+fn ended(trial: &Observations) -> [u64; 4] {
+    OpKind::ALL.map(|kind| {
+        let op = trial.namespaces[0].all.op(kind);
+        op.latency.count() + op.failed.iter().sum::<u64>()
+    })
+}
+
+/// Scenarios with servers and links at the locations of replicas and caches.
+fn with_servers() -> Scenarios {
+    Scenarios::any_policy()
+        .always(Feature::Servers)
+        .allow(&[Feature::Bandwidth])
+}
+
+/// As [`with_servers`], with full queues and clients that do not wait.
+fn overloaded() -> Scenarios {
+    with_servers()
+        .sometimes(Feature::BoundedQueues, 67)
+        .with_impatient_clients()
+}
+
+/// Arrivals are independent of results. Each operation ends exactly once, completed or failed,
+/// whatever waits, times out, is hedged or retried.
+#[test]
+fn every_operation_ends_exactly_once() {
+    let scenarios = overloaded()
+        .sometimes(Feature::Caches, 67)
+        .sometimes(Feature::Faults, 33)
+        .allow(&[Feature::Outages]);
+
+    let mut operations = 0;
+    let mut failed = 0;
+    scenarios.check(130, |sample| {
+        let plain = sample
+            .without("site")
+            .without("client.users.timeout")
+            .without("client.users.hedge")
+            .without("client.users.retries");
+        if !plain.is_valid() {
+            // A fault slows the servers down.
+            return;
+        }
+        let queued = sample.trial();
+        assert_eq!(ended(&plain.trial()), ended(&queued));
+
+        operations += ended(&queued).iter().sum::<u64>();
+        for kind in OpKind::ALL {
+            failed += queued.namespaces[0].all.op(kind).failed.iter().sum::<u64>();
+        }
+    });
+
+    assert!(
+        operations > 10_000 && failed > 500,
+        "{failed} of {operations} failed"
+    );
+}
+
+/// R + W > N: queues change when replicas are read and written, but R and W replicas still overlap.
+/// Hedged reads also ask R replicas.
+#[test]
+#[ignore = "slow: 5 s"]
+fn a_strict_quorum_is_never_stale_under_load() {
+    let mut reads = 0;
+    overloaded()
+        .policies(&[policy::strict_quorum])
+        .check(200, |sample| {
+            let trial = sample.trial();
+            for kind in OpKind::ALL {
+                let judged = trial.namespaces[0].all.op(kind).judged;
+                assert_eq!(judged.stale, 0);
+                reads += judged.reads;
+            }
+        });
+    assert!(reads > 5_000, "{reads}");
+}
+
+/// Little's law: the time integral of the queue length equals the sum of waiting times. Waits are
+/// cut at the horizon. The difference is at most the longest wait times the maximum queue length.
+#[test]
+fn queues_follow_littles_law() {
+    let scenarios = with_servers()
+        .replicas(2..=4)
+        .always(Feature::Caches)
+        .with(fields("warmup = '0s', start = 'cold'"));
+
+    let mut waited = 0;
+    scenarios.check(60, |sample| {
+        for tally in sample.trial().sites.iter().flatten() {
+            let integral = tally.queued;
+            let sum = tally.waits.sum();
+            assert!(integral <= sum, "{integral} of {sum}");
+
+            let longest = u128::from(tally.waits.max().unwrap_or(0));
+            let cut_off = longest * u128::from(tally.most_queued);
+            assert!(sum - integral <= cut_off, "{integral} of {sum}");
+            waited += integral;
+        }
+    });
+    assert!(waited > 0);
+}
+
+/// By hand: one server gets a request every 2 ms and needs 4 ms for each, so it is never idle after
+/// the first arrival. Request k, counted from 0, waits 2k ms. Values of 1,000 B leave at 1 MB/s, in
+/// 1 ms.
+#[test]
+fn waits_grow_at_an_overloaded_server() {
+    let text = scenario()
+        .trials(2)
+        .times("0s", "200ms")
+        .replicas("here", "single = {}")
+        .clients("users", "here", "arrivals.every = '2ms'")
+        .table(
+            "site.store",
+            "at = 'here', service.replica_read = '4ms', bandwidth = '1MB/s'",
+        );
+
+    let found = run(&text.text());
+    let reads_per_trial = found.read("operations", "rate").n as f64 / 2.0;
+    let mean_wait = 0.002 * (reads_per_trial - 1.0) / 2.0;
+
+    let wait = found.site("here", "queue_wait", "mean").value;
+    assert!(
+        (wait / mean_wait - 1.0).abs() < 1e-3,
+        "{wait} for {mean_wait}"
+    );
+    let latency = found.read("latency", "mean").value;
+    assert!(
+        (latency / (mean_wait + 0.005) - 1.0).abs() < 1e-3,
+        "{latency}"
+    );
+
+    // All of the time except up to 2 ms before the first arrival.
+    let utilisation = found.site("here", "utilisation", "rate").value;
+    assert!((0.99..=1.0).contains(&utilisation), "{utilisation}");
+
+    // One value every 4 ms.
+    let egress = found.site("here", "egress", "rate").value;
+    assert!((egress / 250_000.0 - 1.0).abs() < 0.03, "{egress}");
+}
+
+/// By hand: a write every 2 s, which a server stores within 1.5 s. After 0.3 s it counts as missed
+/// and is checked every 0.2 s, but because it is still in progress it is served only once.
+#[test]
+fn a_hint_is_not_sent_while_the_write_waits() {
+    let text = scenario()
+        .trials(1)
+        .times("0s", "100s")
+        .keys("count = 5")
+        .replicas(
+            "here slow",
+            "quorum = { r = 1, w = 1, hints = { after = '300ms', retry = '200ms' } }",
+        )
+        .clients("users", "here", "arrivals.every = '2s', mix.write = 1")
+        .table("site.slow", "at = 'slow', service.replica_write = '1500ms'");
+
+    let found = trial(&text.text());
+    let served: u64 = found
+        .sites
+        .iter()
+        .flatten()
+        .map(|tally| tally.waits.count())
+        .sum();
+    assert_eq!(served, ended(&found).iter().sum::<u64>());
+}
+
+fn availability_with_retries(budget: &str, is_down: bool) -> f64 {
+    const OUTAGE: &str = "outages = [{ replicas = ['here'], at = '10s', for = '3s' }]";
+    let retries = format!("retries = {{ retries = 4, backoff = '10ms'{budget} }}");
+    let text = scenario()
+        .trials(2)
+        .times("50s", "60s")
+        .keys("count = 10")
+        .replicas("here", "single = {}")
+        .clients(
+            "users",
+            "here",
+            &format!("arrivals.poisson = '600/s', timeout = '50ms', {retries}"),
+        )
+        .table("site.store", "at = 'here', service.replica_read = '1ms'");
+    let text = if is_down { text.with(OUTAGE) } else { text };
+    let rows = rows(&text.text());
+    let at_location = rows
+        .iter()
+        .find(|row| row.location().is_some() && row.metric() == metric_named("availability"));
+    at_location.expect("reads may fail").estimate.value
+}
+
+/// 600 requests a second for a server that handles 1,000. During an outage of 3 s requests
+/// accumulate. With a timeout of 50 ms and four retries, clients send 3,000 requests a second as
+/// long as answers are late. This exceeds the capacity, so the overload persists (a metastable
+/// failure: Bronson et al., HotOS 2021). With a retry budget of 10 % they send 660, and the backlog
+/// shrinks by 340 a second.
+#[test]
+fn retries_without_a_budget_sustain_an_overload() {
+    assert!(availability_with_retries("", false) > 0.9999);
+    assert!(availability_with_retries("", true) < 0.05);
+    assert!(availability_with_retries(", budget = '10%'", true) > 0.9999);
+}
+
+/// A queue that grows without bound stops the run at the limit, and the message names the location.
+#[test]
+fn a_run_away_queue_is_stopped() {
+    let text = scenario()
+        .trials(1)
+        .times("0s", "1h")
+        .network("")
+        .keys("count = 10")
+        .replicas("FRA", "single = {}")
+        .visibility("")
+        .clients("users", "SIN", "arrivals.poisson = '2000/s'")
+        .table("site.store", "at = 'FRA', service.replica_read = '1ms'")
+        .table("limits", "waiting = 1000");
+
+    let scenario = load(&text.text());
+    let warning = "offered load exceeds capacity: the load on the servers of FRA is 2.00; the \
+                   queue grows without bound";
+    let warnings = scenario.warnings();
+    assert!(warnings.contains(&warning.to_owned()), "{warnings:?}");
+
+    let outcomes = experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true);
+    let Err(RunError::Overrun(overrun)) = outcomes else {
+        panic!("the run was not stopped")
+    };
+    assert_eq!(overrun.trial, 0);
+    assert!(overrun.to_string().contains("most of them at FRA,"));
+    assert!(overrun.to_string().contains("more than 1000 requests"));
+}
+
+/// In one second the server completes nine requests of 0.1 s each; the first one arrived soon after
+/// the start. The others wait when the site fails, and never get an answer.
+#[test]
+fn a_site_that_goes_down_loses_its_queue() {
+    let text = scenario()
+        .trials(1)
+        .times("1s", "30s")
+        .keys("count = 10")
+        .replicas("NRT", "single = {}")
+        .with("timeout = '5s'")
+        .clients(
+            "users",
+            "FRA",
+            "arrivals.bursts = { at = ['9s'], for = '1s', rate = '100/s' }",
+        )
+        .table("site.store", "at = 'NRT', service.replica_read = '100ms'")
+        .table(
+            "fault.down",
+            "what.site-down.at = 'NRT', at = '10s', for = '2s'",
+        );
+
+    let trial = trial(&text.text());
+    let reads = trial.namespaces[0].all.op(OpKind::Read);
+    assert_eq!(reads.latency.count(), 9);
+    assert!(reads.failed.iter().sum::<u64>() > 50, "about 100 began");
+}
+
+/// The first write of a key reaches only one replica or none. Anti-entropy still terminates.
+#[test]
+fn anti_entropy_ends_if_no_replica_has_a_write() {
+    for (replication, fault) in [
+        (
+            "gossip = { every = '500ms' }",
+            "site-down = { at = 'FRA', disk = 'lost' }",
+        ),
+        (
+            "quorum = { r = 2, w = 2, coordinator = 'local', anti_entropy.every = '2s' }",
+            "cut-off.at = ['SIN']",
+        ),
+    ] {
+        let clients = "arrivals.poisson = '20/s', mix = { read = 0.5, write = 0.5 }";
+        let text = scenario()
+            .trials(1)
+            .times("0s", "10s")
+            .network("rtt.constant = '50ms'")
+            .keys("count = 100")
+            .replicas("FRA NRT IAD", replication)
+            .clients("users", "FRA NRT IAD SIN", clients)
+            .table(
+                "fault.harm",
+                &format!("what.{fault}, at = '5s', for = '1s'"),
+            );
+
+        let trial = trial(&text.text());
+        let ended: u64 = ended(&trial).iter().sum();
+        assert!(ended > 500, "about 800 began");
+    }
+}

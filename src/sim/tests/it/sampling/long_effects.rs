@@ -1,0 +1,275 @@
+//! What acts for longer than a short stretch: waits of clients, lags, purges, the age of values.
+//! Each scenario is compared with a full run, from which its sample once differed grossly.
+
+use indoc::formatdoc;
+
+use edgelag_sim::{Execution, run_trial};
+use edgelag_test_support::lab::{complement, load, run, try_load};
+use edgelag_test_support::sample_comparison::Comparison;
+
+/// A namespace with one replica. `rest` has its keys, its clients and all else.
+fn scenario(horizon: &str, rest: &str) -> String {
+    formatdoc! {"
+        trials = 20
+        horizon = '{horizon}'
+        namespace.kv.replicas = ['IAD']
+        namespace.kv.replication.single = {{}}
+        client.users.namespace = 'kv'
+        client.users.at = ['SJC', 'FRA']
+        {rest}"}
+}
+
+fn compare(horizon: &str, rest: &str) -> Comparison {
+    Comparison::run(&scenario(horizon, rest), 20_000)
+}
+
+#[test]
+#[ignore = "slow: full runs"]
+fn the_margin_covers_retries() {
+    let of_clients = "namespace.kv.keys.count = 50
+        namespace.kv.quota.writes = '25/s'
+        client.users.reads = '30/s'
+        client.users.writes = '15/s'
+        client.users.timeout = '150ms'
+        client.users.retries = { retries = 3, backoff = '20s' }
+        network.jitter.exponential.mean = '50ms'";
+    compare("1h", of_clients).assert_alike("latency", 0.0, |it| it.write("latency", "mean"));
+
+    let of_updates = "namespace.kv.keys.count = 10
+        namespace.kv.updates.compare-and-set = { retries = 6, backoff = '10s' }
+        namespace.kv.cache.edge.ttl = '1s'
+        client.users.reads = '10/s'
+        client.users.updates = '8/s'";
+    compare("2h", of_updates)
+        .assert_alike("latency", 0.0, |it| it.figure("update", "latency", "mean"));
+}
+
+#[test]
+#[ignore = "slow: full runs"]
+fn the_margin_covers_purges_and_expired_entries() {
+    let traffic = "client.users.reads = '70/s'
+        client.users.writes = '10/s'\n";
+    for purge in ["repeat_after = '2min'", "delay.constant = '2min'"] {
+        let rest = formatdoc! {"
+            {traffic}namespace.kv.keys.count = 100
+            namespace.kv.cache.edge = {{ ttl = '10s', purge.{purge} }}"};
+        compare("1h", &rest).assert_alike(purge, 0.0, |it| it.read("hit_ratio", "rate"));
+    }
+
+    let errors = "namespace.kv.keys.count = 2000
+        namespace.kv.cache.edge = { ttl = '2s', stale_if_error = '10min' }
+        namespace.kv.timeout = '150ms'
+        network.jitter.exponential.mean = '30ms'";
+    compare("1h", &format!("{traffic}{errors}")).assert_alike("failed", 0.0, |it| {
+        complement(it.read("availability", "rate"))
+    });
+}
+
+/// A key with m writes a second and a dead time of 60 s rejects the share 60 m / (1 + 60 m).
+#[test]
+fn a_slow_limit_on_writes_rejects_as_a_dead_time() {
+    let rest = "sample = 20_000
+        namespace.kv.keys.count = 200
+        namespace.kv.quota.writes_per_key = '1/min'
+        client.users.writes = '30/s'";
+    let accepted = complement(run(&scenario("24h", rest)).write("throttled", "rate"));
+
+    // 1 % is the error that the margin allows, and 2 % are three standard errors.
+    assert!((accepted.value / 0.1 - 1.0).abs() < 0.03, "{accepted:?}");
+}
+
+#[test]
+#[ignore = "slow: full runs"]
+fn the_margin_covers_repairs_and_wrong_clocks() {
+    let repairs = "trials = 20
+        horizon = '1h'
+        namespace.kv.keys.count = 50
+        namespace.kv.replicas = ['IAD', 'FRA', 'SIN']
+        [namespace.kv.replication.stores]
+        ack = 'first'
+        read = 'nearest'
+        repair = { missed = 0.3, after = '60s' }
+        [client.users]
+        namespace = 'kv'
+        at = ['SJC', 'FRA']
+        reads = '70/s'
+        writes = '10/s'";
+    Comparison::run(repairs, 20_000)
+        .assert_alike("visibility", 0.01, |it| it.read("t_visibility", "p99"));
+
+    let clocks = "trials = 20
+        horizon = '2h'
+        namespace.kv.keys.count = 10
+        namespace.kv.replicas = ['IAD', 'SIN']
+        namespace.kv.replication.multi-primary = {}
+        namespace.kv.conflicts.clock.skew.normal = '60s'
+        namespace.kv.visibility.writes = 0
+        [client.users]
+        namespace = 'kv'
+        at = ['IAD', 'SIN']
+        weights.each = { IAD = 30, SIN = 1 }
+        reads = '1/s'
+        writes = '10/s'";
+    Comparison::run(clocks, 2_000).assert_alike("stale", 0.0, |it| it.read("stale_rate", "rate"));
+}
+
+#[test]
+#[ignore = "slow: full runs"]
+fn keys_enter_a_stretch_with_the_values_of_a_long_run() {
+    let later_step = "namespace.kv.keys = { count = 1000, existing = 0 }
+        client.users.reads = '40/s'
+        client.editors.at = 'FRA'
+        client.editors.arrivals.poisson = '1/s'
+        client.editors.steps = [{ read = 'kv' }, { write = 'kv' }]";
+    let daily_expiry = "namespace.kv.keys = { count = 2000, existing = 0 }
+        client.users.reads = '3/s'
+        client.users.writes = '0.5/s'
+        client.users.expires = '1h'
+        client.users.day.sine = { peak = '20h', night = 0.05 }";
+    let in_one_city = scenario("24h", daily_expiry).replace("'SJC', ", "");
+
+    let rejected = "namespace.kv.keys = { count = 1000, existing = 0 }
+        namespace.kv.quota.writes = '2/s'
+        client.users.reads = '60/s'
+        client.users.writes = '20/s'";
+
+    for text in [
+        scenario("2h", later_step),
+        scenario("1h", rejected),
+        in_one_city,
+    ] {
+        Comparison::run(&text, 20_000)
+            .assert_alike("not found", 0.0, |it| it.read("not_found", "rate"));
+    }
+}
+
+#[test]
+#[ignore = "slow: full runs"]
+fn the_aftermath_of_a_fault_is_simulated_in_full() {
+    let wrong_clock = "namespace.kv.replication.multi-primary = {}
+        namespace.kv.conflicts.clock.skew.normal = '1ms'
+        [fault.ahead]
+        what.clock = { at = 'FRA', ahead = '3min' }
+        at = '5min'
+        for = '30s'";
+    let slow_catch_up = "namespace.kv.replication.primary-backup.primary = 'IAD'
+        namespace.kv.replication.primary-backup.fan_out = 'log'
+        namespace.kv.catch_up.rate = '2/s'
+        namespace.kv.outages = [{ replicas = ['FRA'], at = '10min', for = '1min' }]";
+    let slow_link = "namespace.kv.replication.primary-backup.primary = 'IAD'
+        namespace.kv.replication.primary-backup.fan_out = 'log'
+        [fault.slow]
+        what.link-slow = { to = 'FRA', added = '2min' }
+        at = '10min'
+        for = '30s'";
+
+    for rest in [wrong_clock, slow_catch_up, slow_link] {
+        let text = format!(
+            "trials = 20
+            horizon = '1h'
+            namespace.kv.keys.count = 20
+            namespace.kv.replicas = ['IAD', 'FRA', 'SIN']
+            client.users.namespace = 'kv'
+            client.users.at = ['SJC', 'FRA']
+            client.users.reads = '35/s'
+            client.users.writes = '10/s'
+            {rest}"
+        );
+        Comparison::run(&text, 20_000).assert_alike(rest, 0.0, |it| it.read("stale_rate", "rate"));
+    }
+}
+
+/// One read in ten is slower than the 90th percentile. Each city needs 100 reads to know that.
+#[test]
+fn each_city_has_enough_reads_to_learn_when_to_hedge() {
+    let rest = "sample = 1_000
+        network.jitter.exponential.mean = '30ms'
+        namespace.kv.keys.count = 2000
+        client.users.reads = '80/s'
+        client.users.hedge.after.quantile = 0.9";
+    let hedges = run(&scenario("24h", rest)).read("hedges", "mean");
+    assert!((hedges.value - 0.1).abs() < 0.005, "{hedges:?}");
+}
+
+/// The slice with the fault is six days long and takes most of the work. That must not leave the
+/// stretches of the other days without operations.
+#[test]
+fn stretches_are_no_shorter_than_saves_work() {
+    let rest = "sample = 10_000
+        namespace.kv.keys.count = 1_000_000
+        client.users.reads = '10000/s'
+        client.users.writes = '100/s'
+        fault.down = { what.store-down.namespaces = ['kv'], at = '200d', for = '10s' }";
+    let reads = run(&scenario("365d", rest)).read("operations", "rate");
+
+    // There are about 10,000 simulated reads, so 5 % are five standard errors.
+    assert!((reads.value / 10_000.0 - 1.0).abs() < 0.05, "{reads:?}");
+}
+
+/// Runs a trial in which the servers are nine times as slow for 10 s.
+fn run_with_slowdown(site: &str, impatience: &str) -> Result<(), String> {
+    let rest = formatdoc! {"
+        sample = 20_000
+        network.rtt.constant = '1ms'
+        namespace.kv.keys.count = 1000
+        site.db = {{ at = 'IAD', service.replica_read = '20ms', {site} }}
+        client.users.reads = '600/s'
+        fault.slow = {{ what.site-slow = {{ at = 'IAD', factor = 9 }}, at = '30s', for = '10s' }}
+        {impatience}"};
+    let case = load(&scenario("10min", &rest)).cases.remove(0);
+    match run_trial(&case, 0, Execution::Direct, 1, &|_| true) {
+        Ok(_) => Ok(()),
+        Err(error) => Err(error.to_string()),
+    }
+}
+
+/// 600 reads a second keep 12 of 20 servers busy. Retries can ask for 60, and hedges for 24.
+#[test]
+fn a_storm_is_never_shown_as_recovered() {
+    let retries = "client.users.timeout = '200ms'
+        client.users.retries.retries = 4";
+    let hedges = "client.users.hedge.after = '200ms'";
+    let caches = "namespace.kv.timeout = '200ms'
+        namespace.kv.cache.edge.ttl = '2s'";
+
+    for (site, impatience) in [
+        ("servers = 20", retries),
+        ("servers = 20, queue = 400", retries),
+        ("servers = 20, queue = 400", hedges),
+        ("servers = 11, queue = 400", caches),
+    ] {
+        let error = run_with_slowdown(site, impatience).unwrap_err();
+        assert!(error.contains("as in a storm of retries"), "{error}");
+    }
+    assert_eq!(run_with_slowdown("servers = 80", retries), Ok(()));
+    assert_eq!(
+        run_with_slowdown("servers = 20, queue = 400", caches),
+        Ok(())
+    );
+}
+
+#[test]
+fn what_a_sample_would_smooth_is_refused_or_said() {
+    let cached = "sample = 20_000
+        namespace.kv.keys.count = 100_000
+        namespace.kv.cache.edge.ttl = '5s'
+        client.users.reads = '1000/s'
+        client.users.writes = '10/s'\n";
+    let servers = "site.db = { at = 'IAD', servers = 40, service.replica_read = '5ms' }\n";
+    let restart = "fault.restart = { what.site-down = { at = ['FRA'], caches_only = true }, \
+                   at = '2min', for = '5s' }\n";
+    let warnings = |rest: String| load(&scenario("1h", &rest)).warnings().join("\n");
+
+    assert_eq!(warnings(format!("{cached}{servers}")), "");
+    assert_eq!(warnings(format!("{cached}{restart}")), "");
+    let flood = warnings(format!("{cached}{servers}{restart}"));
+    assert!(flood.contains("can be far too short"), "{flood}");
+    let in_step = warnings(format!("{cached}{restart}require = ['stale_for.p50 < 4s']"));
+    assert!(in_step.contains("`stale_for` can be too long"), "{in_step}");
+    let rare = warnings(cached.replace("'10/s'", "'0.001/s'"));
+    assert!(rare.contains("hardly any of the writes"), "{rare}");
+
+    let stampede = format!("{cached}{servers}namespace.kv.cache.edge.coalesce = false");
+    let error = try_load(&scenario("1h", &stampede), "").unwrap_err();
+    assert!(error.contains("set `coalesce = true`"), "{error}");
+}

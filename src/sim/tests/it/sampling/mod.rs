@@ -1,0 +1,9 @@
+//! Weighted samples of large traffic: beside full runs, beside formulas, and what they refuse.
+
+mod beside_full;
+mod couplings;
+mod laws;
+mod long_effects;
+mod plans;
+mod servers;
+mod weights;

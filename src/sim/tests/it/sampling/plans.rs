@@ -1,0 +1,174 @@
+//! The plans of samples: when there is one, what it costs, and that it leaves nothing out.
+
+use indoc::indoc;
+
+use edgelag_base::{Span, Time};
+use edgelag_model::case::{Band, Case, Sample};
+use edgelag_test_support::lab::{load, load_with, run, try_load};
+
+/// A million operations a second over 300 cities and 100 million keys, for a day.
+const PLANET: &str = r#"
+trials = 5
+horizon = "24h"
+locations.edges = { top = 300 }
+network.rtt.geo = { profile = "backbone" }
+
+[namespace.kv]
+keys = { count = 100_000_000, popularity.zipf = 0.99 }
+replicas = ["IAD", "FRA", "SIN"]
+replication.quorum = { r = 1, w = 2 }
+cache.edge = { ttl = "60s" }
+
+[client.users]
+at = "edges"
+namespace = "kv"
+arrivals.poisson = "3333.333/s"
+mix = { read = 0.9999, write = 0.0001 }
+"#;
+
+#[track_caller]
+fn planet_with(settings: &[&str]) -> Case {
+    let settings: Vec<String> = settings.iter().map(|&it| it.to_owned()).collect();
+    load_with(PLANET, &settings).cases.remove(0)
+}
+
+#[track_caller]
+fn sample_of(case: &Case) -> &Sample {
+    case.sample.as_deref().expect("the case is sampled")
+}
+
+/// The renewal formulas of a TTL cache (Jung, Berger, Balakrishnan, INFOCOM 2003), summed over all
+/// ranks by an independent script, give 49.5 % hits and 28.6 % stale reads.
+#[test]
+#[ignore = "slow: five trials of a million operations"]
+fn a_planet_has_the_hits_and_stale_reads_of_the_formulas() {
+    let found = run(PLANET);
+    for (metric, expected) in [("hit_ratio", 0.495), ("stale_rate", 0.286)] {
+        let (low, high) = found.read(metric, "rate").interval.unwrap();
+        assert!((low..high).contains(&expected), "{metric}: {low} to {high}");
+        assert!(high - low <= 0.02, "{metric}: {low} to {high}");
+    }
+}
+
+#[test]
+fn the_work_depends_on_neither_rate_nor_keys_nor_horizon() {
+    for setting in [
+        "seed=1",
+        "client.users.arrivals.poisson=33333/s",
+        "client.users.arrivals.poisson=33/s",
+        "namespace.kv.keys.count=10000000",
+        "namespace.kv.keys.count=1000",
+        "namespace.kv.keys.popularity=uniform",
+        "horizon=720h",
+    ] {
+        let work = planet_with(&[setting]).simulated_operations();
+        assert!((0.5e6..=1.5e6).contains(&work), "{setting}: {work}");
+    }
+}
+
+#[test]
+fn only_long_trials_are_sampled_unless_the_scenario_says_otherwise() {
+    let is_sampled = |settings: &[&str]| planet_with(settings).sample.is_some();
+    let uncached = "namespace.kv.cache=off";
+
+    assert!(!is_sampled(&[uncached, "horizon=8s"]));
+    assert!(is_sampled(&[uncached, "horizon=11s"]));
+    assert!(is_sampled(&[uncached, "horizon=8s", "sample=100000"]));
+    assert!(!is_sampled(&[uncached, "horizon=11s", "sample=off"]));
+    assert!(!is_sampled(&[uncached, "horizon=11s", "sample=20000000"]));
+}
+
+/// Otherwise `limits.operations` would let endless runs pass.
+#[test]
+fn work_that_no_sample_saves_is_counted() {
+    let ticks = indoc! {r#"
+        [client.ticks]
+        at = "IAD"
+        namespace = "kv"
+        arrivals.every = "100us"
+    "#};
+    let case = load(&format!("{PLANET}{ticks}")).cases.remove(0);
+    assert!(case.simulated_operations() > 86_400.0 * 10_000.0);
+
+    let isolated = "namespace.kv.visibility.isolated_writes=1000000000";
+    let case = planet_with(&["namespace.kv.cache=off", isolated]);
+    assert!(case.simulated_operations() > 1e9);
+}
+
+#[test]
+fn a_point_of_a_sweep_that_turns_the_sample_off_gets_no_warning() {
+    let text = PLANET.replace("24h", "10min");
+    let scenario = load(&format!("{text}[sweep]\nsample = [1_000_000, \"off\"]\n"));
+
+    assert!(scenario.cases[1].sample.is_none());
+    let warnings = scenario.warnings().join("\n");
+    assert!(!warnings.contains("each trial simulates"), "{warnings}");
+}
+
+#[test]
+fn a_tiny_sample_is_refused() {
+    let error = try_load(&format!("sample = 16\n{PLANET}"), "").unwrap_err();
+    assert!(
+        error.contains("`sample` is 16; it must be at least 1000"),
+        "{error}"
+    );
+}
+
+/// Each rank and each instant must belong to exactly one stratum or period, or the weights would
+/// not add up to the whole.
+#[test]
+fn strata_and_periods_cover_everything_once() {
+    for setting in [
+        "seed=1",
+        "namespace.kv.keys.popularity.zipf=0",
+        "namespace.kv.keys.popularity.zipf=1.4",
+        "namespace.kv.keys.count=1",
+        "namespace.kv.keys.count=77",
+        "client.users.write_keys.shuffled=true",
+        "warmup=1h",
+        "start=cold",
+        "horizon=86399999ms",
+    ] {
+        let case = planet_with(&[setting]);
+        let sample = sample_of(&case);
+
+        for ranking in &sample.items[0].rankings {
+            let mut next = 0;
+            for stratum in ranking.bands.iter().flat_map(Band::strata) {
+                assert!(stratum.start == next && stratum.end > next, "{setting}");
+                next = stratum.end;
+            }
+            assert_eq!(
+                next as usize,
+                case.namespaces[0].catalogue.count(),
+                "{setting}"
+            );
+        }
+
+        let mut next = Time::ZERO;
+        for period in &sample.periods {
+            assert_eq!(period.times.start, next, "{setting}");
+            next = period.times.end;
+        }
+        assert_eq!(next, case.horizon, "{setting}");
+    }
+}
+
+#[test]
+fn a_peak_and_the_time_after_it_are_simulated_in_full() {
+    let peak = indoc! {r#"
+        [peak.news]
+        at = "10h"
+        for = "30min"
+        factor = 3
+    "#};
+    let case = load(&format!("{PLANET}{peak}")).cases.remove(0);
+    let minute = |count: u64| Time::ZERO + Span::from_nanos(count * 60_000_000_000);
+
+    let [before, during, after] = &sample_of(&case).periods[..] else {
+        panic!("there are three periods");
+    };
+    assert!(before.weight > 1 && after.weight > 1);
+    assert_eq!(during.weight, 1);
+    assert!(during.times.start <= minute(600) && during.times.end >= minute(660));
+}

@@ -1,0 +1,310 @@
+//! What a failover costs, and which writes it loses.
+//!
+//! Estimates agree within four standard errors of their 20 trials. Round trips of 1 ms move the
+//! values by less than `SLACK`.
+
+mod laws;
+
+use edgelag_sim::inspect::final_versions;
+use edgelag_stats::Estimate;
+use edgelag_test_support::lab::{Finding, agrees_within, load, run, try_load};
+use edgelag_test_support::scenario_text::{ScenarioText, scenario};
+
+const SLACK: f64 = 0.001;
+
+#[track_caller]
+fn agrees(what: &str, estimate: Estimate, expected: f64) {
+    agrees_within(0.05, what, estimate, expected, SLACK);
+}
+
+fn lost(found: &Finding) -> Estimate {
+    found.write("lost_writes", "rate")
+}
+
+/// The primary `a` and its backups, for 100 s. Each of the `writers` writes 20 times a second.
+fn cluster(replicas: &str, policy: &str, writers: &str) -> ScenarioText {
+    let policy = format!("primary-backup = {{ primary = 'a', fan_out = 'log', {policy} }}");
+    scenario()
+        .times("0s", "100s")
+        .network("rtt.constant = '1ms'")
+        .keys("count = 20")
+        .replicas(replicas, &policy)
+        .with("timeout = '100ms'")
+        .writers(writers, "20/s")
+}
+
+fn cut_off(text: ScenarioText, locations: &str, at: u32, seconds: u32) -> ScenarioText {
+    let fault = format!("what.cut-off.at = {locations}, at = '{at}s', for = '{seconds}s'");
+    text.table(&format!("fault.cut{at}"), &fault)
+}
+
+/// `a` is cut off from 10 s to 70 s, and `b` is promoted at 20 s. `a` acknowledges writes for all
+/// 100 s and `b` for 90 s; those of `a` during the cut are lost: 60/190. How often keys are written
+/// again does not matter. Nor does the number of backups.
+#[test]
+fn a_primary_that_is_cut_off_loses_what_it_accepts() {
+    for (replicas, keys) in [("a b c", 1), ("a b c", 10_000), ("a b", 20)] {
+        let text =
+            cluster(replicas, "promote_after = '10s'", "a b").keys(&format!("count = {keys}"));
+        let found = run(&cut_off(text, "'a'", 10, 60).text());
+
+        agrees("lost", lost(&found), 60.0 / 190.0);
+        agrees("answered", found.write("availability", "rate"), 0.95);
+    }
+}
+
+/// As above, but `a` refuses writes from 20 s to 70 s: 10/140 are lost. Without a promotion nothing
+/// is lost, and `b` gets no answer for 60 s.
+#[test]
+fn fencing_limits_the_loss() {
+    let text = cluster("a b c", "promote_after = '10s', fence_after = '10s'", "a b");
+    let found = run(&cut_off(text, "'a'", 10, 60).text());
+    agrees("lost", lost(&found), 10.0 / 140.0);
+
+    let text = cluster("a b c", "fence_after = '10s'", "a b");
+    let found = run(&cut_off(text, "'a'", 10, 60).text());
+    agrees("refused", found.write("unavailable", "rate"), 50.0 / 200.0);
+    assert_eq!(found.each(|tally| tally.lost_writes).sum::<u64>(), 0);
+}
+
+/// A write leaves `a` only after its lag of 5 s. So the cut also catches what the writers at both
+/// locations wrote in the 5 s before it: (60 + 2 × 5)/190.
+#[test]
+fn writes_that_wait_behind_a_lag_do_not_cross_a_later_cut() {
+    let text = cluster("a b c", "promote_after = '10s', lag = '5s'", "a b");
+    let found = run(&cut_off(text, "'a'", 10, 60).text());
+    agrees("lost", lost(&found), 70.0 / 190.0);
+}
+
+/// An election tests whether writes survive, so the figure exists. A majority has them all.
+#[test]
+fn an_election_loses_no_write() {
+    let text = scenario()
+        .times("0s", "100s")
+        .network("rtt.constant = '1ms'")
+        .replicas("a b c", "consensus = { leader = 'a' }")
+        .writers("a b", "20/s");
+    assert_eq!(lost(&run(&cut_off(text, "'a'", 10, 60).text())).value, 0.0);
+}
+
+/// The cut outlasts the trial: 90 s of `a` are lost, of 100 s + 90 s.
+#[test]
+fn a_split_that_outlasts_the_trial_counts() {
+    let text = cluster("a b c", "promote_after = '10s'", "a b");
+    let found = run(&cut_off(text, "'a'", 10, 1000).text());
+    agrees("lost", lost(&found), 90.0 / 190.0);
+}
+
+/// `a` and its backup `b` are cut off from three others. The acknowledgements of `b` let `a` go on,
+/// and both drop these writes in the end: 60/190, as above. Without a backup on its side, `a`
+/// acknowledges nothing, and nothing is lost.
+#[test]
+fn backups_on_the_old_side_lose_their_writes_too() {
+    let policy = "promote_after = '10s', mode.semi-synchronous = 1";
+    let text = cluster("a b c d e", policy, "b c");
+    let split = cut_off(text.clone(), "['a', 'b']", 10, 60).text();
+    agrees("lost", lost(&run(&split)), 60.0 / 190.0);
+
+    for versions in final_versions(&load(&split).cases[0], 0).expect("it exceeds no limit") {
+        assert!(versions.held.iter().all(|&held| held == versions.held[0]));
+    }
+
+    let alone = cut_off(cluster("a b c d e", policy, "a c"), "'a'", 10, 60);
+    assert_eq!(lost(&run(&alone.text())).value, 0.0);
+}
+
+/// `a` is cut off from 10 s to 40 s, and its successor `b` from 30 s to 60 s. While both are cut
+/// off, so is `c`, which is therefore promoted only at 40 s. `a` and `b` each lose the 30 s of
+/// their cut. Only the writers at `b` go without answers, from 10 s to 15 s: 60/195.
+#[test]
+fn failovers_can_overlap() {
+    let text = cluster("a b c", "promote_after = '5s'", "a b");
+    let text = cut_off(cut_off(text, "'a'", 10, 30), "'b'", 30, 30);
+    agrees("lost", lost(&run(&text.text())), 60.0 / 195.0);
+}
+
+/// Cuts that are shorter than `promote_after` do not add up. One failed link cuts nobody off, and
+/// of two locations only the one that the fault names is cut off.
+#[test]
+fn a_primary_stays_unless_it_is_cut_off_for_long_enough() {
+    let three = cluster("a b c", "promote_after = '10s'", "a");
+    let link = "what.link-down = { from = 'a', to = 'b' }, at = '10s', for = '60s'";
+
+    for text in [
+        cut_off(cut_off(three.clone(), "'a'", 10, 9), "'a'", 20, 9),
+        three.table("fault.link", link),
+        cut_off(cluster("a b", "promote_after = '10s'", "a"), "'b'", 10, 60),
+    ] {
+        assert_eq!(lost(&run(&text.text())).value, 0.0);
+    }
+}
+
+/// The link to the backup fails at 20 s, which promotes nobody. The primary dies at 80 s, and
+/// nothing is written for 1 s: 60/99 are lost.
+#[test]
+fn a_backup_behind_a_failed_link_is_promoted_without_its_writes() {
+    let link = "what.link-down = { from = 'a', to = 'b' }, at = '20s', for = '80s'";
+    let text = cluster("a b", "promote_after = '1s'", "app")
+        .with("outages = [{ replicas = ['a'], at = '80s', for = '20s' }]")
+        .table("fault.link", link);
+    agrees("lost", lost(&run(&text.text())), 60.0 / 99.0);
+}
+
+/// The primary is back without its disk after 14 s, before anybody is promoted. With
+/// `wipes_backups`, all writes of the first 60 s are lost, of 86 s. If the backup has been promoted
+/// by then, or the primary copies it, only a write that is on its way could be.
+#[test]
+fn an_empty_primary_wipes_its_backups() {
+    let outage = "outages = [{ replicas = ['a'], at = '60s', for = '14s', disk = 'lost' }]";
+    for (policy, expected) in [
+        ("promote_after = '20s', wipes_backups = true", 60.0 / 86.0),
+        ("wipes_backups = true", 60.0 / 86.0),
+        ("promote_after = '10s', wipes_backups = true", 0.0),
+        ("promote_after = '20s'", 0.0),
+    ] {
+        let found = run(&cluster("a b", policy, "app").with(outage).text());
+        agrees(policy, lost(&found), expected);
+    }
+}
+
+/// `a` is cut off from 20 s to 80 s, and back without its disk at 24 s: empty, or with the data of
+/// `e`. The others never hear of that, and promote `b` at 30 s with all earlier writes. Its writers
+/// get answers for 90 s and lose nothing. Writers at `a` get answers for 98 s, and lose the 58 s
+/// within the cut: 58/188.
+#[test]
+fn a_primary_that_loses_its_disk_while_cut_off_is_replaced() {
+    let outage = "outages = [{ replicas = ['a'], at = '22s', for = '2s', disk = 'lost' }]";
+    for (replicas, policy, side) in [
+        (
+            "a b c",
+            "promote_after = '10s', wipes_backups = true",
+            "'a'",
+        ),
+        ("a b c d e", "promote_after = '10s'", "['a', 'e']"),
+    ] {
+        for (writers, answered, share) in [("b", 0.9, 0.0), ("a b", 0.94, 58.0 / 188.0)] {
+            let text = cluster(replicas, policy, writers).with(outage);
+            let text = cut_off(text, side, 20, 60).text();
+            let found = run(&text);
+            agrees(policy, found.write("availability", "rate"), answered);
+            agrees(policy, lost(&found), share);
+
+            for versions in final_versions(&load(&text).cases[0], 0).expect("it exceeds no limit") {
+                assert!(versions.held.iter().all(|&held| held == versions.held[0]));
+            }
+        }
+    }
+}
+
+/// The primary is down from 10 s on, so the promotion is due at 40 s. It happens then if the backup
+/// is back at 39 s, and at 50 s if that is when it returns.
+#[test]
+fn the_time_to_a_promotion_runs_without_a_backup() {
+    for (seconds, answered) in [(30, 0.7), (41, 0.6)] {
+        let outages = format!(
+            "outages = [{{ replicas = ['a'], at = '10s', for = '90s' }}, \
+             {{ replicas = ['b'], at = '9s', for = '{seconds}s' }}]"
+        );
+        let text = cluster("a b", "promote_after = '30s'", "app").with(&outages);
+        let found = run(&text.text());
+        agrees("answered", found.write("availability", "rate"), answered);
+    }
+}
+
+/// The link fails at 18 s, the primary dies with its disk at 20 s, and the link returns at 20.2 s.
+/// Nobody can send the writes of these 2 s again: 2/20.
+#[test]
+fn a_dead_primary_does_not_retransmit() {
+    let link = "what.link-down = { from = 'a', to = 'b' }, at = '18s', for = '2.2s'";
+    for policy in [
+        "primary-backup = { primary = 'a', fan_out = 'log', promote_after = '5s' }",
+        "primary-backup = { primary = 'a' }",
+        "multi-primary = {}",
+        "quorum = { r = 1, w = 1, hints = { after = '100ms', retry = '3s' } }",
+    ] {
+        let writes = "arrivals.bursts = { at = ['0s'], for = '20s', rate = '50/s' }, mix.write = 1";
+        let text = scenario()
+            .times("0s", "40s")
+            .network("rtt.constant = '1ms'")
+            .keys("count = 1")
+            .replicas("a b", policy)
+            .with("outages = [{ replicas = ['a'], at = '20s', for = '15s', disk = 'lost' }]")
+            .clients("writers", "a", writes)
+            .table("fault.link", link);
+        agrees(policy, lost(&run(&text.text())), 0.1);
+    }
+}
+
+/// The leader dies with its disk before its followers hear of the last commits. They have these
+/// writes in their logs, so the next leader has them, even if that is the old one.
+#[test]
+fn consensus_loses_no_write_with_one_disk() {
+    for seconds in ["500ms", "5s"] {
+        let outage =
+            format!("[{{ replicas = ['a'], at = '3s', for = '{seconds}', disk = 'lost' }}]");
+        let text = scenario()
+            .times("0s", "10s")
+            .network("rtt.constant = '10ms'")
+            .keys("count = 1000")
+            .replicas(
+                "a b c",
+                "consensus = { leader = 'a', commit_notice = '2s' }",
+            )
+            .with(&format!("outages = {outage}"))
+            .writers("b", "50/s")
+            .text();
+
+        assert_eq!(lost(&run(&text)).value, 0.0);
+        let keys = final_versions(&load(&text).cases[0], 0).expect("it exceeds no limit");
+        assert!(keys.iter().all(|versions| !versions.is_outdated));
+    }
+}
+
+/// The least of n timers that are uniform from 1 s to 2 s takes 1 + 1/(n + 1) s on average. Writes
+/// fail for this time less their timeout of 50 ms, of 4 s. etcd with five members took 1.1 s.
+#[test]
+fn the_first_timer_starts_the_election() {
+    const TRIALS: u32 = 200;
+
+    for (replicas, followers) in [("a b c", 2.0_f64), ("a b c d e", 4.0)] {
+        let text = scenario()
+            .trials(TRIALS)
+            .times("2s", "6s")
+            .network("rtt.constant = '1ms'")
+            .replicas(
+                replicas,
+                "consensus = { leader = 'a', election_timeout = '1s' }",
+            )
+            .with("timeout = '50ms', outages = [{ replicas = ['a'], at = '2s', for = '4s' }]")
+            .clients("writers", "c", "arrivals.every = '20ms', mix.write = 1");
+        let answered = run(&text.text()).write("availability", "rate").value;
+        let seconds = (1.0 - answered) * 4.0 + 0.05;
+
+        let expected = 1.0 + 1.0 / (followers + 1.0);
+        let variance = followers / ((followers + 1.0).powi(2) * (followers + 2.0));
+        let tolerance = 4.0 * (variance / f64::from(TRIALS)).sqrt();
+        assert!((seconds - expected).abs() < tolerance, "{seconds} s");
+    }
+}
+
+/// Nothing is lost in 20 trials. Without a lag, each of the 40,000 writes is a chance, and the bound
+/// is 3/40,000. With a lag of 2 s, a burst is taken to last 4 s, so there are 500 chances.
+#[test]
+fn the_bound_of_no_lost_writes_follows_the_evidence() {
+    for (lag, chances) in [("", 40_000.0), (", lag = '2s'", 500.0)] {
+        let policy = format!("promote_after = '1s'{lag}");
+        let text = cut_off(cluster("a b c", &policy, "a"), "'c'", 10, 10);
+        let (_, bound) = lost(&run(&text.text())).interval.expect("a share has one");
+        assert!((bound * chances / 3.0 - 1.0).abs() < 0.03, "{bound}");
+    }
+}
+
+#[test]
+fn fencing_and_wiping_need_backups() {
+    for (key, value) in [("fence_after", "'1s'"), ("wipes_backups", "true")] {
+        let text = cluster("a", &format!("{key} = {value}"), "a").text();
+        let message = try_load(&text, "").expect_err("the key has no effect");
+        let expected = format!("`{key}` requires backups, but there are none");
+        assert!(message.contains(&expected), "{message}");
+    }
+}

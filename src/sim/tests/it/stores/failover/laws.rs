@@ -1,0 +1,217 @@
+//! Laws about failing replicas, over random scenarios.
+
+use std::collections::BTreeMap;
+
+use edgelag_base::{KeyId, NamespaceIx, ReplicaIx, Span, Time};
+use edgelag_model::case::Case;
+use edgelag_model::faults::{Disk, FaultEffect, LinkImpairment};
+use edgelag_sim::inspect::{TracedTrial, final_versions, trace_trial};
+use edgelag_sim::{Payload, StepKind};
+use edgelag_test_support::generator::part::{Part, all, fields, one_of, set};
+use edgelag_test_support::generator::policy::{self, ALL_MODES, ReadFrom, Reads};
+use edgelag_test_support::generator::{Context, Feature, Scenarios};
+
+const NAMESPACE: NamespaceIx = NamespaceIx(0);
+
+/// One key, which is written often while replicas, links and disks fail.
+fn failing() -> Scenarios {
+    Scenarios::any_policy()
+        .mixes(&["read = 0.2, write = 0.8"])
+        .always(Feature::Failover)
+        .always(Feature::Faults)
+        .never(Feature::Bounds)
+        .allow(&[Feature::Outages, Feature::LostDisks])
+        .allow(&[Feature::ReplicaLags])
+        .without("fault.first")
+        .without("namespace.kv.keys")
+        .with(set("namespace.kv.keys.count", 1))
+        .with_in_context(cut_and_crash)
+}
+
+/// A replica with writers of its own is cut off, and some replica goes down during or after that.
+fn cut_and_crash(context: &Context) -> Part {
+    let replica = context.replicas[0];
+    all([
+        fields(&format!(
+            "client.near = {{ at = '{replica}', namespace = 'kv', arrivals.poisson = '8/s', \
+             mix.write = 1 }}, \
+             fault.cut = {{ what.cut-off.at = '{replica}', at = '2s', for = '1500ms' }}"
+        )),
+        set(
+            "fault.crash.what.site-down.at",
+            one_of(context.replicas.clone()),
+        ),
+        set("fault.crash.what.site-down.disk", one_of(["kept", "lost"])),
+        set("fault.crash.at", one_of(["3s", "3600ms", "5s"])),
+        set("fault.crash.for", one_of(["100ms", "2s"])),
+    ])
+}
+
+fn primary_backup(context: &Context) -> Part {
+    policy::primary_backup_with(context, ALL_MODES, ReadFrom::Either)
+}
+
+fn trace(case: &Case) -> TracedTrial {
+    trace_trial(case, 0, NAMESPACE, KeyId(0)).expect("it exceeds no limit")
+}
+
+/// With a constant delay, a message has left its sender that long before it arrives. The sender was
+/// up then, and had not lost its disk since it got the message.
+#[test]
+fn no_message_comes_from_a_dead_sender() {
+    let one_way = Span::from_nanos(10_000_000);
+    let scenarios = failing()
+        .without("network")
+        .with(set("network.rtt.constant", "20ms"));
+
+    let mut held_back = 0;
+    scenarios.check(200, |sample| {
+        let case = sample.case();
+        if case.faults.iter().any(|fault| slows_down(&fault.effect)) {
+            return;
+        }
+        let replicas = &case.namespaces[0].placement.at;
+        let traced = trace(case);
+
+        for step in &traced.trace.steps {
+            let StepKind::Sent {
+                from,
+                to,
+                arrives: Some(arrives),
+                payload: Payload::Member(_) | Payload::FromCoordinator(_),
+                ..
+            } = step.what
+            else {
+                continue;
+            };
+
+            let left = arrives.earlier_by(one_way);
+            if from == to || left <= step.at {
+                continue;
+            }
+
+            for period in &traced.observations.faults {
+                let effect = &case.faults[usize::from(period.fault)].effect;
+                let Some(disk) = effect.takes_down(from, NAMESPACE, replicas) else {
+                    continue;
+                };
+                let [down, up] =
+                    [period.from, period.until].map(|at| Time::ZERO + Span::from_nanos(at));
+                if step.at < down && down < left {
+                    assert!(disk == Disk::Kept && up <= left, "{step:?} in {period:?}");
+                    held_back += 1;
+                }
+            }
+        }
+    });
+    assert!(held_back > 50, "{held_back}");
+}
+
+fn slows_down(effect: &FaultEffect) -> bool {
+    matches!(
+        effect,
+        FaultEffect::Slow { .. }
+            | FaultEffect::Link {
+                impairment: LinkImpairment::Slow { .. },
+                ..
+            }
+    )
+}
+
+/// Each write follows the version that its primary had. The surviving history is the chain of these
+/// versions that ends with the last one, and exactly the commits outside of it count as lost.
+#[test]
+fn exactly_the_writes_outside_the_surviving_history_are_lost() {
+    let mut losses = 0;
+    let mut promotions = 0;
+    failing().policies(&[primary_backup]).check(300, |sample| {
+        let case = sample.case();
+        let placement = &case.namespaces[0].placement;
+        let traced = trace(case);
+
+        let mut held: BTreeMap<ReplicaIx, u32> = BTreeMap::new();
+        let mut previous = BTreeMap::new();
+        let mut lost = Vec::new();
+        for step in &traced.trace.steps {
+            match step.what {
+                StepKind::Applied { replica, held: new }
+                | StepKind::RolledBack {
+                    replica, held: new, ..
+                } => {
+                    held.insert(replica, new.number());
+                }
+                StepKind::Issued { at, version, .. } => {
+                    let primary = placement.replicas().find(|&one| placement.at[one] == at);
+                    let before = held.get(&primary.expect("a primary is a replica"));
+                    previous.insert(version.number(), before.copied().unwrap_or(0));
+                }
+                StepKind::Committed { version } if step.at >= case.warmup => {
+                    lost.push(version.number());
+                }
+                StepKind::Promoted { .. } => promotions += 1,
+                _ => {}
+            }
+        }
+
+        let mut surviving = held.values().copied().max().unwrap_or(0);
+        while surviving > 0 {
+            lost.retain(|&version| version != surviving);
+            surviving = previous[&surviving];
+        }
+        let counted = traced.observations.namespaces[0].lost_writes;
+        assert_eq!(counted, lost.len() as u64, "{lost:?}");
+        losses += usize::from(counted > 0);
+    });
+    assert!(losses > 30 && promotions > 100, "{losses}, {promotions}");
+}
+
+/// In every policy, a commit that is newer than all that replicas have at the end is counted.
+#[test]
+fn a_write_that_no_replica_has_is_lost() {
+    // Only the replica that fails last has writers, so no later write hides its loss.
+    let scenarios = failing().mixes(&["read = 1"]).with_in_context(|context| {
+        let at = context.replicas[0];
+        fields(&format!(
+            "fault.last_cut = {{ what.cut-off.at = '{at}', at = '11s', for = '1s' }}, \
+             fault.last_disk = {{ what.site-down = {{ at = '{at}', disk = 'lost' }}, \
+             at = '11900ms', for = '1s' }}"
+        ))
+    });
+
+    let mut gone = 0;
+    scenarios.check(200, |sample| {
+        let versions = final_versions(sample.case(), 0).expect("it exceeds no limit");
+        let newest = versions[0].held.iter().copied().max();
+
+        let traced = trace(sample.case());
+        let mut count = 0;
+        for step in &traced.trace.steps {
+            if let StepKind::Committed { version } = step.what {
+                count += u64::from(Some(version) > newest && step.at >= sample.case().warmup);
+            }
+        }
+        assert!(traced.observations.namespaces[0].lost_writes >= count);
+        gone += count;
+    });
+    assert!(gone > 50, "{gone}");
+}
+
+/// All faults end at the horizon. Then the replicas agree, whoever has led and whatever was lost.
+#[test]
+fn replicas_converge_after_failovers() {
+    let scenarios = failing().policies(&[
+        primary_backup,
+        primary_backup,
+        policy::multi_primary,
+        |context| policy::consensus_with(context, &[Reads::Lease, Reads::Local]),
+    ]);
+
+    let mut written = 0;
+    scenarios.check(300, |sample| {
+        let versions = final_versions(sample.case(), 0).expect("it exceeds no limit");
+        let held = &versions[0].held;
+        assert!(held.iter().all(|&other| other == held[0]), "{held:?}");
+        written += usize::from(held[0].number() > 0);
+    });
+    assert!(written > 200, "{written}");
+}

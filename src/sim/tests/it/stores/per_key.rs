@@ -1,0 +1,109 @@
+//! One copy of each key, at the replica near its users (`single.per_key`).
+
+use indoc::{formatdoc, indoc};
+
+use edgelag_test_support::lab::{self, TRIALS, agrees_within};
+
+/// Replicas in `a` and `b`, which are 100 ms apart, and these clients.
+fn two_places(clients: &str, namespace: &str) -> String {
+    formatdoc! {"
+        trials = {TRIALS}
+        warmup = '10s'
+        horizon = '60s'
+        network.rtt.constant = '100ms'
+        locations.own = {{ a = {{}}, b = {{}} }}
+        {clients}
+        [namespace.kv]
+        keys.count = 1000
+        replicas = ['a', 'b']
+        replication.single.per_key = true
+        {namespace}
+    "}
+}
+
+/// Users in both places, with further settings.
+fn users(settings: &str) -> String {
+    formatdoc! {"
+        [client.users]
+        at = ['a', 'b']
+        namespace = 'kv'
+        arrivals.poisson = '100/s'
+        {settings}"}
+}
+
+/// Operations that are not meant for a key at home choose among all keys, half of which are in the
+/// other place. Only these take a round trip.
+#[test]
+fn a_key_lives_at_its_home() {
+    for at_home in [0.0, 0.8] {
+        let clients = users(&formatdoc! {"
+            keys.at_home = {at_home:?}
+            mix = {{ read = 0.5, write = 0.5 }}"});
+        let found = lab::run(&two_places(&clients, ""));
+
+        let expected = (1.0 - at_home) / 2.0 * 0.1;
+        agrees_within(0.05, "reads", found.read("latency", "mean"), expected, 0.0);
+        agrees_within(
+            0.05,
+            "writes",
+            found.write("latency", "mean"),
+            expected,
+            0.0,
+        );
+        assert_eq!(found.read("stale_rate", "rate").value, 0.0);
+    }
+}
+
+/// `a` has 3/4 of the reads, and so 3/4 of the keys. A read leaves its place with probability
+/// 3/4 × 1/4 + 1/4 × 3/4. Two keys more or less in `a` change the mean by 0.1 ms.
+#[test]
+fn without_homes_places_get_keys_in_proportion_to_their_operations() {
+    let clients = "client.many = { at = 'a', namespace = 'kv', reads = '150/s' }\n\
+                   client.few = { at = 'b', namespace = 'kv', reads = '50/s' }";
+    let found = lab::run(&two_places(clients, ""));
+
+    agrees_within(0.02, "reads", found.read("latency", "mean"), 0.0375, 1e-4);
+}
+
+/// Each replica applies the updates of its own keys to their newest values.
+#[test]
+fn the_owner_of_each_key_loses_no_update() {
+    let clients = users("mix = { update = 1 }");
+    let lost = |updates: &str| {
+        let found = lab::run(&two_places(&clients, &format!("updates = '{updates}'")));
+        found.figure("update", "lost_updates", "rate").value
+    };
+
+    assert_eq!(lost("at-owner"), 0.0);
+    assert!(lost("read-then-write") > 0.0);
+}
+
+/// Half of the keys are in `b`, and no other replica answers for them. The outage ends with the
+/// trial, so the reads of the last 200 ms succeed: 0.2 % of all.
+#[test]
+fn an_outage_fails_only_the_keys_of_its_replica() {
+    let clients = users("keys.at_home = 0.5\nmix = { read = 1 }");
+    let outage = indoc! {"
+        outages = [{ replicas = ['b'], at = '1s', for = '1h' }]
+        timeout = '200ms'"};
+    let found = lab::run(&two_places(&clients, outage));
+
+    agrees_within(
+        0.02,
+        "answered",
+        found.read("availability", "rate"),
+        0.5,
+        0.002,
+    );
+}
+
+/// A write is followed although only one replica ever stores it. An old value stays in a cache for
+/// at most the TTL, and the half round trip of its fetch.
+#[test]
+fn writes_are_followed_through_caches() {
+    let clients = users("mix = { read = 0.95, write = 0.05 }");
+    let found = lab::run(&two_places(&clients, "cache.edge.ttl = '5s'"));
+
+    let longest = found.read("stale_for", "p99").value;
+    assert!((4.0..5.2).contains(&longest), "{longest} s");
+}

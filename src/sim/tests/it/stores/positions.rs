@@ -1,0 +1,321 @@
+//! Tokens, bounds and reads of the past refer to a position in the log.
+
+use std::ops::Range;
+
+use edgelag_base::{Span, Time};
+use edgelag_model::case::Case;
+use edgelag_sim::Record;
+use edgelag_test_support::generator::policy::{self, ALL_MODES, ReadFrom, Reads};
+use edgelag_test_support::generator::{Feature, READS_AND_WRITES, Sample, Scenarios};
+use edgelag_test_support::lab::{agrees, agrees_within, first_history, load, run, trial};
+use edgelag_test_support::scenario_text::{ScenarioText, scenario};
+
+const LAGGING: &str = "primary-backup = { primary = 'a', fan_out = 'log', lag = '1s'";
+
+/// Three replicas, 40 ms from one another. There are so many keys that hardly a read asks for one
+/// that was just written.
+fn store(policy: &str) -> ScenarioText {
+    scenario()
+        .times("20s", "120s")
+        .network("rtt.constant = '80ms'")
+        .keys("count = 20000")
+        .replicas("a b c", policy)
+}
+
+/// A write every 100 ms at the leader, and readers at a follower.
+fn busy_store(policy: &str) -> ScenarioText {
+    store(policy)
+        .clients("writers", "a", "arrivals.every = '100ms', mix.write = 1")
+        .clients("readers", "b", "arrivals.poisson = '20/s'")
+}
+
+/// Ten users at a follower, each of whom writes once a second and reads nine times.
+fn with_tokens(text: ScenarioText, at: &str) -> ScenarioText {
+    let users = "arrivals.poisson = '100/s', mix = { read = 0.9, write = 0.1 }, \
+                 sessions.users = 10, token.when_behind = 'wait'";
+    text.clients("users", at, users)
+}
+
+/// The operations of the first trial.
+fn operations(case: &Case) -> Vec<Record> {
+    let history = first_history(case);
+    history.records
+}
+
+/// The reads of the first trial.
+fn reads(text: &ScenarioText) -> Vec<Record> {
+    let mut reads = operations(&load(&text.text()).cases[0]);
+    reads.retain(|record| !record.writes());
+    reads
+}
+
+/// Those that begin in a period, given in seconds. There must be some.
+#[track_caller]
+fn begun_in(records: &[Record], period: Range<f64>) -> Vec<&Record> {
+    let is_in_period = |record: &&Record| period.contains(&seconds(record.begun));
+    let found: Vec<&Record> = records.iter().filter(is_in_period).collect();
+    assert!(!found.is_empty(), "nothing begins in {period:?}");
+    found
+}
+
+fn seconds(time: Time) -> f64 {
+    time.since(Time::ZERO).as_secs_f64()
+}
+
+fn latency(record: &Record) -> Span {
+    record.ended.since(record.begun)
+}
+
+/// A write commits every second, and its notice reaches the follower 12.04 s later. A read at t
+/// needs the last write before t − 10 s, which was U(0, 1 s) earlier. So it waits 2.04 s − U,
+/// whichever key it reads, and is stale if there is only one.
+#[test]
+fn a_read_of_the_past_waits_for_the_time_that_it_has_fixed() {
+    for keys in [1, 1000] {
+        let text = store("consensus = { leader = 'a', reads.past = '10s', commit_notice = '12s' }")
+            .keys(&format!("count = {keys}"))
+            .clients("writers", "a", "arrivals.every = '1s', mix.write = 1")
+            .clients("readers", "b", "arrivals.poisson = '20/s'");
+        let found = run(&text.text());
+
+        found.assert_reads("latency", "mean", 1.54);
+        assert!(found.read("latency", "max").value <= 2.04);
+        assert!(keys > 1 || found.read("stale_rate", "rate").value == 1.0);
+    }
+}
+
+/// The follower is cut off from 30 s to 40 s. From 33 s on, it cannot know the state of 3 s ago,
+/// although nothing is written. These reads end when it has contact again.
+#[test]
+fn a_read_of_the_past_waits_for_contact_with_the_leader() {
+    let text = store("consensus = { leader = 'a', reads.past = '3s' }")
+        .with("timeout = '20s'")
+        .clients("readers", "b", "arrivals.every = '100ms'")
+        .table(
+            "fault.cut",
+            "what.cut-off.at = 'b', at = '30s', for = '10s'",
+        );
+
+    for read in reads(&text) {
+        let begun = seconds(read.begun);
+        let waits = (33.0..40.0).contains(&begun);
+        let ends = if waits { 40.0 } else { begun };
+        assert!((seconds(read.ended) - ends).abs() < 1e-6, "{read:?}");
+    }
+}
+
+/// The replica has a user's write 0.5 s after the user has its answer. The time x since that answer
+/// is exponential with a mean of 1 s, and a read of any key waits max(0, 0.5 s − x). The mean is
+/// 0.5 − (1 − e^−0.5) = 106.5 ms, and a tenth waits longer than 0.5 + ln 0.9 = 394.6 ms. With 20,000
+/// writes, both have a standard error below 1 %.
+#[test]
+fn a_token_covers_all_keys() {
+    for policy in [
+        "primary-backup = { primary = 'a', fan_out = 'log', lag = '500ms' }",
+        "primary-backup = { primary = 'a', lag = '500ms' }",
+        "consensus = { leader = 'a', reads = 'local', commit_notice = '500ms' }",
+    ] {
+        let found = run(&with_tokens(store(policy), "b").text());
+        agrees_within(0.03, policy, found.read("latency", "mean"), 0.106_53, 0.0);
+        agrees_within(0.03, policy, found.read("latency", "p90"), 0.394_64, 0.0);
+    }
+}
+
+/// A user who only reads moves between the primary and a backup that is 1.04 s behind, once a
+/// second. A read at the primary takes over its position, which is that of a write x
+/// before. The next read at the backup waits for this write for max(0, 40 ms − x), and no longer.
+#[test]
+fn a_token_takes_over_the_position_of_the_replica_that_answers() {
+    let user = "arrivals.every = '1s', token.when_behind = 'wait', \
+                sessions = { users = 1, route_change = 1, sticky = true }";
+    let text = store(&format!("{LAGGING} }}"))
+        .clients("writers", "a", "arrivals.poisson = '10/s', mix.write = 1")
+        .clients("users", "a b", user);
+
+    let longest = reads(&text).iter().map(latency).max().expect("users read");
+    assert!((0.03..=0.04).contains(&longest.as_secs_f64()), "{longest}");
+}
+
+/// The request reaches the leader after 40 ms. The last commit was U(0, 100 ms) before, and its
+/// notice takes 1.04 s: 40 + 1040 − 50 ms.
+#[test]
+fn a_follower_read_waits_for_the_position_of_the_leader() {
+    let text = busy_store("consensus = { leader = 'a', reads = 'follower', commit_notice = '1s' }");
+    agrees("mean", run(&text.text()).read("latency", "mean"), 1.03);
+}
+
+/// The replica loses contact at 20 s. It answers for 10 s more, a sixth of the fault, whether or not
+/// anything is written. Then it sends clients to the leader, which they cannot reach.
+#[test]
+fn a_replica_without_contact_stops_answering_for_all_keys() {
+    for policy in [
+        "primary-backup = { primary = 'a', fan_out = 'log', bounds.age = '10s' }",
+        "consensus = { leader = 'a', reads = 'local', bounds.age = '10s' }",
+    ] {
+        let idle = store(policy).clients("readers", "b", "arrivals.poisson = '20/s'");
+        for text in [busy_store(policy), idle] {
+            let fault = "what.cut-off.at = 'b', at = '20s', for = '60s'";
+            let reads = reads(&text.with("timeout = '100ms'").table("fault.cut", fault));
+
+            let has_failed = |read: &&Record| read.failure.is_some();
+            assert!(!begun_in(&reads, 0.0..30.0).iter().any(has_failed));
+            assert!(begun_in(&reads, 30.0..80.0).iter().all(has_failed));
+            assert!(!begun_in(&reads, 81.0..120.0).iter().any(has_failed));
+        }
+    }
+}
+
+/// Each write reaches the backup after 1.04 s. A read needs the write that is five before the
+/// newest, or the newest one that is 300 ms old. These were applied 500 ms or 300 ms ago, plus
+/// U(0, 100 ms).
+#[test]
+fn a_read_beyond_the_bounds_waits_for_what_they_required_at_its_arrival() {
+    for (bound, mean) in [("versions = 5", 0.49), ("age = '300ms'", 0.69)] {
+        let policy = format!("{LAGGING}, bounds = {{ {bound}, waits = 'reader' }} }}");
+        let found = run(&busy_store(&policy).text());
+        agrees(bound, found.read("latency", "mean"), mean);
+    }
+}
+
+/// A write waits at most for the writes that the primary had applied when it arrived. The backups
+/// have them 1.04 s later.
+#[test]
+fn throttled_writers_do_not_starve() {
+    for bound in ["versions = 1", "age = '300ms'"] {
+        let policy = format!("{LAGGING}, bounds = {{ {bound}, waits = 'writer' }} }}");
+        let found = run(&busy_store(&policy).trials(1).text());
+
+        assert!(found.write("latency", "mean").value > 0.3, "{bound}");
+        assert!(found.write("latency", "max").value <= 1.04, "{bound}");
+    }
+}
+
+/// The backup lacks each write for 1.04 s, but answers without it for only 300 ms.
+#[test]
+fn old_values_are_served_for_as_long_as_the_bounds_allow() {
+    let text = busy_store(&format!("{LAGGING}, bounds.age = '300ms' }}")).trials(1);
+    let text = text.visibility("delays = [], writes = 1");
+    let longest = run(&text.text()).read("stale_for", "max").value;
+    assert!((longest - 0.3).abs() < 0.001, "{longest}");
+}
+
+/// The primary fails at 30 s, and loses writes. At 32 s there is a
+/// primary again. From then on no read waits longer than the lag, although tokens and bounds refer
+/// to lost writes.
+#[test]
+fn nobody_waits_for_lost_writes() {
+    let lost_disk = "what.site-down = { at = 'a', disk = 'lost' }, for = '2s'";
+    for (failover, fault) in [
+        (
+            "promote_after = '2s',",
+            "what.site-down.at = 'a', for = '20s'",
+        ),
+        (
+            "promote_after = '2s',",
+            "what.cut-off.at = 'a', for = '20s'",
+        ),
+        ("", lost_disk),
+        ("wipes_backups = true,", lost_disk),
+    ] {
+        let bounds = "bounds = { age = '5s', versions = 50, waits = 'reader' }";
+        let text = with_tokens(store(&format!("{LAGGING}, {failover} {bounds} }}")), "c")
+            .writers("a", "10/s")
+            .trials(1)
+            .with("timeout = '5s'")
+            .table("fault.f", &format!("at = '30s', {fault}"));
+
+        assert!(trial(&text.text()).namespaces[0].lost_writes > 0, "{fault}");
+        for read in begun_in(&reads(&text), 32.5..120.0) {
+            assert!(latency(read).as_secs_f64() < 1.05, "{fault}: {read:?}");
+        }
+    }
+}
+
+/// A primary that is cut off does not know that it has been replaced. It answers its own users at
+/// once, whose tokens name writes that will be lost, and later follows the new log.
+#[test]
+fn a_replaced_primary_satisfies_its_own_tokens_and_bounds() {
+    let policy = format!("{LAGGING}, promote_after = '2s', bounds.age = '5s' }}");
+    let text = with_tokens(store(&policy), "a").writers("b", "10/s").table(
+        "fault.cut",
+        "what.cut-off.at = 'a', at = '30s', for = '20s'",
+    );
+    let reads = reads(&text);
+
+    for read in begun_in(&reads, 0.0..50.0) {
+        assert_eq!(latency(read), Span::ZERO, "{read:?}");
+    }
+    for read in begun_in(&reads, 60.0..120.0) {
+        assert!(latency(read).as_secs_f64() < 1.05, "{read:?}");
+    }
+}
+
+/// Replicas keep up with the writes, and all faults are over after 30 s. From then on nothing fails,
+/// and latencies have the same distribution at all times. Their means over hundreds of operations
+/// differ by far less than a factor of two. A wait that chases the writes, or a gap in the log that
+/// is never filled, would last until the horizon or the timeout.
+#[test]
+#[ignore = "slow: 20 s"]
+fn no_latency_grows_with_the_horizon() {
+    let scenarios = Scenarios::any_policy()
+        .policies(&[
+            policy::bounded_backups,
+            policy::bounded_followers,
+            |context| policy::primary_backup_with(context, ALL_MODES, ReadFrom::Nearest),
+            |context| {
+                policy::consensus_with(context, &[Reads::Local, Reads::Follower, Reads::Past])
+            },
+        ])
+        .mixes(&[READS_AND_WRITES])
+        .sometimes(Feature::Sessions, 80)
+        .sometimes(Feature::Tokens, 80)
+        .allow(&[
+            Feature::Outages,
+            Feature::Faults,
+            Feature::LostDisks,
+            Feature::Failover,
+            Feature::ReplicaLags,
+        ])
+        .without("client.users.token.timeout");
+
+    let mut with_long_waits = 0;
+    let mut with_faults = 0;
+    let cases = scenarios.check(200, |sample| {
+        let mut sample = sample.with("namespace.kv.timeout = '20s'");
+        for fault in ["first", "second", "third", "fourth"] {
+            if sample.has(&format!("fault.{fault}.rate")) {
+                sample = sample.without(&format!("fault.{fault}"));
+            }
+        }
+
+        // A read of the past waits only if its follower is further behind than it asks for.
+        let consensus = "namespace.kv.replication.consensus";
+        if sample.has(&format!("{consensus}.reads.past")) {
+            sample = sample
+                .with(&format!("{consensus}.reads.past = '1s'"))
+                .with(&format!("{consensus}.commit_notice = '4s'"));
+        }
+
+        let short = mean_latency_after_faults(&sample, "60s");
+        let long = mean_latency_after_faults(&sample, "150s");
+        assert!(long <= 2.0 * short + 0.1, "{short} s grow to {long} s");
+
+        with_long_waits += usize::from(long > 0.2);
+        with_faults += usize::from(sample.has("fault") || sample.has("namespace.kv.outages"));
+    });
+    assert!(with_long_waits > cases / 20, "{with_long_waits}");
+    assert!(with_faults > cases / 3, "{with_faults}");
+}
+
+/// In seconds, among the operations that begin after 30 s. None of them may fail.
+fn mean_latency_after_faults(sample: &Sample, horizon: &str) -> f64 {
+    let records = operations(sample.with(&format!("horizon = '{horizon}'")).case());
+    let late = begun_in(&records, 30.0..f64::INFINITY);
+
+    let mut sum = 0.0;
+    for record in &late {
+        assert!(record.failure.is_none(), "{record:?}");
+        sum += latency(record).as_secs_f64();
+    }
+    sum / late.len() as f64
+}

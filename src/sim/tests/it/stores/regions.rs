@@ -1,0 +1,128 @@
+//! Reads within a region: random replicas of a local quorum, and a replica that stands for zones.
+
+use indoc::{formatdoc, indoc};
+
+use edgelag_test_support::lab::{self, TRIALS, agrees_within, try_load};
+
+/// An application at `a1`. Each of 100 keys is written 0.1 times per second.
+fn application(namespace: &str) -> String {
+    formatdoc! {"
+        trials = {TRIALS}
+        warmup = '10s'
+        horizon = '60s'
+        network.rtt.constant = '10ms'
+        locations.own = {{ a1 = {{}}, a2 = {{}}, a3 = {{}}, b1 = {{}}, b2 = {{}} }}
+        client.app = {{ at = 'a1', namespace = 'kv', reads = '90/s', writes = '10/s' }}
+        [namespace.kv]
+        keys.count = 100
+        replicas = ['a1', 'a2', 'a3', 'b1', 'b2']
+        {namespace}
+    "}
+}
+
+/// A read asks one of the three replicas of its region, so two in three take a round trip. Among
+/// all five replicas, it would be four in five.
+#[test]
+fn random_reads_stay_in_their_region() {
+    for scope in ["local", "each"] {
+        let found = lab::run(&application(&formatdoc! {"
+            [namespace.kv.replication.quorum]
+            r = 1
+            w = 1
+            reads_to = 'random'
+            scope = '{scope}'
+            regions = [['a1', 'a2', 'a3'], ['b1', 'b2']]"}));
+
+        let mean = found.read("latency", "mean");
+        agrees_within(0.02, scope, mean, 2.0 / 3.0 * 0.01, 0.0);
+    }
+}
+
+/// The replica of the application applies its own writes 1 s late. So a read is stale if its key
+/// was written in the last second, and a write does not wait.
+#[test]
+fn a_primary_with_a_replay_lag_misses_its_own_writes() {
+    let found = lab::run(&application("replication.multi-primary.replay_lag = '1s'"));
+
+    let expected = 1.0 - (-0.1_f64).exp();
+    agrees_within(
+        0.06,
+        "stale",
+        found.read("stale_rate", "rate"),
+        expected,
+        0.0,
+    );
+    assert_eq!(found.write("latency", "p99").value, 0.0);
+}
+
+/// Two writes a second, each to a key of its own, are applied after 5 s. When the disk is lost at
+/// 10 s, 10 writes are applied and 10 only accepted; all 20 are lost, in each of two trials.
+#[test]
+fn an_accepted_write_is_lost_with_its_disk_before_it_is_applied() {
+    let found = lab::run(indoc! {"
+        trials = 2
+        start = 'cold'
+        warmup = '0s'
+        horizon = '20s'
+        network.rtt.constant = '0s'
+        locations.own = { a = {} }
+        client.app = { at = 'a', namespace = 'kv', arrivals.every = '500ms', mix.write = 1 }
+        [namespace.kv]
+        keys.count = 1_000_000
+        replicas = ['a']
+        timeout = '100ms'
+        replication.multi-primary.replay_lag = '5s'
+        visibility = { delays = [], writes = 0 }
+        outages = [{ replicas = ['a'], at = '10s', for = '1s', disk = 'lost' }]"});
+
+    let lost = found.write("lost_writes", "rate");
+    assert_eq!((lost.value * lost.n as f64).round(), 2.0 * 20.0);
+}
+
+/// Both would build on the applied value, which lacks the latest writes.
+#[test]
+fn a_replay_lag_excludes_merging_and_atomic_updates() {
+    for (setting, message) in [
+        (
+            "conflicts = 'counter'",
+            "use multi-primary without `replay_lag`",
+        ),
+        (
+            "updates = 'at-owner'",
+            "`at-owner` needs one replica that orders all writes",
+        ),
+    ] {
+        let text = application(&format!(
+            "replication.multi-primary.replay_lag = '1s'\n{setting}"
+        ));
+        let text = text.replace("['a1', 'a2', 'a3', 'b1', 'b2']", "['a1']");
+
+        let error = try_load(&text, "").err().unwrap_or_default();
+        assert!(error.contains(message), "{error}");
+    }
+}
+
+/// Reads and writes both need a round trip of 10 ms. The shorter timeout applies to writes.
+#[test]
+fn writes_can_time_out_before_reads() {
+    for (timeouts, reads, writes) in [
+        ("write_timeout = '5ms'", 1.0, 0.0),
+        ("timeout = '1s'\nwrite_timeout = '5ms'", 1.0, 0.0),
+        ("timeout = '1s'\nwrite_timeout = '15ms'", 1.0, 1.0),
+        ("timeout = '5ms'\nwrite_timeout = '1s'", 0.0, 0.0),
+    ] {
+        let namespace = format!("replication.quorum = {{ r = 2, w = 2 }}\n{timeouts}");
+        let found = lab::run(&application(&namespace));
+
+        assert_eq!(
+            found.read("availability", "rate").value,
+            reads,
+            "{timeouts}"
+        );
+        assert_eq!(
+            found.write("availability", "rate").value,
+            writes,
+            "{timeouts}"
+        );
+    }
+}

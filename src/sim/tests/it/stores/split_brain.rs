@@ -1,0 +1,152 @@
+//! Tokens, bounds and clocks while two primaries accept writes, and after a failover.
+//!
+//! Estimates agree within four standard errors of their 20 trials. Round trips of 1 ms and requests
+//! that are under way at a fault move the values by less than `SLACK`.
+
+use indoc::{formatdoc, indoc};
+
+use edgelag_stats::Estimate;
+use edgelag_test_support::lab::{agrees_within, run};
+
+const SLACK: f64 = 0.003;
+
+#[track_caller]
+fn agrees(what: &str, estimate: Estimate, expected: f64) {
+    agrees_within(0.05, what, estimate, expected, SLACK);
+}
+
+/// The primary `a` and four backups, for 100 s. A promotion takes 10 s. `rest` has further tables.
+fn cluster(policy: &str, rest: &str) -> String {
+    format!(
+        "trials = 20
+        horizon = '100s'
+        network.rtt.constant = '1ms'
+        locations.own = {{ a = {{}}, b = {{}}, c = {{}}, d = {{}}, e = {{}} }}
+        [namespace.db]
+        timeout = '200ms'
+        keys.count = 5
+        replicas = ['a', 'b', 'c', 'd', 'e']
+        [namespace.db.replication.primary-backup]
+        primary = 'a'
+        fan_out = 'log'
+        promote_after = '10s'
+        {policy}
+        {rest}"
+    )
+}
+
+fn client(name: &str, at: &str, mix: &str) -> String {
+    format!(
+        "[client.{name}]
+        at = {at}
+        namespace = 'db'
+        arrivals.poisson = '20/s'
+        mix = {{ {mix} }}\n"
+    )
+}
+
+/// Cuts `a` and its backup `b` off from 10 s on.
+fn split(seconds: u32) -> String {
+    formatdoc! {"
+        [fault.split]
+        what.cut-off.at = ['a', 'b']
+        at = '10s'
+        for = '{seconds}s'
+    "}
+}
+
+/// `b` gets each write of `a` after 100 ms, whatever the other side does. So a read with a token
+/// waits for less than its timeout, and finds its user's write. Only the read-backs that still wait
+/// when the split ends with the trial lose theirs: those of the last 90 ms of 100 s.
+#[test]
+fn a_token_holds_on_the_old_side() {
+    let users = client("users", "'b'", "write = 0.5, read = 0.5")
+        + indoc! {"
+            sessions = { users = 10, read_back.after = '10ms' }
+            token.when_behind = 'wait'
+        "};
+
+    for other_side in [String::new(), client("others", "'c'", "write = 1")] {
+        let rest = format!("{users}{other_side}{}", split(1000));
+        let found = run(&cluster("lag = '100ms'", &rest));
+
+        let missed = found.read("stale_read_backs", "rate");
+        assert!(missed.value < 2.0 * 0.0009, "{missed:?}");
+        agrees("answered", found.read("availability", "rate"), 1.0);
+    }
+}
+
+/// The primary fails at 30 s with 10 s of writes that no backup has. Reads go to the primary, which
+/// has all other writes, so none of them waits. Those of the lost writes are stale.
+#[test]
+fn no_token_waits_for_a_lost_write() {
+    for covers in ["log", "key"] {
+        let rest = client("users", "'b'", "write = 0.02, read = 0.98")
+            + &formatdoc! {"
+                sessions.users = 1
+                token = {{ when_behind = 'wait', covers = '{covers}' }}
+                [fault.down]
+                what.site-down.at = ['a']
+                at = '30s'
+                for = '1000s'
+            "};
+        let found = run(&cluster("lag = '10s'\nread_from = 'primary'", &rest));
+
+        assert_eq!(found.read("waiting_reads", "rate").value, 0.0, "{covers}");
+        assert!(found.read("stale_rate", "rate").value > 0.01, "{covers}");
+    }
+}
+
+/// `b` hears from `a` all the time and has its writes after 0.5 ms, so no read waits. It knows
+/// nothing of the writes on the other side.
+#[test]
+fn a_backup_on_the_old_side_is_within_its_bounds() {
+    let rest = client("users", "'b'", "write = 0.2, read = 0.8")
+        + &client("others", "'c'", "write = 1")
+        + &split(1000);
+
+    for limit in ["age = '2s'", "versions = 10"] {
+        let policy = format!("bounds = {{ {limit}, waits = 'reader' }}");
+        let found = run(&cluster(&policy, &rest));
+        agrees("answered", found.read("availability", "rate"), 1.0);
+    }
+}
+
+/// The primary is down from 10 s on, and replaced at 20 s. Only the writes of these 10 s fail.
+#[test]
+fn throttled_writers_do_not_wait_for_the_former_primary() {
+    let rest = client("users", "'b'", "write = 1")
+        + indoc! {"
+            [fault.down]
+            what.site-down.at = ['a']
+            at = '10s'
+            for = '1000s'
+        "};
+
+    for limit in ["age = '2s'", "versions = 10"] {
+        let policy = format!("bounds = {{ {limit}, waits = 'writer' }}");
+        let found = run(&cluster(&policy, &rest));
+        agrees("answered", found.write("availability", "rate"), 0.9);
+    }
+}
+
+/// The split lasts from 10 s to 70 s. Writers at `a` are answered for 100 s, those at `c` for 90 s,
+/// and the writes at `a` during the split are lost: 60/190. Each primary stamps its writes with one
+/// clock, so none is discarded, although the stamps of `a` are 5 s ahead of those of its successor.
+#[test]
+fn lost_writes_outrank_nothing() {
+    let rest = client("users", "['a', 'c']", "write = 1")
+        + &split(60)
+        + indoc! {"
+            [namespace.db.conflicts]
+            clock = { skew.normal = '1ms' }
+            [fault.clock]
+            what.clock = { at = ['a'], ahead = '5s' }
+            at = '0s'
+            for = '1000s'
+        "};
+    let found = run(&cluster("", &rest));
+
+    agrees("outranked", found.write("outranked_writes", "rate"), 0.0);
+    agrees("lost", found.write("lost_writes", "rate"), 60.0 / 190.0);
+}

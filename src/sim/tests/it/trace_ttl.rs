@@ -1,0 +1,178 @@
+//! Traces with a TTL per row.
+
+use snapbox::str;
+
+use edgelag_sim::{Outcome, record_trial};
+use edgelag_test_support::fixtures::traces::{NEGATIVE_TTL, TTL_WORLD, stale_reads};
+use edgelag_test_support::lab::{first_history, load_with_file, try_load};
+use edgelag_test_support::snapshot::assert_text;
+
+/// What happens to a row.
+#[derive(Clone, Copy)]
+enum Expected {
+    Hit,
+    /// A hit that is one version behind.
+    StaleHit,
+    Miss,
+    Write,
+}
+
+/// By hand: a miss takes 100 ms and then fills the entry; a hit takes no time. Entries are valid
+/// for 10 s unless a row has a TTL.
+#[test]
+fn entries_expire_by_the_ttl_of_their_row() {
+    use Expected::{Hit, Miss, StaleHit, Write};
+
+    let rows = [
+        // The read's own: until 4.1.
+        ("1,FRA,get,a,3", Miss),
+        ("4,FRA,get,a,", Hit),
+        // The namespace's: until 14.3. Zero means no TTL.
+        ("4.2,FRA,get,a,0", Miss),
+        ("14.2,FRA,get,a,1", Hit),
+        ("20,SIN,set,a,2", Write),
+        // The value's: until 23.1. The TTL of a read applies only to a fetch, not to a hit.
+        ("21,FRA,get,a,", Miss),
+        ("23,FRA,get,a,30", Hit),
+        // The read's own has priority: until 54.1.
+        ("24,FRA,get,a,30", Miss),
+        ("25,SIN,set,a,", Write),
+        ("54,FRA,get,a,", StaleHit),
+        // The newer value has none: until 64.3.
+        ("54.2,FRA,get,a,", Miss),
+        ("64.2,FRA,get,a,", Hit),
+        ("64.4,FRA,get,a,", Miss),
+        // Even very short TTLs apply.
+        ("80,FRA,get,a,1e-12", Miss),
+        ("80.2,FRA,get,a,", Miss),
+    ];
+    let mut trace = "time,location,operation,key,ttl\n".to_owned();
+    for (row, _) in rows {
+        trace += &format!("{row}\n");
+    }
+
+    let history = first_history(&load_with_file(TTL_WORLD, &trace).cases[0]);
+    assert_eq!(history.records.len(), rows.len());
+
+    for (record, (row, expected)) in history.records.iter().zip(rows) {
+        let nanos_and_behind = match expected {
+            Hit => (0, 0),
+            StaleHit => (0, 1),
+            Miss => (100_000_000, 0),
+            Write => continue,
+        };
+        let Outcome::Read { behind, .. } = record.outcome else {
+            panic!("{row} is not answered");
+        };
+        let took = record.ended.since(record.begun).as_nanos();
+        assert_eq!((took, behind), nanos_and_behind, "{row}");
+    }
+}
+
+/// All counts of the first trial, which must have stale reads.
+fn observed(text: &str, trace: &str) -> String {
+    let scenario = load_with_file(text, trace);
+    let (observations, history) = record_trial(&scenario.cases[0], 0).expect("nothing waits");
+    assert!(stale_reads(&history) > 100);
+    serde_json::to_string(&observations).expect("JSON")
+}
+
+/// If all rows have the TTL of the cache tiers, only the fingerprint of the trace changes.
+#[test]
+fn rows_with_the_ttl_of_the_namespace_change_nothing() {
+    let tiers = "cache.edge = { ttl = \"7s\", refresh_ahead = \"1s\", write_through = 0.3 }, \
+                 cache.upper = { ttl = \"7s\", at = [\"IAD\"] }";
+    let text = TTL_WORLD.replace(r#"cache.edge.ttl = "10s""#, tiers);
+    let mut with = "time,key,op,ttl\n".to_owned();
+    let mut without = "time,key,op\n".to_owned();
+    for row in 0..8_000u32 {
+        let mixed = row.wrapping_mul(2_654_435_761) >> 16;
+        let at = f64::from(row) / 80.0;
+        let op = ["get", "get", "get", "get", "get", "get", "set", "incr"][(mixed % 8) as usize];
+        let key = mixed / 8 % 40;
+        with += &format!("{at},k{key},{op},7\n");
+        without += &format!("{at},k{key},{op}\n");
+    }
+
+    assert_eq!(observed(&text, &with), observed(&text, &without));
+    let shorter = with.replace(",7\n", ",3\n");
+    assert_ne!(observed(&text, &shorter), observed(&text, &without));
+}
+
+#[track_caller]
+fn failed(text: &str, trace: &str) -> String {
+    try_load(text, trace).expect_err("it is invalid")
+}
+
+#[test]
+fn an_invalid_ttl_makes_its_row_invalid() {
+    let failure = failed(TTL_WORLD, NEGATIVE_TTL);
+    assert_text(
+        &failure,
+        str![[r#"
+error: `t.csv` has 1 row that cannot be replayed
+ --> case.toml:7:65
+  |
+7 | client.users = { at = ["FRA", "SIN"], namespace = "kv", trace = { file = "t.csv", start = "0" } }
+  |                                                                 ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^
+  |
+  = help: t.csv:2: `-5` is not a TTL in seconds
+  = help: correct them, or skip them with --skip-bad-rows (skip_bad_rows = true)
+
+"#]],
+    );
+}
+
+/// A column that the scenario names is refused, and one that it does not name is ignored.
+#[test]
+fn ttls_without_a_cache_are_reported() {
+    let uncached = TTL_WORLD.replace(r#", cache.edge.ttl = "10s""#, "");
+    let mapped = uncached.replace(r#"start = "0""#, r#"columns.ttl = "ttl""#);
+    let failure = failed(&mapped, NEGATIVE_TTL);
+    assert_text(
+        &failure,
+        str![[r#"
+error: `columns.ttl` needs an edge cache; the namespace has none
+ --> case.toml:7:65
+  |
+7 | client.users = { at = ["FRA", "SIN"], namespace = "kv", trace = { file = "t.csv", columns.ttl = "ttl" } }
+  |                                                                 ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^
+  |
+  = help: add one: cache.edge.ttl = "60s" (for rows without a TTL), or remove `columns.ttl`
+
+"#]],
+    );
+
+    let warnings = load_with_file(&uncached, NEGATIVE_TTL)
+        .warnings()
+        .join("\n");
+    assert_text(
+        &warnings,
+        str![[r#"
+one trial gives no confidence intervals; set `trials` to 2 or more
+the column `ttl` of `t.csv` is ignored: the namespace has no edge cache
+"#]],
+    );
+}
+
+#[test]
+fn ttls_cannot_be_combined_with_hedges() {
+    let hedged = TTL_WORLD.replace(
+        r#"namespace = "kv", trace"#,
+        r#"namespace = "kv", hedge.after = "1s", trace"#,
+    );
+    let failure = failed(&hedged, &NEGATIVE_TTL.replace("-5", "5"));
+    assert_text(
+        &failure,
+        str![[r#"
+error: `hedge` cannot be combined with a trace that has a `ttl` column
+ --> case.toml:7:57
+  |
+7 | client.users = { at = ["FRA", "SIN"], namespace = "kv", hedge.after = "1s", trace = { file = "t.csv", start = "0" } }
+  |                                                         ^^^^^
+  |
+  = help: remove `hedge`, or replay a trace without this column
+
+"#]],
+    );
+}

@@ -1,0 +1,138 @@
+//! Metrics in the terms of users, counted again from the history of a trial.
+
+use edgelag_base::Span;
+use edgelag_sim::oracle::Guarantee;
+use edgelag_sim::{History, Record, Status};
+use edgelag_test_support::lab::{first_history, load, run};
+
+/// Users who read back their writes in Singapore, keys that do not exist, and 20 s in which most
+/// writes time out.
+const USERS: &str = r#"
+    seed = 3
+    trials = 1
+    warmup = "2s"
+    horizon = "202s"
+    [locations]
+    edges = ["FRA", "SIN"]
+    [network]
+    rtt.constant = "80ms"
+    [namespace.kv]
+    keys = { count = 200, existing = 0.7, popularity.zipf = 0.9 }
+    replicas = ["FRA", "IAD", "SIN"]
+    replication.quorum = { r = 1, w = 2 }
+    cache.edge = { ttl = "5s" }
+    timeout = "200ms"
+    outages = [{ replicas = ["IAD", "SIN"], at = "50s", for = "20s" }]
+    [client.users]
+    at = "edges"
+    namespace = "kv"
+    arrivals.poisson = "40/s"
+    mix = { read = 0.8, write = 0.15, delete = 0.05 }
+    sessions = { users = 5, route_change = 0.2, read_back = { at = "SIN", after.constant = "1s" } }
+    "#;
+
+fn is_done(record: &Record) -> bool {
+    record.status() == Status::Done
+}
+
+fn share(records: &[&Record], is_hit: impl Fn(&Record) -> bool) -> f64 {
+    records.iter().filter(|record| is_hit(record)).count() as f64 / records.len() as f64
+}
+
+fn history() -> History {
+    first_history(&load(USERS).cases[0])
+}
+
+#[test]
+fn shares_match_the_history() {
+    let found = run(USERS);
+    let history = history();
+    let reads: Vec<&Record> = history
+        .records
+        .iter()
+        .filter(|record| record.measured && !record.writes() && is_done(record))
+        .collect();
+
+    let not_found = share(&reads, |record| record.version.is_absent());
+    assert_eq!(found.read("not_found", "rate").value, not_found);
+    assert!(not_found > 0.1, "{not_found}");
+}
+
+/// A read-back begins exactly one second after the answer to a write of the same user.
+#[test]
+fn read_backs_match_the_history() {
+    let found = run(USERS);
+    let history = history();
+    let after = Span::from_nanos(1_000_000_000);
+
+    let mut read_backs = 0;
+    let mut stale = 0;
+    for write in &history.records {
+        if !write.writes() || !is_done(write) {
+            continue;
+        }
+        let read_back = history.records.iter().find(|read| {
+            read.client == write.client
+                && read.key == write.key
+                && read.begun == write.ended + after
+        });
+        if let Some(read) = read_back.filter(|read| read.measured && is_done(read)) {
+            read_backs += 1;
+            stale += u32::from(read.version < write.version);
+        }
+    }
+
+    let expected = f64::from(stale) / f64::from(read_backs);
+    assert_eq!(found.read("stale_read_backs", "rate").value, expected);
+    assert!(stale > 100, "{stale}");
+    assert!(found.read("stale_for", "max").value >= after.as_secs_f64());
+}
+
+#[test]
+fn steps_back_match_the_history() {
+    let history = history();
+    let mut went_back = 0;
+    for (record, broken) in history.records.iter().zip(history.violations()) {
+        if record.measured && is_done(record) && broken.contains(Guarantee::MonotonicReads) {
+            went_back += 1;
+        }
+    }
+    let counted: u64 = run(USERS)
+        .each(|tally| tally.all.sessions.reads.broken[Guarantee::MonotonicReads as usize])
+        .sum();
+    assert_eq!(counted, went_back);
+}
+
+/// By hand: one replica, and 100 writes in 100 s, each to a key of its own. The disk is lost at
+/// 50 s, after 50 writes. The replica is down for a second and misses one write: 99 commit, and 50
+/// of them are lost.
+#[test]
+fn a_lost_disk_loses_committed_writes() {
+    let found = run(r#"
+        seed = 1
+        trials = 2
+        start = "cold"
+        warmup = "0s"
+        horizon = "100s"
+        locations.own = { here = {} }
+        network.rtt.constant = "0s"
+        [namespace.store]
+        keys.count = 1_000_000
+        replicas = ["here"]
+        replication.single = {}
+        timeout = "100ms"
+        visibility = { delays = [], writes = 0 }
+        [client.writers]
+        at = "here"
+        namespace = "store"
+        arrivals.every = "1s"
+        mix = { write = 1 }
+        [fault.disk]
+        what.site-down = { at = "here", disk = "lost" }
+        at = "50s"
+        for = "1s"
+        "#);
+    let lost = found.write("lost_writes", "rate");
+    assert_eq!(lost.value, 50.0 / 99.0);
+    assert_eq!(lost.n, 2 * 99);
+}

@@ -1,0 +1,12 @@
+//! The integration tests of this crate: one binary with a module per topic.
+
+#![allow(clippy::unwrap_used, reason = "a panic is how a test fails")]
+#![allow(
+    clippy::needless_raw_string_hashes,
+    reason = "snapbox writes its snapshots so"
+)]
+
+mod lessons;
+mod playground;
+mod recording;
+mod theory;

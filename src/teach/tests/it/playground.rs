@@ -1,0 +1,183 @@
+//! The engine of the playground: its answers natively, and the same bytes as WebAssembly.
+
+mod settings;
+mod starters;
+mod wasm;
+
+use std::collections::BTreeSet;
+
+use serde::Deserialize;
+use serde_json::{Value, json};
+use snapbox::str;
+
+use edgelag_test_support::scenario_text::SMALL;
+use edgelag_test_support::snapshot::assert_text;
+
+/// The answer of the native engine.
+fn ask(request: &Value) -> Value {
+    let answer = edgelag_teach::playground::answer(request.to_string().as_bytes());
+    serde_json::from_slice(&answer).expect("answers are JSON")
+}
+
+const QUICKSTART: &str = include_str!("../../../../scenarios/quickstart.toml");
+
+fn items(list: &Value) -> &[Value] {
+    list.as_array()
+        .unwrap_or_else(|| panic!("{list} is no list"))
+}
+
+fn text_of(value: &Value) -> &str {
+    value
+        .as_str()
+        .unwrap_or_else(|| panic!("{value} is no text"))
+}
+
+fn library() -> Value {
+    serde_json::to_value(edgelag_teach::playground::library()).expect("it is JSON")
+}
+
+/// The part of a text at the place of an error. Places count in UTF-16, as strings of JavaScript do.
+fn marked_text(text: &str, error: &Value) -> String {
+    let [start, end] = <[usize; 2]>::deserialize(&error["place"]).expect("it has a place");
+    let units: Vec<u16> = text.encode_utf16().collect();
+    String::from_utf16_lossy(&units[start..end])
+}
+
+/// The fox is four bytes, two units of UTF-16, and one character.
+#[test]
+fn errors_have_places_in_the_text() {
+    let text = format!("# 🦊\n{}", QUICKSTART.replace("w = 2", "w = 9"));
+    let answer = ask(&json!({ "request": "check", "name": "mine", "text": text }));
+
+    let marked = marked_text(&text, &answer["errors"][0]);
+    assert!(marked == "9" || marked == "w = 9", "{marked}: {answer}");
+}
+
+#[test]
+fn an_invalid_request_fails() {
+    assert!(ask(&json!({ "request": "dance" }))["failure"].is_string());
+    let broken = json!({ "request": "run", "name": "mine", "text": "horizon" });
+    assert!(ask(&broken)["failure"].is_string());
+}
+
+/// The page passes the files that it contains with each request. Others are errors.
+#[test]
+fn scenarios_can_name_files_of_the_page() {
+    let text = "extends = \"base.toml\"\n[client.users]\ntrace.file = \"rows.csv\"\n";
+    let rows = "time,key,op\n0,a,read\n30,a,write\n31,a,read\n";
+    let inputs = json!({ "base.toml": QUICKSTART, "rows.csv": rows });
+    for request in ["check", "run", "record"] {
+        let request = json!({ "request": request, "name": "mine", "text": text, "inputs": inputs });
+        let answer = ask(&request);
+        assert!(
+            answer["failure"].is_null() && answer["errors"].is_null(),
+            "{answer}"
+        );
+    }
+
+    let answer = ask(&json!({ "request": "check", "name": "mine", "text": text }));
+    let message = answer["errors"][0]["message"].as_str().unwrap();
+    assert_text(
+        message,
+        str![
+            "cannot read `base.toml`: the page does not contain it; run the scenario with \
+             `edgelag run`"
+        ],
+    );
+}
+
+/// All scenarios that the page offers are valid, and each has an address of its own.
+#[test]
+fn the_library_is_valid() {
+    let library = library();
+    let mut groups = vec![
+        &library["starters"],
+        &library["lessons"],
+        &library["examples"],
+    ];
+    for family in items(&library["systems"]) {
+        groups.push(&family["entries"]);
+    }
+
+    let mut names = BTreeSet::new();
+    for group in groups {
+        assert!(items(group).len() >= 4, "{group}");
+        for entry in items(group) {
+            let name = text_of(&entry["name"]);
+            assert!(names.insert(name), "two scenarios are called {name}");
+            assert_ne!(entry["title"], "");
+
+            let text = entry.get("text").unwrap_or(&entry["scenario"]);
+            let answer = ask(&json!({ "request": "check", "name": name, "text": text }));
+            assert!(answer["errors"].is_null(), "{name}: {answer}");
+        }
+    }
+
+    for preset in edgelag_scenario::presets() {
+        assert!(names.contains(preset.name), "{} is missing", preset.name);
+    }
+}
+
+/// One replica is too few for `w = 2`. That must not prevent the comparison of the other values.
+#[test]
+fn a_comparison_omits_impossible_values() {
+    let values = [
+        r#"["IAD"]"#,
+        r#"["IAD", "FRA"]"#,
+        r#"["IAD", "FRA", "SIN"]"#,
+    ];
+    let answer = ask(&json!({
+        "request": "run", "name": "mine", "text": QUICKSTART, "trials": 2,
+        "vary": { "path": "namespace.preferences.replicas", "values": values },
+    }));
+
+    let evidence = text_of(&answer["report"]["evidence"]);
+    assert_eq!(evidence.matches("Washington, Frankfurt</bdi>").count(), 2);
+    assert!(!evidence.contains("<bdi>Washington</bdi>"));
+}
+
+/// The page inserts these parts as HTML, and a link of somebody else can hold any names.
+#[test]
+fn names_do_not_become_markup() {
+    let text = QUICKSTART
+        .replace("namespace.preferences", "namespace.\"<img>\"")
+        .replace("\"preferences\"", "\"<img>\"")
+        .replace("title = \"", "title = \"<img>");
+    let variants = r#"
+        [variant."<img>"]
+        "client.users.mix" = { read = 0.5, write = 0.5 }
+        [variant.other]
+    "#;
+    let text = text + variants;
+    let answer = ask(&json!({ "request": "run", "name": "<img>", "text": text, "trials": 2 }));
+
+    let report = &answer["report"];
+    let html = [text_of(&report["verdict"]), text_of(&report["evidence"])].concat();
+    assert!(html.contains("&lt;img&gt;") && !html.contains("<img"));
+}
+
+/// The request to explain the stale read that the moving world of [`SMALL`] shows first.
+fn request_to_explain() -> Value {
+    let recording = ask(&json!({ "request": "record", "name": "small", "text": SMALL }));
+    let featured = recording["featured"].as_u64().expect("a read is stale");
+    let read = &recording["operations"][featured as usize];
+    let location = &recording["locations"][read["location"].as_u64().expect("a position") as usize];
+
+    let mut request = json!({
+        "request": "explain", "name": "small", "text": SMALL,
+        "location": location["name"], "begun_ns": read["begun_ns"], "with_remedies": true,
+    });
+    for key in ["case", "trial", "namespace", "key"] {
+        request[key] = recording[key].clone();
+    }
+    request
+}
+
+/// The stale read that the moving world shows first can be explained, with its diagram.
+#[test]
+fn stale_reads_of_the_moving_world_are_explained() {
+    let answer = ask(&request_to_explain());
+    assert!(answer["sentences"][0].is_string(), "{answer}");
+    assert_eq!(answer["remedies"][0]["is_recommended"], true, "{answer}");
+    assert!(text_of(&answer["svg"]).starts_with("<svg"));
+}

@@ -1,0 +1,337 @@
+//! Recordings of one key: they show what the trace of the trial has, and judge reads as the trial
+//! does.
+
+use indoc::indoc;
+
+use edgelag_base::{KeyId, NamespaceIx, Span, Time};
+use edgelag_model::case::Case;
+use edgelag_sim::inspect::trace_trial;
+use edgelag_sim::oracle::Cause;
+use edgelag_sim::{Step, StepKind};
+use edgelag_teach::recording::{
+    MAX_STEPS, Recording, RecordingError, RecordingSelector, StoreKind, record,
+};
+use edgelag_test_support::generator::part::set;
+use edgelag_test_support::generator::{Feature, Scenarios};
+use edgelag_test_support::lab::{load, load_with_file};
+
+const KEY: (NamespaceIx, KeyId) = (NamespaceIx(0), KeyId(0));
+
+fn at(millis: u64) -> Time {
+    Time::ZERO + Span::from_nanos(millis * 1_000_000)
+}
+
+fn record_between(case: &Case, from: Time, until: Time) -> Recording {
+    let selector = RecordingSelector {
+        key: Some(KEY),
+        period: Some((from, until)),
+        read: None,
+    };
+    record(case, 0, &selector).unwrap_or_else(|error| panic!("{error}"))
+}
+
+/// One replica in a. Clients in b read through a cache with a TTL of 10 s, a client in c writes. A
+/// round trip takes 100 ms, so a message takes 50 ms.
+const BY_HAND: &str = indoc! {"
+    trials = 1
+    horizon = '400s'
+    start = 'cold'
+    locations.own = { a = {}, b = {}, c = {} }
+    network.rtt.constant = '100ms'
+    [namespace.kv]
+    keys.count = 1
+    replicas = ['a']
+    replication.quorum = { r = 1, w = 1 }
+    cache.edge.ttl = '10s'
+    [client.users]
+    at = ['b', 'c']
+    namespace = 'kv'
+    trace = { file = 't.csv', start = '0' }
+"};
+
+fn millis(nanos: i64) -> i64 {
+    nanos / 1_000_000
+}
+
+fn name(recording: &Recording, location: u16) -> &str {
+    &recording.locations[usize::from(location)].name
+}
+
+/// A line for each message, with times in milliseconds.
+fn messages(recording: &Recording) -> Vec<String> {
+    let mut lines = Vec::new();
+    for message in &recording.messages {
+        let from = name(recording, message.from);
+        let to = name(recording, message.to);
+        let sent = millis(message.sent_ns);
+        let arrives = millis(message.arrives_ns.expect("none is lost"));
+        let mut line = format!(
+            "{:?} from {from} at {sent} to {to} at {arrives}",
+            message.kind
+        );
+        if let Some(version) = message.version {
+            line += &format!(" with version {version}");
+        }
+        lines.push(line);
+    }
+    lines
+}
+
+/// A version in a store, with times in milliseconds.
+#[derive(Debug, PartialEq)]
+struct Content {
+    version: u32,
+    from: i64,
+    until: i64,
+    expires: Option<i64>,
+}
+
+/// What the first store of a kind holds after 9 s.
+fn contents(recording: &Recording, kind: StoreKind) -> Vec<Content> {
+    let store = recording.stores.iter().find(|store| store.kind == kind);
+    store
+        .expect("it has content")
+        .held
+        .iter()
+        .map(|held| Content {
+            version: held.version,
+            from: millis(held.from_ns),
+            until: millis(held.until_ns),
+            expires: held.expires_ns.map(millis),
+        })
+        .skip_while(|content| content.until <= 9_000)
+        .collect()
+}
+
+/// The first read stores the initial value at 10.1 s until 20.1 s. The write reaches the replica at
+/// 12.05 s and commits there. So the read at 15 s is stale, and the one at 21 s fetches the new
+/// version.
+#[test]
+fn a_recording_matches_the_calculation_by_hand() {
+    let trace = indoc! {"
+        time,location,op,key
+        10,b,get,x
+        12,c,set,x
+        15,b,get,x
+        21,b,get,x
+    "};
+
+    let scenario = load_with_file(BY_HAND, trace);
+    let recording = record_between(&scenario.cases[0], at(9_000), at(25_000));
+    let expected = [
+        "Request from b at 10000 to a at 10050",
+        "Answer from a at 10050 to b at 10100 with version 0",
+        "Write from c at 12000 to a at 12050 with version 1",
+        "Confirmation from a at 12050 to c at 12100 with version 1",
+        "Request from b at 21000 to a at 21050",
+        "Answer from a at 21050 to b at 21100 with version 1",
+    ];
+    assert_eq!(messages(&recording), expected);
+
+    let first_entry = Content {
+        version: 0,
+        from: 10_100,
+        until: 21_100,
+        expires: Some(20_100),
+    };
+    let second_entry = Content {
+        version: 1,
+        from: 21_100,
+        until: 25_000,
+        expires: Some(31_100),
+    };
+    assert_eq!(
+        contents(&recording, StoreKind::Edge),
+        [first_entry, second_entry]
+    );
+
+    let replica = contents(&recording, StoreKind::Replica);
+    assert_eq!(replica[0].version, 0);
+    assert_eq!(replica[0].until, 12_050);
+    let written = Content {
+        version: 1,
+        from: 12_050,
+        until: 25_000,
+        expires: None,
+    };
+    assert_eq!(replica[1], written);
+
+    let reads = recording
+        .operations
+        .iter()
+        .filter(|operation| operation.kind == "read");
+    let reads: Vec<_> = reads
+        .map(|read| (read.version, read.behind, read.cause, read.missed_ns))
+        .collect();
+    let stale = (
+        Some(0),
+        1,
+        Some(Cause::EdgeCache.name()),
+        Some(12_050_000_000),
+    );
+
+    assert_eq!(
+        reads,
+        [(Some(0), 0, None, None), stale, (Some(1), 0, None, None)]
+    );
+    assert_eq!(recording.commits, [(1, 12_050_000_000)]);
+}
+
+/// The caches in b are down from 12 s to 17 s. So a read at 13 s goes from b to c, the only other
+/// location with clients, whose cache has stored the value at 11.1 s. The cache in b has lost its
+/// entry.
+#[test]
+fn a_read_at_another_location_has_messages_there_and_back() {
+    let outage = indoc! {"
+        [fault.outage]
+        what.site-down = { at = 'b', caches_only = true, clients = 'next-nearest' }
+        at = '12s'
+        for = '5s'
+        noticed_after = '0s'
+    "};
+
+    let trace = indoc! {"
+        time,location,op,key
+        10,b,get,x
+        11,c,get,x
+        13,b,get,x
+    "};
+    let scenario = load_with_file(&format!("{BY_HAND}{outage}"), trace);
+    let recording = record_between(&scenario.cases[0], at(12_000), at(18_000));
+    let expected = [
+        "Request from b at 13000 to c at 13050",
+        "Answer from c at 13050 to b at 13100 with version 0",
+    ];
+    assert_eq!(messages(&recording), expected);
+
+    let caches: Vec<&str> = recording
+        .stores
+        .iter()
+        .filter(|store| store.kind == StoreKind::Edge)
+        .map(|cache| name(&recording, cache.location))
+        .collect();
+    assert_eq!(caches, ["c"]);
+
+    let faults: Vec<_> = recording
+        .faults
+        .iter()
+        .map(|fault| (fault.label.as_str(), fault.is_outage))
+        .collect();
+    assert_eq!(faults, [("b down", true)]);
+}
+
+/// Whether a step is a message between two locations.
+fn is_message(step: &Step) -> bool {
+    match step.what {
+        StepKind::Sent { from, to, .. } | StepKind::Lost { from, to, .. } => from != to,
+        _ => false,
+    }
+}
+
+/// The recording of a whole trial has each message of the trace, and the stale reads that the trial
+/// counts. Over random scenarios of all policies with outages.
+#[test]
+fn a_recording_shows_what_the_trial_counts() {
+    let scenarios = Scenarios::any_policy()
+        .mixes(&["read = 0.8, write = 0.2"])
+        .allow(&[Feature::Outages, Feature::Purges])
+        .sometimes(Feature::Caches, 67)
+        .replace("namespace.kv.keys", set("count", 1));
+
+    let mut messages = 0;
+    let mut stale = 0;
+    let mut cut = 0;
+    let cases = scenarios.check(80, |sample| {
+        let traced = trace_trial(sample.case(), 0, KEY.0, KEY.1).expect("nothing waits");
+        let recording = record_between(sample.case(), Time::MIN, Time::END);
+        if recording.is_cut {
+            assert!(traced.trace.steps.len() > MAX_STEPS);
+            cut += 1;
+            return;
+        }
+
+        let sent = traced
+            .trace
+            .steps
+            .iter()
+            .filter(|step| is_message(step))
+            .count();
+        assert_eq!(recording.messages.len(), sent);
+        messages += sent;
+
+        let counted = traced.observations.namespaces[0].overdue.count();
+        let shown = recording
+            .operations
+            .iter()
+            .filter(|read| read.behind > 0 && read.is_measured)
+            .count();
+        assert_eq!(shown as u64, counted);
+        stale += shown;
+    });
+
+    assert!(
+        messages > 5_000 && stale > 500 && cut < cases / 2,
+        "{messages} messages, {stale} stale reads, {cut} cut"
+    );
+}
+
+/// By default, a recording encloses a stale read at another location than the write, and reads
+/// before and after it.
+#[test]
+fn the_default_recording_has_an_instructive_stale_read() {
+    let scenario = load(include_str!("../../../../scenarios/quickstart.toml"));
+    let recording =
+        record(&scenario.cases[0], 0, &RecordingSelector::default()).expect("it has writes");
+    let read = &recording.operations[recording.featured.expect("a read is stale")];
+    assert!(read.behind > 0 && read.cause == Some(Cause::EdgeCache.name()));
+
+    let write = recording
+        .operations
+        .iter()
+        .find(|write| write.committed_ns == read.missed_ns);
+    assert_ne!(
+        write.expect("the recording has the missed write").location,
+        read.location
+    );
+
+    let is_fresh_later = recording.operations.iter().any(|other| {
+        let is_read_there = other.kind == "read" && other.location == read.location;
+        is_read_there && other.begun_ns > read.begun_ns && other.behind == 0
+    });
+    assert!(is_fresh_later, "no later read is fresh");
+    assert!((5..200).contains(&recording.operations.len()) && !recording.is_cut);
+}
+
+#[test]
+fn merging_replicas_have_no_newest_version() {
+    let text = indoc! {"
+        horizon = '10s'
+        [namespace.kv]
+        keys.count = 1
+        replicas = ['FRA', 'IAD']
+        conflicts = 'siblings'
+        replication.multi-primary = {}
+        [client.users]
+        at = 'FRA'
+        namespace = 'kv'
+        arrivals.poisson = '1/s'
+        mix = { read = 0.9, write = 0.1 }
+    "};
+
+    let error = record(&load(text).cases[0], 0, &RecordingSelector::default());
+    assert_eq!(
+        error.err(),
+        Some(RecordingError::Unordered("kv".to_owned()))
+    );
+}
+
+/// Each cause of stale reads has a sentence in the moving world.
+#[test]
+fn every_cause_is_explained() {
+    let script = edgelag_teach::playback_script();
+    let has_sentence = |cause: &Cause| script.contains(&format!("\n  {}: \"", cause.name()));
+    assert_eq!(
+        Cause::ALL.into_iter().find(|cause| !has_sentence(cause)),
+        None
+    );
+}

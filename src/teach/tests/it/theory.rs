@@ -1,0 +1,305 @@
+//! Formulas beside the results. Expected values were computed independently of this program, from
+//! the formulas of the literature that `closed_forms/` states. Rates are per second unless stated.
+
+use edgelag_experiment as experiment;
+use edgelag_teach::theory::{TheoryRow, beside_theory};
+use edgelag_test_support::lab::{self, load, measure};
+use edgelag_test_support::scenario_text::{ScenarioText, scenario};
+
+/// The rows of theory of a scenario with one case.
+fn theory(text: &ScenarioText) -> Vec<TheoryRow> {
+    let scenario = load(&text.text());
+    let outcomes = lab::outcomes(&scenario);
+    beside_theory(
+        &scenario.cases[0],
+        &experiment::summarise(&outcomes).cases()[0],
+    )
+}
+
+/// Asserts the value of a formula. `names` are the operation, the metric and the statistic,
+/// separated by blanks.
+#[track_caller]
+fn assert_formula(rows: &[TheoryRow], names: &str, expected: f64) {
+    let [op, metric, stat] = names.split(' ').collect::<Vec<_>>()[..] else {
+        panic!("`{names}` are not three names");
+    };
+    let wanted = measure(op, metric, stat);
+    let Some(row) = rows.iter().find(|row| row.simulated.measure() == wanted) else {
+        panic!("no theory for {names}");
+    };
+    assert!(
+        (row.theory / expected - 1.0).abs() < 1e-6,
+        "{names}: {} for {expected}",
+        row.theory
+    );
+}
+
+/// Clients read at an edge through a cache, and write at the only replica.
+fn cached(cache: &str) -> ScenarioText {
+    scenario()
+        .trials(3)
+        .times("0s", "300s")
+        .replicas("origin", "single = {}")
+        .with(&format!("cache.edge = {{ {cache} }}"))
+}
+
+#[test]
+fn caches_with_a_ttl() {
+    let text = cached("ttl = '60s'")
+        .readers("edge", "0.5/s")
+        .writers("origin", "0.05/s");
+    let rows = theory(&text);
+    assert_formula(&rows, "read hit_ratio rate", 0.967_741_935_483_871);
+    assert_formula(&rows, "read stale_rate rate", 0.661_221_634_957_375_5);
+    assert_formula(&rows, "read behind mean", 1.451_612_903_225_806_5);
+    assert_formula(
+        &rows,
+        "read origin_requests rate",
+        0.016_129_032_258_064_516,
+    );
+}
+
+#[test]
+fn caches_with_slow_fetches() {
+    let text = cached("ttl = '5s'")
+        .network("legs = { request = '50ms', response = '80ms' }")
+        .readers("edge", "2/s")
+        .writers("origin", "0.2/s");
+    let rows = theory(&text);
+    assert_formula(&rows, "read stale_rate rate", 0.335_737_307_765_086_65);
+}
+
+#[test]
+fn caches_with_zipf_keys() {
+    let text = cached("ttl = '10s'")
+        .keys("count = 1_000, popularity.zipf = 0.9")
+        .readers("edge", "100/s");
+    let rows = theory(&text);
+    assert_formula(&rows, "read hit_ratio rate", 0.671_678_009_441_932_9);
+    assert_formula(&rows, "read origin_requests rate", 32.832_199_055_806_726);
+}
+
+/// The sum over a million keys, in Python: p = k^(−0.99) / Σ, Σ p · 200 p T / (1 + 200 p T) with T
+/// = 10.
+#[test]
+fn formulas_hold_for_many_keys() {
+    let text = cached("ttl = '10s'")
+        .keys("count = 1_000_000, popularity.zipf = 0.99")
+        .readers("edge", "200/s");
+    let rows = theory(&text);
+    assert_formula(&rows, "read hit_ratio rate", 0.366_223_965_850_910_1);
+}
+
+/// 500 of 10,000 keys with the Zipf exponent 0.8.
+#[test]
+fn caches_of_limited_capacity() {
+    for (eviction, hits) in [
+        ("lru", 0.331_186_233_742_238_16),
+        ("fifo", 0.293_747_161_825_754_06),
+    ] {
+        let many = cached("ttl = '1000000s'").keys("count = 10_000, popularity.zipf = 0.8");
+        let site = format!("at = 'edge', cache = {{ entries = 500, eviction = '{eviction}' }}");
+        let rows = theory(&many.readers("edge", "20/s").table("site.edge", &site));
+        assert_formula(&rows, "read hit_ratio rate", hits);
+    }
+}
+
+/// While a popular key is fetched, many reads miss it. The approximation for that has no published
+/// values.
+#[test]
+fn slow_fetches_into_caches_of_limited_capacity() {
+    for eviction in ["lru", "fifo"] {
+        let site = format!("at = 'edge', cache = {{ entries = 200, eviction = '{eviction}' }}");
+        let text = cached("ttl = '1000000s'")
+            .network("legs = { request = '200ms', response = '100ms' }")
+            .keys("count = 2_000, popularity.zipf = 1.0")
+            .readers("edge", "500/s")
+            .table("site.edge", &site);
+
+        let rows = theory(&text);
+        let [row] = &rows[..] else { panic!("{rows:?}") };
+        assert!(
+            (row.simulated.estimate.value - row.theory).abs() < 0.003,
+            "{eviction}: {row:?}"
+        );
+    }
+}
+
+/// The formula of `closed_forms/purge.rs`, evaluated there for entries that never expire: λ = 2, μ
+/// = 0.2, a delay of 1 s.
+#[test]
+fn caches_with_purges() {
+    for (loss, stale, hits) in [
+        ("0%", 0.149_854_524_529_254_85, 0.909_090_909_090_909_1),
+        ("10%", 0.215_389_791_664_892_22, 0.917_431_192_660_550_4),
+    ] {
+        let purge = format!("purge = {{ delay.constant = '1s', lease = true, loss = '{loss}' }}");
+        let text = cached(&format!("ttl = '10000000s', {purge}")).top_level("start = 'cold'");
+        // A cache without a TTL needs time to reach its long-run state.
+        let rows = theory(&text.readers("edge", "2/s").writers("origin", "0.2/s"));
+        assert_eq!(rows, []);
+
+        let text = cached(&format!("ttl = '100s', {purge}"));
+        let rows = theory(&text.readers("edge", "2/s").writers("origin", "0.2/s"));
+        // With e^(−20) of the entries expiring first, the difference is far below the tolerance.
+        assert_formula(&rows, "read stale_rate rate", stale);
+        assert_formula(&rows, "read hit_ratio rate", hits);
+    }
+}
+
+/// λ = 0.5 including the users' own reads, T = 60, d = 10.
+#[test]
+fn own_writes_behind_a_ttl() {
+    let sessions = "sessions = { users = 10, read_back = { at = 'edge', after.constant = '10s' } }";
+    let text = cached("ttl = '60s'").readers("edge", "0.4/s");
+    let users = format!("arrivals.poisson = '0.1/s', mix.write = 1, {sessions}");
+    let rows = theory(&text.clients("users", "origin", &users));
+    assert_formula(&rows, "read stale_read_backs rate", 0.806_451_612_903_225_8);
+}
+
+/// All messages have exponential delays: requests to write with the given mean, others with 1 ms.
+#[test]
+fn partial_quorums() {
+    struct Point {
+        r: u16,
+        w: u16,
+        write_mean: &'static str,
+        stale_at_commit: f64,
+        visible_p999: f64,
+    }
+    let points = [
+        Point {
+            r: 1,
+            w: 1,
+            write_mean: "10ms",
+            stale_at_commit: 0.580_440_955_983_159_4,
+            visible_p999: 0.063_637_880_836_189_15,
+        },
+        Point {
+            r: 1,
+            w: 1,
+            write_mean: "250us",
+            stale_at_commit: 0.057_053_273_984_490_93,
+            visible_p999: 0.001_010_996_365_661_380_7,
+        },
+        Point {
+            r: 2,
+            w: 1,
+            write_mean: "10ms",
+            stale_at_commit: 0.242_697_560_293_628_3,
+            visible_p999: 0.027_459_080_301_639,
+        },
+        Point {
+            r: 1,
+            w: 2,
+            write_mean: "10ms",
+            stale_at_commit: 0.286_779_128_450_177_56,
+            visible_p999: 0.056_587_123_321_936_964,
+        },
+    ];
+    let others = "write_ack.exponential.mean = '1ms', read_request.exponential.mean = '1ms', \
+                  read_response.exponential.mean = '1ms'";
+
+    for point in points {
+        let mean = point.write_mean;
+        let legs = format!("legs = {{ write_request.exponential.mean = '{mean}', {others} }}");
+        let rows = theory(&quorum(point.r, point.w, &legs));
+
+        let fresh_at_commit = 1.0 - point.stale_at_commit;
+        assert_formula(&rows, "read fresh_at_commit rate", fresh_at_commit);
+        assert_formula(&rows, "read t_visibility p99.9", point.visible_p999);
+    }
+}
+
+/// The second of three round trips with legs of rates 0.2 and 0.1 per millisecond.
+#[test]
+fn latencies_of_quorums() {
+    let legs = "write_request.exponential.mean = '1ms', write_ack.exponential.mean = '1ms', \
+                read_request.exponential.mean = '5ms', read_response.exponential.mean = '10ms'";
+    let rows = theory(&quorum(2, 2, &format!("legs = {{ {legs} }}")));
+    assert_formula(&rows, "read latency mean", 0.0135);
+    assert_formula(&rows, "read latency p50", 0.012_279_471_772_995_155);
+    assert_formula(&rows, "read latency p99", 0.035_099_460_003_168_87);
+    // R + W > N
+    assert_formula(&rows, "read fresh_at_commit rate", 1.0);
+}
+
+fn quorum(r: u16, w: u16, network: &str) -> ScenarioText {
+    let policy = format!("quorum = {{ r = {r}, w = {w}, coordinator = 'local' }}");
+    let users = "arrivals.poisson = '10/s', mix = { read = 1, write = 1 }";
+    scenario()
+        .trials(3)
+        .times("0s", "10s")
+        .replicas("a b c", &policy)
+        .network(network)
+        .visibility("delays = [], writes = 0, isolated_writes = 1_000")
+        .clients("users", "here", users)
+}
+
+/// Two updates per second, 0.3 s from read to commit.
+#[test]
+fn lost_updates() {
+    let text = scenario()
+        .trials(3)
+        .times("0s", "100s")
+        .replicas("origin", "single = {}")
+        .network("rtt.constant = '300ms'");
+    let rows = theory(&text.clients("fans", "far", "arrivals.poisson = '2/s', mix.update = 1"));
+    assert_formula(&rows, "update increments_kept rate", 0.625);
+    assert_formula(
+        &rows,
+        "update overwritten_updates rate",
+        0.451_188_363_905_973_6,
+    );
+}
+
+/// M/M/5 with a load of 4.
+#[test]
+fn servers() {
+    let text = scenario()
+        .trials(3)
+        .times("0s", "100s")
+        .replicas("origin", "single = {}")
+        .readers("origin", "4/s");
+    let site = "at = 'origin', servers = 5, service.replica_read.exponential.mean = '1s'";
+    let rows = theory(&text.table("site.store", site));
+    assert_formula(&rows, "* queue_wait mean", 0.554_112_554_112_554_1);
+    assert_formula(&rows, "* queue_wait p99", 4.014_782_739_385_915);
+    assert_formula(&rows, "* queue_length mean", 2.216_450_216_450_216_4);
+    assert_formula(&rows, "* utilisation rate", 0.8);
+}
+
+/// Each change makes the formula wrong, so none may be shown.
+#[test]
+fn other_shapes_have_no_theory() {
+    let plain = || {
+        cached("ttl = '5s'")
+            .readers("edge", "2/s")
+            .writers("origin", "0.2/s")
+    };
+    assert_eq!(theory(&plain()).len(), 4);
+
+    let with_others = |fields: &str| plain().clients("others", "edge", fields);
+    let refreshing = cached("ttl = '5s', refresh_ahead = '1s'").readers("edge", "2/s");
+    let down = "what.site-down.at = ['origin'], at = '10s', for = '10s'";
+    let changed = [
+        ("periodic reads", with_others("arrivals.every = '1s'")),
+        ("a timeout", plain().with("timeout = '1s'")),
+        ("a local cache", plain().with("cache.local.ttl = '1s'")),
+        (
+            "updates",
+            with_others("arrivals.poisson = '1/s', mix.update = 1"),
+        ),
+        (
+            "access delays",
+            with_others("arrivals.poisson = '1/s', access.constant = '50ms'"),
+        ),
+        ("refreshes", refreshing),
+        ("a cold start", plain().top_level("start = 'cold'")),
+        ("a fault", plain().table("fault.down", down)),
+    ];
+
+    for (change, text) in changed {
+        assert_eq!(theory(&text), [], "{change}");
+    }
+}

@@ -1,0 +1,105 @@
+//! What `run` and `why` say about caches.
+
+use indoc::indoc;
+
+use edgelag_test_support::caches::{FAILING_ORIGIN, batched, twenty_keys};
+
+use crate::edgelag::Folder;
+
+#[test]
+fn the_answer_states_the_load_on_a_failing_origin() {
+    let folder = Folder::empty().file("s.toml", FAILING_ORIGIN);
+    let answer = folder.edgelag("run s.toml").run().exits(0).stdout();
+
+    assert!(answer.contains("origin reads rise"), "{answer}");
+    assert!(answer.contains("store returns errors"), "{answer}");
+}
+
+#[test]
+fn why_names_the_error() {
+    let text = FAILING_ORIGIN.replace(r#", stale_if_error = "1h""#, "");
+    let folder = Folder::empty().file("s.toml", &text);
+    let answer = folder.edgelag("why s.toml").run().stdout();
+
+    let words: Vec<&str> = answer.split_whitespace().collect();
+    assert!(
+        words.join(" ").contains("the store answered with an error"),
+        "{answer}"
+    );
+}
+
+/// Nobody knows of the errors beforehand, wherever the store is.
+#[test]
+fn why_says_that_the_refresh_of_an_expired_entry_failed() {
+    let writer = indoc! {"
+        [client.writer]
+        at = 'IAD'
+        namespace = 'kv'
+        arrivals.every = '100ms'
+        mix.write = 1"};
+
+    for store in ["IAD", "SIN"] {
+        let text = FAILING_ORIGIN.replace(r#"["IAD"]"#, &format!("['{store}']"));
+        let folder = Folder::empty().file("s.toml", format!("{text}{writer}"));
+        let answer = folder.edgelag("why s.toml").run().exits(0).stdout();
+
+        let words: Vec<&str> = answer.split_whitespace().collect();
+        assert!(
+            words.join(" ").contains("because the refresh failed"),
+            "{answer}"
+        );
+    }
+}
+
+/// Messages take no time here, so purges that are neither collected nor lost leave no stale read.
+#[test]
+fn the_remedy_for_late_purges_also_ends_batches() {
+    let text = batched(2, "loss = '50%'").replace("20min", "4min");
+    let folder = Folder::empty().file("s.toml", text);
+    let ran = folder.edgelag("why s.toml --format json").run().exits(0);
+
+    let json = ran.json();
+    let mut tested = json["remedies"]["tested"].as_array().unwrap().iter();
+    let remedy = tested.find(|one| one["remedy"] == "no late or lost purge");
+    let stale = &remedy.expect("it is tested")["stale"]["after"]["value"];
+    assert!(stale.as_f64().unwrap() < 0.001, "{stale}");
+}
+
+#[test]
+fn the_answer_and_the_limits_see_the_ttl_that_was_set() {
+    let caches = "cache.edge = { ttl = '10min', ttl_capped = true }, \
+                  cache.upper = { ttl = '30s', at = ['origin'] }, \
+                  limits = { min_ttl = '60s', source = 'a manual' }";
+    let folder = Folder::empty().file("s.toml", twenty_keys(caches, 0.5, 0.05, 60).text());
+    let answer = folder.edgelag("run s.toml").run().exits(0).stdout();
+
+    assert!(answer.contains("edge TTL 10 min"), "{answer}");
+    assert!(!answer.contains("edge TTL of 30s"), "{answer}");
+}
+
+/// No run would be long enough to show the TTL of entries that do not exist.
+#[test]
+fn the_ttl_of_a_cache_without_capacity_leaves_no_goal_undecided() {
+    let scenario = r#"
+        trials = 2
+        horizon = "60s"
+        require = ["stale_for < 2s"]
+        [namespace.kv]
+        keys.count = 10
+        replicas = ["FRA"]
+        replication.single = {}
+        cache.edge.ttl = "10s"
+        [client.users]
+        at = "SIN"
+        namespace = "kv"
+        reads = "40/s"
+        writes = "1/s"
+        [site.edge]
+        at = "SIN"
+        cache.entries = 0
+    "#;
+    let folder = Folder::empty().file("s.toml", scenario);
+    let answer = folder.edgelag("run s.toml").run().exits(0).stdout();
+
+    assert!(answer.starts_with("Goal met"), "{answer}");
+}

@@ -1,0 +1,157 @@
+//! How incidents, arrivals and executions show in the files that `run` writes.
+
+use indoc::{formatdoc, indoc};
+use serde_json::Value;
+
+use edgelag_test_support::incidents::{TWO_SITES, site_down};
+use edgelag_test_support::repository::has_extension;
+use edgelag_test_support::scenario_text::three_cities;
+
+use crate::edgelag::Folder;
+
+#[test]
+fn files_name_the_phase_and_the_failed_kind() {
+    let faults = site_down("one", "a", 20, 20) + &site_down("two", "b", 50, 10);
+    let folder = Folder::empty().file("s.toml", format!("{TWO_SITES}{faults}"));
+    folder.edgelag("run s.toml -o out").run().exits(0);
+
+    let summary = folder.text("out/summary.csv");
+    let phases: Vec<&str> = summary
+        .lines()
+        .filter(|line| line.contains(",kv,*,read,availability,"))
+        .map(|line| line.rsplit(',').next().unwrap())
+        .collect();
+    assert_eq!(
+        phases[..5],
+        ["*", "before", "during", "after", "before:one"]
+    );
+    assert_eq!(phases.len(), 10);
+
+    let timeline = folder.text("out/timeline.csv");
+    assert!(timeline.contains(",failed_reads,0.5,1,"), "{timeline}");
+    assert!(!timeline.contains("failed_writes"), "nothing is written");
+}
+
+/// A table without the rows that contain one of these texts.
+fn without_rows(table: &str, texts: &[&str]) -> String {
+    table
+        .split_inclusive('\n')
+        .filter(|row| !texts.iter().any(|text| row.contains(text)))
+        .collect()
+}
+
+/// The CSV files of a run that depend on arrivals.
+#[derive(PartialEq)]
+struct Tables {
+    summary: String,
+    timeline: String,
+    latency: String,
+}
+
+impl Tables {
+    /// Runs clients in two locations with this Poisson rate and a further setting.
+    fn of(rate: &str, setting: &str) -> Tables {
+        let clients = formatdoc! {r#"
+            arrivals.poisson = "{rate}"
+            {setting}
+            mix = {{ read = 0.9, write = 0.1 }}"#};
+        let text = three_cities(&clients)
+            .replace("48h", "1000s")
+            .replace(r#"["FRA", "SIN", "SJC"]"#, r#"["FRA", "SIN"]"#);
+
+        let folder = Folder::empty().file("case.toml", text);
+        folder
+            .edgelag("run case.toml --quiet --out out")
+            .run()
+            .exits(0);
+        Tables {
+            summary: folder.text("out/summary.csv"),
+            timeline: folder.text("out/timeline.csv"),
+            latency: folder.text("out/latency.csv"),
+        }
+    }
+}
+
+/// Settings without effect on the rate do not change any byte of the results: a day without a
+/// night, and equal weights with twice the rate for two locations. A flash crowd with factor 1 adds
+/// the rows that each incident has, and nothing else.
+#[test]
+fn settings_without_effect_on_rates_do_not_change_results() {
+    let plain = Tables::of("3/s", "");
+    let equal_hours = "day.hourly.weights = [2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2]";
+    for (rate, setting) in [
+        ("3/s", "day.sine = { peak = '20h', night = 1 }"),
+        ("3/s", equal_hours),
+        ("6/s", "weights.each = { SIN = 5, FRA = 5 }"),
+    ] {
+        assert!(Tables::of(rate, setting) == plain, "{setting}");
+    }
+
+    let no_crowd = "flash.none = { key = 1, at = '5s', for = '90s', factor = 1 }";
+    let of_incidents = [",before\n", ",during\n", ",after\n", ",unanswered_for,"];
+    let mut tables = Tables::of("3/s", no_crowd);
+    tables.summary = without_rows(&tables.summary, &of_incidents);
+    tables.timeline = without_rows(&tables.timeline, &[",origin_requests,"]);
+    assert!(tables == plain);
+
+    let crowd = "flash.some = { key = 1, at = '5s', for = '90s', factor = 2 }";
+    assert!(Tables::of("3/s", crowd) != plain);
+}
+
+/// What the manifest says about the case of the small scenario.
+fn case_in_manifest(options: &str) -> Value {
+    let folder = Folder::with_small();
+    let command = format!("run small.toml --quiet --out out {options}");
+    folder.edgelag(&command).run().exits(0);
+    folder.json("out/run.json")["cases"][0].clone()
+}
+
+/// The manifest states the execution of each case.
+#[test]
+fn the_manifest_names_the_execution() {
+    let usual = case_in_manifest("");
+    assert_eq!(usual["execution"], "direct");
+
+    let general = case_in_manifest("--execution general");
+    assert_eq!(general["execution"], "general");
+}
+
+/// Eight cities. The most popular key is written about 200 times a second, and every write is
+/// sampled for the ten seconds in which caches serve older versions. This takes a second or two;
+/// checking all of these writes at every fill and replica would take minutes.
+#[test]
+#[ignore = "slow: 5 s"]
+fn sampling_all_writes_takes_seconds() {
+    let text = indoc! {r#"
+        seed = 7
+        trials = 1
+        warmup = "2s"
+        horizon = "62s"
+        locations.edges = ["FRA", "SIN", "GRU", "NRT", "SYD", "JNB", "LHR", "SJC"]
+        network.rtt.constant = "80ms"
+        [namespace.kv]
+        keys = { count = 1_000, popularity.zipf = 0.99 }
+        visibility = { writes = 1, delays = ["0s"] }
+        replicas = ["FRA", "IAD", "SIN"]
+        replication.quorum = { r = 1, w = 2 }
+        cache.edge.ttl = "10s"
+        [client.users]
+        at = "edges"
+        namespace = "kv"
+        arrivals.poisson = "400/s"
+        mix = { read = 0.5, write = 0.5 }
+    "#};
+
+    let folder = Folder::empty().file("s.toml", text);
+    for execution in ["general", "direct"] {
+        let run = folder.edgelag(&format!(
+            "run s.toml -o {execution} --execution {execution}"
+        ));
+        run.cpu_limit(60).run().exits(0);
+    }
+
+    for (name, bytes) in folder.results("general") {
+        let is_same = bytes == folder.bytes(&format!("direct/{name}"));
+        assert!(is_same || !has_extension(&name, "csv"), "{name} differs");
+    }
+}

@@ -1,0 +1,40 @@
+//! Runs scenarios through the library, up to the checks of their goals.
+
+use edgelag_experiment::{self as experiment, Assessment, Check, FigureValue, Results};
+use edgelag_model::case::Figure;
+use edgelag_sim::Execution;
+
+use crate::fixtures::goals::requiring;
+use crate::lab;
+
+/// The assessment of each case, after all its trials.
+pub fn assess_all(text: &str) -> Vec<Assessment> {
+    let scenario = lab::load(text);
+    let outcomes = experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true).unwrap();
+    Results::of(&outcomes).assessments
+}
+
+/// The assessment of a scenario that has one case.
+pub fn assess(goals: &[&str], text: &str) -> Assessment {
+    let [assessment] = assess_all(&requiring(goals, text)).try_into().unwrap();
+    assessment
+}
+
+/// The first check of a scenario that has one case.
+pub fn check(goal: &str, text: &str) -> Check {
+    assess(&[goal], text).checks.remove(0)
+}
+
+/// The first check about this figure.
+#[track_caller]
+pub fn check_of(assessment: &Assessment, figure: Figure) -> &Check {
+    let mut checks = assessment.checks.iter();
+    checks
+        .find(|check| check.goal.selection.figure == figure)
+        .unwrap()
+}
+
+#[track_caller]
+pub fn value_of(check: &Check) -> &FigureValue {
+    check.value.as_ref().unwrap()
+}

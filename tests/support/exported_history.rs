@@ -1,0 +1,50 @@
+//! Reads the output of `edgelag history export` without the program's own types.
+
+/// Offset in nanoseconds that makes all times positive.
+pub const ZERO: u64 = 1 << 62;
+
+/// An operation.
+#[derive(Clone, Debug)]
+pub struct Row {
+    pub client: String,
+    pub op: String,
+    pub key: String,
+    pub start: u64,
+    pub end: Option<u64>,
+    pub ok: bool,
+    pub version: Option<u64>,
+    pub behind: Option<u64>,
+    pub overdue: Option<u64>,
+}
+
+/// The rows of an export with the columns of judged reads.
+pub fn parse(bytes: &[u8]) -> Vec<Row> {
+    let mut rows = Vec::new();
+    for record in csv::Reader::from_reader(bytes).records() {
+        let cells = record.unwrap();
+        rows.push(Row {
+            client: cells[0].to_owned(),
+            op: cells[1].to_owned(),
+            key: cells[2].to_owned(),
+            start: time(&cells[4]).unwrap(),
+            end: time(&cells[5]),
+            ok: &cells[6] == "ok",
+            version: cells[7].parse().ok(),
+            behind: cells[8].parse().ok(),
+            overdue: cells[9].parse().ok(),
+        });
+    }
+    rows
+}
+
+/// A time counted from [`ZERO`]. `None` for an empty cell.
+fn time(cell: &str) -> Option<u64> {
+    let nanos: i64 = cell.parse().ok()?;
+    Some(ZERO.wrapping_add_signed(nanos))
+}
+
+impl Row {
+    pub fn reads(&self) -> bool {
+        self.op == "read"
+    }
+}

@@ -1,0 +1,9 @@
+//! Scenarios that tests of several crates use, by topic.
+
+pub mod cost;
+pub mod coverage;
+pub mod flows;
+pub mod goals;
+pub mod traces;
+pub mod tracing;
+pub mod workloads;

@@ -1,0 +1,315 @@
+//! What all parts of one scenario agree on: its locations, its features and its unit of time.
+//!
+//! Times are written in ticks. A tick is 20 ms with [`Clock::Seconds`], and 1 ms or 1 ns with
+//! [`Clock::Coarse`]. So a trial lasts up to 600 ticks on any scale.
+
+use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
+
+use proptest::bool::weighted;
+use proptest::sample::select;
+use proptest::strategy::{Just, Strategy};
+
+use super::part::{Part, all, array, fields, maybe, nothing, one_of, set, values};
+use super::{Clock, Feature, Scenarios};
+
+pub(super) const CITIES: [&str; 9] = [
+    "FRA", "IAD", "SIN", "GRU", "SYD", "JNB", "NRT", "SJC", "LHR",
+];
+
+const MILLISECOND: u64 = 1_000_000;
+
+/// Longer than any trial: an hour, with [`Clock::Seconds`].
+pub(super) const FOREVER: u64 = 180_000;
+
+const FAULTS: &[Feature] = &[Feature::Outages, Feature::Faults, Feature::StaleIfError];
+
+/// With these features, the direct execution can rarely split a trial.
+const OBSTACLES: &[Feature] = &[
+    Feature::HedgedQuorums,
+    Feature::Bounds,
+    Feature::Merging,
+    Feature::ReadQuotas,
+    Feature::Bandwidth,
+];
+
+/// With these features, reads and writes depend on each other.
+const COUPLING: &[Feature] = &[
+    Feature::ReadRepair,
+    Feature::SloppyQuorums,
+    Feature::Clocks,
+    Feature::AtomicUpdates,
+    Feature::WriteQuotas,
+    Feature::Timeouts,
+    Feature::Updates,
+    Feature::Retries,
+];
+
+/// With these features, keys depend on each other.
+const JOINING: &[Feature] = &[Feature::LocalCaches, Feature::Traces, Feature::Capacity];
+
+const COUPLING_AND_JOINING: &[Feature] = &[
+    Feature::ChangeStreams,
+    Feature::MultiKeyReads,
+    Feature::ClosedLoops,
+    Feature::Sessions,
+    Feature::ClientTimeouts,
+    Feature::HedgedRequests,
+    Feature::Servers,
+];
+
+#[derive(Clone, Debug)]
+pub struct Context {
+    pub(super) clock: Clock,
+    tick_nanos: u64,
+    pub(super) has_random_delays: bool,
+    features: BTreeMap<Feature, u32>,
+    /// All locations that settings may name, in random order.
+    pub(super) cities: Vec<&'static str>,
+    /// Four locations. The scenario has edges at the first one or more of them.
+    pub edges: Vec<&'static str>,
+    pub replicas: Vec<&'static str>,
+}
+
+impl Context {
+    /// Only the number of replicas shrinks, because each step here draws all settings again.
+    pub(super) fn strategy(scenarios: &Scenarios) -> impl Strategy<Value = Context> + use<> {
+        let clock = scenarios.clock;
+        let (tick_nanos, has_random_delays) = match clock {
+            Clock::Seconds => (select(&[20 * MILLISECOND]), weighted(1.0)),
+            Clock::Coarse => (select(&[1, MILLISECOND]), weighted(0.6)),
+        };
+        let fixed = (
+            tick_nanos,
+            has_random_delays,
+            features(scenarios),
+            locations(*scenarios.replicas.end()),
+        );
+
+        (fixed.no_shrink(), scenarios.replicas.clone()).prop_map(move |(fixed, replica_count)| {
+            let (tick_nanos, has_random_delays, features, [cities, edges, replicas]) = fixed;
+            Context {
+                clock,
+                tick_nanos,
+                has_random_delays,
+                features,
+                cities,
+                edges: edges[..4].to_vec(),
+                replicas: replicas[..replica_count].to_vec(),
+            }
+        })
+    }
+
+    /// The context of a second namespace, which has as many replicas in other places.
+    pub(super) fn with_other_replicas(&self) -> Context {
+        Context {
+            replicas: self.cities[..self.replicas.len()].to_vec(),
+            ..self.clone()
+        }
+    }
+}
+
+/// The same cities in three random orders. Among few cities, replicas, edges and faults often
+/// share a location.
+fn locations(most_replicas: usize) -> impl Strategy<Value = [Vec<&'static str>; 3]> {
+    let counts = select(vec![most_replicas.max(5), CITIES.len()]);
+    let shuffled = Just(CITIES.to_vec()).prop_shuffle();
+    (shuffled, counts).prop_ind_flat_map(|(cities, count)| {
+        proptest::array::uniform3(Just(cities[..count].to_vec()).prop_shuffle())
+    })
+}
+
+/// The features of a law, without the groups that one scenario omits.
+fn features(scenarios: &Scenarios) -> impl Strategy<Value = BTreeMap<Feature, u32>> + use<> {
+    let allowed = scenarios.features.clone();
+    let omits_groups = scenarios.omits_groups;
+    let groups = (weighted(0.75), weighted(0.67), weighted(0.5), weighted(0.5));
+
+    groups.prop_map(move |(is_coupled, is_joined, has_faults, has_obstacles)| {
+        let mut features = allowed.clone();
+        for (group, is_present) in [
+            (COUPLING, is_coupled),
+            (JOINING, is_joined),
+            (COUPLING_AND_JOINING, is_coupled && is_joined),
+            (FAULTS, is_coupled && has_faults),
+            (OBSTACLES, is_coupled && is_joined && has_obstacles),
+        ] {
+            if omits_groups && !is_present {
+                features.retain(|feature, _| !group.contains(feature));
+            }
+        }
+
+        features
+    })
+}
+
+/// Features.
+impl Context {
+    pub(super) fn percent(&self, feature: Feature) -> u32 {
+        self.features.get(&feature).copied().unwrap_or(0)
+    }
+
+    pub(super) fn allows(&self, feature: Feature) -> bool {
+        self.percent(feature) > 0
+    }
+
+    /// The settings of a feature, as often as the law wants it.
+    pub(super) fn feature(&self, feature: Feature, part: Part) -> Part {
+        match self.percent(feature) {
+            0 => nothing(),
+            100 => part,
+            percent => maybe(percent, part),
+        }
+    }
+
+    /// Optional settings that belong to [`Feature::Rarities`].
+    pub(super) fn rarity(&self, percent: u32, part: Part) -> Part {
+        self.feature(Feature::Rarities, maybe(percent, part))
+    }
+}
+
+/// Locations.
+impl Context {
+    pub(super) fn city(&self) -> Part {
+        values(select(self.cities.clone()))
+    }
+
+    /// A list of one to three cities.
+    pub(super) fn some_cities(&self) -> Part {
+        values(proptest::sample::subsequence(self.cities.clone(), 1..=3))
+    }
+
+    pub fn replica(&self) -> Part {
+        values(select(self.replicas.clone()))
+    }
+
+    /// A list of one to four edges; of three on average.
+    pub(super) fn first_edges(&self) -> Part {
+        let edges = self.edges.clone();
+        values(select(&[1, 2, 3, 3, 3, 4, 4, 4]).prop_map(move |count| edges[..count].to_vec()))
+    }
+}
+
+/// Times and rates.
+impl Context {
+    /// Whether delays between real cities are of the order of the other times.
+    pub(super) fn fits_geography(&self) -> bool {
+        self.tick_nanos >= MILLISECOND
+    }
+
+    /// The unit that times are written in.
+    pub(super) fn unit(&self) -> &'static str {
+        if self.fits_geography() { "ms" } else { "ns" }
+    }
+
+    /// A time as scenarios write it.
+    pub(super) fn time(&self, ticks: u64) -> String {
+        write_time(ticks * self.tick_nanos)
+    }
+
+    /// One of these times.
+    pub(super) fn ticks(&self, alternatives: &'static [u64]) -> Part {
+        let tick_nanos = self.tick_nanos;
+        values(select(alternatives).prop_map(move |ticks| write_time(ticks * tick_nanos)))
+    }
+
+    /// Any time in this range.
+    pub(super) fn ticks_in(&self, range: RangeInclusive<u64>) -> Part {
+        let tick_nanos = self.tick_nanos;
+        values(range.prop_map(move |ticks| write_time(ticks * tick_nanos)))
+    }
+
+    pub(super) fn short(&self) -> Part {
+        self.ticks(&[0, 1, 2, 3, 5, 10])
+    }
+
+    pub(super) fn medium(&self) -> Part {
+        self.ticks(&[4, 7, 10, 15, 20, 30])
+    }
+
+    pub(super) fn long(&self) -> Part {
+        self.ticks(&[40, 50, 60, 100, 200])
+    }
+
+    pub(super) fn medium_or_long(&self) -> Part {
+        one_of([self.medium(), self.long()])
+    }
+
+    /// One of these rates, in events per 1,000 ticks.
+    pub(super) fn rate(&self, alternatives: &'static [u64]) -> Part {
+        let tick_nanos = self.tick_nanos as f64;
+        values(select(alternatives).prop_map(move |rate| {
+            let per_second = rate as f64 * 1e6 / tick_nanos;
+            format!("{per_second}/s")
+        }))
+    }
+
+    /// The distribution of a short or medium time.
+    pub(super) fn delay(&self) -> Part {
+        if !self.has_random_delays {
+            return one_of([self.short(), self.medium()]);
+        }
+        one_of([
+            self.short(),
+            self.medium(),
+            set("exponential.mean", self.medium()),
+            uniform_up_to(self.medium()),
+            all([
+                set("lognormal.median", self.time(3)),
+                set("lognormal.sigma", 1.0),
+            ]),
+            self.unusual_delay(),
+        ])
+    }
+
+    fn unusual_delay(&self) -> Part {
+        let mixture = array([
+            all([set("weight", 3), set("of", self.short())]),
+            all([set("weight", 1), set("of", self.long())]),
+        ]);
+        let quantiles = array([
+            all([set("at", 0), set("value", self.time(1))]),
+            all([set("at", 0.9), set("value", self.time(5))]),
+            all([set("at", 1), set("value", self.long())]),
+        ]);
+        one_of([
+            all([
+                set("normal.mean", self.medium()),
+                set("normal.sd", self.short()),
+            ]),
+            all([set("gamma.shape", 2), set("gamma.mean", self.medium())]),
+            all([set("weibull.shape", 2), set("weibull.scale", self.medium())]),
+            all([set("pareto.shape", 3), set("pareto.min", self.time(1))]),
+            all([
+                set("shifted.by", self.short()),
+                set("shifted.rest.constant", self.short()),
+            ]),
+            set("mixture", mixture),
+            set("quantiles", quantiles),
+        ])
+    }
+
+    /// The distribution of a medium or long time.
+    pub(super) fn lifetime(&self) -> Part {
+        if !self.has_random_delays {
+            return self.medium_or_long();
+        }
+        one_of([
+            self.medium(),
+            self.long(),
+            set("exponential.mean", self.medium_or_long()),
+        ])
+    }
+}
+
+pub(super) fn uniform_up_to(max: Part) -> Part {
+    set("uniform", all([fields("min = '0s'"), set("max", max)]))
+}
+
+fn write_time(nanos: u64) -> String {
+    if nanos.is_multiple_of(MILLISECOND) {
+        format!("{}ms", nanos / MILLISECOND)
+    } else {
+        format!("{nanos}ns")
+    }
+}

@@ -1,0 +1,231 @@
+//! Random outages and faults. Those at fixed times end within a trial of `Clock::Seconds`.
+
+use proptest::collection::vec;
+use proptest::sample::select;
+use proptest::strategy::Strategy;
+
+use super::context::FOREVER;
+use super::part::{Part, all, array, fields, flag, instead, maybe, one_of, set, values};
+use super::{Context, Feature};
+
+const NOTICED_AFTER: &[u64] = &[0, 2, 10, 50, FOREVER];
+
+/// The outages of a namespace, and how it deals with them.
+pub(super) fn outages(context: &Context) -> Part {
+    let together = all([
+        set(
+            "replicas",
+            one_of([array([context.replica()]), context.replicas.clone().into()]),
+        ),
+        set("at", context.long()),
+        set("for", context.long()),
+        set("noticed_after", context.short()),
+        disk(context),
+    ]);
+
+    let catch_up = all([set("rate", context.rate(&[200])), set("serves", flag())]);
+    let percent_together = if context.allows(Feature::Rarities) {
+        70
+    } else {
+        10
+    };
+
+    all([
+        set(
+            "outages",
+            instead(
+                percent_together,
+                array([together]),
+                separate_outages(context),
+            ),
+        ),
+        maybe(65, set("timeout", context.ticks(&[15, 100]))),
+        context.rarity(50, set("catch_up", catch_up)),
+    ])
+}
+
+/// One or two outages for each of up to four replicas. Those of one replica do not overlap.
+fn separate_outages(context: &Context) -> Part {
+    let ticks_down = select(&[5, 45, 125, 200]);
+    let ticks_up_again = select(&[0, 2, 35]);
+    let periods = vec((ticks_down, ticks_up_again, select(NOTICED_AFTER)), 1..=2);
+    let timelines = vec((50..=300_u64, periods), 1..=context.replicas.len().min(4));
+
+    let context = context.clone();
+    values(timelines.prop_map(move |timelines| {
+        let mut outages = Vec::new();
+        for (&replica, (mut start, periods)) in context.replicas.iter().zip(timelines) {
+            for (down, up_again, noticed_after) in periods {
+                let mut outage = toml::Table::new();
+                outage.insert("replicas".into(), vec![replica].into());
+                outage.insert("at".into(), context.time(start).into());
+                outage.insert("for".into(), context.time(down).into());
+                outage.insert("noticed_after".into(), context.time(noticed_after).into());
+                outages.push(outage);
+                start += down + up_again;
+            }
+        }
+
+        outages
+    }))
+}
+
+fn disk(context: &Context) -> Part {
+    let disk = one_of(["kept", "lost", "lost"]);
+    context.feature(Feature::LostDisks, set("disk", disk))
+}
+
+/// One to four tables of faults.
+pub(super) fn faults(context: &Context) -> Part {
+    let fault = fault(context);
+    all([
+        set("fault.first", fault.clone()),
+        maybe(60, set("fault.second", fault.clone())),
+        maybe(50, set("fault.third", fault.clone())),
+        maybe(30, set("fault.fourth", fault)),
+    ])
+}
+
+fn fault(context: &Context) -> Part {
+    let start = one_of([context.ticks(&[0, 20, 90, 150]), context.ticks_in(25..=250)]);
+    let once = all([
+        set("at", start),
+        set("for", context.ticks(&[4, 10, 30, 60, 75, 200])),
+    ]);
+    let repeated = all([
+        set("rate", context.rate(&[4, 8, 12])),
+        set("for", context.lifetime()),
+        context.rarity(20, set("each", true)),
+    ]);
+    all([
+        set("what", harm(context)),
+        instead(30, repeated, once),
+        maybe(65, set("noticed_after", context.ticks(NOTICED_AFTER))),
+    ])
+}
+
+fn harm(context: &Context) -> Part {
+    let place = instead(30, context.city(), context.replica());
+    let link = link(context);
+    let added = set("added", context.medium());
+    let factor = set("factor", one_of([2, 3, 4]));
+    let slower = one_of([added.clone(), factor.clone(), all([added, factor])]);
+    let site_down = all([
+        set("at", instead(25, context.some_cities(), place.clone())),
+        maybe(
+            50,
+            set("clients", one_of(["fail", "next-nearest", "next-nearest"])),
+        ),
+        context.rarity(25, set("caches_only", true)),
+        disk(context),
+    ]);
+
+    let store_errors = all([
+        set("namespaces", vec!["kv"]),
+        maybe(60, set("share", one_of([0.2, 0.7]))),
+    ]);
+
+    let mut kinds = vec![
+        set("store-down.namespaces", vec!["kv"]),
+        set("store-errors", store_errors),
+        set("cut-off.at", context.replica()),
+        set("cut-off.at", place),
+        set("link-down", link.clone()),
+        set("link-down", link.clone()),
+        set("link-slow", all([link.clone(), slower.clone()])),
+        set("link-lossy", all([link, set("share", 0.3)])),
+        set("site-down", site_down.clone()),
+        set("site-slow", all([set("at", context.some_cities()), slower])),
+    ];
+
+    if context.allows(Feature::Rarities) {
+        kinds.push(set("site-down", site_down));
+        kinds.extend(rare_harms(context));
+    }
+    one_of(kinds)
+}
+
+/// The ends of the links that a fault affects.
+fn link(context: &Context) -> Part {
+    let edges = &context.edges;
+    let some_edges = one_of([&edges[..1], &edges[1..3], &edges[..3]].map(<[_]>::to_vec));
+    let ends = one_of([
+        set("from", context.replica()),
+        set("to", context.replica()),
+        set("from", some_edges),
+        all([set("from", context.replica()), set("to", context.city())]),
+    ]);
+    all([ends, maybe(50, set("one_way", true))])
+}
+
+fn rare_harms(context: &Context) -> [Part; 2] {
+    let clock_error = one_of([
+        set("ahead", context.long()),
+        set("behind", context.long()),
+        fields("ahead = '1s', drift_ppm = 100_000"),
+    ]);
+    [
+        set("clock", all([set("at", context.city()), clock_error])),
+        set("changes-paused.namespaces", vec!["copy"]),
+    ]
+}
+
+/// When a long fault begins, and how long it lasts.
+fn long_period(context: &Context) -> Part {
+    all([
+        set("at", context.ticks_in(25..=300)),
+        set("for", context.ticks(&[75, 200])),
+    ])
+}
+
+/// The site of a replica goes down.
+pub fn site_failure(context: &Context) -> Part {
+    let fault = all([
+        set("what.site-down.at", context.replica()),
+        maybe(50, set("what.site-down.clients", "next-nearest")),
+        long_period(context),
+        maybe(50, set("noticed_after", context.ticks(NOTICED_AFTER))),
+    ]);
+    set("fault.site", fault)
+}
+
+/// The sites of three edges are down for a while, and their clients use other locations. Links of
+/// these edges may be slow, lossy or down.
+pub fn detours(context: &Context) -> Part {
+    let edges = &context.edges[..3];
+    let mut settings = vec![set("locations.edges", edges.to_vec())];
+
+    for &edge in edges {
+        let fault = all([
+            set("what.site-down.at", edge),
+            set("what.site-down.clients", "next-nearest"),
+            maybe(50, set("what.site-down.caches_only", true)),
+            long_period(context),
+            set("noticed_after", context.ticks(&[0, 2, 50])),
+        ]);
+        settings.push(maybe(100, set(&format!("fault.site-{edge}"), fault)));
+    }
+
+    let link = all([
+        set("from", one_of(edges.to_vec())),
+        maybe(50, set("one_way", true)),
+    ]);
+    let harm = one_of([
+        set("link-down", link.clone()),
+        set("link-down", link.clone()),
+        set("link-lossy", all([link.clone(), set("share", 0.5)])),
+        set(
+            "link-slow",
+            all([link, fields("added = '80ms', factor = 3")]),
+        ),
+    ]);
+
+    let link_fault = all([set("what", harm), long_period(context)]);
+    for (name, percent) in [("first", 100), ("second", 65), ("third", 35)] {
+        settings.push(maybe(
+            percent,
+            set(&format!("fault.{name}"), link_fault.clone()),
+        ));
+    }
+    all(settings)
+}

@@ -1,0 +1,265 @@
+//! A checker of histories that knows only the columns of the export. It implements the definitions
+//! directly and compares each operation with all others, in quadratic time.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+/// A row of an exported history.
+#[derive(Clone, Debug)]
+pub struct Op {
+    pub client: String,
+    pub writes: bool,
+    pub key: String,
+    pub value: String,
+    pub start: u64,
+    pub end: u64,
+    pub version: u32,
+    pub reported: Reported,
+}
+
+/// The program's verdict on an operation. Numbers are empty for writes.
+#[derive(Clone, Debug, Default)]
+pub struct Reported {
+    pub missed_versions: String,
+    pub overdue_nanos: String,
+    pub broken: BTreeSet<String>,
+}
+
+/// Reads an export with `--judged`. Omits operations without effect.
+pub fn parse(csv: &[u8]) -> Vec<Op> {
+    let text = std::str::from_utf8(csv).expect("it is UTF-8");
+    let mut lines = text.lines();
+    assert_eq!(
+        lines.next(),
+        Some("client,op,key,value,start_ns,end_ns,ok,version,behind,overdue_ns,broken")
+    );
+    lines.filter_map(op).collect()
+}
+
+fn op(line: &str) -> Option<Op> {
+    let cells: Vec<&str> = line.split(',').collect();
+    let [
+        client,
+        what,
+        key,
+        value,
+        start,
+        end,
+        ok,
+        version,
+        behind,
+        overdue,
+        broken,
+    ] = cells[..]
+    else {
+        panic!("{line}")
+    };
+
+    assert!(["read", "write", "delete"].contains(&what), "{line}");
+    match (ok, what) {
+        ("ok", _) | ("info", "write" | "delete") => {}
+        ("fail", _) => return None,
+        _ => panic!("{line}"),
+    }
+
+    let broken = broken
+        .split(' ')
+        .filter(|name| !name.is_empty())
+        .map(str::to_owned)
+        .collect();
+    Some(Op {
+        client: client.to_owned(),
+        writes: what != "read",
+        key: key.to_owned(),
+        value: value.to_owned(),
+        start: time(start),
+        // The time of completion is unknown.
+        end: if ok == "info" { u64::MAX } else { time(end) },
+        version: version.parse().expect("a number"),
+        reported: Reported {
+            missed_versions: behind.to_owned(),
+            overdue_nanos: overdue.to_owned(),
+            broken,
+        },
+    })
+}
+
+/// Shifts times that may be negative to positive values.
+fn time(nanos: &str) -> u64 {
+    nanos.parse::<i64>().expect("a time").wrapping_add(1 << 62) as u64
+}
+
+/// The committed versions that a read missed and the time since the first of them, if writes end
+/// with their commit: k'(r) = #{w : v(w) > v(r), commit(w) ≤ start(r)} and t'(r) = start(r) − the
+/// least of these commits. Without delays, the put of an update may commit at the start of its own
+/// get. Such a write is not missed.
+pub fn missed(ops: &[Op], at: usize) -> (u64, u64) {
+    let read = &ops[at];
+    let mut count = 0;
+    let mut overdue = 0;
+    for (place, op) in ops.iter().enumerate() {
+        let is_newer = op.writes && op.key == read.key && op.version > read.version;
+        if is_newer && op.end <= read.start && !before(ops, at, place) {
+            count += 1;
+            overdue = overdue.max(read.start - op.end);
+        }
+    }
+    (count, overdue)
+}
+
+/// Whether one operation of a client had completed when another one began.
+fn before(ops: &[Op], first: usize, second: usize) -> bool {
+    let order = |place: usize| (ops[place].start, ops[place].end, place);
+    ops[first].client == ops[second].client
+        && ops[first].end <= ops[second].start
+        && order(first) < order(second)
+}
+
+/// The guarantees that each operation violated.
+pub fn broken(ops: &[Op]) -> Vec<BTreeSet<String>> {
+    let sessions = Sessions::of(ops);
+    (0..ops.len()).map(|at| sessions.broken_by(at)).collect()
+}
+
+/// A history, with the places of its operations by client and of its writes by key and version.
+struct Sessions<'h> {
+    ops: &'h [Op],
+    by_client: BTreeMap<&'h str, Vec<usize>>,
+    writes: BTreeMap<(&'h str, u32), usize>,
+}
+
+impl<'h> Sessions<'h> {
+    fn of(ops: &'h [Op]) -> Sessions<'h> {
+        let mut by_client: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
+        let mut writes = BTreeMap::new();
+        for (place, op) in ops.iter().enumerate() {
+            by_client.entry(&op.client).or_default().push(place);
+            if op.writes {
+                writes.insert((op.key.as_str(), op.version), place);
+            }
+        }
+        Sessions {
+            ops,
+            by_client,
+            writes,
+        }
+    }
+
+    /// The operations that the same client had completed when this one began.
+    fn earlier(&self, at: usize) -> impl Iterator<Item = &Op> {
+        self.by_client[self.ops[at].client.as_str()]
+            .iter()
+            .filter(move |&&place| before(self.ops, place, at))
+            .map(|&place| &self.ops[place])
+    }
+
+    /// Those earlier operations that had a newer version of the key of `than`.
+    fn earlier_and_newer(&self, at: usize, than: &Op) -> impl Iterator<Item = &Op> {
+        self.earlier(at)
+            .filter(move |op| op.key == than.key && op.version > than.version)
+    }
+
+    fn broken_by(&self, at: usize) -> BTreeSet<String> {
+        let op = &self.ops[at];
+        let mut broken = BTreeSet::new();
+        for newer in self.earlier_and_newer(at, op) {
+            let guarantee = match (newer.writes, op.writes) {
+                (true, true) => "monotonic_writes",
+                (false, true) => "writes_follow_reads",
+                (true, false) => "read_your_writes",
+                (false, false) => "monotonic_reads",
+            };
+            broken.insert(guarantee.to_owned());
+        }
+        if op.writes {
+            return broken;
+        }
+
+        // A client that has seen the write of another one must also see what preceded that write.
+        for read in self.earlier(at).filter(|earlier| !earlier.writes) {
+            let Some(&seen) = self.writes.get(&(read.key.as_str(), read.version)) else {
+                continue;
+            };
+            if self.ops[seen].client == op.client {
+                continue;
+            }
+            for newer in self.earlier_and_newer(seen, op) {
+                let guarantee = if newer.writes {
+                    "monotonic_writes"
+                } else {
+                    "writes_follow_reads"
+                };
+                broken.insert(guarantee.to_owned());
+            }
+        }
+        broken
+    }
+}
+
+/// The zone of a value: the earliest end and the latest start of its write and reads.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+struct Zone {
+    end: i128,
+    start: i128,
+}
+
+impl Zone {
+    fn is_forward(&self) -> bool {
+        self.end < self.start
+    }
+
+    /// Whether two forward zones overlap, or a backward one lies in a forward one.
+    fn conflicts_with(&self, other: &Zone) -> bool {
+        (self.is_forward() || other.is_forward())
+            && self.end < other.start
+            && other.end < self.start
+    }
+}
+
+/// Whether a history is linearizable: for each key, some order of operations, each between its
+/// start and its end, makes every read return the last write. Requires unique values and no
+/// deletions. (P. Gibbons, E. Korach, Testing shared memories, SIAM J. Computing 26(4), 1997: the
+/// zone of a value extends from the earliest end to the latest start of its write and reads. It is
+/// forward if they are in this order, else backward. No read may end before its write begins, no
+/// two forward zones may overlap, and no backward zone may lie in a forward one.)
+pub fn is_linearizable(ops: &[Op]) -> bool {
+    let keys: BTreeSet<&str> = ops.iter().map(|op| op.key.as_str()).collect();
+    keys.into_iter()
+        .all(|key| is_key_linearizable(&ops.iter().filter(|op| op.key == key).collect::<Vec<_>>()))
+}
+
+fn is_key_linearizable(ops: &[&Op]) -> bool {
+    const INITIAL: Zone = Zone { end: -1, start: -1 };
+    let mut zones: BTreeMap<&str, Zone> = BTreeMap::from([("", INITIAL)]);
+    let mut begun: BTreeMap<&str, u64> = BTreeMap::from([("", 0)]);
+    for write in ops.iter().filter(|op| op.writes) {
+        let zone = Zone {
+            end: i128::from(write.end),
+            start: i128::from(write.start),
+        };
+        let earlier = zones.insert(&write.value, zone);
+        assert!(earlier.is_none(), "values differ: {write:?}");
+        begun.insert(&write.value, write.start);
+    }
+
+    for read in ops.iter().filter(|op| !op.writes) {
+        let Some(zone) = zones.get_mut(read.value.as_str()) else {
+            return false;
+        };
+        if read.end < begun[read.value.as_str()] {
+            return false;
+        }
+        zone.end = zone.end.min(i128::from(read.end));
+        zone.start = zone.start.max(i128::from(read.start));
+    }
+
+    let zones: Vec<Zone> = zones.into_values().collect();
+    for (place, zone) in zones.iter().enumerate() {
+        if zones[..place]
+            .iter()
+            .any(|other| zone.conflicts_with(other))
+        {
+            return false;
+        }
+    }
+    true
+}

@@ -1,0 +1,72 @@
+//! Scenarios with faults and peaks.
+
+use indoc::formatdoc;
+
+/// One server with 5 ms per read gets 50 reads per second, and 400 for a minute.
+pub const BURST: &str = r#"
+trials = 3
+horizon = "240s"
+[namespace.kv]
+keys.count = 100
+replicas = ["IAD"]
+replication.single = {}
+[site.origin]
+at = "IAD"
+servers = 1
+service.replica_read = "5ms"
+queue = 100
+[client.base]
+at = "IAD"
+namespace = "kv"
+arrivals.poisson = "50/s"
+[client.sale]
+at = "IAD"
+namespace = "kv"
+arrivals.bursts = { at = ["60s"], for = "60s", rate = "350/s" }
+"#;
+
+/// The only replica is down for one minute of two hours.
+pub const OUTAGE: &str = r#"
+trials = 3
+horizon = "2h"
+[namespace.kv]
+keys.count = 100
+replicas = ["IAD"]
+replication.single = {}
+[client.users]
+at = "FRA"
+namespace = "kv"
+arrivals.poisson = "10/s"
+[fault.outage]
+what.site-down.at = "IAD"
+at = "1h"
+for = "60s"
+"#;
+
+/// Two locations with a replica each, which send an operation every 100 ms. A site that is down
+/// fails the operations of its clients immediately.
+pub const TWO_SITES: &str = r#"
+trials = 3
+warmup = "10s"
+horizon = "100s"
+network.rtt.constant = "0ms"
+locations.own = { a = {}, b = {} }
+[namespace.kv]
+keys.count = 100
+replicas = ["a", "b"]
+replication.multi-primary = {}
+[client.users]
+at = ["a", "b"]
+namespace = "kv"
+arrivals.every = "100ms"
+"#;
+
+/// A fault that takes a site down, with times in seconds.
+pub fn site_down(name: &str, site: &str, from: u32, seconds: u32) -> String {
+    formatdoc! {"
+        [fault.{name}]
+        what.site-down.at = '{site}'
+        at = '{from}s'
+        for = '{seconds}s'
+    "}
+}

@@ -1,0 +1,27 @@
+//! What the tests of several crates share.
+
+#![allow(
+    clippy::unwrap_used,
+    clippy::missing_panics_doc,
+    clippy::missing_errors_doc,
+    clippy::return_self_not_must_use,
+    reason = "a panic is how a test fails"
+)]
+
+pub mod assessed;
+pub mod caches;
+pub mod executions;
+pub mod exported_history;
+pub mod fixtures;
+pub mod generator;
+pub mod history_checker;
+pub mod incidents;
+pub mod lab;
+pub mod measured_law;
+pub mod measurement_files;
+pub mod phrases;
+pub mod pictures;
+pub mod repository;
+pub mod sample_comparison;
+pub mod scenario_text;
+pub mod snapshot;

@@ -1,0 +1,145 @@
+//! The texts of charts as SVG files. Each is complete, lies on the picture, and touches no other.
+
+/// The widths of the characters from the space to the tilde in Helvetica and Arial, in thousandths
+/// of the font size (Adobe's font metrics).
+const WIDTHS: [u16; 95] = [
+    278, 278, 355, 556, 556, 889, 667, 191, 333, 333, 389, 584, 278, 333, 278, 278, 556, 556, 556,
+    556, 556, 556, 556, 556, 556, 556, 278, 278, 584, 584, 584, 556, 1015, 667, 667, 722, 722, 667,
+    611, 778, 722, 278, 500, 667, 556, 833, 722, 778, 667, 778, 722, 667, 611, 722, 667, 944, 667,
+    667, 611, 278, 278, 278, 469, 556, 333, 556, 556, 500, 556, 556, 278, 556, 556, 222, 222, 500,
+    222, 833, 556, 556, 556, 556, 333, 500, 278, 556, 500, 722, 500, 500, 500, 334, 260, 334, 584,
+];
+/// The same for other characters: that of a digit.
+const USUAL_WIDTH: u16 = 556;
+/// Bold text is about this much wider.
+const BOLD_FACTOR: f64 = 1.08;
+
+/// A text with its area, in the units of its drawing.
+struct Text {
+    content: String,
+    left: f64,
+    top: f64,
+    right: f64,
+    bottom: f64,
+}
+
+impl Text {
+    /// Reads an element, from its attributes on.
+    fn read(element: &str) -> Text {
+        let (attributes, rest) = element.split_once('>').expect("a tag ends");
+        let (content, _) = rest.split_once("</text>").expect("a text ends");
+        let content = content
+            .trim()
+            .replace('\u{a0}', " ")
+            .replace("&lt;", "<")
+            .replace("&gt;", ">")
+            .replace("&quot;", "\"")
+            .replace("&apos;", "'")
+            .replace("&amp;", "&");
+
+        let size = number(attributes, "font-size");
+        let mut width = size * content.chars().map(width_of).sum::<f64>();
+        if attribute(attributes, "font-weight") == Some("bold") {
+            width *= BOLD_FACTOR;
+        }
+
+        let x = number(attributes, "x");
+        let left = match attribute(attributes, "text-anchor") {
+            Some("middle") => x - width / 2.0,
+            Some("end") => x - width,
+            _ => x,
+        };
+
+        // The labels of a horizontal axis hang below their point; all others are centred on it.
+        let y = number(attributes, "y");
+        let middle = match attribute(attributes, "dy") {
+            Some("0.76em") => y + 0.45 * size,
+            _ => y,
+        };
+        Text {
+            content,
+            left,
+            top: middle - 0.45 * size,
+            right: left + width,
+            bottom: middle + 0.45 * size,
+        }
+    }
+
+    fn touches(&self, other: &Text) -> bool {
+        self.left < other.right
+            && other.left < self.right
+            && self.top < other.bottom
+            && other.top < self.bottom
+    }
+}
+
+/// As a share of the font size.
+fn width_of(character: char) -> f64 {
+    let position = (character as usize).wrapping_sub(' ' as usize);
+    f64::from(*WIDTHS.get(position).unwrap_or(&USUAL_WIDTH)) / 1000.0
+}
+
+fn attribute<'t>(attributes: &'t str, name: &str) -> Option<&'t str> {
+    let (_, rest) = attributes.split_once(&format!(" {name}=\""))?;
+    rest.split('"').next()
+}
+
+fn number(attributes: &str, name: &str) -> f64 {
+    let text = attribute(attributes, name).expect("plotters writes this attribute");
+    text.parse().expect("it is a number")
+}
+
+fn texts(svg: &str) -> Vec<Text> {
+    svg.split("<text").skip(1).map(Text::read).collect()
+}
+
+/// All texts of a picture in one line, so that a sentence is found wherever it is broken.
+pub fn words(svg: &str) -> String {
+    let lines: Vec<String> = texts(svg).into_iter().map(|text| text.content).collect();
+    lines.join(" ")
+}
+
+/// What is wrong with a picture. Its heading and its plot are drawings of their own.
+fn defects(svg: &str) -> Vec<String> {
+    let drawings: Vec<&str> = svg.split("<svg").skip(2).collect();
+    assert!(!drawings.is_empty(), "this is no chart");
+
+    let mut defects = Vec::new();
+    for drawing in drawings {
+        let width = number(drawing, "width");
+        let height = number(drawing, "height");
+        let texts = texts(drawing);
+
+        for (position, text) in texts.iter().enumerate() {
+            let name = &text.content;
+            if text.left < 0.0 || text.top < 0.0 || text.right > width || text.bottom > height {
+                defects.push(format!("{name:?} leaves the picture"));
+            }
+            for other in texts[..position].iter().filter(|other| other.touches(text)) {
+                defects.push(format!("{name:?} touches {:?}", other.content));
+            }
+        }
+    }
+
+    defects
+}
+
+/// Asserts that the texts of a picture have no `defects`.
+#[track_caller]
+pub fn assert_texts_have_room(name: &str, svg: &str) {
+    let defects = defects(svg);
+    assert!(defects.is_empty(), "{name}:\n{}", defects.join("\n"));
+}
+
+/// Asserts the same, and that none of them had to be shortened for that.
+#[track_caller]
+pub fn assert_clear_texts(name: &str, svg: &str) {
+    assert_texts_have_room(name, svg);
+    for text in texts(svg) {
+        assert!(
+            !text.content.contains('…'),
+            "{name}: {:?} is cut",
+            text.content
+        );
+    }
+}
