@@ -16,7 +16,7 @@ target=${CARGO_TARGET_DIR:-target/wasm}
 stack="-C link-arg=-zstack-size=8388608"
 inlining="-C llvm-args=-inline-threshold=185"
 export CARGO_TARGET_WASM32_UNKNOWN_UNKNOWN_RUSTFLAGS="$stack $inlining"
-CARGO_TARGET_DIR=$target cargo build -p edgelag-wasm \
-  --profile browser --target wasm32-unknown-unknown "$@"
+CARGO_TARGET_DIR=$target cargo build --manifest-path tools/wasm/Cargo.toml \
+  --release --target wasm32-unknown-unknown "$@"
 mkdir -p target/wasm
-cp "$target/wasm32-unknown-unknown/browser/edgelag_wasm.wasm" target/wasm/engine.wasm
+cp "$target/wasm32-unknown-unknown/release/edgelag_wasm.wasm" target/wasm/engine.wasm
