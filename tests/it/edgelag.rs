@@ -7,8 +7,10 @@ use std::io::Write;
 use std::path::PathBuf;
 use std::process::{Child, Command, Output, Stdio};
 use std::sync::mpsc::{self, RecvTimeoutError};
+use std::sync::{Arc, Once};
 use std::time::Duration;
 
+use signal_hook::consts::signal as signals;
 use snapbox::IntoData;
 use tempfile::TempDir;
 
@@ -33,6 +35,10 @@ impl Folder {
     /// An empty folder.
     #[expect(clippy::disallowed_methods, reason = "the user decides")]
     pub(crate) fn empty() -> Folder {
+        // Every test creates a folder before it starts a process.
+        static SIGNALS: Once = Once::new();
+        SIGNALS.call_once(keep_children_from_ignoring_signals);
+
         let directory = tempfile::Builder::new()
             .prefix("edgelag-test-")
             .disable_cleanup(std::env::var_os("EDGELAG_KEEP").is_some())
@@ -308,6 +314,29 @@ impl Ran {
     pub(crate) fn says_nothing(self) -> Ran {
         assert_eq!(self.stderr(), "");
         self
+    }
+}
+
+/// `nohup` and background jobs ignore some signals, and child processes would inherit that. Handlers
+/// are not inherited, so each ignored signal gets one that has no effect.
+fn keep_children_from_ignoring_signals() {
+    for signal in [
+        signals::SIGHUP,
+        signals::SIGINT,
+        signals::SIGQUIT,
+        signals::SIGTERM,
+        signals::SIGUSR1,
+        signals::SIGUSR2,
+        signals::SIGALRM,
+        signals::SIGVTALRM,
+        signals::SIGXCPU,
+    ] {
+        // Only a shell that ignores the signal survives this.
+        let script = format!("ulimit -c 0; kill -{signal} $$");
+        let status = Command::new("sh").args(["-c", &script]).status();
+        if status.expect("there is a shell").success() {
+            signal_hook::flag::register(signal, Arc::default()).expect("it can be handled");
+        }
     }
 }
 
