@@ -178,23 +178,17 @@ fn assert_reports(result: Result<(), CliError>, error: Errno, context: &str) {
 const RUN: &str = "run @/run.toml -q -o @/out --threads 1";
 
 #[test]
-fn a_run_replaces_all_results_or_none() {
-    assert_atomic(&[RUN], &format!("{RUN} --seed 5"));
-}
-
-#[test]
-fn a_comparison_replaces_all_results_or_none() {
-    assert_atomic(&[RUN], "run @/variants.toml -q -o @/out --threads 1");
-}
-
-#[test]
-fn a_sweep_replaces_all_results_or_none() {
-    assert_atomic(&[RUN], "run @/sweep.toml -q -o @/out --threads 1");
-}
-
-#[test]
-fn a_search_replaces_all_results_or_none() {
-    assert_atomic(&[RUN], "run @/search.toml -q -o @/out --threads 1");
+fn commands_replace_all_results_or_none() {
+    for command in [
+        &format!("{RUN} --seed 5"),
+        "run @/variants.toml -q -o @/out --threads 1",
+        "run @/sweep.toml -q -o @/out --threads 1",
+        "run @/search.toml -q -o @/out --threads 1",
+        "why @/out -q --no-progress",
+    ] {
+        println!("edgelag {command}");
+        assert_atomic(&[RUN], command);
+    }
 }
 
 #[test]
@@ -205,11 +199,6 @@ fn merged_shards_replace_all_results_or_none() {
         "run @/sweep.toml -q --shard 2/2 -o @/shards/2 --threads 1",
     ];
     assert_atomic(&before, "report @/shards -q -o @/out");
-}
-
-#[test]
-fn why_replaces_all_results_or_none() {
-    assert_atomic(&[RUN], "why @/out -q --no-progress");
 }
 
 #[test]

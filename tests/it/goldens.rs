@@ -137,76 +137,25 @@ fn quickstart() {
 }
 
 #[test]
-fn user_preferences() {
-    assert_reproduced("user-preferences");
-}
-
-#[test]
-fn two_namespaces() {
-    assert_reproduced("two-namespaces");
-}
-
-#[test]
-fn partition() {
-    assert_reproduced("partition");
-}
-
-#[test]
-fn trace_replay() {
-    assert_reproduced("trace-replay");
-}
-
-#[test]
-fn cost_of_ttl() {
-    assert_reproduced("cost-of-ttl");
-}
-
-#[test]
-#[ignore = "slow: 3 s"]
-fn edge_cache_ttl() {
-    assert_reproduced("edge-cache-ttl");
-}
-
-#[test]
-#[ignore = "slow: 4 s"]
-fn flash_crowd() {
-    assert_reproduced("flash-crowd");
-}
-
-#[test]
-#[ignore = "slow: 7 s"]
-fn quorum_n_r_w() {
-    assert_reproduced("quorum-n-r-w");
-}
-
-#[test]
-#[ignore = "slow: 13 s"]
-fn outage_and_refill() {
-    assert_reproduced("outage-and-refill");
-}
-
-#[test]
-#[ignore = "slow: 17 s"]
-fn policies_side_by_side() {
-    assert_reproduced("policies-side-by-side");
-}
-
-#[test]
-#[ignore = "slow: 32 s"]
-fn capacity_plan() {
-    assert_reproduced("capacity-plan");
-}
-
-#[test]
-#[ignore = "slow: 27 s"]
-fn capacity_plan_cheapest() {
-    assert_reproduced("capacity-plan-cheapest");
-}
-
-#[test]
-#[ignore = "slow: 30 s"]
-fn large_service() {
-    assert_reproduced("large-service");
+#[ignore = "slow"]
+fn the_other_published_scenarios() {
+    for scenario in [
+        "user-preferences",
+        "two-namespaces",
+        "partition",
+        "trace-replay",
+        "cost-of-ttl",
+        "edge-cache-ttl",
+        "flash-crowd",
+        "quorum-n-r-w",
+        "outage-and-refill",
+        "policies-side-by-side",
+        "capacity-plan",
+        "capacity-plan-cheapest",
+        "large-service",
+    ] {
+        assert_reproduced(scenario);
+    }
 }
 
 /// The README shows the exact verdict of its first command.

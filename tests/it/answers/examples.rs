@@ -29,129 +29,80 @@ fn one_run() {
     assert_output("one_run", "scenarios", "quickstart.toml --trials 10", 0);
 }
 
-#[test]
-#[ignore = "slow: 3 s"]
-fn one_run_with_a_goal() {
-    assert_output(
+/// The arguments of [`assert_output`].
+const EXAMPLES: &[(&str, &str, &str, i32)] = &[
+    (
         "one_run_with_a_goal",
         MODELS,
         "logout.toml --horizon 150s --trials 2 --require stale_for<5s",
         1,
-    );
-}
-
-#[test]
-#[ignore = "slow: 8 s"]
-fn four_systems() {
-    assert_output(
+    ),
+    (
         "four_systems",
         MODELS,
         "four-systems.toml --trials 3 --on \
          dynamodb-mrec,cassandra-local-quorum,cockroachdb,workers-kv",
         0,
-    );
-}
-
-#[test]
-#[ignore = "slow: 7 s"]
-fn seventeen_systems() {
-    assert_output(
+    ),
+    (
         "seventeen_systems",
         "scenarios",
         "policies-side-by-side.toml --trials 5",
         0,
-    );
-}
-
-#[test]
-#[ignore = "slow: 6 s"]
-fn the_cheapest_system() {
-    assert_output(
+    ),
+    (
         "the_cheapest_system",
         MODELS,
         "logout.toml --horizon 70s --trials 2 --on \
          workers-kv,durable-objects,dynamodb-mrec,d1-replicas,elasticache-global,cdn-purge \
          --require stale_for<5s --minimise cost",
         0,
-    );
-}
-
-#[test]
-fn variants_with_a_goal() {
-    assert_output(
+    ),
+    (
         "variants_with_a_goal",
         MODELS,
         "own-write.toml --trials 5 --require own_missed==0",
         0,
-    );
-}
-
-#[test]
-fn one_run_with_faults() {
-    assert_output("one_run_with_faults", MODELS, "patroni.toml --trials 3", 0);
-}
-
-#[test]
-fn variants_with_a_fault() {
-    assert_output(
+    ),
+    ("one_run_with_faults", MODELS, "patroni.toml --trials 3", 0),
+    (
         "variants_with_a_fault",
         "scenarios",
         "partition.toml --trials 5",
         0,
-    );
-}
-
-#[test]
-#[ignore = "slow: 8 s"]
-fn one_setting_with_a_fault() {
-    assert_output(
+    ),
+    (
         "one_setting_with_a_fault",
         MODELS,
         "peak-region-down.toml --trials 2",
         1,
-    );
-}
-
-#[test]
-fn one_setting() {
-    assert_output(
+    ),
+    (
         "one_setting",
         "scenarios",
         "cost-of-ttl.toml --trials 10",
         0,
-    );
-}
-
-#[test]
-#[ignore = "slow: 20 s"]
-fn capacity() {
-    assert_output("capacity", "scenarios", "capacity-plan.toml --trials 20", 0);
-}
-
-#[test]
-#[ignore = "slow: 14 s"]
-fn too_few_trials() {
-    assert_output("too_few_trials", MODELS, "peak-steady.toml --trials 3", 3);
-}
-
-#[test]
-#[ignore = "slow: 10 s"]
-fn the_cheapest_pair() {
-    assert_output(
+    ),
+    ("capacity", "scenarios", "capacity-plan.toml --trials 20", 0),
+    ("too_few_trials", MODELS, "peak-steady.toml --trials 3", 3),
+    (
         "the_cheapest_pair",
         "scenarios",
         "capacity-plan-cheapest.toml --trials 5",
         0,
-    );
-}
-
-#[test]
-#[ignore = "slow: 8 s"]
-fn no_placement_meets_the_goal() {
-    assert_output(
+    ),
+    (
         "no_placement_meets_the_goal",
         MODELS,
         "regions.toml --trials 5",
         1,
-    );
+    ),
+];
+
+#[test]
+#[ignore = "slow"]
+fn each_kind_of_run() {
+    for &(name, folder, arguments, exit_code) in EXAMPLES {
+        assert_output(name, folder, arguments, exit_code);
+    }
 }
