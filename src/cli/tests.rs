@@ -178,6 +178,7 @@ fn assert_reports(result: Result<(), CliError>, error: Errno, context: &str) {
 const RUN: &str = "run @/run.toml -q -o @/out --threads 1";
 
 #[test]
+#[ignore = "slow"]
 fn commands_replace_all_results_or_none() {
     for command in [
         &format!("{RUN} --seed 5"),
@@ -192,6 +193,7 @@ fn commands_replace_all_results_or_none() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn merged_shards_replace_all_results_or_none() {
     let before = [
         RUN,

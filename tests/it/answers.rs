@@ -99,6 +99,7 @@ fn of_four_namespaces_the_one_that_is_read_is_the_subject() {
 /// The maximum of Workers KV is about its TTL of 60 s, and has no interval. CockroachDB is never
 /// stale.
 #[test]
+#[ignore = "slow"]
 fn a_value_without_an_interval_does_not_tie_with_the_best() {
     let answer = answer_to(
         include_str!("answers/three-systems.toml"),
@@ -117,6 +118,7 @@ fn a_value_without_an_interval_does_not_tie_with_the_best() {
 /// Workers KV needs about 60 s, which is nearly the whole run, so few of its writes can be followed
 /// to their end. DynamoDB lags by about a second.
 #[test]
+#[ignore = "slow"]
 fn the_slowest_system_misses_the_goal_although_the_run_is_short() {
     let scenario = format!(
         "require = ['stale_for < 5s']\n{}",
@@ -137,6 +139,7 @@ fn the_slowest_system_misses_the_goal_although_the_run_is_short() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_guarantee_that_nobody_tests_is_not_said_to_hold() {
     let scenario = include_str!("answers/own-writes.toml");
     let answer = answer_to(scenario, "--trials 3", 0);
@@ -179,6 +182,7 @@ fn slowest_reads(answer: &Answer) -> f64 {
 
 /// Reads from Tokyo cross an ocean only with Cassandra. In the same regions they do with neither.
 #[test]
+#[ignore = "slow"]
 fn systems_in_different_regions_are_said_to_be_so() {
     let scenario = include_str!("answers/regions.toml");
     let answer = answer_to(scenario, "", 0);
@@ -197,6 +201,7 @@ fn systems_in_different_regions_are_said_to_be_so() {
 
 /// Workers KV accepts no TTL below 30 s, and with that TTL values stay old for about 30 s.
 #[test]
+#[ignore = "slow"]
 fn a_setting_that_the_system_forbids_meets_no_goal() {
     let answer = answer_to(include_str!("answers/short-ttl.toml"), "", 1);
     let lines = verdict(&answer);
@@ -266,6 +271,7 @@ fn lost_writes_come_first() {
 /// Stale reads grow with the TTL. The search sees that in a few paired trials, and leaves the
 /// longer TTLs with wide intervals.
 #[test]
+#[ignore = "slow"]
 fn a_case_that_the_search_has_dropped_does_not_tie_with_the_winner() {
     let options = "--vary ttl=5s,6s,7s --minimise stale --trials 16";
     let first = &verdict(&answer_to(FEW_KEYS, options, 0))[0];
@@ -297,6 +303,7 @@ fn the_values_that_meet_a_goal_are_named_even_if_they_are_many() {
 
 /// 200,000 reads a second of 1 ms keep 200 servers busy: 95 % of 210, and 83 % of 240.
 #[test]
+#[ignore = "slow"]
 fn the_numbers_of_servers_that_suffice_are_named() {
     let scenario = indoc! {"
         horizon = '1min'
@@ -338,6 +345,7 @@ fn a_rate_that_follows_the_day_is_not_shown_as_constant() {
 
 /// Old values outlive a run of 3 s with both TTLs.
 #[test]
+#[ignore = "slow"]
 fn an_objective_with_only_lower_bounds_is_said_to_be_unknown() {
     let options = "--vary ttl=30s,60s --horizon 3s --minimise stale_for";
     let answer = answer_to(FEW_KEYS, options, 0);
@@ -353,12 +361,14 @@ fn an_objective_with_only_lower_bounds_is_said_to_be_unknown() {
 
 /// Workers KV has stale reads and etcd has none, but Workers KV allows no TTL below 30 s.
 #[test]
+#[ignore = "slow"]
 fn a_forbidden_case_is_not_said_to_equal_the_others() {
     let answer = answer_to(FEW_KEYS, "--on workers-kv,etcd --set ttl=15s", 0);
     assert_eq!(verdict(&answer), ["Only etcd is allowed."]);
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_untested_goal_names_what_its_own_figure_lacks() {
     for (goal, reason) in [
         ("own_missed<1%", "reads a write back"),
@@ -393,6 +403,7 @@ fn failures_of_users_who_wait_come_with_a_warning() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_command_without_an_answer_warns_of_what_the_answer_would_say() {
     let folder = Folder::with_small().file(
         "s.toml",

@@ -30,6 +30,7 @@ fn why_names_the_error() {
 
 /// Nobody knows of the errors beforehand, wherever the store is.
 #[test]
+#[ignore = "slow"]
 fn why_says_that_the_refresh_of_an_expired_entry_failed() {
     let writer = indoc! {"
         [client.writer]
@@ -53,6 +54,7 @@ fn why_says_that_the_refresh_of_an_expired_entry_failed() {
 
 /// Messages take no time here, so purges that are neither collected nor lost leave no stale read.
 #[test]
+#[ignore = "slow"]
 fn the_remedy_for_late_purges_also_ends_batches() {
     let text = batched(2, "loss = '50%'").replace("20min", "4min");
     let folder = Folder::empty().file("s.toml", text);

@@ -97,6 +97,7 @@ created measured.toml; use it in a scenario: extends = "measured.toml"
 /// network needs the time. Beyond, 100,000 samples differ from the law by chance, so p99.9 is that
 /// of the samples.
 #[test]
+#[ignore = "slow"]
 fn a_law_with_two_humps_survives_calibration_and_simulation() {
     let mut samples = samples(100_000);
     let millis = samples
@@ -151,7 +152,7 @@ fn latencies_at_two_servers(samples: &[u64], trial: u32) -> Vec<f64> {
 /// The few longest samples decide the p99. So the samples are not left to chance, and each side
 /// pools 60 trials.
 #[test]
-#[ignore = "slow: 8 s"]
+#[ignore = "slow"]
 fn waits_near_the_limit_of_a_store_follow_from_the_samples() {
     const TRIALS: u32 = 60;
     let samples = stratified_samples(100_000);

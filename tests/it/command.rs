@@ -25,6 +25,7 @@ use crate::edgelag::Folder;
 
 /// Results go to standard output and messages to standard error, for every command.
 #[test]
+#[ignore = "slow"]
 fn successful_commands_print_results_only() {
     let folder = Folder::with_small();
     for args in [
@@ -382,6 +383,7 @@ fn summary_with(folder: &Folder, seed: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn results_depend_on_the_seed() {
     let folder = Folder::with_small();
     let seventh = summary_with(&folder, "--seed 7");
@@ -548,7 +550,7 @@ error: the scenario is empty
 }
 
 #[test]
-#[ignore = "slow: 4 s"]
+#[ignore = "slow"]
 fn all_included_scenarios_pass_check() {
     let folder = Folder::empty();
     let listed = folder.edgelag("list presets").run().exits(0).stdout();

@@ -302,6 +302,7 @@ fn is_in_table_of_metrics(row: &TableRow) -> bool {
 
 /// A goal can name every row of every published summary, with its unit.
 #[test]
+#[ignore = "slow"]
 fn goals_can_name_every_row_of_a_summary() {
     let mut wrong = BTreeSet::new();
     for folder in

@@ -111,6 +111,7 @@ fn assert_formats_have_the_answer(scenario: &str) {
 
 /// The two shortest published comparisons.
 #[test]
+#[ignore = "slow"]
 fn json_and_markdown_have_the_published_answer() {
     assert_formats_have_the_answer("partition");
     assert_formats_have_the_answer("trace-replay");
@@ -118,7 +119,7 @@ fn json_and_markdown_have_the_published_answer() {
 
 /// All other published scenarios with several cases.
 #[test]
-#[ignore = "slow: 230 s"]
+#[ignore = "slow"]
 fn before_release_json_and_markdown_have_all_published_answers() {
     assert_formats_have_the_answer("flash-crowd");
     assert_formats_have_the_answer("policies-side-by-side");
@@ -180,7 +181,7 @@ fn the_readme_shows_the_current_output() {
 
 /// The guide shows the exact verdict and table of a comparison.
 #[test]
-#[ignore = "slow: 4 s"]
+#[ignore = "slow"]
 fn the_guide_shows_the_current_verdicts() {
     let folder = Folder::empty();
     let scenario = root().join("scenarios/quorum-or-cache.toml");

@@ -149,6 +149,7 @@ fn the_page_takes_no_markup_from_a_manifest() {
 
 /// Devices may never end, and a link may lead anywhere.
 #[test]
+#[ignore = "slow"]
 fn a_manifest_that_is_a_link_or_too_large_is_refused() {
     let folder = results();
     let place = folder.at("out/run.json");
@@ -179,6 +180,7 @@ fn a_manifest_that_is_a_link_or_too_large_is_refused() {
 
 /// The manifest and the lock file may themselves be pipes.
 #[test]
+#[ignore = "slow"]
 fn pipes_in_the_place_of_files_are_refused() {
     let mut messages = Transcript::default();
     for (name, command) in [

@@ -197,7 +197,7 @@ const EXPLAINED: [(usize, &[&str]); 10] = [
 ];
 
 #[test]
-#[ignore = "slow: 20 s"]
+#[ignore = "slow"]
 fn the_moments_are_those_of_why() {
     for (number, facts) in EXPLAINED {
         let lesson = lesson(number);
@@ -246,7 +246,7 @@ fn diagram(lesson: &Lesson) -> Option<String> {
 }
 
 #[test]
-#[ignore = "slow: 5 s"]
+#[ignore = "slow"]
 fn the_map_explains_the_stale_read_of_each_lesson() {
     for (number, lesson) in (1..).zip(lessons()) {
         let has_stale_read = EXPLAINED.iter().any(|(other, _)| *other == number);

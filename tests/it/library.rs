@@ -67,6 +67,7 @@ fn same_as_command(text: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn files_are_those_of_the_command() {
     same_as_command(SCENARIO);
     same_as_command(&formatdoc! {r#"

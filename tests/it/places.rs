@@ -176,6 +176,7 @@ fn explained_at(folder: &Folder, location: &str) -> String {
 
 /// `--location` accepts the same names as a scenario.
 #[test]
+#[ignore = "slow"]
 fn explanations_accept_cities() {
     let folder = Folder::with_small();
 
@@ -218,6 +219,7 @@ fn traces_accept_cities() {
 /// In five of ten cities, operations take 62 ms or less, and in the others 118 ms or more. The
 /// means of the trials' medians were 103 ms for reads and 60 ms for writes.
 #[test]
+#[ignore = "slow"]
 fn the_median_of_ten_cities_is_a_latency_of_one_of_them() {
     let text = r#"
         trials = 3

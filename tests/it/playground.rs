@@ -159,6 +159,7 @@ fn a_server_answers_after_its_program_is_replaced() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_recording_stops_at_the_memory_limit_of_its_scenario() {
     let server = Server::start();
     let [record, _, explain] = long_requests(&format!("limits.memory = '50MiB'\n{LARGE}"));

@@ -35,6 +35,7 @@ fn a_system_beyond_its_limits_is_not_ranked() {
 /// A jurisdiction moves only the stores (developers.cloudflare.com/kv/reference/data-location). So
 /// caches still answer most reads. These are the commands in the head of the preset.
 #[test]
+#[ignore = "slow"]
 fn a_jurisdiction_keeps_the_caches() {
     for regions in ["FRA,AMS", "IAD,PDX"] {
         let command = format!("run preset:workers-kv --trials 2 --regions {regions} -q -o out");

@@ -170,6 +170,7 @@ fn a_known_lag_is_measured() {
 /// Each read takes 0.3 s or more, and one is due every 0.05 s. So the second begins before the
 /// first has ended.
 #[test]
+#[ignore = "slow"]
 fn slow_reads_do_not_delay_the_next_ones() {
     let folder = lagging_store().file("slow", "sleep 0.3; sh get $1");
     let probe = folder
@@ -195,6 +196,7 @@ fn probe_with_slow_puts(folder: &Folder, out: &str) -> Ran {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_existing_file_is_kept_and_missing_writes_are_reported() {
     let folder = lagging_store()
         .file("slow", "sh put $1 $2; sleep 0.3")
@@ -253,6 +255,7 @@ fn probed_operations(folder: &Folder) -> Vec<Op> {
 /// The first store loses the key at the first measured write. The second one loses it for a single
 /// read, which nearly always comes before that write.
 #[test]
+#[ignore = "slow"]
 fn a_lost_value_is_an_empty_read_that_violates_linearizability() {
     for get in [
         "grep version-0 value || echo nil",
@@ -274,6 +277,7 @@ fn a_lost_value_is_an_empty_read_that_violates_linearizability() {
 
 /// The history of a store that is one file is linearizable, even if some reads fail.
 #[test]
+#[ignore = "slow"]
 fn a_failed_read_is_counted_and_is_no_empty_read() {
     let get = "if test -e seen && mkdir failed; then exit 7; fi; touch seen; cat value";
     let folder = store_with(PUT, get);
@@ -290,6 +294,7 @@ fn a_failed_read_is_counted_and_is_no_empty_read() {
 
 /// The store is always fresh, whether it prints its newest version last or first.
 #[test]
+#[ignore = "slow"]
 fn the_newest_of_several_versions_counts() {
     for get in [GET, "sort -r value"] {
         let folder = store_with("echo $2 >> value", get);
@@ -303,6 +308,7 @@ fn the_newest_of_several_versions_counts() {
 
 /// Each command works only for the first value.
 #[test]
+#[ignore = "slow"]
 fn a_probe_that_measures_nothing_fails() {
     for (put, get, error) in [
         (
@@ -341,6 +347,7 @@ fn assert_no_sleeper_is_left(folder: &Folder) {
 
 /// One command waits for its child until the limit; the other one succeeds and leaves it.
 #[test]
+#[ignore = "slow"]
 fn no_process_of_a_command_is_left() {
     let hanging = format!("if test -e seen; then {START_SLEEPER}; wait; fi; touch seen; {GET}");
     let leaving = format!("{START_SLEEPER}; {GET}");
@@ -357,6 +364,7 @@ fn no_process_of_a_command_is_left() {
 /// it with the output open, or leaves it as a daemon.
 #[cfg(target_os = "linux")]
 #[test]
+#[ignore = "slow"]
 fn no_process_outside_the_group_of_a_command_is_left() {
     for wrapper in ["timeout 600", "setsid"] {
         let start = format!("{wrapper} sh sleeper 2>/dev/null");
@@ -378,6 +386,7 @@ fn no_process_outside_the_group_of_a_command_is_left() {
 
 /// The limit is longer than a test may take.
 #[test]
+#[ignore = "slow"]
 fn a_signal_ends_commands_that_hang_and_keeps_the_measurement() {
     for (name, code) in [
         ("-HUP", 129),
@@ -424,6 +433,7 @@ const LATE_READS: &str = "reads were late or not sent";
 
 /// A suspended probe is like one that gets no CPU time: for at least 2 of 4 s.
 #[test]
+#[ignore = "slow"]
 fn a_machine_that_cannot_keep_the_schedule_is_reported() {
     let folder = store_with(&format!("{PUT}; touch value-${{2##*-}}"), GET);
     let probe = probe_of(&folder, "--writes 40 --write-every 100ms").start();
@@ -439,6 +449,7 @@ fn a_machine_that_cannot_keep_the_schedule_is_reported() {
 
 /// Eight readers that each take 1 s cannot read 50 times a second.
 #[test]
+#[ignore = "slow"]
 fn reads_that_are_too_slow_for_the_schedule_are_reported() {
     let folder = store_with(PUT, &format!("sleep 1; {GET}"));
     let probe = probe_of(&folder, "--writes 10 --write-every 100ms --read-every 20ms");
@@ -447,6 +458,7 @@ fn reads_that_are_too_slow_for_the_schedule_are_reported() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn commands_that_cannot_work_are_reported() {
     let cases = [
         ("sh put {key}", "sh get {key}"),

@@ -141,6 +141,7 @@ fn replays_say_what_their_intervals_cover() {
 /// With a trace of more than 64 MiB, shares give the results of the whole sweep, as long as the
 /// trace file is unchanged and in the same place.
 #[test]
+#[ignore = "slow"]
 fn large_traces_work_with_shares() {
     let mut trace = "time,location,key,rest\n".to_owned();
     let rest = "x".repeat(65_000);

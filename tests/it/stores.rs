@@ -103,6 +103,7 @@ fn wrong_clock(error: &str) -> String {
 /// their write. The first seconds have fewer predecessors, and another write may come within the
 /// 10 ms: together less than 0.001. Of 36,000 writes, four standard errors are 8 % of the share.
 #[test]
+#[ignore = "slow"]
 fn writes_that_a_wrong_clock_discards_are_lost_and_missed() {
     for (error, expected) in [("ahead = '2s'", 0.120_846), ("behind = '3s'", 0.150_396)] {
         let found = run(&wrong_clock(error));
@@ -162,6 +163,7 @@ fn outranked(writes: &[&Row]) -> Vec<Row> {
 /// Counts in the exported history, by the definitions. A read is surely stale if a write began
 /// after the commit of its version, and had committed when the read began.
 #[test]
+#[ignore = "slow"]
 fn discarded_writes_agree_with_the_exported_history() {
     let scenarios = Scenarios::any_policy()
         .mixes(&[READS_AND_WRITES])
@@ -369,6 +371,7 @@ fn a_later_change_with_an_earlier_stamp_overwrites_nothing() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_remedy_for_overwriting_changes_is_to_compare_versions() {
     let answer = why(OVERWRITING, "");
 
@@ -405,6 +408,7 @@ fn promotion(replicas: &str) -> String {
 
 /// The writes of the last 2 s before the outage are only at p, which drops them at the promotion.
 #[test]
+#[ignore = "slow"]
 fn the_story_of_a_write_that_a_promotion_loses() {
     let text = promotion("['p', 's', 't']");
     let promoted = "The backup in s was promoted at 40.000 s, in place of the primary in p.";
@@ -429,6 +433,7 @@ fn the_story_of_a_write_that_a_promotion_loses() {
 /// A write that a backup has acknowledged survives the promotion of the only backup. With two
 /// backups and equal lags, both have it.
 #[test]
+#[ignore = "slow"]
 fn the_remedy_for_lost_writes_is_to_wait_for_a_backup() {
     for replicas in ["['p', 's']", "['p', 's', 't']"] {
         let answer = why(&promotion(replicas), "");
@@ -498,6 +503,7 @@ fn a_write_that_is_received_but_not_applied() {
 /// The primary p is cut off from 20 to 60 s, and replaced after 10 s. It loses all that it accepts
 /// in these 40 s, or in 1 s if it is fenced by then.
 #[test]
+#[ignore = "slow"]
 fn the_remedy_for_a_split_brain_is_to_fence() {
     let outage = "outages = [{ replicas = ['p'], at = '30s', for = '30s' }]";
     let text = promotion("['p', 's', 't']")

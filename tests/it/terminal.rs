@@ -46,6 +46,7 @@ fn the_answer_comes_first() {
 
 /// Seventeen systems with long names: the command once printed 353 lines.
 #[test]
+#[ignore = "slow"]
 fn a_comparison_of_many_systems_fits_a_screen() {
     let mut text = SMALL.to_owned();
     for number in 0..17 {

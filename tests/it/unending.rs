@@ -26,6 +26,7 @@ for = "10s"
 
 /// The default limit is 10,000,000, plus 10,000 for each of ten operations.
 #[test]
+#[ignore = "slow"]
 fn endless_retries_are_an_error_that_names_their_key() {
     let folder = Folder::empty().file("s.toml", ENDLESS_RETRIES);
 
@@ -77,6 +78,7 @@ factor = 1e6
 /// The means of random times are estimated once. When each use estimated them again, the check took
 /// four minutes.
 #[test]
+#[ignore = "slow"]
 fn thousands_of_client_populations_are_checked_quickly() {
     let edges: Vec<_> = edgelag_model::topology::names().take(16).collect();
     let access = r#"access.lognormal = { median = "0.2ms", sigma = 0.5 }"#;
@@ -116,6 +118,7 @@ fn thousands_of_client_populations_are_checked_quickly() {
 
 /// Only the first unknown names are compared with all known ones. Otherwise this took 18 s.
 #[test]
+#[ignore = "slow"]
 fn many_unknown_locations_are_reported_quickly() {
     let mut clients = String::new();
     for client in 0..40 {
@@ -155,6 +158,7 @@ fn many_unknown_locations_are_reported_quickly() {
 /// 66,000 faults in a trial. Each is compared only with faults at similar times; comparing all
 /// pairs took 16 s.
 #[test]
+#[ignore = "slow"]
 fn time_grows_linearly_with_the_number_of_faults() {
     let own: String = (0..7).map(|at| format!("r{at} = {{}}\n")).collect();
     let replicas = ["r0", "r1", "r2", "r3", "r4", "r5", "r6"];

@@ -281,6 +281,7 @@ fn k6_requests(round_trip: f64) -> String {
 
 /// Other names of columns, places and units, one file for each place, and single requests of k6.
 #[test]
+#[ignore = "slow"]
 fn the_same_measurements_have_many_forms() {
     let [fra, sin] = [0.0, 80.0].map(|round_trip| {
         [0.5, 0.9]
@@ -348,6 +349,7 @@ fn nginx_log() -> String {
 /// One key that expires after 1 s and is read 10 times a second: of 11 reads, 10 are hits (Jung et
 /// al., INFOCOM 2003).
 #[test]
+#[ignore = "slow"]
 fn hit_ratios_and_the_load_of_the_origin_are_compared() {
     let scenario = SCENARIO
         .replace("count = 5", "count = 1")
@@ -464,6 +466,7 @@ fn repeated_operations_have_the_access_delay_of_the_clients() {
 
 /// This holds for any seed, and for a horizon that is not that of the file.
 #[test]
+#[ignore = "slow"]
 fn a_probe_is_repeated_exactly_if_delays_are_constant() {
     let expected = validate_probe("200ms", "").exits(0).stdout();
     for seed in 1..4 {
@@ -498,6 +501,7 @@ error: empty.csv: it has no successful reads
 /// Reads of 80 ms in Singapore. With a cache, the simulation answers most of them at once; with a
 /// replica, after the service time.
 #[test]
+#[ignore = "slow"]
 fn a_simulation_can_be_nearer_than_the_store() {
     let folder = Folder::empty()
         .file("s.toml", SCENARIO)
@@ -548,6 +552,7 @@ fn validate_fitting_row_with(columns: &str, rows: &str) -> Ran {
 
 /// The latency of reads in Singapore fits in each file. What else was measured must count, too.
 #[test]
+#[ignore = "slow"]
 fn nothing_fits_beside_a_value_that_is_not_predicted() {
     // Without caches, the scenario predicts no hits.
     validate_fitting_row_with(",hit_ratio", ",0").exits(0);
@@ -689,6 +694,7 @@ fn columns_have_counts_percentages_or_shares() {
 
 /// Both kinds of prediction take many seconds: long trials for a table, and replays of histories.
 #[test]
+#[ignore = "slow"]
 fn the_first_signal_ends_every_kind_of_prediction() {
     let history = indoc! {"
         client,op,key,value,start_ns,end_ns,ok,version

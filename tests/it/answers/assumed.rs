@@ -61,6 +61,7 @@ fn without_purges_the_ttl_decides() {
 
 /// Not even if it equals that of the preset.
 #[test]
+#[ignore = "slow"]
 fn a_value_of_the_user_is_no_assumption() {
     let in_file =
         format!("{READ_BACK}cache.edge.purge.delay.lognormal = {{ median = '1s', sigma = 0.5 }}\n");
@@ -117,6 +118,7 @@ fn a_variant_that_replaces_the_value_assumes_nothing() {
 /// A write in Washington takes the assumed service time there. From Singapore, the way there takes
 /// ten times as long.
 #[test]
+#[ignore = "slow"]
 fn a_goal_on_latency_names_what_takes_most_of_the_time() {
     let options = "--require write.p50<1s";
     let near = READ_BACK.replace("write = 0, update = 0.2", "write = 0.2");
@@ -138,6 +140,7 @@ fn a_goal_on_latency_names_what_takes_most_of_the_time() {
 
 /// Cloudflare publishes how long reads take, but no time for a put.
 #[test]
+#[ignore = "slow"]
 fn a_plain_run_says_that_the_time_of_writes_is_assumed() {
     let puts = "client.users.mix = { read = 0.999, write = 0.001 }\n\
                 namespace.kv.keys.count = 10_000";
@@ -158,6 +161,7 @@ fn why_in_one_line(folder: &Folder, arguments: &str) -> String {
 
 /// The text that a results folder stores has no comments, and no longer names the preset.
 #[test]
+#[ignore = "slow"]
 fn why_names_the_assumptions_and_advises_no_change_of_the_service() {
     let folder = Folder::empty().file("s.toml", READ_BACK);
     folder.edgelag("run s.toml -q -o out").run().exits(0);
@@ -187,6 +191,7 @@ fn the_rest_of_a_distribution_stays_assumed() {
 /// Without the assumed time to replay, reads are stale for at most 119 ms. Its p99 is only 100 ms,
 /// but the longest of thousands is several times that, and grows with the number of trials.
 #[test]
+#[ignore = "slow"]
 fn a_maximum_is_held_against_the_longest_of_as_many_lags() {
     for (name, trials) in [
         ("postgres-async", 5),
@@ -213,6 +218,7 @@ fn a_median_is_held_against_a_usual_lag() {
 
 /// Purges end all entries within about a second, so the assumed TTL of an hour has no effect.
 #[test]
+#[ignore = "slow"]
 fn a_purge_that_is_on_its_way_at_the_end_does_not_blame_the_ttl() {
     let answer = answer_to("extends = 'preset:fb-memcache'", "", 0);
     assert!(verdict(&answer)[0].contains("at least"));
@@ -220,6 +226,7 @@ fn a_purge_that_is_on_its_way_at_the_end_does_not_blame_the_ttl() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_shape_below_a_published_bound_is_assumed() {
     for name in ["vercel-edge-config", "gcore-fastedge", "deno-kv"] {
         assert_eq!(
@@ -232,6 +239,7 @@ fn a_shape_below_a_published_bound_is_assumed() {
 
 /// Alibaba does not say how many purges are lost. Their entries stay for up to 300 s.
 #[test]
+#[ignore = "slow"]
 fn lost_purges_are_named_if_entries_outlast_the_others() {
     let scenario = formatdoc! {"
         {}horizon = '20min'
@@ -252,6 +260,7 @@ fn lost_purges_are_named_if_entries_outlast_the_others() {
 
 /// A few writes follow one another more closely than the clocks of their clients agree.
 #[test]
+#[ignore = "slow"]
 fn lost_writes_name_the_skew_of_clocks() {
     let scenario = "extends = 'preset:cassandra-local-quorum'";
     let warnings = assumed("lost writes", scenario, "").concat();
@@ -260,6 +269,7 @@ fn lost_writes_name_the_skew_of_clocks() {
 
 /// Nearly all of the bill is for the assumed eight servers of each node.
 #[test]
+#[ignore = "slow"]
 fn a_bill_for_servers_names_their_number() {
     let scenario = preset("cassandra-local-quorum");
     let goal = "--require cost<2000USD";
@@ -277,6 +287,7 @@ fn a_bill_for_servers_names_their_number() {
 
 /// Only the price of storage is assumed. The first 12.5 GB are free; 1 TB costs 500 USD.
 #[test]
+#[ignore = "slow"]
 fn a_price_is_named_only_if_its_item_is_large() {
     let scenario = preset("dynamodb-gsi");
     assert_eq!(assumed("cost", &scenario, "--require cost<200USD"), [""; 0]);

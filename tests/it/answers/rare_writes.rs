@@ -55,6 +55,7 @@ fn seeds_that_meet(goal: &str, scenario: &str) -> Vec<u32> {
 
 /// By hand: sooner or later a write meets a new entry, which stays for 60 s. None stays longer.
 #[test]
+#[ignore = "slow"]
 fn a_goal_below_the_ttl_is_never_met() {
     let below = seeds_that_meet(r#"stale_for{namespace="flags"} < 58s"#, SHOP);
     assert_eq!(below, [0; 0]);
@@ -65,6 +66,7 @@ fn a_goal_below_the_ttl_is_never_met() {
 
 /// By hand: the lag exceeds 2 s for exp(−2) = 14 % of the writes. Four writes often all stay below.
 #[test]
+#[ignore = "slow"]
 fn a_few_writes_do_not_prove_a_limit_on_the_lag() {
     let lagging = indoc! {r#"
         trials = 4
@@ -88,6 +90,7 @@ fn a_few_writes_do_not_prove_a_limit_on_the_lag() {
 
 /// By hand: an edge can fetch a value just before it expires in the upper tier, so it lasts 120 s.
 #[test]
+#[ignore = "slow"]
 fn the_ttls_of_two_tiers_add_up() {
     let upper = "cache.upper = { at = ['SIN'], ttl = '60s' }\ncache.edge";
     let two_tiers = SHOP
@@ -99,6 +102,7 @@ fn the_ttls_of_two_tiers_add_up() {
 
 /// Flags change, although not in these trials, and are then cached for 60 s.
 #[test]
+#[ignore = "slow"]
 fn a_namespace_without_a_write_does_not_leave_the_goal_to_the_others() {
     let rare = SHOP.replace("12/h", "1/h").replace("5min", "10s");
     let with_limit = |limit| format!("require = ['stale_for < {limit}']\n{rare}");

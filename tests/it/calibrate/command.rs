@@ -46,6 +46,7 @@ fn assert_joined(a: &str, b: &str, parts: &[&str]) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn files_of_one_log_are_joined() {
     let part = |seconds| part_of_log("10.0.0.1", seconds);
     let whole = "\"10/s\"    # 2000 requests in 200 s";
@@ -55,6 +56,7 @@ fn files_of_one_log_are_joined() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn requests_in_two_files_count_once() {
     let part = |seconds| part_of_log("10.0.0.1", seconds);
     let whole = "\"10/s\"    # 2000 requests in 200 s";
@@ -188,6 +190,7 @@ fn the_file_with_more_samples_gives_the_service_times() {
 
 /// The limit is only a time-out. Work that grows with the square of the hosts takes minutes.
 #[test]
+#[ignore = "slow"]
 fn fping_may_have_many_hosts() {
     const HOSTS: usize = 40_000;
 

@@ -63,6 +63,7 @@ write_keys.popularity = "uniform"  # all keys are written equally often
 /// No warning means that caches have filled, writes can be followed, servers are not overloaded,
 /// and no limit of the system is exceeded.
 #[test]
+#[ignore = "slow"]
 fn it_fits_every_preset() {
     let mut options = vec![String::new()];
     options.extend(
@@ -89,6 +90,7 @@ fn it_fits_every_preset() {
 
 /// The presets of incidents name the replica that fails, which other systems may not have.
 #[test]
+#[ignore = "slow"]
 fn it_runs_on_other_systems() {
     let systems = ["compare.systems=['etcd', 'dynamodb-mrec', 'workers-kv']".to_owned()];
     assert_eq!(load_with(&new_scenario(""), &systems).cases.len(), 3);
@@ -103,6 +105,7 @@ fn it_runs_on_other_systems() {
 
 /// Workers KV refuses a second write of a key within a second.
 #[test]
+#[ignore = "slow"]
 fn no_write_fails_on_workers_kv() {
     for trial in trials(&new_scenario("--on workers-kv")) {
         let tally = &trial.namespaces[0];

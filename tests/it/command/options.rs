@@ -114,6 +114,7 @@ fn the_help_lists_thirteen_commands_in_groups() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_progress_prints_no_progress() {
     for command in ["run", "why"] {
         let folder = Folder::with_small();

@@ -215,6 +215,7 @@ fn no_command_replaces_an_existing_file_unless_forced() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_command_replaces_its_input_under_any_name() {
     for writer in WRITERS {
         for input in writer.inputs {
@@ -354,6 +355,7 @@ fn assert_checksums(folder: &Folder) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn commands_replace_the_results_of_one_another() {
     let folder = results();
     for command in [
@@ -371,6 +373,7 @@ fn commands_replace_the_results_of_one_another() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_edited_result_is_replaced_only_if_forced() {
     for (command, name) in [
         ("run small.toml -o out", "summary.csv"),

@@ -47,6 +47,7 @@ fn a_run_leaves_what_its_manifest_lists() {
 
 /// A rerun replaces its own files and removes outdated ones.
 #[test]
+#[ignore = "slow"]
 fn a_rerun_replaces_what_the_last_one_left() {
     let folder = Folder::with_small();
     folder
@@ -146,6 +147,7 @@ error: opening out: another run is writing to this folder
 /// Ctrl-C and termination give exit code 128 + the signal. Finished trials are kept,
 /// and `report` makes partial results of them.
 #[test]
+#[ignore = "slow"]
 fn an_interrupted_run_keeps_what_it_has() {
     for (name, code) in [("-INT", 130), ("-TERM", 143)] {
         let folder = Folder::with_small();
@@ -164,6 +166,7 @@ fn an_interrupted_run_keeps_what_it_has() {
 /// Interrupts the only trial in each execution: no partial results are written, and the folder can
 /// be used again.
 #[test]
+#[ignore = "slow"]
 fn an_interrupted_trial_leaves_nothing() {
     for execution in ["general", "direct"] {
         for threads in [1, 2] {

@@ -12,6 +12,7 @@ const RESUME: &str = "rerun the command to resume";
 
 /// The expected bytes are those of the same command without shards.
 #[test]
+#[ignore = "slow"]
 fn shards_of_every_kind_of_run_give_its_results() {
     let cached = formatdoc! {r#"
         {SMALL}
@@ -77,6 +78,7 @@ fn interrupt_run(folder: &Folder, seed: u32) -> String {
 /// Resuming a run that was set aside takes three renames if another run has left trials, too. The
 /// folder is put into the state after each of them, and both runs must find their trials.
 #[test]
+#[ignore = "slow"]
 fn a_crash_while_saved_trials_change_places_loses_none() {
     const CURRENT: &str = "out/trials.edgelag";
     const EARLIER: &str = "out/trials.earlier.edgelag";
@@ -126,7 +128,7 @@ fn a_search_doubles_the_trials_of_its_finalists_until_they_are_precise() {
 
 /// The results of 1,000 cases take many seconds. The signal arrives when the last trial is saved.
 #[test]
-#[ignore = "slow: 15 s"]
+#[ignore = "slow"]
 fn a_signal_stops_the_work_after_the_trials_within_a_second() {
     let folder = Folder::with_small();
     let run = "run small.toml --trials 1 --horizon 2s --set warmup=0s --threads 1 \

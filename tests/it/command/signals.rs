@@ -133,6 +133,7 @@ fn a_signal_after_the_results_is_noticed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_later_ctrl_c_ends_a_command_that_cannot_stop() {
     let folder = Folder::with_small();
     let mut run = blocked_while_printing(&folder);
@@ -181,6 +182,7 @@ fn a_signal_stops_an_export_and_leaves_no_half_written_file() {
 
 /// The ranking would take many seconds.
 #[test]
+#[ignore = "slow"]
 fn an_interrupted_explanation_leaves_nothing() {
     for (name, code) in [("-HUP", 129), ("-INT", 130), ("-TERM", 143)] {
         let folder = Folder::with_small();

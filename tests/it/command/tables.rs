@@ -120,7 +120,7 @@ fn the_manifest_names_the_execution() {
 /// sampled for the ten seconds in which caches serve older versions. This takes a second or two;
 /// checking all of these writes at every fill and replica would take minutes.
 #[test]
-#[ignore = "slow: 5 s"]
+#[ignore = "slow"]
 fn sampling_all_writes_takes_seconds() {
     let text = indoc! {r#"
         seed = 7

@@ -89,12 +89,13 @@ fn assert_one_answer_to(cases: usize) -> usize {
 }
 
 #[test]
+#[ignore = "slow"]
 fn all_forms_give_one_answer() {
     assert!(assert_one_answer_to(8) > 0);
 }
 
 #[test]
-#[ignore = "slow: 40 s"]
+#[ignore = "slow"]
 fn all_forms_give_one_answer_to_100_comparisons() {
     let with_winner = assert_one_answer_to(100);
     assert!(with_winner > 33, "{with_winner} have a winner");

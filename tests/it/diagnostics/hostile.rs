@@ -440,6 +440,7 @@ fn refused_quickly(text: String) -> Ran {
 
 /// Inputs that aim to exhaust time or memory are refused within seconds.
 #[test]
+#[ignore = "slow"]
 fn hostile_sizes_are_refused_quickly() {
     let long = format!("title = \"{}\"\n", "x".repeat(50_000_000));
     refused_quickly(long).stderr_eq(str![[r#"

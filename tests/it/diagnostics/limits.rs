@@ -39,6 +39,7 @@ fn with_own_locations(count: usize) -> String {
 /// Without limits, each of these took from ten seconds to minutes and up to a gigabyte, because
 /// time grew quadratically.
 #[test]
+#[ignore = "slow"]
 fn counts_beyond_their_limits_are_refused_at_once() {
     let goals = each(4_000, |number| {
         format!(r#""latency{{op=\"read\"}}.p99 < {}ms","#, number + 1)

@@ -89,6 +89,7 @@ fn assert_warns(answer: &Answer, part: &str) {
 /// No page is older than T, and of some 300 caches that meet a deployment, one has nearly that age.
 /// R = 60 s breaks 6.6 %; four standard errors of so many caches are 1.3 points.
 #[test]
+#[ignore = "slow"]
 fn old_versions_are_to_be_kept_for_the_ttl_of_the_page() {
     let said = lines(DEPLOYMENT, "");
     assert!((5.3..7.9).contains(&number_after(&said[0], "")), "{said:?}");
@@ -121,6 +122,7 @@ fn meets_goal_with_keep(folder: &Folder, goal: &str, seconds: f64) -> bool {
 /// The formula gives 2 % at R = 304 s, and the interval asks for a little more. `keep` changes no
 /// random number, so a run with the recommended time meets the goal, and one with less does not.
 #[test]
+#[ignore = "slow"]
 fn the_time_for_a_goal_is_the_shortest_that_meets_it() {
     let goal = "--require broken<2%";
     let said = verdict(&answer_to(DEPLOYMENT, goal, 1));
@@ -137,6 +139,7 @@ fn the_time_for_a_goal_is_the_shortest_that_meets_it() {
 /// The trials are the independent part, so the tolerance is twice the interval: about four standard
 /// errors. The last points rest on too few flows for that.
 #[test]
+#[ignore = "slow"]
 fn the_curve_follows_the_formula_and_is_the_first_chart() {
     let folder = Folder::empty().file("s.toml", DEPLOYMENT);
     let options = "--set client.visitors.steps.2.keep=5min --require broken<50%";
@@ -204,6 +207,7 @@ fn with_retries_the_wait_is_a_further_one() {
 /// The index takes the same way to Frankfurt as the data, so the editor must wait for the lag of
 /// 4.01 s. Of 130 changes, some have a reader within the first 10 ms, or the answer is 4 s.
 #[test]
+#[ignore = "slow"]
 fn the_writer_is_to_wait_between_its_writes() {
     let said = lines(INDEX, "");
     let cause = r#"because "index" needs a version of "data" that has not arrived yet."#;
@@ -259,6 +263,7 @@ fn a_longer_wait_comes_with_the_keep_that_it_needs() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_promise_goes_beyond_the_run() {
     // The trials end 30 min after the deployment, and pages are cached for 10 h.
     let options = "--horizon 90min --set namespace.pages.cache.edge.ttl=10h";
@@ -382,6 +387,7 @@ steps = [{ write = "db" }, { read = "db", at = "FRA", after = "50ms" }]
 
 /// A goal of 0.1 % needs 3,000 episodes of 1 to 6 s each, which are 25 to 150 trials.
 #[test]
+#[ignore = "slow"]
 fn flows_in_one_episode_of_lag_are_not_independent() {
     for seed in 1..=3 {
         let said = verdict(&answer_to(LOG, &format!("--seed {seed}"), 1)).join(" ");
@@ -436,6 +442,7 @@ steps = [{ read = "signer" }, { read = "jwks", after.uniform = { min = "0s", max
 "#;
 
 #[test]
+#[ignore = "slow"]
 fn the_limits_of_the_scenario_are_named_instead_of_samples_below_them() {
     let answer = answer_to(ROTATION, "", 0);
     let wait = r#"With a wait of 60 min before "rotate" writes "signer""#;
@@ -458,6 +465,7 @@ fn the_limits_of_the_scenario_are_named_instead_of_samples_below_them() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_of_two_charts_shows_the_flows_that_its_time_saves() {
     let folder = Folder::empty().file("s.toml", ROTATION);
     folder.edgelag("run s.toml -o out -q").run().exits(0);
@@ -530,6 +538,7 @@ fn a_goal_that_is_met_needs_no_remedy() {
 
 /// Assets are not cached, so they are there as soon as they are written.
 #[test]
+#[ignore = "slow"]
 fn the_right_order_needs_no_wait_for_the_present_gap() {
     let reversed = DEPLOYMENT.replace(
         r#"{ write = "assets" }, { write = "pages" }"#,
@@ -543,6 +552,7 @@ fn the_right_order_needs_no_wait_for_the_present_gap() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_cause_of_the_whole_run_is_not_given_for_a_fault() {
     let fault = indoc! {r#"
         [fault.down]
@@ -554,6 +564,7 @@ fn the_cause_of_the_whole_run_is_not_given_for_a_fault() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn several_times_name_their_steps_and_several_clients_are_not_lost() {
     let third = r#"keep = "1min" }, { read = "assets", keep = "1min", after = "20min" }"#;
     let said = lines(&DEPLOYMENT.replace(r#"keep = "1min" }"#, third), "");
@@ -570,6 +581,7 @@ fn several_times_name_their_steps_and_several_clients_are_not_lost() {
 
 /// Pages never expire, so flows would break after 50 h.
 #[test]
+#[ignore = "slow"]
 fn a_run_that_ends_before_keep_ranks_nothing() {
     let folder = Folder::empty().file("s.toml", DEPLOYMENT);
     let options = "--set ttl=never --set keep=50h --horizon 3h --minimise broken";

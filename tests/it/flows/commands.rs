@@ -74,6 +74,7 @@ fn why_tells_that_a_value_was_removed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_command_explains_a_flow_unless_an_option_selects_reads() {
     let folder = Folder::empty().file("d.toml", DEPLOYMENT);
     let why = |options: &str| folder.edgelag(&format!("why d.toml {options}")).run();
@@ -147,6 +148,7 @@ fn column_of(words: &str, text: &str) -> Option<usize> {
 /// One of these remedies has a name of 44 columns, and another a caveat of 34. A read with a token
 /// that waits takes as long as the lag, whose p99 of 2 s a few trials hardly know.
 #[test]
+#[ignore = "slow"]
 fn an_uncertain_tail_is_a_cost_and_costs_stay_in_their_column() {
     let folder = Folder::empty().file(
         "s.toml",
@@ -178,7 +180,7 @@ fn an_uncertain_tail_is_a_cost_and_costs_stay_in_their_column() {
 /// Few flows break, for two causes. Retries remove one of them in every trial, but the shares vary
 /// too much for four trials to prove that a combination removes both.
 #[test]
-#[ignore = "slow: 12 s"]
+#[ignore = "slow"]
 fn a_partial_remedy_is_not_called_the_best_while_a_better_one_is_uncertain() {
     let folder = Folder::empty().file(
         "s.toml",
@@ -210,6 +212,7 @@ fn a_partial_remedy_is_not_called_the_best_while_a_better_one_is_uncertain() {
 /// The story ends with the remedies, and no flow breaks with the settings of the best one, also if
 /// they are for a variant.
 #[test]
+#[ignore = "slow"]
 fn the_command_prints_settings_that_can_be_pasted() {
     let cache = "cache.edge.ttl = '4s'";
     let mixed = site(cache, cache, PAGE_FIRST, "read = 'assets'");

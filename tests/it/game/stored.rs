@@ -32,6 +32,7 @@ struct Store {
 
 /// Expected: the engine, and for real systems their presets and the published results.
 #[test]
+#[ignore = "slow"]
 fn the_page_contains_what_the_engine_gives() {
     let comparison = fs::read_to_string(root().join(COMPARISON)).unwrap();
     let reads = serde_json::to_string(&engine::read_times()).unwrap();

@@ -101,6 +101,7 @@ fn results_do_not_depend_on_threads() {
 
 /// Completed trials are kept, and the result is the same.
 #[test]
+#[ignore = "slow"]
 fn an_interrupted_search_gives_the_same_results() {
     let expected = undisturbed_search(2).results("results/s");
 

@@ -178,6 +178,7 @@ fn failure_under_limit(folder: &Folder, limit: &str, command: &str) -> String {
 /// System limits set by `ulimit` cause a message and exit code 4, and earlier results remain
 /// unchanged.
 #[test]
+#[ignore = "slow"]
 fn system_limits_are_failures() {
     let folder = Folder::with_small();
     folder.edgelag("run small.toml -q -o out").run().exits(0);

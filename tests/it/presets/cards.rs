@@ -11,7 +11,7 @@ fn published_cards() -> String {
 
 /// The published cards are those of the present program.
 #[test]
-#[ignore = "slow: 4 s"]
+#[ignore = "slow"]
 fn published_cards_are_current() {
     let published = published_cards();
     for name in ["workers-kv", "etcd", "mongodb-majority", "dynamodb-mrec"] {

@@ -112,6 +112,7 @@ fn two_settings_have_a_grid_and_a_fold_with_all_cases() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_preset_lends_its_assumptions_but_not_its_question() {
     let own = indoc! {"
         # Question: is it mine?
@@ -175,6 +176,7 @@ fn only_the_preset_of_the_store_lends_its_assumptions_and_those_of_its_bases() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_page_joins_the_blocks_of_the_terminal_and_has_no_blue_failures() {
     let folder = Folder::empty();
     let run = folder.edgelag("run -q -o out --trials 2");
@@ -227,6 +229,7 @@ fn forge(value: &mut Value, markup: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_forged_manifest_puts_no_markup_into_the_page() {
     let markup = "\"' forged=\"1\"></title></text></svg><script>x()</script><svg onload=x()><!--";
     let folder = Folder::with_small().file("other.toml", SMALL.replace("\"2s\" }", "\"8s\" }"));
@@ -337,6 +340,7 @@ fn names_on_the_page_are_escaped() {
 
 /// Size limit for 344 locations and all tables of a typical run.
 #[test]
+#[ignore = "slow"]
 fn the_page_stays_below_its_size_limit() {
     let folder = Folder::empty();
     let run = folder

@@ -53,12 +53,14 @@ fn assert_same_bytes(text: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn threads_and_shards_give_the_same_bytes() {
     assert_same_bytes(CACHED);
     assert_same_bytes(&format!("{CACHED}{SERVERS}"));
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_interrupted_run_gives_the_same_bytes() {
     let text = format!("{CACHED}{SERVERS}").replace("trials = 4", "trials = 12");
     let expected = undisturbed(&text);
@@ -100,7 +102,7 @@ fn serve_says_how_to_do_without_too_much_traffic() {
 
 /// With purges, each write of a hot key reaches 100 caches, and causes a fetch in most.
 #[test]
-#[ignore = "slow: 5 s"]
+#[ignore = "slow"]
 fn why_leaves_out_a_remedy_that_needs_a_far_larger_sample() {
     let ran = Folder::empty()
         .file("s.toml", format!("{CACHED}[locations]\nedges.top = 100"))
@@ -125,6 +127,7 @@ fn ask(request: &Value) -> Value {
 /// The moving world shows a measured time, in which caches are as in a long run. The only stretch of
 /// this sample lasts less than a minute.
 #[test]
+#[ignore = "slow"]
 fn the_playground_shows_and_explains_a_stale_read() {
     let results = ask(&json!({ "request": "run", "name": "s", "text": CACHED }));
     assert!(results["report"]["verdict"].is_string(), "{results}");

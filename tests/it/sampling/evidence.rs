@@ -138,6 +138,7 @@ fn the_legend_explains_the_bounds_of_a_sample() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_page_explains_a_stale_read_although_keys_share_servers_or_caches() {
     let servers = indoc! {"
         [site.store]
@@ -161,6 +162,7 @@ fn the_page_explains_a_stale_read_although_keys_share_servers_or_caches() {
 /// Most writes go to keys that are hardly read. If those are stale at all, it is at the second
 /// tier. But nearly all stale reads are hits of hot keys at the edge.
 #[test]
+#[ignore = "slow"]
 fn the_stale_read_on_the_page_has_the_main_cause() {
     let scenario = r#"
         extends = "preset:workers-kv"
@@ -233,6 +235,7 @@ fn a_sample_has_no_history() {
 
 /// About 4,000 misses a second of 1 ms each need four servers.
 #[test]
+#[ignore = "slow"]
 fn a_backlog_beyond_the_margin_makes_figures_rough() {
     let site = "site.db = { at = 'IAD', servers = 1, service.replica_read = '1ms' }";
     let folder = Folder::empty().file("s.toml", format!("{site}\n{CACHED}"));

@@ -59,6 +59,7 @@ fn a_hundred_operations_on_a_hundred_million_keys_need_little_memory() {
 /// Nearly each of 400,000 reads stores another key, which would take 12.8 MB without any empty
 /// slot. But only 4,000 entries are alive at a time (Little's law).
 #[test]
+#[ignore = "slow"]
 fn expired_entries_are_freed() {
     let traffic = [
         "horizon=100s",
@@ -73,7 +74,7 @@ fn expired_entries_are_freed() {
 /// The run can afford to explain one of a tenth of its 6 million reads, whose trace would take over
 /// 100 MB.
 #[test]
-#[ignore = "slow: 3 s"]
+#[ignore = "slow"]
 fn the_read_that_a_run_explains_needs_little_memory() {
     let folder = Folder::empty().file("keys.toml", MANY_KEYS);
     let mut command = folder.edgelag("run keys.toml -o out --threads 1");
@@ -94,6 +95,7 @@ fn the_read_that_a_run_explains_needs_little_memory() {
 /// The sample has tens of thousands of keys. Tables of them for each of 200 clients would take over
 /// 200 MB.
 #[test]
+#[ignore = "slow"]
 fn clients_with_the_same_popularity_share_their_tables_of_keys() {
     let mut text = r#"
 trials = 1

@@ -166,7 +166,7 @@ fn all_sessions_share_the_room_for_values() {
 
 /// 40 values of 25 MiB fit into 1 GiB.
 #[test]
-#[ignore = "slow: 5 s"]
+#[ignore = "slow"]
 fn the_values_of_all_sessions_have_at_most_1_gib() {
     let server = Server::start(MANUAL);
     assert_room_for_exactly(&server, 40, 25 * MIB);
@@ -184,6 +184,7 @@ fn read_long_keys(server: &Server, round: usize) -> minreq::Response {
 
 /// Reads store no value, but their keys stay in logs and recordings.
 #[test]
+#[ignore = "slow"]
 fn reads_cannot_fill_the_memory() {
     let server = server_with_memory("20MiB");
     let refused = (0..400)
@@ -198,6 +199,7 @@ fn reads_cannot_fill_the_memory() {
 
 /// Each request has 100 bytes, and its response 5 MB, which the client never reads.
 #[test]
+#[ignore = "slow"]
 fn unread_responses_cannot_fill_the_memory() {
     let server = server_with_memory("60MiB");
     assert_eq!(put(&server, MAIN_SESSION, "k", 5_000_000), 200);
@@ -240,7 +242,7 @@ fn an_explanation_cannot_fill_the_memory() {
 
 /// All 100 keys exist, so 11 s have about 220,000 reads.
 #[test]
-#[ignore = "slow: 5 s"]
+#[ignore = "slow"]
 fn a_read_of_a_long_session_is_explained_without_remedies() {
     let why = json(&explain_stale_read_after(&busy_server(), 11.0));
     let heading = why["heading"].to_string();

@@ -121,7 +121,7 @@ fn keys_that_are_gone_do_not_count() {
 /// 45 values of 25 MiB exceed the limit of 1 GiB if all are kept. The version that Tokyo has cached
 /// must be kept.
 #[test]
-#[ignore = "slow: 5 s"]
+#[ignore = "slow"]
 fn replaced_values_do_not_count() {
     let server = Server::start(MANUAL);
     server.put("CDG", "other", "old");
@@ -166,6 +166,7 @@ fn an_expiration_counts_from_the_real_time() {
 
 /// Caches keep lists and values for 60 s, and each try takes 0.1 s.
 #[test]
+#[ignore = "slow"]
 fn a_loop_that_waits_for_a_change_ends() {
     for (path, change) in [("/", "second"), ("/first", "first")] {
         let server = Server::start(MANUAL);

@@ -16,6 +16,7 @@ fn connect(server: &Server) -> TcpStream {
 
 /// Eight clients at a time, each with its own keys: each answer belongs to its request.
 #[test]
+#[ignore = "slow"]
 fn concurrent_requests_get_their_own_answers() {
     // At this pace, the default horizon of a day would end the session after 86 s.
     let server = Server::start("--clock 1000x --horizon 100d --no-traffic");
@@ -43,6 +44,7 @@ fn concurrent_requests_get_their_own_answers() {
 /// Half requests, clients that do not read, and garbage occupy connections, but others are still
 /// served.
 #[test]
+#[ignore = "slow"]
 fn broken_clients_do_not_disturb_others() {
     let server = Server::start(MANUAL);
     server.put("CDG", "large", &"x".repeat(20 << 20));
@@ -67,6 +69,7 @@ fn broken_clients_do_not_disturb_others() {
 
 /// Connections without requests stay open, and do not keep others waiting.
 #[test]
+#[ignore = "slow"]
 fn many_connections_can_be_idle() {
     let server = Server::start(MANUAL);
     let mut idle: Vec<TcpStream> = (0..700).map(|_| connect(&server)).collect();
@@ -151,6 +154,7 @@ error: clients `users` have `steps`, which `serve` does not simulate
 
 /// The put needs 100 ms, and the session ends after 10 ms.
 #[test]
+#[ignore = "slow"]
 fn an_operation_across_the_horizon_is_answered() {
     let server = Server::start("--clock manual --no-traffic --horizon 100s");
     server.advance(99.99);

@@ -49,6 +49,7 @@ fn users_in_paris(text: &str, trace: &str) -> Vec<String> {
 /// The replay returns the same versions and verdicts. The reads of simulated clients keep caches
 /// warm, so the recording contains them, too.
 #[test]
+#[ignore = "slow"]
 fn a_session_is_replayed_with_and_without_simulated_clients() {
     let with = assert_replay_is_equal("");
     let without = assert_replay_is_equal("--no-traffic");

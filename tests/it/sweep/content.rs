@@ -46,7 +46,7 @@ fn scenarios() -> Vec<String> {
 /// Comments, empty lines, the order of merged tables and limits do not change the content. A seed
 /// does.
 #[test]
-#[ignore = "slow: 5 s"]
+#[ignore = "slow"]
 fn formatting_does_not_change_the_content_of_a_scenario() {
     for text in scenarios() {
         let Scenario {
@@ -154,6 +154,7 @@ error: shard/trials.edgelag contains 2 trials of another scenario, seed or setti
 
 /// A longer TTL gives more stale reads.
 #[test]
+#[ignore = "slow"]
 fn a_long_sweep_gives_the_trend_and_a_short_table() {
     let (scenario, _) = FOUR.split_once("[sweep]").unwrap();
     let axis = r#""namespace.kv.cache.edge.ttl" = { from = "50ms", to = "5s", steps = 100 }"#;

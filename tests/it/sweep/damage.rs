@@ -27,7 +27,7 @@ fn killed() -> Folder {
 /// Each byte belongs to a mark, a length, a checksum or the data. If one is wrong, that trial runs
 /// again.
 #[test]
-#[ignore = "slow: 6 s"]
+#[ignore = "slow"]
 fn damaged_trials_are_run_again() {
     let expected = undisturbed(FOUR);
     let whole = killed();

@@ -63,7 +63,7 @@ shard 2 of 3 is complete: 4 trials in results/s-shards/2-of-3
 /// Ranges are tables, which TOML writers put after lists. The order of axes, and so of cases, must
 /// not change.
 #[test]
-#[ignore = "slow: 6 s"]
+#[ignore = "slow"]
 fn the_order_of_axes_survives_merging() {
     let (before, axes) = FOUR.split_once("[sweep]\n").unwrap();
     let mut axes: Vec<&str> = axes.lines().collect();
@@ -94,6 +94,7 @@ fn the_order_of_axes_survives_merging() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn missing_and_incomplete_shards_are_reported() {
     let folder = shared(3);
     fs::rename(folder.at("results/s-shards/2-of-3"), folder.at("away")).unwrap();

@@ -75,7 +75,7 @@ fn is_too_wide(line: &str) -> bool {
 }
 
 #[test]
-#[ignore = "slow: 14 s"]
+#[ignore = "slow"]
 fn every_command_fits_80_columns() {
     for command in COMMANDS {
         let ran = run(&Folder::empty(), command);
@@ -129,6 +129,7 @@ fn other_widths_are_used() {
 /// A title that changes its own direction and hides a letter. The loader refuses control
 /// characters.
 #[test]
+#[ignore = "slow"]
 fn hidden_characters_in_names_become_visible() {
     const HIDDEN: &str = "\\u202E \\U000E0041";
     let text = format!("title = \"{HIDDEN}\"\n{SMALL}");

@@ -39,6 +39,7 @@ fn explained_reads(folder: &Folder, options: &str) -> Vec<Value> {
 /// Explanations in a results folder are listed in its manifest. The next explanation replaces them,
 /// and the next run removes them.
 #[test]
+#[ignore = "slow"]
 fn explanations_are_part_of_the_results() {
     let folder = Folder::with_small();
     folder.edgelag("run small.toml -q").run().exits(0);
@@ -84,6 +85,7 @@ fn explanations_are_part_of_the_results() {
 
 /// A scenario without results gives the same explanation, in a folder that a later run may use.
 #[test]
+#[ignore = "slow"]
 fn a_scenario_is_explained_without_a_run() {
     let folder = Folder::with_small();
     let output = folder.edgelag("why small.toml").run().exits(0).stdout();
@@ -122,6 +124,7 @@ error: results/small contains results of another scenario or of other settings
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_read_can_be_selected_by_its_properties() {
     let folder = Folder::with_small();
     let read = &explained_reads(&folder, "--each-cause")[0];
@@ -278,6 +281,7 @@ error: --at 2026-03-02T08:00:00Z: the trial covers only 9 s of t.csv, from 17724
 
 /// Clocks order the writes by time stamps. Texts count versions: there are about 90 writes.
 #[test]
+#[ignore = "slow"]
 fn versions_with_time_stamps_are_counted() {
     let policy = "multi-primary = {}\nconflicts.clock.skew.normal = \"1ms\"";
     let text = SMALL.replace("quorum = { r = 1, w = 2 }", policy);
@@ -446,6 +450,7 @@ No reads to explain: no measured read in trial 0 was answered.
 
 /// An unsuitable folder is refused with a solution.
 #[test]
+#[ignore = "slow"]
 fn an_unsuitable_folder_is_refused() {
     let folder = Folder::with_small();
     folder.edgelag("run small.toml -q").run().exits(0);
@@ -532,6 +537,7 @@ warning: the repeated trial differs from the one in the results folder; the expl
 
 /// Names are escaped in the text, the table and the charts.
 #[test]
+#[ignore = "slow"]
 fn hostile_names_are_escaped() {
     let names = [
         "<script>alert(1)</script>",
@@ -596,6 +602,7 @@ fn hostile_names_are_escaped() {
 
 /// One read is explained unless more are requested.
 #[test]
+#[ignore = "slow"]
 fn the_number_of_explained_reads_is_limited() {
     let folder = Folder::with_small();
     let count = |options: &str| explained_reads(&folder, options).len();

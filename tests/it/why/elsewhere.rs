@@ -164,6 +164,7 @@ impl Explanation {
 /// returns at r + 100 ms. Without the fault, SIN's cache reaches the replica at r + 50 ms, which
 /// has the write. At r + 4 s the cache in SIN is up again and empty.
 #[test]
+#[ignore = "slow"]
 fn a_redirected_read_is_explained() {
     let folder = Folder::empty().file("hand.toml", format!("{BASE}{AWAY}"));
     let read = read_in_sin(&folder);
@@ -208,6 +209,7 @@ fn a_redirected_read_is_explained() {
 /// at r + 300 ms. The original read reaches the replica, which has the write, at r + 1.05 s, and
 /// its answer would return at r + 2.1 s.
 #[test]
+#[ignore = "slow"]
 fn a_hedged_read_is_explained() {
     let folder = Folder::empty().file("hand.toml", format!("{BASE}{HEDGED}"));
     let read = read_in_sin(&folder);

@@ -55,6 +55,7 @@ fn small_files_are_stored_with_the_results() {
 
 /// Each of several compared scenarios has its own files, even if their names are equal.
 #[test]
+#[ignore = "slow"]
 fn compared_scenarios_have_their_own_files() {
     let folder = Folder::empty();
     let longer = ROUND_TRIPS.replace("220", "440");

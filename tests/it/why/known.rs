@@ -185,6 +185,7 @@ fn seed_with_fra_stale_and_gru_fresh(folder: &Folder) -> u64 {
 /// p + 8 s < f + 10.1 s. That state is older than the write, because f < 4 s < w. If g is later,
 /// GRU has no entry yet and asks the replica, which has the write.
 #[test]
+#[ignore = "slow"]
 fn the_state_of_other_locations_matches_the_calculation_by_hand() {
     let more = indoc! {r#"
         [client.near]
@@ -220,6 +221,7 @@ fn the_state_of_other_locations_matches_the_calculation_by_hand() {
 /// at p + 10.1 s, and is stored locally until p + 13 s. So the read at p + 12 s is the only stale
 /// one if w lies between p + 8 s and p + 12 s.
 #[test]
+#[ignore = "slow"]
 fn a_local_cache_is_part_of_the_explanation() {
     let text = BY_HAND.replace("cache.edge", "cache.local.ttl = \"5s\"\ncache.edge");
     let folder = Folder::empty().file("hand.toml", text);

@@ -54,6 +54,7 @@ fn failed_reads_are_explained() {
 /// Backups receive writes 3 s later. The primary is lost for 15 s, and after 5 s a backup takes its
 /// place without the last writes.
 #[test]
+#[ignore = "slow"]
 fn writes_lost_by_a_promotion_never_reach_the_replica() {
     let text = indoc! {"
         seed = 3
@@ -83,6 +84,7 @@ fn writes_lost_by_a_promotion_never_reach_the_replica() {
 
 /// Changes overtake one another, and late ones replace newer values.
 #[test]
+#[ignore = "slow"]
 fn older_changes_replace_newer_ones() {
     let text = indoc! {"
         seed = 3

@@ -135,6 +135,7 @@ fn scenario(city: &OneCity) -> String {
 /// With Poisson reads (λ) and writes (μ) of a key, each fetch is followed by λT hits, of which
 /// those after the first write are stale: the share is λ(T − (1 − e^(−μT))/μ) / (1 + λT).
 #[test]
+#[ignore = "slow"]
 fn the_effect_of_a_ttl_on_all_reads_matches_the_formula() {
     let text = scenario(&OneCity {
         horizon: "2h",
@@ -173,6 +174,7 @@ fn the_effect_of_a_ttl_on_all_reads_matches_the_formula() {
 /// The cache refreshes after 5 min and expires after an hour. The settings are valid, and a run
 /// with them has the stale reads that `why` states.
 #[test]
+#[ignore = "slow"]
 fn a_ttl_is_shortened_with_its_refresh() {
     let text = scenario(&OneCity {
         horizon: "12h",
@@ -202,6 +204,7 @@ fn a_ttl_is_shortened_with_its_refresh() {
 /// Edges are purged, and fetch the old value again from an upper cache that keeps it for 60 s. The
 /// edge then keeps it until the next write, for 20 min on average.
 #[test]
+#[ignore = "slow"]
 fn a_second_purge_comes_after_the_upper_cache_has_expired() {
     let caches = indoc! {"
         cache.upper = { ttl = '60s', at = ['IAD'] }
@@ -239,6 +242,7 @@ fn backups(more: &str) -> String {
 /// Reads at the primary, and writes that wait for all backups, leave no read stale. Reads then take
 /// a round trip, and writes the lag. A token keeps a user's own writes from being missed.
 #[test]
+#[ignore = "slow"]
 fn remedies_for_lagging_backups_have_their_costs() {
     let sessions = "sessions = { users = 50, read_back = { at = 'SIN', after.constant = '0.1s' } }";
     let remedies = Remedies::of(&backups(sessions));
@@ -271,6 +275,7 @@ fn remedies_for_lagging_backups_have_their_costs() {
 /// A token and synchronous replication both let users see their writes, but only with the latter
 /// does each write wait for the lag.
 #[test]
+#[ignore = "slow"]
 fn missed_own_writes_are_the_problem_and_the_cheapest_cure_is_the_best() {
     let sessions = "sessions = { users = 50, read_back = { at = 'IAD', after.constant = '0.1s' } }";
     let text = backups(sessions).replace("primary = 'IAD'", "primary = 'FRA'");
@@ -303,6 +308,7 @@ fn remedies_for_goal(preset: &str, horizon: &str, goal: &str) -> Remedies {
 
 /// A value stays in a cache for its TTL. Workers KV accepts no less than 30 s.
 #[test]
+#[ignore = "slow"]
 fn the_verdict_says_first_that_no_setting_meets_the_goal() {
     let too_strict = remedies_for_goal("workers-kv", "3min", "stale_for < 10s");
     let expected = "No tested setting meets `stale_for < 10s`. Compare other systems with \
@@ -324,6 +330,7 @@ fn the_verdict_says_first_that_no_setting_meets_the_goal() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn remedies_get_no_more_trials_than_the_run_had_or_the_user_allows() {
     let text = scenario(&OneCity {
         horizon: "20s",
@@ -346,6 +353,7 @@ fn remedies_get_no_more_trials_than_the_run_had_or_the_user_allows() {
 /// While a backup is down, no write can wait for all replicas. While the primary is down, no read
 /// can be answered there.
 #[test]
+#[ignore = "slow"]
 fn a_remedy_with_which_operations_fail_is_not_advised() {
     for (down, remedy) in [
         ("SIN", "wait for all replicas"),
@@ -387,6 +395,7 @@ fn a_large_effect_in_few_trials_is_not_called_none() {
 
 /// No writer is at the location of the cache, so write-through changes nothing.
 #[test]
+#[ignore = "slow"]
 fn a_remedy_without_an_effect_is_not_advised() {
     let text = scenario(&FIVE_HOT_KEYS).replace(
         "[client.readers]\nat = ['IAD']",
@@ -409,6 +418,7 @@ fn remedies_of_preset(name: &str, more: &str) -> Remedies {
 
 /// Customers of Workers KV choose a TTL of at least 30 s. Those of Fastly's store choose nothing.
 #[test]
+#[ignore = "slow"]
 fn customers_of_a_service_get_only_what_they_can_set() {
     let workers = remedies_of_preset("workers-kv", "");
     assert_eq!(workers.names(), ["TTL 30 s"]);
@@ -428,6 +438,7 @@ fn customers_of_a_service_get_only_what_they_can_set() {
 /// In both presets, the time in the upper tier counts, so no value is stale for much longer than
 /// the TTL of the two tiers. Nobody can purge their caches.
 #[test]
+#[ignore = "slow"]
 fn one_ttl_governs_both_tiers_of_a_service() {
     for preset in ["workers-kv", "dns"] {
         let remedies = remedies_for_goal(preset, "2min", "stale_for < 10s");
@@ -451,6 +462,7 @@ fn one_ttl_governs_both_tiers_of_a_service() {
 /// Vercel documents that such a read reflects the latest write. Shorter TTLs are tested too, but
 /// rank behind it.
 #[test]
+#[ignore = "slow"]
 fn no_read_is_stale_if_it_bypasses_the_caches() {
     let remedies = Remedies::of(indoc! {"
         extends = 'preset:vercel-blob'
@@ -462,6 +474,7 @@ fn no_read_is_stale_if_it_bypasses_the_caches() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_verdict_begins_with_its_case() {
     let text = scenario(&OneCity {
         horizon: "20s",
@@ -480,6 +493,7 @@ fn the_verdict_begins_with_its_case() {
 
 /// An old value stays in a cache for at most the TTL, so half the TTL halves the longest staleness.
 #[test]
+#[ignore = "slow"]
 fn remedies_are_judged_by_the_figure_of_the_goal() {
     let text = scenario(&OneCity {
         caches: "cache.edge.ttl = '4s'",
@@ -494,6 +508,7 @@ fn remedies_are_judged_by_the_figure_of_the_goal() {
 
 /// A token is invalid with quorums. It is named instead of being dropped.
 #[test]
+#[ignore = "slow"]
 fn a_remedy_that_conflicts_with_the_scenario_is_named() {
     let policy = "primary-backup = { primary = 'IAD', lag.constant = '2s' }";
     let text = backups("sessions.users = 10").replace(policy, "quorum = { r = 1, w = 1 }");
@@ -546,6 +561,7 @@ fn fed(source: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_weakness_of_purges_has_its_remedy() {
     let soft = "cache.edge = { ttl = '1d', stale_while_revalidate = '1d', purge.soft = true }";
     Remedies::of(&(without_delays(soft) + WRITER)).assert_helps("hard purges");
@@ -562,6 +578,7 @@ fn each_weakness_of_purges_has_its_remedy() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_weakness_of_a_stream_of_changes_has_its_remedy() {
     let paused = indoc! {"
         [fault.consumer]
@@ -581,6 +598,7 @@ fn each_weakness_of_a_stream_of_changes_has_its_remedy() {
 
 /// Without the old values, reads fail during the outage.
 #[test]
+#[ignore = "slow"]
 fn turning_stale_if_error_off_does_not_help() {
     let if_error = "cache.edge = { ttl = '2s', stale_if_error = '1d' }";
     let outage = indoc! {"

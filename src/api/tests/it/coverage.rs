@@ -9,7 +9,7 @@ use edgelag_test_support::lab::{FindByName, load_with};
 /// until its interval is narrow enough. Whoever looks repeatedly and stops at a narrow interval
 /// stops too often at a wrong one, so 95 % intervals would hold the truth less often.
 #[test]
-#[ignore = "slow: 60 s"]
+#[ignore = "slow"]
 fn before_release_intervals_contain_the_true_value_if_their_width_ends_the_run() {
     let mut held = 0;
     let mut trials = 0;

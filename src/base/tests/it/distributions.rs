@@ -62,7 +62,7 @@ fn units(count: f64) -> Span {
 
 /// The distribution functions are those of any textbook, with the standard library's mathematics.
 #[test]
-#[ignore = "slow: 8 s"]
+#[ignore = "slow"]
 fn draws_follow_their_distribution() {
     let mut rng = RngStream::of_trial(2, 0).rng();
     follows(
@@ -110,7 +110,7 @@ fn draws_follow_their_distribution() {
 
 /// The same for distributions with limits or with several parts.
 #[test]
-#[ignore = "slow: 4 s"]
+#[ignore = "slow"]
 fn draws_of_combined_distributions_follow_them() {
     let [one, two, three] = [1.0, 2.0, 3.0].map(units);
     let uniform = DistSpec::Uniform {

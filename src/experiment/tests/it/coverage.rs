@@ -43,7 +43,7 @@ fn promised(what: &str, held: u32) {
 /// hits l T / (1 + l T) = 30 / 31. One write makes many reads stale. Intervals that treat reads as
 /// independent would contain the true value less than half of the time.
 #[test]
-#[ignore = "slow: 5 s"]
+#[ignore = "slow"]
 fn intervals_of_rates_contain_the_true_value() {
     let figures = |summary: &Summary| {
         ["stale_rate", "hit_ratio"]
@@ -126,7 +126,7 @@ fn half_width(estimate: Estimate) -> f64 {
 /// latencies with means of 10 and 12 ms, whose medians differ by 2 ln 2 ms. Unpaired variants would
 /// have wider intervals.
 #[test]
-#[ignore = "slow: 18 s"]
+#[ignore = "slow"]
 fn intervals_of_differences_contain_the_true_value() {
     let stale = |ttl: f64| 0.5 * (ttl - (1.0 - (-0.05 * ttl).exp()) / 0.05) / (1.0 + 0.5 * ttl);
     let wanted = [
@@ -163,7 +163,7 @@ fn intervals_of_differences_contain_the_true_value() {
 /// Latencies that are exponential with mean 10 ms: median 10 ln 2, 99th percentile 10 ln 100, in
 /// ms.
 #[test]
-#[ignore = "slow: 9 s"]
+#[ignore = "slow"]
 fn intervals_of_percentiles_contain_the_true_value() {
     let text = scenario()
         .trials(10)

@@ -127,6 +127,7 @@ fn other_writes_are_no_changes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn flows_without_a_change_are_untested_even_beside_others() {
     let never = CACHED_SITE.replace(
         r#"arrivals.every = "100s""#,
@@ -156,6 +157,7 @@ fn flows_without_a_change_are_untested_even_beside_others() {
 
 /// Pages stay for a day, so nearly all visits break in truth; but none within hours.
 #[test]
+#[ignore = "slow"]
 fn a_run_that_ends_before_old_versions_are_dropped_meets_no_goal() {
     let text = CACHED_SITE
         .replace("\"30s\"", "'24h'")

@@ -48,7 +48,7 @@ fn a_case_knows_whether_it_uses_the_formula() {
 /// two uniform times, whose p99 is 60 s − 30 s · √0.02 = 55.76 s. The mean of the trials' p99 is
 /// 44.7 s. In the long run, a trial has the 1,000 values that such a mean needed.
 #[test]
-#[ignore = "slow: 8 s"]
+#[ignore = "slow"]
 fn a_percentile_does_not_depend_on_the_horizon() {
     let text = r#"
         trials = 200
@@ -134,7 +134,7 @@ const EIGHT_CITIES: &str = r#"
 /// 920 to 980 of 1,000 runs must have an interval that contains the truth. The truth comes from a
 /// run that is 300 times as long, with another seed.
 #[test]
-#[ignore = "slow: 40 s"]
+#[ignore = "slow"]
 fn intervals_of_reads_and_writes_contain_the_true_percentiles() {
     const RUNS: u32 = 1_000;
     const PERCENTILES: [(&str, &str); 7] = [

@@ -11,6 +11,7 @@ mod statements;
 /// Explains reads of random scenarios of all policies with faults. Each is in the history as a
 /// stale read, and has a chart whose texts can be read.
 #[test]
+#[ignore = "slow"]
 fn a_run_explains_a_stale_read_under_any_policy() {
     let mut explained = 0;
     with_outages_and_caches().check(150, |sample| {

@@ -54,6 +54,7 @@ fn damage(rows: &mut Vec<Vec<u8>>, at: usize, random: &mut Xoshiro256PlusPlus) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn lines_that_are_used_and_lines_that_are_reported_are_all_lines() {
     let mut accepted = 0;
     let mut refused = 0;

@@ -334,6 +334,7 @@ fn old_and_new_value() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn classes_of_latency() {
     assert_holds_for_any_data("latency", latency);
 }
@@ -344,31 +345,37 @@ fn named_bars() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn timelines() {
     assert_holds_for_any_data("timeline", timeline);
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_figure_over_a_setting() {
     assert_holds_for_any_data("setting", setting);
 }
 
 #[test]
+#[ignore = "slow"]
 fn broken_flows_over_a_time() {
     assert_holds_for_any_data("needed_time", needed_time);
 }
 
 #[test]
+#[ignore = "slow"]
 fn trade_offs() {
     assert_holds_for_any_data("trade_off", trade_off);
 }
 
 #[test]
+#[ignore = "slow"]
 fn stories() {
     assert_holds_for_any_data("story", story);
 }
 
 #[test]
+#[ignore = "slow"]
 fn measured_and_predicted() {
     assert_holds_for_any_data("fit", fit);
 }

@@ -23,7 +23,7 @@ fn tables(sample: &Sample) -> Vec<(String, Vec<u8>)> {
 /// An outage of all replicas equals a `store-down` fault. An outage of a replica at a location
 /// without anything else equals a `site-down` fault.
 #[test]
-#[ignore = "slow: 6 s"]
+#[ignore = "slow"]
 fn an_outage_equals_the_corresponding_fault() {
     let period = all([
         set("at", part::millis(1_000..=8_000)),

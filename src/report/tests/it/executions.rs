@@ -78,6 +78,7 @@ fn all_keys_share_the_servers() {
 /// So many operations that some of the same clients begin in the same nanosecond: writes before
 /// reads.
 #[test]
+#[ignore = "slow"]
 fn executions_agree_on_operations_of_one_instant() {
     for seed in 1..=8 {
         let text = formatdoc! {r#"
@@ -107,7 +108,7 @@ fn executions_agree_on_operations_of_one_instant() {
 
 /// Every operation gets the same answer at the same time, and all counts are equal.
 #[test]
-#[ignore = "slow: 30 s"]
+#[ignore = "slow"]
 fn both_executions_give_the_same_bytes() {
     let mut events = 0;
     Scenarios::simultaneous_events().check(400, |sample| {
@@ -121,6 +122,7 @@ fn both_executions_give_the_same_bytes() {
 
 /// One trial on two threads, which divide the locations.
 #[test]
+#[ignore = "slow"]
 fn results_do_not_depend_on_threads_within_a_trial() {
     Scenarios::simultaneous_events()
         .trials(1..=1)

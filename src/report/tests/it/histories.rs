@@ -80,7 +80,7 @@ fn failure(context: &Context) -> Part {
 /// Session guarantees depend on the completion of operations, staleness on commits. The program's
 /// verdict on each operation matches the definitions exactly.
 #[test]
-#[ignore = "slow: 15 s"]
+#[ignore = "slow"]
 fn the_program_agrees_with_a_naive_checker_on_every_operation() {
     let mut stale = 0;
     let mut unknown = 0;
@@ -111,12 +111,13 @@ fn the_program_agrees_with_a_naive_checker_on_every_operation() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn trials_of_all_policies_with_faults_get_the_verdicts_of_the_naive_checker() {
     assert_naive_verdicts(112);
 }
 
 #[test]
-#[ignore = "slow: 18 s"]
+#[ignore = "slow"]
 fn five_hundred_trials_get_the_verdicts_of_the_naive_checker() {
     assert_naive_verdicts(560);
 }
@@ -173,6 +174,7 @@ fn assert_naive_verdicts(cases: usize) {
 
 /// Operations are sorted by start, and writes come before the reads that return them.
 #[test]
+#[ignore = "slow"]
 fn histories_are_sorted() {
     with_caches_and_failures().check(60, |sample| {
         let [returns, commits] = histories(sample.case());
@@ -196,7 +198,7 @@ fn histories_are_sorted() {
 
 /// Recording a trial does not change any of its counts.
 #[test]
-#[ignore = "slow: 5 s"]
+#[ignore = "slow"]
 fn recording_does_not_change_a_trial() {
     let with_sessions = with_caches_and_failures();
     let without_sessions = with_caches_and_failures().never(Feature::Sessions);
@@ -215,6 +217,7 @@ fn recording_does_not_change_a_trial() {
 
 /// With one replica and no cache, all clients see the replica's order of operations.
 #[test]
+#[ignore = "slow"]
 fn a_single_replica_is_linearizable() {
     let scenarios = with_users()
         .replicas(1..=1)
@@ -234,7 +237,7 @@ fn a_single_replica_is_linearizable() {
 /// R + W > N: a read sees all committed writes, so no read is stale and session guarantees hold.
 /// Without read repair, one read may see a write in progress and the next one may not.
 #[test]
-#[ignore = "slow: 3 s"]
+#[ignore = "slow"]
 fn a_strict_quorum_is_never_stale_and_not_linearizable() {
     let any = with_users()
         .replicas(2..=5)

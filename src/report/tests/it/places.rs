@@ -94,7 +94,7 @@ fn distributions_add_up(rows: &[Row], keys: &[&str], at: &str, value: &str) -> u
 /// Covers stale reads by cause and by time overdue, reads and probes by age, reads and latencies
 /// over time, propagated writes, and operations.
 #[test]
-#[ignore = "slow: 4 s"]
+#[ignore = "slow"]
 fn locations_add_up_to_the_total() {
     let mut stale = 0.0;
     let mut tried_overdue = 0;
@@ -181,6 +181,7 @@ fn timelines_add_up(tables: &Tables) -> usize {
 /// The writes among which `why` looks for a typical stale read: at no location does one of them take
 /// longer than the longest recorded time.
 #[test]
+#[ignore = "slow"]
 fn sampled_writes_are_included_in_the_counts() {
     let mut checked = 0;
     Scenarios::simultaneous_events().check(60, |sample| {

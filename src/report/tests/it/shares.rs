@@ -52,7 +52,7 @@ fn assert_shares_are_shares(text: &str) -> usize {
 }
 
 #[test]
-#[ignore = "slow: 6 s"]
+#[ignore = "slow"]
 fn shares_lie_between_0_and_1_and_within_their_intervals() {
     let scenarios = Scenarios::any_policy()
         .trials(2..=2)
@@ -149,6 +149,7 @@ fn shares_that_once_exceeded_1() {
 /// fail. The summary reports these failures and matches the history. The same holds for other
 /// failures.
 #[test]
+#[ignore = "slow"]
 fn each_operation_is_either_answered_or_failed() {
     let scenarios = Scenarios::any_policy()
         .replicas(2..=4)

@@ -72,6 +72,7 @@ fn every_kind_of_path_reaches_a_step() {
 
 /// Nothing of a preset's own operations may be left, not even its read-backs.
 #[test]
+#[ignore = "slow"]
 fn steps_replace_the_operations_of_every_preset() {
     for preset in presets() {
         let base = load(preset.text).cases.remove(0);

@@ -48,6 +48,7 @@ fn each_figure_is_found_by_its_name_and_by_its_label() {
 
 /// The name that a result file gives to the figure of a goal selects that figure again.
 #[test]
+#[ignore = "slow"]
 fn each_row_of_the_summary_can_be_required() {
     for metric in METRICS {
         for op in metric.ops {

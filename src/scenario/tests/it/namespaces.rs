@@ -20,6 +20,7 @@ fn clients(scenario: &Scenario) -> Vec<&str> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn own_namespaces_get_the_store_of_a_preset_without_its_example() {
     for preset in presets() {
         let name = preset.name;

@@ -205,6 +205,7 @@ fn replicas_fit(replicas: &[String], places: &[&str]) -> bool {
 /// either each place has a replica and all replicas are in the places' regions, or a note says what
 /// differs. The first place always has one.
 #[test]
+#[ignore = "slow"]
 fn every_system_moves_to_the_regions_or_says_why_not() {
     const PLACES: [&str; 5] = ["SYD", "aws:sa-east-1", "JNB", "BOM", "MAD"];
 

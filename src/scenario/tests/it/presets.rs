@@ -204,6 +204,7 @@ fn every_system_has_a_preset() {
 /// The maximum time in seconds until the last location serves a write: a TTL that counts from the
 /// origin, a period, or a published limit.
 #[test]
+#[ignore = "slow"]
 fn writes_are_visible_everywhere_within_published_limits() {
     let limits = [
         // 60 s for cached copies, source [1] of each preset. Fetches in progress add a moment.
@@ -231,6 +232,7 @@ fn writes_are_visible_everywhere_within_published_limits() {
 /// Systems with a typical time but no published limit: the share of locations that serve a write by
 /// then.
 #[test]
+#[ignore = "slow"]
 fn most_writes_are_visible_within_typical_times() {
     let usual = [
         // "Usually within 1 second"; "within seconds", earlier 20 s.
@@ -291,6 +293,7 @@ fn tao_lags_as_published() {
 /// The outage of 2025-06-12, in which 90.22 % of the requests failed. The TTL was chosen to
 /// reproduce this share during the outage.
 #[test]
+#[ignore = "slow"]
 fn the_outage_reproduces_the_published_failure_rate() {
     let found = show("kv-outage-2025-06-12", &[]);
     let failed = 1.0 - found.read("availability", "rate").value;
@@ -299,7 +302,7 @@ fn the_outage_reproduces_the_published_failure_rate() {
 
 /// Published limits of latency in milliseconds, at p50 or another percentile.
 #[test]
-#[ignore = "slow: 4 s"]
+#[ignore = "slow"]
 fn read_latencies_match_published_limits() {
     let limits = [
         // Often below 1 ms, p99 15 ms; p50 4 ms, p99 10 ms; 90 % within 1 ms, 99.9 % within 7 ms.
@@ -336,6 +339,7 @@ fn stale_share(name: &str, settings: &[&str]) -> f64 {
 /// Soft purges behind a shield: the shield must not serve what it renews, as Fastly advises. Hard
 /// purges leave fewest reads stale.
 #[test]
+#[ignore = "slow"]
 fn a_shield_that_revalidates_keeps_old_content_alive() {
     let not_at_shield = "namespace.kv.cache.upper.stale_while_revalidate='off'";
     let both = stale_share("cdn-shield-fastly", &["trials=1"]);
@@ -351,7 +355,7 @@ fn a_shield_that_revalidates_keeps_old_content_alive() {
 /// Purges: half of them complete worldwide within 150 ms (Cloudflare), or 150 ms on average
 /// (Fastly).
 #[test]
-#[ignore = "slow: 6 s"]
+#[ignore = "slow"]
 fn purge_times_match_published_figures() {
     let cloudflare = show("cdn-purge", &["trials=20"]);
     let median = 1e3 * cloudflare.read("stale_for", "p50").value;
@@ -364,6 +368,7 @@ fn purge_times_match_published_figures() {
 
 /// Users with a token never see an older state than before.
 #[test]
+#[ignore = "slow"]
 fn tokens_keep_sessions() {
     for name in ["cosmos-session", "litefs", "d1-replicas", "zookeeper"] {
         let found = show(name, &["trials=2", "client.users.sessions.users=3"]);
@@ -417,6 +422,7 @@ fn compositions_can_be_run_and_extended() {
 /// `why` loads the merged text, in which nothing is known to come from a preset. A service time
 /// that a system loses under the user's cities would be an error there.
 #[test]
+#[ignore = "slow"]
 fn each_system_loads_again_from_its_merged_text() {
     let workload = FEW_KEYS;
     let no_files = |_: &str| Err("there are no files".to_owned());

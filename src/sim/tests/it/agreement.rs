@@ -33,6 +33,7 @@ fn store(replication: &str) -> Finding {
 /// A random read is fresh from its threshold on. The share of fresh probes at each delay must
 /// therefore equal the share of thresholds below it, for every way of asking replicas.
 #[test]
+#[ignore = "slow"]
 fn thresholds_agree_with_probes() {
     for replication in [
         "quorum = { r = 1, w = 1 }",

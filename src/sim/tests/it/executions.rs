@@ -246,7 +246,7 @@ fn executions_agree_on_who_may_retry() {
 
 /// Groups of locations with few reads are simulated key by key, others in order of time.
 #[test]
-#[ignore = "slow: 3 s"]
+#[ignore = "slow"]
 fn groups_have_the_same_results_by_key_and_in_order_of_time() {
     let mut compared = 0;
     Scenarios::simultaneous_events().check(240, |sample| {

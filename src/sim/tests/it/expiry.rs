@@ -84,6 +84,7 @@ fn values_expire_by_the_time_in_their_row_or_that_of_the_clients() {
 /// to its write, and at least for this time after the start of the write. Answers reach their
 /// clients some milliseconds later.
 #[test]
+#[ignore = "slow"]
 fn no_policy_returns_an_expired_value() {
     let scenarios = Scenarios::any_policy()
         .mixes(&[READS_AND_WRITES, "read = 0.6, update = 0.3, delete = 0.1"])

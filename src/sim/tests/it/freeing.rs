@@ -43,7 +43,7 @@ fn without_freeing(case: &Case) -> Vec<u8> {
 /// A version stays for its TTL and a margin of 10 s, and at most twice as long: 11,000 of the
 /// 150,000 commits, whose standard deviation is 400.
 #[test]
-#[ignore = "slow: 5 s"]
+#[ignore = "slow"]
 fn old_commits_are_freed() {
     for setting in [
         "client.users.expires=500ms",
@@ -62,7 +62,7 @@ fn old_commits_are_freed() {
 /// The promoted backup lacks the last writes, and others fail. A version stays 5 s longer, for the
 /// fault: at most 16,000 of the commits, which are 2,500 fewer.
 #[test]
-#[ignore = "slow: 5 s"]
+#[ignore = "slow"]
 fn old_commits_are_freed_after_a_fault() {
     let settings = [
         "namespace.kv.timeout=1s",
@@ -82,7 +82,7 @@ fn old_commits_are_freed_after_a_fault() {
 
 /// Answers take up to 30 s, so they are older than everything that is kept.
 #[test]
-#[ignore = "slow: 3 s"]
+#[ignore = "slow"]
 fn a_trial_that_has_freed_too_early_is_repeated() {
     let slow_clients = "access.uniform = { min = '0s', max = '30s' }";
     let text = MANY_WRITES.replace("300s", "150s") + slow_clients;
@@ -123,14 +123,14 @@ fn assert_freeing_changes_nothing(scenarios: &Scenarios, cases: usize, least_of_
 }
 
 #[test]
-#[ignore = "slow: 10 s"]
+#[ignore = "slow"]
 fn freeing_changes_no_measurement() {
     assert_freeing_changes_nothing(&Scenarios::all_settings(), 400, 5);
 }
 
 /// Traces keep all commits, so these scenarios have none.
 #[test]
-#[ignore = "slow: 10 s"]
+#[ignore = "slow"]
 fn freeing_changes_nothing_during_faults() {
     let scenarios = Scenarios::all_settings()
         .never(Feature::Traces)
@@ -142,7 +142,7 @@ fn freeing_changes_nothing_during_faults() {
 
 /// Without faults and traces, more scenarios have time to free something.
 #[test]
-#[ignore = "slow: 10 s"]
+#[ignore = "slow"]
 fn freeing_changes_no_verdict_and_no_conflict() {
     let scenarios = Scenarios::all_settings()
         .never(Feature::Faults)

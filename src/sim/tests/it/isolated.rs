@@ -74,7 +74,7 @@ fn drawn(found: &Finding) -> u64 {
 
 /// The simulated traffic provides the expected values.
 #[test]
-#[ignore = "slow: 17 s"]
+#[ignore = "slow"]
 fn isolated_writes_show_what_writes_of_the_traffic_show() {
     for replication in POLICIES {
         let followed = run(&store(replication, 0));

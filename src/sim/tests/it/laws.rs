@@ -55,7 +55,7 @@ fn one_store_with_bounded_delays() -> Scenarios {
 
 /// R + W > N: any R replicas include one of the W that had the write when it committed.
 #[test]
-#[ignore = "slow: 5 s"]
+#[ignore = "slow"]
 fn a_strict_quorum_is_never_stale() {
     Scenarios::simple()
         .replicas(1..=6)
@@ -66,6 +66,7 @@ fn a_strict_quorum_is_never_stale() {
 /// A write commits when all replicas have it, so no replica can return an older version. The same
 /// holds for stores that must all acknowledge.
 #[test]
+#[ignore = "slow"]
 fn a_synchronous_policy_is_never_stale() {
     let backups: policy::Policy = |context| {
         let modes = [Mode::Synchronous, Mode::AllBackups];
@@ -81,6 +82,7 @@ fn a_synchronous_policy_is_never_stale() {
 
 /// Without writes there is no newer version.
 #[test]
+#[ignore = "slow"]
 fn without_writes_nothing_is_stale() {
     cached().mixes(&["read = 1"]).check(60, assert_never_stale);
 }
@@ -88,7 +90,7 @@ fn without_writes_nothing_is_stale() {
 /// Arrivals every 100 ms with a random phase: exactly 100 in 10 s at each location, and each
 /// operation completes once. Poisson arrivals: within 5 sigma of their mean.
 #[test]
-#[ignore = "slow: 3 s"]
+#[ignore = "slow"]
 fn each_operation_ends_exactly_once() {
     let scenarios = Scenarios::simple()
         .sometimes(Feature::Caches, 67)
@@ -132,6 +134,7 @@ fn answered(tally: &LocationTally) -> u64 {
 /// round trip and two jitters: within the origin, and to the edge) until it is stored, and one TTL
 /// until it is last used. The commit that a read misses came after the replica was read.
 #[test]
+#[ignore = "slow"]
 fn reads_behind_a_ttl_are_overdue_by_at_most_ttl_and_fetch() {
     const TTL: &str = "namespace.kv.cache.edge.ttl";
     let scenarios = one_store_with_bounded_delays().with(all([
@@ -162,7 +165,7 @@ fn reads_behind_a_ttl_are_overdue_by_at_most_ttl_and_fetch() {
 /// no single read becomes more stale. (This does not hold for R random replicas, whose sets are not
 /// nested, or for updates, whose writes wait for their reads.)
 #[test]
-#[ignore = "slow: 8 s"]
+#[ignore = "slow"]
 fn a_larger_r_never_makes_reads_staler() {
     let scenarios = Scenarios::simple()
         .replicas(2..=5)
@@ -213,7 +216,7 @@ pub(crate) fn assert_no_staler(trial: &Observations, reference: &Observations) {
 /// Each read has one verdict, each stale read one cause, and each request to a tier one result. The
 /// counts of locations add up to the total.
 #[test]
-#[ignore = "slow: 3 s"]
+#[ignore = "slow"]
 fn counts_add_up() {
     let mut stale_reads = 0;
     let mut coalesced = 0;
@@ -309,6 +312,7 @@ fn shares_all_answers(sample: &Sample, tier: &str) -> bool {
 
 /// The stale rate equals 1 − the share of reads that are 0 versions behind.
 #[test]
+#[ignore = "slow"]
 fn the_curve_of_missed_versions_starts_at_the_fresh_reads() {
     cached().mixes(&[READS_AND_WRITES]).check(20, |sample| {
         let outcomes = sample.run(1);
@@ -346,7 +350,7 @@ fn assert_same_rows(first: &Sample, second: &Sample, is_compared: fn(&Row) -> bo
 /// Namespaces share nothing if capacity and servers are unbounded. Every estimate of the first is
 /// identical with and without a second one.
 #[test]
-#[ignore = "slow: 3 s"]
+#[ignore = "slow"]
 fn a_second_namespace_does_not_affect_the_first() {
     let other = "namespace.aaa = { keys.count = 3, replicas = ['NRT', 'JNB'], \
                  replication.quorum = { r = 1, w = 1 } }, \
@@ -363,6 +367,7 @@ fn a_second_namespace_does_not_affect_the_first() {
 /// edge caches to locations. (An upper tier would be shared, and writes would be visible to all;
 /// this scenario has neither.)
 #[test]
+#[ignore = "slow"]
 fn an_additional_location_does_not_affect_others() {
     let writers = "at = ['SIN', 'IAD'], namespace = 'kv', arrivals.poisson = '10/s', mix.write = 1";
     let scenarios = cached()

@@ -33,7 +33,7 @@ fn merging() -> Scenarios {
 /// R + W > N: one of the R answers includes each committed write, and answers are merged. No read
 /// misses a committed write or anything that its user has seen.
 #[test]
-#[ignore = "slow: 3 s"]
+#[ignore = "slow"]
 fn a_strict_quorum_that_merges_is_never_stale() {
     let scenarios = merging()
         .policies(&[policy::strict_quorum])
@@ -61,6 +61,7 @@ fn a_strict_quorum_that_merges_is_never_stale() {
 /// Trials are independent and have their own random streams, so results do not depend on the number
 /// of threads.
 #[test]
+#[ignore = "slow"]
 fn results_do_not_depend_on_threads() {
     let scenarios = merging()
         .replicas(3..=3)

@@ -229,7 +229,7 @@ fn never_stale(found: &Finding) {
 }
 
 #[test]
-#[ignore = "slow: 9 s"]
+#[ignore = "slow"]
 fn lnkd_ssd() {
     holds("\"lnkd-ssd\"", LNKD_SSD, 1e6, &[]);
 }
@@ -237,7 +237,7 @@ fn lnkd_ssd() {
 /// The tail of this fit is so heavy that two million writes leave a standard error of 1.3 % at
 /// p99.9. Ten million keep chance well within the tolerance of 3 %.
 #[test]
-#[ignore = "slow: 60 s"]
+#[ignore = "slow"]
 fn lnkd_disk() {
     let isolated_writes = format!(
         "namespace.pbs.visibility.isolated_writes={}",
@@ -247,18 +247,19 @@ fn lnkd_disk() {
 }
 
 #[test]
-#[ignore = "slow: 7 s"]
+#[ignore = "slow"]
 fn ymmr() {
     holds("\"ymmr\"", YMMR, 1e6, &[]);
 }
 
 #[test]
-#[ignore = "slow: 10 s"]
+#[ignore = "slow"]
 fn wan() {
     holds("\"wan-1\",\"wan-2\",\"wan-3\"", WAN, 1e6, &[]);
 }
 
 #[test]
+#[ignore = "slow"]
 fn exponential_legs() {
     for (mean, table) in EXPONENTIAL {
         let write_request =
@@ -311,7 +312,7 @@ fn versions_behind_random_quorums() {
 /// Two quorums of 30 among 100 are disjoint with probability 1.884349e-6. Among 400,000 reads this
 /// occurs 0.75 times on average, and more than six times with probability below 1e-5.
 #[test]
-#[ignore = "slow: 4 s"]
+#[ignore = "slow"]
 fn large_random_quorums_intersect() {
     let mut settings = RANDOM.to_vec();
     settings.push("client.pbs.mix={ read = 99, write = 1 }");

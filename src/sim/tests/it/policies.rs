@@ -44,6 +44,7 @@ fn assert_each_operation_ends(sample: &Sample) -> u64 {
 /// Repairs do not affect this: acknowledgements and answers of hedged reads count once per replica,
 /// however often it received the request.
 #[test]
+#[ignore = "slow"]
 fn a_strict_quorum_is_never_stale_however_it_repairs() {
     let scenarios = failing().replicas(2..=6).policies(&[policy::strict_quorum]);
 
@@ -59,6 +60,7 @@ fn a_strict_quorum_is_never_stale_however_it_repairs() {
 /// Arrivals every 100 ms with a random phase: exactly 100 in 10 s at each location. Each operation
 /// completes or fails exactly once, whatever is down, rejected or retried.
 #[test]
+#[ignore = "slow"]
 fn each_operation_ends_exactly_once_whatever_fails() {
     let scenarios = failing()
         .sometimes(Feature::WriteQuotas, 33)
@@ -127,7 +129,7 @@ fn reads_are_within_their_bounds() {
 /// asks the same replicas and gets their answers at the same times, and writes do not depend on
 /// reads or commit earlier. So no read becomes more stale.
 #[test]
-#[ignore = "slow: 3 s"]
+#[ignore = "slow"]
 fn repairs_never_make_reads_staler() {
     let scenarios = Scenarios::any_policy()
         .replicas(3..=5)

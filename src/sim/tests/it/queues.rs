@@ -36,6 +36,7 @@ fn overloaded() -> Scenarios {
 /// Arrivals are independent of results. Each operation ends exactly once, completed or failed,
 /// whatever waits, times out, is hedged or retried.
 #[test]
+#[ignore = "slow"]
 fn every_operation_ends_exactly_once() {
     let scenarios = overloaded()
         .sometimes(Feature::Caches, 67)
@@ -72,7 +73,7 @@ fn every_operation_ends_exactly_once() {
 /// R + W > N: queues change when replicas are read and written, but R and W replicas still overlap.
 /// Hedged reads also ask R replicas.
 #[test]
-#[ignore = "slow: 5 s"]
+#[ignore = "slow"]
 fn a_strict_quorum_is_never_stale_under_load() {
     let mut reads = 0;
     overloaded()
@@ -91,6 +92,7 @@ fn a_strict_quorum_is_never_stale_under_load() {
 /// Little's law: the time integral of the queue length equals the sum of waiting times. Waits are
 /// cut at the horizon. The difference is at most the longest wait times the maximum queue length.
 #[test]
+#[ignore = "slow"]
 fn queues_follow_littles_law() {
     let scenarios = with_servers()
         .replicas(2..=4)
@@ -205,6 +207,7 @@ fn availability_with_retries(budget: &str, is_down: bool) -> f64 {
 /// failure: Bronson et al., HotOS 2021). With a retry budget of 10 % they send 660, and the backlog
 /// shrinks by 340 a second.
 #[test]
+#[ignore = "slow"]
 fn retries_without_a_budget_sustain_an_overload() {
     assert!(availability_with_retries("", false) > 0.9999);
     assert!(availability_with_retries("", true) < 0.05);

@@ -40,7 +40,7 @@ fn assert_leaves_no_trace(sample: &Sample) -> usize {
 
 /// Tracing changes nothing, over random scenarios of all policies with faults.
 #[test]
-#[ignore = "slow: 4 s"]
+#[ignore = "slow"]
 fn tracing_changes_nothing_under_any_policy() {
     let scenarios = with_outages_and_caches()
         .allow(&[Feature::Sessions])
@@ -53,7 +53,7 @@ fn tracing_changes_nothing_under_any_policy() {
 
 /// Tracing changes nothing, over random caches with many simultaneous events.
 #[test]
-#[ignore = "slow: 3 s"]
+#[ignore = "slow"]
 fn tracing_changes_nothing_in_any_cache() {
     let mut steps = 0;
     Scenarios::simultaneous_events().check(120, |sample| steps += assert_leaves_no_trace(sample));

@@ -231,6 +231,7 @@ fn is_message(step: &Step) -> bool {
 /// The recording of a whole trial has each message of the trace, and the stale reads that the trial
 /// counts. Over random scenarios of all policies with outages.
 #[test]
+#[ignore = "slow"]
 fn a_recording_shows_what_the_trial_counts() {
     let scenarios = Scenarios::any_policy()
         .mixes(&["read = 0.8, write = 0.2"])

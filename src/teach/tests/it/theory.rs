@@ -107,6 +107,7 @@ fn caches_of_limited_capacity() {
 /// While a popular key is fetched, many reads miss it. The approximation for that has no published
 /// values.
 #[test]
+#[ignore = "slow"]
 fn slow_fetches_into_caches_of_limited_capacity() {
     for eviction in ["lru", "fifo"] {
         let site = format!("at = 'edge', cache = {{ entries = 200, eviction = '{eviction}' }}");

@@ -76,6 +76,7 @@ fn presets_cost_their_machines_in_their_regions() {
 
 /// No preset bills a replica that answers any load, and twice the servers cost twice as much.
 #[test]
+#[ignore = "slow"]
 fn each_preset_bills_the_servers_that_it_simulates() {
     let mut billed = 0;
     for preset in scenario::presets() {

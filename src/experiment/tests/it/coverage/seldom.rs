@@ -33,7 +33,7 @@ fn availability<const N: usize>(namespaces: [&str; N], summary: &Summary) -> [Es
 /// (d + 1 / r) of the time. Ten trials of 1,000 s see a failure in one of two cases, two failures,
 /// or seven on average.
 #[test]
-#[ignore = "slow: 6 s"]
+#[ignore = "slow"]
 fn intervals_of_availability_with_random_faults() {
     const MEAN: f64 = 20.0;
     let stores = [("rare", 20_000.0), ("some", 5_000.0), ("often", 1_500.0)];
@@ -79,7 +79,7 @@ fn intervals_of_availability_with_random_faults() {
 /// Links lose 1 in 10,000 or 1 in 1,000 messages independently; ten trials send 4,000. With
 /// requests and answers lost with probability p, 1 − (1 − p)² of the reads fail.
 #[test]
-#[ignore = "slow: 5 s"]
+#[ignore = "slow"]
 fn intervals_of_failures_by_lost_messages() {
     let text = r#"
         trials = 10
@@ -146,7 +146,7 @@ fn intervals_of_staleness_with_few_writes() {
 /// (1 − ρ^10) of the requests, one in 1,000, in groups while the queue is full. Ten trials send
 /// 4,000.
 #[test]
-#[ignore = "slow: 5 s"]
+#[ignore = "slow"]
 fn intervals_of_rejections_by_a_rarely_full_queue() {
     let text = scenario()
         .trials(10)

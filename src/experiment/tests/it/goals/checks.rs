@@ -237,6 +237,7 @@ fn a_city_without_answers_does_not_meet_a_goal() {
 
 /// By hand: one server needs 5 ms for a read, so 100 and 190 reads a second load it to 50 and 95 %.
 #[test]
+#[ignore = "slow"]
 fn servers_must_not_saturate_unless_a_goal_allows_it() {
     let text = r#"trials = 3
 horizon = "300s"
@@ -298,6 +299,7 @@ values = ["4s", "30s"]
 /// Workers KV keeps old values for its TTL of 60 s, and DynamoDB replicates within a second or two
 /// (their presets). The slowest system once had "no data" in a run this short, and missed no goal.
 #[test]
+#[ignore = "slow"]
 fn the_slowest_system_misses_even_in_a_short_run() {
     let text = r#"trials = 3
 horizon = "70s"

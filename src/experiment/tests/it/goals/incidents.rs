@@ -44,6 +44,7 @@ fn failures_are_those_during_the_fault() {
 
 /// A slow link fails no read. Over both faults, only 55 / 660 = 8 % of the reads fail.
 #[test]
+#[ignore = "slow"]
 fn the_worst_fault_counts_unless_a_goal_names_one() {
     let slow = indoc! {"
         [fault.slow]

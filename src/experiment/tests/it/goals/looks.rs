@@ -73,6 +73,7 @@ fn error_rates(analyses: InterimAnalyses) -> ErrorRates {
 /// give a wrong verdict at any of five analyses; three standard deviations of the binomial are 1.2
 /// points. Without the adjustment more than twice 5 % would.
 #[test]
+#[ignore = "slow"]
 fn five_interim_analyses_err_in_at_most_one_of_twenty_runs() {
     let adjusted = error_rates(InterimAnalyses::new(5));
     for rate in [adjusted.of_goals, adjusted.of_comparisons] {

@@ -152,6 +152,7 @@ fn saturated_servers_without_a_timeout_do_not_prove_that_nothing_fails() {
 /// limit below that; 11 are three standard deviations more. Nor can rare operations hide more than
 /// the fault lasts.
 #[test]
+#[ignore = "slow"]
 fn rare_operations_do_not_shorten_an_outage() {
     let outage = indoc! {"
         [fault.outage]

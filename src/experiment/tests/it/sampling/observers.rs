@@ -36,7 +36,7 @@ mix = {{ read = 0.9, write = 0.1 }}
 const QUORUM: &str = "replication.quorum = { r = 1, w = 1 }";
 
 #[test]
-#[ignore = "slow: 15 s"]
+#[ignore = "slow"]
 fn times_behind_caches_are_those_of_the_full_traffic() {
     for caches in [
         "cache.edge.ttl = '2s'",
@@ -54,7 +54,7 @@ fn times_behind_caches_are_those_of_the_full_traffic() {
 }
 
 #[test]
-#[ignore = "slow: 10 s"]
+#[ignore = "slow"]
 fn times_of_a_quorum_are_those_of_the_full_traffic() {
     let runs = Comparison::run(&scenario(QUORUM), SAMPLE);
 

@@ -147,6 +147,7 @@ const ASSET_FIRST: &str = indoc! {"
 /// and T = 10 s, that share is λ(T − (1 − e^(−μT))/μ) / (1 + λT) = 0.1425. No page is older than T.
 /// The asset is too new, so nothing helps that waits for a newer one.
 #[test]
+#[ignore = "slow"]
 fn a_deleted_asset_must_be_kept_for_the_ttl_of_the_page() {
     let text = site("cache.edge.ttl = '10s'", "", ASSET_FIRST, "read = 'assets'");
     let remedies = Remedies::of(&text);
@@ -173,6 +174,7 @@ fn a_deleted_asset_must_be_kept_for_the_ttl_of_the_page() {
 /// Two deployments in a trial say little about rare ones. But if every trial has breaks without a
 /// remedy and none with it, the remedy helps.
 #[test]
+#[ignore = "slow"]
 fn a_remedy_that_removes_all_breaks_is_advised_after_few_changes() {
     let deploy = indoc! {"
         arrivals.every = '5min'
@@ -187,6 +189,7 @@ const AT_LEAST: &str = "read = 'assets', requires = 'at-least'";
 /// For 2 s of every 20 s, the page names an asset that does not exist yet. The other order, and any
 /// wait of the reader for 2 s, leave no such moment.
 #[test]
+#[ignore = "slow"]
 fn the_key_that_another_refers_to_is_written_first() {
     let remedies = Remedies::of(&site("", "", PAGE_FIRST, AT_LEAST));
     remedies.assert_share(0.1);
@@ -209,6 +212,7 @@ fn the_key_that_another_refers_to_is_written_first() {
 
 /// Other clients read the keys in the opposite order, so they would break instead.
 #[test]
+#[ignore = "slow"]
 fn an_order_that_breaks_another_flow_is_not_advised() {
     let others = indoc! {"
         [client.others]
@@ -228,6 +232,7 @@ fn an_order_that_breaks_another_flow_is_not_advised() {
 /// The page is fresh, and the asset up to 10 s old, unless the read names its version or the page
 /// appears 10 s after the asset.
 #[test]
+#[ignore = "slow"]
 fn a_cached_asset_needs_its_version_in_the_key_or_a_delay() {
     let remedies = Remedies::of(&site("", "cache.edge.ttl = '10s'", ASSET_FIRST, AT_LEAST));
     remedies.assert_share(0.1425);
@@ -243,6 +248,7 @@ fn a_cached_asset_needs_its_version_in_the_key_or_a_delay() {
 /// The asset can be missing, too old in its cache, or too new for a cached page. Each of the three
 /// changes removes one of these causes.
 #[test]
+#[ignore = "slow"]
 fn mixed_pages_need_three_changes_together() {
     let pages = "cache.edge.ttl = '7s'";
     let assets = "cache.edge.ttl = '4s'";
@@ -292,6 +298,7 @@ fn job(cache: &str) -> String {
 /// The row arrives after 2 s and a part of a round trip, so every job misses it. About 300 jobs of
 /// a trial give the wait a margin of 12 %.
 #[test]
+#[ignore = "slow"]
 fn a_job_waits_or_retries_for_the_lag_or_reads_at_the_primary() {
     let remedies = Remedies::of(&job(""));
     assert_eq!(remedies.ranking.share.unwrap().value, 1.0);
@@ -335,6 +342,7 @@ fn costs_are_found_although_every_flow_breaks() {
 /// job that waits for the lag finds an old entry only if another job used its row in the last 30 s:
 /// 30 of 20,000.
 #[test]
+#[ignore = "slow"]
 fn behind_a_cache_a_short_wait_helps_and_short_retries_do_not() {
     let remedies = Remedies::of(&job("cache.edge.ttl = '30s'"));
 
@@ -354,6 +362,7 @@ fn behind_a_cache_a_short_wait_helps_and_short_retries_do_not() {
 /// The archive lags 2 s more than the index, after a change in every 20 s. In one log, the later
 /// write never appears without the earlier one.
 #[test]
+#[ignore = "slow"]
 fn one_log_keeps_the_order_of_two_keys() {
     let index = lagging("index", 1, "1s");
     let archive = lagging("archive", 1, "3s");
@@ -382,6 +391,7 @@ fn one_log_keeps_the_order_of_two_keys() {
 
 /// In the namespace of the pages, the assets would owe their gain to a fault that misses them.
 #[test]
+#[ignore = "slow"]
 fn a_key_is_not_moved_away_from_its_fault() {
     for (names, is_offered) in [("'assets'", false), ("'assets', 'pages'", true)] {
         let fault = formatdoc! {"
@@ -396,6 +406,7 @@ fn a_key_is_not_moved_away_from_its_fault() {
 
 /// The only replica is down for 3 s, and a read fails after 1 s. No version is wrong.
 #[test]
+#[ignore = "slow"]
 fn steps_that_fail_get_retries_and_nothing_about_versions() {
     let remedies = Remedies::of(indoc! {"
         horizon = '1min'

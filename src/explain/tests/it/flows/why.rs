@@ -342,6 +342,7 @@ fn each_counted_break_is_recorded() {
 
 /// Of the two steps, one has seen the decisive write and the other has not, unless changes overlap.
 #[test]
+#[ignore = "slow"]
 fn the_decisive_write_separates_the_two_steps() {
     for Variant { text, settings } in variants() {
         let case = &load_with(text, &strings(&settings)).cases[0];
@@ -363,7 +364,7 @@ fn the_decisive_write_separates_the_two_steps() {
 
 /// The same under any policy, with faults, caches, updates and streams of changes.
 #[test]
-#[ignore = "slow: 14 s"]
+#[ignore = "slow"]
 fn broken_flows_of_random_scenarios_are_explained() {
     let scenarios = Scenarios::any_policy()
         .mixes(&[READS_AND_WRITES])

@@ -306,7 +306,7 @@ fn assert_explanations_hold(text: &str, settings: &[&str], cases: usize) {
 }
 
 #[test]
-#[ignore = "slow: 8 s"]
+#[ignore = "slow"]
 fn user_preferences() {
     let settings = ["horizon=9min"];
     assert_explanations_hold(&text("user-preferences"), &settings, 1);
@@ -315,7 +315,7 @@ fn user_preferences() {
 /// Cases with R + W > 3 have no stale reads. The other three do, the one with R = 1 and W = 2 for
 /// two in a thousand reads.
 #[test]
-#[ignore = "slow: 5 s"]
+#[ignore = "slow"]
 fn quorum_n_r_w() {
     assert_explanations_hold(&text("quorum-n-r-w"), &[], 3);
 }
@@ -323,7 +323,7 @@ fn quorum_n_r_w() {
 /// From a minute before the outage to its end, for all seventeen policies. The six strongly
 /// consistent ones have no stale reads, nor has `etcd-serializable` in this trial.
 #[test]
-#[ignore = "slow: 31 s"]
+#[ignore = "slow"]
 fn policies_side_by_side() {
     let settings = ["warmup=190s", "horizon=255s"];
     assert_explanations_hold(&text("policies-side-by-side"), &settings, 10);

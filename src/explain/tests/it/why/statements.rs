@@ -693,7 +693,7 @@ fn with_faults() -> Scenarios {
 }
 
 #[test]
-#[ignore = "slow: 15 s"]
+#[ignore = "slow"]
 fn statements_about_versions_hold_under_any_policy() {
     let scenarios = with_faults()
         .sometimes(Feature::Clocks, 30)
@@ -713,7 +713,7 @@ fn statements_about_versions_hold_under_any_policy() {
 }
 
 #[test]
-#[ignore = "slow: 15 s"]
+#[ignore = "slow"]
 fn statements_about_versions_hold_in_failovers() {
     let scenarios = with_faults()
         .policies(&[policy::primary_backup])

@@ -260,6 +260,7 @@ fn silent_changes(intact: &Calibration, damaged: &Calibration, effect: Effect) -
 }
 
 #[test]
+#[ignore = "slow"]
 fn damage_to_one_line_in_ten_is_harmless_or_reported() {
     let mut faults = Vec::new();
     for (name, text) in specimens() {

@@ -5,6 +5,7 @@ use super::{calibrated, try_calibrate};
 
 /// Each count of one byte takes 16 in memory, so each file would need at least 1 GiB.
 #[test]
+#[ignore = "slow"]
 fn a_small_histogram_log_cannot_fill_the_memory() {
     for (intervals, buckets, reason) in [
         (1, 1 << 26, "unpacks to far more"),

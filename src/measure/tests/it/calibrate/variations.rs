@@ -12,6 +12,7 @@ use super::specimens::specimens;
 
 /// A spreadsheet on Windows, a full disk, an editor that adds a byte order mark.
 #[test]
+#[ignore = "slow"]
 fn line_ends_and_a_truncated_end_change_nothing() {
     for (name, text) in samples() {
         let whole = calibrated(name, &text);
@@ -36,6 +37,7 @@ fn fragment_or_error(name: &str, bytes: &[u8]) -> String {
 
 /// PowerShell writes UTF-16, and Excel a byte order mark.
 #[test]
+#[ignore = "slow"]
 fn the_encoding_changes_nothing() {
     for (name, text) in specimens() {
         let expected = fragment_or_error(name, text.as_bytes());

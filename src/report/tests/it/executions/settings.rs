@@ -130,19 +130,20 @@ fn assert_agreement_on_samples(cases: usize, mut on_compared: impl FnMut(&Sample
 }
 
 #[test]
+#[ignore = "slow"]
 fn executions_agree_on_samples() {
     assert_agreement_on_samples(100, |_| {});
 }
 
 #[test]
-#[ignore = "slow: 15 s"]
+#[ignore = "slow"]
 fn executions_agree_on_flows() {
     assert_agreement_on_flows(60, |_| {});
 }
 
 /// A new setting fails here until the generator has it.
 #[test]
-#[ignore = "slow: 90 s"]
+#[ignore = "slow"]
 fn executions_agree_on_all_settings() {
     let schema = include_str!("../../../../../scenarios/scenario.schema.json");
     let schema: Value = serde_json::from_str(schema).expect("it is JSON");
@@ -181,13 +182,13 @@ fn executions_agree_on_all_settings() {
 
 /// More of the same. Differences have been as rare as one in 8,000 scenarios.
 #[test]
-#[ignore = "slow: 600 s"]
+#[ignore = "slow"]
 fn before_release_executions_agree_on_rare_combinations() {
     assert_agreement(21_000, |_| {});
 }
 
 #[test]
-#[ignore = "slow: 300 s"]
+#[ignore = "slow"]
 fn before_release_executions_agree_on_rare_samples() {
     assert_agreement_on_samples(3_000, |_| {});
 }

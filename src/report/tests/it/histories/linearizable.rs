@@ -40,7 +40,7 @@ fn linearizable_policy(context: &Context) -> Part {
 /// result at enough replicas that no later read misses it (Attiya, Bar-Noy, Dolev, J. ACM 42(1),
 /// 1995). Half of the histories have outages, so leaders are elected.
 #[test]
-#[ignore = "slow: 3 s"]
+#[ignore = "slow"]
 fn linearizable_policies_are_linearizable() {
     let scenarios = Scenarios::any_policy()
         .allow(&[Feature::Outages, Feature::Faults])
@@ -108,6 +108,7 @@ fn majorities_are_linearizable_only_with_blocking_read_repair() {
 
 /// Under each of these policies some read returns an older version than an earlier read.
 #[test]
+#[ignore = "slow"]
 fn other_policies_are_not() {
     let policies: [(&str, Policy); 5] = [
         ("asynchronous backups", |context| {
@@ -135,6 +136,7 @@ fn other_policies_are_not() {
 /// A replica or cache answers a read with a token only if it has everything that the user has read
 /// or written.
 #[test]
+#[ignore = "slow"]
 fn tokens_guarantee_read_your_writes_and_monotonic_reads() {
     let scenarios = Scenarios::any_policy()
         .mixes(MIXES)

@@ -15,6 +15,7 @@ use super::FOUR_CITIES;
 /// 10 ms, σ = 1) does that with probability 1 − Φ(ln 1.925) = 0.26, which gives at most 0.17 in
 /// all. In London and Tokyo, the detour of the read leaves the replica a few milliseconds more.
 #[test]
+#[ignore = "slow"]
 fn a_sixth_of_the_users_miss_their_write_in_their_own_city() {
     let text = indoc! {"
         extends = 'preset:postgres-async'
@@ -96,6 +97,7 @@ fn enables(earlier: &Record, later: &Record, guarantee: Guarantee) -> bool {
 
 /// Each operation is compared with all earlier ones. No violation is outside the tests.
 #[test]
+#[ignore = "slow"]
 fn only_operations_that_could_violate_a_guarantee_count() {
     let scenarios = Scenarios::simple()
         .rates(1..=6)

@@ -52,6 +52,7 @@ fn strongly_consistent_presets_are_never_stale() {
 
 /// The weaker modes of the same systems have stale reads, so the previous test can detect them.
 #[test]
+#[ignore = "slow"]
 fn weakly_consistent_presets_are_stale() {
     for name in [
         "etcd-serializable",

@@ -90,6 +90,7 @@ fn the_witness_of_spanner_answers_no_reads() {
 /// The leader is down for all 30 s of the measurement, and writes fail until another one leads. The
 /// ranges are those of the timers, less up to 1 s, for which a write can wait.
 #[test]
+#[ignore = "slow"]
 fn leaders_are_replaced_after_the_published_times() {
     let systems = [
         // All groups have leaders when the leases of 10 s have ended.

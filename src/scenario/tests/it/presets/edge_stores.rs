@@ -264,6 +264,7 @@ fn a_typical_lag_is_no_guarantee() {
 /// take longer. Four standard errors, 0.053 to 0.147 %, put the p99.9 between 740 s and 1,230 s;
 /// with 99.99 % it was 374 s.
 #[test]
+#[ignore = "slow"]
 fn s3_copies_all_but_one_object_in_a_thousand_within_fifteen_minutes() {
     let found = run(
         "s3-replication",

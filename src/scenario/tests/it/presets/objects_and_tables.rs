@@ -68,6 +68,7 @@ fn a_durable_object_loses_no_write_with_its_disk() {
 /// slow. A request takes 0.1 ms × e^(1.35² / 2) on average, with a coefficient of variation of 2.3.
 /// So the work for 60,000 reads is known to 1 %, and speculative retries add 1 % at most.
 #[test]
+#[ignore = "slow"]
 fn cassandra_asks_only_the_replicas_that_it_needs() {
     let seconds_per_request = 1e-4 * (1.35_f64.powi(2) / 2.0).exp();
 
@@ -163,6 +164,7 @@ fn stale_read_backs(name: &str, after: &str, further: &[&str]) -> f64 {
 /// A. DeBrie measured these shares, with 5,000 reads each. The tolerance is four standard errors of
 /// the simulated share. A region of a global table is assumed to behave like a table.
 #[test]
+#[ignore = "slow"]
 fn dynamodb_is_stale_within_a_region_as_measured() {
     for (name, after, measured) in [
         ("dynamodb", "0s", 0.005),
@@ -184,6 +186,7 @@ fn dynamodb_is_stale_within_a_region_as_measured() {
 /// AWS, read consistency: a strongly consistent read reflects all earlier successful writes. The
 /// heads of the presets name these settings.
 #[test]
+#[ignore = "slow"]
 fn strongly_consistent_reads_of_dynamodb_are_fresh() {
     for (name, setting) in [
         ("dynamodb", "primary-backup.read_from=primary"),

@@ -69,7 +69,7 @@ fn failover(preset: &str, leader: &str) -> f64 {
 /// The first of two times that are uniform in T to 2 T has the density 1.41 / T at its median. So
 /// the median of 200 failovers of MongoDB has the standard error 0.21 s.
 #[test]
-#[ignore = "slow: 10 s"]
+#[ignore = "slow"]
 fn failovers_take_as_long_as_published() {
     for (preset, leader, published) in [
         ("mongodb-majority", "IAD", 10.0..12.0),

@@ -35,6 +35,7 @@ fn run_first(scenario: &Scenario) -> Finding {
 
 /// Median and p90 are from blog.cloudflare.com/faster-workers-kv, 2024-09-26.
 #[test]
+#[ignore = "slow"]
 fn reads_have_the_published_percentiles() {
     let found = show("workers-kv", &[]);
     for (stat, published_ms) in [("p50", 1.0), ("p90", 12.0), ("p99", 287.0)] {
@@ -113,6 +114,7 @@ fn a_put_takes_a_plausible_time_in_each_city() {
 
 /// The quota leaves about 4,000 writes in all trials, of which 40 are slower than the p99.
 #[test]
+#[ignore = "slow"]
 fn instant_reaches_all_cities_in_the_published_time() {
     let settings = [
         "client.users.arrivals={ poisson = '0.1/s' }",

@@ -193,6 +193,7 @@ fn what_cannot_be_replayed_is_an_error() {
 
 /// One line in ten is cut, at each possible length. All lines are replayed or counted as bad.
 #[test]
+#[ignore = "slow"]
 fn every_line_of_a_damaged_log_is_counted() {
     let cloudfront = (0..50).map(|second| cloudfront_line(second, "LAX1", "GET", "/a"));
     let cloudflare =

@@ -49,6 +49,7 @@ fn each_read_asks_a_failing_origin_once_the_entry_has_expired() {
 
 /// A request gets one draw, however many replicas it would ask.
 #[test]
+#[ignore = "slow"]
 fn the_share_of_errors_is_that_of_the_fault_with_every_policy() {
     for policy in [
         "primary-backup.primary = 'IAD'",

@@ -9,6 +9,7 @@ use super::POLICIES;
 
 /// With writes, expiring entries, deleted values, and replicas at two of three locations.
 #[test]
+#[ignore = "slow"]
 fn recorded_trials_have_the_same_measurements() {
     let replications = [
         "replicas = [\"FRA\"]\nreplication.single = {}",

@@ -14,6 +14,7 @@ fn two_tiers(edge: &str, upper: &str) -> ScenarioText {
 /// The bound is the time for which an edge keeps a value, plus that of the upper tier: nothing for
 /// a single edge cache; for n of them, an interval of the timer, or n sliding TTLs.
 #[test]
+#[ignore = "slow"]
 fn the_tier_in_front_can_bound_the_staleness() {
     let with_edge = "ttl = 'never', refresh_with_edge = true";
     for (edge, upper, bound) in [

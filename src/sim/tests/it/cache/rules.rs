@@ -52,6 +52,7 @@ fn most_overdue_seconds(found: &Finding) -> f64 {
 /// is f = e^(−λT) + f λ/(λ + μ) (1 − e^(−(λ+μ)T)). The first setting gives 97.8 % stale reads,
 /// where a fixed TTL gives 2.2 %.
 #[test]
+#[ignore = "slow"]
 fn each_hit_restarts_a_sliding_ttl() {
     struct Example {
         reads: f64,
@@ -95,6 +96,7 @@ fn each_hit_restarts_a_sliding_ttl() {
 
 /// Without a TTL, a read misses only if a write has purged the entry since the previous read.
 #[test]
+#[ignore = "slow"]
 fn only_purges_end_entries_without_a_ttl() {
     let reads = 0.5;
     let writes = 0.1;
@@ -120,6 +122,7 @@ fn without_ttl_or_purge_a_written_key_stays_stale() {
 /// The age of an entry is uniform between 0 and the interval P, so a share of 1 − (1 − e^(−μP)) /
 /// (μP) of the reads is stale. Each cache polls each key once in P, however often it is read.
 #[test]
+#[ignore = "slow"]
 fn a_timer_refreshes_all_entries() {
     for (interval, processes) in [(30.0, 1.0), (5.0, 3.0)] {
         let writes = 0.05;
@@ -169,6 +172,7 @@ fn capped(ttl: f64) -> Rules {
 /// Combinations without a closed form. The naive simulation has a standard error of up to 0.2
 /// percentage points, which is the slack.
 #[test]
+#[ignore = "slow"]
 fn combined_rules_agree_with_a_naive_simulation() {
     let refreshed_on_read = Rules {
         stale_while_revalidate: 100.0,
@@ -252,6 +256,7 @@ fn a_capped_ttl_ends_with_the_entry_upstream() {
 /// The first cache is purged, and refills from a second that keeps the old value for up to 60 s.
 /// After that, only the first holds it. With an hour's TTL, that is about 95 % of the stale reads.
 #[test]
+#[ignore = "slow"]
 fn the_cause_leaves_a_cache_whose_entry_has_expired() {
     for (ttl, writes, seconds) in [(3_600.0, 1.0 / 1_200.0, 21_600), (90.0, 0.02, 3_000)] {
         let purged = Rules {

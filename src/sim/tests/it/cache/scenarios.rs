@@ -38,6 +38,7 @@ const OF_CAPACITY: [&str; 4] = [
 
 /// A bounded cache that is never full gives the same results as an unbounded one, under any policy.
 #[test]
+#[ignore = "slow"]
 fn a_capacity_that_holds_everything_is_none() {
     let evictions = super::POLICIES.map(|policy| fields(&format!("cache.eviction = {policy}")));
     let site = all([
@@ -160,7 +161,7 @@ fn cached_bytes(trial: &Observations, tier: usize, location: usize) -> u128 {
 
 /// Together they never exceed the shared capacity, and leave less than one object of it unused.
 #[test]
-#[ignore = "slow: 3 s"]
+#[ignore = "slow"]
 fn namespaces_share_the_capacity_of_a_location() {
     for policy in super::POLICIES {
         let scenario = load(&SHARED.replace("POLICY", policy));

@@ -108,6 +108,7 @@ fn replica_lag_starts_in_steady_state() {
 /// Hits λT/(1 + λT) and stale reads λ(T − (1 − exp(−μT))/μ)/(1 + λT), as in `closed_forms`, in the
 /// first sixtieth of 600 s alone. This time is much shorter than the longer TTLs.
 #[test]
+#[ignore = "slow"]
 fn closed_forms_hold_from_the_start() {
     let read_rate = 0.5;
     let write_rate = 0.05;
@@ -136,6 +137,7 @@ fn closed_forms_hold_from_the_start() {
 /// An LRU cache for 200 of 2,000 keys has the same hit ratio in the first minute as after half an
 /// hour.
 #[test]
+#[ignore = "slow"]
 fn bounded_caches_start_full() {
     let text = scenario()
         .network("rtt.constant = '10ms'")

@@ -35,7 +35,7 @@ fn agrees_with(found: &Finding, hits: f64) {
 
 /// The cache holds 3 of 8 keys.
 #[test]
-#[ignore = "slow: 5 s"]
+#[ignore = "slow"]
 fn caches_of_three_keys_match_exact_hit_ratios() {
     agrees_with(&run(&scenario(8, 1.0, 3, "lru")), 0.535_615_335_901_961);
     agrees_with(
@@ -46,7 +46,7 @@ fn caches_of_three_keys_match_exact_hit_ratios() {
 
 /// The cache holds 4 of 10 keys.
 #[test]
-#[ignore = "slow: 5 s"]
+#[ignore = "slow"]
 fn caches_of_four_keys_match_exact_hit_ratios() {
     agrees_with(
         &run_by(Execution::General, &scenario(10, 0.8, 4, "lru")),
@@ -60,7 +60,7 @@ fn caches_of_four_keys_match_exact_hit_ratios() {
 
 /// The cache holds 500 of 10,000 keys; Che's approximation of LRU within 0.003.
 #[test]
-#[ignore = "slow: 7 s"]
+#[ignore = "slow"]
 fn large_caches_match_known_hit_ratios() {
     let lru = run(&scenario(10_000, 0.8, 500, "lru"));
     agrees_but_for(

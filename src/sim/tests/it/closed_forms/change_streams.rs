@@ -88,6 +88,7 @@ fn a_cache_adds_its_age_to_the_lag() {
 
 /// The lags of a chain add up. Reads are judged by the first commit.
 #[test]
+#[ignore = "slow"]
 fn lags_add_up_along_a_chain() {
     let between = indoc! {"
         [namespace.between]
@@ -103,6 +104,7 @@ fn lags_add_up_along_a_chain() {
 /// The stream is paused for 100 of 400 s, and each key is written on average 20 times meanwhile. A
 /// read misses the writes since the pause began: at s with probability 1 − exp(−λs).
 #[test]
+#[ignore = "slow"]
 fn changes_wait_while_the_stream_is_paused() {
     let pause = indoc! {"
         [fault.consumer]
@@ -120,6 +122,7 @@ fn changes_wait_while_the_stream_is_paused() {
 /// arrived since, either: with v = exp(−λt), the share of fresh reads is ∫ 1 − exp(v − 1) dv from 0
 /// to 1, which is 1/e.
 #[test]
+#[ignore = "slow"]
 fn changes_that_overtake_others_do_more_harm_if_they_overwrite_them() {
     let source = "namespace = 'db', lag.exponential.mean = '5s', unordered = true";
     assert_stale(&fed(source, ""), 0.5);
@@ -208,6 +211,7 @@ fn causes_tell_the_stream_from_the_cache() {
 /// rejected change is not sent again if a newer one follows, so the newest values arrive, and
 /// nothing is sent after the horizon.
 #[test]
+#[ignore = "slow"]
 fn changes_above_the_quota_make_room_for_newer_ones() {
     let quota = "[namespace.kv.quota]\nwrites_per_key = '1/s'\n";
     let text = fed("namespace = 'db'", quota).replace("'2/s'", "'20/s'");

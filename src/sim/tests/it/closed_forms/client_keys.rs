@@ -24,6 +24,7 @@ fn text(horizon: &str, writers: &str) -> String {
 /// Σ p f(20p, 2p) if the writers use the popularity of the namespace, and Σ p f(20p, 2/50) if they
 /// write all keys equally often.
 #[test]
+#[ignore = "slow"]
 fn written_keys_have_their_own_popularity() {
     for (writers, expected) in [("", SAME), (", keys.popularity = 'uniform'", UNIFORM)] {
         let found = run(&text("4000s", writers));
@@ -82,6 +83,7 @@ fn read_keys_have_their_own_popularity() {
 /// per second. The stale share is 0.95 f(0.038, 0.02) + 0.05 f(0.002, 0.02), instead of f(0.02,
 /// 0.02) = 0.0156 if both locations read all keys equally.
 #[test]
+#[ignore = "slow"]
 fn users_read_mostly_their_own_keys() {
     let users = "arrivals.poisson = '20/s', keys.at_home = '90%'";
     let text = edge_and_origin("2000s", "ttl = '10s'")

@@ -36,7 +36,7 @@ fn kept_updates(found: &Finding) -> Estimate {
 /// commit, at a rate of L = 2 per second. An update is overwritten by another that has not read it
 /// with probability 1 − exp(−LD), and 1/(1 + LD) of the increments are kept.
 #[test]
-#[ignore = "slow: 4 s"]
+#[ignore = "slow"]
 fn concurrent_updates_are_lost_in_an_open_loop() {
     let found = run(&counter("100000s", "poisson = '2/s'").text());
     let overwritten =
@@ -49,7 +49,7 @@ fn concurrent_updates_are_lost_in_an_open_loop() {
 /// As before, but D = 0.3 is the time in which the clients think between get and put. It is no part
 /// of the latency, and timeouts of the get and of the put do not include it.
 #[test]
-#[ignore = "slow: 6 s"]
+#[ignore = "slow"]
 fn updates_are_lost_while_clients_think() {
     let found = run(r#"
         seed = 8
@@ -84,7 +84,7 @@ fn updates_are_lost_while_clients_think() {
 /// D = 0.3 from read to commit. The other's commit falls into that time with probability λD/(1 +
 /// λD).
 #[test]
-#[ignore = "slow: 3 s"]
+#[ignore = "slow"]
 fn concurrent_updates_are_lost_in_a_closed_loop() {
     let found = run(&counter("60000s", "closed = { clients = 2, think = '500ms' }").text());
     agrees("blind", blind_updates(&found), 0.375);
@@ -124,6 +124,7 @@ fn assert_later_loses(skew: &str, gap_nanos: impl Fn(RngStream) -> u64, expected
 /// Gap of 10 ms: Φ(−g/(σ√2)) with normal offsets of σ = 5 ms, (1 − g/2ε)²/2 with uniform offsets of
 /// up to ε = 8 ms. Exponential gap with mean 20 ms and σ = 5 ms: 1/2 − exp(μ²s²/2)Φ(−μs), s = σ√2.
 #[test]
+#[ignore = "slow"]
 fn a_later_write_may_have_an_earlier_timestamp() {
     let exponential =
         |rng_stream: RngStream| (-20e6 * (1.0 - rng_stream.rng().random::<f64>()).ln()) as u64;

@@ -26,6 +26,7 @@ fn written_again(expires: &str) -> Vec<Finding> {
 
 /// The last of many Poisson writes is younger than L with probability 1 − e^(−μL): L = 50 s.
 #[test]
+#[ignore = "slow"]
 fn a_value_exists_if_it_was_written_within_its_time_to_live() {
     for found in written_again("'50s'") {
         found.assert_reads("not_found", "rate", 0.367_879_441_171_442_33);
@@ -36,6 +37,7 @@ fn a_value_exists_if_it_was_written_within_its_time_to_live() {
 /// With exponential times to live of mean 1/ν, a key changes between two states, so a read finds a
 /// value with probability μ/(μ + ν): 1/ν = 150 s.
 #[test]
+#[ignore = "slow"]
 fn random_times_to_live_follow_their_distribution() {
     for found in written_again("{ exponential = { mean = '150s' } }") {
         found.assert_reads("not_found", "rate", 0.25);

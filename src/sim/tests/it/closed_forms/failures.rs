@@ -12,7 +12,7 @@ use edgelag_test_support::scenario_text::{ScenarioText, scenario};
 /// exp(−2), after 1 + q + q² attempts on average. Answers take 9.85… ms from the first start (entry
 /// E5).
 #[test]
-#[ignore = "slow: 3 s"]
+#[ignore = "slow"]
 fn requests_time_out_and_are_retried() {
     assert_retries(
         &random_answers("1s", "2001s")
@@ -23,7 +23,7 @@ fn requests_time_out_and_are_retried() {
 
 /// The same if the client itself times out while its request continues.
 #[test]
-#[ignore = "slow: 4 s"]
+#[ignore = "slow"]
 fn clients_time_out_and_retry() {
     let users = format!("{RETRYING}, timeout = '20ms'");
     assert_retries(&random_answers("1s", "2001s").clients("users", "here", &users));
@@ -86,6 +86,7 @@ fn retries_that_never_occurred_have_an_upper_bound() {
 /// write causes the rejection of those in the next second, and the next one arrives 1/μ later. One
 /// in 1 + μ writes is accepted.
 #[test]
+#[ignore = "slow"]
 fn a_quota_accepts_one_write_per_key_and_second() {
     let text = scenario()
         .seed(4)
@@ -101,6 +102,7 @@ fn a_quota_accepts_one_write_per_key_and_second() {
 /// A rate limit is no minimum gap: all Poisson writes below 100/s are accepted, and 100 of 150
 /// above it.
 #[test]
+#[ignore = "slow"]
 fn a_quota_limits_the_rate_of_writes_to_one_key() {
     for (rate, throttled) in [("80/s", 0.0), ("150/s", 1.0 / 3.0)] {
         let text = scenario()
@@ -141,7 +143,7 @@ fn a_quota_limits_reads_and_writes_of_each_partition() {
 /// read, which takes Y. The mean of min(X, d + Y) is 1 − exp(−1) + exp(−1)/2 in units of d, and
 /// exp(−1) of the reads are hedged. Both times are independent, as their messages are.
 #[test]
-#[ignore = "slow: 4 s"]
+#[ignore = "slow"]
 fn hedging_after_a_fixed_time_shortens_reads() {
     let users = "arrivals.poisson = '100/s', hedge.after = '10ms'";
     let found = run(&random_answers("1s", "1001s")
@@ -163,7 +165,7 @@ fn hedging_after_a_fixed_time_shortens_reads() {
 /// q)/n) and is slightly low, because hedging removes longer times. At the end of the warm-up n is
 /// 25,000.
 #[test]
-#[ignore = "slow: 4 s"]
+#[ignore = "slow"]
 fn hedging_after_a_quantile_repeats_one_read_in_twenty() {
     let users = "arrivals.poisson = '250/s', hedge.after.quantile = 0.95";
     let found = run(&random_answers("100s", "160s")

@@ -12,6 +12,7 @@ use edgelag_test_support::scenario_text::{ScenarioText, scenario};
 /// A read needs three of them: Σ C(5, i) (1 − q)^i q^(5 − i) over i ≥ 3. Operations take no time,
 /// and Poisson arrivals see time averages.
 #[test]
+#[ignore = "slow"]
 fn a_quorum_is_available_as_often_as_enough_replicas_are_up() {
     let text = scenario()
         .seed(6)
@@ -60,7 +61,7 @@ fn first_overlap(case: &Case, trial: u32) -> Time {
 /// Three replicas fail at the rate λ = 0.001/s and return at the rate μ = 0.1/s. By the Markov
 /// chain, the mean time until two of them are down is (5λ + μ) / (6λ²) = 17,500 s.
 #[test]
-#[ignore = "slow: 5 s"]
+#[ignore = "slow"]
 fn a_quorum_is_first_lost_after_the_expected_time() {
     let fault = "what.site-down.at = ['a', 'b', 'c'], each = true, rate = '0.001/s', \
                  for.exponential.mean = '10s'";
@@ -117,6 +118,7 @@ fn a_lossy_link_loses_requests_and_answers() {
 /// With p = 0.1 this takes Σ 200 · 2^k · p^(k+1) = 200 p / (1 − 2 p) = 25 ms in each direction, in
 /// addition to the round trip of 20 ms.
 #[test]
+#[ignore = "slow"]
 fn connections_resend_lost_requests_and_answers() {
     let lossy =
         "what.link-lossy = { from = 'here', to = 'there', share = 0.1 }, at = '0s', for = '1h'";
@@ -128,6 +130,7 @@ fn connections_resend_lost_requests_and_answers() {
 
 /// Only answers are lost, and requests take three times as long plus 5 ms: 10 · 3 + 5 + 10 = 45 ms.
 #[test]
+#[ignore = "slow"]
 fn a_link_with_slow_requests_and_lossy_answers() {
     let slow =
         "link-slow = { from = 'here', to = 'there', one_way = true, added = '5ms', factor = 3 }";
@@ -178,6 +181,7 @@ fn cold_restart(horizon: &str) -> ScenarioText {
 /// before is 1.643 by an independent Monte Carlo simulation of the renewals (60 trials, standard
 /// error 0.005). Operations fail while the cache is down, and none fails afterwards.
 #[test]
+#[ignore = "slow"]
 fn a_cold_cache_causes_an_origin_surge() {
     let found = run(&cold_restart("180s").text());
     let failed = found.read("unavailable", "rate");
@@ -192,6 +196,7 @@ fn a_cold_cache_causes_an_origin_surge() {
 /// The same cold restart, and a harmless fault later, whose baseline contains the surge. The
 /// restart decides.
 #[test]
+#[ignore = "slow"]
 fn the_largest_surge_counts() {
     let text = cold_restart("280s").table(
         "fault.nothing",

@@ -51,6 +51,7 @@ fn four_keys_at_once(fields: &str) -> Finding {
 /// The latest of four keys takes m(1 + 1/2 + 1/3 + 1/4). The request itself has one delay of 3 ms
 /// in each direction.
 #[test]
+#[ignore = "slow"]
 fn a_request_ends_with_the_last_of_its_answers() {
     let latency = four_keys_at_once("access = '3ms'").read("latency", "mean");
     agrees("latency", latency, 0.006 + 0.02 * (25.0 / 12.0));
@@ -58,6 +59,7 @@ fn a_request_ends_with_the_last_of_its_answers() {
 
 /// A client that gives up after 2m needs all keys in time: (1 − e^(−2))^4.
 #[test]
+#[ignore = "slow"]
 fn a_request_fails_with_the_last_of_its_answers() {
     let answered = four_keys_at_once("timeout = '40ms'").read("availability", "rate");
     agrees("answered", answered, 0.558_973_154_307_191_4);

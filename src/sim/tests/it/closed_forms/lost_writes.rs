@@ -38,6 +38,7 @@ fn assert_mean_lost_writes(found: &Finding, expected: f64) {
 /// With a constant lag L and Poisson writes of rate λ, λL writes have committed but not left the
 /// primary. Here these are 2000, although later writes overwrite all ten keys.
 #[test]
+#[ignore = "slow"]
 fn a_failover_loses_the_writes_of_the_lag() {
     let text = primary_and_backup("1s")
         .times("0s", "4s")

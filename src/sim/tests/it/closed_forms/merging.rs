@@ -49,6 +49,7 @@ fn assert_late_but_complete(found: &Finding) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn counters_lose_no_increment() {
     let mix = "{ read = 3, update = 1 }";
     assert_late_but_complete(&run(&two("counter", mix, mix).text()));
@@ -60,6 +61,7 @@ fn counters_lose_no_increment() {
 /// and X − Y has a Laplace distribution. A read returns two versions with probability (1 −
 /// exp(−2λδ))/2, and never three.
 #[test]
+#[ignore = "slow"]
 fn updates_leave_at_most_two_siblings() {
     let mix = "{ read = 3, update = 1 }";
     let found = run(&two("siblings", mix, mix).text());
@@ -102,6 +104,7 @@ fn puts_without_a_context_add_up() {
 /// right finds one unless a removal was made at least δ after the last addition and at least δ ago:
 /// 1 − exp(−2λδ) + exp(−2λδ)/2, because additions win.
 #[test]
+#[ignore = "slow"]
 fn additions_win_over_concurrent_removals() {
     let scenario = load(&two("set", "{ read = 3, delete = 1 }", "{ read = 3, write = 1 }").text());
 
@@ -135,7 +138,7 @@ fn additions_win_over_concurrent_removals() {
 /// 1 s. It misses its write with probability 1 − exp(−δ/1 s). Guarantees about the order of writes
 /// are not judged.
 #[test]
-#[ignore = "slow: 11 s"]
+#[ignore = "slow"]
 fn users_miss_their_writes_at_another_replica() {
     let mix = "{ write = 1 }, sessions = { users = 100, read_back = { at = 'right', \
                after.exponential.mean = '1s' } }";

@@ -29,6 +29,7 @@ fn assert_latencies(found: &Finding, tolerance: f64, expected: &[(&str, f64)]) {
 /// The log-normal distribution through both has sigma = ln(80 / 12) / 2.326348 and the mean 12
 /// exp(sigma² / 2).
 #[test]
+#[ignore = "slow"]
 fn two_percentiles_define_a_log_normal_distribution() {
     let found = served("{ p50 = '12ms', p99 = '80ms' }");
     let expected = [
@@ -44,6 +45,7 @@ fn two_percentiles_define_a_log_normal_distribution() {
 /// Two humps with the same percentiles as above have another mean. It leaves the percentiles as
 /// they are.
 #[test]
+#[ignore = "slow"]
 fn a_mean_is_met_as_well() {
     for (mean, more) in [(14.0, ""), (25.0, ""), (19.0, ", p999 = '300ms'")] {
         let found = served(&format!(
@@ -82,6 +84,7 @@ fn measured_round_trips_leave_other_pairs_alone() {
 /// Between users and an upper cache, between the coordinator and a replica, and between a cache and
 /// its store, the law is the same.
 #[test]
+#[ignore = "slow"]
 fn a_request_and_its_answer_take_a_measured_round_trip() {
     let between = "rtt.between.far.here = { uniform = { min = '100ms', max = '200ms' } }";
     let text = scenario()

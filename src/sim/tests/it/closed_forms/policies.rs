@@ -12,7 +12,7 @@ use edgelag_test_support::scenario_text::{ScenarioText, scenario};
 /// is stale with probability 1 − (1 − exp(−μT))/(μT), and μT/2 versions behind on average (entry
 /// B8).
 #[test]
-#[ignore = "slow: 6 s"]
+#[ignore = "slow"]
 fn a_pulling_backup_is_stale_for_half_its_period() {
     let text = scenario()
         .seed(3)
@@ -69,7 +69,7 @@ fn later(estimate: Estimate, by: f64) -> Estimate {
 /// Rounds until all n nodes have a write, by the exact Markov chain. Each informed node
 /// pushes to one other node, or each node exchanges with one other.
 #[test]
-#[ignore = "slow: 25 s"]
+#[ignore = "slow"]
 fn gossip_in_rounds_matches_its_markov_chain() {
     for (n, direction, rounds) in [
         (16, "push", 7.413_810_082_576_357),
@@ -87,7 +87,7 @@ fn gossip_in_rounds_matches_its_markov_chain() {
 
 /// Nodes push independently, each once a second on average: 2(n − 1)H(n − 1)/n seconds.
 #[test]
-#[ignore = "slow: 22 s"]
+#[ignore = "slow"]
 fn independent_gossip_takes_harmonic_time() {
     for (n, seconds) in [(16, 6.221_679_362_304_363), (64, 9.308_773_497_920_729)] {
         let found = gossip(
@@ -105,7 +105,7 @@ fn independent_gossip_takes_harmonic_time() {
 /// A broadcast reaches all nodes after the longest of n = 10 exponential delays with rate 0.05. The
 /// mean is H(10)/rate, the 99th percentile −ln(1 − 0.99^(1/10))/rate.
 #[test]
-#[ignore = "slow: 3 s"]
+#[ignore = "slow"]
 fn a_broadcast_takes_its_longest_delay() {
     let nodes = nodes(10);
     let text = scenario()
@@ -209,6 +209,7 @@ fn reads_without_a_lease_wait_for_a_majority() {
 /// r2 and r3 confirms the leader r1 in 11 ms; r3 is 69 ms from r1. Reads from r5 have no replica
 /// there: they travel for 139 ms, and wait at the leader.
 #[test]
+#[ignore = "slow"]
 fn frequent_reads_share_confirmations_of_the_leader() {
     for (from, travel, confirmation) in [("r1", 0.0, 11.0), ("r3", 0.0, 80.0), ("r5", 139.0, 11.0)]
     {

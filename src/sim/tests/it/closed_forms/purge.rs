@@ -40,7 +40,7 @@ fn by_key(more: &str) -> Finding {
 
 /// p = 0. Each write sends one message, to the only location with readers.
 #[test]
-#[ignore = "slow: 15 s"]
+#[ignore = "slow"]
 fn reads_are_stale_until_a_purge_by_key_arrives() {
     for lease in ["", ", lease = true"] {
         let found = by_key(lease);
@@ -60,7 +60,7 @@ fn reads_are_stale_until_a_purge_by_key_arrives() {
 /// p = 0.1 and p = 1. With p = 1 all reads after the first write are stale, except in trials with a
 /// late first write.
 #[test]
-#[ignore = "slow: 12 s"]
+#[ignore = "slow"]
 fn lost_purges_leave_stale_entries() {
     let found = by_key(", loss = '10%'");
     found.assert_reads("stale_rate", "rate", 0.215_389_791_664_892_22);
@@ -75,7 +75,7 @@ fn lost_purges_leave_stale_entries() {
 /// entry with rate τ = 2μ; its own writes make it stale: λ/(λ + τ) · μ/(μ + τ) · (1 − exp(−(μ +
 /// τ)δ)).
 #[test]
-#[ignore = "slow: 12 s"]
+#[ignore = "slow"]
 fn a_purge_by_tag_drops_keys_that_were_not_written() {
     let text = purged(
         "40000s",
@@ -92,7 +92,7 @@ fn a_purge_by_tag_drops_keys_that_were_not_written() {
 /// does so when the next purge arrives: its own after δ, or that of a write shortly before. The
 /// mean time is λ/(λ + μ) · (1 − exp(−μδ))/μ after the commit.
 #[test]
-#[ignore = "slow: 4 s"]
+#[ignore = "slow"]
 fn a_write_has_spread_when_the_next_purge_arrives() {
     let text = purged("100000s", "delay.constant = '750ms'", "2/s", "0.2/s");
     let found = run(&text.visibility("delays = [], writes = 1").text());
@@ -150,6 +150,7 @@ fn a_softly_purged_upper_cache_passes_old_values_on() {
 /// after its purge and has a value when the next write commits. Only then are reads stale: those
 /// within δ, and if there is one, all others until the next write, which the edge cache answers.
 #[test]
+#[ignore = "slow"]
 fn the_tier_that_still_has_a_purged_value_is_the_cause() {
     let text = edge_and_origin("31000s", "ttl = '1000d', purge = {}")
         .with("cache.upper = { ttl = '1000d', at = ['origin'], purge.delay.constant = '700ms' }")

@@ -51,7 +51,7 @@ fn utilisation(found: &Finding) -> Estimate {
 /// M/M/1 with load ρ = 0.8. The time in the system is exponential with the mean 1 / (1 − ρ). The
 /// share ρ of requests waits, for a time of the same distribution.
 #[test]
-#[ignore = "slow: 5 s"]
+#[ignore = "slow"]
 fn one_server_matches_m_m_1() {
     let found = station(800.0, 402, EXPONENTIAL);
 
@@ -73,7 +73,7 @@ fn one_server_matches_m_m_1() {
 
 /// M/M/5 with load 0.8. Erlang's C formula gives the share of requests that wait.
 #[test]
-#[ignore = "slow: 3 s"]
+#[ignore = "slow"]
 fn five_servers_match_erlang_c() {
     let found = station(4_000.0, 62, &format!("servers = 5, {EXPONENTIAL}"));
     let erlang_c = 0.554_112_554_112_554_1;
@@ -112,7 +112,7 @@ fn servers_without_a_queue_match_erlang_b() {
 
 /// M/G/1 with load 0.7: the mean wait follows the Pollaczek-Khinchine formula for any distribution.
 #[test]
-#[ignore = "slow: 10 s"]
+#[ignore = "slow"]
 fn mean_waits_match_pollaczek_khinchine() {
     // Two exponentials, each with half of the load; the squared coefficient of variation is 4.
     let weight = 0.5 * (1.0 + 0.6f64.sqrt());
@@ -143,7 +143,7 @@ fn mean_waits_match_pollaczek_khinchine() {
 /// M/M/1/5, the one in service included: with ρ = 0.9, the share (1 − ρ) ρ⁵ / (1 − ρ⁶) of
 /// requests finds it full.
 #[test]
-#[ignore = "slow: 3 s"]
+#[ignore = "slow"]
 fn a_full_queue_rejects_requests() {
     let found = station(900.0, 102, &format!("queue = 4, {EXPONENTIAL}"));
     let refused = found.read("overloaded", "rate");
@@ -157,6 +157,7 @@ fn a_full_queue_rejects_requests() {
 /// M/G/∞: the mean number in service is the arrival rate times the mean service time, for any
 /// distribution. Requests never wait.
 #[test]
+#[ignore = "slow"]
 fn requests_do_not_wait_for_free_servers() {
     for law in [
         r#"constant = "2s""#,

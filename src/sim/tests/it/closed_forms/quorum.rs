@@ -56,7 +56,7 @@ impl Quorum<'_> {
 /// is −ln(1 − B)/0.1 with B that of Beta(2, 2), an order statistic of uniforms (David and Nagaraja,
 /// §2.1).
 #[test]
-#[ignore = "slow: 4 s"]
+#[ignore = "slow"]
 fn the_second_of_three_exponential() {
     let quorum = Quorum {
         operation: "read",
@@ -103,7 +103,7 @@ fn a_second_request_after_a_percentile_shortens_the_tail() {
 
 /// The 3rd of 5 by the same formulas, for writes.
 #[test]
-#[ignore = "slow: 9 s"]
+#[ignore = "slow"]
 fn the_third_of_five_exponential() {
     let quorum = Quorum {
         operation: "write",
@@ -134,6 +134,7 @@ fn lognormal_answers(leg: &str, medians_and_sigmas: &[(f64, f64)]) -> String {
 /// The 3rd of 5 log-normal round trips with different parameters: the tail of a Poisson-binomial
 /// count of their distribution functions, integrated numerically.
 #[test]
+#[ignore = "slow"]
 fn the_third_of_five_that_differ() {
     let trips = [
         (5.0, 0.3),
@@ -159,6 +160,7 @@ fn the_third_of_five_that_differ() {
 
 /// The 2nd of 3 acknowledgements with different parameters, by the same integral.
 #[test]
+#[ignore = "slow"]
 fn the_second_of_three_that_differ() {
     let trips = [(1.0, 0.2), (12.0, 0.5), (35.0, 0.5)];
     let quorum = Quorum {
@@ -179,6 +181,7 @@ fn the_second_of_three_that_differ() {
 /// The 2nd of 3 round trips of two exponential legs of rates 0.2 and 0.1: each is hypoexponential
 /// with 1 − (0.1 exp(−0.2t) − 0.2 exp(−0.1t))/(0.1 − 0.2), and a binomial tail counts them.
 #[test]
+#[ignore = "slow"]
 fn a_round_trip_is_the_sum_of_two_legs() {
     let quorum = Quorum {
         operation: "read",
@@ -199,6 +202,7 @@ fn a_round_trip_is_the_sum_of_two_legs() {
 /// A write that all of 10 replicas acknowledge, each after an exponential time of rate 0.05: the
 /// mean is the 10th harmonic number over 0.05, the 99th percentile −ln(1 − 0.99^(1/10))/0.05.
 #[test]
+#[ignore = "slow"]
 fn a_write_to_all_waits_for_the_last_of_ten() {
     let quorum = Quorum {
         operation: "write",

@@ -18,7 +18,7 @@ use super::{edge_and_origin, random_quorums};
 /// The time E from the write until the entry expires is uniform up to T. The edge returns the write
 /// from then on. An entry exists in 30 of 31 cases, so the old value lasts 30/31 · T/2 on average.
 #[test]
-#[ignore = "slow: 4 s"]
+#[ignore = "slow"]
 fn a_user_misses_its_own_write_behind_a_ttl() {
     for (after, expected) in [
         ("constant = '10s'", 0.806_451_612_903_225_8),
@@ -45,7 +45,7 @@ fn a_user_misses_its_own_write_behind_a_ttl() {
 /// (C(N−W, R)/C(N, R))^(1+g) (PBS, k-staleness of non-expanding quorums, k = 1 + g). Other clients
 /// write once a second, the user every 4 s.
 #[test]
-#[ignore = "slow: 8 s"]
+#[ignore = "slow"]
 fn a_user_misses_its_own_write_at_random_quorums() {
     struct Example {
         n: usize,
@@ -100,7 +100,7 @@ fn a_user_misses_its_own_write_at_random_quorums() {
 /// older version with probability (C(N−W, R)/C(N, R))^(1+g) (PBS, monotonic reads, where g is the
 /// ratio of write and read rates).
 #[test]
-#[ignore = "slow: 7 s"]
+#[ignore = "slow"]
 fn monotonic_reads_fail_at_random_quorums() {
     let text = random_quorums(3, 1, 1)
         .times("0s", "120000s")

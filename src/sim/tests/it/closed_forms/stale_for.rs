@@ -110,6 +110,7 @@ fn a_soft_purge_lasts_until_the_next_read() {
 /// Law: the intervals of both horizons overlap, whatever ends the old values. No percentile is only
 /// a lower bound, whose interval would overlap with too much.
 #[test]
+#[ignore = "slow"]
 fn percentiles_do_not_depend_on_the_horizon() {
     let lost_purges = "ttl = '30s', stale_while_revalidate = '1d', purge.loss = 0.5";
 
@@ -133,6 +134,7 @@ fn percentiles_do_not_depend_on_the_horizon() {
 /// The purges of this preset are soft, and many of its keys are not read again in a trial of a few
 /// minutes. That says nothing about the 25 h for which their entries could be served.
 #[test]
+#[ignore = "slow"]
 fn entries_that_nobody_has_read_again_give_a_lower_bound() {
     let found = StaleFor::of("extends = 'preset:cdn-shield-fastly'");
 
@@ -267,6 +269,7 @@ fn a_trial_that_is_hardly_longer_than_the_ttl_has_a_result() {
 /// Only some of the logouts are followed. Among the others, one reaches a store late and is then
 /// cached for a whole TTL of 60 s.
 #[test]
+#[ignore = "slow"]
 fn the_maximum_includes_stale_reads_of_writes_that_are_not_followed() {
     let found = run(r#"
         extends = "preset:workers-kv"

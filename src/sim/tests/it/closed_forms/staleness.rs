@@ -89,7 +89,7 @@ fn lag(found: &Finding, known: &[f64]) {
 /// λI(T)/(1 + λT); P(lag = k | hit) = P(Gamma(k + 1) ≤ μT)/(μT); P(overdue > s | hit) = I(T − s)/T;
 /// with λ = 0.5, μ = 0.05, T = 60.
 #[test]
-#[ignore = "slow: 24 s"]
+#[ignore = "slow"]
 fn a_long_ttl_makes_two_thirds_of_the_reads_stale() {
     assert_instant_fetches(&Known {
         horizon: 8_000_000,
@@ -120,7 +120,7 @@ fn a_long_ttl_makes_two_thirds_of_the_reads_stale() {
 
 /// λ = 10, μ = 1, T = 1.
 #[test]
-#[ignore = "slow: 13 s"]
+#[ignore = "slow"]
 fn a_short_ttl_makes_one_third_of_the_reads_stale() {
     assert_instant_fetches(&Known {
         horizon: 60_000,
@@ -162,7 +162,7 @@ fn with_legs(cache: &str, legs: &str) -> Finding {
 /// Staleness is relative to the commits at the start of the read: λI(T + d2)/(1 + λ(d1 + d2 + T))
 /// of the reads are stale.
 #[test]
-#[ignore = "slow: 5 s"]
+#[ignore = "slow"]
 fn constant_delays_of_a_fetch_change_the_stale_share() {
     let found = with_legs("ttl = '5s'", "request = '50ms', response = '80ms'");
     found.assert_reads("stale_rate", "rate", 0.335_737_307_765_086_65);
@@ -175,7 +175,7 @@ fn constant_delays_of_a_fetch_change_the_stale_share() {
 
 /// The same with the TTL counted from the time the origin was read: λI(T)/(1 + λ(d1 + T)).
 #[test]
-#[ignore = "slow: 5 s"]
+#[ignore = "slow"]
 fn a_ttl_from_the_origin_read_gives_fewer_stale_reads() {
     let found = with_legs(
         "ttl = '5s', ttl_from = 'origin'",
@@ -187,7 +187,7 @@ fn a_ttl_from_the_origin_read_gives_fewer_stale_reads() {
 /// Exponential legs with means m1 = 0.1 and m2 = 0.2: λ(T + m2 − (1 − exp(−μT)/(1 + μ m2))/μ)/(1 +
 /// λ(m1 + m2 + T)).
 #[test]
-#[ignore = "slow: 5 s"]
+#[ignore = "slow"]
 fn random_delays_of_a_fetch_change_the_stale_share() {
     let legs = "request.exponential.mean = '100ms', response.exponential.mean = '200ms'";
     let found = with_legs("ttl = '5s'", legs);
@@ -202,7 +202,7 @@ fn random_delays_of_a_fetch_change_the_stale_share() {
 /// Zipf reads and writes alike, p ~ i^-0.9 of 1,000 keys, λ = 50, μ = 5, T = 30: Σ p · λpI(T)/(1 +
 /// λpT) with I at the rate μp of each key.
 #[test]
-#[ignore = "slow: 3 s"]
+#[ignore = "slow"]
 fn stale_reads_of_zipf_keys_add_up() {
     let text = edge_and_origin("6000s", "ttl = '30s'")
         .keys("count = 1000, popularity.zipf = 0.9")
@@ -216,7 +216,7 @@ fn stale_reads_of_zipf_keys_add_up() {
 /// A backup receives each write δ = 2 after its commit at the primary, μ = 0.1. Reads there miss a
 /// Poisson number of versions with mean μδ and are stale with probability 1 − exp(−μδ).
 #[test]
-#[ignore = "slow: 9 s"]
+#[ignore = "slow"]
 fn a_backup_lacks_the_writes_of_its_delay() {
     let text = scenario()
         .seed(20)

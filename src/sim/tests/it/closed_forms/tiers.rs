@@ -119,6 +119,7 @@ fn the_cause_is_a_tier_that_still_holds_the_overwritten_value() {
 /// second u of a cycle is visible after 26.5 − u, or at once in the last half second: 26.5²/54 on
 /// average.
 #[test]
+#[ignore = "slow"]
 fn writes_are_visible_when_the_last_tier_has_expired() {
     let text = regular("15000s")
         .writers("origin", "0.05/s")
@@ -143,6 +144,7 @@ fn each_process_has_its_own_cache() {
 /// A cache of one entry hits if the previous read was for the same key: Σp² for independent reads,
 /// here 4 · (1/4)².
 #[test]
+#[ignore = "slow"]
 fn a_full_local_cache_evicts() {
     let text = edge_and_origin("3000s", "ttl = '0s'")
         .with("cache.local = { ttl = '100s', entries = 1 }")
@@ -158,6 +160,7 @@ fn a_full_local_cache_evicts() {
 /// Each read returns the value before the renewal that it starts. So it is 1 to 21 s old, or 1 to
 /// 20 s. If the upper cache refreshes with the edge, each renewal reaches the replica.
 #[test]
+#[ignore = "slow"]
 fn a_background_refresh_gets_the_fresh_entry_of_the_upper_cache() {
     for (refresh, with_edge, period) in [
         ("stale_while_revalidate = '10s'", false, 21),

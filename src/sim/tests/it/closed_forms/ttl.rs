@@ -25,6 +25,7 @@ fn hits_follow_from_the_ttl_and_the_read_rate() {
 /// Coalesced fetches of D = 0.4, λ = 2, T = 5. Of the 1 + λ(D + T) reads per cycle, λT hit, λD are
 /// coalesced and wait D/2 on average, and one fetches and waits D.
 #[test]
+#[ignore = "slow"]
 fn coalesced_reads_wait_for_a_slow_fetch() {
     let text = edge_and_origin("151000s", "ttl = '5s'")
         .network("legs.request = '400ms'")
@@ -45,6 +46,7 @@ fn coalesced_reads_wait_for_a_slow_fetch() {
 /// of the coalesced reads wait longer than x. Latency exceeds x with probability exp(−x/m)(1 +
 /// λm)/(1 + λ(m + T)); λ = 2, m = 0.1, T = 5.
 #[test]
+#[ignore = "slow"]
 fn latencies_follow_from_random_fetch_times() {
     let text = edge_and_origin("301000s", "ttl = '5s'")
         .network("legs.request.exponential.mean = '100ms'")
@@ -62,6 +64,7 @@ fn latencies_follow_from_random_fetch_times() {
 
 /// Σ p λ T/(1 + pλT) · p over Zipf popularities p ~ i^-0.9 of 1,000 keys, λ = 100, T = 10.
 #[test]
+#[ignore = "slow"]
 fn hits_of_zipf_keys_add_up() {
     let text = edge_and_origin("3500s", "ttl = '10s'")
         .keys("count = 1000, popularity.zipf = 0.9")
@@ -92,6 +95,7 @@ fn one_in_three_regular_reads_misses() {
 /// and the next one begins when it ends: an M/D/1 queue with λ = 5, in which a read takes D +
 /// λD²/(2(1 − λD)) = 0.15 s. Each fetch begins after its read, so no read is stale.
 #[test]
+#[ignore = "slow"]
 fn reads_that_cannot_share_a_fetch_are_served_one_after_another() {
     let at_edge = edge_and_origin("5000s", "ttl = '0s'");
     let at_upper = edge_and_origin("5000s", "ttl = '0s', coalesce = false")

@@ -21,7 +21,7 @@ fn reads_and_writes(n: usize, r: usize, w: usize) -> Finding {
 /// A read misses the last k writes with (C(N − W, R)/C(N, R))^k (Bailis et al., Probabilistically
 /// Bounded Staleness, PVLDB 5(8), 2012, §3.1): N = 3, R = W = 1.
 #[test]
-#[ignore = "slow: 12 s"]
+#[ignore = "slow"]
 fn random_quorums_of_one_in_three_miss_two_thirds_of_writes() {
     let found = reads_and_writes(3, 1, 1);
     found.assert_reads("stale_rate", "rate", 0.666_666_666_666_666_6);
@@ -41,7 +41,7 @@ fn random_quorums_of_one_in_three_miss_two_thirds_of_writes() {
 
 /// N = 5, R = W = 2.
 #[test]
-#[ignore = "slow: 16 s"]
+#[ignore = "slow"]
 fn random_quorums_of_two_in_five_miss_three_tenths_of_writes() {
     let found = reads_and_writes(5, 2, 2);
     found.assert_reads("stale_rate", "rate", 0.3);
@@ -131,7 +131,7 @@ fn holds(found: &Finding, decay_per_milli: f64, known: &[Stale], t_of_999_permil
 }
 
 #[test]
-#[ignore = "slow: 10 s"]
+#[ignore = "slow"]
 fn slow_writes_to_one_of_three() {
     let known = [
         stale_after(0.0, 0.580_440_955_983_159_4),
@@ -146,7 +146,7 @@ fn slow_writes_to_one_of_three() {
 }
 
 #[test]
-#[ignore = "slow: 9 s"]
+#[ignore = "slow"]
 fn fast_writes_to_one_of_three() {
     let known = [
         stale_after(0.0, 0.057_053_273_984_490_93),
@@ -161,7 +161,7 @@ fn fast_writes_to_one_of_three() {
 }
 
 #[test]
-#[ignore = "slow: 12 s"]
+#[ignore = "slow"]
 fn reads_of_two_of_three() {
     let known = [
         stale_after(0.0, 0.242_697_560_293_628_3),
@@ -176,7 +176,7 @@ fn reads_of_two_of_three() {
 }
 
 #[test]
-#[ignore = "slow: 6 s"]
+#[ignore = "slow"]
 fn writes_to_two_of_three() {
     let known = [
         stale_after(0.0, 0.286_779_128_450_177_56),
@@ -192,7 +192,7 @@ fn writes_to_two_of_three() {
 
 /// The first setting with probes, which send real reads.
 #[test]
-#[ignore = "slow: 9 s"]
+#[ignore = "slow"]
 fn probes_agree_with_thresholds() {
     let found = wars(1, 1, "10ms", 1_000_000, r#"delays = ["0ms", "1ms", "5ms"]"#);
     for (seconds, share) in [
@@ -226,7 +226,7 @@ fn a_remote_cache_hides_a_new_write() {
 /// 1.160882 ms. The median of 2,000,000 random reads has a standard error of √(1/4/2e6) divided by
 /// the density of 0.05 per ms, 0.00707.
 #[test]
-#[ignore = "slow: 9 s"]
+#[ignore = "slow"]
 fn intervals_of_t_visibility_have_the_expected_width() {
     let found = wars(1, 1, "10ms", 2_000_000, "delays = []");
     let median = millis(found.read("t_visibility", "p50"));
@@ -243,7 +243,7 @@ fn intervals_of_t_visibility_have_the_expected_width() {
 /// A primary sends a write to ten backups, each with an exponential delay of mean 20 ms. All of
 /// them have it after Σ 20/i over i = 1..10 on average. The 99th percentile is −20 ln(1 − 0.99^(1/10)).
 #[test]
-#[ignore = "slow: 14 s"]
+#[ignore = "slow"]
 fn a_broadcast_ends_at_the_slowest_of_ten_backups() {
     let backups = names("b", 10);
     let text = scenario()

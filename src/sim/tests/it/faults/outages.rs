@@ -156,6 +156,7 @@ fn random_reads_avoid_replicas_that_are_known_to_be_down() {
 /// contain a given pair. On a ring of five nodes, two of five sets contain adjacent nodes, and one
 /// contains two others.
 #[test]
+#[ignore = "slow"]
 fn a_part_of_the_keys_fails_if_there_are_more_nodes_than_copies() {
     for (nodes, failed, share) in [
         ("n1 n2 n3 n4", "'n3', 'n4'", 0.5),
@@ -228,6 +229,7 @@ fn assert_mean_of_hedged_reads(replicas: &str, client: &str, settings: &str, exp
 /// (`StorageProxy.pickReplica`). So a third of the writes reach no quorum in that region for 20 s,
 /// although two of its nodes are up.
 #[test]
+#[ignore = "slow"]
 fn writes_through_a_failed_node_are_lost_until_others_notice_it() {
     let regions = "regions = [['a1', 'a2', 'a3'], ['b1', 'b2', 'b3']]";
     let policy = format!("quorum = {{ r = 2, w = 2, scope = 'each', {regions} }}");

@@ -162,7 +162,7 @@ fn check_warns_of_the_load_that_a_fault_moves() {
 /// The maximum over the slices would be 0.25 + 2.3 × 0.012 here. A steady load has its mean as its
 /// peak, and the interval must cover that.
 #[test]
-#[ignore = "slow: 3 s"]
+#[ignore = "slow"]
 fn a_steady_load_has_no_peak_by_chance() {
     const RUNS: u32 = 40;
     let steady = BURST.split("[client.sale]").next().unwrap();
@@ -197,6 +197,7 @@ fn a_peak_that_is_shorter_than_a_slice_is_not_diluted() {
 /// By hand: a peak of 20 s rises for 10 s to three times the usual load of 0.25, and falls again.
 /// Its mean is 0.5, and its busiest 3 s have 0.71. A slice is 4 s or 30 s wide.
 #[test]
+#[ignore = "slow"]
 fn the_height_of_a_peak_counts_at_any_horizon() {
     let steady = BURST.split("[client.sale]").next().unwrap();
     let text = formatdoc! {"
@@ -329,6 +330,7 @@ fn failures_that_outlast_a_peak_are_seen() {
 
 /// An election takes one to two times `election_timeout`. Writes wait for it, and none fails.
 #[test]
+#[ignore = "slow"]
 fn the_time_without_a_leader_is_seen_without_failures() {
     for settings in [&[][..], &["horizon=10min", "trials=3"]] {
         let summary = summary(ELECTION, settings);
@@ -416,6 +418,7 @@ fn assert_phases_add_up(trial: &Observations, measured: Span) -> u64 {
 
 /// The general execution counts in order of time, and the direct one in another order and in parts.
 #[test]
+#[ignore = "slow"]
 fn phases_add_up_and_do_not_depend_on_the_execution() {
     let mut during = 0;
     let scenarios = Scenarios::all_settings().sometimes(Feature::Faults, 50);

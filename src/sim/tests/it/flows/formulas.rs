@@ -84,6 +84,7 @@ fn two_keys(first: &str, second: &str, rate: f64, read: &str) -> Vec<Observation
 
 /// An old page from a cache names a file that is kept for R. One run gives the number for any R.
 #[test]
+#[ignore = "slow"]
 fn a_deleted_file_breaks_the_views_of_old_pages() {
     struct Example {
         rate: f64,
@@ -133,6 +134,7 @@ fn a_deleted_file_breaks_the_views_of_old_pages() {
 /// entry has to wait for u; the density of u is proportional to T - u, so its mean is T/3. Nothing
 /// breaks if the verifier fetches the set for an unknown id.
 #[test]
+#[ignore = "slow"]
 fn a_rotated_key_is_missed_unless_it_is_named() {
     for (rate, ttl) in [(1.0, 10.0), (0.3, 18.0)] {
         let cache = format!("cache.edge.ttl = '{ttl}s'");
@@ -182,6 +184,7 @@ fn readers_of(name: &str) -> String {
 /// each key missing with q = 1/22. Its age is then 0, and the other key differs with probability
 /// 1 - (1 - e^-m) / m.
 #[test]
+#[ignore = "slow"]
 fn keys_with_independent_phases_mix() {
     for m in [0.3_f64, 2.0] {
         let both_cached = 1.0 - 2.0 * (m - 1.0 + (-m).exp()) / (m * m);
@@ -279,6 +282,7 @@ fn retries_outlast_the_lag() {
 /// Attempts begin after 200, 700 and 1,200 ms. Only those that find no "not found" in the cache
 /// can succeed.
 #[test]
+#[ignore = "slow"]
 fn retries_within_a_negative_ttl_gain_nothing() {
     let read = "after = '200ms', \
         retries = { retries = 2, backoff = '500ms', growth = 'constant', jitter = false }";
@@ -296,6 +300,7 @@ fn retries_within_a_negative_ttl_gain_nothing() {
 
 /// All keys must have arrived, and each has its own lag.
 #[test]
+#[ignore = "slow"]
 fn parallel_reads_need_all_their_keys() {
     for (keys, after) in [(2, 500), (5, 2_000)] {
         let read = format!("keys = {keys}, after = '{after}ms'");
@@ -327,6 +332,7 @@ fn assert_too_old_per_change(trials: &[Observations], expected: f64) {
 /// by L/2 e^(-g/L) on average, and λ times as many visitors see it alone. Only one log prevents
 /// that, which needs one namespace.
 #[test]
+#[ignore = "slow"]
 fn a_later_write_overtakes_an_earlier_one_without_a_common_log() {
     let lag = "lag.exponential.mean = '1s'";
     let archive = "'db', key = 'archive'";

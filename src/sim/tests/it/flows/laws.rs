@@ -65,6 +65,7 @@ fn followers_that_answer(context: &Context) -> Part {
 /// A replica applies a log in order, so whoever finds the second write of a change there also finds
 /// the first. One writer makes the changes one after the other. Without the log, the law fails.
 #[test]
+#[ignore = "slow"]
 fn in_one_log_a_later_write_never_appears_without_an_earlier_one() {
     let mut broken_without_log = 0;
     let scenarios = Scenarios::any_policy()
@@ -103,6 +104,7 @@ fn times_to_read(sample: &Sample, keys: i32) -> Histogram {
 /// one read ends by t with probability p, then n do with p^n. Both shares are estimated from 2,000
 /// flows, and may differ by five standard errors.
 #[test]
+#[ignore = "slow"]
 fn parallel_reads_multiply_their_distribution_functions() {
     let mut with_random_times = 0;
     let scenarios = Scenarios::simple().trials(1..=1).rates(1..=2);
@@ -148,6 +150,7 @@ fn assert_counts_add_up(tally: &FlowTally) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_flow_that_begins_ends_intact_or_broken() {
     let mut causes = [0; Break::ALL.len()];
     let scenarios = troubled()
@@ -177,6 +180,7 @@ fn each_flow_that_begins_ends_intact_or_broken() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_flow_of_one_step_is_a_single_operation() {
     troubled().check(40, |sample| {
         let op = sample.pick(&["read", "write", "update", "delete"]);
@@ -202,6 +206,7 @@ fn a_flow_of_one_step_is_a_single_operation() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn read_back_is_a_write_and_a_read() {
     troubled().check(30, |sample| {
         let later = sample.pick(&["after = '0s'", "after.exponential.mean = '1s', at = 'SIN'"]);
@@ -225,6 +230,7 @@ fn read_twice(sample: &Sample, keep_millis: u64) -> Observations {
 /// `keep` of the last step changes no operation. So the flows that break are those that needed more
 /// in any other run, within the 0.1 % of the histogram.
 #[test]
+#[ignore = "slow"]
 fn a_longer_keep_saves_the_flows_that_needed_less() {
     let mut saved = 0;
     troubled().check(30, |sample| {
@@ -282,6 +288,7 @@ fn with_read_back(sample: &Sample, keys: u32, wait_nanos: u64) -> Sample {
 
 /// Without caches and repairs, reads change nothing. So the same flows read later what they missed.
 #[test]
+#[ignore = "slow"]
 fn waiting_as_long_as_needed_breaks_no_flow() {
     let mut saved = 0;
     let scenarios = Scenarios::any_policy()

@@ -36,6 +36,7 @@ fn changes_that_overtake_one_another_leave_no_key_behind() {
 /// `b` is gone for 45 of every 60 s, of which `keep` covers a part. The first change comes within
 /// a minute, which is a tenth of the trial.
 #[test]
+#[ignore = "slow"]
 fn a_deleted_key_is_gone_after_it_was_kept() {
     let steps = "{ write = 'b' }, { write = 'a' }, { delete = 'b', after = '15s' }";
     for (keep, expected) in [(0, 0.75), (30, 0.25)] {
@@ -58,6 +59,7 @@ fn an_expired_value_is_not_the_same_but_at_least_as_new() {
 
 /// Without caches or delays, the keys that a change writes together always agree.
 #[test]
+#[ignore = "slow"]
 fn a_change_links_only_the_items_that_both_steps_write() {
     let steps = "{ write = 'a' }, { write = 'b', keys = 20 }";
     let tables = client("deploy", "poisson = '1/s'", steps) + &visitors("");

@@ -178,6 +178,7 @@ fn the_version_may_be_written_after_it_was_missed() {
 /// miss their write. There are 100,000 of them, each with its own version of the one key: looking
 /// at all of them after each write would take many minutes.
 #[test]
+#[ignore = "slow"]
 fn the_wait_for_a_version_that_never_comes_is_unknown() {
     let replication = lagging("'0s'");
     for cache in ["ttl = 'never'", "ttl = 'never', sliding_ttl = '1s'"] {

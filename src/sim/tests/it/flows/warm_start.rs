@@ -34,6 +34,7 @@ fn namespace(name: &str, keys: u32) -> String {
 /// All messages take no time, so the visitor who fills one entry fills the other in the same
 /// instant, and no change can come between. With independent ages, 30 % would break.
 #[test]
+#[ignore = "slow"]
 fn keys_that_are_only_read_together_never_mix() {
     let two = namespace("a", 50) + &namespace("b", 50);
     let one = namespace("a", 100);

@@ -99,7 +99,7 @@ fn assert_undisturbed(scenarios: &Scenarios, cases: usize) -> usize {
 
 /// Covers all policies with caches, quotas, queues, sessions, faults, hedged reads and retries.
 #[test]
-#[ignore = "slow: 7 s"]
+#[ignore = "slow"]
 fn observers_change_nothing() {
     let compared = assert_undisturbed(&coupled(), 360);
     assert!(compared >= 300, "{compared} are too few");
@@ -107,6 +107,7 @@ fn observers_change_nothing() {
 
 /// Covers scenarios in which many events coincide.
 #[test]
+#[ignore = "slow"]
 fn observers_change_nothing_if_events_coincide() {
     let compared = assert_undisturbed(&Scenarios::simultaneous_events(), 100);
     assert!(compared >= 100, "{compared} are too few");

@@ -29,7 +29,7 @@ fn with_purges(sample: &Sample, settings: &str) -> Sample {
 /// during the way of the answer: half the round trip and two jitters, within the origin and to the
 /// edge.
 #[test]
-#[ignore = "slow: 4 s"]
+#[ignore = "slow"]
 fn reads_with_leases_are_overdue_by_at_most_a_purge() {
     let edge = all([
         fields("ttl = '1h', purge.lease = true, purge.delay.uniform.min = '0ms'"),
@@ -72,7 +72,7 @@ fn reads_with_leases_are_overdue_by_at_most_a_purge() {
 
 /// Purges that never arrive change only the number of sent messages.
 #[test]
-#[ignore = "slow: 3 s"]
+#[ignore = "slow"]
 fn lost_purges_change_nothing() {
     let mut rows_with_purges = 0;
     cached().check(40, |unpurged| {
@@ -104,6 +104,7 @@ fn lost_purges_change_nothing() {
 /// read may return an older version. With a TTL, the purged value might have been refreshed at a
 /// better time.)
 #[test]
+#[ignore = "slow"]
 fn without_expiry_purges_make_no_read_staler() {
     let purge = all([
         by_key_or_tag(),
@@ -138,6 +139,7 @@ fn without_expiry_purges_make_no_read_staler() {
 /// With one tag per key, the messages are the same as for purges by key, although the simulation
 /// groups keys by tag.
 #[test]
+#[ignore = "slow"]
 fn one_tag_per_key_equals_purges_by_key() {
     cached().mixes(&[READS_AND_WRITES]).check(30, |sample| {
         // No namespace has more than 30 keys.

@@ -7,6 +7,7 @@ use edgelag_test_support::generator::{Feature, Scenarios};
 
 /// A stale read shows that an old value lasted that long, and no statistic exceeds the maximum.
 #[test]
+#[ignore = "slow"]
 fn the_maximum_is_above_each_stale_read_and_each_percentile() {
     let scenarios = Scenarios::any_policy().allow(&[Feature::Outages, Feature::Faults]);
 

@@ -33,7 +33,7 @@ fn rows_of_kv(sample: &Sample) -> Option<Vec<Row>> {
 }
 
 #[test]
-#[ignore = "slow: 10 s"]
+#[ignore = "slow"]
 fn an_unrelated_namespace_changes_nothing() {
     let mut compared = 0;
     coupled().check(400, |sample| {
@@ -65,7 +65,7 @@ fn propagation(sample: &Sample) -> Option<Vec<(&'static str, &'static str, f64)>
 /// Each fault makes the observers check all followed writes again. If they notice every change
 /// themselves, the further checks after outages of an unrelated location find nothing new.
 #[test]
-#[ignore = "slow: 5 s"]
+#[ignore = "slow"]
 fn further_checks_change_no_propagation() {
     let outages = "fault.aaa = { what.site-down.at = 'aaa', rate = '10/s', for = '20ms' }";
     // With such a fault, requests have a timeout already.

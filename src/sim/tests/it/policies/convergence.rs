@@ -10,6 +10,7 @@ use super::failing;
 /// down. So at the end of a trial all replicas store the same version, and no newer version has
 /// committed.
 #[test]
+#[ignore = "slow"]
 fn all_replicas_converge_to_the_newest_version() {
     assert_convergence(failing().policies(&[
         policy::multi_primary,

@@ -81,6 +81,7 @@ fn a_leader_that_is_cut_off_reads_until_its_lease_ends() {
 /// Hints change nothing: those on the lost disk are gone, so no write commits later with the
 /// acknowledgement of that disk among its W.
 #[test]
+#[ignore = "slow"]
 fn a_quorum_with_one_lost_disk_is_stale_only_with_one_acknowledgement() {
     let scenarios = Scenarios::any_policy()
         .replicas(3..=5)

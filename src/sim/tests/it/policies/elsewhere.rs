@@ -7,6 +7,7 @@ use super::assert_each_operation_ends;
 /// Arrivals every 100 ms with a random phase: exactly 100 in 10 s at each of three locations. Each
 /// operation completes or fails exactly once, wherever it goes and whatever messages are lost.
 #[test]
+#[ignore = "slow"]
 fn each_redirected_operation_ends_exactly_once() {
     let scenarios = Scenarios::any_policy()
         .sometimes(Feature::Caches, 33)

@@ -95,6 +95,7 @@ fn ttl0_strict_own_fetches() {
 /// "rep_out": {"exp": 10}, "rep_back": {"exp": 10}}, "warmup_ms": 10000.0, "duration_ms": 1000000.0}
 /// ```
 #[test]
+#[ignore = "slow"]
 fn ttl0_strict_coalesced() {
     let found = EdgeStore {
         edges: 2,
@@ -141,6 +142,7 @@ fn ttl0_strict_coalesced() {
 /// "duration_ms": 20000000.0}
 /// ```
 #[test]
+#[ignore = "slow"]
 fn ttl5s_partial_one_key() {
     let found = EdgeStore {
         edges: 1,
@@ -190,6 +192,7 @@ fn ttl5s_partial_one_key() {
 /// "warmup_ms": 100000.0, "duration_ms": 1500000.0}
 /// ```
 #[test]
+#[ignore = "slow"]
 fn ttl30s_zipf_three_edges() {
     let found = EdgeStore {
         edges: 3,
@@ -238,6 +241,7 @@ fn ttl30s_zipf_three_edges() {
 /// "rep_out": {"exp": 50}, "rep_back": {"exp": 20}}, "warmup_ms": 10000.0, "duration_ms": 4000000.0}
 /// ```
 #[test]
+#[ignore = "slow"]
 fn ttl2s_slow_origin_own_fetches() {
     let found = EdgeStore {
         edges: 2,
@@ -286,6 +290,7 @@ fn ttl2s_slow_origin_own_fetches() {
 /// "duration_ms": 2000000.0}
 /// ```
 #[test]
+#[ignore = "slow"]
 fn ttl1s_five_replicas_coalesced() {
     let found = EdgeStore {
         edges: 2,

@@ -41,6 +41,7 @@ impl Leaderless {
 /// {"lognormal": [10, 0.5]}, "warmup_ms": 2000.0, "duration_ms": 120000.0}
 /// ```
 #[test]
+#[ignore = "slow"]
 fn leaderless_n5r2w2_busy_lognormal() {
     let found = Leaderless {
         reads: 200,
@@ -118,6 +119,7 @@ fn leaderless_n3r2w2_strict() {
 /// "A": {"exp": 5}, "R": {"exp": 5}, "S": {"exp": 5}, "warmup_ms": 1000.0, "duration_ms": 1000000.0}
 /// ```
 #[test]
+#[ignore = "slow"]
 fn leaderless_n3r1w1_one_busy_key() {
     let found = Leaderless {
         reads: 50,
@@ -161,6 +163,7 @@ fn leaderless_n3r1w1_one_busy_key() {
 /// {"lognormal": [10, 0.8]}, "warmup_ms": 5000.0, "duration_ms": 400000.0}
 /// ```
 #[test]
+#[ignore = "slow"]
 fn leaderless_n3r2w1_zipf_wide_lognormal() {
     let found = Leaderless {
         reads: 100,

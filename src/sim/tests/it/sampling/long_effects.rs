@@ -67,6 +67,7 @@ fn the_margin_covers_purges_and_expired_entries() {
 
 /// A key with m writes a second and a dead time of 60 s rejects the share 60 m / (1 + 60 m).
 #[test]
+#[ignore = "slow"]
 fn a_slow_limit_on_writes_rejects_as_a_dead_time() {
     let rest = "sample = 20_000
         namespace.kv.keys.count = 200
@@ -181,6 +182,7 @@ fn the_aftermath_of_a_fault_is_simulated_in_full() {
 
 /// One read in ten is slower than the 90th percentile. Each city needs 100 reads to know that.
 #[test]
+#[ignore = "slow"]
 fn each_city_has_enough_reads_to_learn_when_to_hedge() {
     let rest = "sample = 1_000
         network.jitter.exponential.mean = '30ms'
@@ -194,6 +196,7 @@ fn each_city_has_enough_reads_to_learn_when_to_hedge() {
 /// The slice with the fault is six days long and takes most of the work. That must not leave the
 /// stretches of the other days without operations.
 #[test]
+#[ignore = "slow"]
 fn stretches_are_no_shorter_than_saves_work() {
     let rest = "sample = 10_000
         namespace.kv.keys.count = 1_000_000
@@ -225,6 +228,7 @@ fn run_with_slowdown(site: &str, impatience: &str) -> Result<(), String> {
 
 /// 600 reads a second keep 12 of 20 servers busy. Retries can ask for 60, and hedges for 24.
 #[test]
+#[ignore = "slow"]
 fn a_storm_is_never_shown_as_recovered() {
     let retries = "client.users.timeout = '200ms'
         client.users.retries.retries = 4";

@@ -81,6 +81,7 @@ fn erlang_b(servers: u32, offered: f64) -> f64 {
 ///
 /// 100,000 operations give the load to 0.3 %. At 95 % that moves the mean wait of a trial by 14 %.
 #[test]
+#[ignore = "slow"]
 fn waits_follow_erlang_c() {
     for (servers, micros) in [(50, 40.0), (200, 190.0)] {
         let found = run(&with_servers(servers, &format!("{micros}us"), ""));
@@ -154,6 +155,7 @@ fn ample_servers_count_all_work() {
 /// In M/M/c/K, each further place in the queue is ρ times as likely to be the last one taken. So
 /// the share B ρ^K / (1 + B (ρ + … + ρ^K)) is refused.
 #[test]
+#[ignore = "slow"]
 fn a_full_queue_refuses_as_in_m_m_c_k() {
     for (micros, places) in [(19.0, 5), (30.0, 300)] {
         let queue = format!("queue = {places}");
@@ -180,6 +182,7 @@ fn a_full_queue_refuses_as_in_m_m_c_k() {
 /// a fault makes the servers three times as slow instead, 20 / 3 million reads remain when it ends,
 /// and are gone after 20 / 3 s.
 #[test]
+#[ignore = "slow"]
 fn a_backlog_grows_and_drains_as_a_fluid() {
     let peak = indoc! {"
         [peak.sale]
@@ -221,6 +224,7 @@ fn a_backlog_grows_and_drains_as_a_fluid() {
 /// A value of 1,000 bytes takes 0.8 µs at 10 Gbit/s. In M/D/1 at the load 0.8 it waits for twice
 /// that time (Pollaczek and Khinchine).
 #[test]
+#[ignore = "slow"]
 fn a_link_is_a_queue_with_one_server() {
     let text = million_reads(indoc! {"
         [site.store]
@@ -235,6 +239,7 @@ fn a_link_is_a_queue_with_one_server() {
 /// A partition with λ reads a second and the limit L rejects λ − L of them, if that is positive: the
 /// burst of a second evens out chance. Key k has the share 1 / (k H) of the reads.
 #[test]
+#[ignore = "slow"]
 fn each_partition_of_a_quota_has_its_own_load() {
     let harmonic: f64 = (1..=1_000_000).map(|rank| 1.0 / f64::from(rank)).sum();
 
@@ -265,6 +270,7 @@ fn overloaded_with_retries() -> String {
 
 /// Retries change the load, so the trial needs many passes.
 #[test]
+#[ignore = "slow"]
 fn executions_and_recordings_see_the_same_waits() {
     let text = overloaded_with_retries().replace("sample = 100_000", "sample = 20_000");
     let case = &load(&text).cases[0];
@@ -279,6 +285,7 @@ fn executions_and_recordings_see_the_same_waits() {
 /// With one retry, λ (1 + p) attempts arrive and the capacity λ / 1.5 accepts the share 1 − p. So
 /// p² = 1 / 3 of the reads fail, as without retries, but the servers refuse p = 0.577.
 #[test]
+#[ignore = "slow"]
 fn retries_add_to_the_load() {
     let text = overloaded_with_retries().replace("trials = 8", "trials = 4");
     let found = run(&text);

@@ -148,7 +148,7 @@ fn all_settings() -> Scenarios {
 /// By the definition of a weight, a trial whose keys all have the weight 3 has the counts of three
 /// equal trials, and one with the weight 0 has none. Any count that ignores its weight breaks this.
 #[test]
-#[ignore = "slow: 10 s"]
+#[ignore = "slow"]
 fn a_weight_repeats_every_count() {
     let mut seen = BTreeSet::new();
     all_settings().check(60, |sample| assert_weights_repeat_counts(sample, &mut seen));
@@ -156,7 +156,7 @@ fn a_weight_repeats_every_count() {
 
 /// As [`a_weight_repeats_every_count`], with enough scenarios for all that is rare.
 #[test]
-#[ignore = "slow: 160 s"]
+#[ignore = "slow"]
 fn before_release_a_weight_repeats_rare_counts() {
     let mut seen = BTreeSet::new();
     let mut names = Vec::new();

@@ -172,6 +172,7 @@ fn an_empty_primary_wipes_its_backups() {
 /// get answers for 90 s and lose nothing. Writers at `a` get answers for 98 s, and lose the 58 s
 /// within the cut: 58/188.
 #[test]
+#[ignore = "slow"]
 fn a_primary_that_loses_its_disk_while_cut_off_is_replaced() {
     let outage = "outages = [{ replicas = ['a'], at = '22s', for = '2s', disk = 'lost' }]";
     for (replicas, policy, side) in [

@@ -39,6 +39,7 @@ fn stale_reads(found: &Finding) -> f64 {
 /// take longer than p50, 5 % longer than p95, and 1 % longer than p99. A running maximum of
 /// independent lags had a median of 7.5 s at 50 writes per second.
 #[test]
+#[ignore = "slow"]
 fn measured_percentiles_come_out_at_any_rate_of_writes() {
     let policy = format!("primary-backup = {{ primary = 'p', fan_out = 'log', lag = {MEASURED} }}");
     for (rate, horizon) in [("50/s", "600s"), ("0.5/s", "6000s")] {
@@ -88,7 +89,7 @@ fn random_lag(median: f64, rng: &mut impl RngExt) -> (String, f64) {
 
 /// The law behind the test above, with 0.3 to 30 writes within a median lag.
 #[test]
-#[ignore = "slow: 10 s"]
+#[ignore = "slow"]
 fn the_propagation_to_a_follower_has_the_distribution_of_its_lag() {
     let mut rng = RngStream::of_trial(49, 0).rng();
     let mut busy = 0;

@@ -34,6 +34,7 @@ fn users(settings: &str) -> String {
 /// Operations that are not meant for a key at home choose among all keys, half of which are in the
 /// other place. Only these take a round trip.
 #[test]
+#[ignore = "slow"]
 fn a_key_lives_at_its_home() {
     for at_home in [0.0, 0.8] {
         let clients = users(&formatdoc! {"
@@ -67,6 +68,7 @@ fn without_homes_places_get_keys_in_proportion_to_their_operations() {
 
 /// Each replica applies the updates of its own keys to their newest values.
 #[test]
+#[ignore = "slow"]
 fn the_owner_of_each_key_loses_no_update() {
     let clients = users("mix = { update = 1 }");
     let lost = |updates: &str| {

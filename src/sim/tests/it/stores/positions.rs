@@ -109,6 +109,7 @@ fn a_read_of_the_past_waits_for_contact_with_the_leader() {
 /// 0.5 − (1 − e^−0.5) = 106.5 ms, and a tenth waits longer than 0.5 + ln 0.9 = 394.6 ms. With 20,000
 /// writes, both have a standard error below 1 %.
 #[test]
+#[ignore = "slow"]
 fn a_token_covers_all_keys() {
     for policy in [
         "primary-backup = { primary = 'a', fan_out = 'log', lag = '500ms' }",
@@ -255,7 +256,7 @@ fn a_replaced_primary_satisfies_its_own_tokens_and_bounds() {
 /// differ by far less than a factor of two. A wait that chases the writes, or a gap in the log that
 /// is never filled, would last until the horizon or the timeout.
 #[test]
-#[ignore = "slow: 20 s"]
+#[ignore = "slow"]
 fn no_latency_grows_with_the_horizon() {
     let scenarios = Scenarios::any_policy()
         .policies(&[

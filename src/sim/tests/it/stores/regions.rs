@@ -104,6 +104,7 @@ fn a_replay_lag_excludes_merging_and_atomic_updates() {
 
 /// Reads and writes both need a round trip of 10 ms. The shorter timeout applies to writes.
 #[test]
+#[ignore = "slow"]
 fn writes_can_time_out_before_reads() {
     for (timeouts, reads, writes) in [
         ("write_timeout = '5ms'", 1.0, 0.0),

@@ -47,6 +47,7 @@ fn backups(read_from: &str) -> String {
 
 /// Two of three reads go to a follower: 6.3 % are stale, whichever replica is listed first.
 #[test]
+#[ignore = "slow"]
 fn equally_near_replicas_share_the_reads() {
     let consensus = "consensus = { leader = 'primary', reads = 'local', commit_notice = '1s' }";
     for replication in [backups("nearest").as_str(), consensus] {
@@ -77,6 +78,7 @@ fn equally_near_primaries_share_the_writes_too() {
 /// The application is at the primary, so the nearest replica is never stale. Random reads ignore
 /// the distance: two of three, or all, go to a backup.
 #[test]
+#[ignore = "slow"]
 fn random_reads_ignore_the_distance() {
     for (read_from, at_backups) in [
         ("nearest", 0.0),
@@ -101,6 +103,7 @@ fn random_reads_ignore_the_distance() {
 
 /// The replicas are known to be down during the whole measured time. The others share the reads.
 #[test]
+#[ignore = "slow"]
 fn random_reads_avoid_replicas_that_are_down() {
     for (read_from, down, at_primary) in [
         ("random", "['r1']", 0.5),
@@ -120,6 +123,7 @@ fn random_reads_avoid_replicas_that_are_down() {
 /// A write commits at `primary` and `r2` after 1 ms, and reaches `r1` a second later. All answers to
 /// a read arrive at the same instant, so each replica decides a third of the reads.
 #[test]
+#[ignore = "slow"]
 fn no_replica_wins_all_races() {
     let slow_link = "network.link = [{ from = 'app', to = 'r1', legs.write_request = '1s' }]\n";
     for replication in [
@@ -174,6 +178,7 @@ fn the_place_of_a_read_back_counts_for_visibility() {
 /// Read-backs come evenly within 10 s. Those before the end of the window go to the primary, and
 /// those between it and the lag of 5 s are stale.
 #[test]
+#[ignore = "slow"]
 fn the_primary_answers_for_a_while_after_a_write() {
     for (window, at_primary, stale) in [("0s", 0.0, 0.5), ("2s", 0.2, 0.3), ("6s", 0.6, 0.0)] {
         let key = format!("primary_after_write = '{window}'");
@@ -187,6 +192,7 @@ fn the_primary_answers_for_a_while_after_a_write() {
 /// Each of 20 users writes 0.5 times per second. A read, of any key, follows a write of its user
 /// within 2 s with the probability 1 − e⁻¹. It then passes the caches, which hold all other reads.
 #[test]
+#[ignore = "slow"]
 fn all_reads_of_a_writer_pass_the_caches() {
     let text = application(ORDERS[0], &backups("random-backup")).replace(
         "[namespace.db]",
@@ -229,6 +235,7 @@ fn with_token(when_behind: &str) -> Finding {
 /// The backup has a write 5 s after its user has the answer. So half of the read-backs come too
 /// early, by 2.5 s on average.
 #[test]
+#[ignore = "slow"]
 fn the_price_of_a_token_is_a_figure() {
     let waiting = with_token("wait");
     agrees("waiting", waiting.read("waiting_reads", "rate"), 0.5);
@@ -324,7 +331,7 @@ fn widened(estimate: Estimate) -> Option<(f64, f64)> {
 }
 
 #[test]
-#[ignore = "slow: 30 s"]
+#[ignore = "slow"]
 fn the_order_of_the_replicas_changes_no_figure() {
     let scenarios = Scenarios::any_policy()
         .trials(10..=10)

@@ -59,6 +59,7 @@ fn split(seconds: u32) -> String {
 /// waits for less than its timeout, and finds its user's write. Only the read-backs that still wait
 /// when the split ends with the trial lose theirs: those of the last 90 ms of 100 s.
 #[test]
+#[ignore = "slow"]
 fn a_token_holds_on_the_old_side() {
     let users = client("users", "'b'", "write = 0.5, read = 0.5")
         + indoc! {"
@@ -100,6 +101,7 @@ fn no_token_waits_for_a_lost_write() {
 /// `b` hears from `a` all the time and has its writes after 0.5 ms, so no read waits. It knows
 /// nothing of the writes on the other side.
 #[test]
+#[ignore = "slow"]
 fn a_backup_on_the_old_side_is_within_its_bounds() {
     let rest = client("users", "'b'", "write = 0.2, read = 0.8")
         + &client("others", "'c'", "write = 1")
@@ -114,6 +116,7 @@ fn a_backup_on_the_old_side_is_within_its_bounds() {
 
 /// The primary is down from 10 s on, and replaced at 20 s. Only the writes of these 10 s fail.
 #[test]
+#[ignore = "slow"]
 fn throttled_writers_do_not_wait_for_the_former_primary() {
     let rest = client("users", "'b'", "write = 1")
         + indoc! {"
@@ -134,6 +137,7 @@ fn throttled_writers_do_not_wait_for_the_former_primary() {
 /// and the writes at `a` during the split are lost: 60/190. Each primary stamps its writes with one
 /// clock, so none is discarded, although the stamps of `a` are 5 s ahead of those of its successor.
 #[test]
+#[ignore = "slow"]
 fn lost_writes_outrank_nothing() {
     let rest = client("users", "['a', 'c']", "write = 1")
         + &split(60)

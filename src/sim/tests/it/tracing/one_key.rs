@@ -65,7 +65,7 @@ fn assert_same_as_whole_trial(sample: &Sample) -> usize {
 
 /// Random caches with many simultaneous events, and without updates.
 #[test]
-#[ignore = "slow: 3 s"]
+#[ignore = "slow"]
 fn one_key_behaves_as_in_the_whole_trial_in_any_cache() {
     let mut compared = 0;
     Scenarios::simultaneous_events()

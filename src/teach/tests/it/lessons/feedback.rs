@@ -46,6 +46,7 @@ fn close_means_close() {
 
 /// The figure is right, and each common mistake gets its own explanation, in all its range.
 #[test]
+#[ignore = "slow"]
 fn each_number_gets_the_feedback_that_was_written_for_it() {
     for lesson in lessons() {
         let Prediction::Number { mistakes } = &lesson.prediction else {

@@ -41,7 +41,7 @@ fn reported(number: usize, settings: &[&str], names: [&str; 3]) -> String {
 /// Expected: the digits of the report. Where a formula is known, the estimate is within four
 /// standard errors of it.
 #[test]
-#[ignore = "slow: 5 s"]
+#[ignore = "slow"]
 fn each_figure_is_what_the_report_and_the_formulas_say() {
     let with_formula = [1, 2, 3, 5, 6, 8, 9, 10];
 
@@ -106,7 +106,7 @@ fn explanations_have_no_second_value_of_the_figure() {
 
 /// Expected: the texts of the lessons, which must contain these very digits.
 #[test]
-#[ignore = "slow: 4 s"]
+#[ignore = "slow"]
 fn other_numbers_in_the_texts_are_those_of_the_report() {
     const FRESH: [&str; 3] = ["read", "fresh_at_commit", "rate"];
     const MEDIAN: [&str; 3] = ["read", "latency", "p50"];
@@ -165,7 +165,7 @@ fn the_ttl_of_lesson_6_is_the_longest_that_keeps_the_limit() {
 
 /// By hand: 100 orders per second times the lag, however long the failover takes.
 #[test]
-#[ignore = "slow: 2 s"]
+#[ignore = "slow"]
 fn the_failover_of_lesson_13_loses_the_orders_of_one_lag() {
     let lesson = lesson(13);
     let lost = |settings| count_in_trial(own_row(&run(lesson, settings), lesson)).round();
@@ -178,7 +178,7 @@ fn the_failover_of_lesson_13_loses_the_orders_of_one_lag() {
 /// By hand: λ²(T − R)² / (2(1 + λT)) of the 360 visits of an hour break, with λ = 0.1/s. For
 /// T = 600 s that is 23.9 with R = 60 s and 7.38 with R = 300 s; for T = 120 s and R = 60 s, 1.38.
 #[test]
-#[ignore = "slow: 3 s"]
+#[ignore = "slow"]
 fn the_blank_pages_of_lesson_14_follow_the_closed_form() {
     let lesson = lesson(14);
     let cases: [(&[&str], f64); 3] = [

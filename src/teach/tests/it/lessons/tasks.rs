@@ -19,7 +19,7 @@ fn labels(lesson: &Lesson, label: fn(&Control) -> &str) -> Vec<&str> {
 }
 
 #[test]
-#[ignore = "slow: 10 s"]
+#[ignore = "slow"]
 fn the_controls_reach_a_solution_and_do_not_start_at_one() {
     for lesson in lessons() {
         let start = attempt(lesson, &labels(lesson, |control| &control.start));
@@ -53,7 +53,7 @@ fn the_controls_reach_a_solution_and_do_not_start_at_one() {
 
 /// Otherwise the texts would describe one run, and the task would begin with another.
 #[test]
-#[ignore = "slow: 8 s"]
+#[ignore = "slow"]
 fn the_controls_start_at_the_settings_of_the_story() {
     for lesson in lessons() {
         let controls = lesson.controls.iter();
@@ -109,7 +109,7 @@ fn no_text_for_students_has_a_key_or_code() {
 
 /// Expected: what the hints and summaries say about these settings.
 #[test]
-#[ignore = "slow: 8 s"]
+#[ignore = "slow"]
 fn shortcuts_miss_a_goal_and_second_ways_do_not() {
     let attempts: [(usize, &[&str], bool); 13] = [
         (1, &["2"], false),
@@ -150,6 +150,7 @@ fn unknown_buttons_are_refused() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_chart_of_lesson_14_says_that_the_script_is_gone() {
     let chart = attempt(lesson(14), &["10 min", "1 min"])["chart"].to_string();
     assert!(

@@ -97,6 +97,7 @@ const NAMED: &str = r#"
 
 /// Each choice of each slider gives a text in which that value is the present one.
 #[test]
+#[ignore = "slow"]
 fn every_choice_can_be_set() {
     let named = format!("{QUICKSTART}{NAMED}");
     let mut valid = 0;

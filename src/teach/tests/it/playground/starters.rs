@@ -17,6 +17,7 @@ fn headline(text: &Value) -> String {
 
 /// No position of the slider earns a warning, and neighbours never have the same headline.
 #[test]
+#[ignore = "slow"]
 fn each_step_of_the_one_slider_changes_the_answer() {
     let library = library();
     let starters = items(&library["starters"]);

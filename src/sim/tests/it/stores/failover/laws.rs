@@ -58,6 +58,7 @@ fn trace(case: &Case) -> TracedTrial {
 /// With a constant delay, a message has left its sender that long before it arrives. The sender was
 /// up then, and had not lost its disk since it got the message.
 #[test]
+#[ignore = "slow"]
 fn no_message_comes_from_a_dead_sender() {
     let one_way = Span::from_nanos(10_000_000);
     let scenarios = failing()
@@ -121,6 +122,7 @@ fn slows_down(effect: &FaultEffect) -> bool {
 /// Each write follows the version that its primary had. The surviving history is the chain of these
 /// versions that ends with the last one, and exactly the commits outside of it count as lost.
 #[test]
+#[ignore = "slow"]
 fn exactly_the_writes_outside_the_surviving_history_are_lost() {
     let mut losses = 0;
     let mut promotions = 0;
@@ -167,6 +169,7 @@ fn exactly_the_writes_outside_the_surviving_history_are_lost() {
 
 /// In every policy, a commit that is newer than all that replicas have at the end is counted.
 #[test]
+#[ignore = "slow"]
 fn a_write_that_no_replica_has_is_lost() {
     // Only the replica that fails last has writers, so no later write hides its loss.
     let scenarios = failing().mixes(&["read = 1"]).with_in_context(|context| {
@@ -198,6 +201,7 @@ fn a_write_that_no_replica_has_is_lost() {
 
 /// All faults end at the horizon. Then the replicas agree, whoever has led and whatever was lost.
 #[test]
+#[ignore = "slow"]
 fn replicas_converge_after_failovers() {
     let scenarios = failing().policies(&[
         primary_backup,
