@@ -7,6 +7,7 @@ use serde_json::Value;
 use edgelag_sim::counters::Observations;
 use edgelag_sim::{Execution, run_trial};
 use edgelag_test_support::executions::{Agreement, assert_executions_agree};
+use edgelag_test_support::generator::part::one_of;
 use edgelag_test_support::generator::{Feature, Sample, Scenarios};
 
 use super::run;
@@ -93,6 +94,8 @@ fn assert_agreement_on_flows(cases: usize, mut on_compared: impl FnMut(&Sample))
 /// reads depend on the state of caches, so any difference in that state would show.
 fn assert_agreement_on_samples(cases: usize, mut on_compared: impl FnMut(&Sample)) {
     let scenarios = Scenarios::read_heavy()
+        // Short trials are rarely worth sampling.
+        .replace("horizon", one_of(["40s"]))
         .sometimes(Feature::Servers, 15)
         .allow(&[Feature::BoundedQueues])
         .sometimes(Feature::Bandwidth, 5)
@@ -288,3 +291,9 @@ const NOT_COMPARED: &[&str] = &[
     "TimeUnit",
     "ReplicationSpec.custom",
 ];
+
+#[test]
+#[ignore = "slow"]
+fn before_release_executions_agree_on_rare_flows() {
+    assert_agreement_on_flows(3_000, |_| {});
+}
