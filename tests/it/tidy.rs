@@ -80,6 +80,69 @@ fn code(text: &str) -> impl Iterator<Item = (usize, &str)> {
         .filter(|(_, line)| !line.trim().starts_with("//"))
 }
 
+/// The modules after `prefix` in a line, such as `base` in `crate::base::Time`. Does not find those
+/// in `use crate::{a, b}`.
+fn modules_after<'t>(line: &'t str, prefix: &str) -> Vec<&'t str> {
+    let end = |rest: &str| {
+        rest.find(|c: char| !c.is_alphanumeric() && c != '_')
+            .unwrap_or(rest.len())
+    };
+    line.match_indices(prefix)
+        .map(|(at, _)| &line[at + prefix.len()..])
+        .map(|rest| &rest[..end(rest)])
+        .filter(|module| !module.is_empty())
+        .collect()
+}
+
+/// Parts of the model do not depend on each other. `case` combines them, and clients and
+/// quorums share `hedge_delay`.
+#[test]
+fn parts_of_the_model_are_independent() {
+    let mut wrong = Vec::new();
+    for (name, text) in product_files("src/model") {
+        let part = name
+            .trim_start_matches("src/model/")
+            .trim_end_matches(".rs")
+            .split('/')
+            .next()
+            .unwrap();
+
+        for (number, line) in code(&text) {
+            for used in modules_after(line, "crate::") {
+                if used != part && part != "case" && used != "hedge_delay" {
+                    wrong.push(format!("{name}:{number}: `{part}` knows `{used}`"));
+                }
+            }
+        }
+    }
+
+    assert_none(wrong);
+}
+
+#[test]
+fn the_store_of_serve_knows_nothing_of_http() {
+    const WORDS: [&str; 4] = ["hyper", "http::", "http_body", "tokio::net"];
+    const PROTOCOLS: [&str; 5] = ["http", "workers_kv", "control", "connections", "lib"];
+
+    let mut wrong = Vec::new();
+    for (name, text) in product_files("src/serve") {
+        let module = name.trim_start_matches("src/serve/");
+        if PROTOCOLS
+            .iter()
+            .any(|protocol| module.starts_with(protocol))
+        {
+            continue;
+        }
+
+        for (number, line) in code(&text) {
+            if WORDS.iter().any(|word| line.contains(word)) {
+                wrong.push(format!("{name}:{number}: {}", line.trim()));
+            }
+        }
+    }
+    assert_none(wrong);
+}
+
 /// Observers get a shared reference to the world and must not change it, so interior mutability is
 /// forbidden.
 #[test]

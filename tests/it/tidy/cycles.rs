@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{assert_none, product_files, without_tests};
+use super::{assert_none, code, modules_after, product_files, without_tests};
 
 /// Files that define each other's types: a distribution may consist of distributions.
 const MUTUAL: [&str; 2] = ["base/dist/sampler", "base/dist/spec"];
@@ -61,20 +61,53 @@ fn no_files_import_each_other_in_a_circle() {
 
     let files: BTreeMap<String, String> = files.collect();
     let modules: BTreeSet<String> = files.keys().cloned().collect();
-    let mut open: BTreeMap<&str, BTreeSet<String>> = files
+    let graph = files
         .iter()
-        .map(|(name, text)| (name.as_str(), imports(name, text, &modules)))
+        .map(|(name, text)| (name.clone(), imports(name, text, &modules)))
         .collect();
 
-    // Removes files that import no remaining file, until only circles and their users remain.
+    assert_acyclic(graph);
+}
+
+/// The top-level modules of each crate form layers.
+#[test]
+fn no_folders_import_each_other_in_a_circle() {
+    let mut graph: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
+    for (name, text) in product_files("src") {
+        let path: Vec<&str> = name.trim_end_matches(".rs").split('/').collect();
+        let [_, package, own, ..] = path[..] else {
+            continue;
+        };
+
+        let used = code(without_tests(&text))
+            .flat_map(|(_, line)| modules_after(line, "crate::"))
+            .filter(|&used| used != own)
+            .map(|used| format!("{package}/{used}"));
+        graph
+            .entry(format!("{package}/{own}"))
+            .or_default()
+            .extend(used);
+    }
+
+    // Items at the root of a crate, such as `World`, are not modules.
+    let modules: BTreeSet<String> = graph.keys().cloned().collect();
+    for used in graph.values_mut() {
+        used.retain(|used| modules.contains(used));
+    }
+    assert_acyclic(graph);
+}
+
+/// Removes modules that import no remaining one, until only cycles and their users remain.
+#[track_caller]
+fn assert_acyclic(mut open: BTreeMap<String, BTreeSet<String>>) {
     while let Some(free) = open
         .iter()
         .find(|(_, used)| used.is_empty())
-        .map(|(&name, _)| name)
+        .map(|(name, _)| name.clone())
     {
-        open.remove(free);
+        open.remove(&free);
         for used in open.values_mut() {
-            used.remove(free);
+            used.remove(&free);
         }
     }
 
