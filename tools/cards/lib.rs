@@ -98,7 +98,7 @@ fn measure(
         .iter()
         .map(|figure| format!("{} <= {}", figure.metric, figure.value))
         .collect();
-    settings.push(format!("require={}", toml::Value::from(goals)));
+    settings.push(format!("require={}", toml::Value::from(goals.clone())));
 
     let scenario = load(preset, &settings)?;
     let outcomes = experiment::run(&scenario.cases, cores(), Execution::Direct, &|_| true)
@@ -106,10 +106,8 @@ fn measure(
     let checks = Results::of(&outcomes).assessments.remove(0).checks;
 
     let mut results = Vec::new();
-    for figure in figures {
-        let result = checks
-            .iter()
-            .find(|result| result.goal.text.starts_with(&figure.metric));
+    for goal in &goals {
+        let result = checks.iter().find(|result| result.goal.text == *goal);
         results.push(result.cloned());
     }
     Ok(results)
