@@ -14,7 +14,13 @@ fn published_cards() -> String {
 #[ignore = "slow"]
 fn published_cards_are_current() {
     let published = published_cards();
-    for name in ["workers-kv", "etcd", "mongodb-majority", "dynamodb-mrec"] {
+    for name in [
+        "workers-kv",
+        "etcd",
+        "mongodb-majority",
+        "dynamodb-mrec",
+        "alibaba-esa",
+    ] {
         let card = edgelag_cards::card(preset_named(name).unwrap()).unwrap();
         assert!(
             published.contains(&card),
