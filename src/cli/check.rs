@@ -24,6 +24,7 @@ pub(super) fn check(args: &CheckArgs) -> Result<(), CliError> {
         lines.push(scenario.title.clone());
     }
     lines.push(size_of_run(&scenario.cases));
+    lines.push(simulated_operations(&scenario.cases));
     lines.extend(size_of_sample(&scenario.cases));
 
     for case in scenario.cases.iter().filter(|case| !case.label.is_empty()) {
@@ -44,6 +45,15 @@ fn size_of_run(cases: &[Case]) -> String {
     )
 }
 
+fn simulated_operations(cases: &[Case]) -> String {
+    let total: f64 = cases
+        .iter()
+        .map(|case| case.simulated_operations() * f64::from(case.trials))
+        .sum();
+    let total = with_separators(round_to_four_digits(total).ceil());
+    format!("about {total} operations to simulate")
+}
+
 fn size_of_sample(cases: &[Case]) -> Option<String> {
     let sample = sample_in_words(&Vec::from_iter(cases))?;
     Some(format!("each trial simulates a weighted sample: {sample}"))
@@ -56,7 +66,11 @@ fn operations_per_second(case: &Case) -> f64 {
         .iter()
         .map(Population::operations_per_second)
         .sum();
-    format!("{rate:.3e}").parse().unwrap_or(rate)
+    round_to_four_digits(rate)
+}
+
+fn round_to_four_digits(value: f64) -> f64 {
+    format!("{value:.3e}").parse().unwrap_or(value)
 }
 
 /// The value that all cases share, or the range of their values: `5`, or `3 to 8`.

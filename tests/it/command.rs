@@ -646,3 +646,18 @@ fn the_command_lists_them() {
         );
     }
 }
+
+/// By hand: two locations send 20 operations/s each, for 22 s in each of four trials.
+#[test]
+fn check_prints_the_offered_load_and_the_operations() {
+    Folder::with_small()
+        .edgelag("check small.toml --set start=cold")
+        .run()
+        .exits(0)
+        .stdout_eq(str![[r#"
+small: valid
+seed 7 · 1 case · 4 trials · 3 locations · 40 operations/s in total
+about 3,520 operations to simulate
+
+"#]]);
+}
