@@ -84,7 +84,7 @@ pub(crate) fn failure(reason: &impl Display) -> Vec<u8> {
 
 /// The `limits.memory` of the scenario that a request simulates; `None` for other requests, and for
 /// invalid ones.
-pub(crate) fn memory_limit(request: &[u8]) -> Option<Bytes> {
+pub fn memory_limit(request: &[u8]) -> Option<Bytes> {
     let scenario = match serde_json::from_slice(request).ok()? {
         Request::Run(request) => request.scenario,
         Request::Record(scenario) => scenario,
