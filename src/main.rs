@@ -52,7 +52,7 @@ const GROUPS: [(&str, &[&str]); 4] = [
 #[derive(Debug, Subcommand)]
 enum Command {
     #[command(flatten)]
-    Simulate(edgelag_cli::Command),
+    Simulate(Box<edgelag_cli::Command>),
     #[cfg(feature = "measure")]
     #[command(flatten)]
     Measure(edgelag_measure::Command),
