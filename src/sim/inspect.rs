@@ -7,7 +7,7 @@ use crate::World;
 use crate::counters::Observations;
 use crate::direct::by_location;
 use crate::execution::Execution;
-use crate::namespace::Truth;
+use crate::group::Truth;
 use crate::oracle::Ledger;
 use crate::runs::{run_general, run_prepared, run_recorded};
 use crate::trace::Tracer;

@@ -5,8 +5,8 @@
     reason = "each use is on the path of every event, and was measured to be faster"
 )]
 
-mod availability;
 mod budget;
+mod cache;
 mod change_streams;
 mod client;
 mod context;
@@ -19,12 +19,12 @@ mod faults;
 mod finish;
 mod flow;
 mod full_load;
+mod group;
 mod id_slab;
 #[doc(hidden)]
 pub mod inspect;
 mod live;
 mod message;
-mod namespace;
 mod network;
 mod observer;
 pub mod oracle;
@@ -34,9 +34,8 @@ mod replica;
 mod request_record;
 mod requests;
 mod runs;
-mod service;
+mod server;
 mod session;
-mod tier;
 mod trace;
 mod trial;
 mod trial_error;
@@ -45,6 +44,9 @@ mod write_log;
 
 use edgelag_base::{KeyId, NamespaceIx, Span, Time};
 
+use crate::cache::Tiers;
+use crate::cache::capacity::BoundedCaches;
+use crate::cache::ttl_overrides::TtlOverrides;
 use crate::change_streams::Changes;
 use crate::client::Clients;
 use crate::client::arrivals::ArrivalQueue;
@@ -56,15 +58,12 @@ use crate::event::Event;
 use crate::event_queue::Priority;
 use crate::faults::Faults;
 use crate::flow::Flows;
-use crate::namespace::NamespaceState;
-use crate::namespace::retention::RetentionRules;
+use crate::group::NamespaceState;
+use crate::group::retention::RetentionRules;
 use crate::observer::Observers;
 use crate::replica::Exchanges;
-use crate::service::station::Stations;
+use crate::server::station::Stations;
 use crate::session::recorder::Recorder;
-use crate::tier::Tiers;
-use crate::tier::capacity::BoundedCaches;
-use crate::tier::ttl_overrides::TtlOverrides;
 use crate::trial::{EVENTS_BETWEEN_CHECKS, Part, Trial};
 
 pub use edgelag_model::cache::Tier;

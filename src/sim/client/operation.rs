@@ -5,6 +5,7 @@ use edgelag_model::cache::{Object, Snapshot};
 use edgelag_model::network::Leg;
 use edgelag_model::workload::OpKind;
 
+use crate::cache::capacity::CachePlace;
 use crate::client::Clients;
 use crate::client::arrivals::NextArrival;
 use crate::context::Context;
@@ -16,7 +17,6 @@ use crate::request_record::{HistoryIx, PartOfStep, Rpc};
 use crate::requests::{
     Arrival, Client, JudgedRead, NO_ANSWER_YET, Operation, Phase, RowTtls, first_phase,
 };
-use crate::tier::capacity::CachePlace;
 use crate::trace::{RequestTrace, StepKind};
 use crate::trial::streams::Purpose;
 use crate::{World, priority};

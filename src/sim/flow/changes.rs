@@ -9,7 +9,7 @@ use edgelag_base::{KeyId, PopulationIx, Version};
 use edgelag_model::case::{FlowStep, Item, ItemKey};
 
 use crate::World;
-use crate::namespace::NamespaceState;
+use crate::group::NamespaceState;
 use crate::request_record::{ChangeNumber, PartOfChange};
 
 /// One key of an item, as far as it changes together with another.

@@ -10,7 +10,7 @@ use crate::World;
 use crate::full_load::measured::{Factor, Measured};
 use crate::full_load::partitions::Partitions;
 use crate::full_load::queue::Queue;
-use crate::service::station::SiteDemand;
+use crate::server::station::SiteDemand;
 use crate::trial::congestion::Resource;
 
 /// The measurements of one pass.

@@ -10,7 +10,7 @@ use edgelag_base::{KeyId, LocationIx, ReplicaIx, RngStream, Time, Version};
 use edgelag_model::case::VisibilityPlan;
 
 use super::selection::Observed;
-use crate::namespace::NamespaceState;
+use crate::group::NamespaceState;
 
 /// The followed writes of a namespace.
 #[derive(Default)]

@@ -31,7 +31,7 @@ use edgelag_model::replication::Effects;
 
 use crate::counters::{Merge, NamespaceTally, Observations};
 use crate::event::{Event, FetchId, ObserverEvent, ProbedWriteId};
-use crate::namespace::log_waiters::LogWaiters;
+use crate::group::log_waiters::LogWaiters;
 use crate::trial::{Part, Trial};
 use crate::write_log::ScheduledEvent;
 use crate::{World, priority};

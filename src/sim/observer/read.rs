@@ -11,11 +11,11 @@ use edgelag_model::replication::{Message, Participant};
 use super::Observers;
 use super::reads_in_progress::{ObserverRead, ReadId, ReadKind};
 use crate::World;
+use crate::cache::fetch::{LookupResult, evaluate_lookup};
 use crate::event::{CacheId, FetchId, ObserverEvent};
 use crate::faults::Dropped;
 use crate::message::{Endpoints, Subject};
 use crate::requests::{Fetch, Request, later_sub_cache, sub_cache};
-use crate::tier::fetch::{LookupResult, evaluate_lookup};
 use crate::trial::streams::Purpose;
 
 /// The next step of a read.

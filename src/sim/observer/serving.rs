@@ -8,7 +8,7 @@ use edgelag_model::replication::{Asker, Exchange, ExchangeKind, Message, Partici
 use super::followed_writes::StartedWrite;
 use crate::World;
 use crate::flow::judging::{Found, Wanted};
-use crate::namespace::NamespaceState;
+use crate::group::NamespaceState;
 use crate::trial::streams::Purpose;
 
 /// What reads at a location return, compared with a write.

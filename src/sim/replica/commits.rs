@@ -5,7 +5,7 @@ use edgelag_model::replication::Exchange;
 
 use crate::World;
 use crate::event::ExchangeId;
-use crate::namespace::NamespaceState;
+use crate::group::NamespaceState;
 use crate::oracle::UpdateConflict;
 use crate::replica::exchange::RunningExchange;
 use crate::requests::CommittedWrite;

@@ -7,8 +7,8 @@ use edgelag_model::faults::{Disk, FaultEffect};
 use edgelag_model::replication::{Delivery, Message, Participant};
 
 use crate::context::Context;
-use crate::namespace::NamespaceState;
-use crate::namespace::channels::Channel;
+use crate::group::NamespaceState;
+use crate::group::channels::Channel;
 use crate::network::OutgoingMessage;
 
 impl NamespaceState<'_> {

@@ -10,10 +10,10 @@ use edgelag_model::workload::OpKind;
 
 use crate::event::{Event, ExchangeId, OpId, RequestId, Requester};
 use crate::faults::Dropped;
+use crate::group::confirmations::EntryPoint;
+use crate::group::terms::Term;
 use crate::id_slab::IdSlab;
 use crate::message::{Endpoints, Subject};
-use crate::namespace::confirmations::EntryPoint;
-use crate::namespace::terms::Term;
 use crate::network::Redirection;
 use crate::requests::{NO_ANSWER_YET, NewValue, Operation, Request, SentValue};
 use crate::session::tokens::TokenRequirement;

@@ -5,8 +5,8 @@ use edgelag_model::replication::{Delivery, Message, Participant};
 
 use crate::event::{Event, ExchangeId};
 use crate::faults::Dropped;
-use crate::namespace::absent_messages::OrderedMessage;
-use crate::namespace::channels::Channel;
+use crate::group::absent_messages::OrderedMessage;
+use crate::group::channels::Channel;
 use crate::network::{OutgoingMessage, Transit};
 use crate::replica::exchange::RunningExchange;
 use crate::requests::SentValue;

@@ -9,6 +9,7 @@
 //! write. `answers` hands the result of a read to its requester.
 
 pub(crate) mod answers;
+mod availability;
 pub(crate) mod commits;
 pub(crate) mod departures;
 pub(crate) mod effects;

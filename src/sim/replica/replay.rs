@@ -4,7 +4,7 @@ use edgelag_base::{NamespaceIx, ReplicaIx};
 use edgelag_model::replication::{Applied, Message, Participant, Timer};
 
 use crate::event::{Event, ExchangeId};
-use crate::namespace::unapplied_writes::ReceivedWrite;
+use crate::group::unapplied_writes::ReceivedWrite;
 use crate::trace::StepKind;
 use crate::{World, priority};
 

@@ -7,7 +7,7 @@ use edgelag_model::replication::{Exchange, ExchangeKind, Policy};
 
 use crate::World;
 use crate::event::{Event, ExchangeId};
-use crate::namespace::NamespaceState;
+use crate::group::NamespaceState;
 use crate::replica::exchange::RunningExchange;
 use crate::replica::waiting::Awaited;
 use crate::session::tokens::{Required, TokenRequirement};

@@ -5,7 +5,7 @@ use edgelag_base::NamespaceIx;
 
 use crate::World;
 use crate::event::ExchangeId;
-use crate::namespace::confirmations::{EntryPoint, WaitingReads};
+use crate::group::confirmations::{EntryPoint, WaitingReads};
 
 impl World<'_> {
     /// Whether a request that has reached `entry` must wait there until the confirmation in

@@ -8,7 +8,7 @@ use edgelag_model::replication::{Applied, Exchange, ExchangeKind};
 use crate::World;
 use crate::context::Context;
 use crate::event::{ExchangeId, Requester};
-use crate::namespace::NamespaceState;
+use crate::group::NamespaceState;
 use crate::replica::exchange::RunningExchange;
 use crate::trace::StepKind;
 use crate::trial::streams::Purpose;

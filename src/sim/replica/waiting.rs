@@ -7,8 +7,8 @@ use edgelag_model::replication::{
 
 use crate::context::Context;
 use crate::event::{Event, ExchangeId};
-use crate::namespace::NamespaceState;
-use crate::namespace::version_waiters::Waiter;
+use crate::group::NamespaceState;
+use crate::group::version_waiters::Waiter;
 use crate::{World, priority};
 
 /// What a replica must have before an exchange continues. It is fixed when the wait begins.

@@ -2,7 +2,7 @@
 
 use edgelag_model::case::Case;
 
-use crate::namespace::NamespaceState;
+use crate::group::NamespaceState;
 use crate::oracle::Guarantee;
 use crate::session::history::{History, Record, Status};
 use crate::session::inclusion::{BY_INCLUSION, judge_by_inclusion};

@@ -9,6 +9,7 @@ mod plain_reads;
 
 use edgelag_base::{LocationIx, NamespaceIx, PopulationIx, Time};
 
+use crate::cache::capacity::BoundedCaches;
 use crate::client::arrivals::{ArrivalQueue, ArrivalStream, arrival_streams};
 use crate::client::replay::Replay;
 use crate::client::replayed_reads::ReplayedReads;
@@ -18,9 +19,8 @@ use crate::direct::FinishedPart;
 use crate::direct::by_location::drawn_reads::DrawnReads;
 use crate::direct::by_location::parallel_fold::parallel_fold;
 use crate::event::{Event, WriteThroughId};
-use crate::namespace::NamespaceState;
+use crate::group::NamespaceState;
 use crate::observer::{ObservedWrites, Observers, ServedSince};
-use crate::tier::capacity::BoundedCaches;
 use crate::trial::{OnProgress, Part, Trial};
 use crate::trial_error::TrialError;
 use crate::write_log::{NamespaceLog, ScheduledEvent};

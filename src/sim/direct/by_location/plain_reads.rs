@@ -13,8 +13,8 @@ use crate::direct::access::AccessDelay;
 use crate::direct::by_location::GroupReads;
 use crate::direct::by_location::drawn_reads::DrawnRead;
 use crate::event::CacheId;
-use crate::namespace::Truth;
-use crate::namespace::blame::ServedEntry;
+use crate::group::Truth;
+use crate::group::blame::ServedEntry;
 use crate::oracle::{AnswerSource, cause};
 use crate::requests::{JudgedRead, Request};
 

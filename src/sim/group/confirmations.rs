@@ -1,0 +1,164 @@
+//! Confirmations of the leadership that reads share. Members of a consensus group request one
+//! confirmation at a time, as in etcd: reads that arrive meanwhile wait, and share the next one.
+
+use edgelag_base::{LocationIx, Span, Time};
+use edgelag_model::replication::{Coupling, ExchangeKind};
+
+use crate::event::ExchangeId;
+use crate::group::NamespaceState;
+
+/// A confirmation that takes longer counts as lost, and the next read requests a new one. etcd
+/// repeats its request after this time (`readIndexRetryTime`).
+const RETRY: Span = Span::from_nanos(500_000_000);
+
+/// The member through which a read reaches the consensus group.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum EntryPoint {
+    /// The replica at the location of the requester, a follower.
+    Replica(LocationIx),
+    /// The leader, for requesters at its location and at those without a replica.
+    Leader,
+}
+
+/// A confirmation in progress.
+#[derive(Debug)]
+struct Confirmation {
+    entry: EntryPoint,
+    /// The read that requested it.
+    requested_by: ExchangeId,
+    /// Further reads that requested it, because it took too long. The first answer to any of them
+    /// ends the confirmation.
+    repeated_by: Vec<ExchangeId>,
+    /// When it was last requested.
+    requested_at: Time,
+    /// The reads that wait for the next confirmation.
+    waiting: Vec<ExchangeId>,
+}
+
+impl Confirmation {
+    fn is_requested_by(&self, read: ExchangeId) -> bool {
+        self.requested_by == read || self.repeated_by.contains(&read)
+    }
+}
+
+/// The reads that have waited at a member for the end of a confirmation.
+pub(crate) struct WaitingReads {
+    pub(crate) entry: EntryPoint,
+    /// In the order of their arrival.
+    pub(crate) reads: Vec<ExchangeId>,
+}
+
+/// The confirmations in progress, at most one for each entry point.
+#[derive(Default)]
+pub(crate) struct Confirmations {
+    running: Vec<Confirmation>,
+    /// Empty lists of waiting reads, whose memory is used again.
+    spare_lists: Vec<Vec<ExchangeId>>,
+}
+
+impl Confirmations {
+    /// Registers the confirmation that a read requests.
+    pub(crate) fn begin(&mut self, entry: EntryPoint, requested_by: ExchangeId, now: Time) {
+        self.running.push(Confirmation {
+            entry,
+            requested_by,
+            repeated_by: Vec::new(),
+            requested_at: now,
+            waiting: self.spare_lists.pop().unwrap_or_default(),
+        });
+    }
+
+    /// Registers a new read. It waits if a confirmation is in progress; otherwise it requests one.
+    /// Returns whether it waits.
+    pub(crate) fn join(&mut self, entry: EntryPoint, read: ExchangeId, now: Time) -> bool {
+        let running = self.running.iter_mut().find(|other| other.entry == entry);
+        let Some(confirmation) = running else {
+            self.begin(entry, read, now);
+            return false;
+        };
+
+        if now.since(confirmation.requested_at) >= RETRY {
+            confirmation.repeated_by.push(read);
+            confirmation.requested_at = now;
+            return false;
+        }
+
+        confirmation.waiting.push(read);
+        true
+    }
+
+    /// Ends a confirmation that this read has requested; `None` if there is none.
+    pub(crate) fn end(&mut self, read: ExchangeId) -> Option<WaitingReads> {
+        // A read has requested two if its follower has become the leader since. The reads at the
+        // follower then move on first, so that all share the leader's next confirmation.
+        let (index, _) = self
+            .running
+            .iter()
+            .enumerate()
+            .filter(|(_, confirmation)| confirmation.is_requested_by(read))
+            .min_by_key(|(_, confirmation)| confirmation.entry == EntryPoint::Leader)?;
+
+        let ended = self.running.swap_remove(index);
+        Some(WaitingReads {
+            entry: ended.entry,
+            reads: ended.waiting,
+        })
+    }
+
+    /// Takes back a list of reads that have moved on, to save the next confirmation an allocation.
+    pub(crate) fn recycle(&mut self, mut reads: Vec<ExchangeId>) {
+        reads.clear();
+        self.spare_lists.push(reads);
+    }
+}
+
+impl NamespaceState<'_> {
+    /// Whether reads share confirmations of the leadership.
+    #[inline]
+    pub(crate) fn shares_confirmations(&self) -> bool {
+        self.spec.capabilities.coupled == Some(Coupling::SharedConfirmations)
+    }
+
+    /// The member at which a request may wait for a confirmation; `None` if it needs no shared
+    /// confirmation.
+    pub(crate) fn confirming_entry(
+        &self,
+        kind: ExchangeKind,
+        from: LocationIx,
+    ) -> Option<EntryPoint> {
+        if !self.shares_confirmations() || kind != ExchangeKind::Read {
+            return None;
+        }
+
+        if self.placement.at.contains(&from) && !self.leads(from) {
+            Some(EntryPoint::Replica(from))
+        } else {
+            Some(EntryPoint::Leader)
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// A follower has become the leader while its read was on the way.
+    #[test]
+    fn the_confirmation_of_the_follower_ends_first() {
+        let follower = EntryPoint::Replica(LocationIx(1));
+        let read = ExchangeId(0);
+        for entries in [
+            [follower, EntryPoint::Leader],
+            [EntryPoint::Leader, follower],
+        ] {
+            let mut confirmations = Confirmations::default();
+            for entry in entries {
+                confirmations.begin(entry, read, Time::ZERO);
+            }
+            assert_eq!(
+                confirmations.end(read).map(|waiting| waiting.entry),
+                Some(follower)
+            );
+        }
+    }
+}

@@ -1,0 +1,105 @@
+//! How far each follower lags now, where writes travel or are applied in order.
+
+use rustc_hash::FxHashMap;
+
+use edgelag_base::dist::{Lag, LagCycles};
+use edgelag_base::{LocationIx, ReplicaIx, Span, Time};
+use edgelag_model::replication::LagStep;
+
+use crate::context::Context;
+use crate::group::NamespaceState;
+
+/// The random lags of a namespace. Each is created when a write first needs it.
+#[derive(Debug, Default)]
+pub(crate) struct Lags {
+    /// By the position of the distribution among those of the policy.
+    cycles: FxHashMap<usize, LagCycles>,
+    followers: FxHashMap<LaggingStep, Lag>,
+    /// The lag of the stream of changes that feeds the namespace.
+    changes: Option<(Lag, LagCycles)>,
+}
+
+/// Something that has a lag of its own.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+struct LaggingStep {
+    step: LagStep,
+    follower: ReplicaIx,
+    /// Where the writes come from. A follower has a log from each of several primaries.
+    source: LocationIx,
+}
+
+impl NamespaceState<'_> {
+    /// The lag of a message that enters the log from `source` to a follower now.
+    #[inline]
+    pub(crate) fn lag_of_log(
+        &mut self,
+        context: &Context,
+        source: LocationIx,
+        follower: ReplicaIx,
+    ) -> Span {
+        let lagging = LaggingStep {
+            step: LagStep::Receive,
+            follower,
+            source,
+        };
+        self.current_lag(context, lagging)
+    }
+
+    /// The time until a follower applies a write that it receives now.
+    pub(crate) fn replay_lag(&mut self, context: &Context, follower: ReplicaIx) -> Span {
+        let lagging = LaggingStep {
+            step: LagStep::Replay,
+            follower,
+            source: self.placement.at[follower],
+        };
+        self.current_lag(context, lagging)
+    }
+
+    #[inline]
+    fn current_lag(&mut self, context: &Context, lagging: LaggingStep) -> Span {
+        let Some(lags) = self.spec.policy.lags() else {
+            return Span::ZERO;
+        };
+        let Some(position) = lags.position(lagging.step, lagging.follower) else {
+            return Span::ZERO;
+        };
+        let distribution = &lags.distributions()[position];
+        if let Some(constant) = distribution.as_constant() {
+            return constant;
+        }
+
+        let cycles = self.lags.cycles.entry(position);
+        let cycles =
+            cycles.or_insert_with(|| LagCycles::new(distribution, self.stream.named("lag cycles")));
+        let lag = self.lags.followers.entry(lagging).or_insert_with(|| {
+            let names = &context.trial.streams;
+            let stream = self
+                .stream
+                .named("lag")
+                .substream(lagging.step as u64)
+                .substream(names.location(lagging.source))
+                .substream(names.location(self.placement.at[lagging.follower]));
+            Lag::new(stream)
+        });
+        lag.at(context.now(), cycles)
+    }
+
+    /// The lag of a change that enters an ordered stream to this namespace at `at`. These times
+    /// must not decrease.
+    pub(crate) fn lag_of_changes(&mut self, at: Time) -> Span {
+        let changes = self.spec.change_stream.as_ref();
+        let Some(distribution) = changes.and_then(|changes| changes.lag.as_ref()) else {
+            return Span::ZERO;
+        };
+        if let Some(constant) = distribution.as_constant() {
+            return constant;
+        }
+
+        let stream = self.stream.named("lag of changes");
+        let (lag, cycles) = self.lags.changes.get_or_insert_with(|| {
+            let cycles = LagCycles::new(distribution, stream.named("cycles"));
+            (Lag::new(stream), cycles)
+        });
+        lag.at(at, cycles)
+    }
+}

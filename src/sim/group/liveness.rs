@@ -1,0 +1,183 @@
+//! Which nodes can handle a request during faults, and which ones the locations prefer.
+
+use edgelag_base::{LocationIx, Time};
+use edgelag_model::replication::{Exchange, ExchangeKind, Message, Participant, Timer};
+
+use crate::group::NamespaceState;
+use crate::group::terms::Term;
+use crate::requests::Request;
+
+impl NamespaceState<'_> {
+    /// Whether a participant of an exchange is up. `coordinator` is the location of its
+    /// coordinator.
+    #[inline]
+    pub(crate) fn is_up(&self, node: Participant, coordinator: LocationIx) -> bool {
+        if !self.spec.has_faults {
+            return true;
+        }
+        match node {
+            Participant::Replica(replica) => self.membership[replica].is_up(),
+            Participant::Coordinator => self.can_coordinate(coordinator),
+        }
+    }
+
+    /// A coordinator is down if its location is down, or if its location has replicas and all of
+    /// them are down.
+    fn can_coordinate(&self, location: LocationIx) -> bool {
+        if self.membership.is_location_down(location) {
+            return false;
+        }
+
+        let mut has_replicas = false;
+        for replica in self.placement.replicas() {
+            if self.placement.at[replica] == location {
+                if self.membership[replica].is_up() {
+                    return true;
+                }
+                has_replicas = true;
+            }
+        }
+        !has_replicas
+    }
+
+    /// Whether a participant of an exchange handles a message that has reached it.
+    pub(crate) fn responds_to(
+        &self,
+        at: Participant,
+        message: Message,
+        coordinator: LocationIx,
+        now: Time,
+    ) -> bool {
+        match message {
+            // These timers also run while a node is down, but the node then sends nothing.
+            Message::Timer(Timer::Contact | Timer::HandOff(_) | Timer::AckTimeout) => true,
+            Message::ReadIndex if self.lease_expired_at(at, now) => false,
+            Message::CaughtUp => {
+                self.is_up(at, coordinator) && self.is_up(Participant::Coordinator, coordinator)
+            }
+            _ => self.is_up(at, coordinator),
+        }
+    }
+
+    /// Updates which replicas each location knows to be unavailable, and makes it prefer the
+    /// others.
+    pub(crate) fn prefer_reachable_replicas(&mut self, now: Time) {
+        let membership = &self.membership;
+        let placement = self.placement.to_mut();
+        let locations = placement.nearest.len();
+        let all_up = vec![Time::NEVER; placement.at.len()];
+        placement.down_since.resize(locations, all_up);
+
+        for location in (0..locations).map(LocationIx::from_position) {
+            for replica in placement.replicas() {
+                let is_unavailable = membership.is_known_down(location, replica)
+                    || membership[replica].is_catching_up();
+                let since = &mut placement.down_since[location][replica];
+                *since = if is_unavailable {
+                    now.min(*since)
+                } else {
+                    Time::NEVER
+                };
+            }
+
+            placement.avoid(location, &self.spec.placement, |replica| {
+                let refuses = membership[replica].is_catching_up() && !self.spec.catch_up.serves;
+                refuses || membership.is_known_down(location, replica)
+            });
+        }
+    }
+
+    /// Whether the sender of a read knows that too few replicas can answer it now. `is_lost`:
+    /// whether it knows that a coordinator is down or unreachable.
+    pub(crate) fn knows_outage(
+        &self,
+        request: Request,
+        now: Time,
+        is_lost: impl Fn(LocationIx) -> bool,
+    ) -> bool {
+        if !self.spec.has_faults {
+            return false;
+        }
+        let route = self.route(ExchangeKind::Read, request);
+        let coordinator = route.coordinator();
+
+        let mut able = 0;
+        let needed = route.for_each_asked(|replica| {
+            able += u16::from(!self.membership.is_known_down(coordinator, replica));
+        });
+        able < needed || is_lost(coordinator) || self.lease_expired(&route.exchange(), now)
+    }
+
+    /// Whether the leader is at a location.
+    pub(crate) fn leads(&self, at: LocationIx) -> bool {
+        self.leader_for(at)
+            .is_some_and(|leader| self.placement.at[leader] == at)
+    }
+
+    /// Whether the leader at a location refuses writes, because it has been cut off for too long.
+    #[inline]
+    pub(crate) fn is_fenced(&self, at: LocationIx, now: Time) -> bool {
+        if let Some(after) = self.spec.capabilities.fence_after
+            && let Some(leader) = self.leader_for(at)
+            && let Some(since) = self.membership[leader].cut_off_since()
+        {
+            return now >= since + after;
+        }
+        false
+    }
+
+    /// Whether a participant has no use for a message of a write that began in `term`: the
+    /// participant is in another term, or its record of the write went with its disk.
+    #[inline]
+    pub(crate) fn disowns(
+        &self,
+        at: Participant,
+        message: Message,
+        write: &Exchange,
+        term: Term,
+    ) -> bool {
+        if !self.spec.has_faults || write.kind != ExchangeKind::Write {
+            return false;
+        }
+
+        let location = match at {
+            Participant::Coordinator => write.coordinator,
+            Participant::Replica(replica) => self.placement.at[replica],
+        };
+        let needs_record = match message {
+            // This timer stands for the contacts of all replicas.
+            Message::Timer(Timer::Contact) => false,
+            Message::Timer(Timer::HandOff(_)) => true,
+            _ => at == Participant::Coordinator,
+        };
+        self.terms.at(location) != term
+            || (needs_record && self.membership.has_lost_disk_since(location, write.begun))
+    }
+
+    /// Whether a read is at a leader whose lease has expired. Such a leader may not answer reads
+    /// alone.
+    pub(crate) fn lease_expired(&self, exchange: &Exchange, now: Time) -> bool {
+        exchange.kind == ExchangeKind::Read
+            && self.leader_lease_expired(now)
+            && self.leads(exchange.coordinator)
+    }
+
+    /// Whether a node is a leader whose lease has expired. Such a leader cannot be sure what has
+    /// committed.
+    pub(crate) fn lease_expired_at(&self, node: Participant, now: Time) -> bool {
+        self.leader().map(Participant::Replica) == Some(node) && self.leader_lease_expired(now)
+    }
+
+    /// Whether the leader has been without a majority for the duration of its lease.
+    pub(crate) fn leader_lease_expired(&self, now: Time) -> bool {
+        self.lease_expiry().is_some_and(|expiry| now >= expiry)
+    }
+
+    /// When the lease of the leader expires; `None` if it has no lease, or can renew it.
+    #[inline]
+    fn lease_expiry(&self) -> Option<Time> {
+        let since = self.membership.leadership.without_majority_since()?;
+        let lease = self.spec.capabilities.election?.lease?;
+        Some(since + lease)
+    }
+}

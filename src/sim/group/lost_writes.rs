@@ -1,0 +1,350 @@
+//! Writes that are not in the surviving history: a destroyed disk has taken them with it, or a new
+//! term has begun without them.
+//!
+//! A write that a later one has replaced in that history is not lost. A later write does not rescue
+//! one that is lost.
+
+use std::collections::BTreeMap;
+
+use rustc_hash::FxHashMap;
+
+use edgelag_base::{KeyId, LocationIx, ReplicaIx, Time, Version};
+use edgelag_model::case::Case;
+use edgelag_model::replication::Applied;
+
+use crate::context::Context;
+use crate::group::membership::MissedWrite;
+use crate::group::{NamespaceState, Truth};
+use crate::oracle::{FreedVersion, Ledger, Loss};
+use crate::trace::StepKind;
+use crate::trial::{Part, Trial};
+
+/// The lost versions of each key, by their numbers. Only those that commit count as lost writes.
+#[derive(Debug, Default)]
+pub(crate) struct LostWrites {
+    by_key: FxHashMap<KeyId, BTreeMap<u32, LostVersion>>,
+    /// Versions that the ledger takes for discarded, but that replicas keep, because what outranks
+    /// them is lost or of another term. By key and number: the weight of its commit, or 0 if no
+    /// measured one has followed.
+    kept: BTreeMap<(KeyId, u32), u64>,
+    /// Whether the count needs versions that the ledger may have freed.
+    pub(super) needs_freed: bool,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct LostVersion {
+    /// The number of the version before it.
+    previous: u32,
+    /// The number of the newest version that was lost together with it, and would replace it.
+    newest: u32,
+    loss: Loss,
+    /// When it committed, if the ledger has freed that commit.
+    freed_commit: Option<Time>,
+}
+
+impl LostWrites {
+    /// Adds the versions later than `after`, up to and including `up_to`. One that is lost already
+    /// keeps its first reason.
+    fn add(&mut self, ledger: &Ledger, key: KeyId, after: u32, up_to: u32, loss: Loss) {
+        self.needs_freed |= after < up_to && ledger.may_have_freed(key, Version::present(after));
+
+        let mut number = up_to;
+        while number > after {
+            let lost = LostVersion {
+                previous: ledger.number_before(key, number),
+                newest: up_to,
+                loss,
+                freed_commit: None,
+            };
+            let versions = self.by_key.entry(key).or_default();
+            versions.entry(number).or_insert(lost);
+            number = lost.previous;
+        }
+
+        // The walk above skips what the ledger takes for discarded.
+        let kept = self.kept.range((key, after + 1)..).map(|(&id, _)| id);
+        for (_, number) in kept.take_while(|&id| id <= (key, up_to)) {
+            let lost = LostVersion {
+                previous: ledger.number_before(key, number).max(after),
+                newest: up_to,
+                loss,
+                freed_commit: None,
+            };
+            let versions = self.by_key.entry(key).or_default();
+            versions.entry(number).or_insert(lost);
+        }
+    }
+
+    /// A replica of the current term has stored a version. If that was on its way when it was lost,
+    /// it is found again, and replaces the earlier versions that were lost with it.
+    #[inline]
+    pub(crate) fn note_stored(&mut self, key: KeyId, version: Version) {
+        let Some(versions) = self.by_key.get_mut(&key) else {
+            return;
+        };
+        if let Some(found) = versions.remove(&version.number()) {
+            versions
+                .retain(|&number, lost| number > version.number() || lost.newest != found.newest);
+        }
+    }
+
+    /// Keeps the commit of a version that the ledger frees, if the version is lost.
+    pub(super) fn note_freed(&mut self, key: KeyId, freed: FreedVersion) {
+        if let Some(versions) = self.by_key.get_mut(&key)
+            && let Some(lost) = versions.get_mut(&freed.number)
+        {
+            lost.freed_commit = freed.committed;
+        }
+    }
+
+    pub(crate) fn contains(&self, key: KeyId, version: Version) -> bool {
+        self.by_key
+            .get(&key)
+            .is_some_and(|versions| versions.contains_key(&version.number()))
+    }
+
+    /// Why the first write that a read of `version` misses is lost; `None` if it is not.
+    pub(crate) fn loss_of_next(&self, key: KeyId, version: Version) -> Option<Loss> {
+        let (_, next) = self
+            .by_key
+            .get(&key)?
+            .range(version.number() + 1..)
+            .next()?;
+        (next.previous <= version.number()).then_some(next.loss)
+    }
+
+    /// Counts the lost writes that had committed, each with the `weight` of its key and its commit.
+    fn count(&self, ledger: &Ledger, weight: impl Fn(KeyId, Time) -> u64) -> u64 {
+        let mut count = 0;
+        for (&key, versions) in &self.by_key {
+            for (&number, lost) in versions {
+                let before = Version::present(number - 1);
+                let version = Version::present(number);
+                count += ledger.count_commits(key, before, version, |at| weight(key, at));
+                count += lost.freed_commit.map_or(0, |at| weight(key, at));
+                count += self.kept.get(&(key, number)).unwrap_or(&0);
+            }
+        }
+        count
+    }
+}
+
+impl NamespaceState<'_> {
+    /// Returns a replica to an older version of a key. Every fault that makes a replica go back
+    /// passes through here.
+    pub(crate) fn roll_back(
+        &mut self,
+        context: &mut Context,
+        replica: ReplicaIx,
+        MissedWrite { key, version }: MissedWrite,
+        loss: Loss,
+    ) {
+        let dropped = self.replicas.overwrite(replica, key, version);
+        if dropped == version {
+            return;
+        }
+
+        if context.part == Part::Writes {
+            self.log.applied.push(Applied {
+                key,
+                replica,
+                held: version,
+                at: context.now(),
+            });
+        }
+        context.note(self.index, key, || StepKind::RolledBack {
+            replica,
+            held: version,
+            loss,
+        });
+    }
+
+    /// Resets a replica to the data from the start of the trial. The versions that only it had are
+    /// lost, and it is down until it has been rebuilt.
+    pub(crate) fn lose_disk(&mut self, context: &mut Context, replica: ReplicaIx) {
+        if !self.spec.has_faults {
+            return;
+        }
+        self.membership[replica].lose_disk();
+        let unapplied = self.unapplied.newest(&[replica]);
+        self.unapplied.drop_if(replica, |_| true);
+
+        for key in self.received_keys_and(&unapplied) {
+            let version = self.initial_versions().of(key);
+            let mut destroyed = self.surviving_version(replica, key);
+            // Without a leader, a write can have committed before any replica has applied it.
+            if self.leader().is_none()
+                && let Some(&accepted) = unapplied.get(&key)
+            {
+                destroyed = self.replicas.join(key, destroyed, accepted);
+            }
+            self.roll_back(context, replica, MissedWrite { key, version }, Loss::Disk);
+
+            if destroyed != version && self.newest_surviving(key) < destroyed {
+                self.membership.only_in_logs.push(MissedWrite {
+                    key,
+                    version: destroyed,
+                });
+            }
+        }
+
+        if !self.has_committed_log() {
+            for MissedWrite { key, version } in std::mem::take(&mut self.membership.only_in_logs) {
+                let surviving = self.newest_surviving(key);
+                self.lose_versions(key, surviving, version, Loss::Disk);
+            }
+        }
+    }
+
+    /// Whether some voter is sure to have each committed write in its log: a majority has stored
+    /// it, and fewer have lost their disks.
+    fn has_committed_log(&self) -> bool {
+        let Some(rules) = self.spec.capabilities.election else {
+            return false;
+        };
+
+        let without_disk = self
+            .placement
+            .replicas()
+            .filter(|&voter| rules.voters.contains(voter) && !self.membership[voter].has_disk());
+        !rules.is_promotion() && without_disk.count() < rules.majority()
+    }
+
+    /// Records that the versions later than `after`, up to and including `up_to`, are lost.
+    pub(crate) fn lose_versions(&mut self, key: KeyId, after: Version, up_to: Version, loss: Loss) {
+        if let Truth::Live(ledger) = &self.truth {
+            self.lost_writes
+                .add(ledger, key, after.number(), up_to.number(), loss);
+        }
+    }
+
+    /// Records that a new write is lost from the start if the primary at its coordinator has been
+    /// replaced.
+    #[inline]
+    pub(crate) fn lose_if_replaced(&mut self, coordinator: LocationIx, key: KeyId, new: Version) {
+        if let Some(old) = self.terms.old_at(coordinator)
+            && let Truth::Live(ledger) = &self.truth
+            && let Some(leader) = self.leader()
+            && (self.clocks.is_some() || self.replicas.latest_version(leader, key) < new)
+        {
+            self.lost_writes
+                .add(ledger, key, new.number() - 1, new.number(), old.loss);
+        }
+    }
+
+    /// Notes a new version that only versions outrank which are lost or of another term.
+    pub(crate) fn note_if_kept(&mut self, coordinator: LocationIx, key: KeyId, new: Version) {
+        if !self.spec.has_faults || self.place(key, new).outranked_by().is_none() {
+            return;
+        }
+
+        let held = match self.leader_for(coordinator) {
+            Some(leader) => self.replicas.latest_version(leader, key),
+            None => self.replicas.join_of_all(key),
+        };
+        if held < new {
+            self.lost_writes.kept.insert((key, new.number()), 0);
+        }
+    }
+
+    /// Counts whether a wrong clock makes replicas discard a measured write that commits.
+    pub(crate) fn count_outranked(&mut self, key: KeyId, version: Version, weight: u64) {
+        let mut is_discarded = self.place(key, version).outranked_by().is_some();
+        if let Some(kept) = self.lost_writes.kept.get_mut(&(key, version.number())) {
+            *kept = weight;
+            is_discarded = false;
+        }
+        self.tally.outranked.count_times(is_discarded, weight);
+    }
+
+    /// Checks at the end that the ledger still has the versions that
+    /// [`NamespaceState::count_lost_writes`] judges.
+    pub(crate) fn check_final_versions(&mut self) {
+        let Truth::Live(ledger) = &self.truth else {
+            return;
+        };
+        for &key in self.lost_writes.by_key.keys() {
+            let newest = self.replicas.join_of_all(key);
+            self.lost_writes.needs_freed |= ledger.may_have_freed(key, newest);
+        }
+    }
+
+    /// Counts the measured writes that were lost, and notes those that no later write has replaced.
+    pub(crate) fn count_lost_writes(&mut self, trial: &Trial) {
+        let Truth::Live(ledger) = &mut self.truth else {
+            return;
+        };
+        let Case {
+            warmup, horizon, ..
+        } = *trial.case;
+        let weight = |key, at| {
+            if at >= warmup {
+                trial.weight(self.index, key, at)
+            } else {
+                0
+            }
+        };
+        self.tally.lost_writes += self.lost_writes.count(ledger, weight);
+
+        // After the last stretch of a sample, no write could have replaced them.
+        let end = trial.traffic_until(horizon);
+        for &key in self.lost_writes.by_key.keys() {
+            let newest = self.replicas.join_of_all(key);
+            let verdict = ledger.judge(key, newest, end, end);
+            if verdict.is_stale() {
+                let readers = &self.spec.visibility.readers;
+                let age = verdict.overdue(end);
+                self.tally.note_lasting_loss(readers, age);
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const KEY: KeyId = KeyId(0);
+
+    fn version(number: u32) -> Version {
+        Version::present(number)
+    }
+
+    fn lose(ranges: &[(u32, u32)]) -> LostWrites {
+        let mut lost = LostWrites::default();
+        for &(after, up_to) in ranges {
+            lost.add(&Ledger::default(), KEY, after, up_to, Loss::Disk);
+        }
+        lost
+    }
+
+    fn numbers(lost: &LostWrites) -> Vec<u32> {
+        lost.by_key[&KEY].keys().copied().collect()
+    }
+
+    /// Versions 3 to 5 are only on the destroyed disk, but version 4 is on its way to a replica.
+    /// Version 6 is new.
+    #[test]
+    fn a_version_that_was_on_its_way_is_not_lost() {
+        let mut lost = lose(&[(2, 5)]);
+        assert_eq!(lost.loss_of_next(KEY, version(1)), None);
+        assert_eq!(lost.loss_of_next(KEY, version(2)), Some(Loss::Disk));
+
+        lost.note_stored(KEY, version(4));
+        lost.note_stored(KEY, version(6));
+        assert_eq!(numbers(&lost), [5]);
+        assert_eq!(lost.loss_of_next(KEY, version(2)), None);
+        assert_eq!(lost.loss_of_next(KEY, version(5)), None);
+    }
+
+    /// The disk of the next primary is destroyed, too: with version 2 and with version 7, which
+    /// followed the lost ones. Version 7 is found again, but has never included those.
+    #[test]
+    fn no_version_is_lost_twice() {
+        let mut lost = lose(&[(2, 5), (1, 7)]);
+        assert_eq!(numbers(&lost), [2, 3, 4, 5, 6, 7]);
+
+        lost.note_stored(KEY, version(7));
+        assert_eq!(numbers(&lost), [3, 4, 5]);
+    }
+}

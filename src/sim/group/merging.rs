@@ -1,0 +1,257 @@
+//! Writes to replicas that merge. The coordinating replica immediately merges a write into its own
+//! state, and sends the whole state to the others.
+
+use edgelag_base::{KeyId, LocationIx, ReplicaIx, Time, Version};
+use edgelag_model::conflicts::ConflictsSpec;
+use edgelag_model::replication::{MergingWrite, ReplacedWrites};
+
+use crate::group::{NamespaceState, Truth};
+use crate::oracle::{CausalLedger, KeptUpdates, UpdateConflict};
+use crate::requests::NewValue;
+use crate::trial::Trial;
+
+impl NamespaceState<'_> {
+    /// The replica at a coordinator's location.
+    pub(crate) fn replica_at(&self, coordinator: LocationIx) -> ReplicaIx {
+        let replica = self.placement.at.iter().position(|&at| at == coordinator);
+        ReplicaIx::from_position(replica.expect("where replicas merge, one of them coordinates"))
+    }
+
+    fn causal_ledger(&mut self) -> &mut CausalLedger {
+        match &mut self.truth {
+            Truth::Merged(ledger) => ledger,
+            Truth::Live(_) | Truth::Past(_) => unreachable!("these replicas merge"),
+        }
+    }
+
+    /// The earlier writes that a new value replaces.
+    fn replaced_writes(&self, value: NewValue) -> ReplacedWrites {
+        match self.spec.conflicts {
+            ConflictsSpec::Siblings | ConflictsSpec::Set if value.absent => ReplacedWrites::Held,
+            ConflictsSpec::Siblings if let Some(read) = value.base => ReplacedWrites::Read(read),
+            _ => ReplacedWrites::Nothing,
+        }
+    }
+
+    /// Merges a write into the state of its coordinating replica. Returns the version of the new
+    /// state.
+    pub(crate) fn write_merged(
+        &mut self,
+        key: KeyId,
+        coordinator: LocationIx,
+        value: NewValue,
+    ) -> Version {
+        let own = self.replica_at(coordinator);
+        let write = MergingWrite {
+            replaces: self.replaced_writes(value),
+            is_delete: value.absent,
+        };
+        self.causal_ledger()
+            .issue(key, own.index(), value.base.is_some());
+        self.replicas.merge_new_write(own, key, write)
+    }
+
+    /// Counts the committed updates that the join of all replicas includes at the end, and all
+    /// committed updates. `None` if replicas do not merge.
+    pub(crate) fn count_kept_updates(&mut self, trial: &Trial) -> Option<KeptUpdates> {
+        let Truth::Merged(ledger) = &mut self.truth else {
+            return None;
+        };
+        let final_writes = |key| {
+            let join = self.replicas.join_of_all(key);
+            self.replicas.included(join).to_vec()
+        };
+        let weight = |key, at| trial.weight(self.index, key, at);
+        Some(ledger.count_kept_updates(final_writes, weight))
+    }
+
+    /// Commits a write. The base of an update is outdated if it lacks a committed write. Merging
+    /// loses no update.
+    pub(crate) fn commit_merged(
+        &mut self,
+        key: KeyId,
+        version: Version,
+        coordinator: LocationIx,
+        base: Option<Version>,
+        now: Time,
+    ) -> UpdateConflict {
+        let own = self.replica_at(coordinator).index();
+        let number = self.replicas.included(version)[own];
+        let Truth::Merged(ledger) = &mut self.truth else {
+            return UpdateConflict::default();
+        };
+
+        // Judged first: a base never includes its own update.
+        let has_outdated_base = base.is_some_and(|base| {
+            let included = self.replicas.included(base);
+            ledger.judge(key, included, now, now).is_stale()
+        });
+        ledger.commit(key, own, number, now);
+
+        UpdateConflict {
+            is_update: base.is_some(),
+            has_outdated_base,
+            lost: Vec::new(),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use rand::RngExt;
+
+    use crate::trial::Trial;
+    use crate::{Part, World};
+    use edgelag_base::{LocationIx, ReplicaIx, RngStream};
+    use edgelag_model::conflicts::ConflictsSpec;
+    use edgelag_model::replication::ReadPath;
+    use edgelag_scenario::{Scenario, load};
+
+    /// A random scenario with three or four replicas that merge, and clients at the same locations.
+    fn scenario(index: u64) -> Scenario {
+        let mut rng = RngStream::of_trial(20_263, 0)
+            .named("merging")
+            .substream(index)
+            .rng();
+        let mut one_of = |choices: &[&str]| choices[rng.random_range(0..choices.len())].to_owned();
+        let replicas = one_of(&[
+            r#"["FRA", "IAD", "SIN"]"#,
+            r#"["FRA", "IAD", "SIN", "GRU"]"#,
+        ]);
+        let policy = one_of(&[
+            "multi-primary = {}",
+            r#"multi-primary = { fan_out = "log", lag.exponential.mean = "1s" }"#,
+            r#"multi-primary = { fan_out = { pull = "700ms" } }"#,
+            r#"gossip = { every = "500ms" }"#,
+            r#"gossip = { every = "300ms", direction = "push", fan_out = 2 }"#,
+            "quorum = { r = 1, w = 1 }",
+            r#"quorum = { r = 2, w = 2, read_repair = "asynchronous" }"#,
+            r#"quorum = { r = 2, w = 1, read_repair = "blocking", anti_entropy.every = "1s" }"#,
+        ]);
+        let network = one_of(&[
+            r#"rtt.constant = "80ms""#,
+            r#"rtt.geo = { profile = "backbone" }"#,
+            r#"legs.write_request.exponential.mean = "500ms""#,
+            r#"{ rtt.constant = "10ms", jitter.uniform = { min = "0s", max = "2s" } }"#,
+        ]);
+        let network = if network.starts_with('{') {
+            format!("network = {network}")
+        } else {
+            format!("network.{network}")
+        };
+        let (rule, mix) = [
+            ("siblings", "{ read = 1, update = 1 }"),
+            (
+                "siblings",
+                "{ read = 2, update = 2, write = 1, delete = 1 }",
+            ),
+            ("counter", "{ read = 1, write = 1, update = 1 }"),
+            ("set", "{ read = 1, write = 2, delete = 1 }"),
+        ][index as usize % 4];
+        let keys = one_of(&["count = 1", "count = 5, existing = 0.5"]);
+        // These policies resend the writes that a replica misses.
+        let outage = "outages = [{ replicas = [\"IAD\"], at = \"3s\", for = \"2s\" }]\n";
+        let resends = policy.starts_with("multi-primary") || policy.starts_with("gossip");
+        let outages = if resends {
+            one_of(&["", outage])
+        } else {
+            String::new()
+        };
+        let cache = one_of(&["", "cache.edge.ttl = \"1s\"\n"]);
+        let access = one_of(&["", "access.exponential.mean = \"30ms\"\n"]);
+        // A cold start: writes before time zero would be part of the state, but are not counted.
+        let text = format!(
+            "start = \"cold\"\nhorizon = \"8s\"\n{network}\n[namespace.kv]\nkeys = {{ {keys} }}\n\
+             replicas = {replicas}\n\
+             replication.{policy}\nconflicts = \"{rule}\"\n{outages}{cache}[client.users]\nat = \
+             {replicas}\n\
+             namespace = \"kv\"\narrivals.poisson = \"8/s\"\n{access}mix = {mix}\n"
+        );
+        let no_files = |_: &str| Err("there are no files here".to_owned());
+        load("case", text.as_bytes(), &[], &no_files)
+            .unwrap_or_else(|failure| panic!("{failure:?}\n{text}"))
+    }
+
+    /// After the last message, all replicas have the same state. It includes as many writes as have
+    /// committed. This number is the value of a counter.
+    #[test]
+    fn all_replicas_converge_to_the_same_state() {
+        let mut concurrent = 0;
+        for index in 0..160 {
+            let scenario = scenario(index);
+            let trial = Trial::new(&scenario.cases[0], 0, &|_| true);
+            let mut world = World::new(&trial, Part::Everything);
+            assert_eq!(world.run(&|_| true), Ok(()));
+            let state = &mut world.namespaces[0];
+            let mut included = 0;
+            for key in state.replicas.received_keys() {
+                let held = |replica| state.replicas.latest_version(replica, key);
+                let first = held(ReplicaIx(0));
+                assert!(
+                    state
+                        .placement
+                        .replicas()
+                        .all(|replica| held(replica) == first),
+                    "scenario {index}"
+                );
+                included += state
+                    .replicas
+                    .included(first)
+                    .iter()
+                    .map(|&writes| u64::from(writes))
+                    .sum::<u64>();
+                concurrent += u32::from(state.replicas.siblings(first) > 1);
+            }
+            assert!(
+                included > 0 && included == state.tally.commits,
+                "scenario {index}"
+            );
+            let (kept, all) = state
+                .count_kept_updates(&trial)
+                .expect("they merge")
+                .as_fraction();
+            assert_eq!(kept, all, "scenario {index}");
+            if matches!(state.spec.conflicts, ConflictsSpec::Counter) {
+                assert!(all > 0 && included > all);
+            }
+        }
+        assert!(concurrent > 100, "{concurrent}");
+    }
+
+    /// All clients read and write at one replica without delay. Each update has seen all earlier
+    /// ones, so there are no siblings and no outdated bases.
+    #[test]
+    fn updates_at_one_replica_create_no_siblings() {
+        for index in (0..40).step_by(4) {
+            let scenario = scenario(index);
+            let mut case = scenario.cases[0].clone();
+            case.populations[0].at = vec![LocationIx(0)];
+            case.populations[0]
+                .streams
+                .retain(|stream| stream.location == LocationIx(0));
+            case.populations[0].access_delay = None;
+            case.namespaces[0].edge = None;
+            if case.namespaces[0].policy.capabilities().reads != ReadPath::Local {
+                continue;
+            }
+            let trial = Trial::new(&case, 0, &|_| true);
+            let mut world = World::new(&trial, Part::Everything);
+            assert_eq!(world.run(&|_| true), Ok(()));
+            let tally = &mut world.namespaces[0].tally;
+            tally.finish();
+            assert!(
+                tally
+                    .siblings
+                    .iter()
+                    .all(|siblings| siblings.reads > 0 && siblings.several == 0)
+            );
+            assert!(
+                tally
+                    .locations
+                    .iter()
+                    .flatten()
+                    .all(|place| place.updates.blind == 0)
+            );
+        }
+    }
+}

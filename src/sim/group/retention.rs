@@ -1,0 +1,181 @@
+//! Frees what is recorded about versions that no read will return any more.
+//!
+//! Once all replicas have a version, older ones live on only in caches and in messages. They are
+//! freed when the longest lifetime in the caches has passed, the longest fault, and a margin for
+//! messages. No margin suffices for all delays. So the ledger notices if a freed version is needed
+//! after all, and the trial is then repeated without freeing.
+
+use edgelag_base::{Freeing, KeyId, KeyMap, Span, Time, Version};
+use edgelag_model::case::Namespace;
+use edgelag_model::replication::Replicas;
+
+use crate::group::{NamespaceState, Truth};
+use crate::oracle::{FreedVersion, Updates};
+use crate::trial::Trial;
+
+/// The margin for reads and writes that are on their way.
+const MESSAGE_MARGIN: Span = Span::from_nanos(10_000_000_000);
+
+/// Freeing begins after this many commits, which take about a megabyte.
+const COMMITS_BEFORE_FREEING: u64 = 1 << 15;
+
+/// The longest random time to live is estimated from a thousand draws, but a trial has millions.
+const MARGIN_OF_RANDOM_TTL: f64 = 3.0;
+
+/// Decides when the old versions of each key are freed.
+pub(super) struct Retention {
+    freeing: Freeing,
+    /// How long a version is kept after it has left all replicas.
+    duration: Span,
+    commits: u64,
+    checkpoints: KeyMap<Checkpoint>,
+}
+
+/// What the replicas held of a key at some time.
+#[derive(Clone, Copy, Debug)]
+struct Checkpoint {
+    oldest: Version,
+    /// From then on, nothing older is needed.
+    due: Time,
+}
+
+/// What the retention of all namespaces has in common in a trial.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct RetentionRules {
+    freeing: Freeing,
+    /// The longest time for which a fault can hold up a message, or keep a cache from renewing its
+    /// values.
+    longest_fault: Span,
+    loses_disks: bool,
+    simulated_span: Span,
+}
+
+impl RetentionRules {
+    pub(crate) fn of(trial: &Trial) -> RetentionRules {
+        let case = trial.case;
+
+        // Flows ask when a version was replaced, and the rows of traces may set any time to live.
+        let mut steps = case.flows.iter().flat_map(|flow| &flow.steps);
+        let needs_all =
+            steps.any(|step| step.requirement.is_some()) || case.trace_clients().next().is_some();
+
+        let lengths = trial.faults.iter().map(|it| it.until.since(it.from));
+        RetentionRules {
+            freeing: if needs_all {
+                Freeing::Never
+            } else {
+                trial.freeing
+            },
+            longest_fault: lengths.max().unwrap_or(Span::ZERO),
+            loses_disks: case.faults.iter().any(|fault| fault.effect.loses_disk()),
+            simulated_span: case.simulated_span(),
+        }
+    }
+}
+
+impl Retention {
+    /// `None` if all versions of the namespace have to be kept.
+    pub(super) fn new(
+        rules: RetentionRules,
+        spec: &Namespace,
+        replicas: &Replicas,
+    ) -> Option<Retention> {
+        // Lost disks and logs can bring back versions of any age.
+        if (spec.has_faults && rules.loses_disks) || replicas.log().is_some() {
+            return None;
+        }
+
+        let margin = match rules.freeing {
+            Freeing::Never => return None,
+            Freeing::WhenLarge => MESSAGE_MARGIN + rules.longest_fault,
+            Freeing::Always => Span::ZERO,
+        };
+        let duration = time_in_caches(spec) + margin;
+        if duration < rules.simulated_span {
+            Some(Retention {
+                freeing: rules.freeing,
+                duration,
+                commits: 0,
+                checkpoints: KeyMap::default(),
+            })
+        } else {
+            None
+        }
+    }
+
+    /// Handles a commit of a key. Returns the oldest version to keep, if it is time to free.
+    fn note_commit(
+        &mut self,
+        key: KeyId,
+        now: Time,
+        oldest_at_replicas: impl Fn() -> Version,
+    ) -> Option<Version> {
+        self.commits += 1;
+        if !self.freeing.is_due(self.commits > COMMITS_BEFORE_FREEING) {
+            return None;
+        }
+
+        let next = || Checkpoint {
+            oldest: oldest_at_replicas(),
+            due: now + self.duration,
+        };
+        let checkpoint = self.checkpoints.get_or_insert_with(key, next);
+        (checkpoint.due < now).then(|| std::mem::replace(checkpoint, next()).oldest)
+    }
+}
+
+/// How long caches can serve a value after it has left the replicas.
+fn time_in_caches(spec: &Namespace) -> Span {
+    let mut total = Span::ZERO;
+    for rules in spec.tiers() {
+        let mut nanos = rules.max_time_to_renewal().as_nanos() as f64;
+        if rules.ttl.is_random() {
+            nanos *= MARGIN_OF_RANDOM_TTL;
+        }
+        total += Span::from_nanos_f64(nanos) + rules.stale_if_error;
+    }
+    total
+}
+
+impl NamespaceState<'_> {
+    /// Frees the old versions of a key that has just had a commit, if that is due.
+    pub(crate) fn free_old_versions(&mut self, key: KeyId, now: Time) {
+        let (Some(retention), Truth::Live(ledger)) = (&mut self.retention, &mut self.truth) else {
+            return;
+        };
+        let oldest_at_replicas = || {
+            let replicas = self.placement.replicas();
+            let holders =
+                replicas.filter(|&at| self.spec.policy.may_store(at, key, &self.placement));
+            let held = holders.map(|replica| self.replicas.latest_version(replica, key));
+            held.min().expect("some replica stores each key")
+        };
+        let Some(oldest) = retention.note_commit(key, now, oldest_at_replicas) else {
+            return;
+        };
+
+        let on_freed = |freed: FreedVersion| {
+            self.replicas.free_expiry(key, freed.number);
+            self.lost_writes.note_freed(key, freed);
+        };
+        let Some(kept_since) = ledger.free_before(key, oldest, on_freed) else {
+            return;
+        };
+        if let Some(updates) = &mut self.updates {
+            updates.free_before(key, oldest);
+        }
+        if let Some(received) = &mut self.received {
+            received.free_before(key, kept_since);
+        }
+    }
+
+    /// Whether a freed version was needed after all, so that the measurements may be wrong.
+    pub(crate) fn has_freed_too_early(&self) -> bool {
+        matches!(&self.truth, Truth::Live(ledger) if ledger.has_freed_too_early())
+            || self.lost_writes.needs_freed
+            || self
+                .updates
+                .as_ref()
+                .is_some_and(Updates::has_freed_too_early)
+    }
+}

@@ -1,0 +1,66 @@
+//! Reads that wait until a replica has the version that their session token requires.
+
+use rustc_hash::FxHashMap;
+
+use edgelag_base::{KeyId, ReplicaIx, Version};
+use edgelag_model::replication::{Applied, Replicas};
+
+use crate::event::ExchangeId;
+use crate::group::terms::Term;
+
+/// A waiting read, and the replica and version for which it waits.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Waiter {
+    pub(crate) replica: ReplicaIx,
+    pub(crate) version: Version,
+    pub(crate) read: ExchangeId,
+    /// The old term to which the version belongs, if the wait ends with that term.
+    pub(crate) term: Option<Term>,
+}
+
+/// All waiting reads, by key.
+#[derive(Default)]
+pub(crate) struct VersionWaiters(FxHashMap<KeyId, Vec<Waiter>>);
+
+impl VersionWaiters {
+    pub(crate) fn insert(&mut self, key: KeyId, waiter: Waiter) {
+        self.0.entry(key).or_default().push(waiter);
+    }
+
+    /// Removes and returns the waiters whose wait for a key has become pointless, in the order of
+    /// keys.
+    pub(crate) fn take_outlived(
+        &mut self,
+        is_outlived: impl Fn(KeyId, &Waiter) -> bool,
+    ) -> Vec<Waiter> {
+        let mut outlived = Vec::new();
+        self.0.retain(|&key, waiters| {
+            let taken = waiters.extract_if(.., |waiter| is_outlived(key, waiter));
+            outlived.extend(taken.map(|waiter| (key, waiter)));
+            !waiters.is_empty()
+        });
+
+        outlived.sort_by_key(|&(key, _)| key.0);
+        outlived.into_iter().map(|(_, waiter)| waiter).collect()
+    }
+
+    /// Removes and returns the reads whose version has arrived, in the order in which they began to
+    /// wait.
+    pub(crate) fn take_ready(&mut self, applied: &Applied, replicas: &Replicas) -> Vec<ExchangeId> {
+        let Some(waiters) = self.0.get_mut(&applied.key) else {
+            return Vec::new();
+        };
+
+        let ready = waiters
+            .extract_if(.., |waiter| {
+                waiter.replica == applied.replica && replicas.covers(applied.held, waiter.version)
+            })
+            .map(|waiter| waiter.read)
+            .collect();
+
+        if waiters.is_empty() {
+            self.0.remove(&applied.key);
+        }
+        ready
+    }
+}

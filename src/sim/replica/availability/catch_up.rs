@@ -1,0 +1,321 @@
+//! Catch-up: replicas that were down or unreachable request the writes that they have missed.
+//!
+//! A replica sends a request (`request_missed`), its source responds (`send_missed`), and the
+//! replica stores the response (`receive_missed`). Meanwhile, new writes may have to wait
+//! (`hold_back`).
+
+use edgelag_base::{NamespaceIx, ReplicaIx, Span};
+use edgelag_model::faults::LinkEnds;
+use edgelag_model::replication::{ExchangeKind, Message, Participant};
+
+use crate::context::Context;
+use crate::event::{Event, ExchangeId, MembershipChange};
+use crate::group::NamespaceState;
+use crate::group::membership::{CatchUpResponse, HeldBackWrite, MissedWrite};
+use crate::group::unapplied_writes::ReceivedWrite;
+use crate::trace::ReplicaChange;
+use crate::{World, priority};
+
+/// Time between two requests for missed writes, while older writes are still on their way.
+const REPEAT_AFTER: Span = Span::from_nanos(1_000_000_000);
+
+/// Round trips to open a connection for a log, before missed writes can be requested over it. After
+/// a restart, replicas of Redis 7.0 and PostgreSQL 15 were measured to catch up after five round
+/// trips in all (tools/validation).
+const ROUND_TRIPS_TO_CONNECT: u64 = 4;
+
+/// The state of the connection over which a replica requests missed writes.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum Connection {
+    /// One of its ends has restarted, so it must be opened first.
+    Closed,
+    Open,
+}
+
+impl NamespaceState<'_> {
+    /// Starts the catch-up of a replica that is up again, if the policy resends missed writes.
+    pub(super) fn begin_catch_up(&mut self, context: &mut Context, replica: ReplicaIx) {
+        if !self.spec.capabilities.resends_missed {
+            return;
+        }
+
+        if self.leader_of(replica) != Some(replica) && self.placement.count() > 1 {
+            self.membership[replica].begin_catch_up();
+        }
+        self.membership[replica].reconnect(context.now());
+
+        if self.is_source(replica) || self.spec.capabilities.relays {
+            // It may have kept writes from the others, so they ask as well.
+            for requester in self.placement.replicas() {
+                self.request_missed(context, requester, Connection::Closed);
+            }
+        } else {
+            self.request_missed(context, replica, Connection::Closed);
+        }
+        self.retry_requests_to(context, replica);
+    }
+
+    /// Starts the catch-up of a replica that has entered a new term, unless it lacks nothing. One
+    /// that is down catches up when it returns.
+    pub(super) fn follow_new_leader(&mut self, context: &mut Context, replica: ReplicaIx) {
+        let Some(leader) = self.leader_of(replica) else {
+            return;
+        };
+
+        let is_behind = self.membership[replica].is_catching_up()
+            || !self.not_received_from(replica, &[leader]).is_empty();
+        if is_behind && self.membership[replica].is_up() {
+            self.membership[replica].begin_catch_up();
+            self.request_missed(context, replica, Connection::Closed);
+        }
+    }
+
+    /// Whether a replica answers requests for missed writes: the leader does; without one, all do.
+    fn is_source(&self, replica: ReplicaIx) -> bool {
+        self.leader_of(replica)
+            .is_none_or(|leader| leader == replica)
+    }
+
+    /// Repeats failed requests for missed writes, if a replica that has become available can answer
+    /// them.
+    fn retry_requests_to(&mut self, context: &mut Context, available: ReplicaIx) {
+        if !self.is_source(available) {
+            return;
+        }
+
+        for replica in self.placement.replicas() {
+            if self.membership[replica].is_catch_up_stalled() {
+                self.request_missed(context, replica, Connection::Closed);
+            }
+        }
+    }
+
+    /// Lets replicas request the writes that they may have missed over links that have recovered,
+    /// if the policy resends them. The others must not ask: the response would overtake their lag.
+    pub(super) fn request_missed_over(&mut self, context: &mut Context, links: &LinkEnds) {
+        if !self.spec.has_faults || !self.spec.capabilities.resends_missed {
+            return;
+        }
+
+        for replica in self.placement.replicas() {
+            if self.receives_over(replica, links) || self.membership[replica].is_catch_up_stalled()
+            {
+                self.membership[replica].reconnect(context.now());
+                self.request_missed(context, replica, Connection::Open);
+            }
+        }
+    }
+
+    /// Sends a request for missed writes from a replica to its source, if it has one and can reach
+    /// it.
+    fn request_missed(
+        &mut self,
+        context: &mut Context,
+        replica: ReplicaIx,
+        connection: Connection,
+    ) {
+        let Some(source) = self.source_for(context, replica) else {
+            return;
+        };
+        if source == replica || !self.membership[replica].is_up() {
+            return;
+        }
+        let Ok(transit) = self.connection_delay(context, replica, source) else {
+            return;
+        };
+
+        let mut delay = transit.delay;
+        if connection == Connection::Closed && self.keeps_connections() {
+            let round_trip = self.base_round_trip(context, replica, source);
+            delay += Span::from_nanos(ROUND_TRIPS_TO_CONNECT * round_trip.as_nanos());
+        }
+        self.schedule_request(context, replica, delay);
+    }
+
+    /// Lets a replica's request for missed writes reach its source `delay` from now.
+    fn schedule_request(&mut self, context: &mut Context, replica: ReplicaIx, delay: Span) {
+        self.membership[replica].open_request();
+        self.schedule_change(context, delay, MembershipChange::RequestsMissed(replica));
+    }
+
+    /// Answers a replica's request for missed writes, which has reached its source.
+    pub(super) fn send_missed(&mut self, context: &mut Context, replica: ReplicaIx) {
+        if let Some(response) = self.response_to(context, replica) {
+            let delay = response.arrives.since(context.now());
+            self.membership[replica].expect_response(response);
+            self.schedule_change(context, delay, MembershipChange::CaughtUp(replica));
+        } else {
+            self.membership[replica].fail_request();
+        }
+    }
+
+    /// The response to a replica's request; `None` if no source can send one. Without a leader, it
+    /// contains the writes of all replicas that the source can reach.
+    fn response_to(&mut self, context: &Context, replica: ReplicaIx) -> Option<CatchUpResponse> {
+        let source = self.source_for(context, replica)?;
+        if source == replica
+            || !self.membership[source].is_up()
+            || self.term_of(source) != self.term_of(replica)
+        {
+            return None;
+        }
+        let transit = self.connection_delay(context, source, replica).ok()?;
+
+        let sources = match self.leader() {
+            Some(_) => vec![source],
+            None => self.within_reach(context, source),
+        };
+        let missed = self.not_received_from(replica, &sources);
+        let writes = self.count_writes(context, replica, &missed);
+        let transfer = self.spec.catch_up.transfer_time(writes);
+
+        let now = context.now();
+        let all_sent = now + (transit.held + transfer);
+        let outage = context.first_outage(self.index, self.placement.at[source], all_sent);
+        Some(CatchUpResponse {
+            arrives: outage.unwrap_or(now + (transit.delay + transfer)),
+            term: self.term_of(source),
+            missed: outage.is_none().then_some(missed),
+        })
+    }
+
+    /// The number of writes that must be transferred to a replica. A log contains every write of a
+    /// key; otherwise only the newest one is sent.
+    fn count_writes(&self, context: &Context, replica: ReplicaIx, missed: &[MissedWrite]) -> u64 {
+        let weight = |write: &MissedWrite| context.trial.stratum_size(self.index, write.key);
+        let replays_log = self.spec.capabilities.orders_writes && self.clocks.is_none();
+        if !replays_log {
+            return missed.iter().map(weight).sum();
+        }
+
+        let unapplied = self.unapplied.newest(&[replica]);
+        let mut count = 0;
+        for newest in missed {
+            let held = self.replicas.latest_version(replica, newest.key);
+            let received = unapplied.get(&newest.key).map_or(held, |&v| v.max(held));
+            count += weight(newest) * u64::from(newest.version.number() - received.number());
+        }
+        count
+    }
+
+    /// Whether a replica is a follower with a replay lag.
+    fn replays_later(&self, replica: ReplicaIx) -> bool {
+        let lags = self.spec.policy.lags();
+        self.leader() != Some(replica) && lags.is_some_and(|lags| lags.delays_replay(replica))
+    }
+
+    /// Lets a new write wait if its replica has not caught up and applies writes in order. Returns
+    /// whether it waits.
+    pub(crate) fn hold_back(
+        &mut self,
+        exchange: ExchangeId,
+        at: Participant,
+        message: Message,
+    ) -> bool {
+        let Participant::Replica(replica) = at else {
+            return false;
+        };
+
+        let must_wait = self.spec.has_faults
+            && matches!(message, Message::Store | Message::Apply)
+            && self.spec.capabilities.orders_writes
+            && self.membership[replica].is_behind();
+        if must_wait {
+            self.membership.hold_back(HeldBackWrite {
+                replica,
+                exchange,
+                message,
+            });
+        }
+        must_wait
+    }
+}
+
+impl World<'_> {
+    /// Stores the response to a replica's request for missed writes. A replica that is down again
+    /// ignores it, and sends another request when it returns.
+    pub(super) fn receive_missed(&mut self, namespace: NamespaceIx, replica: ReplicaIx) {
+        let state = &mut self.namespaces[namespace];
+        let Some(response) = state.membership[replica].receive_response(self.context.now()) else {
+            return;
+        };
+        if !state.membership[replica].is_up() {
+            return;
+        }
+        let missed = match response.missed {
+            Some(missed) if response.term == state.term_of(replica) => missed,
+            _ => {
+                state.request_missed(&mut self.context, replica, Connection::Closed);
+                return;
+            }
+        };
+
+        let has_caught_up = !state.membership[replica].has_open_requests();
+        if state.replays_later(replica) {
+            for &MissedWrite { key, version } in &missed {
+                let write = ReceivedWrite {
+                    replica,
+                    key,
+                    version,
+                };
+                self.queue_for_replay(namespace, write, None);
+            }
+        } else {
+            self.store_missed(namespace, replica, &missed);
+        }
+        if has_caught_up {
+            self.namespaces[namespace].membership[replica].end_catch_up();
+            self.note_change(namespace, replica, ReplicaChange::CaughtUp);
+        }
+        self.namespaces[namespace].prefer_reachable_replicas(self.context.now());
+
+        if self.may_miss_more(namespace, replica) {
+            self.namespaces[namespace].schedule_request(&mut self.context, replica, REPEAT_AFTER);
+        }
+    }
+
+    /// Whether a write that began before the return of a replica is still on its way to the others,
+    /// so that no source could supply it yet. This is possible only if the coordinator of a write
+    /// does not store it itself.
+    fn may_miss_more(&self, namespace: NamespaceIx, replica: ReplicaIx) -> bool {
+        let state = &self.namespaces[namespace];
+        if state.spec.policy.coordinator_stores() {
+            return false;
+        }
+
+        let back_since = state.membership[replica].back_since();
+        self.exchanges.running.iter().any(|(_, running)| {
+            running.namespace == namespace
+                && running.exchange.kind == ExchangeKind::Write
+                && running.exchange.begun < back_since
+        })
+    }
+
+    /// Lets a replica apply writes that it has missed, all at this instant.
+    pub(super) fn store_missed(
+        &mut self,
+        namespace: NamespaceIx,
+        replica: ReplicaIx,
+        missed: &[MissedWrite],
+    ) {
+        for &MissedWrite { key, version } in missed {
+            let write = ReceivedWrite {
+                replica,
+                key,
+                version,
+            };
+            self.apply_received(namespace, write);
+        }
+    }
+
+    /// Delivers the new writes that have waited for a replica which has now caught up, or is down
+    /// again.
+    pub(super) fn deliver_held_back(&mut self, namespace: NamespaceIx) {
+        for write in self.namespaces[namespace].membership.release_held_back() {
+            let priority = priority::of(self.exchanges[write.exchange].exchange.kind);
+            let receiver = Participant::Replica(write.replica);
+            let event = Event::MessageAtMember(write.exchange, receiver, write.message);
+            self.context.after(Span::ZERO, priority, event);
+        }
+    }
+}

@@ -1,0 +1,178 @@
+//! Replacing a leader: by the votes of a majority, or by an external service that promotes a
+//! backup.
+
+use rand::RngExt;
+
+use edgelag_base::{NamespaceIx, ReplicaIx, Span};
+use edgelag_model::replication::Election;
+
+use crate::World;
+use crate::context::Context;
+use crate::event::MembershipChange;
+use crate::group::NamespaceState;
+use crate::oracle::Loss;
+use crate::trace::{ReplicaChange, StepKind};
+
+impl World<'_> {
+    /// Completes an election when the votes of a majority have arrived, or the time for a promotion
+    /// has come. If nobody can take over by now, another election starts.
+    pub(super) fn complete_election(
+        &mut self,
+        namespace: NamespaceIx,
+        candidate: ReplicaIx,
+        election: u16,
+    ) {
+        let state = &mut self.namespaces[namespace];
+        if !state.membership.leadership.is_in_progress(election) {
+            return;
+        }
+        state.membership.leadership.end_election();
+
+        if let Some(winner) = state.winner(&mut self.context, candidate) {
+            self.take_over(namespace, winner);
+        }
+        self.namespaces[namespace].elect_if_needed(&mut self.context);
+    }
+
+    /// Makes a replica the leader.
+    fn take_over(&mut self, namespace: NamespaceIx, leader: ReplicaIx) {
+        let inherited = self.namespaces[namespace].inherit(&self.context, leader);
+        self.store_missed(namespace, leader, &inherited);
+        self.note_change(namespace, leader, ReplicaChange::Leads);
+
+        let state = &mut self.namespaces[namespace];
+        state.membership.leadership.regain_majority();
+        state.membership.leadership.recover();
+        state.begin_term(&mut self.context, leader, Loss::Promotion);
+        self.resend_parked(namespace);
+    }
+}
+
+impl NamespaceState<'_> {
+    /// Starts an election if the leader is down, cut off or cannot reach a majority, and cancels
+    /// one if it has recovered.
+    pub(super) fn elect_if_needed(&mut self, context: &mut Context) {
+        let Some(rules) = self.spec.capabilities.election else {
+            return;
+        };
+        let Some(leader) = self.leader() else {
+            return;
+        };
+
+        if self.lacks_majority(context, leader) {
+            self.membership.leadership.lose_majority(context.now());
+        } else {
+            self.membership.leadership.regain_majority();
+        }
+
+        if self.can_lead(context, leader) {
+            self.membership.leadership.recover();
+            self.membership.leadership.end_election();
+        } else if !self.membership.leadership.is_electing() {
+            self.begin_election(context, leader, rules);
+        }
+    }
+
+    /// Schedules the end of an election. Does nothing if no replica can lead.
+    fn begin_election(&mut self, context: &mut Context, old_leader: ReplicaIx, rules: Election) {
+        let outcome = if rules.is_promotion() {
+            // The time also runs while there is no backup to promote.
+            let now = context.now();
+            let due = self.membership.leadership.fail(now) + rules.timeout;
+            let backup = self.backup_to_promote(context, old_leader);
+            backup.map(|backup| (due.max(now).since(now), backup))
+        } else {
+            self.first_candidate(context, rules)
+        };
+        let Some((delay, candidate)) = outcome else {
+            return;
+        };
+
+        let election = self.membership.leadership.begin_election();
+        let elected = MembershipChange::Elected {
+            candidate,
+            election,
+        };
+        self.schedule_change(context, delay, elected);
+    }
+
+    /// The follower whose election timer expires first, and the time until it has its votes.
+    fn first_candidate(&self, context: &Context, rules: Election) -> Option<(Span, ReplicaIx)> {
+        let (timer, candidate) = self
+            .placement
+            .replicas()
+            .filter(|&replica| rules.electable.contains(replica) && self.can_lead(context, replica))
+            .map(|replica| (self.election_timer(context, replica, rules), replica))
+            .min()?;
+
+        let mut round_trips: Vec<Span> = self
+            .reachable_voters(context, candidate, rules)
+            .map(|voter| self.base_round_trip(context, candidate, voter))
+            .collect();
+        round_trips.sort_unstable();
+        Some((timer + *round_trips.get(rules.majority() - 1)?, candidate))
+    }
+
+    /// The time from the loss of the leader until a follower asks for votes.
+    fn election_timer(&self, context: &Context, follower: ReplicaIx, rules: Election) -> Span {
+        // By name, so that the order of the list of replicas decides nothing.
+        let location = self.placement.at[follower];
+        let earlier = &self.placement.at[..follower.index()];
+        let number_at_location = earlier.iter().filter(|&&other| other == location).count();
+        let stream = self
+            .stream
+            .named("election")
+            .named(&context.trial.case.locations[location].name)
+            .substream(number_at_location as u64)
+            .substream(context.now().label());
+
+        let jitter = stream.rng().random_range(0..=rules.timeout.as_nanos());
+        rules.timeout + Span::from_nanos(jitter)
+    }
+
+    /// The replica that leads after an election that ends now; `None` if the candidate has failed.
+    /// An external service chooses only now.
+    fn winner(&self, context: &mut Context, candidate: ReplicaIx) -> Option<ReplicaIx> {
+        if !self.spec.capabilities.promotes() {
+            return self.can_lead(context, candidate).then_some(candidate);
+        }
+
+        let instead_of = self.leader()?;
+        let replica = self.backup_to_promote(context, instead_of)?;
+        let promoted = StepKind::Promoted {
+            replica,
+            instead_of,
+        };
+        context.note_for_all_keys(self.index, promoted);
+        Some(replica)
+    }
+
+    /// Whether a replica is up, is not cut off, and reaches a majority if it needs one.
+    fn can_lead(&self, context: &Context, replica: ReplicaIx) -> bool {
+        let status = &self.membership[replica];
+        status.is_up() && status.cut_off_since().is_none() && !self.lacks_majority(context, replica)
+    }
+
+    /// Whether faults prevent a replica from reaching a majority of the voters. Never, if there are
+    /// no votes.
+    fn lacks_majority(&self, context: &Context, replica: ReplicaIx) -> bool {
+        match self.spec.capabilities.election {
+            Some(rules) if !rules.is_promotion() => {
+                self.reachable_voters(context, replica, rules).count() < rules.majority()
+            }
+            _ => false,
+        }
+    }
+
+    /// The voters that are up and that a replica can reach, including itself.
+    fn reachable_voters(
+        &self,
+        context: &Context,
+        replica: ReplicaIx,
+        rules: Election,
+    ) -> impl Iterator<Item = ReplicaIx> {
+        self.placement.replicas().filter(move |&voter| {
+            rules.voters.contains(voter) && self.can_ask(context, replica, voter)
+        })
+    }
+}

@@ -1,0 +1,137 @@
+//! Which writes a replica has missed, and which replicas can supply them.
+
+use edgelag_base::ReplicaIx;
+use edgelag_model::faults::LinkEnds;
+
+use crate::context::Context;
+use crate::group::membership::MissedWrite;
+use crate::group::{NamespaceState, Truth};
+
+impl NamespaceState<'_> {
+    /// The versions that a replica lacks and any of `sources` has: the newest of each key; the join
+    /// if replicas merge. A source also supplies what it has received and not applied yet.
+    pub(super) fn missing_from(
+        &mut self,
+        replica: ReplicaIx,
+        sources: &[ReplicaIx],
+    ) -> Vec<MissedWrite> {
+        let unapplied = self.unapplied.newest(sources);
+
+        let mut missed = Vec::new();
+        for key in self.received_keys_and(&unapplied) {
+            if !self.may_store(replica, key) {
+                continue;
+            }
+
+            let own = self.replicas.latest_version(replica, key);
+            let mut version = own;
+            for &source in sources {
+                let held = self.replicas.latest_version(source, key);
+                version = self.replicas.join(key, version, held);
+            }
+            if let Some(&received) = unapplied.get(&key) {
+                version = self.replicas.join(key, version, received);
+            }
+
+            if !self.replicas.covers(own, version) {
+                missed.push(MissedWrite { key, version });
+            }
+        }
+        missed
+    }
+
+    /// The [missing](Self::missing_from) versions that must be sent to a follower: it has not even
+    /// received them.
+    pub(super) fn not_received_from(
+        &mut self,
+        follower: ReplicaIx,
+        sources: &[ReplicaIx],
+    ) -> Vec<MissedWrite> {
+        let unapplied = self.unapplied.newest(&[follower]);
+
+        let mut missed = self.missing_from(follower, sources);
+        missed.retain(|write| {
+            let received = unapplied.get(&write.key);
+            received.is_none_or(|&received| !self.replicas.covers(received, write.version))
+        });
+        missed
+    }
+
+    /// Whether writes for a replica may travel over any of these links.
+    pub(super) fn receives_over(&self, replica: ReplicaIx, links: &LinkEnds) -> bool {
+        let at = &self.placement.at;
+        let joins = |one, other| links.affects(one, other) || links.affects(other, one);
+        let joins_replica = |one| at.iter().any(|&other| joins(one, other));
+
+        if self.spec.capabilities.relays {
+            return at.iter().any(|&relay| joins_replica(relay));
+        }
+        if let Some(leader) = self.leader_of(replica) {
+            return joins(at[leader], at[replica]);
+        }
+        if self.spec.policy.coordinator_stores() {
+            return joins_replica(at[replica]);
+        }
+        // Any location can coordinate a write.
+        links.from[at[replica]] || links.to[at[replica]]
+    }
+
+    /// The writes that a replica lacks and receives before it leads.
+    ///
+    /// A promoted backup receives only those of the replicas within reach. An elected leader also
+    /// has every committed write, in its log. Logs are not simulated, so what any replica has
+    /// applied stands in for them.
+    pub(super) fn inherit(&mut self, context: &Context, leader: ReplicaIx) -> Vec<MissedWrite> {
+        let sources = self.within_reach(context, leader);
+        let mut inherited = self.missing_from(leader, &sources);
+
+        let election = self.spec.capabilities.election;
+        if election.is_some_and(|rules| !rules.is_promotion()) {
+            let mut logged = std::mem::take(&mut self.membership.only_in_logs);
+            for other in self.placement.replicas() {
+                if !sources.contains(&other) {
+                    logged.extend(self.missing_from(leader, &[other]));
+                }
+            }
+            if let Truth::Live(ledger) = &self.truth {
+                logged.retain(|write| ledger.has_committed(write.key, write.version));
+            }
+            inherited.extend(logged);
+        }
+        inherited
+    }
+
+    /// The leader from which a replica receives writes, if the policy has one.
+    pub(super) fn leader_of(&self, replica: ReplicaIx) -> Option<ReplicaIx> {
+        self.leader_for(self.placement.at[replica])
+    }
+
+    /// The replica that supplies missed writes: the leader; without a leader, the nearest other
+    /// replica that is up and reachable.
+    pub(super) fn source_for(&self, context: &Context, replica: ReplicaIx) -> Option<ReplicaIx> {
+        if let Some(leader) = self.leader_of(replica) {
+            return Some(leader);
+        }
+
+        let location = self.placement.at[replica];
+        self.placement.nearest[location]
+            .iter()
+            .copied()
+            .find(|&other| other != replica && self.can_ask(context, replica, other))
+    }
+
+    /// The replicas that a replica [can ask](Self::can_ask), including itself.
+    pub(super) fn within_reach(&self, context: &Context, replica: ReplicaIx) -> Vec<ReplicaIx> {
+        self.placement
+            .replicas()
+            .filter(|&other| self.can_ask(context, replica, other))
+            .collect()
+    }
+
+    /// Whether `other` is up and in the same term, and `replica` can reach it.
+    pub(super) fn can_ask(&self, context: &Context, replica: ReplicaIx, other: ReplicaIx) -> bool {
+        self.membership[other].is_up()
+            && self.term_of(other) == self.term_of(replica)
+            && self.reaches(context, replica, other)
+    }
+}

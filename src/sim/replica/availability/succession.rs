@@ -1,0 +1,142 @@
+//! The beginning of a term: its leader's data become the history, and the locations learn of it.
+//! Their replicas drop the writes that this history lacks, and catch up.
+
+use edgelag_base::{LocationIx, ReplicaIx};
+
+use crate::context::Context;
+use crate::group::NamespaceState;
+use crate::group::membership::MissedWrite;
+use crate::group::terms::{OldTerm, SurvivingVersions, Term};
+use crate::oracle::Loss;
+
+impl NamespaceState<'_> {
+    /// Begins a term in which `leader` continues from the data that it has now. All later versions
+    /// are lost, for the reason `loss`.
+    pub(super) fn begin_term(&mut self, context: &mut Context, leader: ReplicaIx, loss: Loss) {
+        let keys = self.replicas.received_keys();
+        let surviving = SurvivingVersions {
+            written: keys
+                .iter()
+                .map(|&key| (key, self.replicas.latest_version(leader, key)))
+                .collect(),
+            initial: self.initial_versions(),
+        };
+
+        // The leader has not heard that its predecessor went on without its disk. So it still has
+        // writes that seemed lost.
+        let term = self.term_of(leader);
+        if term != self.terms.current() {
+            self.terms.revive(term, &surviving, loss);
+            for &key in &keys {
+                self.lost_writes.note_stored(key, surviving.of(key));
+            }
+        }
+
+        for key in keys {
+            let newest = self.newest_surviving(key);
+            self.lose_versions(key, surviving.of(key), newest, loss);
+        }
+
+        let ended = OldTerm {
+            term: self.terms.current(),
+            leader: self.leader().unwrap_or(leader),
+            surviving,
+            loss,
+        };
+        let locations = context.trial.case.locations.len();
+        self.terms.begin(ended, locations, &mut self.replicas);
+        if self.leader() != Some(leader) {
+            self.terms.note_takeover();
+        }
+
+        self.membership[leader].end_catch_up();
+        self.placement.to_mut().leader = Some(leader);
+        self.spread_terms(context);
+    }
+
+    /// Moves each location to the latest term that it can learn of now.
+    pub(super) fn spread_terms(&mut self, context: &mut Context) {
+        if self.terms.old().is_empty() {
+            return;
+        }
+        let locations = (0..context.trial.case.locations.len()).map(LocationIx::from_position);
+        let before: Vec<Term> = self.placement.replicas().map(|r| self.term_of(r)).collect();
+
+        // A primary that steps down tells its own side, which takes another round.
+        let mut has_spread = true;
+        while has_spread {
+            has_spread = false;
+            for location in locations.clone() {
+                let term = self.latest_term_known_at(context, location);
+                if term > self.terms.at(location) {
+                    self.enter_term(context, location, term);
+                    has_spread = true;
+                }
+            }
+        }
+        self.terms.forget_unused();
+
+        let mut believed_leaders = Vec::new();
+        if let Some(current) = self.leader()
+            && !self.terms.old().is_empty()
+        {
+            let old_terms = locations.map(|location| self.terms.old_at(location));
+            believed_leaders.extend(old_terms.map(|old| old.map_or(current, |old| old.leader)));
+        }
+        self.placement.to_mut().believed_leaders = believed_leaders;
+
+        for replica in self.placement.replicas() {
+            if self.term_of(replica) != before[replica] {
+                self.follow_new_leader(context, replica);
+            }
+        }
+        self.prefer_reachable_replicas(context.now());
+    }
+
+    /// The latest term of the old and new primaries that a location reaches. All locations know of
+    /// an elected leader, since its predecessor can commit nothing without a majority anyway.
+    fn latest_term_known_at(&self, context: &Context, location: LocationIx) -> Term {
+        let election = self.spec.capabilities.election;
+        let has_votes = election.is_some_and(|rules| !rules.is_promotion());
+        let reaches = |leader: ReplicaIx| {
+            let faults = context.faults.as_ref();
+            faults.is_none_or(|faults| faults.are_connected(location, self.placement.at[leader]))
+        };
+        if has_votes || self.leader().is_some_and(reaches) {
+            return self.terms.current();
+        }
+
+        let mut latest = self.terms.at(location);
+        for old in self.terms.old() {
+            if reaches(old.leader) {
+                latest = latest.max(self.term_of(old.leader));
+            }
+        }
+        latest
+    }
+
+    /// Moves a location to a later term. Its replicas drop what the current history lacks.
+    fn enter_term(&mut self, context: &mut Context, location: LocationIx, term: Term) {
+        let Some(old) = self.terms.old_at(location) else {
+            return;
+        };
+        let loss = old.loss;
+        let replicas: Vec<ReplicaIx> = self
+            .placement
+            .replicas()
+            .filter(|&replica| self.placement.at[replica] == location)
+            .collect();
+
+        for &replica in &replicas {
+            self.unapplied
+                .drop_if(replica, |write| write.version > old.surviving.of(write.key));
+        }
+        for replica in replicas {
+            for key in self.replicas.received_keys() {
+                let version = self.surviving_version(replica, key);
+                self.roll_back(context, replica, MissedWrite { key, version }, loss);
+            }
+        }
+        self.terms.enter(location, term);
+    }
+}
