@@ -87,8 +87,8 @@ impl TrialSize {
 /// How long all tiers of caches together can serve a value.
 fn cache_lifetime(namespace: &Namespace) -> Span {
     let mut lifetime = Span::ZERO;
-    for tier in namespace.tiers() {
-        lifetime += tier.max_time_to_renewal();
+    for tier in namespace.lifetimes() {
+        lifetime += tier.max_until_renewal();
     }
     lifetime
 }

@@ -159,13 +159,14 @@ fn miss_share(case: &Case, clients: &Population, at: LocationIx) -> f64 {
         .sum();
 
     // Popular keys are drawn more often, so the mean over the draws weights each key by its reads.
+    let ttl = edge.lifetimes().mean_fresh.as_secs_f64();
     let popularity = namespace.catalogue.popularity();
     let mut rng = RngStream::of_trial(0, 0).rng();
     let mut sum = 0.0;
     for _ in 0..KEY_DRAWS {
         let key = popularity.sample(Time::ZERO, &mut rng);
         let reads_of_key = reads * popularity.share(key, Time::ZERO);
-        sum += 1.0 / (1.0 + reads_of_key * edge.ttl.mean.as_secs_f64());
+        sum += 1.0 / (1.0 + reads_of_key * ttl);
     }
     sum / f64::from(KEY_DRAWS)
 }

@@ -155,8 +155,8 @@ fn longest_stale_if_error(case: &Case, index: NamespaceIx) -> Span {
     }
 
     namespace
-        .tiers()
-        .map(|tier| tier.stale_if_error)
+        .lifetimes()
+        .map(|tier| tier.extra_on_error)
         .max()
         .unwrap_or_default()
 }
@@ -190,10 +190,11 @@ fn longest_lifetime(namespace: &Namespace, limit: impl Fn(Tier) -> Span) -> Span
         };
 
         // With polls, even the entry of a key that was read only once stays.
-        let by_own_rules = if rules.keeps_entries_forever() {
+        let lifetimes = rules.lifetimes();
+        let by_own_rules = if lifetimes.is_unbounded() {
             Span::MAX
         } else {
-            rules.added_lifetime()
+            lifetimes.max_added
         };
         lifetime += by_own_rules.min(limit(tier));
     }
@@ -477,7 +478,7 @@ fn has_settled_by_sliding(case: &Case, index: NamespaceIx, elapsed: Span) -> boo
     let Some(rules) = namespace.first_rules() else {
         return false;
     };
-    let Some(sliding_ttl) = rules.sliding_ttl.filter(|&ttl| ttl <= elapsed) else {
+    let Some(sliding_ttl) = rules.lifetimes().max_idle.filter(|&ttl| ttl <= elapsed) else {
         return false;
     };
     if namespace.tiers().count() > 1 || !case.clients(index).all(has_plain_traffic) {
@@ -582,11 +583,12 @@ fn is_renewed(case: &Case, namespace: &Namespace, elapsed: Span) -> bool {
             continue;
         };
         let purge = rules.purge.as_ref().filter(|purge| purge.may_arrive());
-        is_told |= purge.is_some() || rules.refresh_every.is_some();
+        let lifetimes = rules.lifetimes();
+        is_told |= purge.is_some() || lifetimes.poll_interval.is_some();
 
         let until_purge = purge.map_or(Span::MAX, |purge| purge.batch);
         let by_front = case.renewal_by_front(namespace, tier);
-        delay += until_purge.min(rules.max_time_to_renewal()).min(by_front);
+        delay += until_purge.min(lifetimes.max_until_renewal()).min(by_front);
     }
     is_told && delay <= elapsed && delay < Span::MAX
 }

@@ -2,7 +2,6 @@
 //! the writes, and misses those that meet a rare delay or an entry that has just been stored.
 
 use edgelag_base::{NamespaceIx, Span};
-use edgelag_model::cache::{Tier, TtlFrom};
 use edgelag_model::case::{Case, Namespace, Population};
 
 /// A delay is taken to occur if its chance in the full traffic of all trials is above this.
@@ -84,17 +83,14 @@ pub(super) fn rare_lag(case: &Case, index: NamespaceIx, draws: f64) -> Span {
 /// of `draws` draws. Purges do not shorten it: among many, one is overtaken by a fetch.
 fn rare_time_in_caches(namespace: &Namespace, draws: f64) -> Span {
     let mut in_caches = Span::ZERO;
-    let from_replicas = [Tier::Upper, Tier::Edge, Tier::Local]
-        .into_iter()
-        .filter_map(|tier| namespace.tier(tier));
-    for tier in from_replicas {
-        let mut lifetime = tier.added_lifetime();
-        if tier.ttl.is_random() {
-            lifetime = lifetime.max(tier.ttl.rare(draws));
+    for tier in namespace.lifetimes().rev() {
+        let mut lifetime = tier.max_added;
+        if let Some(ttl) = tier.random_ttl {
+            lifetime = lifetime.max(ttl.rare(draws));
         }
 
-        let until_poll = in_caches + tier.refresh_every.unwrap_or(Span::MAX);
-        let until_expiry = if tier.ttl_from == TtlFrom::Origin {
+        let until_poll = in_caches + tier.poll_interval.unwrap_or(Span::MAX);
+        let until_expiry = if tier.counts_from_origin {
             in_caches.max(lifetime)
         } else {
             in_caches + lifetime

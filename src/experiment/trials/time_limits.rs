@@ -136,8 +136,8 @@ impl TimeLimit {
 
     fn add_caches(&mut self, case: &Case, index: NamespaceIx) {
         let namespace = &case.namespaces[index];
-        for tier in namespace.tiers() {
-            self.add_stale(tier.added_lifetime().min(tier.max_time_to_renewal()));
+        for tier in namespace.lifetimes() {
+            self.add_stale(tier.max_added.min(tier.max_until_renewal()));
         }
         if namespace.has_caches() {
             self.network += farthest_round_trip(case, index);

@@ -2,7 +2,7 @@
 //! they did show is then only a lower bound.
 
 use edgelag_base::{LocationIx, Probability, Span};
-use edgelag_model::cache::{Tier, TierSpec, TtlFrom};
+use edgelag_model::cache::{Tier, TierSpec};
 use edgelag_model::case::{Case, Namespace};
 use edgelag_model::faults::Schedule;
 
@@ -70,14 +70,15 @@ impl TtlStaleness {
                 continue;
             }
 
+            let lifetimes = rules.lifetimes();
             let ttl = time_until_removal(rules).min(case.renewal_by_front(namespace, tier));
             of_one_tier = of_one_tier.max(ttl);
-            if rules.ttl_capped || rules.ttl_from == TtlFrom::Origin || is_refreshed_with_front {
+            if lifetimes.is_capped || lifetimes.counts_from_origin || is_refreshed_with_front {
                 of_all_tiers = of_all_tiers.max(ttl);
             } else {
                 of_all_tiers += ttl;
             }
-            is_refreshed_with_front = rules.refresh_with_edge;
+            is_refreshed_with_front = lifetimes.is_refreshed_by_front;
         }
         TtlStaleness {
             of_one_tier,
@@ -88,7 +89,7 @@ impl TtlStaleness {
 
 /// How long an old value may wait for the end of its TTL, for a poll, or for a purge to be sent.
 fn time_until_removal(tier: &TierSpec) -> Span {
-    let without_purge = tier.mean_ttl().min(tier.refresh_every.unwrap_or(Span::MAX));
+    let without_purge = tier.lifetimes().mean_until_renewal();
     match &tier.purge {
         Some(purge) if !purge.may_be_lost() => purge.batch.min(without_purge),
         _ => without_purge,

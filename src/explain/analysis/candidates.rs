@@ -437,7 +437,7 @@ impl<'a> CandidateList<'a> {
             .tiers()
             .skip(1)
             .filter(|tier| tier.rules.purge.is_none());
-        let longest_ttl = unpurged.map(|tier| tier.rules.longest_ttl()).max();
+        let longest_ttl = unpurged.map(|tier| tier.rules.lifetimes().max_fresh).max();
         if let Some(ttl) = longest_ttl.filter(|&ttl| ttl < Span::MAX) {
             return ttl + SECOND;
         }
@@ -533,8 +533,8 @@ impl<'a> CandidateList<'a> {
     /// The TTL of a tier. If it has none, the time that serves as a scale for one.
     fn ttl_to_shorten(&self, tier: CacheTier) -> Span {
         let rules = tier.rules;
-        if rules.mean_ttl() < Span::MAX {
-            return rules.mean_ttl();
+        if rules.lifetimes().mean_fresh < Span::MAX {
+            return rules.lifetimes().mean_fresh;
         }
 
         let simulated = self.context.case.simulated_span();
@@ -628,7 +628,7 @@ impl CacheTier<'_> {
         let refresh_ahead = self.rules.refresh_ahead;
         if refresh_ahead > Span::ZERO && refresh_ahead >= ttl {
             let scaled = u128::from(refresh_ahead.as_nanos()) * u128::from(ttl.as_nanos())
-                / u128::from(self.rules.mean_ttl().as_nanos().max(1));
+                / u128::from(self.rules.lifetimes().mean_fresh.as_nanos().max(1));
             let scaled = round_down(scaled as u64, 3);
             settings.push(self.setting(&format!("refresh_ahead={}", toml_duration(scaled))));
         }

@@ -6,6 +6,7 @@
 mod capacity;
 mod entries;
 mod eviction;
+mod lifetimes;
 mod snapshot;
 mod spec;
 mod tier;
@@ -14,8 +15,9 @@ mod ttl_cache;
 
 pub use capacity::{BoundedCache, Capacity, Limit};
 pub use eviction::{EvictionSpec, Object};
+pub use lifetimes::Lifetimes;
 pub use snapshot::{KeptBy, Lookup, Snapshot, TierEntry};
 pub use spec::{PurgeBy, PurgeSpec, TierSpec, TtlFrom};
 pub use tier::Tier;
-pub use ttl::Ttl;
+pub use ttl::{Ttl, TtlCap};
 pub use ttl_cache::Cache;

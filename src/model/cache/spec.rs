@@ -33,7 +33,7 @@ pub struct TierSpec {
     pub ttl_capped: bool,
     /// What `ttl_capped` allows at most; see [`TierSpec::cap_by`].
     #[serde(skip)]
-    pub(crate) cap: TtlCap,
+    pub cap: TtlCap,
     /// Start of the TTL: when the entry is stored (default) or when its value was read from a
     /// replica.
     #[serde(default)]
@@ -90,36 +90,9 @@ impl TierSpec {
     /// from an entry of that tier: some from a write, or straight from the replicas. They last at
     /// most as long as a new entry there would without further requests.
     pub fn cap_by(&mut self, behind: &TierSpec) {
-        if !self.ttl_capped {
-            return;
+        if self.ttl_capped {
+            self.cap = behind.lifetimes().cap_for_front;
         }
-
-        let until_idle = behind.sliding_ttl.unwrap_or(Span::MAX);
-        let not_found = if behind.negative {
-            behind.longest_negative_ttl()
-        } else {
-            Span::ZERO
-        };
-        self.cap = TtlCap {
-            value: behind.longest_ttl().min(until_idle),
-            not_found: not_found.min(until_idle),
-        };
-    }
-
-    /// The mean TTL of values, but no more than the cap; [`Span::MAX`] if they do not expire. With
-    /// a cap, this is only an upper bound.
-    pub fn mean_ttl(&self) -> Span {
-        self.ttl.mean.min(self.cap.value)
-    }
-
-    /// The longest TTL of values, but no more than the cap.
-    pub fn longest_ttl(&self) -> Span {
-        self.ttl.longest.min(self.cap.value)
-    }
-
-    fn longest_negative_ttl(&self) -> Span {
-        let ttl = self.negative_ttl.unwrap_or(self.ttl.longest);
-        ttl.min(self.cap.not_found)
     }
 
     /// The expiry time of a value with this TTL that is stored at `now`; `None` if the cache must
@@ -178,57 +151,6 @@ impl TierSpec {
     /// The longest time after expiry that an entry can be served, for any reason.
     pub(super) fn max_stale_time(&self) -> Span {
         self.stale_while_revalidate.max(self.stale_if_error)
-    }
-
-    /// The longest time for which an entry can be served after it was stored. This includes
-    /// `stale_while_revalidate`, but not `stale_if_error`.
-    pub fn max_serving_time(&self) -> Span {
-        self.longest_ttl().max(self.longest_negative_ttl()) + self.stale_while_revalidate
-    }
-
-    /// The longest time that this tier adds to the life of a value. A capped entry ends with the
-    /// entry behind it.
-    pub fn added_lifetime(&self) -> Span {
-        if self.ttl_capped {
-            return self.stale_while_revalidate;
-        }
-        self.max_serving_time()
-    }
-
-    /// The longest time until a cache replaces or gives up a value without a purge, as long as its
-    /// fetches succeed; [`Span::MAX`] if there is no limit.
-    pub fn max_time_to_renewal(&self) -> Span {
-        let until_poll = self.refresh_every.unwrap_or(Span::MAX);
-        self.max_serving_time().min(until_poll)
-    }
-
-    /// Whether entries can stay for any length of time, because they do not expire, or because a
-    /// timer renews them before they do.
-    pub fn keeps_entries_forever(&self) -> bool {
-        let is_polled_in_time = self
-            .refresh_every
-            .is_some_and(|interval| interval < self.max_serving_time());
-        self.mean_ttl() == Span::MAX || is_polled_in_time
-    }
-
-    /// The shortest time between two fetches of a key by one cache, as long as they succeed. With a
-    /// timer, all gaps have this length. `None` if the rules allow a fetch at any time.
-    pub(crate) fn shortest_gap_between_fetches(&self) -> Option<Span> {
-        let ends_early = self.purge.is_some()
-            || self.entries.is_some()
-            || self.ttl.is_random()
-            || self.ttl_from == TtlFrom::Origin;
-        if ends_early || !self.negative || !self.coalesce {
-            return None;
-        }
-
-        let until_refresh = self.mean_ttl().min(self.longest_negative_ttl()) - self.refresh_ahead;
-        match (self.refresh_every, self.sliding_ttl) {
-            (None, until_idle) => Some(until_refresh.min(until_idle.unwrap_or(Span::MAX))),
-            (Some(interval), None) if interval < until_refresh => Some(interval),
-            // A miss can come at any time between two polls.
-            (Some(_), _) => None,
-        }
     }
 
     /// Whether a hit within the TTL changes nothing, and nothing but a read fills an entry.

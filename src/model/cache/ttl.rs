@@ -102,7 +102,7 @@ impl Ttl {
 
 /// How long an entry lasts at most after its fill, whatever its TTL; [`Span::MAX`] for no limit.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct TtlCap {
+pub struct TtlCap {
     pub(super) value: Span,
     pub(super) not_found: Span,
 }

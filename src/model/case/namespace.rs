@@ -6,7 +6,7 @@ use serde::Deserialize;
 use edgelag_base::{Bytes, LocationIx, NamespaceIx, PopulationIx, Probability, Rate, Span, Time};
 
 use super::ChangeStream;
-use crate::cache::{PurgeSpec, Tier, TierSpec};
+use crate::cache::{Lifetimes, PurgeSpec, Tier, TierSpec};
 use crate::conflicts::{ConflictsSpec, UpdatesSpec};
 use crate::price::{CostItem, Price};
 use crate::quota::QuotaSpec;
@@ -106,8 +106,13 @@ impl Namespace {
     }
 
     /// The rules of all its tiers, in the order in which a read passes them.
-    pub fn tiers(&self) -> impl Iterator<Item = &TierSpec> {
+    pub fn tiers(&self) -> impl DoubleEndedIterator<Item = &TierSpec> {
         Tier::ALL.into_iter().filter_map(|tier| self.tier(tier))
+    }
+
+    /// How long entries live in each of its tiers, in the order in which a read passes them.
+    pub fn lifetimes(&self) -> impl DoubleEndedIterator<Item = Lifetimes<'_>> {
+        self.tiers().map(TierSpec::lifetimes)
     }
 
     /// The tier that reads reach first. Without caches this is the edge tier, which has no rules

@@ -17,19 +17,20 @@ impl Case {
         else {
             return Span::MAX;
         };
+        let lifetimes = rules.lifetimes();
         let times = |span: Span, count| Span::from_nanos(span.as_nanos().saturating_mul(count));
 
         // Of n + 1 requests from n caches, two are from the same one. So some pause between them
         // lasts at least the n-th part of its gap, and ends an entry with such a sliding TTL.
         let mut limit = Span::MAX;
-        if let Some(sliding_ttl) = rules.sliding_ttl
+        if let Some(sliding_ttl) = lifetimes.max_idle
             && times(sliding_ttl, front.caches) <= front.shortest_gap
         {
             limit = times(sliding_ttl, front.caches);
         }
 
         // An entry answers at most one poll of each cache, and none of the cache that fetched it.
-        if rules.refresh_with_edge && front.is_polling {
+        if lifetimes.is_refreshed_by_front && front.is_polling {
             let polls = if front.caches > 1 {
                 rules.sub_caches
             } else {
@@ -66,10 +67,11 @@ impl Case {
             *served.entry(asked).or_default() += u64::from(rules.sub_caches);
         }
 
+        let lifetimes = rules.lifetimes();
         Some(Front {
             caches: served.into_values().max()?,
-            shortest_gap: rules.shortest_gap_between_fetches()?,
-            is_polling: rules.refresh_every.is_some(),
+            shortest_gap: lifetimes.min_fetch_gap?,
+            is_polling: lifetimes.poll_interval.is_some(),
         })
     }
 

@@ -175,7 +175,7 @@ fn expires(cache: &CacheSpec, tier: Tier) -> bool {
         }
         capped = Some(rules);
     }
-    capped.is_some_and(|rules| rules.mean_ttl() < Span::MAX)
+    capped.is_some_and(|rules| rules.lifetimes().mean_fresh < Span::MAX)
 }
 
 /// The error for a tier whose `refresh_ahead` is longer than its TTL. `path` is the dotted key of

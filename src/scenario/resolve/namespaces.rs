@@ -389,7 +389,7 @@ impl<'a> NamespaceContext<'a> {
 /// A list is kept until an edge cache would fetch a value again. Nothing purges a list, so it does
 /// not inherit a TTL without an end.
 fn default_list_ttl(edge: &TierSpec) -> Span {
-    let ttl = edge.mean_ttl().min(edge.refresh_every.unwrap_or(Span::MAX));
+    let ttl = edge.lifetimes().mean_until_renewal();
     if ttl == Span::MAX { Span::ZERO } else { ttl }
 }
 
@@ -401,7 +401,7 @@ fn resolve_tier(spec: &TierSpec, behind: Option<&TierSpec>) -> TierSpec {
         rules.cap_by(behind);
     }
 
-    rules.refresh_ahead = rules.refresh_ahead.min(rules.mean_ttl());
+    rules.refresh_ahead = rules.refresh_ahead.min(rules.lifetimes().mean_fresh);
     rules
 }
 

@@ -224,7 +224,7 @@ impl VisibilityContext<'_> {
 /// How long one tier usually serves an overwritten value. A purge removes it long before its TTL
 /// ends, mostly within the interval of batches and twice its mean delay.
 fn stale_lifetime_in(tier: &TierSpec) -> Span {
-    let longest = tier.max_time_to_renewal();
+    let longest = tier.lifetimes().max_until_renewal();
     match &tier.purge {
         Some(purge) if purge.may_arrive() => {
             longest.min(purge.batch + Span::from_nanos_f64(2.0 * purge.mean_delay(longest)))

@@ -116,7 +116,7 @@ impl<'a> Capacities<'a> {
         let Some(rules) = namespace.first_rules() else {
             return f64::INFINITY;
         };
-        let lifetime = rules.max_serving_time() + rules.stale_if_error;
+        let lifetime = rules.lifetimes().max_served_on_error();
 
         let mut shortest = f64::INFINITY;
         for cache in &self.by_namespace[index] {

@@ -286,8 +286,7 @@ impl Store {
                 store.work_of_a_write += locations;
             }
             if let Some(rules) = namespace.first_rules() {
-                let until_poll = rules.refresh_every.unwrap_or(Span::MAX);
-                let lifetime = rules.mean_ttl().min(until_poll).as_secs_f64();
+                let lifetime = rules.lifetimes().mean_until_renewal().as_secs_f64();
                 store.caches = locations * f64::from(rules.sub_caches);
                 store.lifetime = lifetime.min(schedule.simulated_seconds);
             }
@@ -327,7 +326,7 @@ fn widest_stratum(capacities: &Capacities, namespace: NamespaceIx, item_count: u
 /// See [`SampledNamespace::least_reads_of_a_cache`].
 fn least_reads_per_second(case: &Case, capacities: &Capacities, namespace: NamespaceIx) -> f64 {
     let rules = case.namespaces[namespace].first_rules();
-    let sliding_ttl = rules.and_then(|rules| rules.sliding_ttl);
+    let sliding_ttl = rules.and_then(|rules| rules.lifetimes().max_idle);
     let until_idle = sliding_ttl.map_or(f64::INFINITY, Span::as_secs_f64);
     READS_TO_STAY_CACHED / until_idle.min(capacities.seconds_to_use(namespace))
 }

@@ -133,8 +133,8 @@ fn oldest_reachable(held: &[Version]) -> u32 {
 impl Values {
     pub(super) fn new(namespace: &Namespace) -> Values {
         let mut cached = IN_TRANSIT;
-        for tier in namespace.tiers() {
-            cached += tier.max_serving_time() + tier.stale_if_error;
+        for tier in namespace.lifetimes() {
+            cached += tier.max_served_on_error();
         }
         Values {
             max_keys: namespace.catalogue.count(),

@@ -368,7 +368,8 @@ impl World<'_> {
 /// Whether all reads that join a fetch get its answer. Otherwise each may need a fetch of its own.
 fn shares_answers(rules: &TierSpec) -> bool {
     let shortest_ttl = rules
-        .mean_ttl()
+        .lifetimes()
+        .mean_fresh
         .min(rules.negative_ttl.unwrap_or(Span::MAX));
     rules.coalesce
         && rules.negative

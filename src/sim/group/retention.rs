@@ -127,12 +127,12 @@ impl Retention {
 /// How long caches can serve a value after it has left the replicas.
 fn time_in_caches(spec: &Namespace) -> Span {
     let mut total = Span::ZERO;
-    for rules in spec.tiers() {
-        let mut nanos = rules.max_time_to_renewal().as_nanos() as f64;
-        if rules.ttl.is_random() {
+    for tier in spec.lifetimes() {
+        let mut nanos = tier.max_until_renewal().as_nanos() as f64;
+        if tier.random_ttl.is_some() {
             nanos *= MARGIN_OF_RANDOM_TTL;
         }
-        total += Span::from_nanos_f64(nanos) + rules.stale_if_error;
+        total += Span::from_nanos_f64(nanos) + tier.extra_on_error;
     }
     total
 }

@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use rustc_hash::FxHashMap;
 use slab::Slab;
 
-use edgelag_base::{KeyId, LocationIx, NamespaceIx, Time};
+use edgelag_base::{KeyId, LocationIx, NamespaceIx, Span, Time};
 use edgelag_model::case::{Case, StepRef};
 
 use super::selection::Observed;
@@ -328,8 +328,8 @@ impl WaitingFlow {
         let case = trial.case;
         let step = &case.flows[self.step.flow].steps[self.step.index];
         let is_kept_by_reads = case.namespaces[step.namespace]
-            .tiers()
-            .any(|tier| tier.sliding_ttl.is_some() && tier.ttl.is_never());
+            .lifetimes()
+            .any(|tier| tier.max_idle.is_some() && tier.mean_uncapped == Span::MAX);
         self.served_since != Time::NEVER && !is_kept_by_reads
     }
 }

@@ -84,7 +84,7 @@ impl Trial<'_> {
         since: Time,
     ) -> Option<Time> {
         // Such entries do not expire in step, because they do not expire at all.
-        if rules.keeps_entries_forever() {
+        if rules.lifetimes().is_unbounded() {
             return None;
         }
 

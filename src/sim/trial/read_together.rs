@@ -60,7 +60,7 @@ fn are_cached_alike(case: &Case, cache: CacheId, a: &FlowStep, b: &FlowStep) -> 
         let rules = case.namespaces[step.namespace].tier(cache.tier)?;
         let is_plain_read = step.kind == OpKind::Read && step.at.is_empty();
         if is_plain_read && rules.sub_caches == 1 {
-            Some(rules.ttl.mean)
+            Some(rules.lifetimes().mean_uncapped)
         } else {
             None
         }

@@ -1,7 +1,7 @@
 //! How often caches are asked for a key, on average and without peaks. The initial entries of the
 //! caches depend on it.
 
-use edgelag_base::{KeyId, LocationIx, NamespaceIx, PopulationIx, Span};
+use edgelag_base::{KeyId, LocationIx, NamespaceIx, PopulationIx};
 use edgelag_model::cache::{Tier, TierSpec};
 use edgelag_model::case::{Case, Population};
 use edgelag_model::workload::{KeyShare, OpKind};
@@ -150,9 +150,7 @@ impl Trial<'_> {
 /// second for a key. Each has one fetch per cycle.
 fn miss_rate(rate: f64, rules: &TierSpec) -> f64 {
     let caches = f64::from(rules.sub_caches);
-    let lifetime = rules
-        .mean_ttl()
-        .min(rules.refresh_every.unwrap_or(Span::MAX));
+    let lifetime = rules.lifetimes().mean_until_renewal();
     if rate > 0.0 {
         caches / (lifetime.as_secs_f64() + caches / rate)
     } else {

@@ -235,24 +235,58 @@ impl<'a> EdgeCaches<'a> {
 
 /// Whether entries live from their fill until their TTL ends or a purge of their key arrives.
 fn is_plain(tier: &TierSpec) -> bool {
-    tier.ttl_from == TtlFrom::Fill
-        && tier.has_passive_entries()
-        && !tier.ttl.is_never()
-        && !tier.ttl.is_random()
-        && tier.ttl.longest > Span::ZERO
-        && tier.negative
-        && tier.negative_ttl.is_none()
-        && tier.coalesce
-        && tier.refresh_ahead == Span::ZERO
-        && tier.stale_while_revalidate == Span::ZERO
-        && tier.write_through.as_f64() == 0.0
-        && tier.purge.as_ref().is_none_or(is_plain_purge)
+    // No `..`: a new option must state whether the formulas still hold.
+    let TierSpec {
+        ref ttl,
+        sliding_ttl,
+        ttl_from,
+        negative,
+        negative_ttl,
+        coalesce,
+        refresh_ahead,
+        refresh_every,
+        stale_while_revalidate,
+        write_through,
+        ref purge,
+        // The formulas account for this.
+        sub_caches: _,
+        // These only matter with other tiers or with failures.
+        ttl_capped: _,
+        cap: _,
+        entries: _,
+        refresh_with_edge: _,
+        at: _,
+        stale_if_error: _,
+    } = *tier;
+
+    ttl_from == TtlFrom::Fill
+        && sliding_ttl.is_none()
+        && refresh_every.is_none()
+        && !ttl.is_never()
+        && !ttl.is_random()
+        && ttl.longest > Span::ZERO
+        && negative
+        && negative_ttl.is_none()
+        && coalesce
+        && refresh_ahead == Span::ZERO
+        && stale_while_revalidate == Span::ZERO
+        && write_through.as_f64() == 0.0
+        && purge.as_ref().is_none_or(is_plain_purge)
 }
 
 /// A purge must also keep fetches that are under way from storing an old value: the lease.
 fn is_plain_purge(purge: &PurgeSpec) -> bool {
-    purge.by == PurgeBy::Key
-        && purge.lease
-        && purge.repeat_after.is_none()
-        && purge.batch == Span::ZERO
+    let PurgeSpec {
+        by,
+        lease,
+        repeat_after,
+        batch,
+        // A plain tier never serves an expired entry.
+        soft: _,
+        // The formulas account for these.
+        delay: _,
+        loss: _,
+    } = *purge;
+
+    by == PurgeBy::Key && lease && repeat_after.is_none() && batch == Span::ZERO
 }

@@ -150,7 +150,7 @@ impl<'c> CachedReads<'c> {
             return reads_per_second;
         }
         // After each miss, the cache answers all reads of the key for one TTL.
-        let hits_per_miss = reads_per_second * self.first.mean_ttl().as_secs_f64();
+        let hits_per_miss = reads_per_second * self.first.lifetimes().mean_fresh.as_secs_f64();
         reads_per_second / (1.0 + hits_per_miss)
     }
 
@@ -301,7 +301,7 @@ impl TierTtls {
     fn of(namespace: &Namespace) -> Option<TierTtls> {
         let edge = namespace.edge.as_ref()?;
         let upper = &namespace.upper.as_ref()?.rules;
-        if upper.purge.is_some() || upper.keeps_entries_forever() {
+        if upper.purge.is_some() || upper.lifetimes().is_unbounded() {
             return None;
         }
         Some(TierTtls {
