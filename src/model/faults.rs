@@ -221,7 +221,12 @@ impl FaultEffect {
             FaultEffect::Site { disk, .. } | FaultEffect::Replicas { disk, .. } => {
                 *disk == Disk::Lost
             }
-            _ => false,
+            FaultEffect::Link { .. }
+            | FaultEffect::Slow { .. }
+            | FaultEffect::Clock { .. }
+            | FaultEffect::Store(_)
+            | FaultEffect::StoreErrors { .. }
+            | FaultEffect::ChangeStreams { .. } => false,
         }
     }
 
@@ -259,16 +264,21 @@ impl FaultEffect {
                         .any(|&replica| placement[replica] == location);
                 is_down.then_some(*disk)
             }
-            _ => None,
+            FaultEffect::Link { .. }
+            | FaultEffect::Slow { .. }
+            | FaultEffect::Clock { .. }
+            | FaultEffect::StoreErrors { .. }
+            | FaultEffect::ChangeStreams { .. } => None,
         }
     }
 
     /// Whether the fault can leave operations without a response.
     pub fn can_withhold_answers(&self) -> bool {
         match self {
-            FaultEffect::Link { impairment, .. } => {
-                !matches!(impairment, LinkImpairment::Slow { .. })
-            }
+            FaultEffect::Link { impairment, .. } => match impairment {
+                LinkImpairment::Down | LinkImpairment::Lossy(_) => true,
+                LinkImpairment::Slow { .. } => false,
+            },
             FaultEffect::Site { .. } | FaultEffect::Store(_) | FaultEffect::Replicas { .. } => true,
             FaultEffect::Slow { .. }
             | FaultEffect::Clock { .. }
@@ -279,7 +289,16 @@ impl FaultEffect {
 
     /// Whether the fault can make operations on this namespace fail.
     pub fn can_fail_operations_of(&self, namespace: NamespaceIx) -> bool {
-        let answers_errors = matches!(self, FaultEffect::StoreErrors { .. });
+        let answers_errors = match self {
+            FaultEffect::StoreErrors { .. } => true,
+            FaultEffect::Link { .. }
+            | FaultEffect::Site { .. }
+            | FaultEffect::Slow { .. }
+            | FaultEffect::Clock { .. }
+            | FaultEffect::Store(_)
+            | FaultEffect::ChangeStreams { .. }
+            | FaultEffect::Replicas { .. } => false,
+        };
         (answers_errors || self.can_withhold_answers()) && self.affects_namespace(namespace, false)
     }
 

@@ -24,7 +24,13 @@ pub struct FineTimeline {
     fine_slices: Vec<FineSlice>,
 }
 
-merge_fields!(FineTimeline { fine_slices, .. });
+merge_fields!(
+    FineTimeline { fine_slices },
+    keep {
+        slice_width,
+        fine_width
+    }
+);
 
 impl FineTimeline {
     /// Fine slices per slice of the timeline.

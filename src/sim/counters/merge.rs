@@ -11,21 +11,14 @@ pub trait Merge {
 
 /// Implements [`Merge`] for a struct by merging the named fields.
 ///
-/// The argument is used as a pattern. So the code does not compile if a new field is missing,
-/// unless the list ends with `..`.
+/// Every field must be listed, or the code doesn't compile. Fields that are not measurements, such
+/// as the width of a slice, go in a second list, `keep { ... }`, and stay unchanged.
 macro_rules! merge_fields {
-    ($Type:ident { $($field:ident),+ $(,)? }) => {
+    ($Type:ident { $($field:ident),+ $(,)? } $(, keep { $($kept:ident),+ $(,)? })?) => {
         impl $crate::counters::Merge for $Type {
             fn merge(&mut self, other: &$Type) {
-                let $Type { $($field),+ } = other;
+                let $Type { $($field,)+ $($($kept: _,)+)? } = other;
                 $($crate::counters::Merge::merge(&mut self.$field, $field);)+
-            }
-        }
-    };
-    ($Type:ident { $($field:ident,)+ .. }) => {
-        impl $crate::counters::Merge for $Type {
-            fn merge(&mut self, other: &$Type) {
-                $($crate::counters::Merge::merge(&mut self.$field, &other.$field);)+
             }
         }
     };

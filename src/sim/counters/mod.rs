@@ -131,11 +131,20 @@ impl Observations {
     /// Adds the measurements of another part of the same trial. All parts have the same fault
     /// periods, so `faults` stays as it is.
     pub fn add_part(&mut self, part: &Observations) {
-        self.fingerprint = self.fingerprint.wrapping_add(part.fingerprint);
-        self.events += part.events;
-        self.flows.merge(&part.flows);
-        self.sites.merge(&part.sites);
-        self.namespaces.merge(&part.namespaces);
+        let Observations {
+            namespaces,
+            flows,
+            sites,
+            fingerprint,
+            events,
+            faults: _,
+        } = part;
+
+        self.fingerprint = self.fingerprint.wrapping_add(*fingerprint);
+        self.events += events;
+        self.flows.merge(flows);
+        self.sites.merge(sites);
+        self.namespaces.merge(namespaces);
     }
 
     /// Spreads the counts of these slices evenly over them, in all timelines. Sums and shares stay

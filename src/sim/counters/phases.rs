@@ -31,13 +31,15 @@ pub struct IncidentTally {
     times: Arc<PhaseTimes>,
 }
 
-merge_fields!(IncidentTally {
-    groups,
-    failed_after,
-    unanswered_reads,
-    unanswered_writes,
-    ..
-});
+merge_fields!(
+    IncidentTally {
+        groups,
+        failed_after,
+        unanswered_reads,
+        unanswered_writes
+    },
+    keep { late_from, times }
+);
 
 impl IncidentTally {
     pub(super) fn new(times: &Arc<PhaseTimes>) -> IncidentTally {
@@ -184,11 +186,13 @@ pub struct PhaseTally {
 }
 
 // All parts of a trial have the same phases, so the length stays as it is.
-merge_fields!(PhaseTally {
-    origin_requests,
-    ops,
-    ..
-});
+merge_fields!(
+    PhaseTally {
+        origin_requests,
+        ops
+    },
+    keep { length }
+);
 
 impl PhaseTally {
     fn new(length: Span) -> PhaseTally {

@@ -11,7 +11,7 @@ use edgelag_stats::{Histogram, Portion, Resolution};
 
 use super::even::{Divisible, even_out};
 use super::timeline::with_times;
-use super::{TimedSlice, merge_fields, weighted};
+use super::{Merge, TimedSlice, merge_fields, weighted};
 
 /// The load is followed second by second after this many starts and ends of incidents.
 const FOLLOWED_CHANGES: usize = 8;
@@ -55,18 +55,37 @@ pub struct SiteTally {
     phase_times: Option<Arc<PhaseTimes>>,
 }
 
-// A trial is divided into parts only if no request ever queues. So the counts of queues are 0 in
-// all parts, and need no merging.
-merge_fields!(SiteTally {
-    busy,
-    busy_squares,
-    phases,
-    seconds,
-    waits,
-    egress,
-    slices,
-    ..
-});
+impl Merge for SiteTally {
+    fn merge(&mut self, other: &SiteTally) {
+        let SiteTally {
+            busy,
+            busy_squares,
+            phases,
+            seconds,
+            queued,
+            most_queued,
+            waits,
+            refused,
+            egress,
+            slices,
+            slice_width: _,
+            warmup: _,
+            horizon: _,
+            phase_times: _,
+        } = other;
+
+        self.busy += busy;
+        self.busy_squares += busy_squares;
+        self.phases.merge(phases);
+        self.seconds.merge(seconds);
+        self.queued += queued;
+        self.most_queued = self.most_queued.max(*most_queued);
+        self.waits.merge(waits);
+        self.refused += refused;
+        self.egress += egress;
+        self.slices.merge(slices);
+    }
+}
 
 /// The load of the servers in one slice of time.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
@@ -98,7 +117,7 @@ pub struct SitePhase {
     pub busy: u128,
 }
 
-merge_fields!(SitePhase { busy, .. });
+merge_fields!(SitePhase { busy }, keep { length });
 
 impl SiteTally {
     /// Creates empty counts for a trial whose warm-up ends at `warmup`. `phase_times` is `None`

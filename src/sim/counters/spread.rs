@@ -82,7 +82,8 @@ impl SpreadSample {
 
 impl Merge for SpreadSample {
     fn merge(&mut self, other: &SpreadSample) {
-        for write in &other.writes {
+        let SpreadSample { writes } = other;
+        for write in writes {
             self.insert(write.clone());
         }
     }

@@ -46,7 +46,13 @@ pub struct Timeline {
     slices: Vec<NamespaceSlice>,
 }
 
-merge_fields!(Timeline { slices, .. });
+merge_fields!(
+    Timeline { slices },
+    keep {
+        width,
+        slices_per_nanosecond
+    }
+);
 
 impl Timeline {
     /// Creates an empty timeline up to `horizon`.

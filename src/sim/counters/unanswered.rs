@@ -94,8 +94,15 @@ pub struct UnansweredTally {
 
 impl Merge for UnansweredTally {
     fn merge(&mut self, other: &UnansweredTally) {
-        self.longest = self.longest.max(other.longest);
-        self.windows.merge(&other.windows);
+        let UnansweredTally {
+            longest,
+            windows,
+            checkpoints: _,
+            cutoff: _,
+        } = other;
+
+        self.longest = self.longest.max(*longest);
+        self.windows.merge(windows);
     }
 }
 
@@ -213,11 +220,17 @@ struct Window {
 
 impl Merge for Window {
     fn merge(&mut self, other: &Window) {
-        self.operations += other.operations;
-        if let Some(answered) = other.answered {
+        let Window {
+            answered,
+            failed,
+            operations,
+        } = *other;
+
+        self.operations += operations;
+        if let Some(answered) = answered {
             Extremes::add(&mut self.answered, answered);
         }
-        if let Some(failed) = other.failed {
+        if let Some(failed) = failed {
             Extremes::add(&mut self.failed, failed);
         }
     }
@@ -242,15 +255,20 @@ impl Extremes {
     }
 
     fn add(sum: &mut Option<Extremes>, other: Extremes) {
-        let sum = sum.get_or_insert(other);
-        sum.first_end = sum.first_end.min(other.first_end);
-        sum.last_end = sum.last_end.max(other.last_end);
+        let Extremes {
+            oldest,
+            first_end,
+            last_end,
+        } = other;
 
-        let began_earlier = other.oldest.began < sum.oldest.began;
-        let waited_longer =
-            other.oldest.began == sum.oldest.began && other.oldest.ended > sum.oldest.ended;
+        let sum = sum.get_or_insert(other);
+        sum.first_end = sum.first_end.min(first_end);
+        sum.last_end = sum.last_end.max(last_end);
+
+        let began_earlier = oldest.began < sum.oldest.began;
+        let waited_longer = oldest.began == sum.oldest.began && oldest.ended > sum.oldest.ended;
         if began_earlier || waited_longer {
-            sum.oldest = other.oldest;
+            sum.oldest = oldest;
         }
     }
 
