@@ -612,7 +612,9 @@ impl<'a> Figures<'a> {
     fn why_no_row(&self, scope: &Scope, measure: Measure) -> Missing {
         match (measure.metric, measure.op) {
             (MetricName::Cost, OpLabel::All) => Missing::NoPrice,
-            (metric, _) if is_guarantee(metric) => Missing::Untested(Lack::Provocation),
+            _ if measure.definition().tested_by.needs_hazards() => {
+                Missing::Untested(Lack::Provocation)
+            }
             // Operations that all failed add nothing to the load.
             (MetricName::Operations, _) => Missing::NotSimulated,
             (_, OpLabel::Op(kind)) if self.has_no_answers(scope, kind) => Missing::NoAnswers,
@@ -662,7 +664,7 @@ impl<'a> Figures<'a> {
 
         let whole_run = Scope::of_namespace(namespace);
         let is_absent = |sign| self.row(&whole_run, sign).is_none();
-        is_about_staleness(measure.metric) && signs_of_writes.into_iter().all(is_absent)
+        measure.definition().tested_by.needs_writes() && signs_of_writes.into_iter().all(is_absent)
     }
 
     fn has_no_answers(&self, scope: &Scope, kind: OpKind) -> bool {
@@ -765,37 +767,6 @@ fn narrowed(mut scope: Scope, location: Option<&str>, phase: Option<&Phase>) -> 
         scope = scope.in_phase(phase.clone());
     }
     scope
-}
-
-/// Whether the metric compares what operations see with what was written.
-fn is_about_staleness(metric: MetricName) -> bool {
-    matches!(
-        metric,
-        MetricName::StaleRate
-            | MetricName::StaleFor
-            | MetricName::Behind
-            | MetricName::AheadRate
-            | MetricName::StaleReadBacks
-            | MetricName::RywViolations
-            | MetricName::MonotonicReadsViolations
-            | MetricName::MonotonicWritesViolations
-            | MetricName::WritesFollowReadsViolations
-    )
-}
-
-/// Whether the metric counts violations of a guarantee, which only some workloads or faults test.
-fn is_guarantee(metric: MetricName) -> bool {
-    matches!(
-        metric,
-        MetricName::LostWrites
-            | MetricName::OutrankedWrites
-            | MetricName::LostUpdates
-            | MetricName::StaleReadBacks
-            | MetricName::RywViolations
-            | MetricName::MonotonicReadsViolations
-            | MetricName::MonotonicWritesViolations
-            | MetricName::WritesFollowReadsViolations
-    )
 }
 
 /// The sum of rates or costs. What is not simulated adds nothing, but a missing price makes the

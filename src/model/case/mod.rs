@@ -48,7 +48,7 @@ pub use incidents::{Incident, IncidentKind, Phase, Timing, UnknownPhase};
 pub use key_mix::KeyMix;
 pub use metrics::{
     Better, EACH_LOCATION, Independent, METRICS, Measure, Metric, MetricName, MetricUnit, OpLabel,
-    RowSelection, Stat,
+    Prerequisite, RowSelection, Stat, TestedBy,
 };
 pub use namespace::{Adjustable, CacheGroup, Namespace, SystemLimits, UpperTier, VisibilityPlan};
 pub use phase_times::{ActiveTimes, ByStage, PhaseTimes, Stage};

@@ -6,17 +6,9 @@ use indexmap::IndexMap;
 use edgelag_base::{LocationIx, NamespaceIx, Probability};
 use edgelag_model::case::{
     Break, Case, Cities, EACH_LOCATION, Figure, Flow, Measure, Metric, MetricName, OpLabel,
-    Population, RowSelection, Selection, Stat, Stream,
+    Population, Prerequisite, RowSelection, Selection, Stat, Stream,
 };
 use edgelag_model::workload::{Mix, OpKind};
-
-/// The metrics of servers and links, which cover all namespaces together.
-const SITE_METRICS: [MetricName; 4] = [
-    MetricName::Utilisation,
-    MetricName::QueueWait,
-    MetricName::QueueLength,
-    MetricName::Egress,
-];
 
 /// The cases that have a goal with the same text.
 #[derive(Default)]
@@ -133,18 +125,18 @@ fn why_no_flow_value(case: &Case, selection: &Selection) -> Option<String> {
     };
     let compares_keys =
         |flow: &&Flow| (0..flow.steps.len()).any(|index| case.compared_keys(flow, index).is_some());
-    let (is_present, missing) = match measure.metric {
-        MetricName::FlowTime => return None,
-        MetricName::FlowRetries => (flows.iter().any(|flow| flow.has_retries()), "has `retries`"),
-        MetricName::FlowChanges => (
+    let (is_present, missing) = match measure.definition().requires {
+        Prerequisite::FlowRetries => (flows.iter().any(|flow| flow.has_retries()), "has `retries`"),
+        Prerequisite::FlowChanges => (
             flows.iter().any(compares_keys),
             "requires a version that changes",
         ),
-        MetricName::Broken => (
+        Prerequisite::FlowFailures if measure.metric == MetricName::Broken => (
             flows.iter().any(can_break),
             "can fail, or requires a version that changes",
         ),
-        _ => (flows.iter().any(can_break), "can break for this cause"),
+        Prerequisite::FlowFailures => (flows.iter().any(can_break), "can break for this cause"),
+        _ => return None,
     };
     if is_present {
         return None;
@@ -155,8 +147,10 @@ fn why_no_flow_value(case: &Case, selection: &Selection) -> Option<String> {
 /// The reason why the results of this case have no such rows; `None` if they may have some.
 fn why_no_rows(case: &Case, rows: &RowSelection) -> Option<String> {
     let metric = rows.metric.id;
-    if SITE_METRICS.contains(&metric)
-        || (metric == MetricName::Overloaded && rows.op == Some(OpLabel::All))
+    if matches!(
+        rows.metric.requires,
+        Prerequisite::Servers | Prerequisite::ServersOrLink
+    ) || (metric == MetricName::Overloaded && rows.op == Some(OpLabel::All))
     {
         return why_no_site_rows(case, rows);
     }
@@ -193,7 +187,9 @@ fn why_no_site_rows(case: &Case, rows: &RowSelection) -> Option<String> {
         .filter(|&at| selects_location(case, rows, at))
         .filter_map(|at| case.sites[at].as_ref());
     let (is_present, feature) = match metric {
-        MetricName::Egress => (sites.next().is_some(), "servers or a link"),
+        _ if rows.metric.requires == Prerequisite::ServersOrLink => {
+            (sites.next().is_some(), "servers or a link")
+        }
         MetricName::Overloaded => (
             sites.any(|site| {
                 site.station
@@ -219,7 +215,7 @@ fn why_no_site_rows(case: &Case, rows: &RowSelection) -> Option<String> {
 fn why_no_feature(case: &Case, rows: &RowSelection, index: NamespaceIx) -> Option<String> {
     let namespace = &case.namespaces[index];
     let name = &namespace.name;
-    if let Some(missing) = missing_feature(case, index, rows.metric.id) {
+    if let Some(missing) = missing_feature(case, index, rows.metric.requires) {
         return Some(format!("`{name}` has {missing}"));
     }
 
@@ -245,69 +241,71 @@ fn why_no_feature(case: &Case, rows: &RowSelection, index: NamespaceIx) -> Optio
 
 /// Describes why a namespace has no such metric, for example "no edge caches". The text completes
 /// the sentence "`NAME` has …". Returns `None` if nothing is missing.
-fn missing_feature(case: &Case, index: NamespaceIx, metric: MetricName) -> Option<&'static str> {
+fn missing_feature(
+    case: &Case,
+    index: NamespaceIx,
+    required: Prerequisite,
+) -> Option<&'static str> {
     let namespace = &case.namespaces[index];
     let local = namespace.local.as_ref();
     let edge = namespace.edge.as_ref();
     let upper = namespace.upper.as_ref().map(|upper| &upper.rules);
 
-    let (is_present, missing) = match metric {
-        MetricName::Cost => (namespace.price.is_some(), "no price"),
-        MetricName::Recovery | MetricName::Recovered | MetricName::OriginSurge => {
-            (namespace.has_faults, "no faults or outages")
-        }
-        MetricName::FailedAfter | MetricName::UnansweredFor => {
-            (!case.incidents().is_empty(), "no faults or peaks")
-        }
+    let (is_present, missing) = match required {
+        Prerequisite::Price => (namespace.price.is_some(), "no price"),
+        Prerequisite::Faults => (namespace.has_faults, "no faults or outages"),
+        Prerequisite::Incidents => (!case.incidents().is_empty(), "no faults or peaks"),
 
-        MetricName::HitRatio | MetricName::CoalescedRatio => (namespace.has_caches(), "no caches"),
-        MetricName::EdgeHitRatio => (
+        Prerequisite::Caches => (namespace.has_caches(), "no caches"),
+        Prerequisite::EdgeBehindLocal => (
             local.is_some() && edge.is_some(),
             "no edge caches behind local caches",
         ),
-        MetricName::UpperHitRatio => (upper.is_some(), "no upper tier of caches"),
-        MetricName::Polls => (namespace.polls(), "nothing that polls"),
-        MetricName::EdgePurges => (
+        Prerequisite::UpperTier => (upper.is_some(), "no upper tier of caches"),
+        Prerequisite::Polling => (namespace.polls(), "nothing that polls"),
+        Prerequisite::EdgePurges => (
             edge.is_some_and(|edge| edge.purge.is_some()),
             "no purges of its edge caches",
         ),
-        MetricName::Evictions | MetricName::CacheEntries | MetricName::CacheBytes
-            if !case.measures_cache_contents() =>
-        {
+        Prerequisite::FilledCaches if !case.measures_cache_contents() => {
             (false, "a sample that is too short to fill its caches")
         }
-        MetricName::ByteHitRatio
-        | MetricName::Evictions
-        | MetricName::CacheEntries
-        | MetricName::CacheBytes => (
+        Prerequisite::BoundedCaches | Prerequisite::FilledCaches => (
             case.limits_caches() && edge.is_some(),
             "no edge caches of limited capacity",
         ),
 
-        MetricName::StaleReadBacks => (
+        Prerequisite::ReadBacks => (
             case.reads_own_writes(index),
             "no clients who read back their writes",
         ),
-        MetricName::PrimaryReads => (
+        Prerequisite::Leader => (
             namespace.capabilities.leader.is_some(),
             "no primary or leader",
         ),
-        MetricName::WaitingReads | MetricName::ReadWait => (
+        Prerequisite::LeaderOrTokens => (
             case.has_leader_or_tokens(index),
             "no leader and no tokens, so no read waits for a replica",
         ),
 
-        MetricName::OutrankedWrites => (
+        Prerequisite::Clocks => (
             namespace.conflicts.uses_clocks(),
             "no clocks that order writes",
         ),
-        MetricName::LostWrites if namespace.conflicts.merges() => (false, "replicas that merge"),
-        MetricName::LostWrites => (
+        Prerequisite::WriteLoss if namespace.conflicts.merges() => (false, "replicas that merge"),
+        Prerequisite::WriteLoss => (
             case.tests_for_lost_writes(namespace),
             "no faults that destroy disks or replace a leader",
         ),
 
-        _ => return None,
+        // Clients, sites and flows are checked separately.
+        Prerequisite::Nothing
+        | Prerequisite::Sessions
+        | Prerequisite::Servers
+        | Prerequisite::ServersOrLink
+        | Prerequisite::FlowFailures
+        | Prerequisite::FlowRetries
+        | Prerequisite::FlowChanges => return None,
     };
     if is_present { None } else { Some(missing) }
 }
@@ -401,13 +399,7 @@ fn counts_client_operations(metric: &Metric) -> bool {
 }
 
 fn is_session_guarantee(metric: &Metric) -> bool {
-    matches!(
-        metric.id,
-        MetricName::RywViolations
-            | MetricName::MonotonicReadsViolations
-            | MetricName::MonotonicWritesViolations
-            | MetricName::WritesFollowReadsViolations
-    )
+    metric.requires == Prerequisite::Sessions
 }
 
 /// The kinds of operations that count in these rows. An update consists of a read and a write, so

@@ -2,11 +2,13 @@
 //! `edgelag list metrics`, the page and the README use this table.
 
 mod columns;
+mod conditions;
 mod measure;
 mod row_selection;
 mod table;
 
 pub use columns::{MetricUnit, OpLabel, Stat};
+pub use conditions::{Prerequisite, TestedBy};
 pub use measure::Measure;
 pub use row_selection::{EACH_LOCATION, RowSelection};
 pub use table::{METRICS, MetricName};
@@ -71,6 +73,10 @@ pub struct Metric {
     /// Whether it describes the flows of a client, which can span namespaces. Its locations are
     /// those of the users.
     pub is_of_flows: bool,
+    /// The feature without which a case has no rows for it.
+    pub requires: Prerequisite,
+    /// What a run needs before a threshold on it can pass.
+    pub tested_by: TestedBy,
 }
 
 impl Metric {

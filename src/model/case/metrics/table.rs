@@ -10,7 +10,7 @@ use edgelag_base::Failure;
 
 use super::Independent::{Bursts, Changes, Fetches, Operations, Trials, Writes};
 use super::Stat::{Max, Mean, P50, P90, P95, P99, P99_9, P99_99, PerMonth, Rate};
-use super::{Better, Independent, Metric, MetricUnit, OpLabel, Stat};
+use super::{Better, Independent, Metric, MetricUnit, OpLabel, Prerequisite, Stat, TestedBy};
 use crate::price::CostItem;
 
 // Statistics. The first one of a list is the default in goals.
@@ -82,6 +82,8 @@ const fn with_defaults(id: MetricName, name: &'static str, unit: MetricUnit) -> 
         better: Better::Neither,
         independent: Trials,
         is_of_flows: false,
+        requires: Prerequisite::Nothing,
+        tested_by: TestedBy::AnyTraffic,
     }
 }
 
@@ -221,23 +223,36 @@ impl Metric {
         }
     }
 
+    const fn requires(self, requires: Prerequisite) -> Metric {
+        Metric { requires, ..self }
+    }
+
+    const fn tested_by(self, tested_by: TestedBy) -> Metric {
+        Metric { tested_by, ..self }
+    }
+
     const fn means(self, meaning: &'static str) -> Metric {
         Metric { meaning, ..self }
     }
 }
 
 /// Declares the table of metrics, and an enum with a variant for each. The documentation of a
-/// variant is made from the meaning and the unit, so `.means(…)` must come first.
+/// variant is made from the meaning and the unit, so `.means(…)` must come first. `.requires(…)` and
+/// `.tested_by(…)` must follow, because a wrong default would let an untested threshold pass.
 macro_rules! metrics {
     ($(
         $Variant:ident = $constructor:ident($name:expr, $unit:ident, $($argument:expr),*)
             .means($meaning:literal)
+            .requires($prerequisite:ident)
+            .tested_by($tested_by:ident)
             $(.$method:ident($($value:expr)?))*,
     )*) => {
         /// All metrics, in the order of `summary.csv`.
         pub static METRICS: &[Metric] = &[$(
             $constructor(MetricName::$Variant, $name, MetricUnit::$unit, $($argument),*)
                 .means($meaning)
+                .requires(Prerequisite::$prerequisite)
+                .tested_by(TestedBy::$tested_by)
                 $(.$method($($value)?))*,
         )*];
 
@@ -278,27 +293,39 @@ impl fmt::Display for MetricName {
 metrics! {
     Availability = all_and_each_location("availability", Number, RATE, ANY)
         .means("Share of operations that were answered")
+        .requires(Nothing)
+        .tested_by(AnyTraffic)
         .in_phases(RATE)
         .independent_events(Operations)
         .more_is_better(),
 
     Retries = of_failures("retries", Number, MEAN, ANY)
-        .means("Mean number of retries per operation"),
+        .means("Mean number of retries per operation")
+        .requires(Nothing)
+        .tested_by(AnyTraffic),
 
     TimedOut = of_failures(Failure::TimedOut.name(), Number, RATE, ANY)
         .means("Share of operations that timed out")
+        .requires(Nothing)
+        .tested_by(AnyTraffic)
         .in_phases(RATE),
 
     Throttled = of_failures(Failure::Throttled.name(), Number, RATE, ANY)
         .means("Share of operations that were rejected because a quota was exceeded")
+        .requires(Nothing)
+        .tested_by(AnyTraffic)
         .in_phases(RATE),
 
     Conflict = of_failures(Failure::Conflict.name(), Number, RATE, ANY)
         .means("Share of operations that failed because the value had changed since it was read")
+        .requires(Nothing)
+        .tested_by(AnyTraffic)
         .in_phases(RATE),
 
     Unavailable = of_failures(Failure::Unavailable.name(), Number, RATE, ANY)
         .means("Share of operations that failed because a location was down")
+        .requires(Nothing)
+        .tested_by(AnyTraffic)
         .in_phases(RATE),
 
     Overloaded = of_failures(Failure::Overloaded.name(), Number, RATE, ANY_OR_SITE)
@@ -306,18 +333,26 @@ metrics! {
             "Share of operations (for a location: requests) that were rejected because a queue \
              was full"
         )
+        .requires(Nothing)
+        .tested_by(AnyTraffic)
         .in_phases(RATE),
 
     StoreError = of_failures(Failure::StoreError.name(), Number, RATE, ANY)
         .means("Share of operations that failed because the store answered with an error")
+        .requires(Nothing)
+        .tested_by(AnyTraffic)
         .in_phases(RATE),
 
     Hedges = all_and_each_location("hedges", Number, MEAN, ANY)
         .means("Mean number of hedged requests per operation")
+        .requires(Nothing)
+        .tested_by(AnyTraffic)
         .independent_events(Operations),
 
     Operations = all_and_each_location("operations", PerSecond, RATE, ANY)
         .means("Answered operations per second")
+        .requires(Nothing)
+        .tested_by(AnyTraffic)
         .in_phases(RATE),
 
     StaleRate = of_anomalies("stale_rate", Number, RATE, READING)
@@ -325,18 +360,26 @@ metrics! {
             "Share of answered reads that are stale: a newer write had committed before the read \
              started"
         )
+        .requires(Nothing)
+        .tested_by(Writes)
         .in_phases(RATE),
 
     NotFound = all_locations_only("not_found", Number, RATE, READ)
         .means("Share of answered reads that found no value")
+        .requires(Nothing)
+        .tested_by(AnyTraffic)
         .independent_events(Writes),
 
     AheadRate = all_and_each_location("ahead_rate", Number, RATE, READING)
         .means("Share of answered reads that returned a write before it had committed")
+        .requires(Nothing)
+        .tested_by(Writes)
         .independent_events(Writes),
 
     Behind = all_and_each_location("behind", Number, MEAN, READING)
         .means("Mean number of committed versions that a read is behind")
+        .requires(Nothing)
+        .tested_by(Writes)
         .less_is_better(),
 
     StaleFor = all_and_each_location("stale_for", Seconds, STALE_TIMES, READ)
@@ -344,10 +387,14 @@ metrics! {
             "Time from the commit of a write or delete until no read can return an older value. \
              An interval up to infinity means \"at least\": old values outlived the trials"
         )
+        .requires(Nothing)
+        .tested_by(Writes)
         .less_is_better(),
 
     Latency = all_locations_only("latency", Seconds, LATENCIES, ANY_OR_ALL_WRITES)
         .means("Time from the intended start of an operation at the client to its answer")
+        .requires(Nothing)
+        .tested_by(AnyTraffic)
         .in_phases(&[P50, P99])
         .at_locations(LATENCIES_OF_A_LOCATION)
         .less_is_better(),
@@ -356,37 +403,51 @@ metrics! {
         .means(
             "Lost updates: share of committed updates based on an outdated version (merging \
              replicas: change missing)"
-        ),
+        )
+        .requires(Nothing)
+        .tested_by(Hazards),
 
     OverwrittenUpdates = of_anomalies("overwritten_updates", Number, RATE, UPDATE)
         .means(
             "Share of committed updates that were overwritten by an update that had not seen them"
-        ),
+        )
+        .requires(Nothing)
+        .tested_by(AnyTraffic),
 
     HitRatio = all_and_each_location("hit_ratio", Number, RATE, READ)
         .means(
             "Share of reads that the first tier of caches answered from an entry: the local caches, \
              or else the edge caches"
         )
+        .requires(Caches)
+        .tested_by(AnyTraffic)
         .independent_events(Fetches)
         .more_is_better(),
 
     CoalescedRatio = all_and_each_location("coalesced_ratio", Number, RATE, READ)
         .means("Share of requests to edge caches that were coalesced with a fetch in progress")
+        .requires(Caches)
+        .tested_by(AnyTraffic)
         .independent_events(Fetches),
 
     EdgeHitRatio = all_and_each_location("edge_hit_ratio", Number, RATE, READ)
         .means("Share of the misses of local caches that edge caches answered from an entry")
+        .requires(EdgeBehindLocal)
+        .tested_by(AnyTraffic)
         .independent_events(Fetches)
         .more_is_better(),
 
     UpperHitRatio = all_and_each_location("upper_hit_ratio", Number, RATE, READ)
         .means("Share of requests to the upper tier that were answered from an entry")
+        .requires(UpperTier)
+        .tested_by(AnyTraffic)
         .independent_events(Fetches)
         .more_is_better(),
 
     OriginRequests = all_and_each_location("origin_requests", PerSecond, RATE, READ)
         .means("Reads that reached the replicas, per second")
+        .requires(Nothing)
+        .tested_by(AnyTraffic)
         .in_phases(RATE)
         .less_is_better(),
 
@@ -395,14 +456,20 @@ metrics! {
             "Reads that reached the replicas in the busiest of 60 equal parts of a trial, per \
              second"
         )
+        .requires(Nothing)
+        .tested_by(AnyTraffic)
         .less_is_better(),
 
     OriginBytes = all_and_each_location("origin_bytes", BytesPerSecond, RATE, READ)
         .means("Bytes of the answers of replicas to reads, per second, without late answers")
+        .requires(Nothing)
+        .tested_by(AnyTraffic)
         .less_is_better(),
 
     Polls = all_locations_only("polls", PerSecond, RATE, READ)
         .means("Requests that timers sent to the replicas to ask for news, per second")
+        .requires(Polling)
+        .tested_by(AnyTraffic)
         .less_is_better(),
 
     PrimaryReads = all_and_each_location("primary_reads", Number, RATE, READ)
@@ -410,6 +477,8 @@ metrics! {
             "Among the reads that reached the replicas, the share that went to the primary or \
              leader"
         )
+        .requires(Leader)
+        .tested_by(AnyTraffic)
         .independent_events(Writes)
         .less_is_better(),
 
@@ -418,60 +487,80 @@ metrics! {
             "Among the reads that reached the replicas, the share that waited for a replica to \
              catch up"
         )
+        .requires(LeaderOrTokens)
+        .tested_by(AnyTraffic)
         .independent_events(Writes)
         .less_is_better(),
 
     ReadWait = all_and_each_location("read_wait", Seconds, MEAN, READ)
         .means("Mean time for which the reads of `waiting_reads` waited, until answer or timeout")
+        .requires(LeaderOrTokens)
+        .tested_by(AnyTraffic)
         .less_is_better(),
 
     RywViolations = of_anomalies("ryw_violations", Number, RATE, READ)
         .means(
             "Read-your-writes violations: among the reads of a key that their session has written, \
              the share that missed such a write"
-        ),
+        )
+        .requires(Sessions)
+        .tested_by(WritesAndHazards),
 
     StaleReadBacks = of_anomalies("stale_read_backs", Number, RATE, READ)
         .means(
             "Share of read-backs that returned an older value than the one their user had written"
-        ),
+        )
+        .requires(ReadBacks)
+        .tested_by(WritesAndHazards),
 
     MonotonicReadsViolations = of_anomalies("monotonic_reads_violations", Number, RATE, READ)
         .means(
             "Monotonic-read violations: among the reads of a key of which their session has read a \
              write, the share that returned an older version"
-        ),
+        )
+        .requires(Sessions)
+        .tested_by(WritesAndHazards),
 
     MonotonicWritesViolations =
         of_anomalies("monotonic_writes_violations", Number, RATE, READ_OR_WRITE)
         .means(
             "Monotonic-write violations: among the session operations that test this guarantee, \
              the share that saw writes of a session in the wrong order"
-        ),
+        )
+        .requires(Sessions)
+        .tested_by(WritesAndHazards),
 
     WritesFollowReadsViolations =
         of_anomalies("writes_follow_reads_violations", Number, RATE, READ_OR_WRITE)
         .means(
             "Writes-follow-reads violations: among the session operations that test this \
              guarantee, the share that saw a write without what its writer had read"
-        ),
+        )
+        .requires(Sessions)
+        .tested_by(WritesAndHazards),
 
     Siblings = all_locations_only("siblings", Number, &[Mean, Rate, Max], READING)
         .means(
             "Number of versions that a read returned; `rate` is the share of reads that returned \
              several"
         )
+        .requires(Nothing)
+        .tested_by(AnyTraffic)
         .independent_events(Writes)
         .less_is_better(),
 
     EdgePurges = all_locations_only("edge_purges", PerSecond, RATE, WRITE)
-        .means("Purges sent to edge caches per second"),
+        .means("Purges sent to edge caches per second")
+        .requires(EdgePurges)
+        .tested_by(AnyTraffic),
 
     IncrementsKept = all_locations_only("increments_kept", Number, RATE, UPDATE)
         .means(
             "Final value of a counter as a share of its correct value, if each committed update \
              adds 1"
         )
+        .requires(Nothing)
+        .tested_by(AnyTraffic)
         .independent_events(Writes)
         .more_is_better(),
 
@@ -480,6 +569,8 @@ metrics! {
             "Share of committed writes that are lost because a version with a later timestamp had \
              committed before they began; a part of `lost_writes`"
         )
+        .requires(Clocks)
+        .tested_by(Hazards)
         .independent_events(Writes)
         .less_is_better(),
 
@@ -488,6 +579,8 @@ metrics! {
             "Share of committed writes that the surviving history lacks, because a disk was lost, \
              a backup without them was promoted, or a wrong clock discarded them"
         )
+        .requires(WriteLoss)
+        .tested_by(Hazards)
         .independent_events(Bursts)
         .less_is_better(),
 
@@ -496,36 +589,52 @@ metrics! {
             "Probability that a read that starts at the time of a commit returns that version or \
              a newer one"
         )
+        .requires(Nothing)
+        .tested_by(AnyTraffic)
         .independent_events(Writes)
         .more_is_better(),
 
     TVisibility = all_locations_only("t_visibility", Seconds, THRESHOLDS, READ)
         .means("Time after a commit from which a read is fresh with the given probability")
+        .requires(Nothing)
+        .tested_by(AnyTraffic)
         .less_is_better(),
 
     Cost = all_locations_only("cost", Dollars, &[PerMonth], COST_PARTS)
         .means("Cost of a month of 30 days with the measured load")
+        .requires(Price)
+        .tested_by(AnyTraffic)
         .less_is_better(),
 
     ByteHitRatio = all_and_each_location("byte_hit_ratio", Number, RATE, READ)
         .means("Share of the bytes requested from edge caches that were answered from entries")
+        .requires(BoundedCaches)
+        .tested_by(AnyTraffic)
         .independent_events(Fetches)
         .more_is_better(),
 
     Evictions = all_and_each_location("evictions", PerSecond, RATE, SITE)
-        .means("Evictions from edge caches per second"),
+        .means("Evictions from edge caches per second")
+        .requires(FilledCaches)
+        .tested_by(AnyTraffic),
 
     CacheEntries = all_and_each_location("cache_entries", Number, MEAN, SITE)
-        .means("Entries in edge caches at the end of a trial"),
+        .means("Entries in edge caches at the end of a trial")
+        .requires(FilledCaches)
+        .tested_by(AnyTraffic),
 
     CacheBytes = all_and_each_location("cache_bytes", Bytes, MEAN, SITE)
-        .means("Bytes in edge caches at the end of a trial"),
+        .means("Bytes in edge caches at the end of a trial")
+        .requires(FilledCaches)
+        .tested_by(AnyTraffic),
 
     Recovered = all_locations_only("recovered", Number, RATE, SITE)
         .means(
             "Share of assessed faults after which failures and stale reads returned to their \
              level before the fault"
         )
+        .requires(Faults)
+        .tested_by(AnyTraffic)
         .more_is_better(),
 
     Recovery = all_locations_only("recovery", Seconds, RECOVERIES, SITE)
@@ -533,6 +642,8 @@ metrics! {
             "Time from the end of a fault until failures and stale reads return to their level \
              before it; `inf` if they did not"
         )
+        .requires(Faults)
+        .tested_by(AnyTraffic)
         .less_is_better(),
 
     OriginSurge = all_locations_only("origin_surge", Number, MEAN, SITE)
@@ -540,6 +651,8 @@ metrics! {
             "Peak requests to the replicas after a fault, divided by the peak before it; 1 \
              without an effect"
         )
+        .requires(Faults)
+        .tested_by(AnyTraffic)
         .less_is_better(),
 
     FailedAfter = all_locations_only("failed_after", Number, RATE, SITE)
@@ -547,6 +660,8 @@ metrics! {
             "Share of operations that failed in the second half of the time after the last fault \
              or peak"
         )
+        .requires(Incidents)
+        .tested_by(AnyTraffic)
         .independent_events(Operations)
         .less_is_better(),
 
@@ -555,6 +670,8 @@ metrics! {
             "Longest time in which the clients of a location asked and got no answer; only with \
              faults or peaks"
         )
+        .requires(Incidents)
+        .tested_by(AnyTraffic)
         .less_is_better(),
 
     Utilisation = of_sites("utilisation", Number, &[Rate, Max])
@@ -562,44 +679,68 @@ metrics! {
             "Share of time that the servers of a location were busy; `max` is that of their \
              busiest period"
         )
+        .requires(Servers)
+        .tested_by(AnyTraffic)
         .in_phases(RATE),
 
     QueueWait = of_sites("queue_wait", Seconds, &[Mean, P50, P99])
         .means("Time that a request waited for a free server")
+        .requires(Servers)
+        .tested_by(AnyTraffic)
         .less_is_better(),
 
     QueueLength = of_sites("queue_length", Number, &[Mean, Max])
         .means("Number of requests that waited for a free server")
+        .requires(Servers)
+        .tested_by(AnyTraffic)
         .less_is_better(),
 
     Egress = of_sites("egress", BytesPerSecond, RATE)
         .means("Bytes sent from a location per second")
+        .requires(ServersOrLink)
+        .tested_by(AnyTraffic)
         .less_is_better(),
 
     Broken = of_breaks("broken", Number, Changes)
-        .means("Share of flows that broke: one of their steps failed for good"),
+        .means("Share of flows that broke: one of their steps failed for good")
+        .requires(FlowFailures)
+        .tested_by(AnyTraffic),
 
     BrokenTooNew = of_breaks("broken_too_new", Number, Changes)
-        .means("Share of flows that broke because the version they required was no longer kept"),
+        .means("Share of flows that broke because the version they required was no longer kept")
+        .requires(FlowFailures)
+        .tested_by(AnyTraffic),
 
     BrokenTooOld = of_breaks("broken_too_old", Number, Changes)
-        .means("Share of flows that broke because a read found an older version than it required"),
+        .means("Share of flows that broke because a read found an older version than it required")
+        .requires(FlowFailures)
+        .tested_by(AnyTraffic),
 
     BrokenOwnMissed = of_breaks("broken_own_missed", Number, Changes)
-        .means("Share of flows that broke because a read missed a write of the same flow"),
+        .means("Share of flows that broke because a read missed a write of the same flow")
+        .requires(FlowFailures)
+        .tested_by(AnyTraffic),
 
     BrokenFailed = of_breaks("broken_failed", Number, Operations)
-        .means("Share of flows that broke because an operation failed"),
+        .means("Share of flows that broke because an operation failed")
+        .requires(FlowFailures)
+        .tested_by(AnyTraffic),
 
     FlowTime = of_flows("flow_time", Seconds, FLOW_TIMES)
         .means("Time from the start of an unbroken flow to its end, with delays and retries")
+        .requires(Nothing)
+        .tested_by(AnyTraffic)
         .less_is_better(),
 
     FlowRetries = of_flows("flow_retries", Number, &[Mean, Max])
         .means("Number of times that an unbroken flow repeated a step")
+        .requires(FlowRetries)
+        .tested_by(AnyTraffic)
         .independent_events(Changes)
         .less_is_better(),
 
     FlowChanges = of_flows("flow_changes", PerSecond, RATE)
-        .means("Changes per second that could have broken a flow; `n` is their number"),
+        .means("Changes per second that could have broken a flow; `n` is their number")
+        .requires(FlowChanges)
+        .tested_by(AnyTraffic),
 }
