@@ -74,7 +74,9 @@ pub use runs::{
     TracedKey, ask, record_trial, record_trial_until, record_trial_while, run_trial, trace_key,
     trace_key_alone, trace_key_until,
 };
-pub use session::history::{BrokenFlow, ChangeVersions, History, Outcome, Record, Status};
+pub use session::history::{
+    BrokenFlow, ChangeVersions, History, Record, RecordState, Staleness, Status, WriteProgress,
+};
 pub use trace::{KeyTrace, Payload, ReadResult, ReplicaChange, RequestTrace, Step, StepKind};
 pub use trial::OnProgress;
 pub use trial_error::{Overrun, TrialError};

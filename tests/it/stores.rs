@@ -320,7 +320,7 @@ fn an_older_change_that_overwrites_is_a_cause_of_its_own() {
 
         let mut overwritten = 0;
         for (row, record) in all.iter().zip(&history.records) {
-            let is_overwritten = record.cause == Some(Cause::Overwritten);
+            let is_overwritten = record.cause() == Some(Cause::Overwritten);
             assert!(
                 is_overwritten || row.overdue <= Some(2_000_000_000),
                 "{row:?}"
@@ -366,7 +366,12 @@ fn a_later_change_with_an_earlier_stamp_overwrites_nothing() {
     "};
     let history = first_history(&load(text).cases[0]);
 
-    let has = |cause| history.records.iter().any(|read| read.cause == Some(cause));
+    let has = |cause| {
+        history
+            .records
+            .iter()
+            .any(|read| read.cause() == Some(cause))
+    };
     assert!(has(Cause::ChangeStream) && !has(Cause::Overwritten));
 }
 

@@ -19,7 +19,6 @@ use edgelag_sim::oracle::Cause;
 use super::explanation::TrialContext;
 use super::facts::ReadHistory;
 use super::remedy::{Remedy, Timer};
-use super::selection::overdue;
 
 /// A duration is tested at a tenth and at a half of its value.
 const DIVISORS: [u64; 2] = [10, 2];
@@ -77,7 +76,7 @@ impl Symptom {
             .records
             .iter()
             .filter(|read| read.namespace == namespace)
-            .filter_map(|read| Some((overdue(read)?, read.cause?)))
+            .filter_map(|read| Some((read.overdue()?, read.cause()?)))
             .max_by_key(|&(overdue, _)| overdue);
         let Some((overdue, cause)) = worst else {
             return Symptom::none(namespace);
@@ -162,7 +161,7 @@ impl<'a> CandidateList<'a> {
         let mut causes = Vec::new();
         for record in &history.records {
             if record.namespace == namespace_index
-                && let Some(cause) = record.cause
+                && let Some(cause) = record.cause()
                 && !causes.contains(&cause)
             {
                 causes.push(cause);
@@ -833,8 +832,8 @@ impl CandidateList<'_> {
 fn observed_lag(history: &History, namespace: NamespaceIx) -> Option<Span> {
     let mut ages = Vec::new();
     for (position, read) in history.records.iter().enumerate() {
-        if read.namespace == namespace && read.cause == Some(Cause::ReplicaBehind) {
-            ages.extend(overdue(read).map(|age| (age, history.weight(position))));
+        if read.namespace == namespace && read.cause() == Some(Cause::ReplicaBehind) {
+            ages.extend(read.overdue().map(|age| (age, history.weight(position))));
         }
     }
     ages.sort_unstable();

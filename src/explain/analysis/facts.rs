@@ -6,13 +6,12 @@ use edgelag_model::cache::Snapshot;
 use edgelag_model::case::{Case, Namespace};
 use edgelag_scenario::{SingleCase, quoted};
 use edgelag_sim::oracle::{AnswerSource, Cause};
-use edgelag_sim::{History, Outcome, Record, RequestTrace, Step, StepKind};
+use edgelag_sim::{History, Record, RequestTrace, Step, StepKind};
 
 use super::holdings::{Miss, ReplicaReceipt};
-use super::missed_write::{MissedWrite, RequiredReplies, committed, keep_first};
+use super::missed_write::{MissedWrite, RequiredReplies, keep_first};
 use super::numbers::VersionNumbers;
 use super::routing::ServingLocation;
-use super::selection::overdue;
 use super::value_path::{ServedValue, ValuePath};
 
 /// The reconstructed events.
@@ -83,7 +82,7 @@ impl ReadRule {
 impl ReadHistory {
     /// Whether a read that returns this version does not miss the write.
     pub(crate) fn is_seen_by(&self, returned: Version) -> bool {
-        self.numbers.sees(returned, self.missed.record.version)
+        self.numbers.sees(returned, self.missed.record.version())
     }
 
     /// Reconstructs a stale read of a history. `steps` is the trace of its key.
@@ -94,9 +93,7 @@ impl ReadHistory {
         read: &Record,
         steps: &[Step],
     ) -> ReadHistory {
-        let Outcome::Read { first_missed, .. } = read.outcome else {
-            unreachable!("only reads are selected");
-        };
+        let first_missed = read.staleness().expect("the read is stale").first_missed;
         ReadHistory::of_missed(case, single_case, history, read, first_missed, steps)
     }
 
@@ -110,9 +107,7 @@ impl ReadHistory {
         commit: Time,
         steps: &[Step],
     ) -> ReadHistory {
-        let Outcome::Read { behind, .. } = read.outcome else {
-            unreachable!("only reads are selected");
-        };
+        let behind = read.behind();
         let namespace = &case.namespaces[read.namespace];
         let required = RequiredReplies::of(namespace, single_case);
         let of_key = history.of_key(read.namespace, read.key);
@@ -132,7 +127,7 @@ impl ReadHistory {
         missed.find_purges(steps, &value_path);
         let miss = Miss {
             numbers: &numbers,
-            version: missed.record.version,
+            version: missed.record.version(),
             read_at: value.snapshot.read_at,
         };
 
@@ -143,9 +138,9 @@ impl ReadHistory {
             served,
             source: value.source,
             snapshot: value.snapshot,
-            cause: read.cause.expect("the read is stale"),
+            cause: read.cause().expect("the read is stale"),
             behind,
-            overdue: overdue(read).expect("the read is stale"),
+            overdue: read.overdue().expect("the read is stale"),
             missed,
             newest: newest_before(read, behind, &of_key, miss),
             holders: receipts(namespace, read, miss, steps),
@@ -169,10 +164,10 @@ pub(super) fn find_served_value(read: &Record, steps: &[Step]) -> ServedValue {
             snapshot,
             ..
         } = step.what
-            && step.at == read.ended
+            && step.at == read.ended()
             && begun == read.begun
             && location == read.location
-            && snapshot.version == read.version
+            && snapshot.version == read.version()
         {
             return ServedValue {
                 request: trace_id,
@@ -191,17 +186,17 @@ fn newest_before(read: &Record, behind: u32, of_key: &[&Record], miss: Miss) -> 
     let number = |version: Version| miss.numbers.of(version);
     let mut missed: Vec<&Record> = of_key.to_vec();
     missed.retain(|write| {
-        committed(write).is_some_and(|time| time <= read.begun)
-            && number(write.version) > number(read.version)
+        write.committed().is_some_and(|time| time <= read.begun)
+            && number(write.version()) > number(read.version())
     });
 
     // Others may have committed at the same instant, but after the answer.
-    missed.sort_by_key(|write| committed(write));
+    missed.sort_by_key(|write| write.committed());
     missed.truncate(behind as usize);
 
     let newest = missed
         .iter()
-        .map(|write| write.version)
+        .map(|write| write.version())
         .max_by_key(|&one| number(one));
     newest
         .filter(|&newest| number(newest) > number(miss.version))
@@ -211,9 +206,9 @@ fn newest_before(read: &Record, behind: u32, of_key: &[&Record], miss: Miss) -> 
 fn first_later_read(read: &Record, of_key: &[&Record], miss: Miss) -> Option<Record> {
     of_key
         .iter()
-        .filter(|record| !record.writes() && record.failure.is_none())
+        .filter(|record| !record.writes() && record.failure().is_none())
         .filter(|record| record.location == read.location && record.begun > read.begun)
-        .filter(|record| miss.numbers.sees(record.version, miss.version))
+        .filter(|record| miss.numbers.sees(record.version(), miss.version))
         .min_by_key(|record| record.begun)
         .map(|&&record| record)
 }

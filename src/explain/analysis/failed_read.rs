@@ -53,7 +53,7 @@ impl FailedRead {
             }
 
             reads += weight;
-            if read.failure.is_some() {
+            if read.failure().is_some() {
                 failed.push(read);
                 all_failed += weight;
             } else {
@@ -93,6 +93,6 @@ pub(super) fn active_during(read: &Record, periods: &[FaultPeriod]) -> Vec<Activ
             from: Time::ZERO + Span::from_nanos(period.from),
             until: Time::ZERO + Span::from_nanos(period.until),
         })
-        .filter(|active| active.from <= read.ended && read.begun <= active.until)
+        .filter(|active| active.from <= read.ended() && read.begun <= active.until)
         .collect()
 }

@@ -10,9 +10,7 @@ use edgelag_sim::{BrokenFlow, History, Record, trace_key_until};
 use super::facts::ReadHistory;
 use super::failed_read::{ActiveFault, active_during};
 use super::flow_selection::SelectedFlow;
-use super::missed_write::committed;
 use super::numbers::VersionNumbers;
-use super::selection::overdue;
 
 /// The story of one broken flow.
 #[derive(Debug)]
@@ -94,7 +92,7 @@ impl FlowExplanation {
             };
         };
 
-        let seen = [flow.result_of(requirement.step).version];
+        let seen = [flow.result_of(requirement.step).version()];
         let (of_earlier, of_last) = match &flow.change {
             // Both steps saw the same change.
             _ if flow.was_removed => (Candidates::Versions(&[]), Candidates::Versions(&[])),
@@ -166,11 +164,11 @@ impl StepFacts {
 
         let mut writes = Vec::new();
         for &record in of_key {
-            let Some(committed) = committed(&record) else {
+            let Some(committed) = record.committed() else {
                 continue;
             };
-            let is_same = |other: &Version| other.number() == record.version.number();
-            let is_newer = |other: &Version| numbers.of(record.version) > numbers.of(*other);
+            let is_same = |other: &Version| other.number() == record.version().number();
+            let is_newer = |other: &Version| numbers.of(record.version()) > numbers.of(*other);
 
             let has_overtaken = match candidates {
                 Candidates::Versions(all) | Candidates::VersionsOrLater(all)
@@ -204,13 +202,13 @@ impl StepFacts {
     pub fn is_new(&self, version: Version) -> bool {
         let number = self.numbers.of(version);
         self.write
-            .is_some_and(|write| number >= self.numbers.of(write.record.version))
+            .is_some_and(|write| number >= self.numbers.of(write.record.version()))
     }
 
     fn explain_staleness(&mut self, evidence: Evidence) {
         let read = &self.operation;
         let Some(write) = self.write else { return };
-        if overdue(read).is_none() || write.committed > read.begun || self.is_new(read.version) {
+        if read.overdue().is_none() || write.committed > read.begun || self.is_new(read.version()) {
             return;
         }
 

@@ -7,7 +7,7 @@ use edgelag_model::case::Break;
 use edgelag_sim::BrokenFlow;
 use edgelag_sim::counters::FlowTally;
 
-use super::selection::{ReadSelector, overdue, weighted_median};
+use super::selection::{ReadSelector, weighted_median};
 
 /// A selected broken flow.
 #[derive(Clone, Debug)]
@@ -90,5 +90,5 @@ fn is_covered(flow: &BrokenFlow, selector: &ReadSelector) -> bool {
 
 /// For how long the version had been replaced that a flow needed, or else that it got.
 fn lateness(flow: &BrokenFlow) -> Option<Span> {
-    flow.keep_needed.or_else(|| overdue(flow.last()))
+    flow.keep_needed.or_else(|| flow.last().overdue())
 }

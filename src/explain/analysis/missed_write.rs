@@ -6,7 +6,7 @@ use edgelag_base::{LocationIx, ReplicaIx, Time};
 use edgelag_model::case::Namespace;
 use edgelag_model::replication::{Ack, Message, ReplicationSpec, Scope};
 use edgelag_scenario::{SingleCase, quoted};
-use edgelag_sim::{Outcome, Payload, Record, RequestTrace, Step, StepKind};
+use edgelag_sim::{Payload, Record, RequestTrace, Step, StepKind};
 
 use super::numbers::VersionNumbers;
 use super::value_path::ValuePath;
@@ -73,14 +73,6 @@ pub(super) fn keep_first<T>(
     items.truncate(usize::from(needed));
 }
 
-/// When a write committed, if it did.
-pub(super) fn committed(record: &Record) -> Option<Time> {
-    match record.outcome {
-        Outcome::Write { committed } if committed != Time::NEVER => Some(committed),
-        _ => None,
-    }
-}
-
 impl MissedWrite {
     /// Finds the write that committed at the time `first_missed`.
     /// `of_key` are the operations on the key of the read. Acknowledgements and purges stay empty.
@@ -93,9 +85,9 @@ impl MissedWrite {
     ) -> MissedWrite {
         let record = **of_key
             .iter()
-            .filter(|record| committed(record) == Some(first_missed))
-            .filter(|record| numbers.of(record.version) > numbers.of(read.version))
-            .min_by_key(|record| numbers.of(record.version))
+            .filter(|record| record.committed() == Some(first_missed))
+            .filter(|record| numbers.of(record.version()) > numbers.of(read.version()))
+            .min_by_key(|record| numbers.of(record.version()))
             .expect("the missed write is in the history");
 
         let issued = steps.iter().find_map(|step| match step.what {
@@ -103,7 +95,7 @@ impl MissedWrite {
                 trace_id,
                 at,
                 version,
-            } if version.number() == record.version.number() => Some((trace_id, at)),
+            } if version.number() == record.version().number() => Some((trace_id, at)),
             _ => None,
         });
         let (trace_id, coordinator) = issued.expect("a committed write was issued");

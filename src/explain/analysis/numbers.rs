@@ -30,7 +30,7 @@ impl VersionNumbers {
         }
 
         // Writes that failed before a replica accepted them have no version.
-        let with_version = of_key.iter().filter(|record| record.version.number() > 0);
+        let with_version = of_key.iter().filter(|record| record.version().number() > 0);
         let mut places: Vec<Place> = with_version.map(|record| history.place(record)).collect();
         places.sort_unstable();
         places.dedup();

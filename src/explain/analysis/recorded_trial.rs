@@ -280,9 +280,9 @@ fn fresh_read(history: &History, read: Record) -> Finding {
         .records
         .iter()
         .filter(|other| other.namespace == read.namespace && other.key == read.key)
-        .filter(|other| other.kind == OpKind::Read && other.failure.is_none())
-        .filter(|other| other.ended <= read.begun && other.version > read.version)
-        .max_by_key(|other| other.ended);
+        .filter(|other| other.kind == OpKind::Read && other.failure().is_none())
+        .filter(|other| other.ended() <= read.begun && other.version() > read.version())
+        .max_by_key(|other| other.ended());
 
     Finding::Fresh {
         read,

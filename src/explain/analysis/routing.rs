@@ -61,7 +61,7 @@ impl ServingLocation {
             trace_id: served_id,
             at: read.location,
             arrived: read.begun,
-            left: read.ended,
+            left: read.ended(),
             detours: Vec::new(),
         };
         if detours.is_empty() {

@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 
 use edgelag_base::{KeyId, LocationIx, NamespaceIx, Span, Time};
 use edgelag_sim::oracle::Cause;
-use edgelag_sim::{History, Outcome, Record};
+use edgelag_sim::{History, Record};
 
 /// The criteria of selection.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -86,7 +86,7 @@ impl ReadSelector {
             .iter()
             .enumerate()
             .filter(|&(position, record)| {
-                self.covers(record) && record.failure.is_none() && history.weight(position) > 0
+                self.covers(record) && record.failure().is_none() && history.weight(position) > 0
             })
     }
 
@@ -106,10 +106,7 @@ impl ReadSelector {
 
     /// Whether a finished read meets all criteria but its time.
     pub(super) fn covers(&self, record: &Record) -> bool {
-        matches!(record.outcome, Outcome::Read { .. })
-            && record.ended != Time::NEVER
-            && record.measured
-            && self.has_subject_of(record)
+        !record.writes() && !record.is_pending() && record.measured && self.has_subject_of(record)
     }
 
     /// Whether an operation has the selected namespace, location and key.
@@ -120,17 +117,6 @@ impl ReadSelector {
                 .location
                 .is_none_or(|location| location == record.location)
             && self.key.is_none_or(|key| key == record.key)
-    }
-}
-
-/// The time between the commit of the first missed write and the start of a stale read.
-pub(super) fn overdue(record: &Record) -> Option<Span> {
-    match record.outcome {
-        Outcome::Read {
-            behind,
-            first_missed,
-        } if behind > 0 => Some(record.begun.since(first_missed)),
-        _ => None,
     }
 }
 
@@ -147,7 +133,7 @@ struct StaleRecord {
 fn stale_records(history: &History, selector: &ReadSelector) -> Vec<StaleRecord> {
     let mut stale = Vec::new();
     for (record, read) in selector.matching(history) {
-        if let Some(overdue) = overdue(read) {
+        if let Some(overdue) = read.overdue() {
             let weight = history.weight(record);
             stale.push(StaleRecord {
                 overdue,
@@ -283,13 +269,14 @@ fn select_stale(
     if selector.each_cause {
         // The first read decides which remedies are tested first, and how they are ranked.
         causes.sort_by_cached_key(|&cause| {
-            let has_cause = |read: &&StaleRecord| history.records[read.record].cause == Some(cause);
+            let has_cause =
+                |read: &&StaleRecord| history.records[read.record].cause() == Some(cause);
             Reverse(total_weight(stale.iter().filter(has_cause)))
         });
     }
 
     for cause in causes {
-        let has_cause = |record: usize| history.records[record].cause == Some(cause);
+        let has_cause = |record: usize| history.records[record].cause() == Some(cause);
         if picks.iter().any(|pick| has_cause(pick.record)) {
             continue;
         }
@@ -331,6 +318,7 @@ mod tests {
     use edgelag_base::{PopulationIx, Version};
     use edgelag_model::workload::OpKind;
     use edgelag_sim::oracle::ClientId;
+    use edgelag_sim::{RecordState, Staleness};
 
     fn at(millis: u64) -> Time {
         Time::ZERO + Span::from_nanos(millis * 1_000_000)
@@ -339,11 +327,11 @@ mod tests {
     fn read(begun: u64, overdue: u64, cause: Option<Cause>) -> Record {
         let population = PopulationIx(0);
         let home = LocationIx(0);
-        let first_missed = if overdue == 0 {
-            Time::NEVER
-        } else {
-            at(begun - overdue)
-        };
+        let staleness = cause.map(|cause| Staleness {
+            behind: 1,
+            first_missed: at(begun - overdue),
+            cause,
+        });
         Record {
             client: ClientId {
                 population,
@@ -356,13 +344,10 @@ mod tests {
             kind: OpKind::Read,
             measured: true,
             begun: at(begun),
-            ended: at(begun),
-            failure: None,
-            version: Version::present(1),
-            cause,
-            outcome: Outcome::Read {
-                behind: u32::from(overdue > 0),
-                first_missed,
+            state: RecordState::Read {
+                at: at(begun),
+                version: Version::present(1),
+                staleness,
             },
         }
     }

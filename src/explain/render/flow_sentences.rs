@@ -95,7 +95,7 @@ fn write_sentences(context: &FlowContext) -> Vec<String> {
             continue;
         };
 
-        let version = version_name(&step.numbers, write.record.version);
+        let version = version_name(&step.numbers, write.record.version());
         let commit = format!("{version} of {key} at {}", format_time(write.committed));
         if write.has_overtaken {
             sentences.push(format!(
@@ -141,7 +141,7 @@ fn step_sentence(context: &FlowContext, step: usize, facts: Option<&StepFacts>) 
     let action = format!(
         "Step {} {} {} (key {}) in {} {when}",
         step + 1,
-        verb(kind, last.failure.is_some()),
+        verb(kind, last.failure().is_some()),
         context.key(step),
         context.case.key_name(last.namespace, last.key),
         context.location(last)
@@ -152,8 +152,8 @@ fn step_sentence(context: &FlowContext, step: usize, facts: Option<&StepFacts>) 
     } else {
         "The last attempt"
     };
-    let ended = format_time(last.ended);
-    if let Some(failure) = last.failure {
+    let ended = format_time(last.ended());
+    if let Some(failure) = last.failure() {
         return format!(
             "{action}. {subject} failed at {ended}: {}.",
             failure_reason(failure)
@@ -163,7 +163,7 @@ fn step_sentence(context: &FlowContext, step: usize, facts: Option<&StepFacts>) 
         return format!("{action}.");
     };
 
-    let version = version_name(&facts.numbers, last.version);
+    let version = version_name(&facts.numbers, last.version());
     match kind {
         OpKind::Read => format!("{action}. {subject} got {version}."),
         _ => format!("{action}. The store acknowledged {version} at {ended}."),
@@ -193,7 +193,7 @@ fn verdict(context: &FlowContext) -> Vec<String> {
         return vec![removed(context, earlier.step)];
     }
 
-    let seen = version_name(&earlier.numbers, earlier.operation.version);
+    let seen = version_name(&earlier.numbers, earlier.operation.version());
     let key = context.key(last.step);
     let other = context.key(earlier.step);
 
@@ -203,7 +203,7 @@ fn verdict(context: &FlowContext) -> Vec<String> {
                 format!("{key} as it was before the change, to match {seen} of {other}")
             }
             (_, Some(write)) => {
-                let version = version_name(&last.numbers, write.record.version);
+                let version = version_name(&last.numbers, write.record.version());
                 format!("{version}, to match {seen} of {other}")
             }
             (_, None) => format!("the version of that change, to match {seen} of {other}"),
@@ -265,7 +265,7 @@ fn why_it_missed(context: &FlowContext, step: &StepFacts) -> Vec<String> {
     let Some(write) = step.write else {
         return Vec::new();
     };
-    if step.is_new(step.operation.version) {
+    if step.is_new(step.operation.version()) {
         return vec![format!(
             "Two changes overlapped: the earlier one wrote {} last.",
             context.key(step.step)
@@ -280,7 +280,7 @@ fn why_it_missed(context: &FlowContext, step: &StepFacts) -> Vec<String> {
     };
     let mut sentences = vec![format!(
         "The read was stale: {} had committed {} before it began.",
-        version_name(&step.numbers, write.record.version),
+        version_name(&step.numbers, write.record.version()),
         format_duration(step.operation.begun.since(write.committed))
     )];
     let read = ReadContext::of(context.case, stale);
@@ -296,7 +296,7 @@ fn not_yet_written(context: &FlowContext, step: &StepFacts, write: DecisiveWrite
     };
     format!(
         "{judgement}: {} of {} committed {} after it began.",
-        version_name(&step.numbers, write.record.version),
+        version_name(&step.numbers, write.record.version()),
         context.key(step.step),
         format_duration(write.committed.since(step.operation.begun))
     )

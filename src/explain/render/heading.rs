@@ -23,7 +23,7 @@ pub(super) fn heading(context: &ReadContext, pick: SelectedRead) -> String {
         context.client_location(),
         format_time(facts.read.begun),
         context.key_name(),
-        context.format_version(facts.read.version),
+        context.format_version(facts.read.version()),
         format_version_count(facts.behind),
         format_duration(facts.overdue),
         facts.cause.description(),

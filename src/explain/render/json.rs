@@ -73,10 +73,10 @@ fn attempt_entry(context: &FlowContext, attempt: &Record) -> Value {
     json!({
         "location": context.location(attempt),
         "begun_ns": attempt.begun.signed_nanos(),
-        "ended_ns": attempt.ended.signed_nanos(),
-        "version": attempt.failure.is_none().then_some(attempt.version.number()),
-        "failure": attempt.failure.map(Failure::name),
-        "stale_cause": attempt.cause.map(Cause::name),
+        "ended_ns": attempt.ended().signed_nanos(),
+        "version": attempt.failure().is_none().then_some(attempt.version().number()),
+        "failure": attempt.failure().map(Failure::name),
+        "stale_cause": attempt.cause().map(Cause::name),
     })
 }
 
@@ -85,7 +85,7 @@ fn write_entry(context: &FlowContext, step: &StepFacts) -> Option<Value> {
     Some(json!({
         "client": context.client(&write.record),
         "from": context.location(&write.record),
-        "version": write.record.version.number(),
+        "version": write.record.version().number(),
         "begun_ns": write.record.begun.signed_nanos(),
         "committed_ns": write.committed.signed_nanos(),
     }))
@@ -124,19 +124,19 @@ fn read_entry(case: &Case, read: &Explanation) -> Value {
         "served_at": context.location_name(served.at),
         "detours": detours.collect::<Vec<_>>(),
         "begun_ns": record.begun.signed_nanos(),
-        "ended_ns": record.ended.signed_nanos(),
-        "version": record.version.number(),
+        "ended_ns": record.ended().signed_nanos(),
+        "version": record.version().number(),
         "newest": read.facts.newest.number(),
         "behind": read.facts.behind,
         "overdue_ns": read.facts.overdue.as_nanos(),
         "cause": read.facts.cause.name(),
         "missed": {
-            "version": missed.record.version.number(),
+            "version": missed.record.version().number(),
             "from": context.location_name(missed.record.location),
             "begun_ns": missed.record.begun.signed_nanos(),
             "coordinator": context.location_name(missed.coordinator),
             "committed_ns": missed.committed.signed_nanos(),
-            "answered_ns": known_nanos(missed.record.ended),
+            "answered_ns": known_nanos(missed.record.ended()),
         },
         "replicas": holders.collect::<Vec<_>>(),
         "local_entry": value_path.local.as_ref().map(|entry| cache_entry(&context, entry)),

@@ -22,7 +22,7 @@ pub(super) struct Promotion {
 /// For a missed write that replicas discard.
 pub(super) fn wrong_clock(context: &ReadContext) -> Option<String> {
     let facts = context.facts;
-    let older = facts.numbers.outranking(facts.missed.record.version)?;
+    let older = facts.numbers.outranking(facts.missed.record.version())?;
     Some(format!(
         "Version {older} had committed before this write began, but a wrong clock had given it the \
          later time stamp. So replicas discard version {}.",
@@ -59,7 +59,7 @@ pub(super) fn promotions(context: &ReadContext) -> Vec<Promotion> {
         }));
     chosen.extend(
         all.iter()
-            .find(|one| begun < one.at && one.at <= facts.read.ended),
+            .find(|one| begun < one.at && one.at <= facts.read.ended()),
     );
     for setback in facts.holders.iter().filter_map(|holder| holder.setback) {
         if setback.to.loss == Some(Loss::Promotion) {

@@ -37,7 +37,7 @@ pub(super) fn failed_read(trial: &RecordedTrial) -> String {
     let FailedRead { read, .. } = failed;
     let location = location_of(case, read);
 
-    let reason = failure_reason(read.failure.unwrap_or(Failure::TimedOut));
+    let reason = failure_reason(read.failure().unwrap_or(Failure::TimedOut));
     let how_many = match case.sample {
         Some(_) => format!(
             "About {} of the",
@@ -50,7 +50,7 @@ pub(super) fn failed_read(trial: &RecordedTrial) -> String {
          {reason}.\n",
         key_of(case, read),
         format_time(read.begun),
-        format_time(read.ended)
+        format_time(read.ended())
     );
 
     for active in &failed.faults {
@@ -126,7 +126,7 @@ fn fresh_read(case: &Case, read: &Record, ahead: Option<&Record>) -> String {
         key_of(case, read),
         location_of(case, read),
         read.begun.as_secs_f64(),
-        read.version.number()
+        read.version().number()
     );
 
     if let Some(ahead) = ahead {
@@ -134,7 +134,7 @@ fn fresh_read(case: &Case, read: &Record, ahead: Option<&Record>) -> String {
             "But before it started, a read in {} had already returned version {}. That read had \
              started at {} s. So readers can see the key go back in time.\n",
             location_of(case, ahead),
-            ahead.version.number(),
+            ahead.version().number(),
             ahead.begun.as_secs_f64(),
         );
     }

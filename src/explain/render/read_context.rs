@@ -68,7 +68,10 @@ impl<'a> ReadContext<'a> {
 
     /// The result of a read that misses nothing: the version of the missed write.
     pub(super) fn missed_value(&self) -> String {
-        format!("version {}", self.number(self.facts.missed.record.version))
+        format!(
+            "version {}",
+            self.number(self.facts.missed.record.version())
+        )
     }
 
     /// The number of a version among those of the key.
@@ -78,7 +81,7 @@ impl<'a> ReadContext<'a> {
 
     /// The number of the missed version.
     pub(super) fn missed_number(&self) -> u32 {
-        self.number(self.facts.missed.record.version)
+        self.number(self.facts.missed.record.version())
     }
 
     /// Whether a version is the missed one or newer.

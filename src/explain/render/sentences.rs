@@ -5,7 +5,7 @@ use itertools::Itertools;
 use edgelag_base::{Failure, Time, Version};
 use edgelag_model::workload::OpKind;
 use edgelag_sim::oracle::AnswerSource;
-use edgelag_sim::{HypotheticalRead, Payload, StepKind, Tier};
+use edgelag_sim::{HypotheticalRead, Payload, RecordState, StepKind, Tier};
 
 use super::caches::cache_sentences;
 use super::detour::{cache_location, detours};
@@ -57,7 +57,7 @@ fn write_sentence(context: &ReadContext) -> String {
         ""
     };
     let location = context.location_name(record.location);
-    let number = context.number(record.version);
+    let number = context.number(record.version());
     format!(
         "{} wrote version {number} of key {}{deleted} in {location} at {}.",
         context.client_name(record),
@@ -87,12 +87,17 @@ fn commit_sentence(context: &ReadContext) -> String {
         ),
     };
 
-    let answer = match (missed.record.failure, missed.record.ended) {
-        (Some(Failure::TimedOut | Failure::Unavailable), _) => {
-            "; the client received no answer in time".to_owned()
+    let answer = match missed.record.state {
+        RecordState::Failed {
+            failure: Failure::TimedOut | Failure::Unavailable,
+            ..
+        } => "; the client received no answer in time".to_owned(),
+        RecordState::Failed { .. } | RecordState::Pending { .. } | RecordState::Read { .. } => {
+            String::new()
         }
-        (Some(_), _) | (None, Time::NEVER) => String::new(),
-        (None, ended) => format!("; the client received the answer at {}", format_time(ended)),
+        RecordState::Written { at: ended, .. } => {
+            format!("; the client received the answer at {}", format_time(ended))
+        }
     };
     format!("It committed at {committed}, when the coordinator in {coordinator} {event}{answer}.")
 }
@@ -104,7 +109,7 @@ fn read_sentence(context: &ReadContext) -> String {
         context.client_location(),
         format_time(read.begun),
         how_it_was_answered(context),
-        format_time(read.ended)
+        format_time(read.ended())
     )
 }
 
@@ -188,7 +193,7 @@ fn result_sentence(context: &ReadContext) -> String {
         ..
     } = context.facts;
 
-    let newest = if context.number(*newest) > context.number(missed.record.version) {
+    let newest = if context.number(*newest) > context.number(missed.record.version()) {
         format!(
             " (version {} had committed by then)",
             context.number(*newest)
@@ -196,7 +201,7 @@ fn result_sentence(context: &ReadContext) -> String {
     } else {
         String::new()
     };
-    let initial_note = if read.version == Version::present(0) {
+    let initial_note = if read.version() == Version::present(0) {
         " Version 0 is the initial value."
     } else {
         ""
@@ -204,7 +209,7 @@ fn result_sentence(context: &ReadContext) -> String {
 
     format!(
         "It returned {}: {} behind{newest}, overdue by {}.{initial_note}",
-        context.format_version(read.version),
+        context.format_version(read.version()),
         format_version_count(*behind),
         format_duration(*overdue)
     )

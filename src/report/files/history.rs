@@ -5,10 +5,9 @@ use std::io::{Error, Result, Write};
 
 use itertools::Itertools;
 
-use edgelag_base::Time;
 use edgelag_model::case::Case;
 use edgelag_sim::oracle::{Guarantee, ViolatedGuarantees};
-use edgelag_sim::{History, Outcome, Record, Status};
+use edgelag_sim::{History, Record, Status};
 
 use super::columns::header;
 use super::line::Line;
@@ -76,19 +75,18 @@ fn io_error(error: csv::Error) -> Error {
 }
 
 fn observed(case: &Case, record: &Record, write_end: WriteEnd) -> Line {
-    let mut ended = record.ended;
+    let mut ended = record.ended();
     let mut status = record.status();
     if write_end == WriteEnd::Commit
-        && let Outcome::Write { committed } = record.outcome
-        && committed != Time::NEVER
+        && let Some(committed) = record.committed()
     {
         ended = committed;
         status = Status::Done;
     }
 
-    let version = record.version.number();
+    let version = record.version().number();
     // The initial value is written like "not found".
-    let has_value = !record.version.is_absent() && version > 0;
+    let has_value = !record.version().is_absent() && version > 0;
     let has_version = status == Status::Done || version > 0;
     let has_end = status != Status::Unknown;
 
@@ -127,16 +125,11 @@ fn status_name(status: Status) -> &'static str {
 }
 
 fn with_verdicts(line: Line, record: &Record, violated: ViolatedGuarantees) -> Line {
-    let line = match record.outcome {
-        Outcome::Write { .. } => line.plain("").plain(""),
-        Outcome::Read { behind: 0, .. } => line.plain(0).plain(0),
-        Outcome::Read {
-            behind,
-            first_missed,
-        } => {
-            let overdue = record.begun.since(first_missed);
-            line.plain(behind).plain(overdue.as_nanos())
-        }
+    let line = if record.writes() {
+        line.plain("").plain("")
+    } else {
+        let overdue = record.overdue().unwrap_or_default();
+        line.plain(record.behind()).plain(overdue.as_nanos())
     };
 
     let broken = Guarantee::ALL

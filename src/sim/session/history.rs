@@ -44,21 +44,11 @@ pub struct Record {
     pub measured: bool,
     /// When the client sent this attempt.
     pub begun: Time,
-    /// When the client received the answer or a failure, or stopped waiting; [`Time::NEVER`]
-    /// until then.
-    pub ended: Time,
-    /// The reason, if the operation failed.
-    pub failure: Option<Failure>,
-    /// The version that the operation returned or wrote; the initial version of the key if it
-    /// failed before that.
-    pub version: Version,
-    /// The cause, if the operation is a stale read.
-    pub cause: Option<Cause>,
-    /// The result, judged by the actual commits.
-    pub outcome: Outcome,
+    /// How far the operation has progressed, and its result.
+    pub state: RecordState,
 }
 
-const _: () = assert!(size_of::<Record>() <= 56);
+const _: () = assert!(size_of::<Record>() <= 64);
 
 /// The result of an operation as its client knows it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -71,24 +61,156 @@ pub enum Status {
     Unknown,
 }
 
-/// The result of an operation, judged by the actual commits.
+/// The state of an operation.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Outcome {
-    /// The result of a read.
-    Read {
-        /// Number of newer committed versions that the read missed.
-        behind: u32,
-        /// Commit time of the first missed version; [`Time::NEVER`] if none.
-        first_missed: Time,
+pub enum RecordState {
+    /// The client is waiting for a response.
+    Pending {
+        /// What a write has done so far.
+        progress: WriteProgress,
     },
-    /// The result of a write.
-    Write {
-        /// Commit time; [`Time::NEVER`] if the write did not commit.
-        committed: Time,
+    /// The operation failed or timed out.
+    Failed {
+        /// When the client received the error or stopped waiting.
+        at: Time,
+        /// The reason.
+        failure: Failure,
+        /// What a write has done anyway. It can still commit after the client has given up.
+        progress: WriteProgress,
+    },
+    /// A read succeeded.
+    Read {
+        /// When the client received the response.
+        at: Time,
+        /// The returned version.
+        version: Version,
+        /// `None` if the read was fresh.
+        staleness: Option<Staleness>,
+    },
+    /// A write or delete succeeded.
+    Written {
+        /// When the client received the response.
+        at: Time,
+        /// Its version and commit time.
+        progress: WriteProgress,
     },
 }
 
+/// How far a write has gotten at the replicas, regardless of what its client knows.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum WriteProgress {
+    /// Nothing has been written. Reads stay in this state.
+    Unwritten,
+    /// The coordinator has assigned this version.
+    Issued(Version),
+    /// The write has committed.
+    Committed {
+        /// The written version.
+        version: Version,
+        /// The commit time.
+        at: Time,
+    },
+}
+
+/// What a stale read missed, and why.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Staleness {
+    /// The number of newer committed versions; at least 1.
+    pub behind: u32,
+    /// The commit time of the first missed version.
+    pub first_missed: Time,
+    /// Why the read missed it.
+    pub cause: Cause,
+}
+
 impl Record {
+    /// Whether the client is still waiting for a response.
+    pub fn is_pending(&self) -> bool {
+        matches!(self.state, RecordState::Pending { .. })
+    }
+
+    /// When the client stopped waiting. A pending operation sorts last, with [`Time::NEVER`].
+    pub fn ended(&self) -> Time {
+        match self.state {
+            RecordState::Pending { .. } => Time::NEVER,
+            RecordState::Failed { at, .. }
+            | RecordState::Read { at, .. }
+            | RecordState::Written { at, .. } => at,
+        }
+    }
+
+    /// The reason, if the operation failed.
+    pub fn failure(&self) -> Option<Failure> {
+        match self.state {
+            RecordState::Failed { failure, .. } => Some(failure),
+            RecordState::Pending { .. }
+            | RecordState::Read { .. }
+            | RecordState::Written { .. } => None,
+        }
+    }
+
+    /// The version that the operation returned or wrote, if it got that far.
+    pub fn known_version(&self) -> Option<Version> {
+        if let RecordState::Read { version, .. } = self.state {
+            return Some(version);
+        }
+        match self.progress() {
+            WriteProgress::Unwritten => None,
+            WriteProgress::Issued(version) | WriteProgress::Committed { version, .. } => {
+                Some(version)
+            }
+        }
+    }
+
+    /// Like [`Record::known_version`], but an operation without a version sorts before all writes,
+    /// like a read of a key that was never written.
+    pub fn version(&self) -> Version {
+        self.known_version().unwrap_or(Version::absent(0))
+    }
+
+    /// The commit time, if the operation is a write that has committed.
+    pub fn committed(&self) -> Option<Time> {
+        match self.progress() {
+            WriteProgress::Committed { at, .. } => Some(at),
+            WriteProgress::Unwritten | WriteProgress::Issued(_) => None,
+        }
+    }
+
+    pub(super) fn progress(&self) -> WriteProgress {
+        match self.state {
+            RecordState::Pending { progress }
+            | RecordState::Failed { progress, .. }
+            | RecordState::Written { progress, .. } => progress,
+            RecordState::Read { .. } => WriteProgress::Unwritten,
+        }
+    }
+
+    /// What the operation missed, if it is a stale read.
+    pub fn staleness(&self) -> Option<Staleness> {
+        match self.state {
+            RecordState::Read { staleness, .. } => staleness,
+            RecordState::Pending { .. }
+            | RecordState::Failed { .. }
+            | RecordState::Written { .. } => None,
+        }
+    }
+
+    /// The number of committed versions that the operation missed; 0 unless it is a stale read.
+    pub fn behind(&self) -> u32 {
+        self.staleness().map_or(0, |stale| stale.behind)
+    }
+
+    /// The cause, if the operation is a stale read.
+    pub fn cause(&self) -> Option<Cause> {
+        self.staleness().map(|stale| stale.cause)
+    }
+
+    /// The time from the first missed commit to the start of the operation, if it is a stale read.
+    pub fn overdue(&self) -> Option<Span> {
+        self.staleness()
+            .map(|stale| self.begun.since(stale.first_missed))
+    }
+
     /// Whether the operation is a write or a delete.
     pub fn writes(&self) -> bool {
         self.kind != OpKind::Read
@@ -96,11 +218,9 @@ impl Record {
 
     /// The result as the client knows it.
     pub fn status(&self) -> Status {
-        match self.failure {
+        match self.failure() {
             None => Status::Done,
-            Some(Failure::TimedOut | Failure::Unavailable)
-                if self.writes() && self.version.number() > 0 =>
-            {
+            Some(Failure::TimedOut | Failure::Unavailable) if self.known_version().is_some() => {
                 Status::Unknown
             }
             Some(_) => Status::Failed,
@@ -111,7 +231,7 @@ impl Record {
     /// unknown result never completes.
     fn session_op(&self) -> Option<SessionOp> {
         let ended = match self.status() {
-            Status::Done => self.ended,
+            Status::Done => self.ended(),
             Status::Unknown => Time::NEVER,
             Status::Failed => return None,
         };
@@ -120,7 +240,7 @@ impl Record {
             client: self.client,
             writes: self.writes(),
             key: self.key,
-            rank: self.version.number(),
+            rank: self.version().number(),
             begun: self.begun,
             ended,
         })
@@ -213,8 +333,8 @@ impl History {
     /// The place of an operation's version in the order of writes, by which reads are judged.
     pub fn place(&self, record: &Record) -> Place {
         match self.orders.get(record.namespace.index()) {
-            Some(order) => order.place(record.key, record.version),
-            None => Place::of(record.version),
+            Some(order) => order.place(record.key, record.version()),
+            None => Place::of(record.version()),
         }
     }
 

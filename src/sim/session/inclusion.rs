@@ -55,9 +55,9 @@ pub(super) fn judge_by_inclusion(
             }
 
             if !record.writes() {
-                violations[index] = seen.violations_by(record.version, replicas);
+                violations[index] = seen.violations_by(record.version(), replicas);
             }
-            in_progress.push(Reverse((record.ended, index)));
+            in_progress.push(Reverse((record.ended(), index)));
         }
     }
 }
@@ -79,8 +79,8 @@ impl SeenVersions {
             &mut self.read
         };
         *seen = match *seen {
-            Some(earlier) => Some(replicas.join(record.key, earlier, record.version)),
-            None => Some(record.version),
+            Some(earlier) => Some(replicas.join(record.key, earlier, record.version())),
+            None => Some(record.version()),
         };
     }
 

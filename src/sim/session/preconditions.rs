@@ -34,13 +34,13 @@ impl Preconditions {
     pub(super) fn of(history: &History) -> Preconditions {
         let mut first = Preconditions::default();
         for (index, record) in history.records.iter().enumerate() {
-            if record.status() != Status::Done || record.version.number() == 0 {
+            if record.status() != Status::Done || record.version().number() == 0 {
                 continue;
             }
 
             let session = Session::of(record);
             let answer = Moment {
-                time: record.ended,
+                time: record.ended(),
                 index,
             };
             if record.writes() {

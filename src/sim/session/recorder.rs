@@ -10,21 +10,14 @@ use crate::event::RequestId;
 use crate::oracle::{Cause, Verdict};
 use crate::request_record::{HistoryIx, RequestRecords};
 use crate::requests::{Arrival, JudgedRead, Operation, Phase, first_phase};
-use crate::session::history::{History, Outcome, Record};
+use crate::session::history::{History, Record, RecordState, Staleness, WriteProgress};
 use crate::session::users::{UserAt, Users};
 use crate::trial::Trial;
 
-/// The outcome of a write until it commits.
-const UNCOMMITTED: Outcome = Outcome::Write {
-    committed: Time::NEVER,
+/// The state of an operation that has just been sent.
+const SENT: RecordState = RecordState::Pending {
+    progress: WriteProgress::Unwritten,
 };
-/// The outcome of a read until it is answered.
-const UNJUDGED: Outcome = Outcome::Read {
-    behind: 0,
-    first_missed: Time::NEVER,
-};
-/// The version of a record until its operation has read or written one.
-const NO_VERSION: Version = Version::absent(0);
 
 /// The history so far, and the users whose operations it contains.
 pub(crate) struct Recorder {
@@ -178,15 +171,7 @@ impl Recorder {
             kind,
             measured: case.measures(arrival.at),
             begun: arrival.at,
-            ended: Time::NEVER,
-            failure: None,
-            version: NO_VERSION,
-            cause: None,
-            outcome: if kind == OpKind::Read {
-                UNJUDGED
-            } else {
-                UNCOMMITTED
-            },
+            state: SENT,
         });
 
         let id = requests.create(arrival.rng_stream);
@@ -196,37 +181,36 @@ impl Recorder {
         id
     }
 
-    /// Adds a record for the put of an update. The answer to its get must not be recorded yet.
+    /// Adds a record for the put of an update.
     pub(crate) fn begin_put(&mut self, get: HistoryIx, begun: Time) -> HistoryIx {
         self.push(Record {
             kind: OpKind::Write,
             begun,
-            outcome: UNCOMMITTED,
+            state: SENT,
             ..*self.record(get)
         })
     }
 
-    /// Adds a record for a retry. The failure of the previous attempt must not be recorded yet.
+    /// Adds a record for a retry.
     pub(crate) fn begin_retry(&mut self, previous: HistoryIx, retry: &Operation) -> HistoryIx {
         if let Some(&thinning) = self.thinnings.get(&previous.0) {
             self.thinnings.insert(self.records.len() as u32, thinning);
         }
 
         let previous = *self.record(previous);
-        let (kind, outcome) = match retry.phase {
-            Phase::Reading => (OpKind::Read, UNJUDGED),
-            Phase::Writing => (previous.kind, UNCOMMITTED),
+        let kind = match retry.phase {
+            Phase::Reading => OpKind::Read,
+            Phase::Writing => previous.kind,
         };
         self.push(Record {
             kind,
             begun: retry.invoked,
-            version: NO_VERSION,
-            outcome,
+            state: SENT,
             ..previous
         })
     }
 
-    /// Records the answer to a read.
+    /// Records the response to a read. Stale reads have a `cause`.
     pub(crate) fn read(
         &mut self,
         index: HistoryIx,
@@ -235,12 +219,17 @@ impl Recorder {
         cause: Option<Cause>,
     ) {
         let record = &mut self.records[index.0 as usize];
-        record.ended = read.at;
-        record.version = read.snapshot.version;
-        record.cause = cause;
-        record.outcome = Outcome::Read {
-            behind: verdict.behind,
-            first_missed: verdict.first_missed,
+        debug_assert_eq!(record.state, SENT);
+        debug_assert_eq!(cause.is_some(), verdict.is_stale());
+
+        record.state = RecordState::Read {
+            at: read.at,
+            version: read.snapshot.version,
+            staleness: cause.map(|cause| Staleness {
+                behind: verdict.behind,
+                first_missed: verdict.first_missed,
+                cause,
+            }),
         };
         self.users.receive(record);
     }
@@ -248,24 +237,32 @@ impl Recorder {
     /// Records the answer to a write.
     pub(crate) fn written(&mut self, index: HistoryIx, now: Time, version: Version) {
         let record = &mut self.records[index.0 as usize];
-        record.ended = now;
-        record.version = version;
+        debug_assert!(record.is_pending());
+        record.state = RecordState::Written {
+            at: now,
+            progress: progress_with_version(record, version),
+        };
         self.users.receive(record);
     }
 
     /// Records a failure. A write may still commit afterwards.
     pub(crate) fn failed(&mut self, index: HistoryIx, now: Time, failure: Failure) {
         let record = &mut self.records[index.0 as usize];
-        record.ended = now;
-        record.failure = Some(failure);
+        debug_assert!(record.is_pending());
+        record.state = RecordState::Failed {
+            at: now,
+            failure,
+            progress: record.progress(),
+        };
     }
 
     /// Records the version that the coordinator assigns to a write. The client may never receive
     /// it.
     pub(crate) fn issued(&mut self, index: HistoryIx, version: Version) {
         let record = &mut self.records[index.0 as usize];
-        if !is_complete(record) {
-            record.version = version;
+        let issued = progress_with_version(record, version);
+        if let Some(progress) = open_progress(record) {
+            *progress = issued;
         }
     }
 
@@ -273,10 +270,10 @@ impl Recorder {
     /// record so far; `None` if it was complete before.
     pub(crate) fn committed(&mut self, index: HistoryIx, now: Time) -> Option<Record> {
         let record = &mut self.records[index.0 as usize];
-        if is_complete(record) {
-            return None;
-        }
-        record.outcome = Outcome::Write { committed: now };
+        let version = record
+            .known_version()
+            .expect("a write is issued before it commits");
+        *open_progress(record)? = WriteProgress::Committed { version, at: now };
         Some(*record)
     }
 
@@ -285,8 +282,10 @@ impl Recorder {
         self.push(Record {
             namespace: to,
             measured: false,
-            ended: now,
-            failure: None,
+            state: RecordState::Written {
+                at: now,
+                progress: write.progress(),
+            },
             ..write
         });
     }
@@ -302,7 +301,22 @@ impl Recorder {
     }
 }
 
-/// Whether a record is final: its client has a result and, if it is a write, it has committed.
-fn is_complete(record: &Record) -> bool {
-    record.ended != Time::NEVER && record.outcome != UNCOMMITTED
+/// The progress of a write once it has this version. An earlier commit still counts.
+fn progress_with_version(write: &Record, version: Version) -> WriteProgress {
+    match write.committed() {
+        Some(at) => WriteProgress::Committed { version, at },
+        None => WriteProgress::Issued(version),
+    }
+}
+
+/// The progress of a write, unless it is final: its client has a result and it has committed.
+fn open_progress(write: &mut Record) -> Option<&mut WriteProgress> {
+    let is_uncommitted = write.committed().is_none();
+    match &mut write.state {
+        RecordState::Pending { progress } => Some(progress),
+        RecordState::Failed { progress, .. } | RecordState::Written { progress, .. } => {
+            is_uncommitted.then_some(progress)
+        }
+        RecordState::Read { .. } => None,
+    }
 }

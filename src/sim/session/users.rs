@@ -162,13 +162,13 @@ impl Users {
             && let Some(window) = self.primary_after_write[answer.client.population]
         {
             self.primary_until
-                .insert(answer.client, answer.ended + window);
+                .insert(answer.client, answer.ended() + window);
         }
 
         if self.keeps_tokens {
             let seen = self.seen.entry((answer.client, answer.key));
-            let seen = seen.or_insert(answer.version);
-            *seen = answer.version.max(*seen);
+            let seen = seen.or_insert(answer.version());
+            *seen = answer.version().max(*seen);
         }
     }
 }

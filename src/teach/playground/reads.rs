@@ -39,8 +39,8 @@ pub(super) fn simulate(readers: Readers) -> Result<Reads, RequestError> {
     for record in &history.records {
         let is_of_trace = case.populations[record.client.population].trace.is_some();
         if is_of_trace && !record.writes() {
-            let latency = record.ended.since(record.begun);
-            reads.push((record.version.number(), latency.as_nanos()));
+            let latency = record.ended().since(record.begun);
+            reads.push((record.version().number(), latency.as_nanos()));
         }
     }
     Ok(Reads { reads })

@@ -346,12 +346,12 @@ impl MessageReader {
     fn return_writes(&mut self, history: &History) {
         let mut writers: BTreeMap<Version, Endpoint> = BTreeMap::new();
         for record in &history.records {
-            if record.writes() && record.failure.is_none() {
+            if record.writes() && record.failure().is_none() {
                 let writer = Endpoint {
                     location: record.location,
-                    time: record.ended,
+                    time: record.ended(),
                 };
-                writers.insert(record.version, writer);
+                writers.insert(record.version(), writer);
             }
         }
 

@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use edgelag_base::{Failure, LocationIx, Time, Version};
 use edgelag_sim::oracle::{AnswerSource, Cause};
-use edgelag_sim::{History, Outcome, Record, RequestTrace, Step, StepKind};
+use edgelag_sim::{History, Record, RequestTrace, Step, StepKind};
 
 use super::messages::RequestNumbers;
 use super::period::Period;
@@ -108,9 +108,9 @@ impl TracedOperations {
     fn read(&self, record: &Record) -> Option<&TracedRead> {
         self.reads.get(&ReadIdentity {
             begun: record.begun,
-            ended: record.ended,
+            ended: record.ended(),
             location: record.location,
-            version: record.version,
+            version: record.version(),
         })
     }
 }
@@ -125,7 +125,7 @@ pub(super) fn operations(
     let mut records: Vec<&Record> = history
         .records
         .iter()
-        .filter(|record| record.begun < period.until && record.ended >= period.from)
+        .filter(|record| record.begun < period.until && record.ended() >= period.from)
         .collect();
     records.sort_by_key(|record| record.begun);
 
@@ -134,7 +134,7 @@ pub(super) fn operations(
     for record in records {
         let mut operation = RecordedOperation::as_known_at(record, period.until);
         if record.writes() {
-            if let Some(&request) = traced.writes.get(&record.version) {
+            if let Some(&request) = traced.writes.get(&record.version()) {
                 operation.request = requests.get(request);
             }
         } else if let Some(read) = traced.read(record) {
@@ -150,42 +150,32 @@ impl RecordedOperation {
     /// The operation without what happens at `until` or later.
     fn as_known_at(record: &Record, until: Time) -> RecordedOperation {
         let if_known = |time: Time| (time < until).then_some(time.signed_nanos());
-        let has_ended = record.ended < until;
+        let has_ended = record.ended() < until;
         // A write has its version as soon as the coordinator issues it, a read only with its answer.
-        let has_version = if record.writes() {
-            record.version.number() > 0
-        } else {
-            has_ended && record.failure.is_none()
-        };
+        let version = record
+            .known_version()
+            .filter(|_| record.writes() || has_ended);
 
         let mut operation = RecordedOperation {
             kind: record.kind.name(),
             location: record.location.0,
             begun_ns: record.begun.signed_nanos(),
-            ended_ns: if_known(record.ended),
-            version: has_version.then_some(record.version.number()),
-            is_absent: has_version && record.version.is_absent(),
+            ended_ns: if_known(record.ended()),
+            version: version.map(Version::number),
+            is_absent: version.is_some_and(Version::is_absent),
             failure: None,
-            committed_ns: None,
+            committed_ns: record.committed().and_then(if_known),
             source: None,
-            behind: 0,
-            missed_ns: None,
-            cause: record.cause.map(Cause::name),
+            behind: record.behind(),
+            missed_ns: record
+                .staleness()
+                .and_then(|stale| if_known(stale.first_missed)),
+            cause: record.cause().map(Cause::name),
             is_measured: record.measured,
             request: None,
         };
         if has_ended {
-            operation.failure = record.failure.map(Failure::name);
-        }
-        match record.outcome {
-            Outcome::Read {
-                behind,
-                first_missed,
-            } => {
-                operation.behind = behind;
-                operation.missed_ns = if_known(first_missed);
-            }
-            Outcome::Write { committed } => operation.committed_ns = if_known(committed),
+            operation.failure = record.failure().map(Failure::name);
         }
         operation
     }

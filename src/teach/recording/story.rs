@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use edgelag_base::{KeyId, LocationIx, NamespaceIx, Span, Time};
 use edgelag_sim::oracle::Cause;
-use edgelag_sim::{History, Outcome, Record};
+use edgelag_sim::{History, Record};
 
 use super::period::Period;
 
@@ -68,7 +68,7 @@ impl Rank {
     fn of(stale_read: &Record, write: &Record, usual_cause: Option<Cause>) -> Rank {
         if stale_read.location == write.location {
             Rank::SameLocation
-        } else if stale_read.cause == usual_cause {
+        } else if stale_read.cause() == usual_cause {
             Rank::Typical
         } else {
             Rank::Elsewhere
@@ -127,10 +127,10 @@ pub(super) fn around(history: &History, read: &Record) -> Option<Story> {
         .records
         .iter()
         .rfind(|write| match first_missed_commit(read) {
-            Some(committed) => write.outcome == Outcome::Write { committed },
+            Some(committed) => write.committed() == Some(committed),
             None => write.writes() && write.begun < read.begun,
         })?;
-    let frame = key.frame(write, Some(read), read.ended);
+    let frame = key.frame(write, Some(read), read.ended());
     Some(Story::new(write, frame.period, Some(read)))
 }
 
@@ -139,20 +139,14 @@ fn most_frequent_cause(history: &History) -> Option<Cause> {
         history
             .records
             .iter()
-            .filter(|record| record.cause == Some(cause))
+            .filter(|record| record.cause() == Some(cause))
             .count()
     })
 }
 
 /// When the first write that a stale read missed had committed; `None` for other operations.
 fn first_missed_commit(record: &Record) -> Option<Time> {
-    match record.outcome {
-        Outcome::Read {
-            behind: 1..,
-            first_missed,
-        } => Some(first_missed),
-        _ => None,
-    }
+    record.staleness().map(|stale| stale.first_missed)
 }
 
 /// The time around a write.
@@ -189,10 +183,10 @@ impl<'a> KeyHistory<'a> {
 
         let mut candidates = Vec::new();
         for write in &self.records {
-            let Outcome::Write { committed } = write.outcome else {
+            let Some(committed) = write.committed() else {
                 continue;
             };
-            if write.measured && committed != Time::NEVER {
+            if write.measured {
                 let reads = stale_reads.get(&committed).map_or(&[][..], Vec::as_slice);
                 candidates.push(self.candidate(write, committed, reads, usual_cause));
             }
@@ -216,7 +210,7 @@ impl<'a> KeyHistory<'a> {
 
         // The latest read shows best that time does not help until the entry expires.
         let featured = best_reads.last().copied();
-        let last_stale = stale_reads.last().map_or(committed, |read| read.ended);
+        let last_stale = stale_reads.last().map_or(committed, |read| read.ended());
         let Frame { period, ends_fresh } = self.frame(write, featured, last_stale);
 
         // Each read that the story lacks weighs as much as half of the preferred length.
@@ -246,7 +240,7 @@ impl<'a> KeyHistory<'a> {
         let earliest = write.begun.earlier_by(reach);
         let latest = last_stale + reach;
         let is_neighbour = |record: &Record| {
-            let is_answered_read = !record.writes() && record.failure.is_none();
+            let is_answered_read = !record.writes() && record.failure().is_none();
             is_answered_read && featured.is_none_or(|read| record.location == read.location)
         };
 
@@ -264,8 +258,8 @@ impl<'a> KeyHistory<'a> {
             .iter()
             .take_while(|record| record.begun <= latest)
             .find(|record| is_neighbour(record) && first_missed_commit(record).is_none())
-            .filter(|read| read.ended <= latest);
-        let until = fresh_read.map_or(last_stale, |read| read.ended);
+            .filter(|read| read.ended() <= latest);
+        let until = fresh_read.map_or(last_stale, |read| read.ended());
 
         let margin = Span::from_nanos(until.since(from).as_nanos() / MARGIN_DIVISOR);
         Frame {

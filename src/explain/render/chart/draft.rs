@@ -38,7 +38,7 @@ impl<'a> Draft<'a> {
     }
 
     pub(super) fn old_value(&mut self, times: Range<Time>) {
-        let label = if self.context.facts.read.version.is_absent() {
+        let label = if self.context.facts.read.version().is_absent() {
             "\"not found\""
         } else {
             "old value"
@@ -47,7 +47,7 @@ impl<'a> Draft<'a> {
     }
 
     pub(super) fn new_value(&mut self, times: Range<Time>) {
-        let label = if self.context.facts.missed.record.version.is_absent() {
+        let label = if self.context.facts.missed.record.version().is_absent() {
             "no value"
         } else {
             "new value"
@@ -61,7 +61,7 @@ impl<'a> Draft<'a> {
 
     /// What the read returned, as the object of a sentence.
     pub(super) fn the_old_value(&self) -> &'static str {
-        if self.context.facts.read.version.is_absent() {
+        if self.context.facts.read.version().is_absent() {
             "\"not\u{a0}found\""
         } else {
             "the old value"

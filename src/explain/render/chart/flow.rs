@@ -28,7 +28,7 @@ const MAX_FAULTS: usize = 3;
 /// The lanes lead from the store through replicas and caches to the user.
 pub(in crate::render) fn chart(context: &FlowContext, name: String, subtitle: String) -> Chart {
     let facts = context.facts;
-    let mut sheet = Sheet::around(facts.last.operation.ended);
+    let mut sheet = Sheet::around(facts.last.operation.ended());
 
     if context.cause() == Break::Failed {
         add_faults(&mut sheet, context);
@@ -248,10 +248,10 @@ fn finds_version_gone(context: &FlowContext, step: usize, attempt: &Record) -> b
 /// The user has the value that a read returns until the `next` attempt begins.
 fn add_attempt(sheet: &mut Sheet, attempt: &Record, tone: Tone, next: Time) {
     let (label, end) = match tone {
-        Tone::Failed => ("fails", attempt.ended),
-        _ if attempt.writes() => ("write", attempt.ended),
-        Tone::Neutral => ("read", attempt.ended),
-        _ if attempt.version.is_absent() => ("\"not found\"", next),
+        Tone::Failed => ("fails", attempt.ended()),
+        _ if attempt.writes() => ("write", attempt.ended()),
+        Tone::Neutral => ("read", attempt.ended()),
+        _ if attempt.version().is_absent() => ("\"not found\"", next),
         Tone::Old => ("old value", next),
         Tone::New => ("new value", next),
     };
@@ -262,7 +262,7 @@ fn add_attempt(sheet: &mut Sheet, attempt: &Record, tone: Tone, next: Time) {
 
 /// Neutral if the version of the attempt does not matter.
 fn tone_of(context: &FlowContext, step: usize, attempt: &Record) -> Tone {
-    if attempt.failure.is_some() {
+    if attempt.failure().is_some() {
         return Tone::Failed;
     }
     if context.cause() == Break::Failed {
@@ -273,7 +273,7 @@ fn tone_of(context: &FlowContext, step: usize, attempt: &Record) -> Tone {
     }
 
     match context.facts.of_step(step) {
-        Some(facts) if facts.is_new(attempt.version) => Tone::New,
+        Some(facts) if facts.is_new(attempt.version()) => Tone::New,
         // A read can return a write that never commits.
         Some(facts) if facts.write.is_none() && !context.facts.is_behind(step) => Tone::New,
         Some(_) => Tone::Old,
@@ -297,7 +297,7 @@ fn first_attempt_in_words(context: &FlowContext, step: usize, attempt: &Record) 
     {
         let wait = attempt
             .begun
-            .since(context.facts.flow().result_of(previous).ended);
+            .since(context.facts.flow().result_of(previous).ended());
         text += &format!(" {} later", duration(wait));
     }
 
@@ -314,8 +314,8 @@ fn first_attempt_in_words(context: &FlowContext, step: usize, attempt: &Record) 
 
 /// What an attempt gets, as a predicate.
 fn result(context: &FlowContext, step: usize, attempt: &Record) -> String {
-    if let Some(failure) = attempt.failure {
-        let after = duration(attempt.ended.since(attempt.begun));
+    if let Some(failure) = attempt.failure() {
+        let after = duration(attempt.ended().since(attempt.begun));
         return format!("fails after {after}: {}", failure_reason(failure));
     }
 
@@ -325,7 +325,7 @@ fn result(context: &FlowContext, step: usize, attempt: &Record) -> String {
 
     let words = match tone_of(context, step, attempt) {
         tone if tone == Tone::Neutral || attempt.writes() => "succeeds",
-        _ if attempt.version.is_absent() => "gets \"not\u{a0}found\"",
+        _ if attempt.version().is_absent() => "gets \"not\u{a0}found\"",
         Tone::New => "gets the new value",
         _ => "gets the old value",
     };

@@ -106,9 +106,9 @@ fn add_read(draft: &mut Draft) {
         draft.begin_lane(format!("Reader in {reader}"));
         draft
             .sheet
-            .period(read.begun..read.ended, Tone::Neutral, "waits");
-        draft.old_value(read.ended..Time::NEVER);
-        draft.sheet.include(read.ended);
+            .period(read.begun..read.ended(), Tone::Neutral, "waits");
+        draft.old_value(read.ended()..Time::NEVER);
+        draft.sheet.include(read.ended());
         (read.begun, "starts a read that returns")
     };
 

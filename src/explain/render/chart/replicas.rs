@@ -144,7 +144,7 @@ fn loser(context: &ReadContext) -> Option<(ReplicaReceipt, Setback)> {
         .holders
         .iter()
         .filter_map(|&holder| Some((holder, holder.setback?)))
-        .filter(|(_, setback)| setback.to.since <= facts.read.ended)
+        .filter(|(_, setback)| setback.to.since <= facts.read.ended())
         .max_by_key(|(_, setback)| setback.to.since)
 }
 

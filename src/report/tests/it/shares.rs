@@ -187,7 +187,7 @@ fn assert_all_have_ended(sample: &Sample) -> usize {
             .iter()
             .filter(|record| record.kind == kind && record.measured);
         let begun = records.clone().count();
-        let failed = records.filter(|record| record.failure.is_some()).count();
+        let failed = records.filter(|record| record.failure().is_some()).count();
         if begun == 0 {
             continue;
         }

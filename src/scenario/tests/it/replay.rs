@@ -79,10 +79,7 @@ fn replaying_a_history_reproduces_the_run() {
         assert_eq!(location(&synthetic, original), location(&replayed, replay));
         assert_eq!(original.kind, replay.kind);
         assert_eq!(original.begun, replay.begun);
-        assert_eq!(original.ended, replay.ended);
-        assert_eq!(original.version, replay.version);
-        assert_eq!(original.outcome, replay.outcome);
-        assert_eq!(original.cause, replay.cause);
+        assert_eq!(original.state, replay.state);
         assert_eq!(original.measured, replay.measured);
     }
 }

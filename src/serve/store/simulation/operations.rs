@@ -5,7 +5,7 @@ use std::sync::Arc;
 use edgelag_base::{Failure, KeyId, NamespaceIx, Time};
 use edgelag_cli::failure::CliError;
 use edgelag_model::workload::OpKind;
-use edgelag_sim::{Holder, Outcome, OutsideOperation, Record};
+use edgelag_sim::{Holder, OutsideOperation, Record};
 
 use super::{Batch, Begun, POLL, Simulation, Unnumbered};
 use crate::clock::Pace;
@@ -57,9 +57,9 @@ impl Simulation<'_> {
         if self.clock.pace() == Pace::Manual {
             for operation in &batch.operations {
                 self.finish_operation(operation.record, &batch)?;
-                let Record { begun, outcome, .. } = *self.live.record(operation.record);
-                if matches!(outcome, Outcome::Read { behind: 1.., .. }) {
-                    self.take_at_least(begun + POLL)?;
+                let record = *self.live.record(operation.record);
+                if record.staleness().is_some() {
+                    self.take_at_least(record.begun + POLL)?;
                 }
             }
         }
@@ -142,21 +142,21 @@ impl Simulation<'_> {
     pub(super) fn store_numbered_values(&mut self) {
         self.unnumbered.retain(|value| {
             let record = self.live.record(value.record);
-            if record.version.number() > 0 {
+            if record.version().number() > 0 {
                 let content = Arc::clone(&value.content);
-                self.values[record.namespace].store(record.key, record.version, content);
+                self.values[record.namespace].store(record.key, record.version(), content);
                 return false;
             }
             // After a timeout, the write may still take effect.
             matches!(
-                record.failure,
+                record.failure(),
                 None | Some(Failure::TimedOut | Failure::Unavailable)
             )
         });
     }
 
     pub(super) fn has_ended(&self, record: usize) -> bool {
-        self.live.record(record).ended != Time::NEVER
+        !self.live.record(record).is_pending()
     }
 
     /// Answers all batches whose operations have ended.
@@ -183,9 +183,9 @@ impl Simulation<'_> {
     /// The result of an operation that has ended. Adds it to the log.
     fn complete(&mut self, place: &Place, operation: Begun) -> Result<Completed, CliError> {
         let record = *self.live.record(operation.record);
-        let content = if record.kind == OpKind::Read && record.failure.is_none() {
+        let content = if record.kind == OpKind::Read && record.failure().is_none() {
             self.values[record.namespace]
-                .get(record.key, record.version)
+                .get(record.key, record.version())
                 .cloned()
         } else {
             None
@@ -200,14 +200,14 @@ impl Simulation<'_> {
             location: self.scenario.location_name(record.location).to_owned(),
             namespace: place.name.clone(),
             key: operation.key,
-            latency_ms: record.ended.since(record.begun).as_nanos() as f64 / 1e6,
-            failure: record.failure.map(Failure::name),
-            version: record.version.number(),
+            latency_ms: record.ended().since(record.begun).as_nanos() as f64 / 1e6,
+            failure: record.failure().map(Failure::name),
+            version: record.version().number(),
             judgement: self.judgement(&record, content.is_some()),
         })?;
         Ok(Completed {
             entry,
-            failure: record.failure,
+            failure: record.failure(),
             content,
             is_hit: operation.is_hit,
         })
@@ -215,24 +215,17 @@ impl Simulation<'_> {
 
     /// Judges a successful get.
     fn judgement(&self, record: &Record, found: bool) -> Option<Judgement> {
-        let Outcome::Read {
-            behind,
-            first_missed,
-        } = record.outcome
-        else {
-            return None;
-        };
-        if record.failure.is_some() {
+        if record.writes() || record.failure().is_some() {
             return None;
         }
 
         Some(Judgement {
             found,
             newest: self.newest_committed(record.namespace, record.key, record.begun),
-            stale: behind > 0,
-            behind,
-            overdue: record.begun.since(first_missed).as_secs_f64(),
-            cause: record.cause.map(|cause| cause.name().replace('_', "-")),
+            stale: record.staleness().is_some(),
+            behind: record.behind(),
+            overdue: record.overdue().unwrap_or_default().as_secs_f64(),
+            cause: record.cause().map(|cause| cause.name().replace('_', "-")),
         })
     }
 
@@ -245,10 +238,10 @@ impl Simulation<'_> {
         let mut newest = 0;
         for &write in writes {
             let record = self.live.record(write);
-            if let Outcome::Write { committed } = record.outcome
+            if let Some(committed) = record.committed()
                 && committed <= at
             {
-                newest = newest.max(record.version.number());
+                newest = newest.max(record.version().number());
             }
         }
         newest

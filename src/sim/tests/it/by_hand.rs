@@ -5,7 +5,7 @@ use indoc::{formatdoc, indoc};
 use edgelag_base::{Failure, Span};
 use edgelag_model::workload::OpKind;
 use edgelag_sim::counters::Observations;
-use edgelag_sim::{Outcome, Record, record_trial};
+use edgelag_sim::{Record, record_trial};
 use edgelag_test_support::lab::load_with_file;
 
 /// Two locations without randomness. `more` continues the namespace table.
@@ -86,7 +86,7 @@ fn replay(text: &str, operations: &[Operation]) -> Replayed {
 }
 
 fn latency(record: &Record) -> Span {
-    record.ended.since(record.begun)
+    record.ended().since(record.begun)
 }
 
 /// Rounded down.
@@ -102,8 +102,8 @@ fn write_retries(trial: &Observations) -> u64 {
 fn behind(records: &[Record]) -> Vec<u32> {
     let mut missed = Vec::new();
     for record in records {
-        if let Outcome::Read { behind, .. } = record.outcome {
-            missed.push(behind);
+        if !record.writes() {
+            missed.push(record.behind());
         }
     }
     missed
@@ -337,7 +337,7 @@ fn stale_if_error_counts_from_the_expiry() {
     let records = replay(&world("0s", "['c']", cache), &reads).records;
     let failed: Vec<bool> = records
         .iter()
-        .map(|record| record.failure.is_some())
+        .map(|record| record.failure().is_some())
         .collect();
     assert_eq!(failed, [false, false, false, false, false, true]);
 }
@@ -368,8 +368,8 @@ fn a_fast_clock_gives_newer_timestamps() {
     let outranked = trial.namespaces[0].outranked;
     assert_eq!(outranked.hits, 1);
     assert_eq!(outranked.of, 3);
-    assert_eq!(records[2].version, records[0].version);
-    assert_eq!(records[4].version, records[3].version);
+    assert_eq!(records[2].version(), records[0].version());
+    assert_eq!(records[4].version(), records[3].version());
 }
 
 /// One replica that accepts writes of a key at this rate, and clients with these `retries`.
@@ -393,8 +393,8 @@ fn no_retry_waits_longer_than_twice_the_longest_mean() {
     assert_eq!(write_retries(&trial), 100);
 
     let last = records.last().expect("there are operations");
-    assert_eq!(last.failure, Some(Failure::Throttled));
-    let seconds = last.ended.as_nanos() as f64 / 1e9 - 11.0;
+    assert_eq!(last.failure(), Some(Failure::Throttled));
+    let seconds = last.ended().as_nanos() as f64 / 1e9 - 11.0;
     assert!((seconds - 1.0).abs() < 5.0 * 0.058, "{seconds} s");
 }
 
@@ -407,8 +407,8 @@ fn retries_without_jitter_stay_in_step() {
 
     let seconds: Vec<f64> = records
         .iter()
-        .filter(|record| record.failure.is_none())
-        .map(|record| record.ended.as_secs_f64())
+        .filter(|record| record.failure().is_none())
+        .map(|record| record.ended().as_secs_f64())
         .collect();
     assert_eq!(seconds, [10.0, 11.0, 13.0, 17.0, 25.0]);
 }
@@ -428,7 +428,7 @@ fn waits_between_attempts_grow_as_specified() {
         let records = replay(&text, &operations).records;
 
         let last = records.last().expect("there are operations");
-        assert_eq!(last.ended.as_secs_f64() - 11.0, seconds, "{more}");
+        assert_eq!(last.ended().as_secs_f64() - 11.0, seconds, "{more}");
     }
 }
 

@@ -3,7 +3,7 @@
 use indoc::formatdoc;
 use snapbox::str;
 
-use edgelag_sim::{Outcome, Record};
+use edgelag_sim::Record;
 use edgelag_test_support::generator::part::set;
 use edgelag_test_support::generator::{Feature, READS_AND_WRITES, Scenarios};
 use edgelag_test_support::lab::{first_history, load_with_file, try_load};
@@ -31,12 +31,14 @@ enum Returned {
 
 impl Returned {
     fn by(record: &Record) -> Returned {
-        match (record.outcome, record.version.is_absent()) {
-            (Outcome::Write { .. }, _) => Returned::Nothing,
-            (Outcome::Read { behind: 0, .. }, true) => Returned::NotFound,
-            (Outcome::Read { behind: 0, .. }, false) => Returned::Value,
-            (Outcome::Read { .. }, true) => Returned::StaleNotFound,
-            (Outcome::Read { .. }, false) => Returned::StaleValue,
+        if record.writes() {
+            return Returned::Nothing;
+        }
+        match (record.staleness(), record.version().is_absent()) {
+            (None, true) => Returned::NotFound,
+            (None, false) => Returned::Value,
+            (Some(_), true) => Returned::StaleNotFound,
+            (Some(_), false) => Returned::StaleValue,
         }
     }
 }
@@ -99,25 +101,25 @@ fn no_policy_returns_an_expired_value() {
         let (writes, reads): (Vec<&Record>, Vec<&Record>) = history
             .records
             .iter()
-            .filter(|record| record.failure.is_none())
+            .filter(|record| record.failure().is_none())
             .partition(|record| record.writes());
 
-        for read in reads.iter().filter(|read| read.version.number() > 0) {
+        for read in reads.iter().filter(|read| read.version().number() > 0) {
             let source = writes.iter().find(|write| {
                 write.key == read.key
-                    && write.version.number() == read.version.number()
-                    && !write.version.is_absent()
+                    && write.version().number() == read.version().number()
+                    && !write.version().is_absent()
             });
             let Some(write) = source else {
                 continue;
             };
 
-            if read.version.is_absent() {
-                let age = read.ended.since(write.begun);
+            if read.version().is_absent() {
+                let age = read.ended().since(write.begun);
                 assert!(age.as_nanos() >= 700_000_000, "it has expired after {age}");
                 expired += 1;
             } else {
-                let age = read.ended.since(write.ended);
+                let age = read.ended().since(write.ended());
                 assert!(age.as_nanos() < 900_000_000, "it is found after {age}");
                 found += 1;
             }

@@ -2,7 +2,7 @@
 
 use snapbox::str;
 
-use edgelag_sim::{Outcome, record_trial};
+use edgelag_sim::record_trial;
 use edgelag_test_support::fixtures::traces::{NEGATIVE_TTL, TTL_WORLD, stale_reads};
 use edgelag_test_support::lab::{first_history, load_with_file, try_load};
 use edgelag_test_support::snapshot::assert_text;
@@ -61,11 +61,9 @@ fn entries_expire_by_the_ttl_of_their_row() {
             Miss => (100_000_000, 0),
             Write => continue,
         };
-        let Outcome::Read { behind, .. } = record.outcome else {
-            panic!("{row} is not answered");
-        };
-        let took = record.ended.since(record.begun).as_nanos();
-        assert_eq!((took, behind), nanos_and_behind, "{row}");
+        assert!(!record.writes(), "{row} is not answered");
+        let took = record.ended().since(record.begun).as_nanos();
+        assert_eq!((took, record.behind()), nanos_and_behind, "{row}");
     }
 }
 

@@ -53,7 +53,7 @@ fn shares_match_the_history() {
         .filter(|record| record.measured && !record.writes() && is_done(record))
         .collect();
 
-    let not_found = share(&reads, |record| record.version.is_absent());
+    let not_found = share(&reads, |record| record.version().is_absent());
     assert_eq!(found.read("not_found", "rate").value, not_found);
     assert!(not_found > 0.1, "{not_found}");
 }
@@ -74,11 +74,11 @@ fn read_backs_match_the_history() {
         let read_back = history.records.iter().find(|read| {
             read.client == write.client
                 && read.key == write.key
-                && read.begun == write.ended + after
+                && read.begun == write.ended() + after
         });
         if let Some(read) = read_back.filter(|read| read.measured && is_done(read)) {
             read_backs += 1;
-            stale += u32::from(read.version < write.version);
+            stale += u32::from(read.version() < write.version());
         }
     }
 

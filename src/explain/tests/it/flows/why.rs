@@ -241,7 +241,7 @@ fn retries_end_before_the_own_write_arrives() {
 
         let own = flow.flow().first();
         let stale = flow.last.stale.as_ref().unwrap();
-        assert_eq!(stale.missed.record.version, own.version);
+        assert_eq!(stale.missed.record.version(), own.version());
         assert_eq!(flow.flow().attempts[1].len(), 4);
         assert!((own.begun.as_secs_f64() - f64::from(second)).abs() < 10.0);
 
@@ -400,7 +400,7 @@ fn broken_flows_of_random_scenarios_are_explained() {
 #[track_caller]
 fn assert_is_consistent(Explained { flow, text, .. }: &Explained) {
     let Some(earlier) = &flow.earlier else {
-        assert!(flow.flow().last().failure.is_some(), "{text}");
+        assert!(flow.flow().last().failure().is_some(), "{text}");
         return;
     };
     let (older, newer) = match flow.flow().cause {
@@ -410,12 +410,12 @@ fn assert_is_consistent(Explained { flow, text, .. }: &Explained) {
 
     // A read can return a write that never commits.
     assert_eq!(
-        newer.is_new(newer.operation.version),
+        newer.is_new(newer.operation.version()),
         newer.write.is_some(),
         "{text}"
     );
     assert_eq!(
-        older.is_new(older.operation.version),
+        older.is_new(older.operation.version()),
         text.contains("overlapped"),
         "{text}"
     );
@@ -424,7 +424,7 @@ fn assert_is_consistent(Explained { flow, text, .. }: &Explained) {
         && age > Span::ZERO
     {
         assert!(
-            newer.write.unwrap().committed + age <= newer.operation.ended,
+            newer.write.unwrap().committed + age <= newer.operation.ended(),
             "{text}"
         );
     }

@@ -12,7 +12,7 @@ use edgelag_model::case::Case;
 use edgelag_model::replication::Message;
 use edgelag_sim::inspect::trace_trial;
 use edgelag_sim::oracle::{Cause, Loss};
-use edgelag_sim::{Outcome, Payload, Record, Step, StepKind, record_trial};
+use edgelag_sim::{Payload, Record, Step, StepKind, record_trial};
 use edgelag_test_support::generator::part::fields;
 use edgelag_test_support::generator::{Feature, READS_AND_WRITES, Sample, Scenarios, policy};
 
@@ -140,7 +140,7 @@ const CLAIMS: &[Claim] = &[
         form: "It returned {version}: {behind} version{}",
         holds: |witness, said| {
             let behind = said["behind"].parse().unwrap();
-            number_in(said["version"]) == witness.number(witness.read.version)
+            number_in(said["version"]) == witness.number(witness.read.version())
                 && witness.missed_count().contains(&behind)
         },
     },
@@ -299,20 +299,17 @@ impl Witness<'_> {
 impl Witness<'_> {
     fn write(&self, number: u32) -> Option<&Record> {
         let mut writes = self.records.iter().filter(|record| record.writes());
-        writes.find(|write| self.number(write.version) == number)
+        writes.find(|write| self.number(write.version()) == number)
     }
 
     fn committed(&self, number: u32) -> Option<Time> {
-        match self.write(number)?.outcome {
-            Outcome::Write { committed } if committed != Time::NEVER => Some(committed),
-            _ => None,
-        }
+        self.write(number)?.committed()
     }
 
     fn wrote(&self, version: &str, time: &str) -> bool {
         let write = self.write(number_in(version));
         write.is_some_and(|write| instant(write.begun) == time)
-            && self.missed > self.number(self.read.version)
+            && self.missed > self.number(self.read.version())
             && self
                 .committed(self.missed)
                 .is_some_and(|at| at <= self.read.begun)
@@ -342,15 +339,16 @@ impl Witness<'_> {
         let (Some(first), Some(second)) = (self.write(older), self.write(newer)) else {
             return false;
         };
-        first.version > second.version && self.committed(older).is_some_and(|at| at < second.begun)
+        first.version() > second.version()
+            && self.committed(older).is_some_and(|at| at < second.begun)
     }
 
     /// A write that commits at the instant of the read may come before or after it.
     fn missed_count(&self) -> RangeInclusive<usize> {
         let mut commits = Vec::new();
         for write in &self.records {
-            if let Outcome::Write { committed } = write.outcome
-                && self.number(write.version) > self.number(self.read.version)
+            if let Some(committed) = write.committed()
+                && self.number(write.version()) > self.number(self.read.version())
             {
                 commits.push(committed);
             }
@@ -364,9 +362,9 @@ impl Witness<'_> {
     fn next_new_read(&self, place: &str, version: &str) -> Option<Time> {
         self.records
             .iter()
-            .filter(|read| !read.writes() && read.failure.is_none())
+            .filter(|read| !read.writes() && read.failure().is_none())
             .filter(|read| self.name(read.location) == place && read.begun > self.read.begun)
-            .filter(|read| self.number(read.version) >= number_in(version))
+            .filter(|read| self.number(read.version()) >= number_in(version))
             .map(|read| read.begun)
             .min()
     }

@@ -80,8 +80,8 @@ fn a_guarantee_that_nothing_tests_has_no_row() {
 fn enables(earlier: &Record, later: &Record, guarantee: Guarantee) -> bool {
     let precedes = earlier.client == later.client
         && earlier.status() == Status::Done
-        && earlier.ended <= later.begun
-        && earlier.version.number() > 0;
+        && earlier.ended() <= later.begun
+        && earlier.version().number() > 0;
     let wrote_key = earlier.key == later.key && earlier.writes();
     let read_key = earlier.key == later.key && !earlier.writes();
 

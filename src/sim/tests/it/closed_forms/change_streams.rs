@@ -4,7 +4,7 @@
 use indoc::{formatdoc, indoc};
 use snapbox::str;
 
-use edgelag_sim::Outcome;
+use edgelag_sim::Record;
 use edgelag_sim::oracle::Cause;
 use edgelag_test_support::lab::{
     agrees_within, first_history, load, load_with_file, run, try_load,
@@ -172,10 +172,8 @@ fn changes_of_a_trace_reach_the_same_keys_and_expire() {
     let reads = history
         .records
         .iter()
-        .filter_map(|record| match record.outcome {
-            Outcome::Read { behind, .. } => Some((behind, record.version.is_absent())),
-            Outcome::Write { .. } => None,
-        });
+        .filter(|record| !record.writes())
+        .map(|read| (read.behind(), read.version().is_absent()));
 
     assert_eq!(
         reads.collect::<Vec<_>>(),
@@ -194,7 +192,7 @@ fn causes_tell_the_stream_from_the_cache() {
 
     let mut by_stream = 0;
     let mut by_cache = 0;
-    for cause in history.records.iter().filter_map(|read| read.cause) {
+    for cause in history.records.iter().filter_map(Record::cause) {
         match cause {
             Cause::ChangeStream => by_stream += 1,
             Cause::EdgeCache => by_cache += 1,

@@ -89,8 +89,8 @@ fn writes_that_were_not_sent_wait_until_their_replica_is_up() {
     let versions = |from, until| -> Vec<_> {
         records
             .iter()
-            .filter(|read| !read.writes() && read.begun > from && read.ended < until)
-            .map(|read| read.version.number())
+            .filter(|read| !read.writes() && read.begun > from && read.ended() < until)
+            .map(|read| read.version().number())
             .collect()
     };
 
@@ -121,10 +121,10 @@ fn reads_that_miss_a_lost_write_have_their_own_cause() {
     let mut before = 0;
     let mut after = 0;
     for read in records(&text) {
-        let Some(cause) = read.cause else {
+        let Some(cause) = read.cause() else {
             continue;
         };
-        if read.ended <= at(2_000) {
+        if read.ended() <= at(2_000) {
             assert_eq!(cause, Cause::ReplicaBehind);
             before += 1;
         } else {

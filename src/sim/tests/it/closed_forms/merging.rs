@@ -120,7 +120,7 @@ fn additions_win_over_concurrent_removals() {
             .filter(|record| !record.writes() && record.measured)
         {
             assert_eq!(read.status(), Status::Done);
-            found[read.location.index()] += u64::from(!read.version.is_absent());
+            found[read.location.index()] += u64::from(!read.version().is_absent());
             reads[read.location.index()] += 1;
         }
         for location in 0..2 {

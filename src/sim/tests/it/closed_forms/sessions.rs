@@ -132,7 +132,7 @@ fn went_back(scenario: &Scenario, trial: u32) -> (u64, u64) {
     let mut all = 0;
     for (record, broken) in records.iter().zip(broken) {
         if record.writes() {
-            newest = record.version.number();
+            newest = record.version().number();
             continue;
         }
 
@@ -142,7 +142,7 @@ fn went_back(scenario: &Scenario, trial: u32) -> (u64, u64) {
                 older += 1;
             }
         }
-        knows_newest = record.version.number() == newest && newest > 0;
+        knows_newest = record.version().number() == newest && newest > 0;
     }
 
     (older, all)

@@ -3,7 +3,6 @@
 use indoc::formatdoc;
 
 use edgelag_scenario::{self as scenarios, Scenario};
-use edgelag_sim::Outcome;
 use edgelag_test_support::lab::{first_history, load, load_with_file};
 use edgelag_test_support::scenario_text::scenario;
 
@@ -41,14 +40,8 @@ fn loaded(fault: &str) -> Scenario {
 /// The number of versions that the read misses.
 fn behind(scenario: &Scenario) -> u32 {
     let history = first_history(&scenario.cases[0]);
-    let read = history
-        .records
-        .iter()
-        .find_map(|record| match record.outcome {
-            Outcome::Read { behind, .. } => Some(behind),
-            Outcome::Write { .. } => None,
-        });
-    read.expect("there is a read")
+    let read = history.records.iter().find(|record| !record.writes());
+    read.expect("there is a read").behind()
 }
 
 /// By hand: the store requests what it missed at 15 s, and has it at most 50 ms later.
@@ -118,9 +111,10 @@ fn times_of_old_reads(policy: &str, serves: bool) -> Vec<u64> {
 
     let mut times = Vec::new();
     for record in history.records {
-        let Outcome::Read { behind, .. } = record.outcome else {
+        if record.writes() {
             continue;
-        };
+        }
+        let behind = record.behind();
         if behind >= 1_000 {
             times.push(record.begun.as_nanos() / 1_000_000);
         } else {

@@ -4,7 +4,7 @@ use indoc::{formatdoc, indoc};
 
 use edgelag_base::{Failure, Span};
 use edgelag_model::workload::OpKind;
-use edgelag_sim::Outcome;
+use edgelag_sim::Record;
 use edgelag_test_support::lab::{
     agrees, agrees_within, first_history, load, load_with_file, millis, run, run_all,
 };
@@ -43,10 +43,8 @@ fn behind(limit: &str) -> Vec<u32> {
     let reads = history
         .records
         .iter()
-        .filter_map(|record| match record.outcome {
-            Outcome::Read { behind, .. } => Some(behind),
-            Outcome::Write { .. } => None,
-        });
+        .filter(|record| !record.writes())
+        .map(Record::behind);
     reads.collect()
 }
 
@@ -286,7 +284,7 @@ fn a_leader_without_a_majority_answers_until_its_lease_ends() {
     for record in history.records {
         let begun = record.begun.as_nanos() as f64 / 1e9;
         assert_eq!(
-            record.failure.is_some(),
+            record.failure().is_some(),
             (11.0..=29.5).contains(&begun),
             "{begun} s"
         );
@@ -324,7 +322,7 @@ fn operations_without_enough_known_replicas_are_rejected_at_once() {
         let mut seen = Vec::new();
         for record in history.records {
             let begun = record.begun.as_nanos() as f64 / 1e9;
-            let waited = record.ended.since(record.begun);
+            let waited = record.ended().since(record.begun);
             let expected = match begun {
                 _ if record.kind != rejected => None,
                 10.0..12.0 => Some((Failure::TimedOut, Span::from_nanos(500_000_000))),
@@ -332,13 +330,13 @@ fn operations_without_enough_known_replicas_are_rejected_at_once() {
                 _ => None,
             };
             assert_eq!(
-                record.failure.map(|failure| (failure, waited)),
+                record.failure().map(|failure| (failure, waited)),
                 expected,
                 "{policy}, {begun} s"
             );
 
             if record.kind == OpKind::Read && (12.0..30.0).contains(&begun) {
-                seen.push(record.version);
+                seen.push(record.version());
             }
         }
 

@@ -43,14 +43,17 @@ fn a_leader_that_is_cut_off_reads_until_its_lease_ends() {
     let case = &cut_off_leader().cases[0];
     let history = first_history(case);
     assert!(
-        history.records.iter().all(|record| record.cause.is_none()),
+        history
+            .records
+            .iter()
+            .all(|record| record.cause().is_none()),
         "a read is stale"
     );
 
     let mut last_failure_outside: f64 = 0.0;
     for read in history.records.iter().filter(|record| !record.writes()) {
         let begun = seconds(read.begun);
-        let has_failed = read.failure.is_some();
+        let has_failed = read.failure().is_some();
         if case.locations[read.location].name == "a" {
             // Requests waiting at the old leader are forwarded to the new one when the cut ends.
             let may_wait = (19.5..20.0).contains(&begun);
@@ -58,7 +61,7 @@ fn a_leader_that_is_cut_off_reads_until_its_lease_ends() {
             assert!(
                 may_wait || has_failed == has_no_lease,
                 "{begun} {:?}",
-                read.failure
+                read.failure()
             );
         } else if has_failed {
             last_failure_outside = last_failure_outside.max(begun);
@@ -157,11 +160,11 @@ fn the_leader_answers_reads_beyond_the_bounds_of_a_follower() {
         let history = first_history(&scenario.cases[0]);
         for record in history.records.iter().filter(|record| !record.writes()) {
             let begun = seconds(record.begun);
-            let waited = record.ended.since(record.begun);
+            let waited = record.ended().since(record.begun);
             let by_leader = begun > 15.0 && waited.as_nanos() == 79_000_000;
             let by_follower = begun < 15.3 && waited.as_nanos() == 1_000_000;
             assert!(
-                record.failure.is_none() && (by_leader || by_follower),
+                record.failure().is_none() && (by_leader || by_follower),
                 "{policy}: {begun} s, {waited}"
             );
         }

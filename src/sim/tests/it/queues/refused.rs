@@ -2,7 +2,7 @@
 
 use indoc::indoc;
 
-use edgelag_sim::Outcome;
+use edgelag_sim::Record;
 use edgelag_test_support::lab::{first_history, load_with_file};
 
 const WORLD: &str = r#"
@@ -41,10 +41,8 @@ fn writes_rejected_by_a_full_backup_are_resent() {
     let behind: Vec<u32> = history
         .records
         .iter()
-        .filter_map(|record| match record.outcome {
-            Outcome::Read { behind, .. } => Some(behind),
-            Outcome::Write { .. } => None,
-        })
+        .filter(|record| !record.writes())
+        .map(Record::behind)
         .collect();
     assert_eq!(behind, [2, 2, 0]);
 }

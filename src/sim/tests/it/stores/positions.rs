@@ -63,7 +63,7 @@ fn seconds(time: Time) -> f64 {
 }
 
 fn latency(record: &Record) -> Span {
-    record.ended.since(record.begun)
+    record.ended().since(record.begun)
 }
 
 /// A write commits every second, and its notice reaches the follower 12.04 s later. A read at t
@@ -100,7 +100,7 @@ fn a_read_of_the_past_waits_for_contact_with_the_leader() {
         let begun = seconds(read.begun);
         let waits = (33.0..40.0).contains(&begun);
         let ends = if waits { 40.0 } else { begun };
-        assert!((seconds(read.ended) - ends).abs() < 1e-6, "{read:?}");
+        assert!((seconds(read.ended()) - ends).abs() < 1e-6, "{read:?}");
     }
 }
 
@@ -158,7 +158,7 @@ fn a_replica_without_contact_stops_answering_for_all_keys() {
             let fault = "what.cut-off.at = 'b', at = '20s', for = '60s'";
             let reads = reads(&text.with("timeout = '100ms'").table("fault.cut", fault));
 
-            let has_failed = |read: &&Record| read.failure.is_some();
+            let has_failed = |read: &&Record| read.failure().is_some();
             assert!(!begun_in(&reads, 0.0..30.0).iter().any(has_failed));
             assert!(begun_in(&reads, 30.0..80.0).iter().all(has_failed));
             assert!(!begun_in(&reads, 81.0..120.0).iter().any(has_failed));
@@ -315,7 +315,7 @@ fn mean_latency_after_faults(sample: &Sample, horizon: &str) -> f64 {
 
     let mut sum = 0.0;
     for record in &late {
-        assert!(record.failure.is_none(), "{record:?}");
+        assert!(record.failure().is_none(), "{record:?}");
         sum += latency(record).as_secs_f64();
     }
     sum / late.len() as f64

@@ -22,13 +22,10 @@ fn result_of(record: &Record) -> String {
         location,
         kind,
         begun,
-        ended,
-        version,
-        outcome,
-        cause,
+        state,
         ..
     } = record;
-    format!("{location:?} {kind:?} {begun:?} {ended:?} {version:?} {outcome:?} {cause:?}")
+    format!("{location:?} {kind:?} {begun:?} {state:?}")
 }
 
 /// Compares the trace of one of the most popular keys, and the results of its operations. Returns
