@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use indoc::formatdoc;
 
 use edgelag_base::Failure;
-use edgelag_model::case::{Break, Case};
+use edgelag_model::case::{Break, Case, MetricName};
 use edgelag_model::workload::OpKind;
 use edgelag_sim::counters::{
     FlowTally, NamespaceTally, Observations, SpreadSample, StaleTimes, Thresholds, WeightSums,
@@ -15,8 +15,8 @@ use edgelag_sim::inspect::run_with_weight;
 use edgelag_sim::oracle::Guarantee;
 use edgelag_sim::{Execution, run_trial};
 use edgelag_stats::Histogram;
-use edgelag_test_support::generator::{Feature, Sample, Scenarios};
-use edgelag_test_support::lab::{load, trial, try_load};
+use edgelag_test_support::generator::{Feature, Scenarios};
+use edgelag_test_support::lab::{load, rows, trial, try_load};
 
 /// The first trial, if all its keys have this weight; `None` if it takes too long.
 fn with_weight(case: &Case, weight: u64) -> Option<Observations> {
@@ -69,8 +69,8 @@ fn assert_same(found: &Observations, expected: &Observations, what: &str) {
 }
 
 /// Compares the weights 3 and 0 with the weight 1. Adds the rare counts that it has met to `seen`.
-fn assert_weights_repeat_counts(sample: &Sample, seen: &mut BTreeSet<&'static str>) {
-    let runs = [1, 3, 0].map(|weight| with_weight(sample.case(), weight));
+fn assert_weights_repeat_counts(case: &Case, seen: &mut BTreeSet<&'static str>) {
+    let runs = [1, 3, 0].map(|weight| with_weight(case, weight));
     let [Some(once), Some(thrice), Some(never)] = runs else {
         return;
     };
@@ -141,6 +141,51 @@ fn rare_counts(trial: &Observations) -> [(&'static str, bool); 16] {
     ]
 }
 
+const ALL_METRICS: &str = include_str!("all_metrics.toml");
+
+/// Isolated writes can't be combined with the faults in [`ALL_METRICS`]. They have no weights.
+const ISOLATED_WRITES: &str = r#"
+    trials = 1
+    horizon = "10s"
+
+    [namespace.kv]
+    keys.count = 1
+    replicas = ["IAD", "FRA"]
+    replication.quorum = { r = 1, w = 1 }
+    visibility.isolated_writes = 1_000
+
+    [client.users]
+    at = ["IAD", "FRA"]
+    namespace = "kv"
+    arrivals.poisson = "1/s"
+    mix = { read = 0.5, write = 0.5 }
+"#;
+
+/// Catches a metric that is declared but never counted or reported. It also keeps the next test
+/// honest, because a count of zero is right with any weight.
+#[test]
+fn every_metric_has_a_nonzero_row() {
+    let mut missing: BTreeSet<MetricName> = MetricName::ALL.iter().copied().collect();
+    for row in [ALL_METRICS, ISOLATED_WRITES].into_iter().flat_map(rows) {
+        if row.estimate.value > 0.0 {
+            missing.remove(&row.metric());
+        }
+    }
+
+    assert!(
+        missing.is_empty(),
+        "{missing:?}: add rows in experiment/summary, or extend all_metrics.toml"
+    );
+}
+
+/// The quick version of [`a_weight_repeats_every_count`].
+#[test]
+fn a_weight_repeats_the_counts_of_all_metrics() {
+    let mut seen = BTreeSet::new();
+    assert_weights_repeat_counts(&load(ALL_METRICS).cases[0], &mut seen);
+    assert!(!seen.is_empty(), "the trial was too long to compare");
+}
+
 fn all_settings() -> Scenarios {
     Scenarios::all_settings().sometimes(Feature::Flows, 30)
 }
@@ -151,7 +196,9 @@ fn all_settings() -> Scenarios {
 #[ignore = "slow"]
 fn a_weight_repeats_every_count() {
     let mut seen = BTreeSet::new();
-    all_settings().check(60, |sample| assert_weights_repeat_counts(sample, &mut seen));
+    all_settings().check(60, |sample| {
+        assert_weights_repeat_counts(sample.case(), &mut seen)
+    });
 }
 
 /// As [`a_weight_repeats_every_count`], with enough scenarios for all that is rare.
@@ -161,7 +208,7 @@ fn before_release_a_weight_repeats_rare_counts() {
     let mut seen = BTreeSet::new();
     let mut names = Vec::new();
     all_settings().check(1_000, |sample| {
-        assert_weights_repeat_counts(sample, &mut seen);
+        assert_weights_repeat_counts(sample.case(), &mut seen);
         if names.is_empty() {
             names.extend(rare_counts(&sample.trial()).map(|(name, _)| name));
         }
