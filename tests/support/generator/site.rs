@@ -1,5 +1,7 @@
 //! Random servers, links and capacities at the locations of replicas and caches.
 
+use edgelag_model::cache::EvictionSpec;
+
 use super::part::{Part, all, fields, instead, maybe, one_of, set};
 use super::{Clock, Context, Feature};
 
@@ -63,7 +65,7 @@ fn realistic_service() -> Part {
 }
 
 fn capacity() -> Part {
-    let eviction = one_of(["fifo", "lru", "lfu", "sieve", "s3-fifo"]);
+    let eviction = one_of(EvictionSpec::ALL.map(EvictionSpec::name));
     all([
         one_of([set("entries", one_of([2, 3, 8])), set("bytes", "10kB")]),
         maybe(60, set("eviction", eviction)),

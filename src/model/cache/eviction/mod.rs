@@ -19,21 +19,23 @@ use queue::Queue;
 use s3_fifo::S3Fifo;
 use sieve::Sieve;
 
-/// Eviction policy: selects the objects that a full cache removes.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize, JsonSchema)]
-#[serde(rename_all = "kebab-case")]
-pub enum EvictionSpec {
-    /// First in, first out: evicts the object that was stored first.
-    Fifo,
-    /// Least recently used: evicts the object whose last use is longest ago.
-    Lru,
-    /// Least frequently used: evicts the object with the fewest uses since it was stored. In a tie,
-    /// it evicts the object that reached this count first.
-    Lfu,
-    /// SIEVE: a moving pointer evicts objects that were not used since its last pass (NSDI 2024).
-    Sieve,
-    /// S3-FIFO: a small queue filters objects before the main queue (SOSP 2023).
-    S3Fifo,
+edgelag_base::named! {
+    /// Eviction policy: selects the objects that a full cache removes.
+    #[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize, JsonSchema)]
+    #[serde(rename_all = "kebab-case")]
+    pub enum EvictionSpec {
+        /// First in, first out: evicts the object that was stored first.
+        Fifo = "fifo",
+        /// Least recently used: evicts the object whose last use is longest ago.
+        Lru = "lru",
+        /// Least frequently used: evicts the object with the fewest uses since it was stored. In a tie,
+        /// it evicts the object that reached this count first.
+        Lfu = "lfu",
+        /// SIEVE: a moving pointer evicts objects that were not used since its last pass (NSDI 2024).
+        Sieve = "sieve",
+        /// S3-FIFO: a small queue filters objects before the main queue (SOSP 2023).
+        S3Fifo = "s3-fifo",
+    }
 }
 
 impl EvictionSpec {

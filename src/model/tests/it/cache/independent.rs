@@ -69,7 +69,7 @@ fn hits_are_those_of_an_independent_program() {
 
 /// Finds the first difference between the hits of both programs.
 fn difference(trace: &Trace, policy: &str, limit: u64, theirs: &str) -> Option<String> {
-    let mut room = room(&format!("'{policy}'"), limit);
+    let mut room = room(policy, limit);
     let ours: String = trace
         .requests
         .iter()

@@ -5,10 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use rand::RngExt;
 
 use edgelag_base::{Bytes, RngStream};
-use edgelag_model::cache::{BoundedCache, Capacity, Limit, Object};
+use edgelag_model::cache::{BoundedCache, Capacity, EvictionSpec, Limit, Object};
 
 use super::traces::{Request, Trace, traces};
-use super::{POLICIES, ask, eviction, object, room};
+use super::{ask, eviction, object, room};
 
 /// The traces whose objects all have the same size.
 fn traces_of_one_size() -> impl Iterator<Item = Trace> {
@@ -32,7 +32,7 @@ fn hits(trace: &Trace, policy: &str, limit: u64) -> usize {
 #[test]
 fn content_equals_stored_minus_removed_objects() {
     for trace in traces() {
-        for policy in POLICIES {
+        for policy in EvictionSpec::ALL.map(EvictionSpec::name) {
             follows_its_own_account(&trace, policy, Limit::Bytes(trace.limits[1]));
             follows_its_own_account(&trace, policy, Limit::Entries(50));
         }
@@ -97,7 +97,7 @@ fn follows_its_own_account(trace: &Trace, policy: &str, limit: Limit) {
 #[test]
 fn a_larger_lru_cache_never_misses_what_a_smaller_one_hits() {
     for trace in traces_of_one_size() {
-        let mut rooms = trace.limits.map(|limit| room("'lru'", limit));
+        let mut rooms = trace.limits.map(|limit| room("lru", limit));
         for &request in &trace.requests {
             let hits: Vec<bool> = rooms.iter_mut().map(|room| ask(room, request)).collect();
             assert!(hits.is_sorted(), "{}", trace.name);
@@ -113,7 +113,7 @@ fn no_policy_has_more_hits_than_belady() {
     for trace in traces_of_one_size() {
         for limit in [trace.limits[0], trace.limits[2]] {
             let most = hits_of_min(&trace, limit as usize);
-            for policy in POLICIES {
+            for policy in EvictionSpec::ALL.map(EvictionSpec::name) {
                 let hits = hits(&trace, policy, limit);
                 assert!(
                     hits <= most && hits > most / 10,
@@ -152,7 +152,7 @@ fn a_cache_that_fits_everything_misses_each_object_once() {
     for trace in traces() {
         let different: BTreeSet<u32> = trace.requests.iter().map(|request| request.key).collect();
         let repeated = trace.requests.len() - different.len();
-        for policy in POLICIES {
+        for policy in EvictionSpec::ALL.map(EvictionSpec::name) {
             assert_eq!(hits(&trace, policy, 1 << 40), repeated, "{policy}");
         }
     }
@@ -161,7 +161,7 @@ fn a_cache_that_fits_everything_misses_each_object_once() {
 /// Objects larger than the cache are not stored and evict nothing.
 #[test]
 fn objects_larger_than_the_cache_evict_nothing() {
-    for policy in POLICIES {
+    for policy in EvictionSpec::ALL.map(EvictionSpec::name) {
         let mut room = room(policy, 10);
         let mut evicted = Vec::new();
         for key in 1..=10 {

@@ -9,13 +9,13 @@ use edgelag_model::cache::{BoundedCache, Capacity, EvictionSpec, Limit, Object};
 
 use self::traces::Request;
 
-/// Parses a policy in the syntax of scenarios.
+/// Parses the name of a policy, as a scenario does.
 fn eviction(text: &str) -> EvictionSpec {
     #[derive(serde::Deserialize)]
     struct Holder {
         eviction: EvictionSpec,
     }
-    let holder: Holder = toml::from_str(&format!("eviction = {text}")).expect("it is a policy");
+    let holder: Holder = toml::from_str(&format!("eviction = '{text}'")).expect("it is a policy");
     holder.eviction
 }
 
@@ -43,6 +43,3 @@ fn ask(room: &mut BoundedCache, request: Request) -> bool {
     }
     hit
 }
-
-/// All policies in the syntax of scenarios.
-const POLICIES: [&str; 5] = ["'fifo'", "'lru'", "'lfu'", "'sieve'", "'s3-fifo'"];

@@ -144,43 +144,80 @@ fn executions_agree_on_flows() {
     assert_agreement_on_flows(60, |_| {});
 }
 
-/// A new setting fails here until the generator has it.
-#[test]
-#[ignore = "slow"]
-fn executions_agree_on_all_settings() {
-    let schema = include_str!("../../../../../scenarios/scenario.schema.json");
-    let schema: Value = serde_json::from_str(schema).expect("it is JSON");
-    let mut missing = BTreeSet::new();
-    visit(
-        &schema,
-        "",
-        None,
-        &mut |setting| missing.insert(setting),
-        &schema,
-    );
+/// Tracks which settings of the schema no scenario has used yet.
+struct Coverage {
+    schema: Value,
+    missing: BTreeSet<String>,
+}
 
-    assert!(
-        missing.len() > 300,
-        "the schema has only {} settings",
-        missing.len()
-    );
+impl Coverage {
+    fn new() -> Coverage {
+        let schema = include_str!("../../../../../scenarios/scenario.schema.json");
+        let schema: Value = serde_json::from_str(schema).expect("it is JSON");
+        let mut missing = BTreeSet::new();
+        visit(
+            &schema,
+            "",
+            None,
+            &mut |setting| missing.insert(setting),
+            &schema,
+        );
 
-    let mut note_settings = |sample: &Sample| {
-        if missing.is_empty() {
+        assert!(
+            missing.len() > 300,
+            "the schema has only {} settings",
+            missing.len()
+        );
+        Coverage { schema, missing }
+    }
+
+    fn add(&mut self, sample: &Sample) {
+        if self.missing.is_empty() {
             return;
         }
         let document: Value = toml::from_str(&sample.text()).expect("it was loaded");
         let mut found = |setting| {
-            missing.remove(&setting);
+            self.missing.remove(&setting);
             true
         };
-        visit(&schema, "", Some(&document), &mut found, &schema);
-    };
+        visit(&self.schema, "", Some(&document), &mut found, &self.schema);
+    }
 
-    assert_agreement(1_500, &mut note_settings);
-    assert_agreement_on_flows(200, &mut note_settings);
-    assert_agreement_on_samples(300, &mut note_settings);
-    assert!(missing.is_empty(), "no compared scenario has {missing:#?}");
+    #[track_caller]
+    fn assert_complete(&self) {
+        assert!(
+            self.missing.is_empty(),
+            "no scenario from tests/support/generator has {:#?}",
+            self.missing
+        );
+    }
+}
+
+/// A new cache option fails here until the generator has it. This test runs no trials.
+#[test]
+fn the_generator_has_all_cache_options() {
+    let mut coverage = Coverage::new();
+    let definitions = ["TierSpec", "TtlFrom", "PurgeSpec", "PurgeBy"];
+    coverage
+        .missing
+        .retain(|setting| definitions.iter().any(|name| setting.starts_with(name)));
+    assert!(coverage.missing.contains("TierSpec.ttl"));
+
+    Scenarios::all_settings()
+        .always(Feature::Caches)
+        .check(100, |sample| coverage.add(sample));
+    coverage.assert_complete();
+}
+
+/// A new setting fails here until the generator has it.
+#[test]
+#[ignore = "slow"]
+fn executions_agree_on_all_settings() {
+    let mut coverage = Coverage::new();
+    assert_agreement(1_500, |sample| coverage.add(sample));
+    assert_agreement_on_flows(200, |sample| coverage.add(sample));
+    assert_agreement_on_samples(300, |sample| coverage.add(sample));
+    coverage.assert_complete();
 }
 
 /// More of the same. Differences have been as rare as one in 8,000 scenarios.

@@ -11,6 +11,3 @@ mod rules;
 mod scenarios;
 mod start;
 mod tier_ttls;
-
-/// All eviction policies in the syntax of scenarios.
-const POLICIES: [&str; 5] = ["'fifo'", "'lru'", "'lfu'", "'sieve'", "'s3-fifo'"];

@@ -2,10 +2,9 @@
 
 use indoc::formatdoc;
 
+use edgelag_model::cache::EvictionSpec;
 use edgelag_sim::{Execution, record_trial, run_trial};
 use edgelag_test_support::lab::{load, without_events};
-
-use super::POLICIES;
 
 /// With writes, expiring entries, deleted values, and replicas at two of three locations.
 #[test]
@@ -20,8 +19,9 @@ fn recorded_trials_have_the_same_measurements() {
         "replicas = [\"FRA\", \"SIN\"]\nreplication.primary-backup.primary = \"FRA\"",
     ];
 
-    for (policy, replication) in POLICIES.into_iter().zip(replications.into_iter().cycle()) {
-        let capacity = format!("entries = 20, eviction = {policy}");
+    let policies = EvictionSpec::ALL.map(EvictionSpec::name);
+    for (policy, replication) in policies.into_iter().zip(replications.into_iter().cycle()) {
+        let capacity = format!("entries = 20, eviction = '{policy}'");
         let text = formatdoc! {r#"
             seed = 9
             trials = 1

@@ -1,6 +1,7 @@
 //! Caches of limited capacity in whole scenarios.
 
 use edgelag_experiment::{self as experiment, CaseTrials, Row};
+use edgelag_model::cache::EvictionSpec;
 use edgelag_model::case::MetricName;
 use edgelag_sim::Execution;
 use edgelag_sim::counters::Observations;
@@ -40,7 +41,9 @@ const OF_CAPACITY: [&str; 4] = [
 #[test]
 #[ignore = "slow"]
 fn a_capacity_that_holds_everything_is_none() {
-    let evictions = super::POLICIES.map(|policy| fields(&format!("cache.eviction = {policy}")));
+    let evictions = EvictionSpec::ALL
+        .map(EvictionSpec::name)
+        .map(|policy| fields(&format!("cache.eviction = '{policy}'")));
     let site = all([
         fields("at = 'edges', cache.entries = 1_000_000"),
         one_of(evictions),
@@ -96,8 +99,8 @@ fn a_location_without_capacity_has_no_hits() {
     "#;
 
     for limit in ["entries = 0", "bytes = '0B'"] {
-        for policy in super::POLICIES {
-            let cache = format!("cache = {{ {limit}, eviction = {policy} }}");
+        for policy in EvictionSpec::ALL.map(EvictionSpec::name) {
+            let cache = format!("cache = {{ {limit}, eviction = '{policy}' }}");
             let rows = run(&format!("{text}{cache}")).rows;
             let hit_ratio = |city| {
                 let mut in_city = rows.iter().filter(|it| it.scope().location() == Some(city));
@@ -145,7 +148,7 @@ const SHARED: &str = r#"
     mix = { read = 0.98, write = 0.02 }
     [site.all]
     at = "edges"
-    cache = { bytes = "40kB", eviction = POLICY }
+    cache = { bytes = "40kB", eviction = 'POLICY' }
 "#;
 
 /// The bytes that all namespaces hold in one cache.
@@ -163,7 +166,7 @@ fn cached_bytes(trial: &Observations, tier: usize, location: usize) -> u128 {
 #[test]
 #[ignore = "slow"]
 fn namespaces_share_the_capacity_of_a_location() {
-    for policy in super::POLICIES {
+    for policy in EvictionSpec::ALL.map(EvictionSpec::name) {
         let scenario = load(&SHARED.replace("POLICY", policy));
         let outcomes = lab::outcomes(&scenario);
         for trial in &outcomes[0].trials {
