@@ -11,7 +11,7 @@ use serde::de::value::{F64Deserializer, I64Deserializer, MapAccessDeserializer, 
 use serde::de::{Deserializer, Error, MapAccess, Visitor};
 
 use edgelag_base::{Probability, Span};
-use edgelag_stats::{Histogram, Resolution};
+use edgelag_stats::{Resolution, RunningQuantile};
 
 /// The hedging delay: a fixed time or a measured quantile.
 #[derive(Clone, Copy, PartialEq, Debug)]
@@ -112,7 +112,7 @@ pub struct LatencyQuantiles<Measurer> {
 struct Measured {
     /// Without weights.
     reads: u64,
-    latencies: Histogram,
+    latencies: RunningQuantile,
 }
 
 // A derived implementation would require a default `Measurer`.
@@ -129,7 +129,7 @@ impl<Measurer: Copy + Eq + Hash> LatencyQuantiles<Measurer> {
     pub fn record(&mut self, measurer: Measurer, latency: Span, weight: u64) {
         let measured = self.latencies.entry(measurer).or_insert_with(|| Measured {
             reads: 0,
-            latencies: Histogram::new(Resolution::Coarse),
+            latencies: RunningQuantile::new(Resolution::Coarse),
         });
         measured.reads += 1;
         measured.latencies.record_times(latency.as_nanos(), weight);

@@ -326,7 +326,7 @@ impl Buckets {
             .map(|(index, count)| self.bucket(index, count))
     }
 
-    fn bucket(&self, index: usize, count: u64) -> BucketCount {
+    pub(crate) fn bucket(&self, index: usize, count: u64) -> BucketCount {
         BucketCount {
             first: self.resolution.begin(index),
             last: self.resolution.end(index) - 1,

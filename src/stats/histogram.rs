@@ -1,5 +1,6 @@
 //! A histogram of integers, with quantiles of bounded relative error.
 
+use std::cell::Cell;
 use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
@@ -133,7 +134,7 @@ impl Histogram {
     /// In the first bucket, which holds the values below 512, it is always the minimum. So for the
     /// values 0, 500, 500 and 500 every quantile is 0, although the maximum is 500.
     pub fn quantile(&self, share: f64) -> Option<u64> {
-        let rank = (share * self.count() as f64).ceil() as u64;
+        let rank = quantile_rank(share, self.count());
         let bucket = self.buckets.at_rank(rank)?;
 
         Some(self.middle_value(bucket))
@@ -184,6 +185,79 @@ impl Histogram {
     }
 }
 
+/// The rank of a quantile among `count` values, counted from 1.
+fn quantile_rank(share: f64, count: u64) -> u64 {
+    ((share * count as f64).ceil() as u64).max(1)
+}
+
+/// A histogram that is asked for the same quantile over and over while it grows.
+///
+/// Each search resumes at the bucket where the previous one ended. A new value rarely moves the
+/// quantile to another bucket, so this takes amortized constant time.
+#[derive(Debug)]
+pub struct RunningQuantile {
+    histogram: Histogram,
+    count: u64,
+    /// Affects only the speed of a search, never its result.
+    cursor: Cell<Cursor>,
+}
+
+/// A bucket index, and the number of values in all lower buckets.
+#[derive(Clone, Copy, Debug, Default)]
+struct Cursor {
+    bucket: usize,
+    below: u64,
+}
+
+impl RunningQuantile {
+    /// An empty histogram.
+    pub fn new(resolution: Resolution) -> RunningQuantile {
+        RunningQuantile {
+            histogram: Histogram::new(resolution),
+            count: 0,
+            cursor: Cell::default(),
+        }
+    }
+
+    /// Counts `value` several times.
+    #[inline]
+    pub fn record_times(&mut self, value: u64, times: u64) {
+        self.histogram.record_times(value, times);
+        self.count += times;
+
+        let cursor = self.cursor.get_mut();
+        if self.histogram.resolution().bucket(value) < cursor.bucket {
+            cursor.below += times;
+        }
+    }
+
+    /// The same value as [`Histogram::quantile`].
+    pub fn quantile(&self, share: f64) -> Option<u64> {
+        let rank = quantile_rank(share, self.count);
+        if rank > self.count {
+            return None;
+        }
+
+        let count_at = |bucket| self.histogram.count_in(bucket..bucket + 1);
+        let Cursor {
+            mut bucket,
+            mut below,
+        } = self.cursor.get();
+        while below >= rank {
+            bucket -= 1;
+            below -= count_at(bucket);
+        }
+        while below + count_at(bucket) < rank {
+            below += count_at(bucket);
+            bucket += 1;
+        }
+        self.cursor.set(Cursor { bucket, below });
+
+        let found = self.histogram.buckets.bucket(bucket, count_at(bucket));
+        Some(self.histogram.middle_value(found))
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -209,6 +283,24 @@ mod tests {
                     (actual / expected - 1.0).abs() <= error,
                     "{share}: {actual} for {expected}"
                 );
+            }
+        }
+    }
+
+    /// The values jump between magnitudes, so the quantile moves both ways across empty buckets.
+    #[test]
+    fn a_running_quantile_matches_the_histogram_after_every_value() {
+        for share in [0.0, 0.01, 0.5, 0.99, 1.0] {
+            let mut running = RunningQuantile::new(Resolution::Coarse);
+            let mut histogram = Histogram::new(Resolution::Coarse);
+
+            for step in 0..1_000_u64 {
+                let value = step.wrapping_mul(0x9E37_79B9_7F4A_7C15) >> (step * 7 % 64);
+                let weight = step % 5;
+                running.record_times(value, weight);
+                histogram.record_times(value, weight);
+
+                assert_eq!(running.quantile(share), histogram.quantile(share));
             }
         }
     }

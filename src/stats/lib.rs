@@ -25,7 +25,7 @@ pub use buckets::{CountedValue, Resolution};
 pub(crate) use censored::CensoredQuantile;
 pub use censored::{CensoredDuration, sampled_censored};
 pub use estimate::{Estimate, SampledEstimate, ratio, sampled_ratio, sampled_share, share};
-pub use histogram::Histogram;
+pub use histogram::{Histogram, RunningQuantile};
 pub use interim::InterimAnalyses;
 pub use paired::{Difference, Outcomes, difference, interim_difference};
 pub use portion::Portion;
