@@ -12,6 +12,14 @@ pub fn power_of_ten(k: i32) -> f64 {
     if k < 0 { 1.0 / power } else { power }
 }
 
+/// Turns -0.0 into 0.0, and leaves all other numbers unchanged.
+///
+/// Use it on user input: -0.0 passes every check for "not negative", but dividing by it gives
+/// negative infinity.
+pub fn normalize_zero(number: f64) -> f64 {
+    if number == 0.0 { 0.0 } else { number }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

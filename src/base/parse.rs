@@ -11,6 +11,7 @@ use std::time::Duration;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::de::{Deserialize, Deserializer, Error, Visitor};
 
+use super::math::normalize_zero;
 use super::{Bandwidth, Bytes, Probability, Problem, Rate, Span};
 
 /// A quantity that is written as text with a unit.
@@ -281,7 +282,7 @@ fn parse_number(text: &str) -> Result<f64, Problem> {
     }
 
     match text.replace('_', "").parse::<f64>() {
-        Ok(number) if number.is_finite() => Ok(number),
+        Ok(number) if number.is_finite() => Ok(normalize_zero(number)),
         _ => Err(Problem::new(format!("`{text}` is not a finite number"))),
     }
 }

@@ -12,6 +12,7 @@ use serde::{Deserializer, forward_to_deserialize_any};
 use serde_spanned::de::{SpannedDeserializer, is_spanned};
 
 use edgelag_base::Problem;
+use edgelag_base::math::normalize_zero;
 
 use super::read_error::{ReadError, ReadErrorKind};
 use super::skipped::Skipped;
@@ -107,7 +108,7 @@ impl<'de> Deserializer<'de> for NodeDeserializer<'_> {
         let result = match &self.node.value {
             Value::String(text) => visitor.visit_str(text),
             Value::Integer(number) => visitor.visit_i64(*number),
-            Value::Float(number) => visitor.visit_f64(*number),
+            Value::Float(number) => visitor.visit_f64(normalize_zero(*number)),
             Value::Boolean(flag) => visitor.visit_bool(*flag),
             Value::Datetime(_) => {
                 let found = Unexpected::Other("a date");

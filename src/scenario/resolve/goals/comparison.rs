@@ -2,6 +2,7 @@
 
 use std::ops::Range;
 
+use edgelag_base::math::normalize_zero;
 use edgelag_base::{Bytes, Problem, Rate, Span};
 use edgelag_model::case::{Operator, Unit};
 
@@ -161,7 +162,7 @@ fn parse_number(text: &str, example: &str) -> Result<f64, Problem> {
     };
 
     match digits.parse::<f64>() {
-        Ok(number) if number.is_finite() => Ok(number / divisor),
+        Ok(number) if number.is_finite() => Ok(normalize_zero(number / divisor)),
         _ => {
             let problem = Problem::new(format!("`{text}` is not a number"));
             Err(problem.help(format!("write e.g. {example}")))

@@ -1,5 +1,7 @@
 //! Documents made of several texts.
 
+use edgelag_base::{Bandwidth, Rate};
+
 use super::model::{ToyQuorum, ToyReplication, ToyScenario};
 use crate::text::{Document, Node, Value, split_assignment};
 
@@ -269,4 +271,21 @@ p = 1e-9
     assert_eq!(reparsed.get("\"d e\"").unwrap().as_str(), Some("\n\t\"é"));
 
     assert_eq!(read(&document("third", &base().to_toml())), read(&base()));
+}
+
+/// A Zipf exponent of -0.0 used to cause an endless loop. The test compares debug output, because
+/// `==` ignores the sign of zero.
+#[test]
+fn negative_zero_is_read_as_zero() {
+    let read = |zero: &str| {
+        let text = format!("values = [{zero}, '{zero}/s', '{zero}Mbit/s']");
+        let values: (f64, Rate, Bandwidth) = document("zero.toml", &text)
+            .deserialize_at("values")
+            .unwrap();
+        format!("{values:?}")
+    };
+
+    for zero in ["-0.0", "-0e3", "-1e-999"] {
+        assert_eq!(read(zero), read("0.0"));
+    }
 }
