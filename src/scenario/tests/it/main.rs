@@ -9,6 +9,7 @@
 mod diagnostics;
 mod equal_workloads;
 mod flows;
+mod generator;
 mod goal_names;
 mod location_groups;
 mod namespaces;

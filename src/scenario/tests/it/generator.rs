@@ -1,0 +1,26 @@
+//! The scenario generator must keep up with the scenario format.
+
+use edgelag_model::replication::ReplicationSpec;
+use edgelag_test_support::generator::Scenarios;
+
+/// Property tests only cover the policies that the generator produces.
+#[test]
+fn the_generator_produces_every_replication_policy() {
+    let schema = schemars::schema_for!(ReplicationSpec);
+    let variants = schema.as_value()["oneOf"].as_array().unwrap();
+    let mut missing: Vec<&str> = variants
+        .iter()
+        .map(|variant| variant["required"][0].as_str().unwrap())
+        .collect();
+
+    // A custom policy needs Rust code. `single` doesn't replicate, so tests opt in to it.
+    missing.retain(|name| !["custom", "single"].contains(name));
+
+    Scenarios::any_policy().check(100, |sample| {
+        missing.retain(|name| !sample.has(&format!("namespace.kv.replication.{name}")));
+    });
+    assert!(
+        missing.is_empty(),
+        "add {missing:?} to `ALL` in tests/support/generator/policy.rs"
+    );
+}
