@@ -3,7 +3,7 @@
 //!
 //! cargo run --example own_policy
 
-use edgelag::{Error, Metric, Op, Operation, Options, ReplicationPolicy, Stat};
+use edgelag::{Error, Metric, Op, Operation, Options, ReadQuorum, ReplicationPolicy, Stat};
 
 /// A write passes through all replicas, in the order of the scenario. The last one, the tail,
 /// answers all reads.
@@ -15,8 +15,8 @@ fn tail(operation: &Operation) -> u16 {
 }
 
 impl ReplicationPolicy for Chain {
-    fn read(&self, read: &Operation) -> (Vec<u16>, u16) {
-        (vec![tail(read)], 1)
+    fn read(&self, read: &Operation) -> ReadQuorum {
+        ReadQuorum::one(tail(read))
     }
 
     fn sender(&self, _: &Operation, replica: u16) -> Option<u16> {

@@ -127,15 +127,15 @@
 //! writes to all replicas and reads the nearest, so without caches no read is stale.
 //!
 //! ```
-//! use edgelag::{Metric, Op, Operation, Options, ReplicationPolicy};
+//! use edgelag::{Metric, Op, Operation, Options, ReadQuorum, ReplicationPolicy};
 //! # let scenario = include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/examples/settings.toml"));
 //!
 //! #[derive(Debug)]
 //! struct WriteAll;
 //!
 //! impl ReplicationPolicy for WriteAll {
-//!     fn read(&self, read: &Operation) -> (Vec<u16>, u16) {
-//!         (vec![read.nearest[0]], 1)
+//!     fn read(&self, read: &Operation) -> ReadQuorum {
+//!         ReadQuorum::one(read.nearest[0])
 //!     }
 //!
 //!     fn commits(&self, write: &Operation, acknowledged: &[u16]) -> bool {
@@ -175,6 +175,6 @@
 #[doc(inline)]
 pub use edgelag_api::{
     Change, CostPart, Diagnosis, Effect, Error, Estimate, GoalCheck, Metric, Mistake, NameKind, Op,
-    Operation, Options, Query, Remedy, ReplicationPolicy, Results, ScenarioError, Stage, Stat,
-    Status, Story, WhyError, WhyQuery, run, why,
+    Operation, Options, Query, ReadQuorum, Remedy, ReplicationPolicy, Results, ScenarioError,
+    Stage, Stat, Status, Story, WhyError, WhyQuery, run, why,
 };

@@ -25,7 +25,7 @@ pub use edgelag_explain::{Effect, NameKind, WhyError, WhyQuery};
 pub use edgelag_model::case::Stage;
 pub use edgelag_model::case::{MetricName as Metric, Stat};
 pub use edgelag_model::price::CostItem as CostPart;
-pub use edgelag_model::replication::{Operation, ReplicationPolicy};
+pub use edgelag_model::replication::{Operation, ReadQuorum, ReplicationPolicy};
 pub use edgelag_model::workload::OpKind as Op;
 #[doc(hidden)]
 pub use edgelag_scenario::SCHEMA as SCENARIO_SCHEMA;

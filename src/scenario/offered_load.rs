@@ -101,10 +101,7 @@ fn add_read_load(case: &Case, clients: &Population, stream: &Stream, loads: &mut
 /// Adds the writes of a stream to the loads of the replicas that store them.
 fn add_write_load(case: &Case, clients: &Population, stream: &Stream, loads: &mut [OfferedLoad]) {
     let Namespace {
-        policy,
-        placement,
-        capabilities,
-        ..
+        policy, placement, ..
     } = &case.namespaces[clients.namespace];
     let mut add_writes = |at: LocationIx, per_second: f64| {
         if let Some(seconds) = mean_service_seconds(case, at, ServiceKind::ReplicaWrite) {
@@ -115,7 +112,7 @@ fn add_write_load(case: &Case, clients: &Population, stream: &Stream, loads: &mu
     let writes = stream.writes_per_second();
     let copies = policy.copies_per_key(placement);
     let is_at_coordinator = copies == 1 && policy.coordinator_stores();
-    if !is_at_coordinator && (capabilities.reaches_all || copies < placement.count()) {
+    if !is_at_coordinator && (policy.reaches_all() || copies < placement.count()) {
         let writes_per_replica = writes * f64::from(copies) / f64::from(placement.count());
         for &at in &placement.at {
             add_writes(at, writes_per_replica);

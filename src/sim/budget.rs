@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 use edgelag_base::{NamespaceIx, Time};
 use edgelag_model::cache::Tier;
 use edgelag_model::case::Namespace;
-use edgelag_model::replication::{Policy, Timer};
+use edgelag_model::replication::{PolicyKind, Timer};
 
 use crate::trial::Trial;
 use crate::trial_error::{Excess, TrialError};
@@ -51,7 +51,7 @@ impl RepeatingTimer {
     fn key(self, namespace: &Namespace) -> Option<&'static str> {
         match self {
             RepeatingTimer::HintDelivery => Some("replication.quorum.hints.retry"),
-            RepeatingTimer::Contact if matches!(namespace.policy, Policy::Gossip(_)) => {
+            RepeatingTimer::Contact if matches!(namespace.policy.kind(), PolicyKind::Gossip(_)) => {
                 Some("replication.gossip.every")
             }
             RepeatingTimer::Contact => Some("replication.quorum.anti_entropy.every"),

@@ -428,7 +428,7 @@ impl NamespaceState<'_> {
     /// Whether connections between replicas survive a link failure. Replicas that elect a leader
     /// replace silent connections, because they expect heartbeats: etcd does so after 5 s.
     pub(crate) fn keeps_connections(&self) -> bool {
-        self.spec.capabilities.election.is_none() || self.spec.capabilities.promotes()
+        self.spec.policy.election().is_none() || self.spec.policy.promotes()
     }
 
     /// Whether two replicas can exchange messages in both directions.

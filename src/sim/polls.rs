@@ -16,7 +16,7 @@ pub(crate) fn count_polls_of_followers(trial: &Trial, observations: &mut Observa
         };
 
         // Without a primary, each replica asks all others.
-        let leader = namespace.capabilities.leader;
+        let leader = namespace.policy.initial_leader();
         let sources = match leader {
             Some(_) => 1,
             None => namespace.placement.count() - 1,

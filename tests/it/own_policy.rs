@@ -14,7 +14,7 @@ use std::time::Duration;
 use indoc::formatdoc;
 use snapbox::str;
 
-use edgelag::{Metric, Op, Operation, Options, ReplicationPolicy, Results, Stat, run};
+use edgelag::{Metric, Op, Operation, Options, ReadQuorum, ReplicationPolicy, Results, Stat, run};
 use edgelag_model::replication::CustomPolicies;
 use edgelag_sim::{Execution, run_trial};
 
@@ -29,8 +29,8 @@ struct Quorum {
 }
 
 impl ReplicationPolicy for Quorum {
-    fn read(&self, read: &Operation) -> (Vec<u16>, u16) {
-        (read.nearest.to_vec(), self.r)
+    fn read(&self, read: &Operation) -> ReadQuorum {
+        ReadQuorum::new(read.nearest, self.r)
     }
 
     fn lag(&self, _: &Operation, replica: u16) -> Duration {
@@ -47,15 +47,15 @@ impl ReplicationPolicy for Quorum {
 struct AnyLiving;
 
 impl ReplicationPolicy for AnyLiving {
-    fn read(&self, read: &Operation) -> (Vec<u16>, u16) {
+    fn read(&self, read: &Operation) -> ReadQuorum {
         let mut living = read.nearest.to_vec();
         living.retain(|&replica| !read.is_down(replica));
         if living.is_empty() {
-            return (vec![0], 1);
+            return ReadQuorum::one(0);
         }
 
         let chosen = living[read.random as usize % living.len()];
-        (vec![chosen], 1)
+        ReadQuorum::one(chosen)
     }
 
     fn commits(&self, _: &Operation, _: &[u16]) -> bool {

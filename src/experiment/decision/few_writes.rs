@@ -73,10 +73,7 @@ impl<'a> Writes<'a> {
     fn rare_lag(&self) -> Span {
         let draws = WRITES_TO_SHOW_LAG * delays_of_write(self.case, self.index);
         let mut lag = rare_lag(self.case, self.index, draws);
-        if !self.case.namespaces[self.index]
-            .capabilities
-            .reads_are_fresh
-        {
+        if !self.case.namespaces[self.index].policy.reads_are_fresh() {
             lag += self.case.network.rare_extra_delay(draws);
         }
         lag

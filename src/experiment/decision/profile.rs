@@ -331,7 +331,7 @@ impl Profile {
             loses_to_clocks: outranked > lost.map(|lost| lost / 2.0),
             has_fencing: covered
                 .clone()
-                .any(|index| case.namespaces[index].capabilities.fence_after.is_some()),
+                .any(|index| case.namespaces[index].policy.fence_after().is_some()),
             has_caches: covered
                 .clone()
                 .any(|index| case.namespaces[index].has_caches()),

@@ -21,7 +21,7 @@ pub(super) fn unseen_staleness(case: &Case, index: NamespaceIx, seen: f64, trial
         return f64::INFINITY;
     }
     let reads_own_replicas = !namespace.has_caches() && namespace.change_stream.is_none();
-    if reads_own_replicas && namespace.capabilities.reads_are_fresh {
+    if reads_own_replicas && namespace.policy.reads_are_fresh() {
         return 0.0;
     }
 
@@ -71,8 +71,8 @@ pub(super) fn rare_lag(case: &Case, index: NamespaceIx, draws: f64) -> Span {
                 .map_or(Span::ZERO, |lag| lag.rare(draws));
     }
 
-    if !namespace.capabilities.reads_are_fresh {
-        let max_age = namespace.capabilities.max_age.unwrap_or(Span::MAX);
+    if !namespace.policy.reads_are_fresh() {
+        let max_age = namespace.policy.max_age().unwrap_or(Span::MAX);
         let lag = namespace.policy.rare_lag(draws).min(max_age);
         limit += namespace.policy.age_of_reads().unwrap_or(lag);
     }

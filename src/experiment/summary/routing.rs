@@ -14,7 +14,7 @@ pub(super) fn add_routing(table: &mut ScopeTable, index: NamespaceIx, tallies: &
     let case = table.case();
     let trials = per_trial(tallies, |tally| tally.routing);
 
-    if case.namespaces[index].capabilities.leader.is_some() {
+    if case.namespaces[index].policy.initial_leader().is_some() {
         let at_primary = per_trial(&trials, |trial| trial.at_primary.as_pair());
         table.add_share(
             Measure::rate(OpKind::Read, MetricName::PrimaryReads),

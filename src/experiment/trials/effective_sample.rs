@@ -321,7 +321,7 @@ fn burst_windows(case: &Case, index: NamespaceIx) -> f64 {
         );
         match fault.schedule {
             Schedule::At { from, until } if is_lossy => burst += until.since(from),
-            Schedule::Drawn { .. } if namespace.capabilities.wipes_backups => return 1.0,
+            Schedule::Drawn { .. } if namespace.policy.wipes_backups() => return 1.0,
             _ => {}
         }
     }
@@ -349,7 +349,7 @@ fn lag_windows(case: &Case, flow: &Flow) -> f64 {
     for index in compared {
         let namespace = &case.namespaces[index];
         if let Some(of_replicas) = namespace.policy.lags()
-            && namespace.capabilities.keeps_message_order
+            && namespace.policy.keeps_message_order()
         {
             lags.extend(of_replicas.distributions());
         }

@@ -279,7 +279,7 @@ impl<'a> CandidateList<'a> {
 
     /// The usual ways to let users see their own writes.
     fn add_for_own_writes(&mut self) {
-        if self.namespace.capabilities.leader.is_some() {
+        if self.namespace.policy.initial_leader().is_some() {
             self.add_token(Remedy::Token, "primary");
             self.add_primary_after_write();
         } else {

@@ -55,7 +55,16 @@ impl RequiredReplies {
                     Ack::All => None,
                 },
             },
-            _ => RequiredReplies::default(),
+            Some(
+                ReplicationSpec::Quorum(_)
+                | ReplicationSpec::PrimaryBackup(_)
+                | ReplicationSpec::MultiPrimary(_)
+                | ReplicationSpec::Consensus(_)
+                | ReplicationSpec::Gossip(_)
+                | ReplicationSpec::Single(_)
+                | ReplicationSpec::Custom(_),
+            )
+            | None => RequiredReplies::default(),
         }
     }
 }

@@ -211,7 +211,7 @@ fn reason(context: &ReadContext, replica: ReplicaIx, setback: Setback) -> &'stat
         }
         // It follows a leader that was rebuilt, or it was down already.
         Some(Loss::Disk) => ", because a fault had destroyed a disk",
-        Some(Loss::Promotion) if context.namespace().capabilities.promotes() => {
+        Some(Loss::Promotion) if context.namespace().policy.promotes() => {
             ", because of the promotion"
         }
         Some(Loss::Promotion) => ", because a new leader was elected",

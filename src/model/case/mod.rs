@@ -238,7 +238,7 @@ impl Case {
         let promotes_backups = self
             .namespaces
             .iter()
-            .any(|namespace| namespace.has_faults && namespace.capabilities.promotes());
+            .any(|namespace| namespace.has_faults && namespace.policy.promotes());
 
         loses_disks || promotes_backups
     }
@@ -247,7 +247,7 @@ impl Case {
     /// disks, by a change of its leader, or by clocks. Only then does "none lost" say anything.
     /// Replicas that merge count the updates that they keep instead.
     pub fn tests_for_lost_writes(&self, namespace: &Namespace) -> bool {
-        let may_change_leader = namespace.has_faults && namespace.capabilities.election.is_some();
+        let may_change_leader = namespace.has_faults && namespace.policy.election().is_some();
         let is_tested = self.loses_writes() || may_change_leader;
 
         (is_tested && !namespace.conflicts.merges()) || namespace.conflicts.uses_clocks()

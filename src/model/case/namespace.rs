@@ -10,7 +10,7 @@ use crate::cache::{Lifetimes, PurgeSpec, Tier, TierSpec};
 use crate::conflicts::{ConflictsSpec, UpdatesSpec};
 use crate::price::{CostItem, Price};
 use crate::quota::QuotaSpec;
-use crate::replication::{Capabilities, CatchUp, Placement, Policy};
+use crate::replication::{CatchUp, Placement, Policy};
 use crate::workload::Keys;
 
 /// Keys with the same placement, replication and caches.
@@ -27,8 +27,6 @@ pub struct Namespace {
     pub placement: Placement,
     /// How writes reach the replicas and how reads are answered.
     pub policy: Policy,
-    /// Properties of the policy that other parts depend on.
-    pub capabilities: Capabilities,
     /// Rules of the caches in the processes of the application, if it has any.
     pub local: Option<TierSpec>,
     /// Rules of the edge caches, if it has any.

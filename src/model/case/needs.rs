@@ -25,7 +25,7 @@ use crate::cache::{Capacity, EvictionSpec, PurgeBy, PurgeSpec, TierSpec};
 use crate::conflicts::{ConflictsSpec, Retries};
 use crate::faults::{Fault, Schedule};
 use crate::quota::QuotaSpec;
-use crate::replication::{Capabilities, Coupling, Policy, ReadPath};
+use crate::replication::{Coupling, Policy, ReadPath};
 use crate::workload::{ArrivalProcess, OpKind};
 
 /// Something that the simulation must do, at the cost of a shortcut.
@@ -143,7 +143,7 @@ impl Needs {
 
         // The write of an update begins when its read has returned, and can then delay the writes
         // of other keys. So the read of one key affects other keys.
-        let keeps_order = |namespace: &Namespace| namespace.capabilities.keeps_message_order;
+        let keeps_order = |namespace: &Namespace| namespace.policy.keeps_message_order();
         if has_updates(case) && namespaces.iter().any(keeps_order) {
             needs.add(&[TimeOrder]);
         }
@@ -210,7 +210,6 @@ impl Needs {
     pub(super) fn of_namespace(case: &Case, namespace: &Namespace) -> Needs {
         let Namespace {
             policy,
-            capabilities,
             local,
             edge,
             upper,
@@ -244,7 +243,7 @@ impl Needs {
         } = namespace;
 
         let mut needs = Needs::of_policy(policy, *has_faults);
-        needs |= Needs::of_capabilities(capabilities, *has_faults);
+        needs |= Needs::of_replica_messages(policy, *has_faults);
         needs |= Needs::of_conflicts(conflicts);
         if let Some(local) = local {
             needs |= Needs::of_tier(case, local);
@@ -274,7 +273,7 @@ impl Needs {
         needs
     }
 
-    /// The needs that [`Capabilities`] does not express.
+    /// The needs that follow from what replicas and coordinators remember.
     fn of_policy(policy: &Policy, has_faults: bool) -> Needs {
         let mut needs = Needs::default();
         if policy.forgets_deletes() {
@@ -295,33 +294,10 @@ impl Needs {
         needs
     }
 
-    fn of_capabilities(capabilities: &Capabilities, has_faults: bool) -> Needs {
-        let Capabilities {
-            reads,
-            coupled,
-            keeps_message_order,
-            resends_missed,
-            relays,
-            election,
-            // Reads that use these say so in `coupled`.
-            uses_log: _,
-            max_age: _,
-            // They describe the way of a write, which no read changes.
-            reaches_all: _,
-            orders_writes: _,
-            leader: _,
-            // It describes the result of a read, not what the read depends on.
-            reads_are_fresh: _,
-            // It only permits the `conflicts` that merge.
-            merges: _,
-            // They act only after faults.
-            fence_after: _,
-            wipes_backups: _,
-            survives_lost_disks: _,
-        } = *capabilities;
-
+    /// The needs that follow from how reads and writes travel between replicas.
+    fn of_replica_messages(policy: &Policy, has_faults: bool) -> Needs {
         let mut needs = Needs::default();
-        match coupled {
+        match policy.coupling() {
             None => {}
             // A repair concerns only the key that was read.
             Some(Coupling::Repairs) => needs.add(&[TimeOrder]),
@@ -335,7 +311,7 @@ impl Needs {
             }
         }
 
-        if let Some(coupling) = coupled {
+        if let Some(coupling) = policy.coupling() {
             needs.depend_on(match coupling {
                 Coupling::Repairs => Dependence::ReadRepair,
                 Coupling::SharedConfirmations => Dependence::SharedConfirmations,
@@ -344,21 +320,25 @@ impl Needs {
             });
         }
 
-        match reads {
+        match policy.read_path() {
             ReadPath::Local | ReadPath::Collected => {}
             ReadPath::AfterStep | ReadPath::OtherVersion => needs.add(&[TimeOrder]),
         }
 
-        if keeps_message_order {
+        if policy.keeps_message_order() {
             needs.add(&[KeysTogether]);
             needs.depend_on(Dependence::MessageOrder);
             // Votes and forwarded writes leave when a message in order has arrived.
-            if relays || election.is_some_and(|election| !election.is_promotion()) {
+            if policy.relays()
+                || policy
+                    .election()
+                    .is_some_and(|election| !election.is_promotion())
+            {
                 needs.depend_on(Dependence::GroupedMessages);
             }
         }
         // A replica that returns receives the missed writes of all keys together.
-        if has_faults && resends_missed {
+        if has_faults && policy.resends_missed() {
             needs.add(&[KeysTogether]);
         }
         needs

@@ -17,15 +17,17 @@ use edgelag_base::{KeyId, LocationIx, ReplicaIx, Span, defaults};
 
 use super::asker::Destination;
 use super::bounds::Bounds;
-use super::capabilities::{Capabilities, Coupling, Election, ReadPath};
 use super::config::{ConfigError, FindLocation};
 use super::context::PolicyContext;
 use super::effect::{Delivery, Effect, Message, Participant, Timer};
 use super::exchange::{Exchange, ExchangeKind};
+use super::fan_out::Propagator;
 use super::lags::{LagParameters, ReplicaLagSpec, ReplicaLags};
 use super::placement::Placement;
 use super::protocol::Protocol;
+use super::read_plan::{ReadPlan, ReadSteps};
 use super::replica_set::ReplicaSet;
+use super::traits::{Copies, Election, Leadership, Propagation, Recovery, Traits, Writer};
 
 /// A replicated log with a leader and majority consensus, as in Raft.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
@@ -293,10 +295,6 @@ impl Consensus {
         })
     }
 
-    pub(super) fn lags(&self) -> &ReplicaLags {
-        &self.lags
-    }
-
     /// The current leader, which an election may have changed.
     fn leader(&self, placement: &Placement) -> ReplicaIx {
         placement.leader.unwrap_or(self.roles.initial_leader)
@@ -307,25 +305,6 @@ impl Consensus {
         let mut voters = self.roles.voters;
         voters.remove(self.leader(placement));
         voters
-    }
-
-    pub(super) fn bounds(&self) -> Option<Bounds> {
-        self.spec.bounds
-    }
-
-    pub(super) fn commit_notice(&self) -> Span {
-        self.spec.commit_notice
-    }
-
-    pub(super) fn synchronises_followers(&self) -> bool {
-        self.spec.reads == ConsensusRead::Follower
-    }
-
-    pub(super) fn age_of_reads(&self) -> Option<Span> {
-        match self.spec.reads {
-            ConsensusRead::Past(age) => Some(age),
-            _ => None,
-        }
     }
 
     fn majority(&self) -> u16 {
@@ -448,11 +427,10 @@ impl Consensus {
         let leader = self.leader(context.placement);
 
         match self.spec.reads {
-            // The simulation holds back reads at a leader whose lease has expired.
-            ConsensusRead::Lease | ConsensusRead::Local => match self.spec.bounds {
-                Some(bounds) => bounds.answer_read(replica, leader, read, context),
-                None => context.reply_stored(replica, read.key),
-            },
+            ConsensusRead::Lease | ConsensusRead::Local => {
+                let bounds = self.spec.bounds.expect("reads without bounds are local");
+                bounds.answer_read(replica, leader, read, context);
+            }
             ConsensusRead::ReadIndex | ConsensusRead::Log => {
                 let delivery = self.spec.reads.confirmation_delivery();
                 self.send_to_voters(Message::ConfirmLeader, delivery, context);
@@ -552,36 +530,32 @@ impl Consensus {
 }
 
 impl Protocol for Consensus {
-    fn capabilities(&self) -> Capabilities {
-        let ConsensusSpec { reads, bounds, .. } = *self.spec;
-
-        let read_path = match reads {
-            ConsensusRead::Lease | ConsensusRead::Local => ReadPath::Local,
-            ConsensusRead::ReadIndex | ConsensusRead::Log => ReadPath::AfterStep,
-            ConsensusRead::Follower | ConsensusRead::Past(_) => ReadPath::OtherVersion,
-        };
-        let coupled = match reads {
-            ConsensusRead::Lease | ConsensusRead::Local => {
-                bounds.is_some().then_some(Coupling::Waits)
-            }
-            ConsensusRead::ReadIndex => Some(Coupling::SharedConfirmations),
-            ConsensusRead::Log => Some(Coupling::Ordered),
-            ConsensusRead::Follower => Some(Coupling::Waits),
-            ConsensusRead::Past(_) => Some(Coupling::Past),
+    fn traits(&self) -> Traits {
+        let reads = match self.spec.reads {
+            // The simulation holds back reads at a leader whose lease has expired.
+            ConsensusRead::Lease | ConsensusRead::Local => match self.spec.bounds {
+                Some(bounds) => ReadPlan::Steps(ReadSteps::CheckBounds(bounds)),
+                None => ReadPlan::Local,
+            },
+            ConsensusRead::ReadIndex => ReadPlan::Steps(ReadSteps::ConfirmLeader),
+            ConsensusRead::Log => ReadPlan::Steps(ReadSteps::AppendToLog),
+            ConsensusRead::Follower => ReadPlan::Steps(ReadSteps::SyncWithLeader),
+            ConsensusRead::Past(age) => ReadPlan::Steps(ReadSteps::LookBack(age)),
         };
 
-        Capabilities {
-            reads: read_path,
-            reads_are_fresh: reads.is_at_leader(),
-            coupled,
-            uses_log: read_path == ReadPath::OtherVersion || bounds.is_some(),
-            max_age: bounds.and_then(|bounds| bounds.age),
-            keeps_message_order: true,
-            orders_writes: true,
-            leader: Some(self.roles.initial_leader),
-            resends_missed: true,
-            election: Some(self.election()),
-            ..Capabilities::DEFAULT
+        Traits {
+            copies: Copies::Everywhere,
+            writer: Writer::Leader(Leadership {
+                initial: self.roles.initial_leader,
+                election: Some(self.election()),
+                fence_after: None,
+                wipes_backups: false,
+                commit_notice: self.spec.commit_notice,
+            }),
+            propagation: Propagation::Followers(Propagator::in_log_order(self.lags.clone())),
+            recovery: Recovery::CatchUp,
+            reads,
+            reads_are_fresh: self.spec.reads.is_at_leader(),
         }
     }
 

@@ -41,7 +41,7 @@ impl PolicyContext<'_> {
     /// The log of the leader.
     ///
     /// # Panics
-    /// The policy has not declared [`Capabilities::uses_log`](super::Capabilities::uses_log).
+    /// The policy's read plan needs no log; see [`Policy::uses_log`](super::Policy::uses_log).
     pub(super) fn log(&self) -> &Log {
         self.replicas.log().expect("the policy has asked for a log")
     }

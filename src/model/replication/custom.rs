@@ -14,20 +14,26 @@ use std::time::Duration;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use edgelag_base::{KeyId, LocationIx, ReplicaIx, Span};
+use edgelag_base::{KeyId, LocationIx, ReplicaIx, RngStream, Span};
 
 use super::asker::Destination;
-use super::capabilities::Capabilities;
 use super::config::ConfigError;
 use super::context::PolicyContext;
 use super::effect::{Delivery, Effect, Message, Participant};
 use super::exchange::{Exchange, ExchangeKind};
+use super::first_of::{Asked, FirstOf};
 use super::placement::Placement;
 use super::protocol::Protocol;
+use super::quorum::ReadRepair;
+use super::read_plan::ReadPlan;
 use super::replica_set::ReplicaSet;
+use super::traits::{Copies, Propagation, Recovery, Traits, Writer};
 
 /// An exchange records its acknowledgements in a [`ReplicaSet`].
 const MAX_REPLICAS: usize = ReplicaSet::CAPACITY as usize;
+
+/// How many random values are tried to find the replicas that a read can ask.
+const CANDIDATE_DRAWS: u64 = 256;
 
 /// A replication policy of your own: which replicas a read asks, which route a write takes, and
 /// when a write commits.
@@ -41,9 +47,11 @@ const MAX_REPLICAS: usize = ReplicaSet::CAPACITY as usize;
 /// [`Operation::random`]. A run panics if an answer contains a replica that does not exist, or if
 /// senders form a circle.
 pub trait ReplicationPolicy: Debug + Send + Sync {
-    /// The replicas that a read asks, and the number of answers that it waits for, from 1 to all.
-    /// It returns the newest version in these answers.
-    fn read(&self, read: &Operation) -> (Vec<u16>, u16);
+    /// Which replicas a read asks, and how many responses it waits for.
+    ///
+    /// To measure the staleness window, edgelag tries 256 values of [`Operation::random`]. It can
+    /// overlook a replica that fewer than about 2% of reads ask.
+    fn read(&self, read: &Operation) -> ReadQuorum;
 
     /// Who sends a write to `replica`: another replica, which forwards the write after storing it,
     /// or the client's location (`None`, the default). Every replica sends its acknowledgement
@@ -65,6 +73,48 @@ pub trait ReplicationPolicy: Debug + Send + Sync {
     /// Whether a write commits, and its client gets the answer, once these replicas have
     /// acknowledged it. `acknowledged` is in ascending order and never empty.
     fn commits(&self, write: &Operation, acknowledged: &[u16]) -> bool;
+}
+
+/// The replicas that a read asks, and how many of them must respond. The read returns the newest
+/// version among those responses.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct ReadQuorum {
+    ask: ReplicaSet,
+    wait_for: u16,
+}
+
+impl ReadQuorum {
+    /// Asks the replicas in `ask`, and waits for the first `wait_for` responses.
+    ///
+    /// # Panics
+    /// `wait_for` is 0 or exceeds the number of distinct replicas, or a replica is 64 or higher.
+    pub fn new(ask: &[u16], wait_for: u16) -> ReadQuorum {
+        let all_fit = ask.iter().all(|&replica| replica < ReplicaSet::CAPACITY);
+        let replicas: ReplicaSet = ask.iter().copied().map(ReplicaIx).collect();
+        assert!(
+            all_fit && (1..=replicas.count()).contains(&wait_for),
+            "a read cannot wait for {wait_for} of the replicas {ask:?}"
+        );
+
+        ReadQuorum {
+            ask: replicas,
+            wait_for,
+        }
+    }
+
+    /// Asks a single replica.
+    ///
+    /// # Panics
+    /// `replica` is 64 or higher.
+    pub fn one(replica: u16) -> ReadQuorum {
+        ReadQuorum::new(&[replica], 1)
+    }
+
+    /// Visits the replicas in ascending order, and returns the number of responses needed.
+    pub(super) fn for_each(self, visit: impl FnMut(ReplicaIx)) -> u16 {
+        self.ask.iter().for_each(visit);
+        self.wait_for
+    }
 }
 
 /// What a [`ReplicationPolicy`] knows about a read or write.
@@ -147,15 +197,38 @@ impl Custom {
         })
     }
 
-    /// Sends a read to the replicas that the policy names, and notes how many must respond.
-    fn read(&self, read: &mut Exchange, context: &mut PolicyContext) {
-        let needed = self.for_each_read_target(read, context.placement, |replica| {
-            context.send_to(replica, Message::Read);
-        });
+    /// The quorum that the policy chooses for a read.
+    pub(super) fn read_quorum(&self, read: &Exchange, placement: &Placement) -> ReadQuorum {
+        let mut buffer = [0; MAX_REPLICAS];
+        let operation = Operation::new(read, placement, &mut buffer);
 
-        // The policy could give a different number if it were asked again, so the exchange
-        // remembers it.
-        read.set_needed_responses(needed);
+        let quorum = self.policy.read(&operation);
+        for ReplicaIx(replica) in quorum.ask.iter() {
+            assert!(
+                replica < placement.count(),
+                "{:?}: a read asks replica {replica}, which does not exist",
+                self.policy
+            );
+        }
+        quorum
+    }
+
+    /// All replicas that the policy may ask for a read, and the fewest responses it may wait for.
+    ///
+    /// The policy is a black box, so this samples it. Assuming that it may ask any replica would
+    /// report a staleness window for policies that are never stale, such as chain replication.
+    pub(super) fn candidates(&self, read: &Exchange, placement: &Placement) -> ReadQuorum {
+        let mut candidates = self.read_quorum(read, placement);
+
+        let streams = RngStream::of_trial(0, 0);
+        let mut read = *read;
+        for draw in 0..CANDIDATE_DRAWS {
+            read.rng_stream = streams.substream(draw);
+            let quorum = self.read_quorum(&read, placement);
+            candidates.ask = candidates.ask.union(quorum.ask);
+            candidates.wait_for = candidates.wait_for.min(quorum.wait_for);
+        }
+        candidates
     }
 
     /// Sends a write from `sender` to each replica for which the policy names this sender.
@@ -218,10 +291,17 @@ impl Custom {
 }
 
 impl Protocol for Custom {
-    fn capabilities(&self) -> Capabilities {
-        Capabilities {
-            resends_missed: true,
-            ..Capabilities::DEFAULT
+    fn traits(&self) -> Traits {
+        Traits {
+            copies: Copies::Everywhere,
+            writer: Writer::Coordinator { merges: false },
+            propagation: Propagation::Opaque,
+            recovery: Recovery::CatchUp,
+            reads: ReadPlan::FirstOf(FirstOf {
+                asked: Asked::Custom(self.clone()),
+                repair: ReadRepair::None,
+            }),
+            reads_are_fresh: false,
         }
     }
 
@@ -236,37 +316,8 @@ impl Protocol for Custom {
         std::iter::once(Destination::coordinator(from))
     }
 
-    fn for_each_read_target(
-        &self,
-        read: &Exchange,
-        placement: &Placement,
-        mut ask: impl FnMut(ReplicaIx),
-    ) -> u16 {
-        let mut buffer = [0; MAX_REPLICAS];
-        let operation = Operation::new(read, placement, &mut buffer);
-
-        let (mut replicas, needed) = self.policy.read(&operation);
-        replicas.sort_unstable();
-        replicas.dedup();
-
-        let all_exist = replicas.iter().all(|&replica| replica < placement.count());
-        assert!(
-            all_exist && (1..=replicas.len()).contains(&usize::from(needed)),
-            "{:?}: a read cannot wait for {needed} of the replicas {replicas:?}",
-            self.policy
-        );
-
-        for replica in replicas {
-            ask(ReplicaIx(replica));
-        }
-        needed
-    }
-
-    fn begin(&self, exchange: &mut Exchange, context: &mut PolicyContext) {
-        match exchange.kind {
-            ExchangeKind::Read => self.read(exchange, context),
-            ExchangeKind::Write => self.forward_write(Participant::Coordinator, exchange, context),
-        }
+    fn begin(&self, write: &mut Exchange, context: &mut PolicyContext) {
+        self.forward_write(Participant::Coordinator, write, context);
     }
 
     fn receive(
@@ -290,27 +341,11 @@ impl Protocol for Custom {
             return;
         }
 
-        match message {
-            Message::ReadReply {
-                by,
-                version,
-                read_at,
-            } => {
-                exchange.add_response(by, version, read_at, &mut context.replicas);
-
-                let needed = exchange.needed_responses();
-                if exchange.responses >= needed {
-                    exchange.has_enough = true;
-                    context.reply_collected(exchange);
-                }
+        if let Message::Stored { by } = message {
+            exchange.responded.insert(by);
+            if self.commits(exchange, context.placement) {
+                context.commit_once(exchange);
             }
-            Message::Stored { by } => {
-                exchange.responded.insert(by);
-                if self.commits(exchange, context.placement) {
-                    context.commit_once(exchange);
-                }
-            }
-            _ => {}
         }
     }
 }

@@ -41,13 +41,13 @@ pub struct Exchange {
     pub(crate) responses: u16,
     /// The number of [`Message::Pull`] messages in transit, modulo 2¹⁶.
     ///
-    /// A custom policy never pulls. Its reads reuse this field for the number of responses that
-    /// they need, because another field would make the exchanges of all policies larger.
+    /// Reads never pull. They reuse this field for the number of responses that they need, because
+    /// another field would make every exchange larger.
     pub pulls: u16,
     /// For a write, the version it writes; for a read, the join of the responses so far.
     pub version: Version,
     /// Whether enough replicas have responded, so that later responses must not answer the client
-    /// again. Only writes and the reads of custom policies use it.
+    /// again. Only writes use it.
     pub(crate) has_enough: bool,
     /// The earliest time at which one of the responses was read; [`Time::NEVER`] before the first.
     pub(crate) read_at: Time,
@@ -116,7 +116,7 @@ impl Exchange {
             .expect("the policy routes requests to a replica")
     }
 
-    /// The number of responses that a read of a custom policy waits for. It is kept in `pulls`.
+    /// The number of responses that a read waits for. It is kept in `pulls`.
     pub(super) fn needed_responses(&self) -> u16 {
         self.pulls
     }

@@ -74,6 +74,14 @@ impl Propagator {
         Ok(Propagator { fan_out, lags })
     }
 
+    /// Followers receive writes straight from the source, in log order.
+    pub(super) fn in_log_order(lags: ReplicaLags) -> Propagator {
+        Propagator {
+            fan_out: FanOut::Log,
+            lags,
+        }
+    }
+
     /// Whether followers receive or apply writes in order.
     pub(super) fn keeps_order(&self) -> bool {
         matches!(self.fan_out, FanOut::Log | FanOut::Tree(_)) || self.lags.delays_any_replay()

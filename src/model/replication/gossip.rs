@@ -9,7 +9,6 @@ use edgelag_base::math::log2;
 use edgelag_base::{KeyId, LocationIx, Span};
 
 use super::asker::Destination;
-use super::capabilities::{Capabilities, ReadPath};
 use super::config::ConfigError;
 use super::contacts::ContactsSpec;
 use super::context::PolicyContext;
@@ -19,6 +18,8 @@ use super::exchange::{Exchange, ExchangeKind};
 use super::homes::Homes;
 use super::placement::Placement;
 use super::protocol::Protocol;
+use super::read_plan::ReadPlan;
+use super::traits::{Copies, Propagation, Recovery, Traits, Writer};
 
 /// Gossip between replicas.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
@@ -41,18 +42,6 @@ impl Gossip {
         })
     }
 
-    pub(super) fn forgets_deletes(&self) -> bool {
-        self.contacts.forgets_deletes()
-    }
-
-    /// The time in which a write reaches most replicas. At best, each round of contacts doubles the
-    /// number of replicas that have the write, which takes log₂(n) rounds. The estimate is twice
-    /// that, because some contacts reach replicas that already have the write.
-    pub(super) fn typical_lag(&self, replica_count: u16) -> Span {
-        let rounds = 2.0 * log2(f64::from(replica_count));
-        Span::from_nanos_f64(rounds * self.contacts.every.as_nanos() as f64)
-    }
-
     fn epidemic(&self, placement: &Placement) -> Epidemic<'_> {
         Epidemic {
             spec: &self.contacts,
@@ -62,11 +51,19 @@ impl Gossip {
 }
 
 impl Protocol for Gossip {
-    fn capabilities(&self) -> Capabilities {
-        Capabilities {
-            reads: ReadPath::Local,
-            merges: true,
-            ..Capabilities::DEFAULT
+    fn traits(&self) -> Traits {
+        Traits {
+            copies: Copies::Everywhere,
+            writer: Writer::AnyReplica { merges: true },
+            propagation: Propagation::Gossip {
+                every: self.contacts.every,
+            },
+            recovery: Recovery::Repair {
+                hint_delay: None,
+                anti_entropy: Some(self.contacts.clone()),
+            },
+            reads: ReadPlan::Local,
+            reads_are_fresh: false,
         }
     }
 
@@ -81,18 +78,11 @@ impl Protocol for Gossip {
         Destination::nearest_replicas(from, placement)
     }
 
-    fn begin(&self, exchange: &mut Exchange, context: &mut PolicyContext) {
-        let replica = exchange.serving_replica();
+    fn begin(&self, write: &mut Exchange, context: &mut PolicyContext) {
+        context.write_locally(write.serving_replica(), write);
 
-        match exchange.kind {
-            ExchangeKind::Read => context.reply_stored(replica, exchange.key),
-            ExchangeKind::Write => {
-                context.write_locally(replica, exchange);
-
-                let epidemic = self.epidemic(context.placement);
-                epidemic.keep_spreading(exchange, context);
-            }
-        }
+        let epidemic = self.epidemic(context.placement);
+        epidemic.keep_spreading(write, context);
     }
 
     fn receive(
@@ -105,4 +95,12 @@ impl Protocol for Gossip {
         let epidemic = self.epidemic(context.placement);
         epidemic.receive(at, message, exchange, context);
     }
+}
+
+/// The time in which a write reaches most replicas. At best, each round of contacts doubles the
+/// number of replicas that have the write, which takes log₂(n) rounds. The estimate is twice
+/// that, because some contacts reach replicas that already have the write.
+pub(super) fn typical_lag(every: Span, replica_count: u16) -> Span {
+    let rounds = 2.0 * log2(f64::from(replica_count));
+    Span::from_nanos_f64(rounds * every.as_nanos() as f64)
 }

@@ -25,15 +25,17 @@ mod replicas;
 
 // The interface between the simulation and the policies.
 mod asker;
-mod capabilities;
 mod config;
 mod context;
 mod effect;
 mod exchange;
 mod isolated;
 mod policy;
+mod properties;
 mod protocol;
+mod read_plan;
 mod route;
+mod traits;
 
 // Mechanisms that several policies share.
 mod bounds;
@@ -41,8 +43,10 @@ mod catch_up;
 mod contacts;
 mod epidemic;
 mod fan_out;
+mod first_of;
 mod key_homes;
 mod lags;
+mod pool;
 mod sampling;
 
 // The policies.
@@ -58,13 +62,12 @@ mod stores;
 pub use access::{ReadJoins, ReplicaAccess};
 pub use asker::Asker;
 pub use bounds::Bounds;
-pub use capabilities::{Capabilities, Coupling, Election, ReadPath};
 pub use catch_up::CatchUp;
 pub use config::ConfigError;
 pub use consensus::{Consensus, ConsensusRead, ConsensusSpec};
 pub use contacts::{Contacts, ContactsSpec, Timing};
 pub use context::PolicyContext;
-pub use custom::{Custom, CustomPolicies, CustomSpec, Operation, ReplicationPolicy};
+pub use custom::{Custom, CustomPolicies, CustomSpec, Operation, ReadQuorum, ReplicationPolicy};
 pub use effect::{Delivery, Effect, Effects, Message, Participant, Timer};
 pub use exchange::{Exchange, ExchangeKind};
 pub use expirations::Expirations;
@@ -78,11 +81,13 @@ pub use log::{Log, LogTarget, Position};
 pub use merged_states::{MergingWrite, ReplacedWrites};
 pub use multi_primary::{MultiPrimary, MultiPrimarySpec};
 pub use placement::Placement;
-pub use policy::{Policy, PolicyNames, ReplicationSpec};
+pub use policy::{Policy, PolicyKind, PolicyNames, ReplicationSpec};
 pub use primary_backup::{Acknowledge, BackupMode, PrimaryBackup, PrimaryBackupSpec, ReadFrom};
 pub use quorum::{Coordinator, Quorum, QuorumSizes, QuorumSpec, Scope};
+pub use read_plan::{Coupling, ReadPath};
 pub use replica_set::ReplicaSet;
 pub use replicas::Replicas;
 pub use route::{PossibleRoute, Route};
 pub use single::{Single, SingleSpec};
 pub use stores::{Ack, Stores, StoresSpec};
+pub use traits::Election;

@@ -11,15 +11,16 @@ use edgelag_base::dist::Dist;
 use edgelag_base::{KeyId, LocationIx, ReplicaIx, Span};
 
 use super::asker::Destination;
-use super::capabilities::{Capabilities, ReadPath};
 use super::config::{ConfigError, FindLocation};
 use super::context::PolicyContext;
 use super::effect::{Message, Participant, Timer};
 use super::exchange::{Exchange, ExchangeKind};
-use super::fan_out::{FanOut, PollTimer, Propagator};
-use super::lags::{LagParameters, LongestOf, ReplicaLagSpec, ReplicaLags};
+use super::fan_out::{FanOut, Propagator};
+use super::lags::{LagParameters, ReplicaLagSpec, ReplicaLags};
 use super::placement::Placement;
 use super::protocol::Protocol;
+use super::read_plan::ReadPlan;
+use super::traits::{Copies, Propagation, Recovery, Traits, Writer};
 
 /// Multi-primary replication: every replica accepts writes.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
@@ -67,20 +68,8 @@ impl MultiPrimary {
         Ok(MultiPrimary { propagator })
     }
 
-    pub(super) fn lags(&self) -> &ReplicaLags {
+    fn lags(&self) -> &ReplicaLags {
         &self.propagator.lags
-    }
-
-    pub(super) fn poll_timer(&self) -> Option<PollTimer> {
-        self.propagator.poll_timer()
-    }
-
-    pub(super) fn longest_lag(&self, longest: LongestOf) -> Span {
-        self.propagator.longest_lag(longest)
-    }
-
-    pub(super) fn typical_lag(&self, max: Span) -> Span {
-        self.propagator.typical_lag(max)
     }
 
     /// Lets a replica apply a write, at once or after its replay lag.
@@ -94,14 +83,17 @@ impl MultiPrimary {
 }
 
 impl Protocol for MultiPrimary {
-    fn capabilities(&self) -> Capabilities {
-        Capabilities {
-            reads: ReadPath::Local,
-            keeps_message_order: self.propagator.keeps_order(),
-            // A write is merged into the applied value, which must include all earlier writes.
-            merges: !self.lags().delays_any_replay(),
-            resends_missed: true,
-            ..Capabilities::DEFAULT
+    fn traits(&self) -> Traits {
+        // A write is merged into the applied value, which must include all earlier writes.
+        let merges = !self.lags().delays_any_replay();
+
+        Traits {
+            copies: Copies::Everywhere,
+            writer: Writer::AnyReplica { merges },
+            propagation: Propagation::Followers(self.propagator.clone()),
+            recovery: Recovery::CatchUp,
+            reads: ReadPlan::Local,
+            reads_are_fresh: false,
         }
     }
 
@@ -116,17 +108,12 @@ impl Protocol for MultiPrimary {
         Destination::nearest_replicas(from, placement)
     }
 
-    fn begin(&self, exchange: &mut Exchange, context: &mut PolicyContext) {
-        let replica = exchange.serving_replica();
+    fn begin(&self, write: &mut Exchange, context: &mut PolicyContext) {
+        let replica = write.serving_replica();
 
-        match exchange.kind {
-            ExchangeKind::Read => context.reply_stored(replica, exchange.key),
-            ExchangeKind::Write => {
-                self.store(replica, exchange, context);
-                context.commit(exchange);
-                self.propagator.send(replica, exchange, context);
-            }
-        }
+        self.store(replica, write, context);
+        context.commit(write);
+        self.propagator.send(replica, write, context);
     }
 
     fn receive(

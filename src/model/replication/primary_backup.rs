@@ -12,17 +12,18 @@ use edgelag_base::{KeyId, LocationIx, ReplicaIx, Span, Time};
 
 use super::asker::Destination;
 use super::bounds::Bounds;
-use super::capabilities::{Capabilities, Coupling, Election, ReadPath};
 use super::config::{ConfigError, FindLocation};
 use super::context::PolicyContext;
 use super::effect::{Message, Participant, Timer};
 use super::exchange::{Exchange, ExchangeKind};
-use super::fan_out::{FanOut, PollTimer, Propagator};
+use super::fan_out::{FanOut, Propagator};
 use super::isolated::{IsolatedWrite, ReplicaRoundTrip};
-use super::lags::{LagParameters, LagStep, LongestOf, ReplicaLagSpec, ReplicaLags};
+use super::lags::{LagParameters, LagStep, ReplicaLagSpec, ReplicaLags};
 use super::placement::Placement;
 use super::protocol::Protocol;
+use super::read_plan::{ReadPlan, ReadSteps};
 use super::replica_set::ReplicaSet;
+use super::traits::{Copies, Election, Leadership, Propagation, Recovery, Traits, Writer};
 
 /// In `dynamic` mode, backups that have not acknowledged a write after this time count as down.
 const ACK_TIMEOUT: Span = Span::from_nanos(1_000_000_000);
@@ -378,24 +379,8 @@ impl PrimaryBackup {
             && Self::count_available_backups(exchange, placement) < at_least
     }
 
-    pub(super) fn lags(&self) -> &ReplicaLags {
+    fn lags(&self) -> &ReplicaLags {
         &self.propagator.lags
-    }
-
-    pub(super) fn bounds(&self) -> Option<Bounds> {
-        self.bounds
-    }
-
-    pub(super) fn poll_timer(&self) -> Option<PollTimer> {
-        self.propagator.poll_timer()
-    }
-
-    pub(super) fn longest_lag(&self, longest: LongestOf) -> Span {
-        self.propagator.longest_lag(longest)
-    }
-
-    pub(super) fn typical_lag(&self, max: Span) -> Span {
-        self.propagator.typical_lag(max)
     }
 
     /// Whether a write goes straight to each backup, and waits for nothing but a fixed number of
@@ -437,29 +422,31 @@ impl PrimaryBackup {
 }
 
 impl Protocol for PrimaryBackup {
-    fn capabilities(&self) -> Capabilities {
+    fn traits(&self) -> Traits {
         let promotion = self.promote_after.map(|timeout| Election {
             timeout,
             voters: ReplicaSet::EMPTY,
             electable: ReplicaSet::FULL,
             lease: None,
         });
+        let reads = match self.bounds {
+            Some(bounds) => ReadPlan::Steps(ReadSteps::CheckBounds(bounds)),
+            None => ReadPlan::Local,
+        };
 
-        Capabilities {
-            reads: ReadPath::Local,
+        Traits {
+            copies: Copies::Everywhere,
+            writer: Writer::Leader(Leadership {
+                initial: self.initial_primary,
+                election: promotion,
+                fence_after: self.fence_after,
+                wipes_backups: self.wipes_backups,
+                commit_notice: Span::ZERO,
+            }),
+            propagation: Propagation::Followers(self.propagator.clone()),
+            recovery: Recovery::CatchUp,
+            reads,
             reads_are_fresh: self.read_from == ReadFrom::Primary,
-            coupled: self.bounds.is_some().then_some(Coupling::Waits),
-            uses_log: self.bounds.is_some(),
-            max_age: self.bounds.and_then(|bounds| bounds.age),
-            keeps_message_order: self.propagator.keeps_order(),
-            orders_writes: true,
-            leader: Some(self.initial_primary),
-            resends_missed: true,
-            relays: self.propagator.relays(),
-            election: promotion,
-            fence_after: self.fence_after,
-            wipes_backups: self.wipes_backups,
-            ..Capabilities::DEFAULT
         }
     }
 

@@ -1,21 +1,21 @@
 //! What each built-in replication policy implements.
 
-use edgelag_base::{KeyId, LocationIx, ReplicaIx};
+use edgelag_base::{KeyId, LocationIx};
 
 use super::asker::Destination;
-use super::capabilities::Capabilities;
 use super::context::PolicyContext;
 use super::effect::{Message, Participant};
 use super::exchange::{Exchange, ExchangeKind};
 use super::placement::Placement;
+use super::traits::Traits;
 
 /// The behaviour of a replication policy. [`Policy`](super::Policy) calls it with static dispatch,
 /// and offers the same methods to the simulation.
 ///
 /// All trials share one value, so a policy keeps the state of an operation in its [`Exchange`].
 pub(super) trait Protocol {
-    /// What the rest of the program may assume. Start from [`Capabilities::DEFAULT`].
-    fn capabilities(&self) -> Capabilities;
+    /// What the rest of the program may assume. Called once, when the policy is resolved.
+    fn traits(&self) -> Traits;
 
     /// Where a request for a key can go from a location: one destination, or several that are
     /// equally likely. The route draws one. All other methods find it in the exchange, and do not
@@ -28,23 +28,8 @@ pub(super) trait Protocol {
         placement: &Placement,
     ) -> impl Iterator<Item = Destination> + Clone;
 
-    /// Calls `ask` for each replica that a read contacts. Returns the number of responses that the
-    /// read waits for, 1 or more. By default, this is the serving replica alone.
-    ///
-    /// The replicas must be the same that [`Protocol::begin`] sends the read to. The direct
-    /// execution and the observers call this method to compute a read without messages.
-    #[inline]
-    fn for_each_read_target(
-        &self,
-        read: &Exchange,
-        _: &Placement,
-        mut ask: impl FnMut(ReplicaIx),
-    ) -> u16 {
-        ask(read.serving_replica());
-        1
-    }
-
-    /// Starts an exchange at its coordinator.
+    /// Starts a write at its coordinator. Reads get here, and to [`Protocol::receive`], only if
+    /// their plan is [`ReadPlan::Steps`](super::read_plan::ReadPlan::Steps).
     fn begin(&self, exchange: &mut Exchange, context: &mut PolicyContext);
 
     /// Handles a message that arrives at the participant `at`, or a timer that expires there.

@@ -14,6 +14,8 @@ use super::asker::{Asker, Destination, Target};
 use super::exchange::{Exchange, ExchangeKind};
 use super::placement::Placement;
 use super::policy::Policy;
+use super::read_plan::ReadPlan;
+use super::traits::Copies;
 
 /// Where one request goes, as long as the placement stays the same.
 #[derive(Clone, Copy, Debug)]
@@ -83,8 +85,11 @@ impl Policy {
         let asker = Asker::new(location, RngStream::of_trial(0, 0));
         let any_route = self.route(kind, KeyId(0), asker, placement);
 
-        if let Policy::Single(single) = self {
-            return any_route.to_each_replica(&single.key_shares(placement));
+        match &self.traits.copies {
+            Copies::AtHome(homes) => {
+                return any_route.to_each_replica(&homes.shares(placement.count()));
+            }
+            Copies::Everywhere | Copies::Ring(_) => {}
         }
 
         let mut routes = Vec::new();
@@ -111,12 +116,31 @@ impl<'a> Route<'a> {
         self.destination.replica
     }
 
-    /// Calls `ask` for each replica whose version a read asks for. Returns the number of responses
-    /// that the read waits for, 1 or more.
+    /// Calls `ask` for each replica whose version a read asks for, not counting hedged requests.
+    /// In a sloppy quorum, these are the home replicas rather than their stand-ins. Returns the
+    /// number of responses that the read waits for, 1 or more.
     #[inline]
-    pub fn for_each_asked(&self, ask: impl FnMut(ReplicaIx)) -> u16 {
-        self.policy
-            .for_each_read_target(&self.exchange(), self.placement, ask)
+    pub fn for_each_asked(&self, mut ask: impl FnMut(ReplicaIx)) -> u16 {
+        let read = self.exchange();
+        match &self.policy.traits.reads {
+            ReadPlan::FirstOf(plan) => plan.for_each_asked(&read, self.placement, ask),
+            ReadPlan::Local | ReadPlan::Steps(_) => {
+                ask(read.serving_replica());
+                1
+            }
+        }
+    }
+
+    /// Visits each replica that a read with this destination and key could ask under any random
+    /// stream, including ties, hedged requests and stand-ins. Returns the number of responses that
+    /// the read waits for. [`Route::for_each_alternative`] lists the other destinations.
+    pub fn for_each_candidate(&self, visit: impl FnMut(ReplicaIx)) -> u16 {
+        match &self.policy.traits.reads {
+            ReadPlan::FirstOf(plan) => {
+                plan.for_each_candidate(&self.exchange(), self.placement, visit)
+            }
+            ReadPlan::Local | ReadPlan::Steps(_) => self.for_each_asked(visit),
+        }
     }
 
     /// Visits each route that the policy could have drawn for this request. All are equally likely.

@@ -7,7 +7,6 @@ use serde::Deserialize;
 use edgelag_base::{KeyId, LocationIx, ReplicaIx};
 
 use super::asker::Destination;
-use super::capabilities::{Capabilities, ReadPath};
 use super::config::ConfigError;
 use super::context::PolicyContext;
 use super::effect::{Message, Participant};
@@ -15,6 +14,8 @@ use super::exchange::{Exchange, ExchangeKind};
 use super::key_homes::{KeyHomes, KeyOrigins};
 use super::placement::Placement;
 use super::protocol::Protocol;
+use super::read_plan::ReadPlan;
+use super::traits::{Copies, Propagation, Recovery, Traits, Writer};
 
 /// A single copy of each key.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
@@ -63,30 +64,31 @@ impl Single {
 
     /// The replica that has a key.
     #[inline]
-    pub(super) fn home_of(&self, key: KeyId) -> ReplicaIx {
+    fn home_of(&self, key: KeyId) -> ReplicaIx {
         match &self.homes {
             Some(homes) => homes.of(key),
             None => ReplicaIx(0),
         }
     }
-
-    /// The share of the keys that each replica has.
-    pub(super) fn key_shares(&self, placement: &Placement) -> Vec<f64> {
-        match &self.homes {
-            Some(homes) => homes.shares(placement.count()),
-            None => vec![1.0],
-        }
-    }
 }
 
 impl Protocol for Single {
-    fn capabilities(&self) -> Capabilities {
-        Capabilities {
-            reads: ReadPath::Local,
+    fn traits(&self) -> Traits {
+        Traits {
+            copies: self
+                .homes
+                .clone()
+                .map_or(Copies::Everywhere, Copies::AtHome),
+            writer: Writer::Owner {
+                is_durable: self.is_durable,
+            },
+            propagation: Propagation::None,
+            recovery: Recovery::Repair {
+                hint_delay: None,
+                anti_entropy: None,
+            },
+            reads: ReadPlan::Local,
             reads_are_fresh: true,
-            orders_writes: true,
-            survives_lost_disks: self.is_durable,
-            ..Capabilities::DEFAULT
         }
     }
 
@@ -101,13 +103,8 @@ impl Protocol for Single {
         std::iter::once(Destination::replica(self.home_of(key), placement))
     }
 
-    fn begin(&self, exchange: &mut Exchange, context: &mut PolicyContext) {
-        let replica = exchange.serving_replica();
-
-        match exchange.kind {
-            ExchangeKind::Read => context.reply_stored(replica, exchange.key),
-            ExchangeKind::Write => context.write_locally(replica, exchange),
-        }
+    fn begin(&self, write: &mut Exchange, context: &mut PolicyContext) {
+        context.write_locally(write.serving_replica(), write);
     }
 
     fn receive(&self, _: Participant, _: Message, _: &mut Exchange, _: &mut PolicyContext) {

@@ -10,18 +10,19 @@ use edgelag_base::dist::Dist;
 use edgelag_base::{KeyId, LocationIx, Probability, ReplicaIx, RngStream, Span, Time};
 
 use super::asker::Destination;
-use super::capabilities::{Capabilities, Coupling};
 use super::config::ConfigError;
 use super::context::PolicyContext;
 use super::effect::{Delivery, Effect, Message, Participant};
 use super::exchange::{Exchange, ExchangeKind};
+use super::first_of::{Asked, FirstOf};
 use super::isolated::{IsolatedWrite, ReplicaRoundTrip};
 use super::placement::Placement;
+use super::pool::{ReplicaPool, Selection};
 use super::protocol::Protocol;
+use super::quorum::{ReadRepair, ReadsTo};
+use super::read_plan::ReadPlan;
 use super::replica_set::ReplicaSet;
-
-/// The first response answers a read, however many stores the read asks.
-const RESPONSES_PER_READ: u16 = 1;
+use super::traits::{Copies, Propagation, Recovery, Traits, Writer};
 
 /// Central stores; the namespace's replicas are the stores.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
@@ -108,6 +109,19 @@ impl Repair {
         Ok(())
     }
 
+    /// See [`Policy::rare_lag`](super::Policy::rare_lag).
+    pub(super) fn rare_lag(&self, writes: f64) -> Span {
+        let missed = writes * self.missed.as_f64();
+        let by_queue = self.after.as_ref().map(|after| after.rare(missed));
+        let delays = by_queue.into_iter().chain(self.crawler);
+        delays.min().unwrap_or(Span::MAX)
+    }
+
+    /// Whether reads, and no queue, usually repair the writes that a store has missed.
+    pub(super) fn relies_on_reads(&self) -> bool {
+        self.by_reads && self.after.is_none()
+    }
+
     /// Draws whether a store misses a write. The same write and store always give the same answer.
     fn is_missed(&self, write: &Exchange, store: ReplicaIx) -> bool {
         self.missed.occurs(store_stream(write, store).bits())
@@ -128,6 +142,7 @@ fn store_stream(write: &Exchange, store: ReplicaIx) -> RngStream {
 /// A checked set of central stores.
 #[derive(Clone, Debug)]
 pub struct Stores {
+    count: u16,
     /// The number of acknowledgements that a write waits for.
     needed_acks: u16,
     read: StoreRead,
@@ -153,32 +168,34 @@ impl Stores {
         }
 
         Ok(Stores {
+            count,
             needed_acks,
             read: spec.read,
             repair: spec.repair.clone(),
         })
     }
 
-    /// See [`Policy::rare_lag`](super::Policy::rare_lag).
-    pub(super) fn rare_lag(&self, writes: f64) -> Span {
-        let Some(repair) = &self.repair else {
-            return Span::ZERO;
+    /// The first response completes a read, however many stores it asks.
+    fn read_plan(&self) -> ReadPlan {
+        let reads_to = match self.read {
+            StoreRead::Race => ReadsTo::All,
+            StoreRead::Nearest => ReadsTo::Nearest,
+        };
+        let asked = Asked::Pool {
+            pool: ReplicaPool::all(self.count),
+            selection: Selection {
+                reads_to,
+                needed: 1,
+            },
+            hedge: None,
+        };
+        let repair = if self.repair.as_ref().is_some_and(|repair| repair.by_reads) {
+            ReadRepair::Asynchronous
+        } else {
+            ReadRepair::None
         };
 
-        let missed = writes * repair.missed.as_f64();
-        let by_queue = repair.after.as_ref().map(|after| after.rare(missed));
-        let delays = by_queue.into_iter().chain(repair.crawler);
-        delays.min().unwrap_or(Span::MAX)
-    }
-
-    /// Whether reads, and no queue, usually repair the writes that a store has missed.
-    pub(super) fn relies_on_reads(&self) -> bool {
-        let repair = self.repair.as_ref();
-        repair.is_some_and(|repair| repair.by_reads && repair.after.is_none())
-    }
-
-    fn repairs_by_reads(&self) -> bool {
-        self.repair.as_ref().is_some_and(|repair| repair.by_reads)
+        ReadPlan::FirstOf(FirstOf { asked, repair })
     }
 
     /// Sends a write to all stores. If a store misses the write, the model sends no separate
@@ -250,11 +267,22 @@ impl Stores {
 }
 
 impl Protocol for Stores {
-    fn capabilities(&self) -> Capabilities {
-        Capabilities {
-            coupled: self.repairs_by_reads().then_some(Coupling::Repairs),
-            resends_missed: true,
-            ..Capabilities::DEFAULT
+    fn traits(&self) -> Traits {
+        let propagation = match &self.repair {
+            Some(repair) => Propagation::Lossy(repair.clone()),
+            None => Propagation::Direct {
+                reaches_all: true,
+                skips_replicas: false,
+            },
+        };
+
+        Traits {
+            copies: Copies::Everywhere,
+            writer: Writer::Coordinator { merges: false },
+            propagation,
+            recovery: Recovery::CatchUp,
+            reads: self.read_plan(),
+            reads_are_fresh: false,
         }
     }
 
@@ -269,39 +297,8 @@ impl Protocol for Stores {
         std::iter::once(Destination::coordinator(from))
     }
 
-    #[inline]
-    fn for_each_read_target(
-        &self,
-        read: &Exchange,
-        placement: &Placement,
-        mut ask: impl FnMut(ReplicaIx),
-    ) -> u16 {
-        match self.read {
-            // Of answers that arrive at the same instant, that of the store asked first wins.
-            StoreRead::Race if placement.has_ties() => {
-                let stores = placement.nearest_first(read.coordinator, read.rng_stream, |_| true);
-                stores.for_each(ask);
-            }
-            StoreRead::Race => {
-                for store in placement.replicas() {
-                    ask(store);
-                }
-            }
-            StoreRead::Nearest => ask(placement.nearest_to(read.coordinator, read.rng_stream)),
-        }
-
-        RESPONSES_PER_READ
-    }
-
-    fn begin(&self, exchange: &mut Exchange, context: &mut PolicyContext) {
-        match exchange.kind {
-            ExchangeKind::Read => {
-                self.for_each_read_target(exchange, context.placement, |store| {
-                    context.send_to(store, Message::Read);
-                });
-            }
-            ExchangeKind::Write => self.write(exchange, context),
-        }
+    fn begin(&self, write: &mut Exchange, context: &mut PolicyContext) {
+        self.write(write, context);
     }
 
     fn receive(
@@ -313,31 +310,8 @@ impl Protocol for Stores {
     ) {
         if let Participant::Replica(store) = at {
             context.serve(store, message, exchange);
-            return;
-        }
-
-        match message {
-            Message::ReadReply {
-                by,
-                version,
-                read_at,
-            } => {
-                exchange.add_response(by, version, read_at, &mut context.replicas);
-
-                if exchange.responses == RESPONSES_PER_READ {
-                    context.effects.push(Effect::Reply { version, read_at });
-                } else if self.repairs_by_reads() {
-                    context.repair_outdated(exchange);
-                    exchange.mark_repaired();
-                }
-            }
-            Message::Stored { .. } => match exchange.kind {
-                ExchangeKind::Write => context.count_acknowledgement(exchange, self.needed_acks),
-                // Nobody waits for the acknowledgement of a read repair.
-                ExchangeKind::Read => {}
-            },
-            // Stores send no other messages, and this policy starts no timers.
-            _ => {}
+        } else if let Message::Stored { .. } = message {
+            context.count_acknowledgement(exchange, self.needed_acks);
         }
     }
 }

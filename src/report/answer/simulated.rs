@@ -15,7 +15,7 @@ use edgelag_model::case::{
 };
 use edgelag_model::faults::{FaultEffect, FaultKind};
 use edgelag_model::price::{CostItem, Price};
-use edgelag_model::replication::Policy;
+use edgelag_model::replication::PolicyKind;
 use edgelag_model::topology;
 use edgelag_model::workload::ArrivalProcess;
 
@@ -396,18 +396,18 @@ pub(super) fn store(case: &Case) -> Vec<String> {
 }
 
 fn replication(namespace: &Namespace) -> Option<String> {
-    let name = match &namespace.policy {
-        Policy::Quorum(quorum) => match quorum.sizes() {
+    let name = match namespace.policy.kind() {
+        PolicyKind::Quorum(quorum) => match quorum.sizes() {
             Some(sizes) => return Some(format!("quorum R={} W={}", sizes.r, sizes.w)),
             None => "quorums by region",
         },
-        Policy::PrimaryBackup(_) => "primary-backup",
-        Policy::MultiPrimary(_) => "multi-primary",
-        Policy::Consensus(_) => "consensus",
-        Policy::Gossip(_) => "gossip",
-        Policy::Single(_) if namespace.placement.count() > 1 => "each key in one of them",
-        Policy::Single(_) => "one copy",
-        Policy::Stores(_) | Policy::Custom(_) => return None,
+        PolicyKind::PrimaryBackup(_) => "primary-backup",
+        PolicyKind::MultiPrimary(_) => "multi-primary",
+        PolicyKind::Consensus(_) => "consensus",
+        PolicyKind::Gossip(_) => "gossip",
+        PolicyKind::Single(_) if namespace.placement.count() > 1 => "each key in one of them",
+        PolicyKind::Single(_) => "one copy",
+        PolicyKind::Stores(_) | PolicyKind::Custom(_) => return None,
     };
     Some(name.to_owned())
 }

@@ -192,14 +192,15 @@ fn check_token(
         ));
     }
 
-    let capabilities = policy.capabilities();
-    if capabilities.reads != ReadPath::Local {
+    if policy.read_path() != ReadPath::Local {
         errors.push(Diagnostic::new_with_help(
             "`token` needs a policy in which a single replica answers each read",
             token.span(),
             "use primary-backup, multi-primary, gossip, or consensus with reads = \"local\"",
         ));
-    } else if token.get_ref().when_behind == WhenBehind::Primary && capabilities.leader.is_none() {
+    } else if token.get_ref().when_behind == WhenBehind::Primary
+        && policy.initial_leader().is_none()
+    {
         errors.push(Diagnostic::new_with_help(
             "`when_behind = \"primary\"` needs a policy with a primary",
             token.span(),
@@ -234,13 +235,12 @@ fn check_primary_after_write(
         );
     }
 
-    let capabilities = policy.capabilities();
-    if capabilities.leader.is_none() {
+    if policy.initial_leader().is_none() {
         reject(
             "needs a policy with a primary or a leader",
             "use primary-backup or consensus, or remove `primary_after_write`",
         );
-    } else if capabilities.coupled == Some(Coupling::Past) {
+    } else if policy.coupling() == Some(Coupling::Past) {
         reject(
             "does not help with `reads.past`: the leader also answers from the past",
             "use reads = \"local\", or remove `primary_after_write`",

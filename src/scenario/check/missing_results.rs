@@ -280,7 +280,7 @@ fn missing_feature(
             "no clients who read back their writes",
         ),
         Prerequisite::Leader => (
-            namespace.capabilities.leader.is_some(),
+            namespace.policy.initial_leader().is_some(),
             "no primary or leader",
         ),
         Prerequisite::LeaderOrTokens => (

@@ -47,7 +47,7 @@ pub(crate) fn check_namespace(
 }
 
 fn check_catch_up(catch_up: &Spanned<CatchUp>, policy: &Policy, errors: &mut Vec<Diagnostic>) {
-    if !policy.capabilities().resends_missed {
+    if !policy.resends_missed() {
         let message = "`catch_up` has no effect, because this policy does not resend missed writes";
         errors.push(Diagnostic::unlabelled(message, catch_up.span()));
     } else if let Some(problem) = catch_up.get_ref().problem() {
@@ -89,7 +89,7 @@ fn check_updates(
     };
     // A lone replica orders all writes under any policy, if it applies them at once.
     let replays_later = policy.lags().is_some_and(ReplicaLags::delays_any_replay);
-    if !policy.capabilities().orders_writes && (placement.count() > 1 || replays_later) {
+    if !policy.orders_writes() && (placement.count() > 1 || replays_later) {
         let message = format!(
             "`{mode}` needs one replica that orders all writes; this replication policy has none"
         );
@@ -124,7 +124,7 @@ fn check_merging_replicas(
 ) {
     let rule = quote_merging_rule(conflicts.get_ref());
 
-    if !policy.capabilities().merges {
+    if !policy.merges() {
         let message = format!(
             "{rule} needs a replica that coordinates each write, merges it and forwards the \
              merged value; this replication policy has none"

@@ -167,7 +167,6 @@ impl<'a> NamespaceContext<'a> {
             begins: Time::ZERO,
             catalogue,
             placement,
-            capabilities: policy.capabilities(),
             policy,
             local,
             edge,

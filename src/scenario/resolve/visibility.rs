@@ -143,8 +143,8 @@ impl VisibilityContext<'_> {
     /// never reaches some of them. If replicas answer reads with another version than they hold,
     /// their state does not show what a read would return.
     fn can_follow_writes(&self) -> bool {
-        let capabilities = self.policy.capabilities();
-        capabilities.reaches_all && capabilities.reads != ReadPath::OtherVersion
+        let policy = &self.policy;
+        policy.reaches_all() && policy.read_path() != ReadPath::OtherVersion
     }
 
     /// The share of the writes that can be observed within the default number of observations.
@@ -197,7 +197,7 @@ impl VisibilityContext<'_> {
                 "this replication policy does not support isolated writes",
                 "remove `isolated_writes`; probes and reads measure visibility under this policy",
             );
-        } else if !self.policy.capabilities().reaches_all {
+        } else if !self.policy.reaches_all() {
             report(
                 "isolated writes must reach all replicas, but this policy does not send writes to \
                  all",

@@ -12,7 +12,6 @@ use edgelag_model::cache::PurgeSpec;
 use edgelag_model::case::{Case, ChangeStream, Flow, Namespace, Population};
 use edgelag_model::conflicts::{ConflictsSpec, Retries, UpdatesSpec};
 use edgelag_model::faults::{Fault, FaultEffect, LinkImpairment};
-use edgelag_model::replication::Policy;
 use edgelag_model::workload::OpKind;
 
 use crate::start::longest_stationary_lead;
@@ -168,12 +167,12 @@ fn with_retries(attempt: Span, retries: Retries) -> Span {
 
 /// How long a write can still reach replicas and caches, or win against later writes.
 fn spread_of_write(case: &Case, namespace: &Namespace) -> Span {
-    let mut spread = match (&namespace.policy, namespace.policy.rare_lag(COVERED_WAITS)) {
+    let mut spread = match namespace.policy.rare_lag(COVERED_WAITS) {
         // Only its author knows its lags, and has chosen the warm-up by them.
-        (Policy::Custom(_), _) => case.warmup.since(Time::ZERO),
+        _ if namespace.policy.has_opaque_lags() => case.warmup.since(Time::ZERO),
         // Its replicas have timers that continue in the gaps, or a sample has no gaps.
-        (_, Span::MAX) => Span::ZERO,
-        (_, lag) => lag,
+        Span::MAX => Span::ZERO,
+        lag => lag,
     };
 
     if let ConflictsSpec::Clock(clocks) | ConflictsSpec::HybridClock(clocks) = &namespace.conflicts

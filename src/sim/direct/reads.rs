@@ -125,7 +125,7 @@ fn ask_replica(
     sent: Time,
 ) -> ReplicaAnswer {
     let spec = &trial.case.namespaces[request.namespace];
-    if spec.capabilities.reads == ReadPath::Local {
+    if spec.policy.read_path() == ReadPath::Local {
         return ReplicaAnswer {
             arrives: sent,
             read_at: sent,

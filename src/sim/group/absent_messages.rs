@@ -155,7 +155,7 @@ impl NamespaceState<'_> {
             self.update_absent_rates(context.trial, now);
         }
 
-        let has_leader = self.spec.capabilities.leader.is_some();
+        let has_leader = self.spec.policy.initial_leader().is_some();
         let coordinator = if has_leader { None } else { Some(coordinator) };
         self.absent
             .rates
@@ -167,7 +167,7 @@ impl NamespaceState<'_> {
     fn update_absent_rates(&mut self, trial: &Trial, now: Time) {
         let shares = self.absent.shares.take();
         let shares = shares.unwrap_or_else(|| self.absent_shares(trial));
-        let has_leader = self.spec.capabilities.leader.is_some();
+        let has_leader = self.spec.policy.initial_leader().is_some();
 
         self.absent.rates.clear();
         let mut is_steady = true;
@@ -202,7 +202,7 @@ impl NamespaceState<'_> {
         let Some(sample) = &trial.sample else {
             return Vec::new();
         };
-        let logs_reads = self.spec.capabilities.coupled == Some(Coupling::Ordered);
+        let logs_reads = self.spec.policy.coupling() == Some(Coupling::Ordered);
 
         let mut shares = Vec::new();
         for &population in &self.spec.populations {

@@ -116,7 +116,7 @@ impl NamespaceState<'_> {
     /// Whether reads share confirmations of the leadership.
     #[inline]
     pub(crate) fn shares_confirmations(&self) -> bool {
-        self.spec.capabilities.coupled == Some(Coupling::SharedConfirmations)
+        self.spec.policy.coupling() == Some(Coupling::SharedConfirmations)
     }
 
     /// The member at which a request may wait for a confirmation; `None` if it needs no shared

@@ -194,7 +194,7 @@ impl NamespaceState<'_> {
             Some(Loss::Promotion) => Cause::Promotion,
             Some(Loss::Disk | Loss::Wipe) => Cause::LostWrite,
             // Such a read waits for a replica that is further behind than it asks for.
-            None if self.spec.capabilities.coupled == Some(Coupling::Past) => Cause::PastRead,
+            None if self.spec.policy.coupling() == Some(Coupling::Past) => Cause::PastRead,
             None => Cause::ReplicaBehind,
         }
     }

@@ -117,7 +117,7 @@ impl NamespaceState<'_> {
     /// Whether the leader at a location refuses writes, because it has been cut off for too long.
     #[inline]
     pub(crate) fn is_fenced(&self, at: LocationIx, now: Time) -> bool {
-        if let Some(after) = self.spec.capabilities.fence_after
+        if let Some(after) = self.spec.policy.fence_after()
             && let Some(leader) = self.leader_for(at)
             && let Some(since) = self.membership[leader].cut_off_since()
         {
@@ -177,7 +177,7 @@ impl NamespaceState<'_> {
     #[inline]
     fn lease_expiry(&self) -> Option<Time> {
         let since = self.membership.leadership.without_majority_since()?;
-        let lease = self.spec.capabilities.election?.lease?;
+        let lease = self.spec.policy.election()?.lease?;
         Some(since + lease)
     }
 }

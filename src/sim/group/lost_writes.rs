@@ -199,7 +199,7 @@ impl NamespaceState<'_> {
     /// Whether some voter is sure to have each committed write in its log: a majority has stored
     /// it, and fewer have lost their disks.
     fn has_committed_log(&self) -> bool {
-        let Some(rules) = self.spec.capabilities.election else {
+        let Some(rules) = self.spec.policy.election() else {
             return false;
         };
 

@@ -231,7 +231,7 @@ mod tests {
                 .retain(|stream| stream.location == LocationIx(0));
             case.populations[0].access_delay = None;
             case.namespaces[0].edge = None;
-            if case.namespaces[0].policy.capabilities().reads != ReadPath::Local {
+            if case.namespaces[0].policy.read_path() != ReadPath::Local {
                 continue;
             }
             let trial = Trial::new(&case, 0, &|_| true);

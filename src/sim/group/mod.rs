@@ -267,7 +267,7 @@ impl<'a> NamespaceState<'a> {
     /// The leader of the current term, if the policy has one.
     #[inline]
     pub(crate) fn leader(&self) -> Option<ReplicaIx> {
-        self.placement.leader.or(self.spec.capabilities.leader)
+        self.placement.leader.or(self.spec.policy.initial_leader())
     }
 
     #[inline]
@@ -386,8 +386,8 @@ fn initial_replicas(trial: &Trial, index: NamespaceIx) -> Replicas {
         .case
         .clients(index)
         .any(Population::has_position_token);
-    if let Some(leader) = spec.capabilities.leader
-        && (spec.capabilities.uses_log || has_tokens)
+    if let Some(leader) = spec.policy.initial_leader()
+        && (spec.policy.uses_log() || has_tokens)
     {
         replicas = replicas.with_log(leader);
     }
@@ -405,7 +405,7 @@ fn initial_replicas(trial: &Trial, index: NamespaceIx) -> Replicas {
 
 /// Whether the replicas of a namespace always answer with the latest committed write.
 fn has_fresh_replicas(spec: &Namespace) -> bool {
-    spec.capabilities.reads_are_fresh
+    spec.policy.reads_are_fresh()
         && !spec.has_faults
         && spec.change_stream.is_none()
         && matches!(spec.conflicts, ConflictsSpec::Arrival)

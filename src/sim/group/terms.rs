@@ -132,7 +132,7 @@ impl NamespaceState<'_> {
     pub(crate) fn leader_for(&self, location: LocationIx) -> Option<ReplicaIx> {
         self.placement
             .leader_for(location)
-            .or(self.spec.capabilities.leader)
+            .or(self.spec.policy.initial_leader())
     }
 
     /// The version of a replica without the writes that the current history lacks.

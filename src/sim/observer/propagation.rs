@@ -46,7 +46,7 @@ impl Trial<'_> {
 
         // If reads are fresh from the commit on, later replicas change no threshold.
         let has_reached_all = !followed.applied.contains(&Time::NEVER);
-        let is_complete = has_reached_all || namespace.capabilities.reads_are_fresh;
+        let is_complete = has_reached_all || namespace.policy.reads_are_fresh();
         if is_complete && draws_thresholds(namespace) {
             self.draw_thresholds(namespace, followed, &mut tally.thresholds);
         }
@@ -70,7 +70,7 @@ impl Trial<'_> {
 
         // The leader applies a write first. Beyond the bounds, no replica answers without it.
         let first_applied = followed.applied.iter().min();
-        let deadline = match (first_applied, namespace.capabilities.max_age) {
+        let deadline = match (first_applied, namespace.policy.max_age()) {
             (Some(&applied), Some(max_age)) => applied + max_age,
             _ => Time::NEVER,
         };
@@ -118,7 +118,7 @@ impl Trial<'_> {
 /// replicas, and depend on delays alone. If it has isolated writes, only those yield thresholds.
 fn draws_thresholds(namespace: &Namespace) -> bool {
     let reads_in_one_step = matches!(
-        namespace.capabilities.reads,
+        namespace.policy.read_path(),
         ReadPath::Collected | ReadPath::Local
     );
 

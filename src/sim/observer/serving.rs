@@ -242,7 +242,7 @@ impl Inspection<'_, '_> {
     /// without any event; [`Time::NEVER`] if it does not.
     fn answer_of_store(&self, sender: LocationIx) -> (WorstAnswer, Time) {
         let mut answer = self.answer_of_replicas(sender);
-        let mut max_age = self.namespace.spec.capabilities.max_age;
+        let mut max_age = self.namespace.spec.policy.max_age();
 
         // A read of the past misses a recent write, whatever its replica holds.
         if let Some(age) = self.namespace.spec.policy.age_of_reads() {

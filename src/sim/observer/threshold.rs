@@ -31,7 +31,7 @@ struct Response {
 impl ThresholdCalculator {
     pub(super) fn new(namespace: &Namespace) -> ThresholdCalculator {
         ThresholdCalculator {
-            reads_locally: namespace.capabilities.reads == ReadPath::Local,
+            reads_locally: namespace.policy.read_path() == ReadPath::Local,
             responses: Vec::new(),
         }
     }

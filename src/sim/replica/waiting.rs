@@ -108,7 +108,7 @@ impl World<'_> {
     /// Wakes the throttled writes that wait for a replica on which their primary no longer counts.
     fn release_writes(&mut self, namespace: NamespaceIx, replica: ReplicaIx) {
         let state = &mut self.namespaces[namespace];
-        if state.spec.capabilities.coupled != Some(Coupling::Waits) {
+        if state.spec.policy.coupling() != Some(Coupling::Waits) {
             return;
         }
 

@@ -366,5 +366,5 @@ fn asks_one_replica(spec: &Namespace, exchange: &Exchange) -> bool {
     spec.policy
         .route_of(exchange, &spec.placement)
         .for_each_asked(|_| asked += 1);
-    spec.capabilities.reads == ReadPath::Collected && asked == 1
+    spec.policy.read_path() == ReadPath::Collected && asked == 1
 }

@@ -8,7 +8,7 @@ use edgelag_base::{LocationIx, NamespaceIx, Span};
 use edgelag_model::case::{Case, Measure, MetricName};
 use edgelag_model::conflicts::UpdatesSpec;
 use edgelag_model::network::Leg;
-use edgelag_model::replication::Policy;
+use edgelag_model::replication::PolicyKind;
 use edgelag_model::workload::OpKind;
 
 use super::clients::{PoissonClients, key_classes};
@@ -28,7 +28,7 @@ const OVERWRITTEN: Formula = Formula {
 /// The values of a namespace; `None` if the formulas do not describe it.
 pub(super) fn expected(case: &Case, index: NamespaceIx) -> Option<Vec<Expected>> {
     let namespace = &case.namespaces[index];
-    let is_plain = matches!(namespace.policy, Policy::Single(_))
+    let is_plain = matches!(namespace.policy.kind(), PolicyKind::Single(_))
         && namespace.placement.count() == 1
         && matches!(namespace.updates, UpdatesSpec::ReadThenWrite)
         && namespace.edge.is_none()

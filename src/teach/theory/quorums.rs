@@ -7,7 +7,7 @@ use edgelag_base::math::{exp, ln};
 use edgelag_base::{LocationIx, NamespaceIx};
 use edgelag_model::case::{Case, Measure, MetricName, Namespace, Stat};
 use edgelag_model::network::Leg;
-use edgelag_model::replication::{Policy, QuorumSizes};
+use edgelag_model::replication::{PolicyKind, QuorumSizes};
 use edgelag_model::workload::OpKind;
 
 use super::clients::PoissonClients;
@@ -87,7 +87,7 @@ struct Quorums {
 impl Quorums {
     fn of(case: &Case, index: NamespaceIx) -> Option<Quorums> {
         let namespace = &case.namespaces[index];
-        let Policy::Quorum(quorum) = &namespace.policy else {
+        let PolicyKind::Quorum(quorum) = namespace.policy.kind() else {
             return None;
         };
         let sizes = quorum.classical_sizes()?;

@@ -146,7 +146,7 @@ impl Case {
                 let quota = namespace.quota.filter(QuotaSpec::limits_partitions);
                 steps.any(|step| step.key.of > 1) || quota.is_some_and(|it| it.partitions > 1)
             }
-            Dependence::LogToken => namespace.capabilities.leader.is_some(),
+            Dependence::LogToken => namespace.policy.initial_leader().is_some(),
             Dependence::RetryBudget => namespace.may_fail,
             // The simulation makes up for absent reads in the log if it knows their rate.
             Dependence::ReadsInLog => omission == Omission::HotReads || namespace.has_caches(),
@@ -234,7 +234,7 @@ impl Case {
 
         let namespace = &self.namespaces[index];
         let clients = self.clients(index);
-        let logs_reads = namespace.capabilities.coupled == Some(Coupling::Ordered);
+        let logs_reads = namespace.policy.coupling() == Some(Coupling::Ordered);
         let mean_rate: f64 = if logs_reads {
             clients.map(Population::operations_per_second).sum()
         } else {
@@ -263,9 +263,9 @@ impl Case {
     /// The typical time from the leader to the nearest replica that forwards a write, or to the one
     /// whose vote completes a majority; `None` if the leader waits for no other replica.
     fn awaited_trip(&self, namespace: &Namespace) -> Option<Span> {
-        let capabilities = &namespace.capabilities;
-        let rank = match capabilities.election {
-            Some(election) if !capabilities.relays => election.majority() - 1,
+        let policy = &namespace.policy;
+        let rank = match policy.election() {
+            Some(election) if !policy.relays() => election.majority() - 1,
             _ => 1,
         };
         if rank == 0 {
@@ -273,7 +273,7 @@ impl Case {
         }
 
         let placement = &namespace.placement;
-        let from = placement.at[capabilities.leader.unwrap_or(ReplicaIx(0))];
+        let from = placement.at[policy.initial_leader().unwrap_or(ReplicaIx(0))];
         let to = placement.at[*placement.nearest[from].get(rank)?];
         Some(self.network.median_delay(Leg::WriteRequest, from, to))
     }
@@ -290,7 +290,7 @@ impl Case {
 
         // Otherwise positions matter only to a replica that is further behind than a limit.
         let needed = self.usual_longest_lag(namespace).as_secs_f64() / SAFE_SHARE;
-        let age = policy.age_of_reads().or(namespace.capabilities.max_age);
+        let age = policy.age_of_reads().or(namespace.policy.max_age());
         if age.is_some_and(|age| age.as_secs_f64() < needed) {
             return true;
         }
@@ -305,7 +305,7 @@ impl Case {
     /// The time after which nearly every write has reached all replicas that are connected.
     fn usual_longest_lag(&self, namespace: &Namespace) -> Span {
         let policy = &namespace.policy;
-        if namespace.capabilities.relays {
+        if namespace.policy.relays() {
             return Span::MAX;
         }
 

@@ -15,7 +15,7 @@ use crate::replication::replica_set::ReplicaSet;
 
 /// A partition of all replicas into regions, and which of them a write waits for.
 #[derive(Clone, Debug)]
-pub(super) struct Regions {
+pub(crate) struct Regions {
     /// The replicas of each region.
     members: Vec<ReplicaSet>,
     /// Whether a write needs a quorum in each region, or only in the coordinator's region.
@@ -24,7 +24,7 @@ pub(super) struct Regions {
 
 impl Regions {
     /// Groups the replicas as the scenario specifies; by default, each location is a region.
-    pub(super) fn new(
+    pub(crate) fn new(
         spec: &QuorumSpec,
         placement: &Placement,
         find_location: FindLocation,
@@ -66,11 +66,11 @@ impl Regions {
 
     /// The replicas in a coordinator's region. A coordinator belongs to the region of its nearest
     /// replica.
-    pub(super) fn local_region(&self, exchange: &Exchange, placement: &Placement) -> ReplicaSet {
+    pub(crate) fn local_region(&self, exchange: &Exchange, placement: &Placement) -> ReplicaSet {
         self.region_of(placement.nearest_to(exchange.coordinator, exchange.rng_stream))
     }
 
-    fn region_of(&self, replica: ReplicaIx) -> ReplicaSet {
+    pub(crate) fn region_of(&self, replica: ReplicaIx) -> ReplicaSet {
         let region = self.members.iter().find(|region| region.contains(replica));
         *region.expect("every replica is in a region")
     }

@@ -35,7 +35,7 @@ enum Connection {
 impl NamespaceState<'_> {
     /// Starts the catch-up of a replica that is up again, if the policy resends missed writes.
     pub(super) fn begin_catch_up(&mut self, context: &mut Context, replica: ReplicaIx) {
-        if !self.spec.capabilities.resends_missed {
+        if !self.spec.policy.resends_missed() {
             return;
         }
 
@@ -44,7 +44,7 @@ impl NamespaceState<'_> {
         }
         self.membership[replica].reconnect(context.now());
 
-        if self.is_source(replica) || self.spec.capabilities.relays {
+        if self.is_source(replica) || self.spec.policy.relays() {
             // It may have kept writes from the others, so they ask as well.
             for requester in self.placement.replicas() {
                 self.request_missed(context, requester, Connection::Closed);
@@ -93,7 +93,7 @@ impl NamespaceState<'_> {
     /// Lets replicas request the writes that they may have missed over links that have recovered,
     /// if the policy resends them. The others must not ask: the response would overtake their lag.
     pub(super) fn request_missed_over(&mut self, context: &mut Context, links: &LinkEnds) {
-        if !self.spec.has_faults || !self.spec.capabilities.resends_missed {
+        if !self.spec.has_faults || !self.spec.policy.resends_missed() {
             return;
         }
 
@@ -183,7 +183,7 @@ impl NamespaceState<'_> {
     /// key; otherwise only the newest one is sent.
     fn count_writes(&self, context: &Context, replica: ReplicaIx, missed: &[MissedWrite]) -> u64 {
         let weight = |write: &MissedWrite| context.trial.stratum_size(self.index, write.key);
-        let replays_log = self.spec.capabilities.orders_writes && self.clocks.is_none();
+        let replays_log = self.spec.policy.orders_writes() && self.clocks.is_none();
         if !replays_log {
             return missed.iter().map(weight).sum();
         }
@@ -218,7 +218,7 @@ impl NamespaceState<'_> {
 
         let must_wait = self.spec.has_faults
             && matches!(message, Message::Store | Message::Apply)
-            && self.spec.capabilities.orders_writes
+            && self.spec.policy.orders_writes()
             && self.membership[replica].is_behind();
         if must_wait {
             self.membership.hold_back(HeldBackWrite {

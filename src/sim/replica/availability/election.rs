@@ -52,7 +52,7 @@ impl NamespaceState<'_> {
     /// Starts an election if the leader is down, cut off or cannot reach a majority, and cancels
     /// one if it has recovered.
     pub(super) fn elect_if_needed(&mut self, context: &mut Context) {
-        let Some(rules) = self.spec.capabilities.election else {
+        let Some(rules) = self.spec.policy.election() else {
             return;
         };
         let Some(leader) = self.leader() else {
@@ -133,7 +133,7 @@ impl NamespaceState<'_> {
     /// The replica that leads after an election that ends now; `None` if the candidate has failed.
     /// An external service chooses only now.
     fn winner(&self, context: &mut Context, candidate: ReplicaIx) -> Option<ReplicaIx> {
-        if !self.spec.capabilities.promotes() {
+        if !self.spec.policy.promotes() {
             return self.can_lead(context, candidate).then_some(candidate);
         }
 
@@ -156,7 +156,7 @@ impl NamespaceState<'_> {
     /// Whether faults prevent a replica from reaching a majority of the voters. Never, if there are
     /// no votes.
     fn lacks_majority(&self, context: &Context, replica: ReplicaIx) -> bool {
-        match self.spec.capabilities.election {
+        match self.spec.policy.election() {
             Some(rules) if !rules.is_promotion() => {
                 self.reachable_voters(context, replica, rules).count() < rules.majority()
             }

@@ -110,8 +110,8 @@ impl<'a> World<'a> {
 
     /// Whether the replicas of a namespace that a fault takes down lose their data.
     fn destroys_data(&self, effect: &FaultEffect, namespace: NamespaceIx) -> bool {
-        let capabilities = &self.namespaces[namespace].spec.capabilities;
-        effect.loses_disk() && !capabilities.survives_lost_disks
+        let policy = &self.namespaces[namespace].spec.policy;
+        effect.loses_disk() && !policy.survives_lost_disks()
     }
 
     /// Applies a fault of sites to the coordinators and replicas that a namespace has there.

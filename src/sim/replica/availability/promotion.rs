@@ -11,8 +11,8 @@ use crate::group::NamespaceState;
 impl NamespaceState<'_> {
     /// Records which replicas are cut off, after a link has failed or recovered.
     pub(super) fn update_cut_off(&mut self, context: &Context) {
-        let capabilities = &self.spec.capabilities;
-        if !capabilities.promotes() && capabilities.fence_after.is_none() {
+        let policy = &self.spec.policy;
+        if !policy.promotes() && policy.fence_after().is_none() {
             return;
         }
 

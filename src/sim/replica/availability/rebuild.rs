@@ -17,7 +17,7 @@ impl NamespaceState<'_> {
     /// Lets a primary continue without the data that it has lost, if the policy does so. Returns
     /// whether it does.
     pub(super) fn return_empty(&mut self, context: &mut Context, replica: ReplicaIx) -> bool {
-        let wipes = self.spec.capabilities.wipes_backups && self.leader() == Some(replica);
+        let wipes = self.spec.policy.wipes_backups() && self.leader() == Some(replica);
         if wipes {
             self.membership[replica].end_rebuild();
             self.begin_term(context, replica, Loss::Wipe);

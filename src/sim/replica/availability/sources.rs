@@ -63,7 +63,7 @@ impl NamespaceState<'_> {
         let joins = |one, other| links.affects(one, other) || links.affects(other, one);
         let joins_replica = |one| at.iter().any(|&other| joins(one, other));
 
-        if self.spec.capabilities.relays {
+        if self.spec.policy.relays() {
             return at.iter().any(|&relay| joins_replica(relay));
         }
         if let Some(leader) = self.leader_of(replica) {
@@ -85,7 +85,7 @@ impl NamespaceState<'_> {
         let sources = self.within_reach(context, leader);
         let mut inherited = self.missing_from(leader, &sources);
 
-        let election = self.spec.capabilities.election;
+        let election = self.spec.policy.election();
         if election.is_some_and(|rules| !rules.is_promotion()) {
             let mut logged = std::mem::take(&mut self.membership.only_in_logs);
             for other in self.placement.replicas() {

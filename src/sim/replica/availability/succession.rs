@@ -96,7 +96,7 @@ impl NamespaceState<'_> {
     /// The latest term of the old and new primaries that a location reaches. All locations know of
     /// an elected leader, since its predecessor can commit nothing without a majority anyway.
     fn latest_term_known_at(&self, context: &Context, location: LocationIx) -> Term {
-        let election = self.spec.capabilities.election;
+        let election = self.spec.policy.election();
         let has_votes = election.is_some_and(|rules| !rules.is_promotion());
         let reaches = |leader: ReplicaIx| {
             let faults = context.faults.as_ref();

@@ -1,0 +1,215 @@
+//! Reads that ask several replicas and wait for the first R responses, with optional hedging and
+//! read repair.
+
+use edgelag_base::{ReplicaIx, Time, Version};
+
+use super::context::PolicyContext;
+use super::custom::Custom;
+use super::effect::{Message, Participant, Timer};
+use super::exchange::Exchange;
+use super::placement::Placement;
+use super::pool::{ReplicaPool, Selection};
+use super::quorum::ReadRepair;
+use super::read_plan::ReadPath;
+use crate::hedge_delay::HedgeAfter;
+
+/// A read that returns the newest version among the first responses.
+#[derive(Clone, Debug)]
+pub(super) struct FirstOf {
+    pub(super) asked: Asked,
+    pub(super) repair: ReadRepair,
+}
+
+/// Which replicas a read asks, and how many of them must respond.
+#[derive(Clone, Debug)]
+pub(super) enum Asked {
+    /// A selection from a pool, plus one more replica if the read takes longer than `hedge`.
+    Pool {
+        pool: ReplicaPool,
+        selection: Selection,
+        hedge: Option<HedgeAfter>,
+    },
+    /// A custom policy decides for each read.
+    Custom(Custom),
+}
+
+/// What follows from the plan without sending messages.
+impl FirstOf {
+    #[inline]
+    pub(super) fn path(&self) -> ReadPath {
+        let may_ask_others = match &self.asked {
+            Asked::Pool { pool, hedge, .. } => pool.sloppy || hedge.is_some(),
+            Asked::Custom(_) => false,
+        };
+
+        if may_ask_others || self.repair == ReadRepair::Blocking {
+            ReadPath::AfterStep
+        } else {
+            ReadPath::Collected
+        }
+    }
+
+    #[inline]
+    pub(super) fn repairs(&self) -> bool {
+        self.repair != ReadRepair::None
+    }
+
+    #[inline]
+    pub(super) fn hedge(&self) -> Option<HedgeAfter> {
+        match self.asked {
+            Asked::Pool { hedge, .. } => hedge,
+            Asked::Custom(_) => None,
+        }
+    }
+
+    /// See [`Route::for_each_asked`](super::Route::for_each_asked).
+    #[inline]
+    pub(super) fn for_each_asked(
+        &self,
+        read: &Exchange,
+        placement: &Placement,
+        ask: impl FnMut(ReplicaIx),
+    ) -> u16 {
+        match &self.asked {
+            Asked::Pool {
+                pool, selection, ..
+            } => {
+                pool.select(*selection, read, placement, ask);
+                selection.needed
+            }
+            Asked::Custom(custom) => custom.read_quorum(read, placement).for_each(ask),
+        }
+    }
+
+    /// See [`Route::for_each_candidate`](super::Route::for_each_candidate).
+    pub(super) fn for_each_candidate(
+        &self,
+        read: &Exchange,
+        placement: &Placement,
+        visit: impl FnMut(ReplicaIx),
+    ) -> u16 {
+        match &self.asked {
+            Asked::Pool {
+                pool,
+                selection,
+                hedge,
+            } => {
+                pool.for_each_candidate(*selection, hedge.is_some(), read, placement, visit);
+                selection.needed
+            }
+            Asked::Custom(custom) => custom.candidates(read, placement).for_each(visit),
+        }
+    }
+}
+
+/// The messages of a read.
+impl FirstOf {
+    pub(super) fn begin(&self, read: &mut Exchange, context: &mut PolicyContext) {
+        let placement = context.placement;
+        let needed = self.for_each_asked(read, placement, |home| {
+            let replica = match &self.asked {
+                Asked::Pool { pool, .. } => pool.home_or_stand_in(home, read, placement),
+                Asked::Custom(_) => home,
+            };
+            context.send_to(replica, Message::Read);
+        });
+        read.set_needed_responses(needed);
+
+        if let Some(hedge) = self.hedge()
+            && let Some(delay) = context.read_latencies.hedge_delay(read.coordinator, hedge)
+        {
+            context.start_timer(Timer::Hedge, delay);
+        }
+    }
+
+    pub(super) fn receive(
+        &self,
+        at: Participant,
+        message: Message,
+        read: &mut Exchange,
+        context: &mut PolicyContext,
+    ) {
+        if let Participant::Replica(replica) = at {
+            context.serve(replica, message, read);
+            return;
+        }
+
+        match message {
+            Message::ReadReply {
+                by,
+                version,
+                read_at,
+            } => self.receive_read_reply(by, version, read_at, read, context),
+            Message::Stored { by } => self.receive_repair_ack(by, read, context),
+            Message::Timer(Timer::Hedge) => self.send_hedged_read(read, context),
+            // A read causes no other messages.
+            _ => {}
+        }
+    }
+
+    /// Asks one more replica, unless the read already has its R responses.
+    fn send_hedged_read(&self, read: &Exchange, context: &mut PolicyContext) {
+        if read.responses < read.needed_responses()
+            && let Asked::Pool {
+                pool, selection, ..
+            } = &self.asked
+            && let Some(replica) = pool.hedge_target(*selection, read, context.placement)
+        {
+            context.send_to(replica, Message::Read);
+        }
+    }
+
+    /// Handles a replica's response to a read. The R-th response answers the client, unless a
+    /// blocking repair must come first.
+    fn receive_read_reply(
+        &self,
+        by: ReplicaIx,
+        version: Version,
+        read_at: Time,
+        read: &mut Exchange,
+        context: &mut PolicyContext,
+    ) {
+        // A replica that a hedged read has asked twice counts once.
+        if read.responded.contains(by) {
+            return;
+        }
+
+        let needed = read.needed_responses();
+
+        // After the first R responses, only asynchronous repair has a use for more.
+        let is_late = read.responses >= needed;
+        if is_late && self.repair != ReadRepair::Asynchronous {
+            return;
+        }
+
+        read.add_response(by, version, read_at, &mut context.replicas);
+        if read.responses < needed {
+            return;
+        }
+
+        match self.repair {
+            ReadRepair::None => context.reply_collected(read),
+            ReadRepair::Asynchronous => {
+                context.repair_outdated(read);
+                read.mark_repaired();
+                if !is_late {
+                    context.reply_collected(read);
+                }
+            }
+            ReadRepair::Blocking if read.outdated_replicas().is_empty() => {
+                context.reply_collected(read);
+            }
+            ReadRepair::Blocking => context.repair_outdated(read),
+        }
+    }
+
+    /// Handles the acknowledgement of a read repair. With blocking repair, the last acknowledgement
+    /// triggers the reply to the client.
+    fn receive_repair_ack(&self, by: ReplicaIx, read: &mut Exchange, context: &mut PolicyContext) {
+        read.needs_no_store.insert(by);
+
+        if self.repair == ReadRepair::Blocking && read.outdated_replicas().is_empty() {
+            context.reply_collected(read);
+        }
+    }
+}

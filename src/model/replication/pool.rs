@@ -1,0 +1,422 @@
+//! The replicas that a coordinator can ask for a key, and how it selects among them.
+
+use rand::RngExt;
+
+use edgelag_base::{KeyId, ReplicaIx};
+
+use super::exchange::Exchange;
+use super::homes::Homes;
+use super::placement::Placement;
+use super::quorum::{ReadsTo, Regions};
+use super::replica_set::ReplicaSet;
+use super::sampling::SelectionSampler;
+
+/// The replicas that a coordinator can ask: the key's home replicas, or those in its own region.
+#[derive(Clone, Debug)]
+pub(super) struct ReplicaPool {
+    /// The number of home replicas per key.
+    pub(super) n: u16,
+    /// `None` if the responses of all replicas count alike.
+    pub(super) regions: Option<Regions>,
+    /// Whether a stand-in replaces a home replica that is known to be down.
+    pub(super) sloppy: bool,
+    /// Whether there are more replicas than copies, and different keys have different home
+    /// replicas.
+    pub(super) has_ring: bool,
+}
+
+/// Which replicas of a pool a read asks.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Selection {
+    pub(super) reads_to: ReadsTo,
+    /// The number of responses that the read waits for, 1 or more.
+    pub(super) needed: u16,
+}
+
+impl ReplicaPool {
+    /// A pool in which every replica stores every key.
+    pub(super) fn all(replica_count: u16) -> ReplicaPool {
+        ReplicaPool {
+            n: replica_count,
+            regions: None,
+            sloppy: false,
+            has_ring: false,
+        }
+    }
+
+    /// The home replicas of a key. In a sloppy quorum, all keys have the same home replicas.
+    #[inline]
+    pub(super) fn homes(&self, key: KeyId, placement: &Placement) -> Homes {
+        if self.has_ring {
+            Homes::on_ring(key, self.n, placement.count())
+        } else {
+            Homes::first(self.n)
+        }
+    }
+
+    /// The stand-in for a home replica of a sloppy quorum. The replicas after the first N are the
+    /// stand-ins, assigned round-robin: with N = 3 of 5 replicas, the homes 0, 1 and 2 have the
+    /// stand-ins 3, 4 and 3.
+    pub(super) fn stand_in(&self, home: ReplicaIx, placement: &Placement) -> ReplicaIx {
+        let stand_in_count = placement.count() - self.n;
+        ReplicaIx(self.n + home.0 % stand_in_count)
+    }
+
+    /// The home replica, or its stand-in if the quorum is sloppy and the home replica is known to
+    /// be down.
+    pub(super) fn home_or_stand_in(
+        &self,
+        home: ReplicaIx,
+        exchange: &Exchange,
+        placement: &Placement,
+    ) -> ReplicaIx {
+        if self.sloppy && placement.is_known_down(exchange.coordinator, home) {
+            self.stand_in(home, placement)
+        } else {
+            home
+        }
+    }
+
+    /// The region to which a read is confined; `None` without regions.
+    #[inline]
+    fn region_of(&self, read: &Exchange, placement: &Placement) -> Option<ReplicaSet> {
+        let regions = self.regions.as_ref()?;
+        Some(regions.local_region(read, placement))
+    }
+
+    /// The replicas that a read confined to `region` can ask, nearest first.
+    #[inline]
+    fn readable_replicas(
+        &self,
+        region: Option<ReplicaSet>,
+        read: &Exchange,
+        placement: &Placement,
+    ) -> impl Iterator<Item = ReplicaIx> + Clone {
+        let homes = self.homes(read.key, placement);
+
+        placement.nearest_first(
+            read.coordinator,
+            read.rng_stream,
+            move |replica| match region {
+                Some(region) => region.contains(replica),
+                None => homes.contains(replica),
+            },
+        )
+    }
+
+    /// Calls `choose` for `needed` random home replicas in the coordinator's region; all subsets
+    /// are equally likely. Replicas that the coordinator knows to be down are chosen only if too
+    /// few replicas are up.
+    pub(super) fn choose_random_homes(
+        &self,
+        needed: u16,
+        exchange: &Exchange,
+        placement: &Placement,
+        mut choose: impl FnMut(ReplicaIx),
+    ) {
+        let region = self.region_of(exchange, placement);
+        let homes = self
+            .homes(exchange.key, placement)
+            .iter()
+            .filter(|&home| region.is_none_or(|region| region.contains(home)));
+        let is_down = |home| placement.is_known_down(exchange.coordinator, home);
+
+        let down = homes.clone().filter(|&home| is_down(home)).count() as u16;
+        let up = homes.clone().count() as u16 - down;
+        let mut among_up = SelectionSampler {
+            needed: needed.min(up),
+            remaining: up,
+        };
+        let mut among_down = SelectionSampler {
+            needed: needed.saturating_sub(up),
+            remaining: down,
+        };
+
+        let mut rng = exchange.rng_stream.rng();
+        for home in homes {
+            let sampler = if is_down(home) {
+                &mut among_down
+            } else {
+                &mut among_up
+            };
+            if sampler.chooses_next(&mut rng) {
+                choose(home);
+            }
+        }
+    }
+
+    /// Calls `ask` for each home replica that a read selects, in the order of its requests.
+    #[inline]
+    pub(super) fn select(
+        &self,
+        selection: Selection,
+        read: &Exchange,
+        placement: &Placement,
+        ask: impl FnMut(ReplicaIx),
+    ) {
+        let Selection { reads_to, needed } = selection;
+        let region = self.region_of(read, placement);
+
+        match (reads_to, region) {
+            // If responses arrive at the same instant, the replica that was asked first wins.
+            (ReadsTo::All, _) if placement.has_ties() => {
+                self.readable_replicas(region, read, placement)
+                    .for_each(ask);
+            }
+            (ReadsTo::All, Some(region)) => region.iter().for_each(ask),
+            (ReadsTo::All, None) => self.homes(read.key, placement).iter().for_each(ask),
+            (ReadsTo::Nearest, _) => {
+                let readable = self.readable_replicas(region, read, placement);
+                readable.take(usize::from(needed)).for_each(ask);
+            }
+            (ReadsTo::Random, _) => self.choose_random_homes(needed, read, placement, ask),
+        }
+    }
+
+    /// The replica that receives a hedged request: the nearest available one that the read has not
+    /// asked yet, or a random one with [`ReadsTo::Random`].
+    pub(super) fn hedge_target(
+        &self,
+        selection: Selection,
+        read: &Exchange,
+        placement: &Placement,
+    ) -> Option<ReplicaIx> {
+        let mut asked = ReplicaSet::EMPTY;
+        self.select(selection, read, placement, |home| asked.insert(home));
+
+        let mut spares = self
+            .readable_replicas(self.region_of(read, placement), read, placement)
+            .filter(|&home| !asked.contains(home) && self.is_available(home, read, placement));
+        let count = spares.clone().count();
+
+        let position = if selection.reads_to == ReadsTo::Random && count > 0 {
+            read.rng_stream.named("hedge").rng().random_range(0..count)
+        } else {
+            0
+        };
+        Some(self.home_or_stand_in(spares.nth(position)?, read, placement))
+    }
+
+    /// Whether the coordinator believes that a home replica or its stand-in is up.
+    fn is_available(&self, home: ReplicaIx, read: &Exchange, placement: &Placement) -> bool {
+        let replica = self.home_or_stand_in(home, read, placement);
+        !placement.is_known_down(read.coordinator, replica)
+    }
+}
+
+/// What a read can select under any random stream.
+impl ReplicaPool {
+    /// Visits each replica that could receive a request for this read, once.
+    pub(super) fn for_each_candidate(
+        &self,
+        selection: Selection,
+        hedges: bool,
+        read: &Exchange,
+        placement: &Placement,
+        mut visit: impl FnMut(ReplicaIx),
+    ) {
+        // Only stand-ins and regions cause duplicates, and with either, all replicas fit in a set.
+        let mut visited = ReplicaSet::EMPTY;
+        let mut visit_region = |region| {
+            let readable = self.readable_replicas(region, read, placement);
+            let reach = self.reach(selection, readable.clone(), read, placement);
+
+            for home in readable {
+                let rank = selection.rank(home, read, placement);
+                let is_spare =
+                    hedges && rank <= reach.hedged && self.is_available(home, read, placement);
+                let replica = self.home_or_stand_in(home, read, placement);
+                if (rank <= reach.initial || is_spare) && !visited.contains(replica) {
+                    visited.insert(replica);
+                    visit(replica);
+                }
+            }
+        };
+
+        match &self.regions {
+            None => visit_region(None),
+            Some(regions) => {
+                for &nearest in placement.equally_near(read.coordinator) {
+                    visit_region(Some(regions.region_of(nearest)));
+                }
+            }
+        }
+    }
+
+    /// How far a read can get among the `readable` replicas, which are sorted nearest first.
+    fn reach(
+        &self,
+        selection: Selection,
+        readable: impl Iterator<Item = ReplicaIx> + Clone,
+        read: &Exchange,
+        placement: &Placement,
+    ) -> Reach {
+        let needed = usize::from(selection.needed);
+        let rank = |home| selection.rank(home, read, placement);
+
+        match selection.reads_to {
+            ReadsTo::All | ReadsTo::Random => {
+                let preferred = readable.filter(|&home| rank(home) == 0).count();
+                Reach {
+                    initial: u16::from(preferred < needed),
+                    hedged: u16::MAX,
+                }
+            }
+            ReadsTo::Nearest => {
+                let ranks = readable.clone().map(rank);
+                let initial = ranks.clone().nth(needed - 1).unwrap_or(u16::MAX);
+                let nearer = ranks.filter(|&rank| rank < initial).count();
+
+                // A hedged request goes farthest if the initial requests have used up as many of
+                // the available replicas in the last tie as they can.
+                let hedged = readable
+                    .filter(|&home| self.is_available(home, read, placement))
+                    .map(rank)
+                    .filter(|&rank| rank >= initial)
+                    .enumerate()
+                    .find(|&(used, rank)| rank > initial || nearer + used >= needed)
+                    .map_or(initial, |(_, rank)| rank);
+                Reach { initial, hedged }
+            }
+        }
+    }
+}
+
+/// The highest [`Selection::rank`] that the initial requests and a hedged request can go to.
+struct Reach {
+    initial: u16,
+    hedged: u16,
+}
+
+impl Selection {
+    /// Lower for the replicas that a read prefers. Chance decides among those of equal rank.
+    fn rank(self, home: ReplicaIx, read: &Exchange, placement: &Placement) -> u16 {
+        match self.reads_to {
+            ReadsTo::All => 0,
+            ReadsTo::Nearest => placement.rank(read.coordinator, home),
+            ReadsTo::Random => u16::from(placement.is_known_down(read.coordinator, home)),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use edgelag_base::{LocationIx, Rng, RngStream, Time};
+
+    use super::*;
+    use crate::replication::asker::{Asker, Destination};
+    use crate::replication::exchange::ExchangeKind;
+
+    const REPLICAS: u16 = 6;
+    const COORDINATOR: LocationIx = LocationIx(0);
+
+    /// One replica per location, with many ties. A quarter of them are down.
+    fn random_placement(rng: &mut Rng) -> Placement {
+        let distances: Vec<u8> = (0..REPLICAS).map(|_| rng.random_range(0..4)).collect();
+        let mut nearest: Vec<_> = (0..REPLICAS).map(ReplicaIx).collect();
+        nearest.sort_by_key(|&replica| distances[replica]);
+        let locations = (0..distances.len())
+            .map(LocationIx::from_position)
+            .collect();
+        let healthy = Placement::new(locations, vec![nearest], |_, a, b| {
+            distances[a] == distances[b]
+        });
+
+        let down_since: Vec<_> = (0..REPLICAS)
+            .map(|_| {
+                if rng.random_bool(0.25) {
+                    Time::ZERO
+                } else {
+                    Time::NEVER
+                }
+            })
+            .collect();
+        let mut placement = healthy.clone();
+        placement.avoid(COORDINATOR, &healthy, |replica| {
+            down_since[replica] != Time::NEVER
+        });
+        placement.down_since = vec![down_since];
+        placement
+    }
+
+    fn random_pool(placement: &Placement, rng: &mut Rng) -> ReplicaPool {
+        let all = ReplicaPool::all(REPLICAS);
+        match rng.random_range(0..4) {
+            0 => all,
+            1 => ReplicaPool {
+                n: 4,
+                has_ring: true,
+                ..all
+            },
+            2 => ReplicaPool {
+                n: 4,
+                sloppy: true,
+                ..all
+            },
+            _ => {
+                let text = "r = 1\nw = 1\nregions = [['0', '1', '2'], ['3', '4', '5']]";
+                let spec = toml::from_str(text).unwrap();
+                let find = |name: &str| name.parse().ok().map(LocationIx);
+                ReplicaPool {
+                    regions: Some(Regions::new(&spec, placement, &find).unwrap()),
+                    ..all
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn candidates_are_the_replicas_that_some_stream_asks() {
+        let stream = RngStream::of_trial(0, 0);
+        let mut rng = stream.rng();
+
+        for key in (0..600).map(KeyId) {
+            let placement = random_placement(&mut rng);
+            let pool = random_pool(&placement, &mut rng);
+            let reads_to =
+                [ReadsTo::All, ReadsTo::Nearest, ReadsTo::Random][rng.random_range(0..3)];
+            let selection = Selection {
+                reads_to,
+                needed: rng.random_range(1..=3),
+            };
+            let hedges = rng.random_bool(0.5);
+            let read_with = |label| {
+                let asker = Asker::new(COORDINATOR, stream.substream(label));
+                Exchange::new(
+                    key,
+                    ExchangeKind::Read,
+                    asker,
+                    Destination::coordinator(COORDINATOR),
+                )
+            };
+
+            let mut asked = BTreeSet::new();
+            let mut regions = Vec::new();
+            for read in (0..200).map(read_with) {
+                pool.select(selection, &read, &placement, |home| {
+                    asked.insert(pool.home_or_stand_in(home, &read, &placement));
+                });
+                if hedges {
+                    asked.extend(pool.hedge_target(selection, &read, &placement));
+                }
+                regions.push(pool.region_of(&read, &placement));
+            }
+
+            let mut candidates = BTreeSet::new();
+            pool.for_each_candidate(selection, hedges, &read_with(0), &placement, |replica| {
+                assert!(candidates.insert(replica), "visited twice");
+            });
+
+            // One draw breaks the ties both between regions and within them, so some combinations
+            // of the two never occur.
+            regions.dedup();
+            if regions.len() > 1 && reads_to == ReadsTo::Nearest {
+                assert!(asked.is_subset(&candidates), "{key:?}");
+            } else {
+                assert_eq!(asked, candidates, "{pool:?} {selection:?} {placement:?}");
+            }
+        }
+    }
+}

@@ -1,0 +1,435 @@
+//! What the rest of the program can ask about a policy.
+//!
+//! Every answer is derived from the policy's [`Traits`](super::traits::Traits), so a new policy
+//! adds nothing here. Matches have no wildcard arms: a new trait variant must answer each question.
+
+use edgelag_base::dist::Dist;
+use edgelag_base::{KeyId, LocationIx, ReplicaIx, Span};
+
+use super::bounds::{Bounds, WhoWaits};
+use super::contacts::ContactsSpec;
+use super::fan_out::{PollTimer, Propagator};
+use super::first_of::Asked;
+use super::gossip;
+use super::homes::Homes;
+use super::lags::ReplicaLags;
+use super::placement::Placement;
+use super::policy::Policy;
+use super::quorum::ReadsTo;
+use super::read_plan::{Coupling, ReadPath, ReadPlan, ReadSteps};
+use super::traits::{Copies, Election, Leadership, Propagation, Recovery, Writer};
+use crate::hedge_delay::HedgeAfter;
+
+/// Where keys are stored.
+impl Policy {
+    /// Whether a replica may store a key. A quorum and `single` can have fewer copies than
+    /// replicas.
+    #[inline]
+    pub fn may_store(&self, replica: ReplicaIx, key: KeyId, placement: &Placement) -> bool {
+        match &self.traits.copies {
+            Copies::Everywhere => true,
+            Copies::Ring(count) => Homes::on_ring(key, *count, placement.count()).contains(replica),
+            Copies::AtHome(homes) => homes.of(key) == replica,
+        }
+    }
+
+    /// The number of replicas that may store a key, which is the same for all keys.
+    pub fn copies_per_key(&self, placement: &Placement) -> u16 {
+        let holders = placement
+            .replicas()
+            .filter(|&replica| self.may_store(replica, KeyId(0), placement));
+
+        holders.count() as u16
+    }
+}
+
+/// Who accepts writes.
+impl Policy {
+    /// Whether one replica orders all writes to a key, and therefore knows its newest version.
+    #[inline]
+    pub fn orders_writes(&self) -> bool {
+        match &self.traits.writer {
+            Writer::Leader(_) | Writer::Owner { .. } => true,
+            Writer::AnyReplica { .. } | Writer::Coordinator { .. } => false,
+        }
+    }
+
+    /// Whether a replica can merge each write into its value and propagate the result.
+    #[inline]
+    pub fn merges(&self) -> bool {
+        match &self.traits.writer {
+            Writer::AnyReplica { merges } | Writer::Coordinator { merges } => *merges,
+            Writer::Leader(_) | Writer::Owner { .. } => false,
+        }
+    }
+
+    /// Whether the coordinator's own replica reads and stores locally, without a message.
+    #[inline]
+    pub fn coordinator_stores(&self) -> bool {
+        match &self.traits.writer {
+            Writer::Coordinator { .. } => false,
+            Writer::Leader(_) | Writer::Owner { .. } | Writer::AnyReplica { .. } => true,
+        }
+    }
+
+    /// Whether the sender repeats a write that an overloaded replica has refused, until the replica
+    /// has stored it. Followers always catch up this way. Quorum coordinators and central stores
+    /// rely on repair instead.
+    #[inline]
+    pub fn resends_writes(&self) -> bool {
+        self.coordinator_stores()
+    }
+
+    /// Whether writes are also stored outside the replicas, so a lost disk is only an outage.
+    #[inline]
+    pub fn survives_lost_disks(&self) -> bool {
+        match &self.traits.writer {
+            Writer::Owner { is_durable } => *is_durable,
+            Writer::Leader(_) | Writer::AnyReplica { .. } | Writer::Coordinator { .. } => false,
+        }
+    }
+
+    #[inline]
+    fn leadership(&self) -> Option<&Leadership> {
+        match &self.traits.writer {
+            Writer::Leader(leadership) => Some(leadership),
+            Writer::Owner { .. } | Writer::AnyReplica { .. } | Writer::Coordinator { .. } => None,
+        }
+    }
+
+    /// The replica that leads until the first failover; `None` if the policy has no leader.
+    #[inline]
+    pub fn initial_leader(&self) -> Option<ReplicaIx> {
+        Some(self.leadership()?.initial)
+    }
+
+    /// The current leader; `None` if the policy has none.
+    pub fn leader(&self, placement: &Placement) -> Option<ReplicaIx> {
+        placement.leader.or(self.initial_leader())
+    }
+
+    /// The leader that a location turns to. In a partition, this can be a replaced primary.
+    pub(crate) fn leader_for(
+        &self,
+        location: LocationIx,
+        placement: &Placement,
+    ) -> Option<ReplicaIx> {
+        placement.leader_for(location).or(self.initial_leader())
+    }
+
+    /// How a failed leader is replaced; `None` if it never is.
+    #[inline]
+    pub fn election(&self) -> Option<Election> {
+        self.leadership()?.election
+    }
+
+    /// Whether an external service promotes a replica if the leader fails.
+    #[inline]
+    pub fn promotes(&self) -> bool {
+        self.election().is_some_and(Election::is_promotion)
+    }
+
+    /// How long a partitioned leader keeps accepting writes; `None` if it never stops.
+    #[inline]
+    pub fn fence_after(&self) -> Option<Span> {
+        self.leadership()?.fence_after
+    }
+
+    /// Whether a leader that lost its disk comes back empty instead of copying other replicas.
+    #[inline]
+    pub fn wipes_backups(&self) -> bool {
+        self.leadership().is_some_and(|leader| leader.wipes_backups)
+    }
+
+    /// The time from a commit until the leader sends the notice of it.
+    #[inline]
+    pub fn commit_notice(&self) -> Span {
+        self.leadership()
+            .map_or(Span::ZERO, |leader| leader.commit_notice)
+    }
+}
+
+/// How writes propagate.
+impl Policy {
+    /// Whether a write eventually goes to all replicas, or to the only one that has its key.
+    #[inline]
+    pub fn reaches_all(&self) -> bool {
+        match &self.traits.propagation {
+            Propagation::Direct { reaches_all, .. } => *reaches_all,
+            Propagation::None
+            | Propagation::Lossy(_)
+            | Propagation::Followers(_)
+            | Propagation::Gossip { .. }
+            | Propagation::Opaque => true,
+        }
+    }
+
+    #[inline]
+    fn propagator(&self) -> Option<&Propagator> {
+        match &self.traits.propagation {
+            Propagation::Followers(propagator) => Some(propagator),
+            Propagation::None
+            | Propagation::Direct { .. }
+            | Propagation::Lossy(_)
+            | Propagation::Gossip { .. }
+            | Propagation::Opaque => None,
+        }
+    }
+
+    /// Whether writes to different keys wait for one another, because they are delivered or applied
+    /// in order.
+    #[inline]
+    pub fn keeps_message_order(&self) -> bool {
+        self.propagator().is_some_and(Propagator::keeps_order)
+    }
+
+    /// Whether followers forward writes, so that if one misses a write, those downstream do too.
+    #[inline]
+    pub fn relays(&self) -> bool {
+        self.propagator().is_some_and(Propagator::relays)
+    }
+
+    /// When replicas poll for new writes; `None` if writes are sent to them unasked.
+    #[inline]
+    pub fn poll_timer(&self) -> Option<PollTimer> {
+        self.propagator()?.poll_timer()
+    }
+
+    /// The lags of the followers; `None` if the policy has no such settings.
+    #[inline]
+    pub fn lags(&self) -> Option<&ReplicaLags> {
+        Some(&self.propagator()?.lags)
+    }
+
+    /// Whether only the policy's author knows its replication lags.
+    #[inline]
+    pub fn has_opaque_lags(&self) -> bool {
+        match &self.traits.propagation {
+            Propagation::Opaque => true,
+            Propagation::None
+            | Propagation::Direct { .. }
+            | Propagation::Lossy(_)
+            | Propagation::Followers(_)
+            | Propagation::Gossip { .. } => false,
+        }
+    }
+
+    /// The time until replicas lag as much as in steady state, without network delays. Random lags
+    /// count as at most `max`, so that a heavy tail has a mean.
+    #[inline]
+    pub fn typical_lag(&self, replica_count: u16, max: Span) -> Span {
+        match &self.traits.propagation {
+            Propagation::Followers(propagator) => propagator.typical_lag(max),
+            Propagation::Gossip { every } => gossip::typical_lag(*every, replica_count),
+            Propagation::None
+            | Propagation::Direct { .. }
+            | Propagation::Lossy(_)
+            | Propagation::Opaque => Span::ZERO,
+        }
+    }
+
+    /// The longest time from a commit until all replicas have the write, without faults and network
+    /// delays; [`Span::MAX`] if none is known.
+    #[inline]
+    pub fn longest_lag(&self) -> Span {
+        match &self.traits.propagation {
+            Propagation::None => Span::ZERO,
+            Propagation::Followers(propagator) => propagator.longest_lag(&Dist::most),
+            Propagation::Direct { .. }
+            | Propagation::Lossy(_)
+            | Propagation::Gossip { .. }
+            | Propagation::Opaque => Span::MAX,
+        }
+    }
+
+    /// As [`Policy::longest_lag`], but about one of this many `writes` may take longer.
+    #[inline]
+    pub fn rare_lag(&self, writes: f64) -> Span {
+        match &self.traits.propagation {
+            Propagation::None => Span::ZERO,
+            Propagation::Direct { reaches_all, .. } => {
+                if *reaches_all {
+                    Span::ZERO
+                } else {
+                    Span::MAX
+                }
+            }
+            Propagation::Lossy(repair) => repair.rare_lag(writes),
+            Propagation::Followers(propagator) => propagator.longest_lag(&|lag| lag.rare(writes)),
+            Propagation::Gossip { .. } | Propagation::Opaque => Span::MAX,
+        }
+    }
+}
+
+/// How replicas recover missed writes.
+impl Policy {
+    /// Whether a replica that was down receives its missed writes when it returns.
+    #[inline]
+    pub fn resends_missed(&self) -> bool {
+        match &self.traits.recovery {
+            Recovery::CatchUp => true,
+            Recovery::Repair { .. } => false,
+        }
+    }
+
+    /// Whether reads can stay stale after a fault, because replicas never receive the writes that
+    /// they have missed.
+    #[inline]
+    pub fn keeps_gaps(&self) -> bool {
+        let recovers = match &self.traits.recovery {
+            Recovery::CatchUp => true,
+            Recovery::Repair {
+                hint_delay,
+                anti_entropy,
+            } => hint_delay.is_some() || anti_entropy.is_some(),
+        };
+
+        // A strict quorum needs no repair: each read finds the write at another replica.
+        !recovers && !self.has_read_repair() && !self.reads_are_fresh()
+    }
+
+    /// Whether a replica can lack a write for as long as nobody reads or writes its key, so that
+    /// its state depends on more than the last writes.
+    pub(crate) fn lacks_writes_until_used(&self, has_faults: bool) -> bool {
+        let always = match &self.traits.propagation {
+            Propagation::Direct { skips_replicas, .. } => *skips_replicas,
+            Propagation::Lossy(repair) => repair.relies_on_reads(),
+            Propagation::None
+            | Propagation::Followers(_)
+            | Propagation::Gossip { .. }
+            | Propagation::Opaque => false,
+        };
+        let after_faults = match &self.traits.recovery {
+            Recovery::CatchUp => false,
+            Recovery::Repair { hint_delay, .. } => hint_delay.is_none() && self.has_read_repair(),
+        };
+
+        always || (has_faults && after_faults)
+    }
+
+    /// Whether replicas can forget a delete, and take an older value back.
+    #[inline]
+    pub fn forgets_deletes(&self) -> bool {
+        match &self.traits.recovery {
+            Recovery::CatchUp => false,
+            Recovery::Repair { anti_entropy, .. } => anti_entropy
+                .as_ref()
+                .is_some_and(ContactsSpec::forgets_deletes),
+        }
+    }
+
+    /// The longest time after its return until a replica gets its hints; zero without hints.
+    #[inline]
+    pub fn wait_for_hints(&self) -> Span {
+        match &self.traits.recovery {
+            Recovery::CatchUp => Span::ZERO,
+            Recovery::Repair { hint_delay, .. } => hint_delay.unwrap_or(Span::ZERO),
+        }
+    }
+
+    #[inline]
+    fn has_read_repair(&self) -> bool {
+        self.coupling() == Some(Coupling::Repairs)
+    }
+}
+
+/// How reads are served.
+impl Policy {
+    /// Which steps a read takes. The direct execution computes simple reads without events.
+    #[inline]
+    pub fn read_path(&self) -> ReadPath {
+        self.traits.reads.path()
+    }
+
+    /// Whether a read sees every write that committed before it began, as long as nothing fails.
+    #[inline]
+    pub fn reads_are_fresh(&self) -> bool {
+        self.traits.reads_are_fresh
+    }
+
+    /// Why reads and writes must be simulated together in time order; `None` if they need not be.
+    #[inline]
+    pub fn coupling(&self) -> Option<Coupling> {
+        self.traits.reads.coupling()
+    }
+
+    /// Whether reads refer to positions in the leader's [`Log`](super::Log).
+    #[inline]
+    pub fn uses_log(&self) -> bool {
+        self.traits.reads.steps().is_some_and(|steps| match steps {
+            ReadSteps::ConfirmLeader | ReadSteps::AppendToLog => false,
+            ReadSteps::CheckBounds(_) | ReadSteps::SyncWithLeader | ReadSteps::LookBack(_) => true,
+        })
+    }
+
+    /// When a coordinator asks a further replica for a slow read; `None` if it never does.
+    #[inline]
+    pub fn hedge(&self) -> Option<HedgeAfter> {
+        match &self.traits.reads {
+            ReadPlan::FirstOf(plan) => plan.hedge(),
+            ReadPlan::Local | ReadPlan::Steps(_) => None,
+        }
+    }
+
+    /// Whether the latencies of earlier reads determine when a coordinator hedges a read.
+    #[inline]
+    pub fn hedges_by_quantile(&self) -> bool {
+        matches!(self.hedge(), Some(HedgeAfter::Quantile(_)))
+    }
+
+    /// Whether chance decides which replicas a coordinator asks for a read, so that one
+    /// [`Route`](super::Route) does not list all that may answer.
+    #[inline]
+    pub fn may_ask_any_replica(&self, placement: &Placement) -> bool {
+        let varies = match &self.traits.reads {
+            ReadPlan::FirstOf(plan) => match &plan.asked {
+                Asked::Pool {
+                    selection, hedge, ..
+                } => selection.reads_to == ReadsTo::Random || hedge.is_some(),
+                Asked::Custom(_) => true,
+            },
+            ReadPlan::Local | ReadPlan::Steps(_) => false,
+        };
+        varies || placement.has_ties()
+    }
+
+    /// How old the state is that reads return, if they read the past.
+    #[inline]
+    pub fn age_of_reads(&self) -> Option<Span> {
+        match self.traits.reads.steps()? {
+            ReadSteps::LookBack(age) => Some(age),
+            ReadSteps::CheckBounds(_)
+            | ReadSteps::ConfirmLeader
+            | ReadSteps::AppendToLog
+            | ReadSteps::SyncWithLeader => None,
+        }
+    }
+
+    /// Whether a follower answers a read after it has applied all that the leader had committed.
+    pub(crate) fn reads_at_synchronised_followers(&self) -> bool {
+        self.traits.reads.steps() == Some(ReadSteps::SyncWithLeader)
+    }
+
+    /// How far followers that answer reads may be behind, if that is limited.
+    pub(crate) fn bounds(&self) -> Option<Bounds> {
+        match self.traits.reads.steps()? {
+            ReadSteps::CheckBounds(bounds) => Some(bounds),
+            ReadSteps::ConfirmLeader
+            | ReadSteps::AppendToLog
+            | ReadSteps::SyncWithLeader
+            | ReadSteps::LookBack(_) => None,
+        }
+    }
+
+    /// The age beyond which no read misses a write in the log, if staleness bounds promise one.
+    #[inline]
+    pub fn max_age(&self) -> Option<Span> {
+        self.bounds()?.age
+    }
+
+    /// Whether a follower that exceeds its bounds sends reads to the leader.
+    pub(crate) fn redirects_reads(&self) -> bool {
+        let bounds = self.bounds();
+        bounds.is_some_and(|bounds| bounds.waits == WhoWaits::Nobody)
+    }
+}
