@@ -58,7 +58,7 @@ impl Queue {
     }
 
     fn run(mut self) -> Queue {
-        while let Some(&event) = self.pending.pop() {
+        while let Some(event) = self.pending.pop() {
             match event {
                 Event::Arrives => self.arrive(),
                 Event::Leaves => self.leave(),

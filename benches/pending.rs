@@ -46,7 +46,7 @@ impl Delays {
 /// first.
 fn hold(pending: &mut Pending<Event>, delays: &mut Delays) -> bool {
     let due = pending.peek();
-    let event = *pending.pop().expect("as many are put in as taken out");
+    let event = pending.pop().expect("as many are put in as taken out");
     pending.schedule_after(delays.next(), Priority(0), event);
     due.is_some()
 }

@@ -3,20 +3,18 @@
 
 use rustc_hash::FxHashMap;
 
-use edgelag_base::dist::wait_for_batch;
-use edgelag_base::{KeyId, LocationIx, NamespaceIx, RngStream, Span, Time, Version};
+use edgelag_base::dist::{Dist, Lag, LagCycles, wait_for_batch};
+use edgelag_base::{KeyId, NamespaceIx, RngStream, Span, Time, Version};
 use edgelag_model::cache::Snapshot;
-use edgelag_model::replication::ExchangeKind;
 
-use crate::event::{ChangeId, Event, Requester};
+use crate::context::Context;
+use crate::effect::Commit;
+use crate::event::{ChangeId, Event};
+use crate::group::ReplicaGroup;
 use crate::id_slab::IdSlab;
-use crate::message::Subject;
-use crate::observer::followed_writes::StartedWrite;
-use crate::requests::{CommittedWrite, Request};
-use crate::session::history::Record;
-use crate::trace::{RequestTrace, StepKind};
+use crate::priority;
+use crate::requests::Request;
 use crate::trial::streams::Purpose;
-use crate::{World, priority};
 
 /// Time after which a change that could not be written is sent again.
 const RESENT_AFTER: Span = Span::from_nanos(1_000_000_000);
@@ -30,10 +28,12 @@ pub(crate) struct Change {
 
 /// The changes on their way to all namespaces.
 #[derive(Default)]
-pub(crate) struct Changes {
-    pub(crate) waiting: IdSlab<ChangeId, Change>,
+pub(crate) struct ChangeStreams {
+    waiting: IdSlab<ChangeId, Change>,
     /// The last change of each key to each namespace.
     last: FxHashMap<(NamespaceIx, KeyId), LastChange>,
+    /// The random lag of the ordered stream into each namespace.
+    lags: FxHashMap<NamespaceIx, (Lag, LagCycles)>,
 }
 
 /// The maxima over all changes of a key so far.
@@ -44,7 +44,7 @@ struct LastChange {
     due: Time,
 }
 
-impl Changes {
+impl ChangeStreams {
     /// Records a change of a key, and returns the maxima that include it.
     fn record(&mut self, to: NamespaceIx, key: KeyId, version: Version, due: Time) -> LastChange {
         let last = self
@@ -62,96 +62,31 @@ impl Changes {
         let last = self.last.get(&(request.namespace, request.key));
         last.is_some_and(|last| last.version == version)
     }
-}
-
-impl World<'_> {
-    /// From its commit on, a write to the original source is the newest one in all namespaces that
-    /// receive it later. `from` is the location that sent it, and `record` belongs to the history,
-    /// if there is one.
-    pub(crate) fn announce(
-        &mut self,
-        source: NamespaceIx,
-        version: Version,
-        write: CommittedWrite,
-        from: LocationIx,
-        record: Option<Record>,
-    ) {
-        let key = write.key;
-        for (to, _) in self.context.trial.case.receivers_of_changes(source) {
-            let expires = self.namespaces[source].expiry(key, version);
-            let place = self.namespaces[source].place(key, version);
-            let receiver = &mut self.namespaces[to];
-            let ledger = receiver.ledger();
-            ledger.issue_at(key, place);
-            ledger.commit(key, version, write.at);
-            if expires != Time::NEVER {
-                receiver.replicas.set_expiry(key, version, expires);
-            }
-
-            self.notify_observers(|observers, world| {
-                let started = StartedWrite {
-                    key,
-                    version,
-                    stream: write.rng_stream,
-                    from,
-                    began: write.at,
-                };
-                observers.follow(world, to, started);
-                observers.committed(
-                    world,
-                    Subject::new(to, key, write.rng_stream),
-                    version,
-                    from,
-                );
-            });
-            if let Some(recorder) = &mut self.recorder
-                && let Some(record) = record
-            {
-                recorder.announced(record, to, write.at);
-            }
-
-            let change = CommittedWrite {
-                rng_stream: self.stream_of_change(to, write.rng_stream),
-                ..write
-            };
-            self.context.note(to, key, || StepKind::Issued {
-                trace_id: RequestTrace::of(change.rng_stream),
-                at: write.coordinator,
-                version,
-            });
-
-            // The receiver can be the source of further namespaces.
-            self.announce(to, version, change, from, record);
-        }
-    }
-
-    /// The random stream of the change that brings a write to a namespace.
-    fn stream_of_change(&self, to: NamespaceIx, write: RngStream) -> RngStream {
-        self.namespaces[to].stream.substream(write.bits())
-    }
 
     /// Sends a write that has committed in a namespace to those that have it as their source.
-    pub(crate) fn send_changes(
-        &mut self,
-        source: NamespaceIx,
-        version: Version,
-        write: CommittedWrite,
-    ) {
-        for (to, stream) in self.context.trial.case.receivers_of_changes(source) {
-            let rng_stream = self.stream_of_change(to, write.rng_stream);
-            let batch_phase = Purpose::ChangeBatch.of(self.namespaces[to].stream);
+    pub(crate) fn send(&mut self, context: &mut Context, groups: &[ReplicaGroup], commit: &Commit) {
+        let Commit {
+            namespace: source,
+            write,
+            version,
+            ..
+        } = *commit;
+        for (to, stream) in context.trial.case.receivers_of_changes(source) {
+            let rng_stream = stream_of_change(&groups[to], write.rng_stream);
+            let batch_phase = Purpose::ChangeBatch.of(groups[to].stream);
             let batched = write.at + wait_for_batch(stream.batch, write.at, batch_phase);
             let lag = match &stream.lag {
                 Some(lag) if stream.unordered => lag.first_of(Purpose::ChangeLag.of(rng_stream)),
-                _ => self.namespaces[to].lag_of_changes(batched),
+                Some(lag) => self.ordered_lag(&groups[to], lag, batched),
+                None => Span::ZERO,
             };
 
             let mut due = batched + lag;
-            if let Some(faults) = &self.context.faults {
+            if let Some(faults) = &context.faults {
                 due = faults.sends_change(to, due);
             }
 
-            let last = self.changes.record(to, write.key, version, due);
+            let last = self.record(to, write.key, version, due);
             if !stream.unordered {
                 due = last.due;
             }
@@ -163,32 +98,49 @@ impl World<'_> {
                 rng_stream,
                 thinning: 1,
             };
-            let change = self.changes.waiting.insert(Change { request, version });
-            self.context
-                .at(due, priority::WRITE_BEGINS, Event::ChangeDue(change));
+            let change = self.waiting.insert(Change { request, version });
+            context.at(due, priority::WRITE_BEGINS, Event::ChangeDue(change));
         }
     }
 
-    /// Writes a change to its namespace.
-    pub(crate) fn write_change(&mut self, id: ChangeId) {
-        let request = self.changes.waiting[id].request;
-        self.request(Requester::Change(id), ExchangeKind::Write, request);
+    /// The lag of a change that enters an ordered stream at `at`. These times must not decrease.
+    fn ordered_lag(&mut self, to: &ReplicaGroup, distribution: &Dist<Span>, at: Time) -> Span {
+        if let Some(constant) = distribution.as_constant() {
+            return constant;
+        }
+
+        let (lag, cycles) = self.lags.entry(to.index).or_insert_with(|| {
+            let stream = to.stream.named("lag of changes");
+            (
+                Lag::new(stream),
+                LagCycles::new(distribution, stream.named("cycles")),
+            )
+        });
+        lag.at(at, cycles)
+    }
+
+    pub(crate) fn get(&self, id: ChangeId) -> Change {
+        self.waiting[id]
     }
 
     /// A change has been written. If that has failed, it is sent again later, unless the stream has
     /// a newer change of the key by then.
-    pub(crate) fn end_change(&mut self, id: ChangeId, result: Snapshot) {
+    pub(crate) fn end(&mut self, context: &mut Context, id: ChangeId, result: Snapshot) {
         let is_resent = result.failure.is_some()
-            && self.changes.is_newest(id)
-            && self.context.now() < self.context.trial.case.horizon;
+            && self.is_newest(id)
+            && context.now() < context.trial.case.horizon;
         if !is_resent {
-            self.changes.waiting.remove(id);
+            self.waiting.remove(id);
             return;
         }
 
-        let request = &mut self.changes.waiting[id].request;
+        let request = &mut self.waiting[id].request;
         request.rng_stream = Purpose::Retry.of(request.rng_stream);
-        self.context
-            .after(RESENT_AFTER, priority::WRITE_BEGINS, Event::ChangeDue(id));
+        context.after(RESENT_AFTER, priority::WRITE_BEGINS, Event::ChangeDue(id));
     }
+}
+
+/// The random stream of the change that brings a write to a replica group.
+pub(crate) fn stream_of_change(to: &ReplicaGroup, write: RngStream) -> RngStream {
+    to.stream.substream(write.bits())
 }

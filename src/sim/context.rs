@@ -4,11 +4,10 @@
 use edgelag_base::{KeyId, NamespaceIx, RngStream, Span, Time, Version};
 
 use crate::budget::Budget;
-use crate::event::{CacheId, Event};
+use crate::event::Event;
 use crate::event_queue::{Pending, Priority};
 use crate::faults::Faults;
 use crate::message::{Endpoints, Subject};
-use crate::priority;
 use crate::trace::{Payload, Step, StepKind, Tracer};
 use crate::trial::{Part, Trial};
 
@@ -63,35 +62,20 @@ impl<'a> Context<'a> {
 
     /// Schedules an event at a time.
     #[inline]
-    pub(crate) fn at(&mut self, at: Time, priority: Priority, event: Event) {
-        self.pending.schedule_at(at, priority, event);
+    pub(crate) fn at(&mut self, at: Time, priority: Priority, event: impl Into<Event>) {
+        self.pending.schedule_at(at, priority, event.into());
     }
 
     /// Schedules an event `delay` from now.
     #[inline]
-    pub(crate) fn after(&mut self, delay: Span, priority: Priority, event: Event) {
-        self.pending.schedule_after(delay, priority, event);
+    pub(crate) fn after(&mut self, delay: Span, priority: Priority, event: impl Into<Event>) {
+        self.pending.schedule_after(delay, priority, event.into());
     }
 
     /// For how many events of the full traffic an event of a key counts that happens now.
     #[inline]
     pub(crate) fn weight_now(&self, namespace: NamespaceIx, key: KeyId) -> u64 {
         self.trial.weight(namespace, key, self.now())
-    }
-
-    /// Announces that the entry of a key in a cache changes now, or its fetch ends. In a sample,
-    /// that decides which reads of a hot key arrive.
-    #[inline]
-    pub(crate) fn entry_changes(&mut self, cache: CacheId, key: KeyId) {
-        if self.trial.thins_reads(cache.namespace, key)
-            && cache.tier == self.trial.case.namespaces[cache.namespace].first_tier()
-        {
-            self.at(
-                self.now(),
-                priority::OBSERVER,
-                Event::EntryChanged(cache, key),
-            );
-        }
     }
 
     /// Adds the answer to an operation to the fingerprint.

@@ -4,15 +4,14 @@ use std::num::NonZeroU32;
 
 use edgelag_base::{KeyId, LocationIx, NamespaceIx, ReplicaIx};
 use edgelag_model::cache::Tier;
-use edgelag_model::case::CacheGroup;
+use edgelag_model::case::{CacheGroup, Namespace};
 use edgelag_model::replication::{Message, Participant};
+
+use crate::hold::{ExchangeId, Hold};
 
 /// The index of an operation in its slab.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct OpId(pub(crate) u32);
-
-/// Ends a linked list of operations or fetches that wait.
-pub(crate) const NO_WAITER: u32 = u32::MAX;
 
 /// The index of a client in a closed loop.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -73,9 +72,24 @@ pub(crate) struct CacheId {
     pub(crate) sub_cache: u16,
 }
 
-/// The index of an exchange in its slab.
+impl CacheId {
+    /// Where the cache is.
+    #[inline]
+    pub(crate) fn host(self, namespace: &Namespace) -> LocationIx {
+        match (self.tier, &namespace.upper) {
+            (Tier::Upper, Some(upper)) => upper.location_for(self.location),
+            _ => self.location,
+        }
+    }
+}
+
+/// The index of a response on its way to a client.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) struct ExchangeId(pub(crate) u32);
+pub(crate) struct ResponseId(u32);
+
+/// The index of a read at the replicas whose result was computed when it began.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct ComputedReadId(u32);
 
 /// The index of a change on its way to another namespace.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -100,15 +114,31 @@ macro_rules! slab_indices {
         }
     )*};
 }
-slab_indices!(OpId, FlowId, ExchangeId, ChangeId, WaitingPurgeId);
+slab_indices!(
+    OpId,
+    ResponseId,
+    ComputedReadId,
+    FlowId,
+    ExchangeId,
+    ChangeId,
+    WaitingPurgeId
+);
 
-/// The operation, fetch or change that receives the result of an exchange with the replicas.
+/// Who waits for a response from the replicas.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Requester {
-    Operation(OpId),
+    Read(OpId),
+    Write(OpId),
     Fetch(FetchId),
-    /// Changes only write.
     Change(ChangeId),
+}
+
+/// Who waits for a response from a cache.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Waiter {
+    Read(OpId),
+    /// A fetch of the cache in front.
+    Fetch(FetchId),
 }
 
 /// A read that a source of hot reads has drawn.
@@ -124,13 +154,6 @@ pub(crate) struct HotReadId {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct JobId(pub(crate) u32);
 
-/// The index of a write-through in the log of its namespace, if writes are simulated before reads.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) struct WriteThroughId {
-    pub(crate) namespace: NamespaceIx,
-    pub(crate) write_through: u32,
-}
-
 /// The index of a probed write.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct ProbedWriteId(pub(crate) u32);
@@ -140,15 +163,6 @@ pub(crate) struct ProbedWriteId(pub(crate) u32);
 pub(crate) struct FollowedWriteId {
     pub(crate) namespace: NamespaceIx,
     pub(crate) write: u32,
-}
-
-/// A purge message that arrives at caches.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Purge {
-    pub(crate) namespace: NamespaceIx,
-    pub(crate) caches: CacheGroup,
-    /// The written key.
-    pub(crate) key: KeyId,
 }
 
 /// A change in the state of a replica.
@@ -200,111 +214,147 @@ pub(crate) enum ObserverEvent {
     ReadStep(u32),
 }
 
-/// An event of the simulation.
+/// An event of the clients.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Event {
-    /// A client's request reaches the location that serves it.
-    OperationAtLocation(OpId),
-    /// An answer reaches the client.
-    AnswerAtClient(OpId),
+pub(crate) enum ClientEvent {
+    /// A request reaches the location that serves it.
+    AtLocation(OpId),
+    /// A response reaches its client.
+    Response(ResponseId),
     /// The think time of a client in a closed loop ends.
     ThinkTimeOver(ClosedLoopId),
     /// A client retries a failed operation.
     Retry(OpId),
-    /// A client has thought and sends the put of an update.
+    /// A client has thought, and sends the put of an update.
     PutDue(OpId),
-    /// The timer of a cache refreshes a key.
-    PollDue(CacheId, KeyId),
-    /// A cache's fetch reaches the upper tier.
-    FetchAtUpperTier(FetchId),
-    /// A cache sends a fetch that has waited for the previous one of its key.
-    FetchBegins(FetchId),
-    /// The upper tier's answer reaches the cache that has asked.
-    FetchAnswered(FetchId),
-    /// A request to the replicas times out.
-    RequestTimeout(ExchangeId),
-    /// Replicas fail, recover, or change their leader.
-    Membership(NamespaceIx, MembershipChange),
-    /// A fault begins, is detected, or ends. `occurrence` is an index into `Faults::occurrences`.
-    Fault { occurrence: u32, phase: FaultPhase },
-    /// Connections transmit again after a link failure. `fault` is an index into `Case::faults`.
-    ConnectionsResume { fault: u16 },
-    /// A request reaches its coordinator.
-    RequestAtCoordinator(ExchangeId),
-    /// The coordinator's answer reaches the requester.
-    ReplyAtRequester(ExchangeId),
-    /// A message reaches the coordinator or a replica.
-    MessageAtMember(ExchangeId, Participant, Message),
-    /// The replay lag of a write ends at a follower.
-    ReplayDue(NamespaceIx, ReplicaIx),
-    /// The requester receives the answer to a read that was computed when it began.
-    ReadAnswered(Requester),
-    /// An acknowledged write stores its value in an edge cache, if writes were simulated before
-    /// reads.
-    WriteThrough(WriteThroughId),
-    /// A change from another namespace is sent to the replicas.
-    ChangeDue(ChangeId),
-    /// A purge is sent, after it has waited for its batch or as a repetition.
-    PurgeDue(NamespaceIx, WaitingPurgeId),
-    /// A purge message reaches caches.
-    PurgeAtCaches(Purge),
     /// A flow takes its next step, or repeats one.
     StepDue(FlowId),
-    /// A client begins a read of a hot key of a sample.
+    /// A client reads a hot key of a sample.
     HotRead(HotReadId),
-    /// The entry of a key in a cache of the first tier has changed in this instant.
+    /// The entry of a hot key in a first-tier cache has changed in this instant.
     EntryChanged(CacheId, KeyId),
     /// A client begins the last write of a key in a gap of a sample, by its index.
     LastWrite(u32),
-    /// An event of observers, without effect on anything else.
-    Observer(ObserverEvent),
-    /// The timeout of a client expires.
-    ClientTimeout(TimerId),
-    /// A client without an answer sends a hedged read.
+    /// The timeout of an attempt expires.
+    Timeout(TimerId),
+    /// A client that is still waiting sends a hedged read.
     HedgeTimer(TimerId),
-    /// A server at a location finishes a job.
-    ServiceDone(LocationIx, JobId),
 }
 
-// The queue of pending events moves them around all the time.
-const _: () = assert!(size_of::<Event>() == 24);
+/// An event of a namespace's caches.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum CacheEvent {
+    /// A cache sends a fetch that has waited for the previous one of its key.
+    FetchBegins(FetchId),
+    /// A fetch reaches the upper tier.
+    AtUpperTier(FetchId),
+    /// The upper tier's response arrives, or the fetch times out without one.
+    FromUpperTier(FetchId),
+    /// The refresh timer of a key fires.
+    Timer(CacheId, KeyId),
+    /// A logged write stores its value, by its index in the log.
+    WriteThrough(u32),
+    /// A purge is sent, after waiting for its batch or as a repetition.
+    PurgeDue(WaitingPurgeId),
+    /// The purge for a written key arrives.
+    Purge(CacheGroup, KeyId),
+}
+
+/// An event of an exchange with the replicas.
+#[derive(Debug)]
+pub(crate) enum ExchangeEvent {
+    /// The request reaches its coordinator.
+    AtCoordinator(Hold),
+    /// A message reaches the coordinator or a replica.
+    AtMember(Hold, Participant, Message),
+    /// The coordinator's response reaches the requester.
+    AtRequester(Hold),
+    /// The requester's timeout expires.
+    Timeout(Hold),
+}
+
+impl ExchangeEvent {
+    #[inline]
+    pub(crate) fn exchange(&self) -> ExchangeId {
+        match self {
+            ExchangeEvent::AtCoordinator(hold)
+            | ExchangeEvent::AtMember(hold, ..)
+            | ExchangeEvent::AtRequester(hold)
+            | ExchangeEvent::Timeout(hold) => hold.id(),
+        }
+    }
+}
+
+/// Something that happens at a scheduled time.
+#[derive(Debug)]
+pub(crate) enum Event {
+    Client(ClientEvent),
+    Cache(NamespaceIx, CacheEvent),
+    Exchange(ExchangeEvent),
+    Observer(ObserverEvent),
+    /// The result of a computed read reaches its requester.
+    ComputedRead(ComputedReadId),
+    /// The replay lag of a write ends at a follower.
+    ReplayDue(NamespaceIx, ReplicaIx),
+    /// Replicas recover or change their leader.
+    Membership(NamespaceIx, MembershipChange),
+    /// A change from another namespace is sent to the replicas.
+    ChangeDue(ChangeId),
+    /// A server at a location finishes a job.
+    ServiceDone(LocationIx, JobId),
+    /// A fault begins, is detected, or ends. `occurrence` is an index into `Faults::occurrences`.
+    Fault {
+        occurrence: u32,
+        phase: FaultPhase,
+    },
+    /// Connections transmit again after a link failure. `fault` is an index into `Case::faults`.
+    ConnectionsResume {
+        fault: u16,
+    },
+}
+
+// The event queue moves them around all the time.
+const _: () = assert!(size_of::<Option<Event>>() == 24);
 
 impl Event {
-    /// Whether the event is counted when it is handled. Other events carry no message, or were
-    /// counted before.
+    /// Whether the event counts as work of the trial. The others carry no message, or were counted
+    /// when they were scheduled.
+    #[inline]
     pub(crate) fn is_counted(&self) -> bool {
         match self {
-            Event::OperationAtLocation(_)
-            | Event::AnswerAtClient(_)
-            | Event::Retry(_)
-            | Event::FetchAtUpperTier(_)
-            | Event::FetchAnswered(_)
-            | Event::RequestAtCoordinator(_)
-            | Event::ReplyAtRequester(_)
-            | Event::MessageAtMember(..)
-            | Event::RequestTimeout(_)
+            Event::Client(event) => matches!(
+                event,
+                ClientEvent::AtLocation(_)
+                    | ClientEvent::Response(_)
+                    | ClientEvent::Retry(_)
+                    | ClientEvent::Timeout(_)
+                    | ClientEvent::HedgeTimer(_)
+            ),
+            Event::Cache(_, event) => matches!(
+                event,
+                CacheEvent::AtUpperTier(_) | CacheEvent::FromUpperTier(_)
+            ),
+            Event::Exchange(_)
+            | Event::ComputedRead(_)
             | Event::Membership(..)
-            | Event::Fault { .. }
-            | Event::ClientTimeout(_)
-            | Event::HedgeTimer(_)
             | Event::ServiceDone(..)
-            | Event::ReadAnswered(_) => true,
-            // Among these are the events of observers, which count their own messages.
-            Event::FetchBegins(_)
-            | Event::PollDue(..)
-            | Event::ConnectionsResume { .. }
-            | Event::ThinkTimeOver(_)
-            | Event::PutDue(_)
-            | Event::WriteThrough(_)
-            | Event::PurgeDue(..)
-            | Event::PurgeAtCaches(_)
-            | Event::ChangeDue(_)
+            | Event::Fault { .. } => true,
+            Event::Observer(_)
             | Event::ReplayDue(..)
-            | Event::StepDue(_)
-            | Event::HotRead(_)
-            | Event::EntryChanged(..)
-            | Event::LastWrite(_)
-            | Event::Observer(_) => false,
+            | Event::ChangeDue(_)
+            | Event::ConnectionsResume { .. } => false,
         }
+    }
+}
+
+impl From<ClientEvent> for Event {
+    fn from(event: ClientEvent) -> Event {
+        Event::Client(event)
+    }
+}
+
+impl From<ExchangeEvent> for Event {
+    fn from(event: ExchangeEvent) -> Event {
+        Event::Exchange(event)
     }
 }

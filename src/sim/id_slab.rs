@@ -24,15 +24,15 @@ impl<I: From<usize> + Into<usize>, T> IdSlab<I, T> {
         self.items.remove(id.into())
     }
 
-    /// `None` if the item has been removed and its id not yet reused.
-    #[inline]
-    pub(crate) fn get(&self, id: I) -> Option<&T> {
-        self.items.get(id.into())
-    }
-
     pub(crate) fn iter(&self) -> impl Iterator<Item = (I, &T)> {
         self.items
             .iter()
+            .map(|(index, item)| (I::from(index), item))
+    }
+
+    pub(crate) fn iter_mut(&mut self) -> impl Iterator<Item = (I, &mut T)> {
+        self.items
+            .iter_mut()
             .map(|(index, item)| (I::from(index), item))
     }
 

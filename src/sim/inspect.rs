@@ -3,16 +3,16 @@
 use edgelag_base::{Freeing, KeyId, NamespaceIx, Version};
 use edgelag_model::case::Case;
 
-use crate::World;
 use crate::counters::Observations;
 use crate::direct::by_location;
 use crate::execution::Execution;
-use crate::group::Truth;
+use crate::group::commits::Truth;
 use crate::oracle::Ledger;
 use crate::runs::{run_general, run_prepared, run_recorded};
 use crate::trace::Tracer;
 use crate::trial::{OnProgress, Part, Trial};
 use crate::trial_error::TrialError;
+use crate::world::World;
 
 pub use crate::runs::TracedTrial;
 
@@ -53,9 +53,9 @@ pub fn freed_commits(case: &Case, freeing: Freeing) -> Result<Option<u64>, Trial
     world.run(&|_| true)?;
 
     let ledgers = world
-        .namespaces
+        .groups
         .iter()
-        .filter_map(|state| state.live_ledger());
+        .filter_map(|group| group.commits.live_ledger());
     Ok((!world.has_given_up()).then(|| ledgers.map(Ledger::freed).sum()))
 }
 
@@ -98,8 +98,8 @@ pub fn final_versions(case: &Case, trial: u32) -> Result<Vec<FinalVersions>, Tri
     let mut world = World::new(&trial, Part::Everything);
     world.run(&|_| true)?;
 
-    let namespace = &world.namespaces[0];
-    let Truth::Live(ledger) = &namespace.truth else {
+    let namespace = &world.groups[0];
+    let Truth::Live(ledger) = &namespace.commits.truth else {
         unreachable!("a trial by general execution has a live ledger")
     };
 

@@ -8,20 +8,19 @@
 use rustc_hash::FxHashSet;
 
 use edgelag_base::{KeyId, LocationIx, NamespaceIx, PopulationIx, Span, Time, Version};
-use edgelag_model::cache::Tier;
+use edgelag_model::cache::{Demand, Tier};
 use edgelag_model::case::Case;
 use edgelag_model::workload::OpKind;
 
-use crate::World;
 use crate::budget::Budget;
 use crate::client::arrivals::NextArrival;
-use crate::event::CacheId;
 use crate::event_queue::Priority;
 use crate::requests::{Arrival, Request, RowTtls, sub_cache};
 use crate::session::history::Record;
 use crate::session::recorder::Recorder;
 use crate::trial::{Part, Trial};
 use crate::trial_error::TrialError;
+use crate::world::World;
 
 /// A trial in progress.
 pub struct Live<'a> {
@@ -72,8 +71,7 @@ pub fn live<T>(case: &Case, trial: u32, session: impl FnOnce(Live) -> T) -> T {
     let trial = Trial::new(case, trial, &|_| true);
     let mut world = World::new(&trial, Part::Everything);
     world.observers = None;
-    world.recorder = Some(Recorder::of_outside(case));
-    world.tiers.ttl_overrides = Some(Box::default());
+    world.clients.recorder = Some(Recorder::of_outside(case));
 
     let mut live = Live {
         world,
@@ -159,7 +157,8 @@ impl Live<'_> {
             cache: operation.ttl,
             value: operation.expires,
         };
-        self.world.enter(next, Some(ttls));
+        self.world.clients().enter(next, Some(ttls));
+        self.world.route_effects();
     }
 
     /// The operation with this number. It is in progress until it has an end.
@@ -185,14 +184,14 @@ impl Live<'_> {
         location: LocationIx,
         key: KeyId,
     ) -> Version {
-        let state = &self.world.namespaces[namespace];
-        let nearest = &state.placement.nearest[location];
+        let group = &self.world.groups[namespace];
+        let nearest = &group.placement.nearest[location];
         let replica = nearest
             .iter()
             .copied()
-            .find(|&replica| state.may_store(replica, key))
+            .find(|&replica| group.may_store(replica, key))
             .unwrap_or(nearest[0]);
-        state.replicas.read(replica, key, self.now)
+        group.replicas.read(replica, key, self.now)
     }
 
     /// What a read at a location would return now. Of several caches, the first one counts, and of
@@ -203,31 +202,34 @@ impl Live<'_> {
         location: LocationIx,
         key: KeyId,
     ) -> (Version, Holder) {
-        let state = &self.world.namespaces[namespace];
+        let group = &self.world.groups[namespace];
         for (tier, holder) in [
             (Tier::Local, Holder::LocalCache),
             (Tier::Edge, Holder::EdgeCache),
             (Tier::Upper, Holder::UpperCache),
         ] {
-            let cache = CacheId {
-                tier,
-                ..state.first_cache(location, 0)
-            };
-            if let Some(snapshot) = state.cached(cache, key, self.now) {
+            let tiers = &self.world.caches.tiers[namespace];
+            if let Some(cache) = tiers.serving(tier, location).next()
+                && let Some(hit) = tiers
+                    .get(cache)
+                    .decide(key, Demand::Any, self.now)
+                    .action
+                    .hit()
+            {
                 return (
-                    state.without_expired(key, snapshot, self.now).version,
+                    group.without_expired(key, hit.snapshot, self.now).version,
                     holder,
                 );
             }
         }
 
         let upper = self.world.context.upper_to_ask(namespace, location);
-        let read = Request::new(namespace, upper.unwrap_or(location), key, state.stream);
-        (state.version_on_route(read, self.now), Holder::Replica)
+        let read = Request::new(namespace, upper.unwrap_or(location), key, group.stream);
+        (group.version_on_route(read, self.now), Holder::Replica)
     }
 
     fn records(&self) -> &[Record] {
-        let recorder = self.world.recorder.as_ref();
+        let recorder = self.world.clients.recorder.as_ref();
         recorder.expect("a live trial has a recorder").records()
     }
 

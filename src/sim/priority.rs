@@ -2,7 +2,6 @@
 //! all writes of a trial can be simulated before its reads. Observers come last.
 
 use edgelag_base::ReplicaIx;
-use edgelag_model::replication::ExchangeKind;
 
 use crate::event_queue::{EventRank, Priority};
 
@@ -22,14 +21,6 @@ pub(crate) const READ_ARRIVES: Priority = Priority(5);
 pub(crate) const READ_BEGINS: Priority = Priority(6);
 /// Observers, after everything else.
 pub(crate) const OBSERVER: Priority = Priority(7);
-
-/// The priority of the messages of an exchange with the replicas.
-pub(crate) const fn of(kind: ExchangeKind) -> Priority {
-    match kind {
-        ExchangeKind::Read => READ_ANSWER,
-        ExchangeKind::Write => WRITE,
-    }
-}
 
 /// The rank of the answer to a read. Answers come in the order of the numbers of their requests.
 pub(crate) const fn rank_of_answer(request: u32) -> EventRank {

@@ -4,22 +4,16 @@
 //! is shared with hedged copies, stands in the request's [`RequestRecord`]. A request gets its
 //! record when it first needs one, so that plain operations cost nothing here.
 //!
-//! A record is freed when its last holder releases it. The holders are:
-//!
-//! - the client, until the request has succeeded or has failed for good;
-//! - each RPC that has timers, until its answer reaches the client, who may have stopped waiting;
-//! - the exchange of each write, which can commit after the client has an answer or has given up.
-//!
-//! A fetch holds no record: it copies the TTL of its read when it begins.
+//! A record lives until its client is done and every RPC has returned, including those that the
+//! client has stopped waiting for. Fetches and writes, which can last longer, copy what they need.
 
 use std::iter;
 use std::ops::{Index, IndexMut};
 
 use slab::Slab;
 
-use edgelag_base::{LocationIx, RngStream, Span, Time, Version};
+use edgelag_base::{LocationIx, PopulationIx, RngStream, Time, Version};
 use edgelag_model::replication::Position;
-use edgelag_model::workload::OpKind;
 
 use crate::event::{ClosedLoopId, FlowId, OpId, RequestId};
 use crate::oracle::ClientId;
@@ -33,8 +27,7 @@ pub(crate) struct RequestRecords {
 }
 
 impl RequestRecords {
-    /// Creates the record of a request whose current RPC has this random stream. Its client holds
-    /// it.
+    /// Creates the record of a request whose current RPC has this random stream.
     pub(crate) fn create(&mut self, rng_stream: RngStream) -> RequestId {
         RequestId::from(self.records.insert(RequestRecord::new(rng_stream)))
     }
@@ -61,54 +54,37 @@ impl RequestRecords {
         earlier.map_or(operation.invoked, |earlier| earlier.since)
     }
 
-    /// The record with an id that does not hold it, such as that of a timer. It may be gone, or
+    /// The record with an id that may be outdated, such as that of a timer. It may be gone, or
     /// belong to a later request.
     pub(crate) fn get(&self, id: RequestId) -> Option<&RequestRecord> {
         self.records.get(id.into())
     }
 
-    /// The place of an RPC in the history; `None` if it is not recorded.
-    pub(crate) fn history(&self, id: Option<RequestId>, rpc: RngStream) -> Option<HistoryIx> {
-        self[id?].rpc(rpc).history
+    /// The place of an operation's current attempt in the history; `None` if it is not recorded.
+    pub(crate) fn history(&self, operation: &Operation) -> Option<HistoryIx> {
+        self.of(operation)?.current.history
     }
 
-    /// The times to live that an RPC sets.
-    pub(crate) fn ttls(&self, id: Option<RequestId>, rpc: RngStream) -> RowTtls {
-        match id {
-            Some(id) if self[id].rpc(rpc).sets_ttls => self[id].ttls,
-            _ => RowTtls::default(),
-        }
+    /// Records that the client has its final result.
+    pub(crate) fn finish(&mut self, id: RequestId) {
+        self[id].is_finished = true;
+        self.free_if_unused(id);
     }
 
-    /// The time to live in caches of the value that an operation fetches. That of an update is
-    /// meant for the value that it writes.
-    pub(crate) fn ttl_of_fetch(&self, operation: &Operation) -> Option<Span> {
-        match operation.client.kind {
-            OpKind::Read => self.ttls(operation.request_id, operation.rng_stream).cache,
-            _ => None,
-        }
+    /// Records that the response to an RPC with timers has reached the client.
+    pub(crate) fn end_rpc(&mut self, id: RequestId, rpc: RngStream) {
+        self[id].rpc_mut(rpc).is_in_flight = false;
+        self.free_if_unused(id);
     }
 
-    /// Keeps a record alive until a matching [`RequestRecords::release`].
-    pub(crate) fn hold(&mut self, id: RequestId) {
-        self[id].holders += 1;
-    }
-
-    /// Frees a record unless somebody else holds it.
-    pub(crate) fn release(&mut self, id: RequestId) {
-        let record = &mut self[id];
-        record.holders -= 1;
-        if record.holders == 0 {
+    fn free_if_unused(&mut self, id: RequestId) {
+        if self[id].is_finished && !self[id].has_rpc_in_flight() {
             self.records.remove(id.into());
         }
     }
 
-    /// The number of holds that have not been released, over all records.
-    pub(crate) fn count_holds(&self) -> usize {
-        self.records
-            .iter()
-            .map(|(_, record)| record.holders as usize)
-            .sum()
+    pub(crate) fn is_empty(&self) -> bool {
+        self.records.is_empty()
     }
 }
 
@@ -151,7 +127,7 @@ pub(crate) struct RequestRecord {
     pub(crate) current: Rpc,
     /// Hedged copies, and RPCs of earlier attempts that may still have effects.
     others: Vec<Rpc>,
-    holders: u32,
+    is_finished: bool,
 }
 
 impl RequestRecord {
@@ -167,7 +143,7 @@ impl RequestRecord {
             timer: None,
             current: Rpc::new(rng_stream, None),
             others: Vec::new(),
-            holders: 1,
+            is_finished: false,
         }
     }
 
@@ -193,14 +169,16 @@ impl RequestRecord {
         iter::once(&self.current).chain(&self.others)
     }
 
+    fn has_rpc_in_flight(&self) -> bool {
+        self.rpcs().any(|rpc| rpc.is_in_flight)
+    }
+
     /// The request continues with another RPC: a retry, or the put of an update.
     pub(crate) fn continue_with(&mut self, next: Rpc) {
         let previous = std::mem::replace(&mut self.current, next);
-        if self.holders > 1 {
+        self.others.retain(|rpc| rpc.is_in_flight);
+        if previous.is_in_flight {
             self.others.push(previous);
-        } else {
-            // Only the client holds the record, so no earlier RPC is on its way.
-            self.others.clear();
         }
     }
 
@@ -235,6 +213,8 @@ pub(crate) struct Rpc {
     pub(crate) history: Option<HistoryIx>,
     /// While another location serves it: the location that it went to first, which is down.
     pub(crate) redirected_from: Option<LocationIx>,
+    /// Whether its response has yet to reach the client. Only tracked for requests with timers.
+    pub(crate) is_in_flight: bool,
     /// Whether the client would accept its answer. Only timers make a client stop waiting.
     pub(crate) is_awaited: bool,
     /// Whether the TTLs of the request apply: not to hedged copies, and not after its success.
@@ -249,6 +229,7 @@ impl Rpc {
             rng_stream,
             history,
             redirected_from: None,
+            is_in_flight: false,
             is_awaited: true,
             sets_ttls: true,
             position: Position::START,
@@ -272,6 +253,15 @@ pub(crate) struct AttemptTimer {
     pub(crate) original: OpId,
     /// Tells its events from those of attempts that have ended: timers are never cancelled.
     pub(crate) number: u32,
+}
+
+/// What a write takes along from its record, because it can take effect after its client is gone.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct WriteTags {
+    pub(crate) population: PopulationIx,
+    pub(crate) ttls: RowTtls,
+    pub(crate) history: Option<HistoryIx>,
+    pub(crate) change: Option<PartOfChange>,
 }
 
 /// The index of a record in the history of a trial.

@@ -1,16 +1,16 @@
-//! Types that subsystems exchange: operations of clients, fetches of caches, requests to replicas.
+//! Types that subsystems exchange: operations of clients, their responses, and requests to replicas.
 
 use rand::RngExt;
 
 use edgelag_base::{
-    KeyId, LocationIx, NamespaceIx, PopulationIx, Rng, RngStream, Span, Time, Version,
+    Failure, KeyId, LocationIx, NamespaceIx, PopulationIx, Rng, RngStream, Span, Time, Version,
 };
 use edgelag_model::cache::{Snapshot, Tier};
 use edgelag_model::case::{CacheGroup, Namespace};
 use edgelag_model::conflicts::UpdatesSpec;
 use edgelag_model::workload::OpKind;
 
-use crate::event::{CacheId, NO_WAITER, RequestId};
+use crate::event::{CacheId, RequestId};
 use crate::event_queue::Priority;
 use crate::oracle::{AnswerSource, Verdict};
 use crate::priority;
@@ -18,10 +18,10 @@ use crate::trace::{RequestTrace, StepKind};
 use crate::trial::Trial;
 use crate::trial::streams::Purpose;
 
-/// One RPC of a client, on its way to the answer. It fills one cache line; all else about its
+/// One RPC of a client, on its way to the answer. All else about its
 /// request is in the [`RequestRecord`](crate::request_record::RequestRecord).
 #[derive(Clone, Copy, Debug)]
-#[repr(align(64))]
+
 pub(crate) struct Operation {
     pub(crate) namespace: NamespaceIx,
     pub(crate) location: LocationIx,
@@ -36,14 +36,41 @@ pub(crate) struct Operation {
     pub(crate) rng_stream: RngStream,
     /// The start of the current attempt.
     pub(crate) invoked: Time,
-    /// The answer; [`NO_ANSWER_YET`] before. The put of an update starts with that of its get.
-    pub(crate) snapshot: Snapshot,
-    pub(crate) source: AnswerSource,
-    /// The next operation in the linked list of those that wait for the same fetch.
-    pub(crate) next: u32,
+    /// For the put of an update, the version that its get returned.
+    pub(crate) base: Option<Version>,
 }
 
-const _: () = assert!(size_of::<Operation>() == 64);
+/// An operation with its result, on the way back to its client.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Response {
+    pub(crate) operation: Operation,
+    pub(crate) snapshot: Snapshot,
+    pub(crate) source: AnswerSource,
+}
+
+impl Response {
+    pub(crate) fn failed(operation: Operation, failure: Failure, now: Time) -> Response {
+        Response {
+            operation,
+            snapshot: Snapshot::failed(failure, now),
+            source: AnswerSource::Fetched,
+        }
+    }
+
+    /// The step that traces a successful read.
+    pub(crate) fn answered_step(&self, verdict: Verdict) -> StepKind {
+        let read = &self.operation;
+        StepKind::Answered {
+            trace_id: RequestTrace::of(read.rng_stream),
+            location: read.location,
+            sub: read.sub_cache,
+            begun: read.invoked,
+            source: self.source,
+            snapshot: self.snapshot,
+            verdict,
+        }
+    }
+}
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Phase {
@@ -66,36 +93,6 @@ impl Operation {
         Request::new(self.namespace, self.location, self.key, self.rng_stream)
     }
 
-    /// The cache of a tier that it passes.
-    #[inline]
-    pub(crate) fn cache_id(&self, namespace: &Namespace, tier: Tier) -> CacheId {
-        let sub_cache = if tier == namespace.first_tier() {
-            self.sub_cache
-        } else {
-            later_sub_cache(namespace, tier, self.rng_stream)
-        };
-
-        CacheId {
-            namespace: self.namespace,
-            tier,
-            location: self.location,
-            sub_cache,
-        }
-    }
-
-    /// The step that traces an answered read.
-    pub(crate) fn answered_step(&self, verdict: Verdict) -> StepKind {
-        StepKind::Answered {
-            trace_id: RequestTrace::of(self.rng_stream),
-            location: self.location,
-            sub: self.sub_cache,
-            begun: self.invoked,
-            source: self.source,
-            snapshot: self.snapshot,
-            verdict,
-        }
-    }
-
     /// The priority of its messages between client and location.
     pub(crate) fn priority(&self) -> Priority {
         match self.phase {
@@ -104,9 +101,6 @@ impl Operation {
         }
     }
 }
-
-/// The snapshot of an operation or exchange before its answer.
-pub(crate) const NO_ANSWER_YET: Snapshot = Snapshot::of_replica(Version::absent(0), Time::ZERO);
 
 /// Draws the sub-cache of the first tier for a read that is not an arrival, such as a probe.
 pub(crate) fn sub_cache(namespace: &Namespace, rng_stream: RngStream) -> u16 {
@@ -235,83 +229,6 @@ pub(crate) struct JudgedRead {
     pub(crate) at: Time,
 }
 
-/// A fetch by which a cache gets a key from the next tier or the replicas. It fills one cache
-/// line.
-#[derive(Clone, Copy, Debug)]
-#[repr(align(64))]
-pub(crate) struct Fetch {
-    pub(crate) tier: Tier,
-    pub(crate) namespace: NamespaceIx,
-    /// The location whose read started the fetch.
-    pub(crate) location: LocationIx,
-    pub(crate) key: KeyId,
-    /// The sub-cache that stores the result.
-    pub(crate) sub_cache: u16,
-    pub(crate) rng_stream: RngStream,
-    /// Whether the fetch refreshes an existing entry in the background.
-    pub(crate) renews: bool,
-    /// Whether a timer has started that refresh.
-    pub(crate) is_poll: bool,
-    /// When the existing entry was read from a replica.
-    pub(crate) renewed: Time,
-    /// Whether the cache went down during the fetch. The result is then discarded.
-    pub(crate) is_forgotten: bool,
-    /// Whether the result must satisfy the session token of the read that waits for it.
-    pub(crate) has_token: bool,
-    pub(crate) is_measured: bool,
-    /// The head of the linked list of waiting requests: operations at the first tier, fetches of
-    /// the tier in front at the others.
-    pub(crate) waiting: u32,
-    /// The next fetch in the linked list of those that wait for the same fetch of the next tier.
-    pub(crate) next: u32,
-    pub(crate) snapshot: Snapshot,
-}
-
-const _: () = assert!(size_of::<Fetch>() == 64);
-
-impl Fetch {
-    /// A fetch of a cache for which nobody waits yet.
-    pub(crate) fn new(cache: CacheId, key: KeyId, rng_stream: RngStream, measured: bool) -> Fetch {
-        Fetch {
-            tier: cache.tier,
-            namespace: cache.namespace,
-            location: cache.location,
-            key,
-            sub_cache: cache.sub_cache,
-            rng_stream,
-            renews: false,
-            is_poll: false,
-            renewed: Time::ZERO,
-            is_forgotten: false,
-            has_token: false,
-            is_measured: measured,
-            waiting: NO_WAITER,
-            next: NO_WAITER,
-            snapshot: NO_ANSWER_YET,
-        }
-    }
-
-    /// For a refresh, when the value to be refreshed was read from a replica.
-    pub(crate) fn newer_than(&self) -> Option<Time> {
-        self.renews.then_some(self.renewed)
-    }
-
-    /// The location at which the fetch is counted; `None` if it is not measured.
-    pub(crate) fn measured_at(&self) -> Option<LocationIx> {
-        self.is_measured.then_some(self.location)
-    }
-
-    /// The cache that stores the result.
-    pub(crate) fn cache_id(&self) -> CacheId {
-        CacheId {
-            namespace: self.namespace,
-            tier: self.tier,
-            location: self.location,
-            sub_cache: self.sub_cache,
-        }
-    }
-}
-
 /// A committed write, with the data that determines its purges.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct CommittedWrite {
@@ -379,8 +296,22 @@ pub(crate) struct RowTtls {
 pub(crate) struct NewValue {
     /// The population of the writer.
     pub(crate) by: PopulationIx,
-    /// Whether the write deletes the value, or a read returns only the name of the key.
+    /// Whether the write deletes the value.
     pub(crate) absent: bool,
-    /// For an update, the version that it has read.
+    pub(crate) is_update: bool,
+    /// The version that an update has read; `None` if the owner applies it.
     pub(crate) base: Option<Version>,
+}
+
+/// A write that its coordinator has started.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct StartedWrite {
+    pub(crate) key: KeyId,
+    pub(crate) version: Version,
+    pub(crate) stream: RngStream,
+    /// The location that sent the write to the coordinator.
+    pub(crate) from: LocationIx,
+    /// Start of the client's operation. If the client had already timed out, the time at which the
+    /// coordinator started the write.
+    pub(crate) began: Time,
 }

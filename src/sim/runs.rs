@@ -8,13 +8,14 @@ use crate::counters::{FaultPeriod, Observations, ThinTraffic};
 use crate::execution::Execution;
 use crate::faults::Faults;
 use crate::full_load::{self, settled_trial};
-use crate::observer::{HypotheticalRead, Question, answer_question, isolated};
+use crate::observer::{HypotheticalRead, Observers, Question, isolated};
 use crate::session::history::History;
 use crate::session::recorder::Recorder;
 use crate::trace::{KeyTrace, Tracer};
 use crate::trial::{OnProgress, Part, Trial};
 use crate::trial_error::TrialError;
-use crate::{World, direct, polls};
+use crate::world::World;
+use crate::{direct, polls};
 
 /// Runs one trial of a case. The direct execution uses up to `threads` threads of the pool if reads
 /// cannot influence writes, or keys one another; otherwise only the current thread is used.
@@ -78,9 +79,7 @@ pub(crate) fn run_general(
     trial: &Trial,
     on_progress: &OnProgress,
 ) -> Result<Option<Observations>, TrialError> {
-    let mut world = World::new(trial, Part::Everything);
-    world.run(on_progress)?;
-    Ok((!world.has_given_up()).then(|| world.finish()))
+    World::new(trial, Part::Everything).run_to_end(on_progress)
 }
 
 /// Completes the measurements of the traffic with those that need no simulation of it.
@@ -171,15 +170,33 @@ pub fn record_trial_until(case: &Case, trial: u32, until: Time) -> History {
 /// A world that records all operations, and the flows that break.
 fn recorded_world<'a>(trial: &'a Trial<'a>) -> World<'a> {
     let mut world = World::new(trial, Part::Everything);
-    world.recorder = Some(Recorder::of_everything(trial.case));
-    world.flows.log = Some(Box::default());
+    world.clients.recorder = Some(Recorder::of_everything(trial.case));
+    world.clients.flows.log = Some(Box::default());
     world
 }
 
 /// Runs one trial of a case until a question is answered. Like probes, the reads fill no cache and
 /// start no fetch that others could join, but they can join a fetch in progress.
 pub fn ask(case: &Case, trial: u32, question: Question) -> Vec<HypotheticalRead> {
-    answer_question(&settled_trial(case, trial), question)
+    let trial = settled_trial(case, trial);
+    let mut world = World::of_key(&trial, question.namespace, question.key);
+    let reader_count = question.from.len();
+
+    // The observers of the case have no influence on the answer.
+    let mut observers = Observers::with_question(case, question);
+    observers.flush(&mut world.context);
+    world.observers = Some(Box::new(observers));
+
+    let is_waiting = |world: &World| {
+        world
+            .observers
+            .as_ref()
+            .is_some_and(|observers| observers.answers().len() < reader_count)
+    };
+    while is_waiting(&world) && world.step() {}
+    world
+        .observers
+        .map_or_else(Vec::new, |observers| observers.answers().to_vec())
 }
 
 /// Everything that happens to one key in a trial.
@@ -241,7 +258,7 @@ pub fn trace_key_alone(
 
 /// Makes a world record everything that happens to one key.
 fn with_tracer(mut world: World, namespace: NamespaceIx, key: KeyId) -> World {
-    world.recorder = Some(Recorder::of_everything(world.context.trial.case));
+    world.clients.recorder = Some(Recorder::of_everything(world.context.trial.case));
     world.context.tracer = Some(Box::new(Tracer::of_steps(namespace, key)));
     world
 }

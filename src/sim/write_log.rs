@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use edgelag_base::{KeyId, NamespaceIx, Time};
-use edgelag_model::replication::{Applied, VersionHistory};
+use edgelag_model::replication::VersionHistory;
 
-use crate::event::Event;
+use crate::event::{CacheEvent, Event, ObserverEvent};
 use crate::event_queue::Priority;
 use crate::oracle::CommitHistory;
 use crate::requests::{CommittedWrite, WriteThrough};
@@ -16,17 +16,14 @@ pub(crate) struct NamespaceLog {
     pub(crate) commit_history: Arc<CommitHistory>,
     /// The versions that each replica held over time.
     pub(crate) replicas: Arc<VersionHistory>,
-    /// Values that writes stored in edge caches.
-    pub(crate) write_throughs: Arc<[WriteThrough]>,
-    /// Committed writes that sent purges.
-    pub(crate) purges: Vec<CommittedWrite>,
+    pub(crate) caches: CacheLog,
 }
 
-/// The log of a namespace while its writes are simulated.
+/// What writes did to the caches of a namespace.
 #[derive(Default)]
-pub(crate) struct WriteLog {
-    pub(crate) applied: Vec<Applied>,
+pub(crate) struct CacheLog {
     pub(crate) write_throughs: Vec<WriteThrough>,
+    /// Committed writes that sent purges.
     pub(crate) purges: Vec<CommittedWrite>,
 }
 
@@ -38,5 +35,20 @@ pub(crate) struct ScheduledEvent {
     pub(crate) key: KeyId,
     pub(crate) at: Time,
     pub(crate) priority: Priority,
-    pub(crate) event: Event,
+    pub(crate) event: LoggedEvent,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum LoggedEvent {
+    Cache(CacheEvent),
+    Observer(ObserverEvent),
+}
+
+impl ScheduledEvent {
+    pub(crate) fn to_event(self) -> Event {
+        match self.event {
+            LoggedEvent::Cache(event) => Event::Cache(self.namespace, event),
+            LoggedEvent::Observer(event) => Event::Observer(event),
+        }
+    }
 }

@@ -4,9 +4,12 @@
 //! space is limited, a [`BoundedCache`] decides which entries of all namespaces at a location stay.
 
 mod capacity;
+mod decision;
 mod entries;
 mod eviction;
+mod fetches;
 mod lifetimes;
+mod rules;
 mod snapshot;
 mod spec;
 mod tier;
@@ -14,10 +17,14 @@ mod ttl;
 mod ttl_cache;
 
 pub use capacity::{BoundedCache, Capacity, Limit};
+pub use decision::{
+    Action, Change, Decision, Demand, EntryChange, Fill, Freshness, Hit, Input, WarmStart,
+};
 pub use eviction::{EvictionSpec, Object};
 pub use lifetimes::Lifetimes;
-pub use snapshot::{KeptBy, Lookup, Snapshot, TierEntry};
+pub use rules::Rules;
+pub use snapshot::{KeptBy, Snapshot, TierEntry};
 pub use spec::{PurgeBy, PurgeSpec, TierSpec, TtlFrom};
 pub use tier::Tier;
 pub use ttl::{Ttl, TtlCap};
-pub use ttl_cache::Cache;
+pub use ttl_cache::{Cache, Setup};

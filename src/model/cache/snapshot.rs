@@ -1,4 +1,4 @@
-//! The results of reads and cache lookups, and the entries that caches store.
+//! The results of reads, and the entries that caches store.
 
 use edgelag_base::{Failure, Time, Version};
 
@@ -51,46 +51,6 @@ impl Snapshot {
         Snapshot {
             failure: Some(failure),
             ..Snapshot::of_replica(Version::absent(0), now)
-        }
-    }
-}
-
-/// The result of a cache lookup.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Lookup {
-    /// A fresh entry.
-    Hit(Snapshot),
-    /// A fresh entry that is close to expiry: use it and refresh it in the background.
-    HitRefresh(Snapshot),
-    /// An expired entry that may still be served: use it and refresh it in the background.
-    Revalidate(Snapshot),
-    /// No usable entry.
-    Miss,
-}
-
-impl Lookup {
-    /// Whether the lookup found this version or a newer one.
-    pub fn has_version(self, version: Version) -> bool {
-        self.snapshot()
-            .is_some_and(|snapshot| snapshot.version >= version)
-    }
-
-    /// Whether the entry that was found was read from a replica after `time`. Also true if the
-    /// lookup is a miss or `time` is `None`: there is then no old entry to refuse.
-    pub fn is_newer_than(self, time: Option<Time>) -> bool {
-        let (Some(snapshot), Some(time)) = (self.snapshot(), time) else {
-            return true;
-        };
-        snapshot.read_at > time
-    }
-
-    /// What the cache answers with; `None` for a miss.
-    pub fn snapshot(self) -> Option<Snapshot> {
-        match self {
-            Lookup::Hit(snapshot) | Lookup::HitRefresh(snapshot) | Lookup::Revalidate(snapshot) => {
-                Some(snapshot)
-            }
-            Lookup::Miss => None,
         }
     }
 }

@@ -4,9 +4,8 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use edgelag_base::dist::Dist;
-use edgelag_base::{KeyId, Probability, Span, Spanned, Time, Version, defaults};
+use edgelag_base::{KeyId, Probability, Span, Spanned, defaults};
 
-use super::snapshot::Snapshot;
 use super::ttl::{Ttl, TtlCap};
 
 /// The rules of one tier of caches. It needs at least one of `ttl`, `sliding_ttl` and
@@ -93,69 +92,6 @@ impl TierSpec {
         if self.ttl_capped {
             self.cap = behind.lifetimes().cap_for_front;
         }
-    }
-
-    /// The expiry time of a value with this TTL that is stored at `now`; `None` if the cache must
-    /// not store it. The cap counts from `now`, wherever the TTL starts.
-    #[inline]
-    pub fn expiry(&self, snapshot: Snapshot, now: Time, ttl: Span) -> Option<Time> {
-        let expires = self.uncapped_expiry(snapshot, now, ttl)?;
-        match self.cap.of(snapshot.version) {
-            Span::MAX => Some(expires),
-            cap => Some(expires.min(now + cap)),
-        }
-    }
-
-    /// As [`TierSpec::expiry`], without the cap.
-    pub(super) fn uncapped_expiry(
-        &self,
-        snapshot: Snapshot,
-        now: Time,
-        mut ttl: Span,
-    ) -> Option<Time> {
-        if snapshot.version.is_absent() {
-            if !self.negative {
-                return None;
-            }
-            ttl = self.negative_ttl.unwrap_or(ttl);
-        }
-
-        if ttl == Span::MAX {
-            return Some(Time::NEVER);
-        }
-        let start = match self.ttl_from {
-            TtlFrom::Fill => now,
-            TtlFrom::Origin => snapshot.read_at,
-        };
-        Some(start + ttl)
-    }
-
-    /// Whether a value that is stored at `now` with this TTL can be served right away, fresh or
-    /// under stale-while-revalidate. Only then can requests that waited for its fetch share the
-    /// result.
-    pub fn is_servable_at_once(&self, snapshot: Snapshot, now: Time, ttl: Span) -> bool {
-        self.expiry(snapshot, now, ttl)
-            .is_some_and(|expires| now < expires + self.stale_while_revalidate)
-    }
-
-    /// The mean TTL of entries with this version, which may be a "not found", but no more than the
-    /// cap.
-    pub fn mean_ttl_of(&self, version: Version) -> Span {
-        let ttl = match self.negative_ttl {
-            Some(negative_ttl) if version.is_absent() => negative_ttl,
-            _ => self.ttl.mean,
-        };
-        ttl.min(self.cap.of(version))
-    }
-
-    /// The longest time after expiry that an entry can be served, for any reason.
-    pub(super) fn max_stale_time(&self) -> Span {
-        self.stale_while_revalidate.max(self.stale_if_error)
-    }
-
-    /// Whether a hit within the TTL changes nothing, and nothing but a read fills an entry.
-    pub fn has_passive_entries(&self) -> bool {
-        self.sliding_ttl.is_none() && self.refresh_every.is_none()
     }
 }
 

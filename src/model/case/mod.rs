@@ -163,6 +163,11 @@ impl Case {
             .unwrap_or(Time::ZERO)
     }
 
+    /// The indices of all namespaces.
+    pub fn namespace_indices(&self) -> impl Iterator<Item = NamespaceIx> + use<> {
+        (0..self.namespaces.len()).map(NamespaceIx::from_position)
+    }
+
     /// How long clients start operations in a trial, including the unreported time before zero.
     pub fn simulated_span(&self) -> Span {
         self.horizon.since(self.begins())

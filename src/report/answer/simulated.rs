@@ -437,7 +437,7 @@ fn rules_of_tier(name: &str, rules: &TierSpec) -> Vec<String> {
     let mut parts = Vec::new();
     if !rules.ttl.is_never() {
         parts.push(format!("{name} TTL {}", time(rules.ttl.mean)));
-    } else if rules.has_passive_entries() && !rules.ttl_capped {
+    } else if rules.sliding_ttl.is_none() && rules.refresh_every.is_none() && !rules.ttl_capped {
         parts.push(format!("no {name} TTL"));
     }
     if rules.ttl_capped {

@@ -142,7 +142,8 @@ pub(crate) fn check_ttls(file: &ScenarioFile, document: &Document, errors: &mut 
             let rules = table.get_ref();
             let path = format!("namespace.{}.cache.{}", quoted(name.get_ref()), tier.name());
 
-            if rules.ttl.is_omitted && rules.has_passive_entries() {
+            if rules.ttl.is_omitted && rules.sliding_ttl.is_none() && rules.refresh_every.is_none()
+            {
                 errors.push(Diagnostic::new_with_help(
                     "missing key `ttl`",
                     table.span(),

@@ -3,15 +3,17 @@
 //! a limit for each namespace.
 
 use edgelag_base::{KeyId, LocationIx, NamespaceIx};
-use edgelag_model::cache::{BoundedCache, Cache, Capacity, EvictionSpec, Limit, Object, Tier};
+use edgelag_model::cache::{
+    BoundedCache, Capacity, EntryChange, EvictionSpec, Input, Limit, Object, Tier,
+};
 use edgelag_model::case::{CacheGroup, Case, LimitedCaches, Namespace};
 
-use crate::World;
-use crate::cache::Tiers;
+use super::tiers::served_location;
+use super::{CacheHandler, Caches};
 use crate::counters::weighted;
-use crate::event::{CacheId, FetchId};
-use crate::group::NamespaceState;
-use crate::requests::{Fetch, WriteThrough};
+use crate::effect::Effect;
+use crate::event::CacheId;
+use crate::meter::Meter;
 use crate::trace::StepKind;
 use crate::trial::Trial;
 
@@ -19,7 +21,7 @@ use crate::trial::Trial;
 type ByLocation = Vec<Vec<BoundedCache>>;
 
 /// All caches whose capacity is limited.
-pub(crate) struct BoundedCaches {
+pub(super) struct BoundedCaches {
     /// For the edge tier and the upper tier, by the number of the [`Tier`].
     shared: [ByLocation; 2],
     /// For the local caches of each namespace.
@@ -28,58 +30,10 @@ pub(crate) struct BoundedCaches {
     evicted: Vec<Object>,
 }
 
-/// Identifies one sub-cache of a tier at a location.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) struct CachePlace {
-    /// It matters only for local caches.
-    pub(crate) namespace: NamespaceIx,
-    pub(crate) tier: Tier,
-    pub(crate) at: LocationIx,
-    pub(crate) sub_cache: u16,
-}
-
-impl CachePlace {
-    /// Where a cache of a namespace is.
-    #[inline]
-    pub(crate) fn of(namespace: &Namespace, id: CacheId) -> CachePlace {
-        let at = match (id.tier, &namespace.upper) {
-            (Tier::Upper, Some(upper)) => upper.location_for(id.location),
-            _ => id.location,
-        };
-
-        CachePlace {
-            namespace: id.namespace,
-            tier: id.tier,
-            at,
-            sub_cache: id.sub_cache,
-        }
-    }
-
-    /// The group to which the cache belongs in a namespace; `None` if the namespace has no such
-    /// cache there.
-    fn group(self, namespace: &Namespace) -> Option<CacheGroup> {
-        CacheGroup::at(namespace, self.tier, self.at)
-    }
-}
-
-/// An entry that a cache has just stored.
-#[derive(Clone, Copy, Debug)]
-struct StoredEntry {
-    namespace: NamespaceIx,
-    key: KeyId,
-    /// Whether the cache could still serve the previous entry of the key.
-    was_live: bool,
-    /// Whether storing it also counts as a use: true for a write, false for a fetch, whose request
-    /// was counted before.
-    is_use: bool,
-    /// For how many keys its key stands in a sample; otherwise 1.
-    copies: u64,
-}
-
 impl BoundedCaches {
     /// Creates the caches that serve the locations for which `is_included` is true; `None` if no
     /// capacity is limited.
-    pub(crate) fn new(
+    pub(super) fn new(
         case: &Case,
         is_included: impl Fn(LocationIx) -> bool,
     ) -> Option<Box<BoundedCaches>> {
@@ -118,9 +72,9 @@ impl BoundedCaches {
 
     /// `None` if the capacity of this cache is not limited.
     #[inline]
-    pub(crate) fn get_mut(&mut self, place: CachePlace) -> Option<&mut BoundedCache> {
-        self.at(place.namespace, place.tier, place.at)
-            .get_mut(usize::from(place.sub_cache))
+    fn get_mut(&mut self, spec: &Namespace, id: CacheId) -> Option<&mut BoundedCache> {
+        self.at(id.namespace, id.tier, id.host(spec))
+            .get_mut(usize::from(id.sub_cache))
     }
 
     /// The limited caches of a tier at a location.
@@ -134,16 +88,9 @@ impl BoundedCaches {
     }
 
     /// Empties the caches of a tier at a location.
-    pub(crate) fn clear_at(&mut self, namespace: NamespaceIx, tier: Tier, location: LocationIx) {
+    pub(super) fn clear_at(&mut self, namespace: NamespaceIx, tier: Tier, location: LocationIx) {
         for cache in self.at(namespace, tier, location) {
             cache.clear();
-        }
-    }
-
-    /// Removes an entry for a reason other than eviction.
-    pub(crate) fn remove(&mut self, place: CachePlace, key: KeyId) {
-        if let Some(cache) = self.get_mut(place) {
-            cache.remove(Object::new(place.namespace, key));
         }
     }
 }
@@ -200,162 +147,113 @@ fn upper_serves_any(case: &Case, at: LocationIx, is_included: impl Fn(LocationIx
     })
 }
 
-impl World<'_> {
-    /// Records that a cache answers a request with its entry of a key.
+impl CacheHandler<'_, '_> {
+    /// Tells the eviction policy, if there is one, that an entry was used.
     #[inline]
-    pub(crate) fn record_use(&mut self, id: CacheId, key: KeyId) {
-        if let Some(bounded) = self.limit_of(id) {
-            bounded.record_use(Object::new(id.namespace, key));
+    pub(super) fn record_use(&mut self, cache: CacheId, key: KeyId) {
+        if let Some(all) = &mut self.shared.bounded
+            && let Some(bounded) = all.get_mut(self.tiers.spec, cache)
+        {
+            bounded.record_use(Object::new(cache.namespace, key));
         }
     }
 
-    /// What limits the capacity of a cache, if anything does.
-    #[inline]
-    fn limit_of(&mut self, id: CacheId) -> Option<&mut BoundedCache> {
-        let bounded_caches = self.tiers.bounded_caches.as_mut()?;
-        bounded_caches.get_mut(CachePlace::of(self.namespaces[id.namespace].spec, id))
-    }
-
-    /// Applies the capacity limit after a fetch has stored its result. `was_live`: the cache could
-    /// still serve the previous entry.
-    pub(super) fn admit_fill(&mut self, fetch: &Fetch, was_live: bool) {
-        let place = CachePlace::of(self.namespaces[fetch.namespace].spec, fetch.cache_id());
-        let entry = StoredEntry {
-            namespace: fetch.namespace,
-            key: fetch.key,
-            was_live,
-            is_use: false,
-            copies: self.context.trial.stratum_size(fetch.namespace, fetch.key),
-        };
-        self.admit(place, entry);
-    }
-
-    /// Applies the capacity limit after a write has stored its value in a cache.
-    pub(super) fn admit_write_through(&mut self, write: &WriteThrough, was_live: bool) {
-        let state = &self.namespaces[write.cache.namespace];
-
-        let place = CachePlace::of(state.spec, write.cache);
-        let entry = StoredEntry {
-            namespace: write.cache.namespace,
-            key: write.key,
-            was_live,
-            is_use: true,
-            copies: self
-                .context
-                .trial
-                .stratum_size(write.cache.namespace, write.key),
-        };
-        self.admit(place, entry);
-    }
-
-    /// Applies the capacity limit after a cache has stored an entry: evicts other entries to make
-    /// room, or removes the new entry if it is larger than the cache.
-    fn admit(&mut self, place: CachePlace, entry: StoredEntry) {
-        let Some(bounded_caches) = &mut self.tiers.bounded_caches else {
+    /// Accounts for the space that a changed entry takes or frees.
+    pub(super) fn update_capacity(&mut self, cache: CacheId, key: KeyId, change: EntryChange) {
+        let Some(all) = &mut self.shared.bounded else {
             return;
         };
-        // Evictions need the whole world, so the buffer leaves it meanwhile.
-        let mut evicted = std::mem::take(&mut bounded_caches.evicted);
-        if let Some(bounded) = bounded_caches.get_mut(place) {
-            self.namespaces[entry.namespace].admit(bounded, place, entry, &mut evicted);
+        let trial = self.context.trial;
+        let object = Object::new(cache.namespace, key);
+
+        let mut evicted = std::mem::take(&mut all.evicted);
+        let mut fits = true;
+        if let Some(bounded) = all.get_mut(self.tiers.spec, cache) {
+            match change {
+                EntryChange::Replaced | EntryChange::Expired => {}
+                EntryChange::Removed => bounded.remove(object),
+                // The successor of an expired entry is admitted like a new object.
+                EntryChange::Inserted => {
+                    bounded.remove(object);
+                    let size = trial.sizes[cache.namespace].get(key);
+                    let copies = trial.stratum_size(cache.namespace, key);
+                    fits = bounded.store(object, size, copies, &mut evicted);
+                }
+            }
         }
 
         for victim in evicted.drain(..) {
-            self.evict(place, victim);
+            let owner = same_cache_in(trial.case, cache, victim.namespace());
+            self.effects.emit(Effect::Evicted(owner, victim.key()));
         }
-        if let Some(bounded_caches) = &mut self.tiers.bounded_caches {
-            bounded_caches.evicted = evicted;
+        all.evicted = evicted;
+
+        if !fits {
+            self.apply(cache, key, Input::Evicted);
         }
     }
 
-    /// Removes the entry of an evicted object, and counts the eviction.
-    fn evict(&mut self, place: CachePlace, victim: Object) {
-        let CachePlace {
-            tier,
-            at,
-            sub_cache,
-            ..
-        } = place;
-        let namespace = victim.namespace();
-        let key = victim.key();
-        let state = &mut self.namespaces[namespace];
-        if let Some(cache) = state.cache_at(place) {
-            cache.evict(key);
-        }
+    /// Removes an entry that has lost its space, and counts the eviction.
+    pub(crate) fn evict(&mut self, cache: CacheId, key: KeyId) {
+        self.apply(cache, key, Input::Evicted);
 
-        let trial = self.context.trial;
-        let now = self.context.now();
-        if tier != Tier::Local && trial.case.measures(now) {
-            let tally = state.tally.bounded_cache(tier as usize, at);
-            tally.evictions += trial.weight(namespace, key, now);
+        let at = cache.host(self.tiers.spec);
+        if cache.tier != Tier::Local && self.context.trial.case.measures(self.context.now()) {
+            let tally = self.meter.tally.bounded_cache(cache.tier as usize, at);
+            tally.evictions += self.context.weight_now(cache.namespace, key);
         }
-
-        self.context.note(namespace, key, || StepKind::Evicted {
-            tier,
-            at,
-            sub: sub_cache,
-        });
-        let id = CacheId {
-            namespace,
-            tier,
-            location: at,
-            sub_cache,
-        };
-        self.context.entry_changes(id, key);
-
-        let spec = state.spec;
-        if let Some(group) = place.group(spec) {
-            self.serving_changed(namespace, key, |reader| group.serves(spec, reader));
-        }
+        self.context
+            .note(cache.namespace, key, || StepKind::Evicted {
+                tier: cache.tier,
+                at,
+                sub: cache.sub_cache,
+            });
     }
 }
 
-impl NamespaceState<'_> {
-    /// Tells `bounded`, the limit of the cache at `place`, of a stored entry. Adds the objects that
-    /// must make room to `evicted`.
-    fn admit(
-        &mut self,
-        bounded: &mut BoundedCache,
-        place: CachePlace,
-        entry: StoredEntry,
-        evicted: &mut Vec<Object>,
-    ) {
-        let object = Object::new(entry.namespace, entry.key);
-        let size = self.size(entry.key);
-        let Some(cache) = self.cache_at(place) else {
-            return;
-        };
+/// The ID of a cache in another namespace that has entries in it.
+fn same_cache_in(case: &Case, cache: CacheId, namespace: NamespaceIx) -> CacheId {
+    if namespace == cache.namespace {
+        return cache;
+    }
 
-        if cache.entry(entry.key).is_none() {
-            bounded.remove(object);
-        } else if !entry.was_live {
-            // The successor of an expired entry must be admitted like a new object.
-            bounded.remove(object);
-            let is_admitted = bounded.store(object, size, entry.copies, evicted);
-            if !is_admitted {
-                cache.evict(entry.key);
+    let spec = &case.namespaces[namespace];
+    let host = cache.host(&case.namespaces[cache.namespace]);
+    let location = CacheGroup::at(spec, cache.tier, host)
+        .and_then(|caches| served_location(spec, caches))
+        .expect("a cache with entries serves somebody");
+    CacheId {
+        namespace,
+        location,
+        ..cache
+    }
+}
+
+impl Caches<'_> {
+    pub(crate) fn are_bounded(&self) -> bool {
+        self.shared.bounded.is_some()
+    }
+
+    /// Loads what lookups of these keys will need into the CPU cache, which bounded caches rarely fit
+    /// into. The loop is short, so that the loads overlap.
+    pub(crate) fn prefetch(&mut self, id: CacheId, keys: impl Iterator<Item = KeyId>) {
+        let tiers = &self.tiers[id.namespace];
+        if let Some(all) = &mut self.shared.bounded
+            && let Some(bounded) = all.get_mut(tiers.spec, id)
+        {
+            let cache = tiers.get(id);
+            let mut loaded = 0;
+            for key in keys {
+                loaded ^= cache.prefetch(key) ^ bounded.prefetch(Object::new(id.namespace, key));
             }
-        } else if entry.is_use {
-            bounded.record_use(object);
+            std::hint::black_box(loaded);
         }
     }
 
-    /// The namespace's entries in a cache.
-    fn cache_at(&mut self, place: CachePlace) -> Option<&mut Cache<FetchId>> {
-        let group = place.group(self.spec)?;
-        self.caches_mut(group).get_mut(usize::from(place.sub_cache))
-    }
-}
-
-impl Tiers {
     /// Counts the remaining entries of the caches, and removes the caches. Called at the end of a
     /// trial, or after the reads of a group of locations.
-    pub(crate) fn count_bounded_caches(
-        &mut self,
-        trial: &Trial,
-        namespaces: &mut [NamespaceState],
-    ) {
-        let Some(bounded_caches) = self.bounded_caches.take() else {
+    pub(crate) fn count_contents(&mut self, trial: &Trial, meters: &mut [Meter]) {
+        let Some(bounded_caches) = self.shared.bounded.take() else {
             return;
         };
 
@@ -363,11 +261,10 @@ impl Tiers {
             for (position, caches) in locations.iter().enumerate() {
                 let at = LocationIx::from_position(position);
                 for object in caches.iter().flat_map(BoundedCache::objects) {
-                    let state = &mut namespaces[object.namespace()];
-                    let bytes = state.size(object.key()).as_u64();
+                    let bytes = trial.sizes[object.namespace()].get(object.key()).as_u64();
                     // The contents belong to one instant, so time has no weight.
                     let weight = trial.key_weight(object.namespace(), object.key());
-                    let tally = state.tally.bounded_cache(tier, at);
+                    let tally = meters[object.namespace()].tally.bounded_cache(tier, at);
                     tally.entries += weight;
                     tally.bytes += weighted(bytes, weight);
                 }

@@ -1,54 +1,225 @@
-//! The cache tiers: how reads and writes pass through them, purges, polls, limited capacity,
-//! and TTLs from traces.
+//! The caches: moves requests, fetches, writes and purges through the tiers.
+//!
+//! No cache rule is written here. [`Cache::decide`](edgelag_model::cache::Cache::decide) says what
+//! happens to a request, and every change goes through [`CacheHandler::apply`].
 
-pub(crate) mod capacity;
-pub(crate) mod crash;
-pub(crate) mod fetch;
-pub(crate) mod origin;
-pub(crate) mod polls;
-pub(crate) mod purge;
-pub(crate) mod read;
-pub(crate) mod ttl_overrides;
-pub(crate) mod waiting;
-pub(crate) mod write;
+mod blame;
+mod capacity;
+mod crash;
+mod fetch;
+mod fill;
+mod purge;
+mod read;
+pub(crate) mod tiers;
+mod timers;
+mod write;
 
 use std::collections::VecDeque;
 
-use rustc_hash::FxHashMap;
+use edgelag_base::{KeyId, LocationIx, NamespaceIx, RngStream, Span, Time};
+use edgelag_model::cache::{Change, Demand, Input, Snapshot};
+use edgelag_model::case::Case;
 
-use edgelag_base::Time;
-
-use crate::cache::capacity::BoundedCaches;
-use crate::cache::ttl_overrides::TtlOverrides;
-use crate::event::FetchId;
+use crate::context::Context;
+use crate::effect::{Effect, Effects};
+use crate::event::{CacheEvent, CacheId, Event, FetchId, OpId, Waiter};
+use crate::event_queue::Priority;
+use crate::group::ReplicaGroup;
 use crate::id_slab::IdSlab;
-use crate::requests::Fetch;
+use crate::message::Subject;
+use crate::meter::Meter;
+use crate::operations::Operations;
+use crate::server::station::{CacheJob, Stations};
+use crate::trial::Trial;
+use capacity::BoundedCaches;
+use tiers::{KeyOrder, Tiers};
 
-/// The state of the cache tiers that all namespaces share. The entries are in
-/// [`NamespaceState`](crate::group::NamespaceState).
-#[derive(Default)]
-pub(crate) struct Tiers {
-    /// Fetches in progress.
-    pub(crate) fetches: IdSlab<FetchId, Fetch>,
-    /// For each fetch, the requests that each need a later fetch of their own: operations at the
-    /// first tier, fetches at the others.
-    queues: FxHashMap<FetchId, VecDeque<u32>>,
-    /// With `ttl_capped`: for each answered fetch, when the entry expires that has answered it.
-    caps: FxHashMap<FetchId, Time>,
-    /// Caches of limited capacity; `None` if no capacity is limited.
-    pub(crate) bounded_caches: Option<Box<BoundedCaches>>,
-    /// TTLs from the rows of traces; `None` if no trace sets any.
-    pub(crate) ttl_overrides: Option<Box<TtlOverrides>>,
+/// The state of all caches of a trial.
+pub(crate) struct Caches<'a> {
+    /// By namespace.
+    pub(crate) tiers: Vec<Tiers<'a>>,
+    pub(crate) shared: SharedCacheState,
 }
 
-impl Tiers {
-    /// Takes the latest expiry that the next tier allows for the result of a fetch, if any.
-    #[inline]
-    fn take_cap(&mut self, fetch: FetchId) -> Option<Time> {
-        // Nearly always so; this saves the hash.
-        if self.caps.is_empty() {
-            return None;
+/// What the caches of all namespaces share.
+#[derive(Default)]
+pub(crate) struct SharedCacheState {
+    fetches: IdSlab<FetchId, Fetch>,
+    /// `None` if no capacity is limited.
+    bounded: Option<Box<BoundedCaches>>,
+}
+
+impl<'a> Caches<'a> {
+    /// No location has caches until [`Caches::restart`].
+    pub(crate) fn new(case: &'a Case) -> Caches<'a> {
+        Caches {
+            tiers: case
+                .namespace_indices()
+                .map(|index| Tiers::new(case, index))
+                .collect(),
+            shared: SharedCacheState::default(),
         }
-        self.caps.remove(&fetch)
+    }
+
+    /// Starts over with empty caches at these locations.
+    pub(crate) fn restart(&mut self, trial: &Trial, locations: &[LocationIx], order: KeyOrder) {
+        self.shared.bounded =
+            BoundedCaches::new(trial.case, |location| locations.contains(&location));
+        for tiers in &mut self.tiers {
+            tiers.restart(trial, locations, order);
+        }
+    }
+
+    #[inline]
+    pub(crate) fn namespace_of(&self, fetch: FetchId) -> NamespaceIx {
+        self.shared.fetches[fetch].cache.namespace
+    }
+
+    pub(crate) fn is_idle(&self) -> bool {
+        self.shared.fetches.is_empty()
+    }
+}
+
+/// The caches of one namespace at work, with everything that they may read and change.
+pub(crate) struct CacheHandler<'w, 'a> {
+    pub(crate) tiers: &'w mut Tiers<'a>,
+    pub(crate) shared: &'w mut SharedCacheState,
+    pub(crate) context: &'w mut Context<'a>,
+    pub(crate) stations: &'w mut Stations<'a>,
+    pub(crate) meter: &'w mut Meter<'a>,
+    pub(crate) effects: &'w mut Effects,
+    pub(crate) group: &'w ReplicaGroup<'a>,
+    pub(crate) operations: Operations<'w>,
+}
+
+impl CacheHandler<'_, '_> {
+    pub(crate) fn handle(&mut self, event: CacheEvent) {
+        match event {
+            CacheEvent::FetchBegins(fetch) => self.send_fetch(fetch),
+            CacheEvent::AtUpperTier(fetch) => self.reach_upper_tier(fetch),
+            CacheEvent::FromUpperTier(fetch) => self.return_from_upper_tier(fetch),
+            CacheEvent::Timer(cache, key) => self.fire_timer(cache, key),
+            CacheEvent::WriteThrough(index) => {
+                self.write_through(self.tiers.past_writes[index as usize])
+            }
+            CacheEvent::PurgeDue(purge) => self.send_waiting_purge(purge),
+            CacheEvent::Purge(caches, key) => self.purge(caches, key),
+        }
+    }
+
+    /// Continues after a server has done its part.
+    #[inline]
+    pub(crate) fn finish_job(&mut self, job: CacheJob) {
+        match job {
+            CacheJob::Hit(waiter, snapshot, source) => self.respond(waiter, snapshot, source),
+            CacheJob::Fill(fetch, snapshot) => self.complete_fetch(fetch, snapshot),
+        }
+    }
+
+    /// Changes a cache, and passes the change on to its capacity limit, its timer and observers.
+    #[inline(always)]
+    fn apply(&mut self, cache: CacheId, key: KeyId, input: Input<FetchId>) -> Change {
+        let change = self
+            .tiers
+            .get_mut(cache)
+            .apply(key, input, self.context.now());
+
+        // The end of a fetch changes decisions even if nothing is stored.
+        if change.entry.is_some() || matches!(input, Input::Fetched(_)) {
+            self.effects.emit(Effect::EntryChanged(cache, key));
+        }
+        if self.shared.bounded.is_some()
+            && let Some(entry) = change.entry
+            && !matches!(input, Input::Evicted)
+        {
+            self.update_capacity(cache, key, entry);
+        }
+        if let Some(due) = change.timer {
+            self.schedule_timer(cache, key, due);
+        }
+        change
+    }
+
+    fn schedule(&mut self, at: Time, priority: Priority, event: CacheEvent) {
+        self.context
+            .at(at, priority, Event::Cache(self.tiers.index, event));
+    }
+
+    /// Delivers a message after `delay`, or right away if it stays within one location.
+    fn deliver(&mut self, delay: Option<Span>, priority: Priority, event: CacheEvent) {
+        match delay {
+            Some(delay) => self.schedule(self.context.now() + delay, priority, event),
+            None => self.handle(event),
+        }
+    }
+}
+
+/// What a client or a cache asks of the next tier. A miss passes it on in its fetch.
+#[derive(Clone, Copy, Debug)]
+struct Lookup {
+    key: KeyId,
+    rng_stream: RngStream,
+    demand: Demand,
+    is_measured: bool,
+    /// The edge TTL that the client has asked for.
+    ttl: Option<Span>,
+}
+
+/// A cache's request to the next tier or the replicas.
+#[derive(Debug)]
+struct Fetch {
+    /// The cache that stores the result.
+    cache: CacheId,
+    lookup: Lookup,
+    cause: FetchCause,
+    /// The requests that have joined it, in order of arrival.
+    joined: Vec<Waiter>,
+    /// Requests that could not share the result of an earlier fetch, in order of arrival.
+    queued: VecDeque<Waiter>,
+    started: Time,
+    /// The upper tier's response, while it is on its way.
+    response: Option<Snapshot>,
+    /// The expiry of the entry that has served it.
+    upstream_expiry: Option<Time>,
+    /// Whether its cache went down, so that nobody wants the result.
+    is_abandoned: bool,
+}
+
+/// Why a cache fetches a key.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum FetchCause {
+    Miss(Waiter),
+    /// A read needs a version that other fetches and caches may lack, so this one asks the replicas.
+    MinVersion(OpId),
+    /// A hit renews its entry in the background.
+    Refresh,
+    Timer,
+}
+
+impl Fetch {
+    /// The request that started the fetch and waits for it.
+    fn initiator(&self) -> Option<Waiter> {
+        match self.cause {
+            _ if self.is_abandoned => None,
+            FetchCause::Miss(waiter) => Some(waiter),
+            FetchCause::MinVersion(read) => Some(Waiter::Read(read)),
+            FetchCause::Refresh | FetchCause::Timer => None,
+        }
+    }
+
+    /// All waiting requests, in the order in which they get the result.
+    fn waiters(&self) -> impl Iterator<Item = Waiter> {
+        let joined = self.joined.iter().rev().copied();
+        joined
+            .chain(self.initiator())
+            .chain(self.queued.iter().copied())
+    }
+
+    fn subject(&self) -> Subject {
+        Subject::new(
+            self.cache.namespace,
+            self.lookup.key,
+            self.lookup.rng_stream,
+        )
     }
 }

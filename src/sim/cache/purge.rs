@@ -1,23 +1,24 @@
 //! Purges: when a write commits, messages invalidate its key, or all keys of its tag, in caches.
 
 use edgelag_base::dist::wait_for_batch;
-use edgelag_base::{LocationIx, NamespaceIx, RngStream, Span, Time};
-use edgelag_model::cache::{PurgeSpec, Tier};
+use edgelag_base::{KeyId, LocationIx, RngStream, Span, Time};
+use edgelag_model::cache::{EntryChange, Input, PurgeSpec, Tier};
 use edgelag_model::case::{CacheGroup, Namespace};
 use edgelag_model::network::Leg;
 
-use crate::cache::capacity::CachePlace;
+use super::CacheHandler;
+use super::tiers::served_location;
 use crate::context::Context;
-use crate::event::{CacheId, Event, Purge, WaitingPurgeId};
+use crate::event::{CacheEvent, WaitingPurgeId};
 use crate::faults::connections::patience;
 use crate::faults::{Dropped, Transmission};
-use crate::group::NamespaceState;
+use crate::group::ReplicaGroup;
+use crate::priority;
 use crate::requests::{CommittedWrite, WaitingPurge};
 use crate::trace::{Payload, RequestTrace, Step, StepKind};
 use crate::trial::streams::Purpose;
 use crate::trial::{Part, Trial};
-use crate::write_log::ScheduledEvent;
-use crate::{World, priority};
+use crate::write_log::{LoggedEvent, ScheduledEvent};
 
 /// A purge message that is about to be sent.
 #[derive(Clone, Copy)]
@@ -38,11 +39,11 @@ impl<'a> PurgeMessage<'a> {
     /// repeated.
     fn all(
         trial: &Trial,
-        state: &NamespaceState<'a>,
+        group: &ReplicaGroup<'a>,
         caches: CacheGroup,
         write: CommittedWrite,
     ) -> impl Iterator<Item = PurgeMessage<'a>> + use<'a> {
-        let first = caches.purge(state.spec).map(|(to, rules)| {
+        let first = caches.purge(group.spec).map(|(to, rules)| {
             let message = PurgeMessage {
                 caches,
                 to,
@@ -51,7 +52,7 @@ impl<'a> PurgeMessage<'a> {
                 leaves: write.at,
                 draws: write.rng_stream,
             };
-            message.in_next_batch(trial, state.stream)
+            message.in_next_batch(trial, group.stream)
         });
         let repeated = first.and_then(PurgeMessage::repetition);
         first.into_iter().chain(repeated)
@@ -140,47 +141,46 @@ impl<'a> PurgeMessage<'a> {
     }
 
     /// The event of its arrival.
-    fn event(&self, namespace: NamespaceIx) -> Event {
-        Event::PurgeAtCaches(Purge {
-            namespace,
-            caches: self.caches,
-            key: self.write.key,
-        })
+    fn event(&self) -> CacheEvent {
+        CacheEvent::Purge(self.caches, self.write.key)
     }
 }
 
-impl NamespaceState<'_> {
+impl CacheHandler<'_, '_> {
     /// Sends the purges of a write that has just committed.
-    pub(crate) fn send_purges(&mut self, context: &mut Context, write: CommittedWrite) {
-        let is_measured = write.at >= context.trial.case.warmup;
-        let weight = context.trial.weight(self.index, write.key, write.at);
-        for &caches in &self.purged_caches {
-            for message in PurgeMessage::all(context.trial, self, caches, write) {
+    pub(crate) fn send_purges(&mut self, write: CommittedWrite) {
+        let is_measured = write.at >= self.context.trial.case.warmup;
+        let weight = self
+            .context
+            .trial
+            .weight(self.tiers.index, write.key, write.at);
+        for position in 0..self.tiers.purged.len() {
+            let caches = self.tiers.purged[position];
+            for message in PurgeMessage::all(self.context.trial, self.group, caches, write) {
                 if is_measured && message.tier() == Tier::Edge {
-                    self.tally.edge_purges += weight;
+                    self.meter.tally.edge_purges += weight;
                 }
 
                 // Only faults and traces depend on the time at which a message is handled.
-                let is_timed = context.faults.is_some() || context.tracer.is_some();
+                let is_timed = self.context.faults.is_some() || self.context.tracer.is_some();
                 if is_timed && message.leaves > write.at {
-                    let id = self.waiting_purges.insert(message.waiting());
-                    let event = Event::PurgeDue(self.index, id);
-                    context.at(message.leaves, priority::PURGE, event);
+                    let id = self.tiers.waiting_purges.insert(message.waiting());
+                    self.schedule(message.leaves, priority::PURGE, CacheEvent::PurgeDue(id));
                 } else {
-                    self.send_purge(context, &message);
+                    self.send_purge(&message);
                 }
             }
         }
 
-        if context.part == Part::Writes && !self.purged_caches.is_empty() {
-            self.log.purges.push(write);
+        if self.context.part == Part::Writes && !self.tiers.purged.is_empty() {
+            self.tiers.log.purges.push(write);
         }
     }
 
     /// Sends a purge that has waited for its batch, or for the time of its repetition.
-    pub(crate) fn send_waiting_purge(&mut self, context: &mut Context, id: WaitingPurgeId) {
-        let waiting = self.waiting_purges.remove(id);
-        let Some((to, rules)) = waiting.caches.purge(self.spec) else {
+    pub(super) fn send_waiting_purge(&mut self, id: WaitingPurgeId) {
+        let waiting = self.tiers.waiting_purges.remove(id);
+        let Some((to, rules)) = waiting.caches.purge(self.tiers.spec) else {
             return;
         };
 
@@ -189,20 +189,20 @@ impl NamespaceState<'_> {
             to,
             rules,
             write: waiting.write,
-            leaves: context.now(),
+            leaves: self.context.now(),
             draws: waiting.draws,
         };
-        self.send_purge(context, &message);
+        self.send_purge(&message);
     }
 
     /// Sends one message, through the faults that are active now.
-    fn send_purge(&self, context: &mut Context, message: &PurgeMessage) {
-        let trial = context.trial;
+    fn send_purge(&mut self, message: &PurgeMessage) {
+        let trial = self.context.trial;
         let write = message.write;
-        let fault_delay = message.fault_delay(context, self.spec);
+        let fault_delay = message.fault_delay(self.context, self.tiers.spec);
 
-        if let Some(tracer) = &mut context.tracer
-            && tracer.watches(self.index, write.key)
+        if let Some(tracer) = &mut self.context.tracer
+            && tracer.watches(self.tiers.index, write.key)
         {
             let what = StepKind::Sent {
                 trace_id: RequestTrace::of(write.rng_stream),
@@ -218,11 +218,11 @@ impl NamespaceState<'_> {
         }
 
         let Ok(fault_delay) = fault_delay else { return };
-        context.events += 1;
+        self.context.events += 1;
         // Otherwise, `schedule_past_purges` delivers it when the reads are simulated.
-        if context.part == Part::Everything {
+        if self.context.part == Part::Everything {
             let at = message.arrives(trial) + fault_delay;
-            context.at(at, priority::PURGE, message.event(self.index));
+            self.schedule(at, priority::PURGE, message.event());
         }
     }
 
@@ -230,91 +230,58 @@ impl NamespaceState<'_> {
     /// locations.
     pub(crate) fn schedule_past_purges(
         &self,
-        trial: &Trial,
         writes: &[CommittedWrite],
         group: &[LocationIx],
         scheduled: &mut Vec<ScheduledEvent>,
     ) {
-        let mut purged = self.purged_caches.clone();
+        let trial = self.context.trial;
+        let mut purged = self.tiers.purged.clone();
         purged.retain(|caches| {
             group
                 .iter()
-                .any(|&location| caches.serves(self.spec, location))
+                .any(|&location| caches.serves(self.tiers.spec, location))
         });
 
         for &write in writes {
             for &caches in &purged {
-                for message in PurgeMessage::all(trial, self, caches, write) {
+                for message in PurgeMessage::all(trial, self.group, caches, write) {
                     if message.is_lost(trial) {
                         continue;
                     }
                     scheduled.push(ScheduledEvent {
-                        namespace: self.index,
+                        namespace: self.tiers.index,
                         key: write.key,
                         at: message.arrives(trial),
                         priority: priority::PURGE,
-                        event: message.event(self.index),
+                        event: LoggedEvent::Cache(message.event()),
                     });
                 }
             }
         }
     }
-}
 
-impl World<'_> {
-    /// A purge reaches its caches, which no longer serve the written key or all keys of its tag as
-    /// fresh.
-    pub(crate) fn apply_purge(&mut self, purge: Purge) {
-        let Purge {
-            namespace,
-            caches,
-            key,
-        } = purge;
-        let state = &mut self.namespaces[namespace];
-        let spec = state.spec;
-        let Some((at, rules)) = caches.purge(spec) else {
+    /// The purge for a write of `written` reaches a group of caches.
+    pub(super) fn purge(&mut self, caches: CacheGroup, written: KeyId) {
+        let spec = self.tiers.spec;
+        let Some(served) = served_location(spec, caches) else {
             return;
         };
-        let now = self.context.now();
-        let tier = caches.tier();
 
-        let mut purged = Vec::new();
-        for (sub_cache, cache) in (0..=u16::MAX).zip(state.caches_mut(caches)) {
-            let before = purged.len();
-            cache.purge(rules, key, spec.catalogue.count(), now, &mut purged);
+        let mut keys = Vec::new();
+        for cache in self.tiers.serving(caches.tier(), served) {
+            self.tiers
+                .get(cache)
+                .find_purged(written, spec.catalogue.count(), &mut keys);
 
-            let id = CacheId {
-                namespace,
-                tier,
-                location: at,
-                sub_cache,
-            };
-            for &key in &purged[before..] {
-                self.context.entry_changes(id, key);
-            }
-
-            // A soft purge keeps the entries, so they still take room.
-            if !rules.soft
-                && let Some(bounded_caches) = &mut self.tiers.bounded_caches
-            {
-                let place = CachePlace {
-                    namespace,
-                    tier,
-                    at,
-                    sub_cache,
-                };
-                for &key in &purged[before..] {
-                    bounded_caches.remove(place, key);
+            for key in keys.drain(..) {
+                if self.apply(cache, key, Input::Purged).entry == Some(EntryChange::Removed) {
+                    self.context
+                        .note(cache.namespace, key, || StepKind::Dropped {
+                            tier: cache.tier,
+                            at: cache.host(spec),
+                        });
                 }
             }
-        }
-
-        for key in purged {
-            if !rules.soft {
-                self.context
-                    .note(namespace, key, || StepKind::Dropped { tier, at });
-            }
-            self.serving_changed(namespace, key, |reader| caches.serves(spec, reader));
         }
     }
 }

@@ -1,197 +1,260 @@
-//! A read reaches the first tier of caches, which answers it or starts a fetch.
+//! A request reaches a cache, which serves it, lets it wait or starts a fetch.
 
-use edgelag_base::Version;
-use edgelag_model::cache::{Lookup, Snapshot, Tier};
-use edgelag_model::replication::ExchangeKind;
+use edgelag_base::{Failure, KeyId, RngStream};
+use edgelag_model::cache::{Action, Demand, Hit, Input, Snapshot, Tier};
+use edgelag_model::site::ServiceKind;
 
-use crate::World;
-use crate::cache::fetch::{FetchCause, LookupResult, evaluate_lookup};
-use crate::event::{FetchId, Requester};
-use crate::group::blame::ServedEntry;
+use super::{CacheHandler, FetchCause, Lookup};
+use crate::counters::TierOutcome;
+use crate::effect::{Effect, ReplicaRead};
+use crate::event::{CacheId, FetchId, OpId, Waiter};
 use crate::oracle::AnswerSource;
-use crate::requests::{Fetch, Operation};
+use crate::priority;
+use crate::server::station::{CacheJob, Job, Submission, Task};
+use crate::trace::{RequestTrace, StepKind};
+use crate::trial::streams::Purpose;
 
-impl World<'_> {
-    /// A read reaches its location. The first cache answers it or fetches the key; without caches,
-    /// the replicas answer. A user who has just written may ask the primary instead.
-    pub(crate) fn read(&mut self, operation: Operation) {
-        if self.follows_recent_write(&operation) {
-            let requester = Requester::Operation(self.clients.keep(operation));
-            self.request_from_leader(requester, operation.request());
-            return;
+impl CacheHandler<'_, '_> {
+    /// A client's read reaches its first cache.
+    pub(crate) fn read(&mut self, op: OpId) {
+        let read = self.operations.get(op);
+        let cache = self
+            .tiers
+            .first(read.location, read.sub_cache)
+            .expect("the namespace has caches");
+        if read.request_id.is_none() || !self.divert_for_version(op, cache) {
+            self.look_up(cache, Waiter::Read(op));
         }
-
-        let now = self.context.now();
-        let key = operation.key;
-        let required = self.required_version(&operation);
-        let lacks_named = self.lacks_named_version(&operation);
-        let state = &mut self.namespaces[operation.namespace];
-        let id = state.first_cache(operation.location, operation.sub_cache);
-        let Some((cache, rules)) = state.cache_mut(id) else {
-            self.ask_replicas(&operation, ExchangeKind::Read);
-            return;
-        };
-        let lookup = cache.look_up(key, now, rules);
-
-        if lacks_named || required.is_some_and(|required| !lookup.has_version(required)) {
-            // To a cache, a version with a name of its own is another object.
-            if lookup == Lookup::Miss || lacks_named {
-                cache.record_request(key, now, rules);
-                self.fetch_with_token(&operation);
-            } else {
-                // The entry is older than the session token requires: bypass it.
-                self.ask_replicas(&operation, ExchangeKind::Read);
-            }
-            return;
-        }
-
-        cache.record_request(key, now, rules);
-        let result = evaluate_lookup(lookup, || cache.joinable_fetch(key), rules.coalesce);
-        if lookup != Lookup::Miss {
-            self.record_use(id, key);
-        }
-        self.handle_read(operation, result);
     }
 
-    /// The version that a read of a flow names, if it does.
-    #[inline]
-    fn named_by(&self, read: &Operation) -> Option<Version> {
-        self.clients.requests.of(read)?.step?.named_version
-    }
-
-    /// Whether a read names a version, and its first cache has only an older one, or none.
-    #[inline]
-    fn lacks_named_version(&self, read: &Operation) -> bool {
-        let Some(named) = self.named_by(read) else {
+    /// Sends a read to the replicas if its cache lacks the version that it names or that its session
+    /// token requires. Returns whether it did.
+    fn divert_for_version(&mut self, op: OpId, cache: CacheId) -> bool {
+        let read = self.operations.get(op);
+        let key = read.key;
+        let named = self.operations.named_version(read);
+        let required = self.operations.required_version(read);
+        if named.is_none() && required.is_none() {
             return false;
-        };
-        let state = &self.namespaces[read.namespace];
-        let id = state.first_cache(read.location, read.sub_cache);
+        }
 
-        let held = state.cache(id).and_then(|(cache, rules)| {
-            cache
-                .look_up(read.key, self.context.now(), rules)
-                .snapshot()
-        });
-        held.is_none_or(|held| !state.sees(read.key, held.version, named))
+        // To a cache, a version with a name of its own is another object.
+        let decision = self
+            .tiers
+            .get(cache)
+            .decide(key, Demand::Any, self.context.now());
+        let held = decision
+            .action
+            .hit()
+            .map(|hit| hit.snapshot.version)
+            .filter(|&held| named.is_none_or(|named| self.group.sees(key, held, named)));
+
+        match held {
+            Some(held) if required.is_none_or(|required| held >= required) => return false,
+            // The entry is good enough for other users, so it stays.
+            Some(_) => self
+                .effects
+                .emit(Effect::ReadReplicas(self.operations.replica_read(op))),
+            None => {
+                self.apply(cache, key, Input::Request);
+                let lookup = self.lookup_of(Waiter::Read(op));
+                let fetch = self.begin_fetch(cache, lookup, FetchCause::MinVersion(op), false);
+                self.effects.emit(Effect::ReadReplicas(ReplicaRead {
+                    on_behalf_of: Some(op),
+                    ..self.replica_read(fetch)
+                }));
+            }
+        }
+        true
     }
 
-    /// The oldest version with which a cache may answer a read; `None` if any will do.
-    #[inline]
-    pub(super) fn oldest_from_cache(&self, read: &Operation) -> Option<Version> {
-        self.required_version(read).max(self.named_by(read))
+    /// What a request asks for.
+    #[inline(always)]
+    pub(super) fn lookup_of(&self, waiter: Waiter) -> Lookup {
+        match waiter {
+            Waiter::Fetch(front) => self.shared.fetches[front].lookup,
+            Waiter::Read(op) => {
+                let read = self.operations.get(op);
+                Lookup {
+                    key: read.key,
+                    rng_stream: read.rng_stream,
+                    demand: Demand::Any,
+                    is_measured: read.client.measured,
+                    ttl: self.operations.fetch_ttl(read),
+                }
+            }
+        }
     }
 
-    /// Carries out what the first cache has decided about a read.
-    #[inline]
-    fn handle_read(&mut self, mut operation: Operation, result: LookupResult) {
-        match result {
-            LookupResult::Serve(snapshot, source) => {
-                operation.source = source;
-                let snapshot = self.answer_of_entry(&operation, snapshot);
-                self.serve_hit(operation, snapshot);
-            }
-            LookupResult::ServeAndRefresh(snapshot, source) => {
-                operation.source = source;
-                let snapshot = self.answer_of_entry(&operation, snapshot);
+    /// Does what a cache of any tier decides to do with a request.
+    #[inline(always)]
+    pub(super) fn look_up(&mut self, cache: CacheId, waiter: Waiter) {
+        let lookup = self.lookup_of(waiter);
+        let key = lookup.key;
+        let action = self
+            .tiers
+            .get(cache)
+            .decide(key, lookup.demand, self.context.now())
+            .action;
 
-                let read_at = snapshot.read_at;
-                let refresh = self.begin_first_fetch(&operation, FetchCause::Refresh { read_at });
-                self.send_fetch(refresh);
-                self.serve_hit(operation, snapshot);
+        self.apply(cache, key, Input::Request);
+        if action.hit().is_some() {
+            self.record_use(cache, key);
+        }
+        // Clients count their own reads when they end.
+        if matches!(waiter, Waiter::Fetch(_)) && lookup.is_measured && lookup.demand == Demand::Any
+        {
+            self.count_lookup(cache, key, action);
+        }
+
+        match action {
+            Action::Serve(hit) => {
+                let snapshot = self.take_hit(cache, key, waiter, hit);
+                self.serve_hit(cache, waiter, snapshot, hit.into());
             }
-            LookupResult::Join(fetch) => {
-                self.note_joined(operation.rng_stream, fetch);
-                operation.source = AnswerSource::Coalesced;
-                operation.next = self.tiers.fetches[fetch].waiting;
-                self.tiers.fetches[fetch].waiting = self.clients.keep(operation).0;
+            Action::ServeAndRefresh(hit) => {
+                let snapshot = self.take_hit(cache, key, waiter, hit);
+                self.refresh(cache, waiter, hit);
+                self.effects
+                    .emit(Effect::ServeHit(cache, waiter, snapshot, hit.into()));
             }
-            LookupResult::Fetch { is_joinable } => {
-                let cause = FetchCause::Miss {
-                    waiting: self.clients.keep(operation).0,
-                    is_joinable,
-                };
-                let fetch = self.begin_first_fetch(&operation, cause);
+            Action::Join(fetch) => self.join(fetch, waiter, lookup.rng_stream),
+            Action::Fetch { is_joinable } => {
+                let fetch = self.begin_fetch(cache, lookup, FetchCause::Miss(waiter), is_joinable);
                 self.send_fetch(fetch);
             }
         }
     }
 
-    /// Whether the user of a read is within `primary_after_write` of a write.
-    #[inline]
-    fn follows_recent_write(&self, read: &Operation) -> bool {
-        let Some(recorder) = &self.recorder else {
-            return false;
-        };
-
-        let user = self
-            .clients
-            .requests
-            .of(read)
-            .and_then(|record| record.user);
-        user.is_some_and(|user| recorder.users.reads_from_primary(user, self.context.now()))
+    /// The response to a hit.
+    #[inline(always)]
+    fn take_hit(&mut self, cache: CacheId, key: KeyId, waiter: Waiter, hit: Hit) -> Snapshot {
+        if let Waiter::Fetch(front) = waiter {
+            self.announce_expiry(cache, front);
+        }
+        self.response_from_entry(cache, key, hit.snapshot, hit.into())
     }
 
-    /// What the first cache answers a read with, from the entry that has stored `snapshot`.
-    #[inline]
-    fn answer_of_entry(&mut self, read: &Operation, snapshot: Snapshot) -> Snapshot {
-        let state = &mut self.namespaces[read.namespace];
-        let entry = ServedEntry {
-            cache: state.first_cache(read.location, read.sub_cache),
-            key: read.key,
-            snapshot,
-            source: read.source,
-        };
-        state.with_blame(entry, self.context.now())
+    /// Renews the entry that a request has hit, in the background.
+    fn refresh(&mut self, cache: CacheId, waiter: Waiter, hit: Hit) {
+        let mut lookup = self.lookup_of(waiter);
+        lookup.rng_stream = Purpose::Refresh.of(lookup.rng_stream);
+        // Behind the first tier, a fetch is a refresh only if the cache in front refreshes.
+        if let Waiter::Read(_) = waiter {
+            lookup.demand = Demand::Refresh {
+                read_at: hit.snapshot.read_at,
+            };
+        }
+
+        let fetch = self.begin_fetch(cache, lookup, FetchCause::Refresh, true);
+        self.send_fetch(fetch);
     }
 
-    /// Answers a read from an entry. A local cache needs no server for that.
+    fn join(&mut self, id: FetchId, waiter: Waiter, request: RngStream) {
+        let fetch = &mut self.shared.fetches[id];
+        fetch.joined.push(waiter);
+
+        self.context
+            .note(fetch.cache.namespace, fetch.lookup.key, || {
+                StepKind::Joined {
+                    trace_id: RequestTrace::of(request),
+                    fetch: fetch.subject().trace_id(),
+                    tier: fetch.cache.tier,
+                }
+            });
+    }
+
+    /// Responds to a hit, once a server has had time for it.
     #[inline]
-    fn serve_hit(&mut self, read: Operation, snapshot: Snapshot) {
-        if self.namespaces[read.namespace].spec.first_tier() == Tier::Local {
-            self.answer(read, snapshot);
+    pub(crate) fn serve_hit(
+        &mut self,
+        cache: CacheId,
+        waiter: Waiter,
+        snapshot: Snapshot,
+        source: AnswerSource,
+    ) {
+        if !self.needs_server(cache) {
+            self.respond(waiter, snapshot, source);
+            return;
+        }
+
+        let Lookup {
+            key, rng_stream, ..
+        } = self.lookup_of(waiter);
+        let (rng_stream, thinning) = match waiter {
+            Waiter::Read(op) => (
+                Purpose::Service.of(rng_stream),
+                self.operations.thinning(self.operations.get(op)),
+            ),
+            Waiter::Fetch(_) => (Purpose::Service.nth(rng_stream, ServiceKind::Hit as u16), 1),
+        };
+        let task = Task {
+            work: ServiceKind::Hit,
+            rng_stream,
+            priority: priority::READ_REQUEST,
+            copies: self.context.trial.key_weight(cache.namespace, key) * thinning,
+        };
+        self.submit(cache, task, snapshot, |snapshot| {
+            CacheJob::Hit(waiter, snapshot, source)
+        });
+    }
+
+    /// Local caches are part of the application, so they use no server.
+    #[inline]
+    pub(super) fn needs_server(&self, cache: CacheId) -> bool {
+        self.stations.exist() && cache.tier != Tier::Local
+    }
+
+    /// Hands a task to the servers of a cache. If their queue is full, the job gets a failure
+    /// instead of `snapshot`.
+    pub(super) fn submit(
+        &mut self,
+        cache: CacheId,
+        task: Task,
+        snapshot: Snapshot,
+        job: impl Fn(Snapshot) -> CacheJob,
+    ) {
+        let host = cache.host(self.tiers.spec);
+        match self.stations.submit(self.context, host, task, || {
+            Job::Cache(cache.namespace, job(snapshot))
+        }) {
+            Submission::Accepted => {}
+            Submission::Immediate => self.finish_job(job(snapshot)),
+            Submission::Rejected => self.finish_job(job(Snapshot::failed(
+                Failure::Overloaded,
+                self.context.now(),
+            ))),
+        }
+    }
+
+    #[inline]
+    pub(super) fn respond(&mut self, waiter: Waiter, snapshot: Snapshot, source: AnswerSource) {
+        match waiter {
+            Waiter::Read(op) => self.effects.emit(Effect::Respond(op, snapshot, source)),
+            Waiter::Fetch(front) => self.respond_to_fetch(front, snapshot),
+        }
+    }
+
+    /// Counts the request of one cache to the next.
+    fn count_lookup(&mut self, cache: CacheId, key: KeyId, action: Action<FetchId>) {
+        let outcome = match action {
+            Action::Serve(_) | Action::ServeAndRefresh(_) => TierOutcome::Hit,
+            Action::Join(_) => TierOutcome::Coalesced,
+            Action::Fetch { .. } => TierOutcome::Miss,
+        };
+
+        let weight = self.context.weight_now(cache.namespace, key);
+        let tally = self.meter.tally.location(cache.location);
+        if cache.tier == Tier::Upper {
+            tally.upper.count(outcome, weight);
         } else {
-            self.serve_edge_hit(read, snapshot);
+            tally.later_edge.count(outcome, weight);
+            self.meter.count_bounded_edge_lookup(
+                cache.location,
+                key,
+                outcome == TierOutcome::Hit,
+                weight,
+            );
         }
-    }
-
-    /// Sends an operation to the replicas, past all caches.
-    #[inline]
-    pub(super) fn ask_replicas(&mut self, operation: &Operation, kind: ExchangeKind) {
-        let requester = Requester::Operation(self.clients.keep(*operation));
-        self.request(requester, kind, self.request_of_client(operation));
-    }
-
-    /// Fetches a key for a read whose session token requires a version. Fetches in progress and
-    /// the caches of other tiers may have an older one, so the cache asks the replicas.
-    fn fetch_with_token(&mut self, operation: &Operation) {
-        let cause = FetchCause::Miss {
-            waiting: self.clients.keep(*operation).0,
-            is_joinable: false,
-        };
-        let fetch = self.begin_first_fetch(operation, cause);
-        self.tiers.fetches[fetch].has_token = true;
-        self.request(
-            Requester::Fetch(fetch),
-            ExchangeKind::Read,
-            operation.request(),
-        );
-    }
-
-    /// Registers a fetch at the first cache of an operation, without sending it.
-    pub(super) fn begin_first_fetch(&mut self, read: &Operation, cause: FetchCause) -> FetchId {
-        let cache = self.namespaces[read.namespace].first_cache(read.location, read.sub_cache);
-        let mut fetch = Fetch::new(cache, read.key, read.rng_stream, read.client.measured);
-        fetch.snapshot = read.snapshot;
-        if let FetchCause::Refresh { read_at } = cause {
-            fetch.renews = true;
-            fetch.renewed = read_at;
-        }
-
-        let id = self.begin_fetch(fetch, cause);
-        if let Some(ttl_overrides) = &mut self.tiers.ttl_overrides {
-            ttl_overrides.set_for_fetch(id, self.clients.requests.ttl_of_fetch(read));
-        }
-        id
     }
 }

@@ -45,7 +45,7 @@ const _: () = assert!(size_of::<NextArrival>() <= 32);
 impl NextArrival {
     /// Whether both are of the same population and use the same edge cache.
     #[inline]
-    pub(super) fn shares_cache_with(&self, other: &NextArrival) -> bool {
+    pub(crate) fn shares_cache_with(&self, other: &NextArrival) -> bool {
         self.population == other.population
             && self.location == other.location
             && self.arrival.sub_cache == other.arrival.sub_cache
@@ -126,7 +126,7 @@ impl ArrivalQueue {
 
     /// The next operations, if none of them has been removed since they were merged.
     #[inline]
-    pub(super) fn just_merged(&self) -> &[NextArrival] {
+    pub(crate) fn just_merged(&self) -> &[NextArrival] {
         if self.removed == 0 { &self.merged } else { &[] }
     }
 

@@ -6,10 +6,11 @@ use edgelag_base::{LocationIx, PopulationIx, Rng, RngStream, Span, Time};
 use edgelag_model::case::Stream;
 use edgelag_model::workload::ArrivalProcess;
 
+use super::ClientHandler;
 use crate::client::arrivals::{NextArrival, OperationSampler};
 use crate::context::Context;
-use crate::event::{ClosedLoopId, Event};
-use crate::{World, priority};
+use crate::event::{ClientEvent, ClosedLoopId};
+use crate::priority;
 
 /// The label of the random stream for think times. Operations have their sequence number, from 0,
 /// as label.
@@ -85,7 +86,7 @@ impl ClosedLoops {
 
         let end = start + Span::from_nanos_f64(nanos);
         if end < context.trial.case.horizon {
-            context.at(end, priority::READ_BEGINS, Event::ThinkTimeOver(id));
+            context.at(end, priority::READ_BEGINS, ClientEvent::ThinkTimeOver(id));
         }
     }
 
@@ -104,14 +105,14 @@ impl ClosedLoops {
     }
 }
 
-impl World<'_> {
+impl ClientHandler<'_, '_> {
     /// A client in a closed loop has thought, and begins its next operation.
-    pub(crate) fn begin_next_operation(&mut self, client: ClosedLoopId) {
+    pub(super) fn begin_next_operation(&mut self, client: ClosedLoopId) {
         self.context.budget.count_closed_loop_operation();
         let mut next = self
             .clients
             .closed_loops
-            .draw_operation(&self.context, client);
+            .draw_operation(self.context, client);
 
         if let Some(flow) = self.flow_of(&next) {
             self.begin_flow(flow, next, None, Some(client));

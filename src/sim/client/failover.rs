@@ -1,30 +1,34 @@
 //! Failover of clients: if their location is down, another location can serve their operations.
 
-use edgelag_base::{LocationIx, Span, Time};
+use edgelag_base::{Failure, LocationIx, Span, Time};
+use edgelag_model::cache::Snapshot;
 use edgelag_model::network::Leg;
 
-use crate::World;
+use super::ClientHandler;
 use crate::client::Clients;
 use crate::context::Context;
-use crate::event::Event;
+use crate::event::{ClientEvent, OpId};
 use crate::faults::Dropped;
 use crate::message::{Endpoints, Subject};
+use crate::oracle::AnswerSource;
 use crate::requests::Operation;
 use crate::trace::{RequestTrace, StepKind};
 use crate::trial::streams::Purpose;
 
-impl World<'_> {
+impl ClientHandler<'_, '_> {
     /// An operation reaches a location that is down. It goes to another location if its client can
     /// fail over; otherwise it fails. An RPC is redirected at most once.
     #[cold]
-    pub(super) fn redirect(&mut self, operation: Operation) {
+    pub(super) fn redirect(&mut self, op: OpId) {
+        let operation = self.clients.ops[op];
         if !self.clients.is_redirected(&operation)
-            && let Some(failover) = Failover::of(&self.context, &operation)
+            && let Some(failover) = Failover::of(self.context, &operation)
         {
-            self.clients
-                .fail_over(&mut self.context, operation, failover);
+            let operation = self.clients.take(op);
+            self.clients.fail_over(self.context, operation, failover);
         } else {
-            self.refuse(operation);
+            let failure = Snapshot::failed(Failure::Unavailable, self.context.now());
+            self.respond(op, failure, AnswerSource::Fetched);
         }
     }
 }
@@ -62,7 +66,7 @@ impl Clients {
             .redirected_from = Some(home);
         operation.location = failover.to;
         let op = self.keep(operation);
-        context.after(delay, operation.priority(), Event::OperationAtLocation(op));
+        context.after(delay, operation.priority(), ClientEvent::AtLocation(op));
     }
 
     /// The location to which an operation was redirected; `None` if it was not. It is computed

@@ -10,25 +10,18 @@ use edgelag_base::{FlowIx, Span, Version};
 use edgelag_model::case::{Break, Flow, FlowStep};
 use edgelag_model::workload::OpKind;
 
+use super::ClientHandler;
 use crate::client::arrivals::{NextArrival, OperationSampler};
 use crate::client::retries::backoff;
-use crate::event::{ClosedLoopId, Event, FlowId};
-use crate::flow::judging::{Found, Miss, MissedKey};
-use crate::flow::{Attempt, EndedPart, RunningFlow};
+use crate::effect::Effect;
+use crate::event::{ClientEvent, ClosedLoopId, FlowId};
+use crate::flow::judging::{FlowChecker, Found, Miss, MissedKey};
+use crate::flow::{Attempt, EndedPart, RunningFlow, StepRequest};
+use crate::priority;
 use crate::request_record::{PartOfChange, PartOfStep, stream_of_key};
-use crate::requests::{Arrival, Operation, RowTtls, sub_cache};
+use crate::requests::{Arrival, Operation, Response, RowTtls};
 use crate::session::users::UserAt;
 use crate::trial::streams::Purpose;
-use crate::{World, priority};
-
-/// What all keys of a step have in common. The arrival decides it for the first step.
-#[derive(Clone, Copy)]
-struct StepRequest {
-    kind: OpKind,
-    sub_cache: u16,
-    /// The times to live that the row of a trace sets.
-    ttls: Option<RowTtls>,
-}
 
 /// What the reads of an attempt have found, over all its keys.
 #[derive(Default)]
@@ -40,7 +33,7 @@ struct Findings {
 }
 
 /// The begin of flows and their steps.
-impl<'a> World<'a> {
+impl<'a> ClientHandler<'_, 'a> {
     /// The flow that an arrival begins; `None` if it is a single operation.
     #[inline]
     pub(super) fn flow_of(&self, next: &NextArrival) -> Option<FlowIx> {
@@ -78,7 +71,7 @@ impl<'a> World<'a> {
 
         let has_sessions = trial.case.populations[next.population].sessions.is_some();
         let mut user = None;
-        if has_sessions && let Some(recorder) = &mut self.recorder {
+        if has_sessions && let Some(recorder) = &mut self.clients.recorder {
             user = recorder.choose_user(trial.case, next.population, next.location, &arrival);
         }
         let entered_at = user.map_or(next.location, |user| user.location);
@@ -86,92 +79,89 @@ impl<'a> World<'a> {
         let is_measured = spec.is_reported() && arrival.at >= trial.case.warmup;
         let weight = trial.weight(spec.steps[0].namespace, arrival.key, arrival.at);
 
-        let id = self.flows.running.insert(RunningFlow {
+        let request = StepRequest {
+            kind: arrival.kind,
+            sub_cache: arrival.sub_cache,
+            ttls,
+        };
+        let id = self.clients.flows.running.insert(RunningFlow {
             flow,
             began: arrival.at,
             weight: if is_measured { weight } else { 0 },
             entered_at,
             user: user.map(|user| user.client),
             closed_loop,
-            change: self.flows.changes.begin(),
+            change: self.clients.flows.changes.begin(),
             items,
             versions: Vec::new(),
             retries: 0,
-            attempt: Attempt::first(arrival.at, entered_at, arrival.rng_stream),
+            attempt: Attempt::first(arrival.at, entered_at, arrival.rng_stream, request),
         });
-        let request = StepRequest {
-            kind: arrival.kind,
-            sub_cache: arrival.sub_cache,
-            ttls,
-        };
-        self.begin_step(id, request);
+        self.request_key(id, 0);
     }
 
     /// The flow and its current step, as the scenario defines them.
     fn spec_of(&self, id: FlowId) -> (&'a Flow, &'a FlowStep) {
-        let running = &self.flows.running[id];
+        let running = &self.clients.flows.running[id];
         let flow = &self.context.trial.case.flows[running.flow];
         (flow, &flow.steps[running.step()])
     }
 
-    /// Begins an attempt that was scheduled.
-    pub(crate) fn begin_due_step(&mut self, id: FlowId) {
+    /// Sends the operation on the `nth` key of the current attempt. The other keys follow.
+    pub(crate) fn request_key(&mut self, id: FlowId, nth: u16) {
         let (_, step) = self.spec_of(id);
-        let namespace = &self.context.trial.case.namespaces[step.namespace];
-        let sub_cache = sub_cache(namespace, self.flows.running[id].attempt.rng_stream);
+        let running = &self.clients.flows.running[id];
+        let request = running.attempt.request;
 
-        let request = StepRequest {
-            kind: step.kind,
-            sub_cache,
-            ttls: None,
+        let mut next = NextArrival {
+            arrival: Arrival {
+                at: running.attempt.at,
+                rng_stream: stream_of_key(running.attempt.rng_stream, nth),
+                key: step.key.of_item(running.items[usize::from(nth)]),
+                // The request reaches one cache of its location.
+                sub_cache: request.sub_cache,
+                kind: request.kind,
+            },
+            population: step.population,
+            location: running.attempt.location,
         };
-        self.begin_step(id, request);
+        let part = PartOfStep {
+            flow: id,
+            nth,
+            shared_stream: running.attempt.rng_stream,
+            named_version: self.named_version(running, step, nth),
+        };
+        let change = running.change;
+
+        let request_id = match (running.user, &mut self.clients.recorder) {
+            (Some(client), Some(recorder)) => {
+                let user = UserAt {
+                    client,
+                    location: next.location,
+                };
+                let case = self.context.trial.case;
+                let requests = &mut self.clients.requests;
+                recorder.begin(case, requests, step.population, user, &next.arrival)
+            }
+            _ => self.create_request(&mut next),
+        };
+
+        let record = &mut self.clients.requests[request_id];
+        record.step = Some(part);
+        record.change = Some(PartOfChange { change, nth });
+        record.ttls = request.ttls.unwrap_or_default();
+        self.begin_request(next, Some(request_id));
+
+        if nth + 1 < step.keys {
+            self.effects.emit(Effect::RequestKey(id, nth + 1));
+        }
     }
 
-    /// Sends the operations of the current attempt. The flow may have ended on return.
-    fn begin_step(&mut self, id: FlowId, request: StepRequest) {
-        let (_, step) = self.spec_of(id);
-
-        for nth in 0..step.keys {
-            let running = &self.flows.running[id];
-            let mut next = NextArrival {
-                arrival: Arrival {
-                    at: running.attempt.at,
-                    rng_stream: stream_of_key(running.attempt.rng_stream, nth),
-                    key: step.key.of_item(running.items[usize::from(nth)]),
-                    // The request reaches one cache of its location.
-                    sub_cache: request.sub_cache,
-                    kind: request.kind,
-                },
-                population: step.population,
-                location: running.attempt.location,
-            };
-            let part = PartOfStep {
-                flow: id,
-                nth,
-                shared_stream: running.attempt.rng_stream,
-                named_version: self.named_version(running, step, nth),
-            };
-            let change = running.change;
-
-            let request_id = match (running.user, &mut self.recorder) {
-                (Some(client), Some(recorder)) => {
-                    let user = UserAt {
-                        client,
-                        location: next.location,
-                    };
-                    let case = self.context.trial.case;
-                    let requests = &mut self.clients.requests;
-                    recorder.begin(case, requests, step.population, user, &next.arrival)
-                }
-                _ => self.create_request(&mut next),
-            };
-
-            let record = &mut self.clients.requests[request_id];
-            record.step = Some(part);
-            record.change = Some(PartOfChange { change, nth });
-            record.ttls = request.ttls.unwrap_or_default();
-            self.begin_request(next, Some(request_id));
+    fn checker(&self) -> FlowChecker<'_> {
+        FlowChecker {
+            case: self.context.trial.case,
+            groups: self.groups,
+            changes: &self.clients.flows.changes,
         }
     }
 
@@ -181,9 +171,13 @@ impl<'a> World<'a> {
             return None;
         }
 
-        let wanted = self.wanted(running, usize::from(nth))?;
+        let wanted = self.checker().wanted(running, usize::from(nth))?;
         // No cache holds a version that was not written yet.
-        Some(self.oldest_sufficient(wanted).unwrap_or(Version::MAX))
+        Some(
+            self.checker()
+                .oldest_sufficient(wanted)
+                .unwrap_or(Version::MAX),
+        )
     }
 
     fn schedule_attempt(&mut self, id: FlowId, attempt: Attempt) {
@@ -193,29 +187,30 @@ impl<'a> World<'a> {
             _ => priority::READ_BEGINS,
         };
 
-        self.context.at(attempt.at, priority, Event::StepDue(id));
-        self.flows.running[id].attempt = attempt;
+        self.context
+            .at(attempt.at, priority, ClientEvent::StepDue(id));
+        self.clients.flows.running[id].attempt = attempt;
     }
 }
 
 /// The end of steps and their flows.
-impl World<'_> {
+impl ClientHandler<'_, '_> {
     /// The operation on one key was answered or has failed for good. After the last one, the client
     /// has all answers, or none.
-    pub(super) fn end_part_of_step(&mut self, part: PartOfStep, operation: Operation) {
+    pub(super) fn end_part_of_step(&mut self, part: PartOfStep, response: &Response) {
         let id = part.flow;
         let (_, step) = self.spec_of(id);
         let part = EndedPart {
             nth: usize::from(part.nth),
-            operation,
+            response: *response,
         };
-        if let Some(log) = &mut self.flows.log
-            && let Some(record) = self.clients.history_of(&operation)
+        if let Some(log) = &mut self.clients.flows.log
+            && let Some(record) = self.clients.requests.history(&response.operation)
         {
-            log.add(&self.flows.running[id], part, record);
+            log.add(&self.clients.flows.running[id], part, record);
         }
 
-        let ended = &mut self.flows.running[id].attempt.ended;
+        let ended = &mut self.clients.flows.running[id].attempt.ended;
         ended.push(part);
         if ended.len() < usize::from(step.keys) {
             return;
@@ -224,10 +219,10 @@ impl World<'_> {
         let mut parts = std::mem::take(ended);
         let first_failure = parts
             .iter()
-            .map(|part| part.operation.snapshot.failure)
+            .map(|part| part.response.snapshot.failure)
             .find_map(|failure| failure);
-        for EndedPart { operation, .. } in &parts {
-            self.finish_operation(operation, operation.snapshot.failure.or(first_failure));
+        for EndedPart { response, .. } in &parts {
+            self.finish_operation(response, response.snapshot.failure.or(first_failure));
         }
 
         if first_failure.is_some() {
@@ -244,7 +239,7 @@ impl World<'_> {
     fn judge_step(&mut self, id: FlowId, parts: &[EndedPart]) {
         let (flow, step) = self.spec_of(id);
         let findings = self.compare_answers(id, parts);
-        let running = &self.flows.running[id];
+        let running = &self.clients.flows.running[id];
         let flow_index = running.flow;
         let index = running.step();
         let weight = running.weight;
@@ -257,7 +252,7 @@ impl World<'_> {
         }
 
         if let Some(age) = findings.keep_needed {
-            let tally = &mut self.flows.tallies[flow_index].steps[index];
+            let tally = &mut self.clients.flows.tallies[flow_index].steps[index];
             tally.keep_needed.record_times(age.as_nanos(), weight);
         }
 
@@ -267,7 +262,7 @@ impl World<'_> {
             self.take_next_step(id, parts);
         } else {
             if weight > 0 {
-                let attempt = &self.flows.running[id].attempt;
+                let attempt = &self.clients.flows.running[id].attempt;
                 let miss = Miss {
                     flow: flow_index,
                     step: index,
@@ -276,7 +271,7 @@ impl World<'_> {
                     weight,
                     keys: findings.missed,
                 };
-                self.notify_observers(|observers, world| observers.flow_missed(world, &miss));
+                self.effects.emit(Effect::FlowMissed(Box::new(miss)));
             }
             let cause = if flow.requires_own_write(index) {
                 Break::OwnMissed
@@ -296,19 +291,20 @@ impl World<'_> {
             return findings;
         };
 
-        let running = &self.flows.running[id];
+        let running = &self.clients.flows.running[id];
         let is_read_back = running.attempt.earlier == 0 && flow.requires_own_write(running.step());
-        for EndedPart { nth, operation } in parts {
-            let Some(wanted) = self.wanted(running, *nth) else {
+        for EndedPart { nth, response } in parts {
+            let operation = &response.operation;
+            let Some(wanted) = self.checker().wanted(running, *nth) else {
                 continue;
             };
 
-            let found = self.compare_answer(operation, wanted);
+            let found = self.checker().compare_answer(response, wanted);
             if found == Found::Older {
                 let key = operation.key;
                 findings.missed.push(MissedKey { key, wanted });
             } else if found == Found::Newer && requirement.keep.is_some() {
-                let age = self.time_since_replaced(operation, wanted, step);
+                let age = self.checker().time_since_replaced(response, wanted, step);
                 findings.keep_needed = findings.keep_needed.max(Some(age));
             }
 
@@ -316,7 +312,7 @@ impl World<'_> {
                 // The request has ended, and its record is gone. Steps are never thinned.
                 let trial = self.context.trial;
                 let weight = trial.weight(operation.namespace, operation.key, running.attempt.at);
-                let tally = &mut self.namespaces[operation.namespace].tally;
+                let tally = &mut self.meters[operation.namespace].tally;
                 let sessions = &mut tally.location(operation.location).sessions;
                 sessions
                     .read_backs
@@ -330,7 +326,7 @@ impl World<'_> {
     /// did.
     fn repeat_step(&mut self, id: FlowId) -> bool {
         let (_, step) = self.spec_of(id);
-        let running = &mut self.flows.running[id];
+        let running = &mut self.clients.flows.running[id];
         let last = &running.attempt;
         let Some(rule) = step.retries.filter(|rule| last.earlier < rule.retries) else {
             return false;
@@ -341,6 +337,7 @@ impl World<'_> {
             at: self.context.now() + backoff(rule, last.earlier, rng_stream),
             rng_stream,
             earlier: last.earlier + 1,
+            request: StepRequest::new(self.context.trial.case, step, rng_stream),
             ended: Vec::new(),
             ..*last
         };
@@ -352,22 +349,22 @@ impl World<'_> {
     /// Remembers the versions of a step that has succeeded, and schedules the next one, if any.
     fn take_next_step(&mut self, id: FlowId, parts: &[EndedPart]) {
         let (flow, _) = self.spec_of(id);
-        let Some(step) = flow.steps.get(self.flows.running[id].step() + 1) else {
+        let Some(step) = flow.steps.get(self.clients.flows.running[id].step() + 1) else {
             self.end_flow(id, None);
             return;
         };
         let versions = parts
             .iter()
-            .map(|part| self.newest_of_key(parts, &part.operation))
+            .map(|part| self.newest_of_key(parts, &part.response))
             .collect();
-        let running = &mut self.flows.running[id];
+        let running = &mut self.clients.flows.running[id];
         running.versions.push(versions);
 
         let rng_stream = Purpose::NextStep.of(running.attempt.first_stream);
         let location = if !step.at.is_empty() {
             let mut rng = Purpose::Placed.of(rng_stream).rng();
             step.at[rng.random_range(0..step.at.len())]
-        } else if let (Some(user), Some(recorder)) = (running.user, &self.recorder) {
+        } else if let (Some(user), Some(recorder)) = (running.user, &self.clients.recorder) {
             recorder.users.location_of(user)
         } else {
             running.entered_at
@@ -375,18 +372,19 @@ impl World<'_> {
         let after = step.after.as_ref();
         let wait = after.map_or(Span::ZERO, |after| after.first_of(rng_stream));
 
-        let attempt = Attempt::first(self.context.now() + wait, location, rng_stream);
+        let request = StepRequest::new(self.context.trial.case, step, rng_stream);
+        let attempt = Attempt::first(self.context.now() + wait, location, rng_stream, request);
         self.schedule_attempt(id, attempt);
     }
 
     /// The newest version that a step has for the key of one of its operations. It may have drawn
     /// that key twice.
-    fn newest_of_key(&self, parts: &[EndedPart], operation: &Operation) -> Version {
-        let state = &self.namespaces[operation.namespace];
-        let mut newest = operation.snapshot.version;
-        for other in parts.iter().map(|part| &part.operation) {
-            if other.key == operation.key && !state.sees(other.key, newest, other.snapshot.version)
-            {
+    fn newest_of_key(&self, parts: &[EndedPart], response: &Response) -> Version {
+        let Operation { namespace, key, .. } = response.operation;
+        let group = &self.groups[namespace];
+        let mut newest = response.snapshot.version;
+        for other in parts.iter().map(|part| &part.response) {
+            if other.operation.key == key && !group.sees(key, newest, other.snapshot.version) {
                 newest = other.snapshot.version;
             }
         }
@@ -395,14 +393,21 @@ impl World<'_> {
 
     /// Counts a flow that is intact or has broken, and lets a client in a closed loop continue.
     fn end_flow(&mut self, id: FlowId, broken: Option<Break>) {
-        let ended = self.flows.running.remove(id);
+        let ended = self.clients.flows.running.remove(id);
 
         let is_measured = ended.weight > 0;
         let measured_break = if is_measured { broken } else { None };
-        self.log_end(&ended, measured_break);
+        if let Some(log) = &mut self.clients.flows.log {
+            let checker = FlowChecker {
+                case: self.context.trial.case,
+                groups: self.groups,
+                changes: &self.clients.flows.changes,
+            };
+            log.end(checker, &ended, measured_break);
+        }
 
         if is_measured {
-            let tally = &mut self.flows.tallies[ended.flow];
+            let tally = &mut self.clients.flows.tallies[ended.flow];
             if let Some(cause) = broken {
                 tally.count_broken(ended.entered_at, ended.step(), cause, ended.weight);
             } else {
@@ -415,7 +420,7 @@ impl World<'_> {
         }
 
         if let Some(client) = ended.closed_loop {
-            self.clients.closed_loops.think(&mut self.context, client);
+            self.clients.closed_loops.think(self.context, client);
         }
     }
 }

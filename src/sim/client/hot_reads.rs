@@ -12,21 +12,20 @@ use std::ops::Range;
 use rustc_hash::FxHashMap;
 
 use edgelag_base::{KeyId, LocationIx, NamespaceIx, PopulationIx, RngStream, Span, Time};
-use edgelag_model::cache::{Lookup, TierSpec, TtlFrom};
+use edgelag_model::cache::{Action, Demand, Freshness};
 use edgelag_model::case::{Population, SampledNamespace, Stream};
 use edgelag_model::workload::OpKind;
 
+use super::ClientHandler;
 use crate::client::arrivals::{NextArrival, stream_of_arrivals};
 use crate::client::selection::Selection;
-use crate::event::{CacheId, Event, HotReadId};
+use crate::event::{CacheId, ClientEvent, HotReadId};
+use crate::priority;
 use crate::requests::Arrival;
 use crate::trial::Trial;
-use crate::{World, priority};
 
 /// A read counts as passive only if this share of the access delays would let it arrive in time.
 const COVERED_DELAYS: f64 = 0.9999;
-/// An entry with a shorter TTL can be too old for the reads that wait for it.
-const SHARED_FROM_TTL: Span = Span::from_nanos(1_000_000_000);
 
 /// All sources of hot reads in a trial; none without a sample.
 #[derive(Default)]
@@ -255,16 +254,16 @@ impl Source {
     }
 }
 
-impl World<'_> {
+impl ClientHandler<'_, '_> {
     /// Draws the first read of each source.
-    pub(crate) fn start_hot_reads(&mut self) {
+    pub(super) fn start_hot_reads(&mut self) {
         for source in 0..self.clients.hot_reads.sources.len() as u32 {
             self.draw_hot_read(source, Time::MIN);
         }
     }
 
     /// Begins a read, unless its source has drawn another one since.
-    pub(crate) fn begin_hot_read(&mut self, id: HotReadId) {
+    pub(super) fn begin_hot_read(&mut self, id: HotReadId) {
         let source = &self.clients.hot_reads.sources[id.source as usize];
         if source.draws != id.draw {
             return;
@@ -289,9 +288,20 @@ impl World<'_> {
         self.enter_thinned(next, thinning);
     }
 
+    /// Reviews the reads of a changed entry at the end of this instant, if its key is hot.
+    #[inline]
+    pub(crate) fn entry_changed(&mut self, cache: CacheId, key: KeyId) {
+        if self.context.trial.thins_reads(cache.namespace, key)
+            && cache.tier == self.groups[cache.namespace].spec.first_tier()
+        {
+            let event = ClientEvent::EntryChanged(cache, key);
+            self.context.after(Span::ZERO, priority::OBSERVER, event);
+        }
+    }
+
     /// Draws the next reads of an entry anew, after it has changed.
-    pub(crate) fn review_hot_reads(&mut self, cache: CacheId, key: KeyId) {
-        // By position, because drawing borrows the world.
+    pub(super) fn review_hot_reads(&mut self, cache: CacheId, key: KeyId) {
+        // By position, because drawing borrows all clients.
         for position in 0..self.clients.hot_reads.sources_of(cache, key).len() {
             self.review_source(self.clients.hot_reads.sources_of(cache, key)[position]);
         }
@@ -328,7 +338,7 @@ impl World<'_> {
             draw: source.draws,
         };
         self.context
-            .at(next.at, priority::READ_BEGINS, Event::HotRead(id));
+            .at(next.at, priority::READ_BEGINS, ClientEvent::HotRead(id));
     }
 
     /// Until when the reads of a source are passive, unless its entry changes or a fault begins.
@@ -339,8 +349,8 @@ impl World<'_> {
             sub_cache,
             key,
         } = source.entry;
-        let state = &self.namespaces[namespace];
-        let Some((cache, rules)) = state.cache(state.first_cache(location, sub_cache)) else {
+        let tiers = &self.caches.tiers[namespace];
+        let Some(cache) = tiers.first(location, sub_cache) else {
             return Time::NEVER;
         };
         if self.context.is_impaired(namespace, location) {
@@ -350,30 +360,28 @@ impl World<'_> {
         let access_delay = self.clients.hot_reads.access_delays[source.population];
         // The retry of a read that has waited in vain can start a fetch.
         let clients = &self.context.trial.case.populations[source.population];
-        let may_retry = clients.retries.is_some() && state.spec.may_fail;
-        let is_fetching = cache.joinable_fetch(key).is_some();
-        let expires = cache.entry(key).map_or(now, |entry| entry.expires);
-        let until = match cache.look_up(key, now, rules) {
-            Lookup::Hit(_) => expires.earlier_by(rules.refresh_ahead),
-            // A read on its way could arrive after the fetch has failed.
-            _ if !is_fetching || access_delay > Span::ZERO => return now,
-            Lookup::HitRefresh(_) | Lookup::Revalidate(_) => expires + rules.stale_while_revalidate,
-            Lookup::Miss if shares_answers(rules) && !may_retry => Time::NEVER,
-            Lookup::Miss => now,
-        };
-        until.earlier_by(access_delay)
-    }
-}
+        let may_retry = clients.retries.is_some() && self.groups[namespace].spec.may_fail;
+        let decide = |at| tiers.get(cache).decide(key, Demand::Any, at);
+        let first = decide(now);
+        match first.action {
+            _ if !first.is_passive => return now,
+            Action::Serve(hit) if hit.freshness == Freshness::Fresh => {
+                return first.holds_until.earlier_by(access_delay);
+            }
+            // The other reads rely on a fetch, which could fail while they are on their way.
+            _ if access_delay > Span::ZERO => return now,
+            Action::Join(_) if may_retry => return now,
+            _ => {}
+        }
 
-/// Whether all reads that join a fetch get its answer. Otherwise each may need a fetch of its own.
-fn shares_answers(rules: &TierSpec) -> bool {
-    let shortest_ttl = rules
-        .lifetimes()
-        .mean_fresh
-        .min(rules.negative_ttl.unwrap_or(Span::MAX));
-    rules.coalesce
-        && rules.negative
-        && rules.ttl_from == TtlFrom::Fill
-        && !rules.ttl_capped
-        && shortest_ttl >= SHARED_FROM_TTL
+        let mut until = first.holds_until;
+        while until != Time::NEVER {
+            let next = decide(until);
+            if !next.is_passive || next.action.hit().is_some() != first.action.hit().is_some() {
+                break;
+            }
+            until = next.holds_until;
+        }
+        until
+    }
 }

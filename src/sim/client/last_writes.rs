@@ -14,22 +14,23 @@ use edgelag_base::{PopulationIx, Span, Time};
 use edgelag_model::case::{Case, Population, Sample, Stream};
 use edgelag_model::workload::{Mix, OpKind};
 
+use super::ClientHandler;
 use crate::client::arrivals::NextArrival;
 use crate::client::selection::Selection;
-use crate::event::Event;
+use crate::event::ClientEvent;
+use crate::priority;
 use crate::requests::{Arrival, sub_cache};
 use crate::trial::Trial;
 use crate::trial::sample::DrawnSample;
-use crate::{World, priority};
 
 /// A rate that follows the day counts as constant for a quarter of an hour.
 const STEP_OF_A_DAY: Span = Span::from_nanos(900_000_000_000);
 /// Gaps of more than ten days have longer steps.
 const MAX_STEPS: u64 = 1_000;
 
-impl World<'_> {
+impl ClientHandler<'_, '_> {
     /// Schedules the selected last writes of all populations.
-    pub(crate) fn schedule_last_writes(&mut self, selection: Selection) {
+    pub(super) fn schedule_last_writes(&mut self, selection: Selection) {
         let trial = self.context.trial;
         let Some(sample) = &trial.sample else {
             return;
@@ -42,13 +43,13 @@ impl World<'_> {
                     let index = self.clients.last_writes.len() as u32;
                     self.clients.last_writes.push(next);
                     self.context
-                        .at(at, priority::WRITE_BEGINS, Event::LastWrite(index));
+                        .at(at, priority::WRITE_BEGINS, ClientEvent::LastWrite(index));
                 }
             }
         }
     }
 
-    pub(crate) fn begin_last_write(&mut self, index: u32) {
+    pub(super) fn begin_last_write(&mut self, index: u32) {
         self.enter(self.clients.last_writes[index as usize], None);
     }
 }

@@ -8,14 +8,14 @@ use edgelag_model::case::{Case, Population};
 use edgelag_model::conflicts::{Retries, UpdatesSpec};
 use edgelag_model::workload::OpKind;
 
-use crate::event::{Event, NO_WAITER, OpId};
-use crate::oracle::AnswerSource;
+use super::ClientHandler;
+use crate::event::{ClientEvent, OpId};
+use crate::priority;
 use crate::request_record::{EarlierAttempts, Rpc};
-use crate::requests::{NO_ANSWER_YET, Operation, Phase, first_phase};
+use crate::requests::{Operation, Phase, first_phase};
 use crate::trial::streams::Purpose;
-use crate::{World, priority};
 
-impl World<'_> {
+impl ClientHandler<'_, '_> {
     /// Schedules a retry of a failed operation if its client may retry it. Returns whether it did.
     pub(super) fn retry(&mut self, failed: &Operation, failure: Failure) -> bool {
         let case = self.context.trial.case;
@@ -39,8 +39,8 @@ impl World<'_> {
 
         let kind = failed.client.kind;
         if failed.client.measured {
-            let weight = self.weight_of(failed);
-            let tally = &mut self.namespaces[failed.namespace].tally;
+            let weight = self.operations().weight(failed);
+            let tally = &mut self.meters[failed.namespace].tally;
             tally.count_retry(failed.location, kind, weight);
         }
 
@@ -49,9 +49,7 @@ impl World<'_> {
             phase: first_phase(kind, &case.namespaces[failed.namespace].updates),
             rng_stream,
             invoked: self.context.now() + backoff(rule, earlier.count, rng_stream),
-            snapshot: NO_ANSWER_YET,
-            source: AnswerSource::Fetched,
-            next: NO_WAITER,
+            base: None,
             ..*failed
         };
         self.record_retry(&mut retry, earlier, failure);
@@ -61,7 +59,8 @@ impl World<'_> {
             Phase::Writing => priority::WRITE_BEGINS,
         };
         let op = self.clients.keep(retry);
-        self.context.at(retry.invoked, priority, Event::Retry(op));
+        self.context
+            .at(retry.invoked, priority, ClientEvent::Retry(op));
         true
     }
 
@@ -72,7 +71,7 @@ impl World<'_> {
         let record = &mut self.clients.requests[id];
 
         let mut history = None;
-        if let Some(recorder) = &mut self.recorder
+        if let Some(recorder) = &mut self.clients.recorder
             && let Some(failed) = record.current.history
         {
             history = Some(recorder.begin_retry(failed, retry));
@@ -87,7 +86,7 @@ impl World<'_> {
     }
 
     /// Begins an attempt that was scheduled: a retry, or the put of an update after the think time.
-    pub(crate) fn begin_scheduled(&mut self, op: OpId) {
+    pub(super) fn begin_scheduled(&mut self, op: OpId) {
         let operation = self.clients.take(op);
         self.begin_attempt(operation);
     }

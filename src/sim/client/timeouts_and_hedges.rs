@@ -3,22 +3,22 @@
 use rustc_hash::FxHashMap;
 
 use edgelag_base::{Failure, LocationIx, PopulationIx, Span};
-use edgelag_model::cache::Snapshot;
 use edgelag_model::case::{Case, Population};
 use edgelag_model::hedge_delay::{HedgeAfter, LatencyQuantiles};
 use edgelag_model::network::Leg;
 use edgelag_model::workload::OpKind;
 
+use super::ClientHandler;
 use crate::client::Clients;
 use crate::context::Context;
-use crate::event::{Event, RequestId, TimerId};
+use crate::event::{ClientEvent, RequestId, TimerId};
 use crate::faults::Dropped;
 use crate::message::Endpoints;
+use crate::priority;
 use crate::request_record::AttemptTimer;
-use crate::requests::{Operation, Phase};
+use crate::requests::{Operation, Phase, Response};
 use crate::trace::{RequestTrace, StepKind};
 use crate::trial::streams::Purpose;
-use crate::{World, priority};
 
 /// What the timers of all requests share. Those of one request are in its record.
 #[derive(Default)]
@@ -51,7 +51,7 @@ impl ClientTimers {
     ) {
         let clients = (read.client.population, read.location);
         if let Some(delay) = self.latencies.hedge_delay(clients, after) {
-            context.after(delay, priority::READ_BEGINS, Event::HedgeTimer(id));
+            context.after(delay, priority::READ_BEGINS, ClientEvent::HedgeTimer(id));
         }
     }
 
@@ -104,7 +104,7 @@ impl Clients {
         self.timers.is_used && case.populations[client.population].has_timer_for(client.kind)
     }
 
-    /// The record of an operation with timers. Its RPCs hold it, because they can outlast the
+    /// The record of an operation with timers. Its RPCs keep it alive, because they can outlast the
     /// client's patience.
     #[inline]
     pub(super) fn timed_request(&self, case: &Case, operation: &Operation) -> Option<RequestId> {
@@ -129,7 +129,7 @@ impl Clients {
 
         let population = &context.trial.case.populations[operation.client.population];
         if let Some(timeout) = population.timeout {
-            context.after(timeout, priority::READ_BEGINS, Event::ClientTimeout(id));
+            context.after(timeout, priority::READ_BEGINS, ClientEvent::Timeout(id));
         }
         if operation.client.kind == OpKind::Read
             && let Some(hedge) = population.hedge
@@ -157,42 +157,47 @@ impl Clients {
     /// Decides what a client with timers makes of an answer. Returns it as the answer to the
     /// original RPC, or `None` if the client ignores it: after another answer or the timeout, and
     /// if it is a failure while other RPCs of the attempt may still succeed.
-    pub(super) fn accept_answer(
+    pub(super) fn accept(
         &mut self,
         context: &mut Context,
         id: RequestId,
-        answer: Operation,
-    ) -> Option<Operation> {
+        response: &Response,
+    ) -> Option<Response> {
+        let rpc = response.operation;
         let record = &mut self.requests[id];
-        if !record.rpc(answer.rng_stream).is_awaited {
+        if !record.rpc(rpc.rng_stream).is_awaited {
             return None;
         }
 
-        let has_failed = answer.snapshot.failure.is_some();
-        let kind = answer.client.kind;
-        record.rpc_mut(answer.rng_stream).is_awaited = false;
+        let has_failed = response.snapshot.failure.is_some();
+        let kind = rpc.client.kind;
+        record.rpc_mut(rpc.rng_stream).is_awaited = false;
         if has_failed && record.count_awaited() > 0 {
             return None;
         }
-        if !has_failed && kind == OpKind::Update && answer.phase == Phase::Reading {
+        if !has_failed && kind == OpKind::Update && rpc.phase == Phase::Reading {
             // The attempt continues with the put.
-            return Some(answer);
+            return Some(*response);
         }
 
         let original = self.stop_timers(id).expect("an awaited RPC has a timer");
         if kind == OpKind::Read && !has_failed {
             self.timers.record_latency(context, &original);
         }
-        if answer.rng_stream != original.rng_stream {
+        if rpc.rng_stream != original.rng_stream {
             context.note(original.namespace, original.key, || StepKind::HedgeWon {
                 trace_id: RequestTrace::of(original.rng_stream),
-                copy: RequestTrace::of(answer.rng_stream),
+                copy: RequestTrace::of(rpc.rng_stream),
             });
         }
-        Some(Operation {
+        let operation = Operation {
             location: original.location,
             rng_stream: original.rng_stream,
-            ..answer
+            ..rpc
+        };
+        Some(Response {
+            operation,
+            ..*response
         })
     }
 
@@ -222,28 +227,29 @@ impl Clients {
     }
 }
 
-impl World<'_> {
+impl ClientHandler<'_, '_> {
     /// The timeout of an attempt expires. The attempt fails unless it has ended before.
-    pub(crate) fn time_out(&mut self, id: TimerId) {
+    pub(super) fn time_out(&mut self, id: TimerId) {
         if self.clients.running_timer(id).is_some()
             && let Some(original) = self.clients.stop_timers(id.request)
         {
-            self.handle_answer(Operation {
-                snapshot: Snapshot::failed(Failure::TimedOut, self.context.now()),
-                ..original
-            });
+            self.act_on(&Response::failed(
+                original,
+                Failure::TimedOut,
+                self.context.now(),
+            ));
         }
     }
 
     /// Sends a hedged copy of a read, unless the read has ended.
-    pub(crate) fn hedge(&mut self, id: TimerId) {
+    pub(super) fn hedge(&mut self, id: TimerId) {
         let Some(timer) = self.clients.running_timer(id) else {
             return;
         };
         let case = self.context.trial.case;
         let original = self.clients.ops[timer.original];
 
-        let avoided = self.clients.redirected_to(&self.context, &original);
+        let avoided = self.clients.redirected_to(self.context, &original);
         let copy = Operation {
             location: self.clients.timers.hedge_target(case, &original, avoided),
             rng_stream: Purpose::Hedge.nth(original.rng_stream, 0),
@@ -254,8 +260,8 @@ impl World<'_> {
         record.add_hedge(copy.rng_stream);
 
         if original.client.measured {
-            let weight = self.weight_of(&original);
-            let tally = &mut self.namespaces[original.namespace].tally;
+            let weight = self.operations().weight(&original);
+            let tally = &mut self.meters[original.namespace].tally;
             tally.count_hedge(original.location, original.client.kind, weight);
         }
         self.context

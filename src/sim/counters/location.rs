@@ -161,16 +161,6 @@ impl LocationTally {
         self.by_missed_versions[missed] += weight;
     }
 
-    /// Counts reads that the first tier answered from entries, without delay.
-    pub(super) fn count_immediate_hits(&mut self, verdicts: VerdictTally) {
-        self.first.requests += verdicts.reads;
-        self.first.hits += verdicts.reads;
-
-        let reads = self.op_mut(OpKind::Read);
-        reads.immediate += verdicts.reads;
-        reads.judged.merge(&verdicts);
-    }
-
     /// Counts a completed probe from this location. `delay` is the index of its delay after the
     /// commit.
     pub(crate) fn count_probe(

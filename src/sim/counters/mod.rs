@@ -19,7 +19,7 @@ mod caches;
 mod even;
 mod fine_timeline;
 mod flows;
-mod hits;
+
 mod location;
 mod merge;
 mod namespace;
@@ -43,7 +43,6 @@ pub(crate) use caches::TierOutcome;
 pub use caches::{BoundedCacheTally, TierTally};
 pub use fine_timeline::{FaultPeriod, FineSlice, FineTimeline};
 pub use flows::{FlowOutcomes, FlowTally, StepTally};
-pub(crate) use hits::HitTally;
 pub use location::{LocationTally, OpTally, ProbeOrigin, UpdateTally, VerdictTally};
 pub use merge::Merge;
 use merge::merge_fields;

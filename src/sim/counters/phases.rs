@@ -87,23 +87,6 @@ impl IncidentTally {
         }
     }
 
-    /// Counts a read of weight 1 that an edge cache answered immediately.
-    #[inline(never)]
-    pub(super) fn count_hit(&mut self, location: LocationIx, invoked: Time, is_stale: bool) {
-        for phase in self.phases_at(invoked) {
-            phase.op_mut(OpKind::Read).stale.count(is_stale);
-        }
-
-        let operation = EndedOperation {
-            location,
-            kind: OpKind::Read,
-            invoked,
-            measured: true,
-            weight: 1,
-        };
-        self.count_answer(operation, invoked);
-    }
-
     /// Counts an operation that is answered `now`.
     pub(super) fn count_answer(&mut self, operation: EndedOperation, now: Time) {
         let latency = now.since(operation.invoked);

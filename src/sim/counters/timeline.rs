@@ -10,7 +10,7 @@ use edgelag_model::workload::OpKind;
 use edgelag_stats::{Histogram, Portion, Resolution};
 
 use super::even::{Divisible, even_out};
-use super::{CompletedRead, Fraction, Merge, TierOutcome, merge_fields};
+use super::{CompletedRead, Fraction, TierOutcome, merge_fields};
 
 /// The counts of a slice with its place in time.
 #[derive(Debug)]
@@ -103,15 +103,6 @@ impl Timeline {
     #[inline]
     pub(super) fn index(&self, time: Time) -> usize {
         (self.whole_slices_before(time) as usize).min(SLICES - 1)
-    }
-
-    /// The [index](Timeline::index) of the slice that contains `time`, and the time up to which
-    /// that index is certain to stay the same.
-    #[inline]
-    pub(super) fn index_and_end(&self, time: Time) -> (usize, Time) {
-        let before = self.whole_slices_before(time);
-        let end = Time::ZERO + Span::from_nanos((before + 1) * self.width.as_nanos());
-        ((before as usize).min(SLICES - 1), end)
     }
 
     /// `time / width`, rounded down. Every read needs it, and a division would be slow.
@@ -239,14 +230,6 @@ impl LocationSlice {
         if read.kind == OpKind::Read {
             self.stale.count_times(read.verdict.is_stale(), read.weight);
         }
-    }
-
-    /// Counts `stale.of` reads that the edge cache answered immediately, of which `stale.hits` were
-    /// stale.
-    pub(super) fn count_hits(&mut self, stale: Fraction) {
-        self.first.hits += stale.of;
-        self.first.of += stale.of;
-        self.stale.merge(&stale);
     }
 }
 

@@ -6,17 +6,16 @@
 
 mod access;
 pub(crate) mod by_location;
-pub(crate) mod reads;
 
 use edgelag_base::parallel;
 use edgelag_model::case::Case;
 
-use crate::World;
 use crate::budget::Budget;
 use crate::client::selection::Selection;
 use crate::counters::Observations;
 use crate::trial::{OnProgress, Part, Trial};
 use crate::trial_error::TrialError;
+use crate::world::World;
 
 /// Runs a trial. Returns `None` if a freed version was needed after all.
 pub(crate) fn run(
@@ -30,8 +29,7 @@ pub(crate) fn run(
 
     let group_count = trial.case.key_groups(threads) as u32;
     if group_count == 1 {
-        let whole = run_part(World::new(trial, Part::Everything), on_progress)?;
-        return Ok(whole.map(|part| part.observations));
+        return World::new(trial, Part::Everything).run_to_end(on_progress);
     }
     run_key_groups(trial, group_count, on_progress)
 }

@@ -35,7 +35,7 @@ impl<E> Default for Pending<E> {
     }
 }
 
-impl<E: Copy> Pending<E> {
+impl<E> Pending<E> {
     /// The time of the last removed event, or a later time set by `Pending::advance`.
     pub fn now(&self) -> Time {
         self.now
@@ -117,7 +117,7 @@ impl<E: Copy> Pending<E> {
     }
 
     /// Removes the next event and moves the clock to it.
-    pub fn pop(&mut self) -> Option<&E> {
+    pub fn pop(&mut self) -> Option<E> {
         if self.window.is_empty() {
             self.heap.refill(&mut self.window);
         }
@@ -155,7 +155,7 @@ mod tests {
         for event in 0..1000 {
             pending.schedule_at(at, Priority(3), event);
         }
-        assert_eq!(pending.pop(), Some(&0));
+        assert_eq!(pending.pop(), Some(0));
 
         // More events than the window holds, so the anchor moves back beyond the last emptied
         // bucket.
@@ -164,7 +164,7 @@ mod tests {
         }
         assert_eq!(pending.peek(), Some((at, Priority(1))));
 
-        let order: Vec<u32> = std::iter::from_fn(|| pending.pop().copied()).collect();
+        let order: Vec<u32> = std::iter::from_fn(|| pending.pop()).collect();
         let expected: Vec<u32> = (1000..2000).chain(1..1000).collect();
         assert_eq!(order, expected);
     }
@@ -226,7 +226,7 @@ mod tests {
             self.check_next();
 
             let expected = self.reference.pop_first();
-            let popped = self.pending.pop().copied();
+            let popped = self.pending.pop();
             assert_eq!(popped, expected.map(|event| event.number));
             if let Some(event) = expected {
                 assert_eq!(self.pending.now(), event.at);

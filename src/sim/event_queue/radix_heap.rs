@@ -65,7 +65,7 @@ impl<E> Default for RadixHeap<E> {
     }
 }
 
-impl<E: Copy> RadixHeap<E> {
+impl<E> RadixHeap<E> {
     /// Events up to and including this key belong in the window. Later events belong in this heap.
     pub(super) fn anchor(&self) -> EventKey {
         self.anchor
@@ -102,11 +102,11 @@ impl<E: Copy> RadixHeap<E> {
         if position_in_chunk == 0 {
             self.occupied_levels |= 1 << id.level;
             self.occupied_digits[id.level as usize] |= 1 << id.digit;
-            bucket.top_chunk = self.chunks.acquire(bucket.top_chunk, (key, event));
+            bucket.top_chunk = self.chunks.acquire(bucket.top_chunk);
         }
 
         let chunk_start = bucket.top_chunk as usize * CHUNK_LEN;
-        self.chunks.entries[chunk_start + position_in_chunk] = (key, event);
+        self.chunks.entries[chunk_start + position_in_chunk] = Some((key, event));
     }
 
     /// Moves the anchor back to make room for events that leave the window.
@@ -193,7 +193,8 @@ impl<E: Copy> RadixHeap<E> {
         while chunk != NO_CHUNK {
             let start = chunk as usize * CHUNK_LEN;
             for position in start..start + events_in_chunk {
-                let (key, event) = self.chunks.entries[position];
+                let entry = self.chunks.entries[position].take();
+                let (key, event) = entry.expect("a chunk is filled from its start");
                 receive(self, key, event);
             }
 
@@ -275,18 +276,18 @@ impl HeapBucket {
 /// The spare chunks form a stack of their own.
 struct ChunkPool<E> {
     /// [`CHUNK_LEN`] entries for each chunk.
-    entries: Vec<(EventKey, E)>,
+    entries: Vec<Option<(EventKey, E)>>,
     /// For each chunk, the next lower one in its stack.
     below: Vec<u32>,
     top_spare: u32,
 }
 
-impl<E: Copy> ChunkPool<E> {
+impl<E> ChunkPool<E> {
     /// Takes a chunk and stacks it on `below`. Reuses the most recently released chunk, which is
-    /// still in the CPU cache. `filler` initialises a new chunk, because events have no default.
-    fn acquire(&mut self, below: u32, filler: (EventKey, E)) -> u32 {
+    /// still in the CPU cache.
+    fn acquire(&mut self, below: u32) -> u32 {
         let chunk = if self.top_spare == NO_CHUNK {
-            self.add_chunk(filler)
+            self.add_chunk()
         } else {
             self.top_spare
         };
@@ -297,9 +298,10 @@ impl<E: Copy> ChunkPool<E> {
     }
 
     #[cold]
-    fn add_chunk(&mut self, filler: (EventKey, E)) -> u32 {
+    fn add_chunk(&mut self) -> u32 {
         let chunk = self.below.len() as u32;
-        self.entries.resize(self.entries.len() + CHUNK_LEN, filler);
+        self.entries
+            .resize_with(self.entries.len() + CHUNK_LEN, || None);
         self.below.push(NO_CHUNK);
         chunk
     }

@@ -13,7 +13,7 @@ const _: () = assert!(WINDOW_CAPACITY < 1 << u8::BITS);
 pub(super) struct SortedWindow<E> {
     /// In descending order, so the next event is last. Each key names the slot of its event.
     keys: Vec<EventKey>,
-    slots: Vec<E>,
+    slots: Vec<Option<E>>,
     free_slots: Vec<u8>,
 }
 
@@ -27,7 +27,7 @@ impl<E> Default for SortedWindow<E> {
     }
 }
 
-impl<E: Copy> SortedWindow<E> {
+impl<E> SortedWindow<E> {
     pub(super) fn len(&self) -> usize {
         self.keys.len()
     }
@@ -47,10 +47,10 @@ impl<E: Copy> SortedWindow<E> {
     }
 
     /// Removes the next event.
-    pub(super) fn pop(&mut self) -> Option<(EventKey, &E)> {
+    pub(super) fn pop(&mut self) -> Option<(EventKey, E)> {
         let key = self.keys.pop()?;
         self.free_slots.push(key.slot());
-        Some((key, &self.slots[usize::from(key.slot())]))
+        Some((key, self.slots[usize::from(key.slot())].take()?))
     }
 
     /// Inserts an event at its place in the order.
@@ -73,10 +73,10 @@ impl<E: Copy> SortedWindow<E> {
     /// out of order until [`SortedWindow::sort`] has run.
     pub(super) fn append(&mut self, key: EventKey, event: E) {
         let slot = if let Some(slot) = self.free_slots.pop() {
-            self.slots[usize::from(slot)] = event;
+            self.slots[usize::from(slot)] = Some(event);
             slot
         } else {
-            self.slots.push(event);
+            self.slots.push(Some(event));
             (self.slots.len() - 1) as u8
         };
 
@@ -92,7 +92,8 @@ impl<E: Copy> SortedWindow<E> {
         let removed = self.keys.len() - kept;
         for key in self.keys.drain(..removed) {
             self.free_slots.push(key.slot());
-            receive(key.with_slot(0), self.slots[usize::from(key.slot())]);
+            let event = self.slots[usize::from(key.slot())].take();
+            receive(key.with_slot(0), event.expect("each key has its event"));
         }
     }
 }

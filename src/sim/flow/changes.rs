@@ -6,10 +6,9 @@
 use rustc_hash::FxHashMap;
 
 use edgelag_base::{KeyId, PopulationIx, Version};
-use edgelag_model::case::{FlowStep, Item, ItemKey};
+use edgelag_model::case::{Case, FlowStep, Item, ItemKey};
 
-use crate::World;
-use crate::group::NamespaceState;
+use crate::group::ReplicaGroup;
 use crate::request_record::{ChangeNumber, PartOfChange};
 
 /// One key of an item, as far as it changes together with another.
@@ -59,12 +58,12 @@ impl Changes {
     /// last change before it.
     pub(crate) fn change_of(
         &self,
-        namespaces: &[NamespaceState],
+        groups: &[ReplicaGroup],
         link: Link,
         version: Version,
     ) -> ChangeNumber {
         let versions = self.versions_of(link);
-        let count = count_up_to(versions, namespaces, link, version);
+        let count = count_up_to(versions, groups, link, version);
         let last = versions[..count].last();
         last.map_or(ChangeNumber::INITIAL, |last| last.change)
     }
@@ -81,13 +80,13 @@ impl Changes {
     /// has not written the key, a change that began later takes its place.
     pub(crate) fn successor(
         &self,
-        namespaces: &[NamespaceState],
+        groups: &[ReplicaGroup],
         link: Link,
         change: ChangeNumber,
     ) -> Option<Version> {
         let versions = self.versions_of(link);
         let earlier = match self.version_of(link, change) {
-            Some(own) => count_up_to(versions, namespaces, link, own),
+            Some(own) => count_up_to(versions, groups, link, own),
             // Only changes that overlap in time are out of order.
             None => versions.partition_point(|linked| linked.change < change),
         };
@@ -120,28 +119,29 @@ impl Changes {
 /// How many of the versions of a link are not newer than `version`.
 fn count_up_to(
     versions: &[LinkedVersion],
-    namespaces: &[NamespaceState],
+    groups: &[ReplicaGroup],
     link: Link,
     version: Version,
 ) -> usize {
-    let origin = &namespaces[link.key.origin];
+    let origin = &groups[link.key.origin];
     let key = link.key.of_item(link.item);
 
-    let place = origin.place(key, version);
-    versions.partition_point(|linked| origin.place(key, linked.version) <= place)
+    let place = origin.commits.place(key, version);
+    versions.partition_point(|linked| origin.commits.place(key, linked.version) <= place)
 }
 
-impl World<'_> {
+impl Changes {
     /// Records the version that a step of a change has been issued. Readers may see it before the
     /// flow has its answer.
     pub(crate) fn link_version(
         &mut self,
+        case: &Case,
+        groups: &[ReplicaGroup],
         writer: PopulationIx,
         part: PartOfChange,
         key: KeyId,
         version: Version,
     ) {
-        let case = self.context.trial.case;
         let Some(step) = case.populations[writer].step else {
             return;
         };
@@ -158,14 +158,10 @@ impl World<'_> {
                 key: written,
                 other: other.key,
             };
-            let changes = &mut self.flows.changes;
-            changes
-                .first_versions
-                .entry((link, change))
-                .or_insert(version);
+            self.first_versions.entry((link, change)).or_insert(version);
 
-            let versions = changes.versions.entry(link).or_default();
-            let position = count_up_to(versions, &self.namespaces, link, version);
+            let versions = self.versions.entry(link).or_default();
+            let position = count_up_to(versions, groups, link, version);
             versions.insert(position, LinkedVersion { version, change });
         }
     }

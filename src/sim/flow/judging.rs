@@ -1,13 +1,14 @@
 //! Whether the reads of a step have found the versions that their flow requires.
 
 use edgelag_base::{FlowIx, KeyId, LocationIx, NamespaceIx, Span, Time, Version};
-use edgelag_model::case::FlowStep;
+use edgelag_model::case::{Case, FlowStep};
 
-use crate::World;
+use super::changes::Changes;
 use crate::flow::RunningFlow;
 use crate::flow::changes::Link;
+use crate::group::ReplicaGroup;
 use crate::request_record::ChangeNumber;
-use crate::requests::Operation;
+use crate::requests::Response;
 
 /// What one read of a step has to find.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -48,10 +49,18 @@ pub(crate) struct MissedKey {
     pub(crate) wanted: Wanted,
 }
 
-impl World<'_> {
+/// Compares the versions that reads find with those that flows require.
+#[derive(Clone, Copy)]
+pub(crate) struct FlowChecker<'w> {
+    pub(crate) case: &'w Case,
+    pub(crate) groups: &'w [ReplicaGroup<'w>],
+    pub(crate) changes: &'w Changes,
+}
+
+impl FlowChecker<'_> {
     /// What the current step of a flow requires of the key of its `nth` item; `None` if nothing.
     pub(crate) fn wanted(&self, running: &RunningFlow, nth: usize) -> Option<Wanted> {
-        let steps = &self.context.trial.case.flows[running.flow].steps;
+        let steps = &self.case.flows[running.flow].steps;
         let step = &steps[running.step()];
         let earlier = step.requirement?.step;
 
@@ -66,8 +75,8 @@ impl World<'_> {
             key: step.key,
             other: steps[earlier].key,
         };
-        let changes = &self.flows.changes;
-        let change = changes.change_of(&self.namespaces, link.reversed(), version);
+        let changes = self.changes;
+        let change = changes.change_of(self.groups, link.reversed(), version);
 
         // A value that was deleted alone, or has expired, refers to nothing.
         let written = changes.version_of(link.reversed(), change);
@@ -82,9 +91,9 @@ impl World<'_> {
         let version = match wanted {
             Wanted::Version(version) => version,
             Wanted::Change(link, change) => {
-                let changes = &self.flows.changes;
+                let changes = self.changes;
                 let own = changes.version_of(link, change);
-                own.or_else(|| changes.successor(&self.namespaces, link, change))?
+                own.or_else(|| changes.successor(self.groups, link, change))?
             }
         };
         // An expired value keeps its number.
@@ -93,23 +102,29 @@ impl World<'_> {
 
     /// Compares the answer to a read with what was wanted. "Not found" is newer than the value that
     /// has expired or was deleted.
-    pub(crate) fn compare_answer(&self, read: &Operation, wanted: Wanted) -> Found {
+    pub(crate) fn compare_answer(&self, read: &Response, wanted: Wanted) -> Found {
         if self.finds_removed(read, wanted) {
             return Found::Newer;
         }
-        self.compare_version(read.namespace, read.key, read.snapshot.version, wanted)
+        self.compare_version(
+            read.operation.namespace,
+            read.operation.key,
+            read.snapshot.version,
+            wanted,
+        )
     }
 
     /// Whether the wanted value has expired or was deleted, without another change.
-    pub(super) fn finds_removed(&self, read: &Operation, wanted: Wanted) -> bool {
+    pub(super) fn finds_removed(&self, read: &Response, wanted: Wanted) -> bool {
         let answer = read.snapshot.version;
         let value = match wanted {
             Wanted::Version(version) => Some(version),
-            Wanted::Change(link, change) => self.flows.changes.version_of(link, change),
+            Wanted::Change(link, change) => self.changes.version_of(link, change),
         };
 
         value.is_some_and(|value| is_removed(answer, value))
-            && self.compare_version(read.namespace, read.key, answer, wanted) == Found::Same
+            && self.compare_version(read.operation.namespace, read.operation.key, answer, wanted)
+                == Found::Same
     }
 
     /// Compares a version of a key with what is wanted.
@@ -123,7 +138,7 @@ impl World<'_> {
     ) -> Found {
         match wanted {
             Wanted::Version(version) => {
-                let state = &self.namespaces[namespace];
+                let state = &self.groups[namespace];
                 if answer.number() == version.number() {
                     Found::Same
                 } else if state.sees(key, answer, version) {
@@ -133,15 +148,15 @@ impl World<'_> {
                 }
             }
             Wanted::Change(link, change) => {
-                let changes = &self.flows.changes;
-                let found = changes.change_of(&self.namespaces, link, answer);
+                let changes = self.changes;
+                let found = changes.change_of(self.groups, link, answer);
                 if found == change {
                     return Found::Same;
                 }
 
                 // Changes can overtake one another, so the order of this key's writes decides.
                 let is_newer = match changes.version_of(link, change) {
-                    Some(own) => self.namespaces[link.key.origin].sees(key, answer, own),
+                    Some(own) => self.groups[link.key.origin].sees(key, answer, own),
                     None => found > change,
                 };
                 if is_newer { Found::Newer } else { Found::Older }
@@ -156,31 +171,39 @@ impl World<'_> {
     /// version asks for it now: no cache is trusted to still hold it.
     pub(crate) fn time_since_replaced(
         &self,
-        read: &Operation,
+        read: &Response,
         wanted: Wanted,
         step: &FlowStep,
     ) -> Span {
         let mut looked = read.snapshot.read_at;
         if step.requirement.is_some_and(|it| it.by_version) {
-            looked = looked.max(read.invoked);
+            looked = looked.max(read.operation.invoked);
         }
 
         // The origin has all versions that were issued, also those that have not committed.
-        let origin = &self.namespaces[step.key.origin];
-        let ledger = origin.live_ledger().expect("one version is required");
+        let origin = &self.groups[step.key.origin];
+        let ledger = origin
+            .commits
+            .live_ledger()
+            .expect("one version is required");
         let replaced = if self.finds_removed(read, wanted) {
             let answer = read.snapshot.version;
-            let expired = origin.expiry(read.key, Version::present(answer.number()));
+            let expired = origin.expiry(read.operation.key, Version::present(answer.number()));
             if expired != Time::NEVER {
-                return read.invoked.since(expired.min(read.invoked));
+                return read
+                    .operation
+                    .invoked
+                    .since(expired.min(read.operation.invoked));
             }
-            ledger.reached_at(read.key, answer)
+            ledger.reached_at(read.operation.key, answer)
         } else {
             match wanted {
-                Wanted::Version(version) => ledger.replaced_at(read.key, version),
+                Wanted::Version(version) => ledger.replaced_at(read.operation.key, version),
                 Wanted::Change(link, change) => {
-                    let next = self.flows.changes.successor(&self.namespaces, link, change);
-                    next.map_or(Time::NEVER, |next| ledger.reached_at(read.key, next))
+                    let next = self.changes.successor(self.groups, link, change);
+                    next.map_or(Time::NEVER, |next| {
+                        ledger.reached_at(read.operation.key, next)
+                    })
                 }
             }
         };

@@ -5,12 +5,14 @@ use rustc_hash::FxHashMap;
 use edgelag_base::{FlowIx, Span};
 use edgelag_model::case::Break;
 
-use crate::World;
+use super::changes::Changes;
+use super::judging::FlowChecker;
 use crate::flow::changes::Link;
 use crate::flow::judging::{Found, Wanted};
 use crate::flow::{EndedPart, RunningFlow};
 use crate::request_record::{ChangeNumber, HistoryIx};
 use crate::session::history::{BrokenFlow, ChangeVersions, Record};
+use crate::trial::Trial;
 
 /// The operations of the flows in progress, and of those that broke.
 #[derive(Default)]
@@ -54,22 +56,19 @@ impl FlowLog {
             record,
         });
     }
-}
 
-impl World<'_> {
     /// Forgets a flow that has ended, unless it is `broken`.
-    pub(crate) fn log_end(&mut self, ended: &RunningFlow, broken: Option<Break>) {
-        let log = self.flows.log.as_mut();
-        let parts = log.and_then(|log| log.running.remove(&ended.change));
+    pub(crate) fn end(&mut self, checker: FlowChecker, ended: &RunningFlow, broken: Option<Break>) {
+        let parts = self.running.remove(&ended.change);
         let (Some(parts), Some(cause)) = (parts, broken) else {
             return;
         };
 
-        let steps = &self.context.trial.case.flows[ended.flow].steps;
+        let steps = &checker.case.flows[ended.flow].steps;
         let last_attempt = &parts[parts.len() - usize::from(steps[ended.step()].keys)..];
         let culprit = last_attempt
             .iter()
-            .filter_map(|part| self.as_culprit(ended, &part.ended, cause))
+            .filter_map(|part| checker.as_culprit(ended, &part.ended, cause))
             .max_by_key(|culprit| culprit.keep_needed)
             .expect("a key has broken the flow");
 
@@ -82,61 +81,21 @@ impl World<'_> {
             }
         }
 
-        if let Some(log) = &mut self.flows.log {
-            log.broken.push(LoggedFlow {
-                flow: ended.flow,
-                attempts,
-                culprit,
-            });
-        }
+        self.broken.push(LoggedFlow {
+            flow: ended.flow,
+            attempts,
+            culprit,
+        });
     }
 
-    /// `None` unless this part of the last attempt is a reason for `cause`.
-    fn as_culprit(&self, ended: &RunningFlow, part: &EndedPart, cause: Break) -> Option<Culprit> {
-        let EndedPart { nth, operation } = part;
-        let mut culprit = Culprit {
-            cause,
-            nth: *nth,
-            keep_needed: None,
-            was_removed: false,
-            change: None,
-        };
-        if cause == Break::Failed {
-            return operation.snapshot.failure.map(|_| culprit);
-        }
-
-        let wanted = self.wanted(ended, *nth)?;
-        let found = self.compare_answer(operation, wanted);
-        match (cause, found) {
-            (Break::TooNew, Found::Newer) => {
-                let step = &self.context.trial.case.flows[ended.flow].steps[ended.step()];
-                culprit.keep_needed = Some(self.time_since_replaced(operation, wanted, step));
-            }
-            (Break::TooOld | Break::OwnMissed, Found::Older) => {}
-            _ => return None,
-        }
-
-        culprit.was_removed = self.finds_removed(operation, wanted);
-        if let Wanted::Change(link, mut change) = wanted
-            && !culprit.was_removed
-        {
-            if found == Found::Newer {
-                let changes = &self.flows.changes;
-                let next = changes.successor(&self.namespaces, link, change);
-                let next = next.unwrap_or(operation.snapshot.version);
-                change = changes.change_of(&self.namespaces, link, next);
-            }
-            culprit.change = Some((link, change));
-        }
-        Some(culprit)
-    }
-
-    /// The flows that have broken, if they are logged. `records` are all operations of the trial.
-    pub(crate) fn take_broken_flows(&mut self, records: &[Record]) -> Vec<BrokenFlow> {
-        let Some(log) = self.flows.log.take() else {
-            return Vec::new();
-        };
-        let written = self.flows.changes.by_change();
+    /// The flows that have broken. `records` are all operations of the trial.
+    pub(crate) fn into_broken_flows(
+        self,
+        trial: &Trial,
+        changes: &Changes,
+        records: &[Record],
+    ) -> Vec<BrokenFlow> {
+        let written = changes.by_change();
         let versions = |link, change| written.get(&(link, change)).cloned().unwrap_or_default();
         let records_of = |attempts: &Vec<HistoryIx>| {
             let indices = attempts.iter().map(|index| index.0 as usize);
@@ -144,10 +103,10 @@ impl World<'_> {
         };
 
         let mut broken = Vec::new();
-        for logged in log.broken {
+        for logged in self.broken {
             let culprit = logged.culprit;
             let first = &records[logged.attempts[0][0].0 as usize];
-            let trial = self.context.trial;
+
             broken.push(BrokenFlow {
                 flow: logged.flow,
                 weight: trial.weight(first.namespace, first.key, first.begun),
@@ -162,5 +121,47 @@ impl World<'_> {
             });
         }
         broken
+    }
+}
+
+impl FlowChecker<'_> {
+    /// `None` unless this part of the last attempt is a reason for `cause`.
+    fn as_culprit(&self, ended: &RunningFlow, part: &EndedPart, cause: Break) -> Option<Culprit> {
+        let EndedPart { nth, response } = part;
+        let mut culprit = Culprit {
+            cause,
+            nth: *nth,
+            keep_needed: None,
+            was_removed: false,
+            change: None,
+        };
+        if cause == Break::Failed {
+            return response.snapshot.failure.map(|_| culprit);
+        }
+
+        let wanted = self.wanted(ended, *nth)?;
+        let found = self.compare_answer(response, wanted);
+        match (cause, found) {
+            (Break::TooNew, Found::Newer) => {
+                let step = &self.case.flows[ended.flow].steps[ended.step()];
+                culprit.keep_needed = Some(self.time_since_replaced(response, wanted, step));
+            }
+            (Break::TooOld | Break::OwnMissed, Found::Older) => {}
+            _ => return None,
+        }
+
+        culprit.was_removed = self.finds_removed(response, wanted);
+        if let Wanted::Change(link, mut change) = wanted
+            && !culprit.was_removed
+        {
+            if found == Found::Newer {
+                let changes = self.changes;
+                let next = changes.successor(self.groups, link, change);
+                let next = next.unwrap_or(response.snapshot.version);
+                change = changes.change_of(self.groups, link, next);
+            }
+            culprit.change = Some((link, change));
+        }
+        Some(culprit)
     }
 }

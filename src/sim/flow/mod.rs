@@ -6,7 +6,8 @@ pub(crate) mod judging;
 pub(crate) mod log;
 
 use edgelag_base::{FlowIx, LocationIx, RngStream, Time, Version};
-use edgelag_model::case::{Case, Item};
+use edgelag_model::case::{Case, FlowStep, Item};
+use edgelag_model::workload::OpKind;
 
 use crate::counters::FlowTally;
 use crate::event::{ClosedLoopId, FlowId};
@@ -15,7 +16,7 @@ use crate::flow::log::FlowLog;
 use crate::id_slab::IdSlab;
 use crate::oracle::ClientId;
 use crate::request_record::ChangeNumber;
-use crate::requests::Operation;
+use crate::requests::{Response, RowTtls, sub_cache};
 
 /// All flows of a trial.
 #[derive(Default)]
@@ -83,19 +84,26 @@ pub(crate) struct Attempt {
     pub(crate) first_stream: RngStream,
     /// The number of attempts at the step before this one.
     pub(crate) earlier: u8,
+    pub(crate) request: StepRequest,
     /// The operations that were answered or have failed for good.
     pub(crate) ended: Vec<EndedPart>,
 }
 
 impl Attempt {
     /// The first attempt at a step.
-    pub(crate) fn first(at: Time, location: LocationIx, rng_stream: RngStream) -> Attempt {
+    pub(crate) fn first(
+        at: Time,
+        location: LocationIx,
+        rng_stream: RngStream,
+        request: StepRequest,
+    ) -> Attempt {
         Attempt {
             at,
             location,
             rng_stream,
             first_stream: rng_stream,
             earlier: 0,
+            request,
             ended: Vec::new(),
         }
     }
@@ -106,5 +114,25 @@ impl Attempt {
 pub(crate) struct EndedPart {
     /// The position of its item in [`RunningFlow::items`].
     pub(crate) nth: usize,
-    pub(crate) operation: Operation,
+    pub(crate) response: Response,
+}
+
+/// What all keys of a step have in common. The arrival decides it for the first step.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct StepRequest {
+    pub(crate) kind: OpKind,
+    pub(crate) sub_cache: u16,
+    /// The times to live that the row of a trace sets.
+    pub(crate) ttls: Option<RowTtls>,
+}
+
+impl StepRequest {
+    /// The request of an attempt that no arrival has started.
+    pub(crate) fn new(case: &Case, step: &FlowStep, rng_stream: RngStream) -> StepRequest {
+        StepRequest {
+            kind: step.kind,
+            sub_cache: sub_cache(&case.namespaces[step.namespace], rng_stream),
+            ttls: None,
+        }
+    }
 }

@@ -6,12 +6,12 @@ use edgelag_base::{LocationIx, NamespaceIx};
 use edgelag_model::case::Case;
 use edgelag_model::quota::{PartitionLimit, QuotaRequest, QuotaSpec};
 
-use crate::World;
 use crate::full_load::measured::{Factor, Measured};
 use crate::full_load::partitions::Partitions;
 use crate::full_load::queue::Queue;
 use crate::server::station::SiteDemand;
 use crate::trial::congestion::Resource;
+use crate::world::World;
 
 /// The measurements of one pass.
 #[derive(Default)]
@@ -31,11 +31,11 @@ impl Loads {
         let bins = full_load.grid.bins.len();
 
         let mut quotas = BTreeMap::new();
-        for state in &mut world.namespaces {
-            if let Some(quota) = state.spec.quota.filter(QuotaSpec::limits_partitions) {
-                let requests = std::mem::take(&mut state.quota_demand);
-                let partitions = Partitions::new(trial, state.index, quota, requests, bins);
-                quotas.insert(state.index, partitions);
+        for group in &mut world.groups {
+            if let Some(quota) = group.spec.quota.filter(QuotaSpec::limits_partitions) {
+                let requests = std::mem::take(&mut group.quota_demand);
+                let partitions = Partitions::new(trial, group.index, quota, requests, bins);
+                quotas.insert(group.index, partitions);
             }
         }
 

@@ -23,7 +23,6 @@ use edgelag_base::{Freeing, RngStream, Time};
 use edgelag_model::case::Case;
 use edgelag_model::quota::PartitionLimit;
 
-use crate::World;
 use crate::counters::Observations;
 use crate::full_load::estimate::{Estimator, LoadEstimate};
 use crate::full_load::loads::Loads;
@@ -36,6 +35,7 @@ use crate::trial::congestion::{Congestion, Resource, Waits};
 use crate::trial::demand::Bin;
 use crate::trial::{OnProgress, Part, Trial};
 use crate::trial_error::{Excess, Overload, TrialError};
+use crate::world::World;
 
 /// A load that still changes after this many passes feeds itself.
 const MAX_PASSES: u32 = 16;

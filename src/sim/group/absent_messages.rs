@@ -17,7 +17,7 @@ use edgelag_model::replication::{Coupling, Message};
 use edgelag_model::workload::OpKind;
 
 use crate::context::Context;
-use crate::group::NamespaceState;
+use crate::group::ReplicaGroup;
 use crate::group::channels::Channel;
 use crate::trial::{MemberMessage, Trial};
 
@@ -70,7 +70,7 @@ pub(crate) struct OrderedMessage {
     pub(crate) wait: Span,
 }
 
-impl NamespaceState<'_> {
+impl ReplicaGroup<'_> {
     /// Lets the absent messages enter the channel for which this one would have to wait.
     pub(crate) fn send_absent_before(&mut self, context: &Context, message: OrderedMessage) {
         let channel = Channel::of(message.trip, message.coordinator);

@@ -4,8 +4,8 @@
 use edgelag_base::{LocationIx, Span, Time};
 use edgelag_model::replication::{Coupling, ExchangeKind};
 
-use crate::event::ExchangeId;
-use crate::group::NamespaceState;
+use crate::group::ReplicaGroup;
+use crate::hold::{ExchangeId, Hold, Holds};
 
 /// A confirmation that takes longer counts as lost, and the next read requests a new one. etcd
 /// repeats its request after this time (`readIndexRetryTime`).
@@ -32,7 +32,7 @@ struct Confirmation {
     /// When it was last requested.
     requested_at: Time,
     /// The reads that wait for the next confirmation.
-    waiting: Vec<ExchangeId>,
+    waiting: Vec<Hold>,
 }
 
 impl Confirmation {
@@ -45,7 +45,7 @@ impl Confirmation {
 pub(crate) struct WaitingReads {
     pub(crate) entry: EntryPoint,
     /// In the order of their arrival.
-    pub(crate) reads: Vec<ExchangeId>,
+    pub(crate) reads: Vec<Hold>,
 }
 
 /// The confirmations in progress, at most one for each entry point.
@@ -53,7 +53,7 @@ pub(crate) struct WaitingReads {
 pub(crate) struct Confirmations {
     running: Vec<Confirmation>,
     /// Empty lists of waiting reads, whose memory is used again.
-    spare_lists: Vec<Vec<ExchangeId>>,
+    spare_lists: Vec<Vec<Hold>>,
 }
 
 impl Confirmations {
@@ -70,7 +70,13 @@ impl Confirmations {
 
     /// Registers a new read. It waits if a confirmation is in progress; otherwise it requests one.
     /// Returns whether it waits.
-    pub(crate) fn join(&mut self, entry: EntryPoint, read: ExchangeId, now: Time) -> bool {
+    pub(crate) fn join(
+        &mut self,
+        entry: EntryPoint,
+        read: ExchangeId,
+        holds: &mut Holds,
+        now: Time,
+    ) -> bool {
         let running = self.running.iter_mut().find(|other| other.entry == entry);
         let Some(confirmation) = running else {
             self.begin(entry, read, now);
@@ -83,7 +89,7 @@ impl Confirmations {
             return false;
         }
 
-        confirmation.waiting.push(read);
+        confirmation.waiting.push(holds.acquire(read));
         true
     }
 
@@ -106,13 +112,13 @@ impl Confirmations {
     }
 
     /// Takes back a list of reads that have moved on, to save the next confirmation an allocation.
-    pub(crate) fn recycle(&mut self, mut reads: Vec<ExchangeId>) {
+    pub(crate) fn recycle(&mut self, mut reads: Vec<Hold>) {
         reads.clear();
         self.spare_lists.push(reads);
     }
 }
 
-impl NamespaceState<'_> {
+impl ReplicaGroup<'_> {
     /// Whether reads share confirmations of the leadership.
     #[inline]
     pub(crate) fn shares_confirmations(&self) -> bool {

@@ -3,11 +3,11 @@
 use rustc_hash::FxHashMap;
 
 use edgelag_base::dist::{Lag, LagCycles};
-use edgelag_base::{LocationIx, ReplicaIx, Span, Time};
+use edgelag_base::{LocationIx, ReplicaIx, Span};
 use edgelag_model::replication::LagStep;
 
 use crate::context::Context;
-use crate::group::NamespaceState;
+use crate::group::ReplicaGroup;
 
 /// The random lags of a namespace. Each is created when a write first needs it.
 #[derive(Debug, Default)]
@@ -15,8 +15,6 @@ pub(crate) struct Lags {
     /// By the position of the distribution among those of the policy.
     cycles: FxHashMap<usize, LagCycles>,
     followers: FxHashMap<LaggingStep, Lag>,
-    /// The lag of the stream of changes that feeds the namespace.
-    changes: Option<(Lag, LagCycles)>,
 }
 
 /// Something that has a lag of its own.
@@ -28,7 +26,7 @@ struct LaggingStep {
     source: LocationIx,
 }
 
-impl NamespaceState<'_> {
+impl ReplicaGroup<'_> {
     /// The lag of a message that enters the log from `source` to a follower now.
     #[inline]
     pub(crate) fn lag_of_log(
@@ -82,24 +80,5 @@ impl NamespaceState<'_> {
             Lag::new(stream)
         });
         lag.at(context.now(), cycles)
-    }
-
-    /// The lag of a change that enters an ordered stream to this namespace at `at`. These times
-    /// must not decrease.
-    pub(crate) fn lag_of_changes(&mut self, at: Time) -> Span {
-        let changes = self.spec.change_stream.as_ref();
-        let Some(distribution) = changes.and_then(|changes| changes.lag.as_ref()) else {
-            return Span::ZERO;
-        };
-        if let Some(constant) = distribution.as_constant() {
-            return constant;
-        }
-
-        let stream = self.stream.named("lag of changes");
-        let (lag, cycles) = self.lags.changes.get_or_insert_with(|| {
-            let cycles = LagCycles::new(distribution, stream.named("cycles"));
-            (Lag::new(stream), cycles)
-        });
-        lag.at(at, cycles)
     }
 }

@@ -3,11 +3,12 @@
 use edgelag_base::{LocationIx, Time};
 use edgelag_model::replication::{Exchange, ExchangeKind, Message, Participant, Timer};
 
-use crate::group::NamespaceState;
+use crate::context::Context;
+use crate::group::ReplicaGroup;
 use crate::group::terms::Term;
 use crate::requests::Request;
 
-impl NamespaceState<'_> {
+impl ReplicaGroup<'_> {
     /// Whether a participant of an exchange is up. `coordinator` is the location of its
     /// coordinator.
     #[inline]
@@ -87,14 +88,11 @@ impl NamespaceState<'_> {
         }
     }
 
-    /// Whether the sender of a read knows that too few replicas can answer it now. `is_lost`:
-    /// whether it knows that a coordinator is down or unreachable.
-    pub(crate) fn knows_outage(
-        &self,
-        request: Request,
-        now: Time,
-        is_lost: impl Fn(LocationIx) -> bool,
-    ) -> bool {
+    /// Whether the sender of a read knows that too few replicas can answer it now.
+    pub(crate) fn knows_outage(&self, context: &Context, request: Request) -> bool {
+        let Some(faults) = &context.faults else {
+            return false;
+        };
         if !self.spec.has_faults {
             return false;
         }
@@ -105,7 +103,9 @@ impl NamespaceState<'_> {
         let needed = route.for_each_asked(|replica| {
             able += u16::from(!self.membership.is_known_down(coordinator, replica));
         });
-        able < needed || is_lost(coordinator) || self.lease_expired(&route.exchange(), now)
+        able < needed
+            || faults.is_known_lost(request.from, coordinator)
+            || self.lease_expired(&route.exchange(), context.now())
     }
 
     /// Whether the leader is at a location.

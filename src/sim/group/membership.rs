@@ -8,8 +8,8 @@ use rustc_hash::FxHashMap;
 use edgelag_base::{KeyId, LocationIx, ReplicaIx, Time, Version};
 use edgelag_model::replication::Message;
 
-use crate::event::ExchangeId;
 use crate::group::terms::Term;
+use crate::hold::Hold;
 
 /// The state of a namespace's replicas. Without faults, it never changes.
 #[derive(Debug)]
@@ -22,7 +22,7 @@ pub(crate) struct Membership {
     /// replica. Empty if no failed link is known.
     unreachable: Vec<Vec<bool>>,
     /// Requests that wait at a coordinator that is down or whose lease has expired.
-    parked: Vec<ExchangeId>,
+    parked: Vec<Hold>,
     /// In the order of their arrival.
     held_back: Vec<HeldBackWrite>,
     /// When each location last lost a disk.
@@ -32,10 +32,10 @@ pub(crate) struct Membership {
 }
 
 /// A new write that has reached a replica, and waits until the replica has caught up.
-#[derive(Clone, Copy, Debug)]
+#[derive(Debug)]
 pub(crate) struct HeldBackWrite {
     pub(crate) replica: ReplicaIx,
-    pub(crate) exchange: ExchangeId,
+    pub(crate) exchange: Hold,
     pub(crate) message: Message,
 }
 
@@ -95,12 +95,12 @@ impl Membership {
     }
 
     /// Keeps a request until the coordinators change.
-    pub(crate) fn park(&mut self, request: ExchangeId) {
+    pub(crate) fn park(&mut self, request: Hold) {
         self.parked.push(request);
     }
 
     /// Removes all parked requests, and returns them in the order of their arrival.
-    pub(crate) fn take_parked(&mut self) -> Vec<ExchangeId> {
+    pub(crate) fn take_parked(&mut self) -> Vec<Hold> {
         std::mem::take(&mut self.parked)
     }
 

@@ -5,23 +5,17 @@ use edgelag_base::{KeyId, LocationIx, ReplicaIx, Time, Version};
 use edgelag_model::conflicts::ConflictsSpec;
 use edgelag_model::replication::{MergingWrite, ReplacedWrites};
 
-use crate::group::{NamespaceState, Truth};
-use crate::oracle::{CausalLedger, KeptUpdates, UpdateConflict};
+use super::commits::Truth;
+use crate::group::ReplicaGroup;
+use crate::oracle::{KeptUpdates, UpdateConflict};
 use crate::requests::NewValue;
 use crate::trial::Trial;
 
-impl NamespaceState<'_> {
+impl ReplicaGroup<'_> {
     /// The replica at a coordinator's location.
     pub(crate) fn replica_at(&self, coordinator: LocationIx) -> ReplicaIx {
         let replica = self.placement.at.iter().position(|&at| at == coordinator);
         ReplicaIx::from_position(replica.expect("where replicas merge, one of them coordinates"))
-    }
-
-    fn causal_ledger(&mut self) -> &mut CausalLedger {
-        match &mut self.truth {
-            Truth::Merged(ledger) => ledger,
-            Truth::Live(_) | Truth::Past(_) => unreachable!("these replicas merge"),
-        }
     }
 
     /// The earlier writes that a new value replaces.
@@ -46,7 +40,8 @@ impl NamespaceState<'_> {
             replaces: self.replaced_writes(value),
             is_delete: value.absent,
         };
-        self.causal_ledger()
+        self.commits
+            .causal_ledger()
             .issue(key, own.index(), value.base.is_some());
         self.replicas.merge_new_write(own, key, write)
     }
@@ -54,7 +49,7 @@ impl NamespaceState<'_> {
     /// Counts the committed updates that the join of all replicas includes at the end, and all
     /// committed updates. `None` if replicas do not merge.
     pub(crate) fn count_kept_updates(&mut self, trial: &Trial) -> Option<KeptUpdates> {
-        let Truth::Merged(ledger) = &mut self.truth else {
+        let Truth::Merged(ledger) = &mut self.commits.truth else {
             return None;
         };
         let final_writes = |key| {
@@ -77,7 +72,7 @@ impl NamespaceState<'_> {
     ) -> UpdateConflict {
         let own = self.replica_at(coordinator).index();
         let number = self.replicas.included(version)[own];
-        let Truth::Merged(ledger) = &mut self.truth else {
+        let Truth::Merged(ledger) = &mut self.commits.truth else {
             return UpdateConflict::default();
         };
 
@@ -100,8 +95,9 @@ impl NamespaceState<'_> {
 mod tests {
     use rand::RngExt;
 
+    use crate::trial::Part;
     use crate::trial::Trial;
-    use crate::{Part, World};
+    use crate::world::World;
     use edgelag_base::{LocationIx, ReplicaIx, RngStream};
     use edgelag_model::conflicts::ConflictsSpec;
     use edgelag_model::replication::ReadPath;
@@ -182,7 +178,8 @@ mod tests {
             let trial = Trial::new(&scenario.cases[0], 0, &|_| true);
             let mut world = World::new(&trial, Part::Everything);
             assert_eq!(world.run(&|_| true), Ok(()));
-            let state = &mut world.namespaces[0];
+            let state = &mut world.groups[0];
+            let tally = &world.meters[0].tally;
             let mut included = 0;
             for key in state.replicas.received_keys() {
                 let held = |replica| state.replicas.latest_version(replica, key);
@@ -203,7 +200,7 @@ mod tests {
                 concurrent += u32::from(state.replicas.siblings(first) > 1);
             }
             assert!(
-                included > 0 && included == state.tally.commits,
+                included > 0 && included == tally.commits,
                 "scenario {index}"
             );
             let (kept, all) = state
@@ -237,7 +234,7 @@ mod tests {
             let trial = Trial::new(&case, 0, &|_| true);
             let mut world = World::new(&trial, Part::Everything);
             assert_eq!(world.run(&|_| true), Ok(()));
-            let tally = &mut world.namespaces[0].tally;
+            let tally = &mut world.meters[0].tally;
             tally.finish();
             assert!(
                 tally

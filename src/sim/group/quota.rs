@@ -4,12 +4,12 @@
 use edgelag_base::Time;
 use edgelag_model::quota::{PartitionLimit, QuotaRequest};
 
-use crate::group::NamespaceState;
+use crate::group::ReplicaGroup;
 use crate::requests::Request;
 use crate::trial::Trial;
 use crate::trial::congestion::Resource;
 
-impl NamespaceState<'_> {
+impl ReplicaGroup<'_> {
     /// Counts a request against the quota, if there is one. Returns `false` if it is rejected.
     pub(crate) fn try_charge_quota(
         &mut self,

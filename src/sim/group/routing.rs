@@ -1,13 +1,13 @@
 //! The routes of requests, given what the locations know about the replicas at the moment.
 
-use edgelag_base::{LocationIx, Time, Version};
+use edgelag_base::{Time, Version};
 use edgelag_model::replication::{Asker, Exchange, ExchangeKind, Route};
 
-use crate::group::NamespaceState;
+use crate::group::ReplicaGroup;
 use crate::requests::Request;
 use crate::trial::streams::Purpose;
 
-impl NamespaceState<'_> {
+impl ReplicaGroup<'_> {
     /// Where a request goes if it is sent now. This is the only place that tells the policy who
     /// asks, so events, the direct execution and probes agree.
     #[inline]
@@ -33,17 +33,6 @@ impl NamespaceState<'_> {
             return None;
         }
         self.route_of(exchange).forwarded()
-    }
-
-    /// Counts where a measured read of a location has gone: to this coordinator in the end.
-    #[inline]
-    pub(crate) fn count_route(&mut self, reader: LocationIx, coordinator: LocationIx, weight: u64) {
-        let is_at_primary = self.leads(coordinator);
-        self.tally
-            .location(reader)
-            .routing
-            .at_primary
-            .count_times(is_at_primary, weight);
     }
 
     /// The version that the replicas on the route of a read would return now, if the nearest ones

@@ -10,7 +10,7 @@ use rustc_hash::FxHashMap;
 use edgelag_base::{InitialVersions, KeyId, LocationIx, ReplicaIx, Version};
 use edgelag_model::replication::Replicas;
 
-use crate::group::NamespaceState;
+use crate::group::ReplicaGroup;
 use crate::oracle::Loss;
 
 /// The number of a term. Later terms are greater.
@@ -121,7 +121,7 @@ impl Terms {
     }
 }
 
-impl NamespaceState<'_> {
+impl ReplicaGroup<'_> {
     /// The term of the data of a replica.
     pub(crate) fn term_of(&self, replica: ReplicaIx) -> Term {
         self.terms.at(self.placement.at[replica])

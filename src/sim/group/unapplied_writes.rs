@@ -8,7 +8,7 @@ use rustc_hash::FxHashMap;
 
 use edgelag_base::{KeyId, ReplicaIx, Time, Version};
 
-use crate::event::ExchangeId;
+use crate::hold::Hold;
 
 /// A write that a follower has received.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -19,12 +19,12 @@ pub(crate) struct ReceivedWrite {
 }
 
 /// A write that waits for its replay.
-#[derive(Clone, Copy, Debug)]
+#[derive(Debug)]
 pub(crate) struct UnappliedWrite {
     /// `None` if the follower has dropped it.
     pub(crate) write: Option<ReceivedWrite>,
     /// The exchange that waits for the replay; `None` for a write from a catch-up.
-    pub(crate) exchange: Option<ExchangeId>,
+    pub(crate) exchange: Option<Hold>,
     due: Time,
 }
 
@@ -52,7 +52,7 @@ impl UnappliedWrites {
     pub(crate) fn push(
         &mut self,
         write: ReceivedWrite,
-        exchange: Option<ExchangeId>,
+        exchange: Option<Hold>,
         earliest: Time,
     ) -> Time {
         let queue = self.queues.entry(write.replica).or_default();

@@ -5,25 +5,25 @@ use rustc_hash::FxHashMap;
 use edgelag_base::{KeyId, ReplicaIx, Version};
 use edgelag_model::replication::{Applied, Replicas};
 
-use crate::event::ExchangeId;
 use crate::group::terms::Term;
+use crate::hold::Hold;
 
 /// A waiting read, and the replica and version for which it waits.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Waiter {
+#[derive(Debug)]
+pub(crate) struct VersionWaiter {
     pub(crate) replica: ReplicaIx,
     pub(crate) version: Version,
-    pub(crate) read: ExchangeId,
+    pub(crate) read: Hold,
     /// The old term to which the version belongs, if the wait ends with that term.
     pub(crate) term: Option<Term>,
 }
 
 /// All waiting reads, by key.
 #[derive(Default)]
-pub(crate) struct VersionWaiters(FxHashMap<KeyId, Vec<Waiter>>);
+pub(crate) struct VersionWaiters(FxHashMap<KeyId, Vec<VersionWaiter>>);
 
 impl VersionWaiters {
-    pub(crate) fn insert(&mut self, key: KeyId, waiter: Waiter) {
+    pub(crate) fn insert(&mut self, key: KeyId, waiter: VersionWaiter) {
         self.0.entry(key).or_default().push(waiter);
     }
 
@@ -31,8 +31,8 @@ impl VersionWaiters {
     /// keys.
     pub(crate) fn take_outlived(
         &mut self,
-        is_outlived: impl Fn(KeyId, &Waiter) -> bool,
-    ) -> Vec<Waiter> {
+        is_outlived: impl Fn(KeyId, &VersionWaiter) -> bool,
+    ) -> Vec<VersionWaiter> {
         let mut outlived = Vec::new();
         self.0.retain(|&key, waiters| {
             let taken = waiters.extract_if(.., |waiter| is_outlived(key, waiter));
@@ -46,7 +46,7 @@ impl VersionWaiters {
 
     /// Removes and returns the reads whose version has arrived, in the order in which they began to
     /// wait.
-    pub(crate) fn take_ready(&mut self, applied: &Applied, replicas: &Replicas) -> Vec<ExchangeId> {
+    pub(crate) fn take_ready(&mut self, applied: &Applied, replicas: &Replicas) -> Vec<Hold> {
         let Some(waiters) = self.0.get_mut(&applied.key) else {
             return Vec::new();
         };

@@ -14,12 +14,12 @@ use edgelag_model::replication::{
     PolicyContext, ReadJoins, ReplicaAccess,
 };
 
-use super::Observers;
 use super::read::ReadStep;
 use super::reads_in_progress::{ReadId, ReadsInProgress};
-use crate::World;
+use super::{Observers, View};
+use crate::group::transit::{OutgoingMessage, Transit};
 use crate::message::Endpoints;
-use crate::network::{OutgoingMessage, Redirection, Transit};
+use crate::network::Redirection;
 use crate::trial::MemberMessage;
 use crate::trial::streams::Purpose;
 
@@ -36,7 +36,7 @@ struct ReadAtReplicas<'r> {
 impl ReadsInProgress {
     /// `None` if the read or its exchange has ended.
     #[inline]
-    fn at_replicas(&mut self, world: &World, id: ReadId) -> Option<ReadAtReplicas<'_>> {
+    fn at_replicas(&mut self, world: &View, id: ReadId) -> Option<ReadAtReplicas<'_>> {
         let read = self.get_mut(id)?;
         Some(ReadAtReplicas {
             namespace: read.namespace,
@@ -50,7 +50,7 @@ impl ReadsInProgress {
 
 impl Observers {
     /// Starts the exchange of a read with the replicas, from the read's current location.
-    pub(super) fn ask_replicas(&mut self, world: &World, id: ReadId) {
+    pub(super) fn ask_replicas(&mut self, world: &View, id: ReadId) {
         let Some(read) = self.reads.get_mut(id) else {
             return;
         };
@@ -59,7 +59,7 @@ impl Observers {
             return;
         }
 
-        let state = &world.namespaces[read.namespace];
+        let state = &world.groups[read.namespace];
         let route = state.route(ExchangeKind::Read, read.request(world));
         read.exchange = Some(route.exchange());
 
@@ -70,7 +70,7 @@ impl Observers {
     }
 
     /// Sends a read from its requester to the coordinator of its route.
-    fn send_to_coordinator(&mut self, world: &World, id: ReadId) {
+    fn send_to_coordinator(&mut self, world: &View, id: ReadId) {
         let Some(read) = self.reads.at_replicas(world, id) else {
             return;
         };
@@ -87,11 +87,11 @@ impl Observers {
 
     /// Handles a read that has reached its coordinator. The read waits there if the coordinator
     /// cannot answer now, and is forwarded if another node has become the coordinator.
-    pub(super) fn coordinate(&mut self, world: &World, id: ReadId) {
+    pub(super) fn coordinate(&mut self, world: &View, id: ReadId) {
         let Some(read) = self.reads.at_replicas(world, id) else {
             return;
         };
-        let state = &world.namespaces[read.namespace];
+        let state = &world.groups[read.namespace];
         let coordinator = read.exchange.coordinator;
 
         let can_answer = state.is_up(Participant::Coordinator, coordinator)
@@ -118,7 +118,7 @@ impl Observers {
     }
 
     /// Hands a read to the policy, unless the store answers it with an error.
-    fn begin_at_coordinator(&mut self, world: &World, id: ReadId) {
+    fn begin_at_coordinator(&mut self, world: &View, id: ReadId) {
         let Some(read) = self.reads.at_replicas(world, id) else {
             return;
         };
@@ -136,7 +136,7 @@ impl Observers {
     }
 
     /// Sends the parked reads of a namespace to its current coordinators.
-    pub(crate) fn coordinators_change(&mut self, world: &World, namespace: NamespaceIx) {
+    pub(crate) fn coordinators_change(&mut self, world: &View, namespace: NamespaceIx) {
         let mut released = Vec::new();
         for id in mem::take(&mut self.parked) {
             match self.reads.get(id) {
@@ -146,7 +146,7 @@ impl Observers {
             }
         }
 
-        let state = &world.namespaces[namespace];
+        let state = &world.groups[namespace];
         for id in released {
             if let Some(read) = self.reads.at_replicas(world, id) {
                 read.exchange
@@ -157,13 +157,13 @@ impl Observers {
     }
 
     /// Handles a message that has reached a participant of a read's exchange.
-    pub(super) fn deliver(&mut self, world: &World, id: ReadId, at: Participant, message: Message) {
+    pub(super) fn deliver(&mut self, world: &View, id: ReadId, at: Participant, message: Message) {
         let Some(read) = self.reads.at_replicas(world, id) else {
             return;
         };
         read.exchange.note_delivered(at, message);
 
-        let state = &world.namespaces[read.namespace];
+        let state = &world.groups[read.namespace];
         if state.responds_to(at, message, read.exchange.coordinator, world.context.now()) {
             self.call_policy(world, id, |policy, exchange, context| {
                 policy.receive(at, message, exchange, context);
@@ -174,14 +174,14 @@ impl Observers {
     /// Calls the policy and carries out the effects that it requests.
     fn call_policy(
         &mut self,
-        world: &World,
+        world: &View,
         id: ReadId,
         call: impl FnOnce(&Policy, &mut Exchange, &mut PolicyContext),
     ) {
         let Some(read) = self.reads.at_replicas(world, id) else {
             return;
         };
-        let state = &world.namespaces[read.namespace];
+        let state = &world.groups[read.namespace];
 
         let mut effects = mem::take(&mut self.effects);
         let mut context = PolicyContext {
@@ -202,7 +202,7 @@ impl Observers {
         self.effects = effects;
     }
 
-    fn carry_out(&mut self, world: &World, id: ReadId, effect: Effect) {
+    fn carry_out(&mut self, world: &View, id: ReadId, effect: Effect) {
         match effect {
             Effect::Send {
                 from,
@@ -234,7 +234,7 @@ impl Observers {
     /// Sends a message between two participants of the exchange.
     fn send_to_member(
         &mut self,
-        world: &World,
+        world: &View,
         id: ReadId,
         trip: MemberMessage,
         delivery: Delivery,
@@ -243,7 +243,7 @@ impl Observers {
         let Some(read) = self.reads.at_replicas(world, id) else {
             return;
         };
-        let state = &world.namespaces[read.namespace];
+        let state = &world.groups[read.namespace];
         let coordinator = read.exchange.coordinator;
 
         let outgoing = OutgoingMessage {
@@ -252,7 +252,7 @@ impl Observers {
             delivery,
             rng_stream: read.stream,
         };
-        let Some(Ok(Transit { delay, held })) = state.transmit(&world.context, outgoing) else {
+        let Some(Ok(Transit { delay, held })) = state.transmit(world.context, outgoing) else {
             return;
         };
         let sender = state.location_of(trip.from, coordinator);
@@ -276,11 +276,11 @@ impl Observers {
     }
 
     /// Sends a read back to its requester, who then asks another replica.
-    fn redirect(&mut self, world: &World, id: ReadId, to: ReplicaIx) {
+    fn redirect(&mut self, world: &View, id: ReadId, to: ReplicaIx) {
         let Some(read) = self.reads.at_replicas(world, id) else {
             return;
         };
-        let state = &world.namespaces[read.namespace];
+        let state = &world.groups[read.namespace];
 
         let route = state.route_of(read.exchange).redirected_to(to);
         let redirection = Redirection {
@@ -300,11 +300,11 @@ impl Observers {
     }
 
     /// Sends the coordinator's answer to the requester; `None` is an error.
-    fn reply(&mut self, world: &World, id: ReadId, answer: Option<Version>) {
+    fn reply(&mut self, world: &View, id: ReadId, answer: Option<Version>) {
         let Some(read) = self.reads.at_replicas(world, id) else {
             return;
         };
-        let context = &world.context;
+        let context = world.context;
 
         let ends = Endpoints::new(read.exchange.coordinator, read.requester);
         let stream = context
@@ -317,7 +317,7 @@ impl Observers {
     }
 
     /// Notifies the replica as soon as it has followed the log as far as the read needs.
-    fn await_log(&mut self, world: &World, id: ReadId, replica: ReplicaIx, target: LogTarget) {
+    fn await_log(&mut self, world: &View, id: ReadId, replica: ReplicaIx, target: LogTarget) {
         let Some(read) = self.reads.at_replicas(world, id) else {
             return;
         };
@@ -328,8 +328,8 @@ impl Observers {
     }
 
     /// Continues the reads whose target in the log a replica has reached.
-    pub(crate) fn log_followed(&mut self, world: &World, namespace: NamespaceIx, at: ReplicaIx) {
-        let Some(log) = world.namespaces[namespace].replicas.log() else {
+    pub(crate) fn log_followed(&mut self, world: &View, namespace: NamespaceIx, at: ReplicaIx) {
+        let Some(log) = world.groups[namespace].replicas.log() else {
             return;
         };
 

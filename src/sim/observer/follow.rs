@@ -4,40 +4,23 @@
 //! A location is checked whenever something happens that may change what it serves: the commit, a
 //! new version at a replica or in a cache, the expiry of an entry, or a fault.
 
-use edgelag_base::{KeyId, LocationIx, NamespaceIx, Time, Version};
+use edgelag_base::{KeyId, LocationIx, NamespaceIx, Time};
 use edgelag_model::replication::Applied;
 
-use super::followed_writes::{FollowedWrite, ReaderState, StartedWrite};
+use super::followed_writes::{FollowedWrite, ReaderState};
 use super::selection::Observed;
-use super::{DueEvent, Observers};
-use crate::World;
-use crate::event::{ExchangeId, FollowedWriteId, ObserverEvent, Requester};
+use super::{DueEvent, Observers, View};
+use crate::effect::Commit;
+use crate::event::{FollowedWriteId, ObserverEvent};
 use crate::message::Subject;
+use crate::requests::StartedWrite;
 use crate::trial::Part;
 use crate::trial::streams::Purpose;
 use crate::write_log::ScheduledEvent;
 
 impl Observers {
-    /// Follows a write that its coordinator starts, if it belongs to the sample.
-    pub(crate) fn write_begins(&mut self, world: &World, id: ExchangeId) {
-        let running = &world.exchanges[id];
-        let began = match running.requester {
-            Requester::Operation(op) if !running.is_answered => world.clients.ops[op].invoked,
-            _ => world.context.now(),
-        };
-
-        let write = StartedWrite {
-            key: running.exchange.key,
-            version: running.exchange.version,
-            stream: running.rng_stream,
-            from: running.from,
-            began,
-        };
-        self.follow(world, running.namespace, write);
-    }
-
     /// Follows a write from now on, if it belongs to the sample.
-    pub(crate) fn follow(&mut self, world: &World, namespace: NamespaceIx, write: StartedWrite) {
+    pub(crate) fn follow(&mut self, world: &View, namespace: NamespaceIx, write: StartedWrite) {
         let now = world.context.now();
         let trial = world.context.trial;
         let share = trial.case.namespaces[namespace].visibility.followed_share;
@@ -48,17 +31,17 @@ impl Observers {
             return;
         };
 
-        let followed = FollowedWrite::new(write, observed, &world.namespaces[namespace], now);
+        let followed = FollowedWrite::new(write, observed, &world.groups[namespace], now);
         let followed_writes = &mut self.followed_writes[namespace];
         let index = followed_writes.insert(followed);
         followed_writes.add_to_key(index);
     }
 
     /// Handles a version that a replica has received.
-    pub(crate) fn applied(&mut self, world: &World, namespace: NamespaceIx, applied: &Applied) {
+    pub(crate) fn applied(&mut self, world: &View, namespace: NamespaceIx, applied: &Applied) {
         self.missed_key_changes(world, namespace, applied.key, |_| true);
 
-        let state = &world.namespaces[namespace];
+        let state = &world.groups[namespace];
         // A copy, because scheduling borrows all observers.
         let affected = self.followed_writes[namespace].of_key(applied.key).to_vec();
         if affected.is_empty() {
@@ -76,25 +59,26 @@ impl Observers {
         self.release_if_recorded(world, namespace, applied.key);
     }
 
-    /// Handles the commit of a write that was sent from `from`. Checks all watched locations if the
+    /// Handles the commit of a write. Checks all watched locations if the
     /// write is followed, and probes it if it belongs to the sample of probed writes.
-    pub(crate) fn committed(
-        &mut self,
-        world: &World,
-        subject: Subject,
-        version: Version,
-        from: LocationIx,
-    ) {
-        let Subject { namespace, key, .. } = subject;
+    pub(crate) fn committed(&mut self, world: &View, commit: &Commit) {
+        let Commit {
+            namespace,
+            version,
+            from,
+            ..
+        } = *commit;
+        let key = commit.write.key;
         if let Some(write) = self.followed_writes[namespace].find(key, version) {
             self.followed_write_commits(world, FollowedWriteId { namespace, write });
             self.release_if_recorded(world, namespace, key);
         }
 
+        let subject = Subject::new(namespace, key, commit.write.rng_stream);
         self.probe(world, subject, version, from);
     }
 
-    fn followed_write_commits(&mut self, world: &World, id: FollowedWriteId) {
+    fn followed_write_commits(&mut self, world: &View, id: FollowedWriteId) {
         let now = world.context.now();
         let followed = &mut self.followed_writes[id.namespace][id.write];
         followed.committed = now;
@@ -103,7 +87,7 @@ impl Observers {
 
     /// If only writes are simulated: a committed write that all replicas have is recorded
     /// completely, so changes of its key no longer matter.
-    fn release_if_recorded(&mut self, world: &World, namespace: NamespaceIx, key: KeyId) {
+    fn release_if_recorded(&mut self, world: &View, namespace: NamespaceIx, key: KeyId) {
         if world.context.part == Part::Writes {
             self.followed_writes[namespace].release_applied(key, world.context.now());
         }
@@ -133,7 +117,7 @@ impl Observers {
     }
 
     /// Handles the commit of a recorded write.
-    pub(super) fn follow_from_commit(&mut self, world: &World, id: FollowedWriteId) {
+    pub(super) fn follow_from_commit(&mut self, world: &View, id: FollowedWriteId) {
         self.followed_writes[id.namespace].add_to_key(id.write);
         self.schedule_checks(world, id, |_, _| true);
     }
@@ -141,7 +125,7 @@ impl Observers {
     /// Schedules checks of the locations that may now serve another version of a key.
     pub(super) fn serving_changed(
         &mut self,
-        world: &World,
+        world: &View,
         namespace: NamespaceIx,
         key: KeyId,
         has_changed: impl Fn(LocationIx) -> bool,
@@ -156,11 +140,11 @@ impl Observers {
 
     /// Schedules checks of all locations after a fault or a change of membership: caches may be
     /// empty, locations may read other replicas, and replicas may have lost their disks.
-    pub(crate) fn faults_change(&mut self, world: &World, namespace: NamespaceIx) {
+    pub(crate) fn faults_change(&mut self, world: &View, namespace: NamespaceIx) {
         self.all_missed_keys_change(world, namespace);
 
         let followed_writes = &mut self.followed_writes[namespace];
-        followed_writes.update_all(&world.namespaces[namespace], world.context.now());
+        followed_writes.update_all(&world.groups[namespace], world.context.now());
 
         for key in followed_writes.sorted_keys() {
             self.serving_changed(world, namespace, key, |_| true);
@@ -171,7 +155,7 @@ impl Observers {
     /// They come after all other events of this instant, so each location is checked only once.
     fn schedule_checks(
         &mut self,
-        world: &World,
+        world: &View,
         id: FollowedWriteId,
         has_changed: impl Fn(LocationIx, &ReaderState) -> bool,
     ) {
@@ -182,7 +166,7 @@ impl Observers {
             return;
         }
 
-        let locations = &world.namespaces[id.namespace].spec.visibility.readers;
+        let locations = &world.groups[id.namespace].spec.visibility.readers;
         let readers = followed.readers.iter_mut().zip(&followed_writes.watched);
         for (reader, (state, &position)) in (0..).zip(readers) {
             if state.settled
@@ -199,7 +183,7 @@ impl Observers {
     }
 
     /// Checks whether a watched location could return an older version than a followed write now.
-    pub(super) fn check_visibility(&mut self, world: &World, id: FollowedWriteId, reader: u16) {
+    pub(super) fn check_visibility(&mut self, world: &View, id: FollowedWriteId, reader: u16) {
         let now = world.context.now();
         let followed_writes = &mut self.followed_writes[id.namespace];
         let Some(followed) = followed_writes.writes.get_mut(id.write as usize) else {
@@ -222,7 +206,7 @@ impl Observers {
         }
 
         let position = followed_writes.watched[usize::from(reader)];
-        let locations = &world.namespaces[id.namespace].spec.visibility.readers;
+        let locations = &world.groups[id.namespace].spec.visibility.readers;
         let location = locations[usize::from(position)];
         let serving = world.would_serve(id.namespace, location, &followed.write, is_applied);
 
@@ -254,7 +238,7 @@ impl Observers {
         }
     }
 
-    fn finish_if_settled(&mut self, world: &World, id: FollowedWriteId) {
+    fn finish_if_settled(&mut self, world: &View, id: FollowedWriteId) {
         let readers = &self.followed_writes[id.namespace][id.write].readers;
         if readers.iter().all(|reader| reader.settled) {
             self.finish(world, id);
@@ -262,7 +246,7 @@ impl Observers {
     }
 
     /// Stops following a write and records its result.
-    fn finish(&mut self, world: &World, id: FollowedWriteId) {
+    fn finish(&mut self, world: &View, id: FollowedWriteId) {
         let followed_writes = &mut self.followed_writes[id.namespace];
         let followed = followed_writes.remove(id.write);
         if world.context.part == Part::Reads {

@@ -6,11 +6,12 @@ use std::ops::{Index, IndexMut};
 use rustc_hash::FxHashMap;
 use slab::Slab;
 
-use edgelag_base::{KeyId, LocationIx, ReplicaIx, RngStream, Time, Version};
+use edgelag_base::{KeyId, LocationIx, ReplicaIx, Time, Version};
 use edgelag_model::case::VisibilityPlan;
 
 use super::selection::Observed;
-use crate::group::NamespaceState;
+use crate::group::ReplicaGroup;
+use crate::requests::StartedWrite;
 
 /// The followed writes of a namespace.
 #[derive(Default)]
@@ -34,19 +35,6 @@ pub(crate) struct ServedSince {
     pub(crate) reader: u16,
     /// [`Time::NEVER`] if it still returns an older version at the end.
     pub(crate) since: Time,
-}
-
-/// A write that its coordinator has started.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct StartedWrite {
-    pub(crate) key: KeyId,
-    pub(crate) version: Version,
-    pub(crate) stream: RngStream,
-    /// The location that sent the write to the coordinator.
-    pub(crate) from: LocationIx,
-    /// Start of the client's operation. If the client had already timed out, the time at which the
-    /// coordinator started the write.
-    pub(crate) began: Time,
 }
 
 /// A sampled write that is followed.
@@ -94,7 +82,7 @@ impl FollowedWrite {
     pub(super) fn new(
         write: StartedWrite,
         observed: Observed,
-        namespace: &NamespaceState,
+        namespace: &ReplicaGroup,
         now: Time,
     ) -> FollowedWrite {
         let mut applied = vec![now; namespace.placement.at.len()];
@@ -119,7 +107,7 @@ impl FollowedWrite {
         &mut self,
         replica: ReplicaIx,
         held: Version,
-        namespace: &NamespaceState,
+        namespace: &ReplicaGroup,
         now: Time,
     ) -> bool {
         let since = &mut self.applied[replica];
@@ -271,7 +259,7 @@ impl FollowedWrites {
     }
 
     /// Records the versions that all replicas hold now, for all writes.
-    pub(super) fn update_all(&mut self, namespace: &NamespaceState, now: Time) {
+    pub(super) fn update_all(&mut self, namespace: &ReplicaGroup, now: Time) {
         for (_, followed) in &mut self.writes {
             for replica in (0..followed.applied.len()).map(ReplicaIx::from_position) {
                 let held = namespace

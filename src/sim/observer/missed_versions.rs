@@ -15,8 +15,7 @@ use edgelag_model::case::{Case, StepRef};
 
 use super::selection::Observed;
 use super::serving::RequiringRead;
-use super::{DueEvent, Observers};
-use crate::World;
+use super::{DueEvent, Observers, View};
 use crate::counters::FlowTally;
 use crate::event::ObserverEvent;
 use crate::flow::judging::{Miss, MissedKey, Wanted};
@@ -92,7 +91,7 @@ struct WaitingFlow {
 
 impl Observers {
     /// Handles a flow that breaks now, because it has found too old a version.
-    pub(crate) fn flow_missed(&mut self, world: &World, miss: &Miss) {
+    pub(crate) fn flow_missed(&mut self, world: &View, miss: &Miss) {
         let step = StepRef {
             flow: miss.flow,
             index: miss.step,
@@ -118,7 +117,7 @@ impl Observers {
             };
             let demand = match wanted {
                 Wanted::Version(version) => {
-                    Demand::Version(world.namespaces[spec.namespace].place(key, version))
+                    Demand::Version(world.groups[spec.namespace].commits.place(key, version))
                 }
                 Wanted::Change(_, change) => Demand::Change(change),
             };
@@ -134,7 +133,7 @@ impl Observers {
     #[inline]
     pub(super) fn missed_key_changes(
         &mut self,
-        world: &World,
+        world: &View,
         namespace: NamespaceIx,
         key: KeyId,
         has_changed: impl Fn(LocationIx) -> bool,
@@ -152,7 +151,7 @@ impl Observers {
     }
 
     /// Schedules checks of all watched keys of a namespace.
-    pub(super) fn all_missed_keys_change(&mut self, world: &World, namespace: NamespaceIx) {
+    pub(super) fn all_missed_keys_change(&mut self, world: &View, namespace: NamespaceIx) {
         for (index, watch) in &mut self.missed.watches {
             if watch.read.namespace == namespace {
                 watch.schedule_check(index, world.context.now(), &mut self.new_events);
@@ -162,7 +161,7 @@ impl Observers {
 
     /// Checks which flows of a watch its location would satisfy now. The index may belong to a
     /// later watch by now, which one more check does not harm.
-    pub(super) fn check_missed(&mut self, world: &World, index: usize) {
+    pub(super) fn check_missed(&mut self, world: &View, index: usize) {
         let now = world.context.now();
         let Some(watch) = self.missed.watches.get_mut(index) else {
             return;
@@ -250,7 +249,7 @@ impl Watch {
     }
 
     /// Lets the flows wait again for which an old version has returned.
-    fn take_back_unserved(&mut self, world: &World) {
+    fn take_back_unserved(&mut self, world: &View) {
         while let Some(last) = self.served.last_entry()
             && !world.would_satisfy(self.read, last.get().wanted).fresh
         {
@@ -260,7 +259,7 @@ impl Watch {
     }
 
     /// Notes the flows that are served from now on. Returns the next expiry that may help another.
-    fn advance_served(&mut self, world: &World) -> Time {
+    fn advance_served(&mut self, world: &View) -> Time {
         while let Some(first) = self.missing.first_entry() {
             let serving = world.would_satisfy(self.read, *first.get());
             if !serving.fresh {
@@ -276,7 +275,7 @@ impl Watch {
 
     /// Ends the waits for which no old version is left. Returns the next expiry that may change
     /// what the other served flows would find.
-    fn release_settled(&mut self, world: &World, waits: &mut Waits) -> Time {
+    fn release_settled(&mut self, world: &View, waits: &mut Waits) -> Time {
         while let Some(first) = self.served.first_entry()
             && world.would_satisfy(self.read, first.get().wanted).settled
         {

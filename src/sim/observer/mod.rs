@@ -2,10 +2,9 @@
 //! how writes spread, measure how long broken flows would have had to wait, and answer what a read
 //! of a key would return.
 //!
-//! Observers get only a shared reference to the [`World`], so the compiler guarantees that they
-//! change no replica, cache, queue, quota, budget or count. They keep their own state and counts,
-//! and schedule only events of their own ([`ObserverEvent`]). The simulation notifies them only
-//! through [`World::notify_observers`].
+//! Observers get only a read-only [`View`], so the compiler guarantees that they change no replica,
+//! cache, queue, quota, budget or count. They keep their own state and counts, and schedule only
+//! events of their own.
 
 mod exchange;
 mod follow;
@@ -26,15 +25,19 @@ use rustc_hash::FxHashMap;
 use slab::Slab;
 
 use edgelag_base::{KeyId, LocationIx, NamespaceIx, Probability, Time};
-use edgelag_model::case::Case;
+use edgelag_model::case::{CacheGroup, Case};
 use edgelag_model::replication::Effects;
 
+use crate::cache::tiers::Tiers;
+use crate::context::Context;
 use crate::counters::{Merge, NamespaceTally, Observations};
-use crate::event::{Event, FetchId, ObserverEvent, ProbedWriteId};
+use crate::event::{CacheId, Event, FetchId, ObserverEvent, ProbedWriteId};
+use crate::flow::judging::FlowChecker;
+use crate::group::ReplicaGroup;
 use crate::group::log_waiters::LogWaiters;
+use crate::priority;
 use crate::trial::{Part, Trial};
-use crate::write_log::ScheduledEvent;
-use crate::{World, priority};
+use crate::write_log::{LoggedEvent, ScheduledEvent};
 use followed_writes::FollowedWrites;
 use missed_versions::MissedVersions;
 use probe::ProbedWrite;
@@ -42,7 +45,7 @@ use read::ScheduledStep;
 use reads_in_progress::{ReadId, ReadsInProgress};
 
 pub(crate) use followed_writes::{FollowedWrite, ServedSince};
-pub(crate) use what_if::answer_question;
+
 pub use what_if::{HypotheticalRead, Question};
 
 /// The state and the counts of all observers of a trial.
@@ -53,7 +56,7 @@ pub(crate) struct Observers {
     /// The followed writes of each namespace.
     followed_writes: Vec<FollowedWrites>,
     missed: MissedVersions,
-    /// The question of [`answer_question`], until its reads begin.
+    /// The question, until its reads begin.
     question: Option<Question>,
     /// The answers to it that have arrived.
     answers: Vec<HypotheticalRead>,
@@ -74,7 +77,7 @@ pub(crate) struct Observers {
     tallies: Vec<NamespaceTally>,
     /// Number of messages that the observers' reads have sent, without lost ones.
     messages: u64,
-    /// Events that [`World::notify_observers`] schedules when the observers return.
+    /// Events that have yet to be scheduled.
     new_events: Vec<DueEvent>,
 }
 
@@ -93,7 +96,7 @@ impl DueEvent {
             key,
             at: self.at,
             priority: priority::OBSERVER,
-            event: Event::Observer(self.event),
+            event: LoggedEvent::Observer(self.event),
         }
     }
 }
@@ -162,7 +165,28 @@ impl Observers {
         self.new_events.push(DueEvent { at, event });
     }
 
-    fn handle_event(&mut self, world: &World, event: ObserverEvent) {
+    /// Schedules the events that the observers have asked for since the last call.
+    #[inline]
+    pub(crate) fn flush(&mut self, context: &mut Context) {
+        if self.new_events.is_empty() {
+            return;
+        }
+        for DueEvent { at, event } in self.new_events.drain(..) {
+            context.at(at, priority::OBSERVER, Event::Observer(event));
+        }
+    }
+
+    /// Checks the locations whose reads pass a cache that has changed.
+    #[inline]
+    pub(crate) fn entry_changed(&mut self, world: &View, cache: CacheId, key: KeyId) {
+        let spec = world.groups[cache.namespace].spec;
+        let is_served =
+            |reader| CacheGroup::serving(spec, cache.tier, cache.location).serves(spec, reader);
+        self.missed_key_changes(world, cache.namespace, key, is_served);
+        self.serving_changed(world, cache.namespace, key, is_served);
+    }
+
+    pub(crate) fn handle_event(&mut self, world: &View, event: ObserverEvent) {
         match event {
             ObserverEvent::ProbeDue { write, delay } => self.send_probes(world, write, delay),
             ObserverEvent::Follow(write) => self.follow_from_commit(world, write),
@@ -187,7 +211,7 @@ impl Observers {
     /// trial. Returns the events that let them observe the recorded writes there.
     pub(crate) fn enter(
         &mut self,
-        world: &World,
+        world: &View,
         group: &[LocationIx],
         observed: &ObservedWrites,
     ) -> Vec<ScheduledEvent> {
@@ -248,40 +272,10 @@ impl Observers {
     }
 }
 
-impl World<'_> {
-    /// Notifies the observers, if there are any, and schedules the events that they request.
-    #[inline]
-    pub(crate) fn notify_observers(&mut self, notify: impl FnOnce(&mut Observers, &World)) {
-        let Some(mut observers) = self.observers.take() else {
-            return;
-        };
-
-        notify(&mut observers, self);
-        for DueEvent { at, event } in observers.new_events.drain(..) {
-            self.context
-                .at(at, priority::OBSERVER, Event::Observer(event));
-        }
-
-        self.observers = Some(observers);
-    }
-
-    /// Lets the observers handle one of their events.
-    pub(crate) fn observe(&mut self, event: ObserverEvent) {
-        self.notify_observers(|observers, world| observers.handle_event(world, event));
-    }
-
-    /// Notifies the observers that the locations selected by `changed` may now serve another
-    /// version of a key.
-    #[inline]
-    pub(crate) fn serving_changed(
-        &mut self,
-        namespace: NamespaceIx,
-        key: KeyId,
-        changed: impl Fn(LocationIx) -> bool,
-    ) {
-        self.notify_observers(|observers, world| {
-            observers.missed_key_changes(world, namespace, key, &changed);
-            observers.serving_changed(world, namespace, key, changed);
-        });
-    }
+/// What observers can see of a trial.
+pub(crate) struct View<'w> {
+    pub(crate) context: &'w Context<'w>,
+    pub(crate) groups: &'w [ReplicaGroup<'w>],
+    pub(crate) tiers: &'w [Tiers<'w>],
+    pub(crate) flows: FlowChecker<'w>,
 }

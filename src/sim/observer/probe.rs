@@ -5,8 +5,7 @@ use edgelag_base::{KeyId, LocationIx, NamespaceIx, RngStream, Time, Version};
 
 use super::reads_in_progress::{ObserverRead, ReadKind};
 use super::selection::Observed;
-use super::{DueEvent, Observers};
-use crate::World;
+use super::{DueEvent, Observers, View};
 use crate::counters::ProbeOrigin;
 use crate::event::{ObserverEvent, ProbedWriteId};
 use crate::message::Subject;
@@ -32,7 +31,7 @@ impl ProbedWrite {
     /// simulates no probing location. Like arrivals, probes end at the horizon, or at a pause.
     pub(super) fn probe_events(
         &self,
-        world: &World,
+        world: &View,
         id: ProbedWriteId,
     ) -> impl Iterator<Item = DueEvent> {
         let case = world.context.trial.case;
@@ -61,7 +60,7 @@ impl Observers {
     /// Probes a write that commits now, if it belongs to the sample.
     pub(super) fn probe(
         &mut self,
-        world: &World,
+        world: &View,
         subject: Subject,
         version: Version,
         writer: LocationIx,
@@ -100,9 +99,9 @@ impl Observers {
 
     /// Sends a probe from each probing location. `delay` is the index of the delay that has passed
     /// since the commit.
-    pub(super) fn send_probes(&mut self, world: &World, id: ProbedWriteId, delay: u16) {
+    pub(super) fn send_probes(&mut self, world: &View, id: ProbedWriteId, delay: u16) {
         let write = self.probed_writes[id.0 as usize];
-        let state = &world.namespaces[write.namespace];
+        let state = &world.groups[write.namespace];
 
         for &location in &state.spec.visibility.from {
             if !is_simulated(world, location) {
@@ -122,14 +121,14 @@ impl Observers {
     /// Judges and counts a probe that has returned the version `answer`.
     pub(super) fn probe_answered(
         &mut self,
-        world: &World,
+        world: &View,
         id: ProbedWriteId,
         delay: u16,
         probe: &ObserverRead,
         answer: Version,
     ) {
         let write = self.probed_writes[id.0 as usize];
-        let state = &world.namespaces[write.namespace];
+        let state = &world.groups[write.namespace];
         let is_fresh = if state.replicas.merges() {
             probe.joins.covers(&state.replicas, answer, write.version)
         } else {
@@ -150,9 +149,9 @@ impl Observers {
 }
 
 /// Whether this part of the trial simulates a location. All namespaces agree on that.
-fn is_simulated(world: &World, location: LocationIx) -> bool {
+fn is_simulated(world: &View, location: LocationIx) -> bool {
     world
-        .namespaces
+        .tiers
         .first()
-        .is_some_and(|state| state.simulates(location))
+        .is_some_and(|tiers| tiers.simulates(location))
 }

@@ -4,18 +4,16 @@
 //! another location: if its own location is down, it fails.
 
 use edgelag_base::{LocationIx, NamespaceIx, Span, Time, Version};
-use edgelag_model::cache::{Cache, Tier, TierSpec};
+use edgelag_model::cache::{Action, Decision, Demand, Snapshot, Tier};
 use edgelag_model::network::Leg;
 use edgelag_model::replication::{Message, Participant};
 
-use super::Observers;
 use super::reads_in_progress::{ObserverRead, ReadId, ReadKind};
-use crate::World;
-use crate::cache::fetch::{LookupResult, evaluate_lookup};
-use crate::event::{CacheId, FetchId, ObserverEvent};
+use super::{Observers, View};
+use crate::event::{FetchId, ObserverEvent};
 use crate::faults::Dropped;
 use crate::message::{Endpoints, Subject};
-use crate::requests::{Fetch, Request, later_sub_cache, sub_cache};
+use crate::requests::{Request, later_sub_cache, sub_cache};
 use crate::trial::streams::Purpose;
 
 /// The next step of a read.
@@ -43,7 +41,7 @@ pub(super) struct ScheduledStep {
 
 impl ObserverRead {
     /// The location of the tier that handles the read now.
-    pub(super) fn current_location(&self, world: &World) -> LocationIx {
+    pub(super) fn current_location(&self, world: &View) -> LocationIx {
         match self.tier {
             Tier::Local | Tier::Edge => self.location,
             Tier::Upper => world
@@ -54,60 +52,55 @@ impl ObserverRead {
     }
 
     /// The request that the current tier would send to the replicas.
-    pub(super) fn request(&self, world: &World) -> Request {
+    pub(super) fn request(&self, world: &View) -> Request {
         let from = self.current_location(world);
         Request::new(self.namespace, from, self.key, self.stream)
     }
 
-    /// The cache of a tier that serves the read, with its rules; `None` if the namespace has no
+    /// What the cache of a tier does with the read; `None` if the namespace has no
     /// such tier.
-    fn cache<'w>(
-        &self,
-        world: &'w World,
-        tier: Tier,
-    ) -> Option<(&'w Cache<FetchId>, &'w TierSpec)> {
-        let state = &world.namespaces[self.namespace];
+    fn decide(&self, world: &View, tier: Tier) -> Option<Decision<FetchId>> {
+        let state = &world.groups[self.namespace];
         let sub_cache = if tier == state.spec.first_tier() {
             sub_cache(state.spec, self.stream)
         } else {
             later_sub_cache(state.spec, tier, self.stream)
         };
 
-        state.cache(CacheId {
-            namespace: self.namespace,
-            tier,
-            location: self.location,
-            sub_cache,
-        })
+        let tiers = &world.tiers[self.namespace];
+        let cache = tiers.serving(tier, self.location).nth(sub_cache.into())?;
+        Some(
+            tiers
+                .get(cache)
+                .decide(self.key, Demand::Any, world.context.now()),
+        )
     }
 
     /// The tier that sends requests to the upper tier.
-    fn tier_before_upper(&self, world: &World) -> Tier {
-        let spec = world.namespaces[self.namespace].spec;
+    fn tier_before_upper(&self, world: &View) -> Tier {
+        let spec = world.groups[self.namespace].spec;
         spec.tier_in_front(Tier::Upper).unwrap_or(Tier::Edge)
     }
 
     /// The version of an expired entry that a tier can serve if a fetch fails.
-    fn stale_if_error(&self, world: &World, tier: Tier) -> Option<Version> {
-        let (cache, rules) = self.cache(world, tier)?;
-        let expired = cache.stale_if_error(self.key, world.context.now(), rules)?;
-        Some(expired.version)
+    fn stale_if_error(&self, world: &View, tier: Tier) -> Option<Version> {
+        Some(self.decide(world, tier)?.on_error?.version)
     }
 
     /// Whether the read fails at once at the replicas, like the fetch of a cache, because an outage
     /// is known and a tier can serve an expired entry.
-    pub(super) fn fails_at_once(&self, world: &World) -> bool {
-        if !world.knows_outage(self.request(world)) {
+    pub(super) fn fails_at_once(&self, world: &View) -> bool {
+        if !world.groups[self.namespace].knows_outage(world.context, self.request(world)) {
             return false;
         }
 
-        let spec = world.namespaces[self.namespace].spec;
+        let spec = world.groups[self.namespace].spec;
         std::iter::successors(Some(self.tier), |&tier| spec.tier_in_front(tier))
             .any(|tier| self.stale_if_error(world, tier).is_some())
     }
 
     /// Whether the upper caches of the read's location are down.
-    fn is_upper_tier_down(&self, world: &World) -> bool {
+    fn is_upper_tier_down(&self, world: &View) -> bool {
         let Some(faults) = &world.context.faults else {
             return false;
         };
@@ -120,13 +113,13 @@ impl Observers {
     /// Starts a read. It fails immediately if its location is down.
     pub(super) fn begin_read(
         &mut self,
-        world: &World,
+        world: &View,
         kind: ReadKind,
         subject: Subject,
         location: LocationIx,
     ) {
         let mut read = ObserverRead::new(kind, subject, location, world.context.now());
-        read.tier = world.namespaces[subject.namespace].spec.first_tier();
+        read.tier = world.groups[subject.namespace].spec.first_tier();
         let id = self.reads.insert(read);
 
         if world.context.is_closed(subject.namespace, location) {
@@ -137,7 +130,7 @@ impl Observers {
     }
 
     /// Carries out the next step of a read, unless the read has ended.
-    pub(super) fn continue_read(&mut self, world: &World, id: ReadId, step: ReadStep) {
+    pub(super) fn continue_read(&mut self, world: &View, id: ReadId, step: ReadStep) {
         let Some(read) = self.reads.get_mut(id) else {
             return;
         };
@@ -170,7 +163,7 @@ impl Observers {
     /// Carries out a step after the `delay` of a message, or immediately if no message is needed.
     pub(super) fn continue_after(
         &mut self,
-        world: &World,
+        world: &View,
         delay: Option<Span>,
         id: ReadId,
         step: ReadStep,
@@ -191,30 +184,29 @@ impl Observers {
 
     /// Looks a read up in the cache of its tier. The cache answers it, lets it join a fetch, or
     /// sends it on.
-    fn look_up(&mut self, world: &World, id: ReadId) {
+    fn look_up(&mut self, world: &View, id: ReadId) {
         let read = &self.reads[id];
-        let Some((cache, rules)) = read.cache(world, read.tier) else {
+        let Some(decision) = read.decide(world, read.tier) else {
             self.ask_replicas(world, id);
             return;
         };
 
-        let lookup = cache.look_up(read.key, world.context.now(), rules);
-        match evaluate_lookup(lookup, || cache.joinable_fetch(read.key), rules.coalesce) {
-            LookupResult::Serve(snapshot, _) | LookupResult::ServeAndRefresh(snapshot, _) => {
-                self.serve(world, id, Some(snapshot.version));
+        match decision.action {
+            Action::Serve(hit) | Action::ServeAndRefresh(hit) => {
+                self.serve(world, id, Some(hit.snapshot.version));
             }
-            LookupResult::Join(fetch) => self.fetch_waiters.entry(fetch).or_default().push(id),
-            LookupResult::Fetch { .. } => self.pass_on(world, id),
+            Action::Join(fetch) => self.fetch_waiters.entry(fetch).or_default().push(id),
+            Action::Fetch { .. } => self.pass_on(world, id),
         }
     }
 
     /// Sends a read that has missed the cache of its tier to the next tier, or to the replicas.
-    fn pass_on(&mut self, world: &World, id: ReadId) {
+    fn pass_on(&mut self, world: &View, id: ReadId) {
         let Some(read) = self.reads.get_mut(id) else {
             return;
         };
 
-        match world.namespaces[read.namespace].spec.tier_behind(read.tier) {
+        match world.groups[read.namespace].spec.tier_behind(read.tier) {
             None => self.ask_replicas(world, id),
             Some(Tier::Upper) => self.ask_upper(world, id),
             Some(tier) => {
@@ -226,8 +218,8 @@ impl Observers {
 
     /// Sends a read to the upper tier, or to the replicas if there is no upper tier or it is known
     /// to be unreachable.
-    fn ask_upper(&mut self, world: &World, id: ReadId) {
-        let context = &world.context;
+    fn ask_upper(&mut self, world: &View, id: ReadId) {
+        let context = world.context;
         let read = &self.reads[id];
         let Some(upper) = context.upper_to_ask(read.namespace, read.location) else {
             self.ask_replicas(world, id);
@@ -244,7 +236,7 @@ impl Observers {
 
     /// Handles the answer to a request that the current tier has sent; `None` if the request
     /// failed. Then the tier may serve an expired entry (stale-if-error).
-    pub(super) fn receive_answer(&mut self, world: &World, id: ReadId, answer: Option<Version>) {
+    pub(super) fn receive_answer(&mut self, world: &View, id: ReadId, answer: Option<Version>) {
         let read = &self.reads[id];
         let answer = answer.or_else(|| read.stale_if_error(world, read.tier));
         self.serve(world, id, answer);
@@ -252,11 +244,11 @@ impl Observers {
 
     /// Answers a read from its current tier: the first tier ends the read, and the others pass the
     /// answer to the tier in front.
-    fn serve(&mut self, world: &World, id: ReadId, answer: Option<Version>) {
+    fn serve(&mut self, world: &View, id: ReadId, answer: Option<Version>) {
         let Some(read) = self.reads.get_mut(id) else {
             return;
         };
-        let spec = world.namespaces[read.namespace].spec;
+        let spec = world.groups[read.namespace].spec;
         let Some(in_front) = spec.tier_in_front(read.tier) else {
             self.end_read(world, id, answer);
             return;
@@ -269,7 +261,7 @@ impl Observers {
             return;
         }
 
-        let context = &world.context;
+        let context = world.context;
         let stream = context
             .trial
             .answer_purpose(Purpose::UpperDown, Leg::Response, ends.from, ends.to)
@@ -281,20 +273,20 @@ impl Observers {
     }
 
     /// Lets the request to the upper tier fail at its timeout, because no answer will arrive.
-    fn await_upper_timeout(&mut self, world: &World, id: ReadId) {
+    fn await_upper_timeout(&mut self, world: &View, id: ReadId) {
         let Some(read) = self.reads.get_mut(id) else {
             return;
         };
         read.tier = read.tier_before_upper(world);
 
-        let timeout = world.namespaces[read.namespace].spec.timeout;
+        let timeout = world.groups[read.namespace].spec.timeout;
         let deadline = read.begun + timeout.unwrap_or_default();
         let fails_at = deadline.max(world.context.now());
         self.schedule_step(fails_at, id, ReadStep::FromUpper(None));
     }
 
     /// Ends a read and reports its answer; `None` if it failed. Failed probes are not counted.
-    fn end_read(&mut self, world: &World, id: ReadId, answer: Option<Version>) {
+    fn end_read(&mut self, world: &View, id: ReadId, answer: Option<Version>) {
         let Some(read) = self.reads.remove(id) else {
             return;
         };
@@ -310,14 +302,14 @@ impl Observers {
     }
 
     /// Answers the reads that joined a client's fetch, which has ended.
-    pub(crate) fn fetched(&mut self, world: &World, id: FetchId, fetch: &Fetch) {
+    pub(crate) fn fetched(&mut self, world: &View, id: FetchId, snapshot: Snapshot) {
         // Saves a hash for nearly every fetch.
         if self.fetch_waiters.is_empty() {
             return;
         }
 
-        let answer = match fetch.snapshot.failure {
-            None => Some(fetch.snapshot.version),
+        let answer = match snapshot.failure {
+            None => Some(snapshot.version),
             Some(_) => None,
         };
         for read in self.fetch_waiters.remove(&id).unwrap_or_default() {
@@ -329,7 +321,7 @@ impl Observers {
     /// now fail or time out.
     pub(crate) fn site_goes_down(
         &mut self,
-        world: &World,
+        world: &View,
         namespace: NamespaceIx,
         site: LocationIx,
         tiers: &[Tier],

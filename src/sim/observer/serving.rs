@@ -2,13 +2,13 @@
 //! according to the present content of its caches and the replicas.
 
 use edgelag_base::{KeyId, LocationIx, NamespaceIx, ReplicaIx, RngStream, Span, Time, Version};
-use edgelag_model::cache::Tier;
+use edgelag_model::cache::{Action, Demand, Tier};
 use edgelag_model::replication::{Asker, Exchange, ExchangeKind, Message, Participant, Route};
 
-use super::followed_writes::StartedWrite;
-use crate::World;
+use super::View;
 use crate::flow::judging::{Found, Wanted};
-use crate::group::NamespaceState;
+use crate::group::ReplicaGroup;
+use crate::requests::StartedWrite;
 use crate::trial::streams::Purpose;
 
 /// What reads at a location return, compared with a write.
@@ -131,16 +131,16 @@ enum Answering {
 }
 
 /// A comparison of what a namespace has of a key with one version.
-struct Inspection<'w, 'a> {
-    world: &'w World<'a>,
-    namespace: &'w NamespaceState<'a>,
+struct Inspection<'w> {
+    world: &'w View<'w>,
+    namespace: &'w ReplicaGroup<'w>,
     key: KeyId,
     wanted: Wanted,
     answering: Answering,
     now: Time,
 }
 
-impl World<'_> {
+impl View<'_> {
     /// What a read that starts now at a location would return, compared with a write. Considers
     /// what the caches and the replicas on its way contain at this instant. A read that fails
     /// returns no older version. `is_applied` says whether all replicas have the write.
@@ -156,7 +156,7 @@ impl World<'_> {
             .substream(self.context.trial.streams.location(location));
         let inspection = Inspection {
             world: self,
-            namespace: &self.namespaces[namespace],
+            namespace: &self.groups[namespace],
             key: write.key,
             wanted: Wanted::Version(write.version),
             answering: Answering::Nearest(stream),
@@ -188,7 +188,7 @@ impl World<'_> {
 
     /// Whether a read of a flow that starts now is sure to find what it wants.
     ///
-    /// This is stricter than [`World::would_serve`], because people choose their waits by it. It
+    /// This is stricter than [`View::would_serve`], because people choose their waits by it. It
     /// does not suffice that the read would fail, that the right replicas may answer, or that a
     /// cache hides replicas that are behind.
     pub(super) fn would_satisfy(&self, read: RequiringRead, wanted: Wanted) -> Serving {
@@ -200,7 +200,7 @@ impl World<'_> {
         } = read;
         let inspection = Inspection {
             world: self,
-            namespace: &self.namespaces[namespace],
+            namespace: &self.groups[namespace],
             key,
             wanted,
             answering: Answering::Oldest,
@@ -229,11 +229,12 @@ impl World<'_> {
     }
 }
 
-impl Inspection<'_, '_> {
+impl Inspection<'_> {
     fn is_old(&self, held: Version) -> bool {
         let namespace = self.namespace.index;
         let found = self
             .world
+            .flows
             .compare_version(namespace, self.key, held, self.wanted);
         found == Found::Older
     }
@@ -285,35 +286,30 @@ impl Inspection<'_, '_> {
 
     /// The content of the caches of a tier that serve a location.
     fn content(&self, tier: Tier, location: LocationIx) -> TierContent {
-        let Some(rules) = self.namespace.spec.tier(tier) else {
+        if self.namespace.spec.tier(tier).is_none() {
             return TierContent::ABSENT;
-        };
+        }
 
         let mut content = TierContent {
             passes_on: false,
             ..TierContent::ABSENT
         };
-        for cache in self.namespace.caches_serving(tier, location) {
+        let tiers = &self.world.tiers[self.namespace.index];
+        for id in tiers.serving(tier, location) {
+            let cache = tiers.get(id);
+            let decision = cache.decide(self.key, Demand::Any, self.now);
             content.is_fetching |= cache.is_fetching(self.key);
-            let Some(entry) = cache.entry(self.key) else {
-                content.passes_on = true;
-                continue;
-            };
+            content.next_expiry = content.next_expiry.min(decision.holds_until);
 
-            let is_old = self.is_old(entry.snapshot.version);
-            let idle_at = cache.idle_at(self.key);
-            let served_until = (entry.expires + rules.stale_while_revalidate).min(idle_at);
-            if self.now < served_until {
-                content.answers_old |= is_old;
-                content.next_expiry = content.next_expiry.min(served_until);
-                continue;
-            }
-
-            content.passes_on = true;
-            let kept_until = (entry.expires + rules.stale_if_error).min(idle_at);
-            if is_old && self.now < kept_until {
-                content.falls_back_to_old = true;
-                content.next_expiry = content.next_expiry.min(kept_until);
+            let is_old = decision
+                .usable()
+                .is_some_and(|held| self.is_old(held.version));
+            match decision.action {
+                Action::Serve(_) | Action::ServeAndRefresh(_) => content.answers_old |= is_old,
+                Action::Join(_) | Action::Fetch { .. } => {
+                    content.passes_on = true;
+                    content.falls_back_to_old |= is_old;
+                }
             }
         }
         content
@@ -395,7 +391,7 @@ impl Inspection<'_, '_> {
     /// What the `awaited` oldest replicas answer, among those that a read may ask. On this route,
     /// it asks `old` ones that respond with too old a version.
     fn answer_of_oldest(&self, route: Route, mut old: u16, awaited: u16) -> WorstAnswer {
-        let NamespaceState {
+        let ReplicaGroup {
             spec, placement, ..
         } = self.namespace;
         if route.serving_replica().is_none() && spec.policy.may_ask_any_replica(placement) {
@@ -418,7 +414,7 @@ impl Inspection<'_, '_> {
     fn reaches_age(&self, age: Span) -> Option<Time> {
         let version = match self.wanted {
             Wanted::Version(version) => version,
-            Wanted::Change(..) => self.world.oldest_sufficient(self.wanted)?,
+            Wanted::Change(..) => self.world.flows.oldest_sufficient(self.wanted)?,
         };
         let log = self.namespace.replicas.log()?;
         Some(log.time_of(self.key, version)? + age)

@@ -1,7 +1,7 @@
 //! The cause of a stale read. Each stale read has exactly one.
 
 use edgelag_base::Time;
-use edgelag_model::cache::{KeptBy, Snapshot, Tier};
+use edgelag_model::cache::{Freshness, Hit, KeptBy, Snapshot, Tier};
 
 /// How the first tier of caches answered a request; `Fetched` if there are no caches.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -16,6 +16,16 @@ pub enum AnswerSource {
     Fetched,
     /// From an expired cache entry, because the fetch failed.
     StaleIfError,
+}
+
+impl From<Hit> for AnswerSource {
+    #[inline]
+    fn from(hit: Hit) -> AnswerSource {
+        match hit.freshness {
+            Freshness::Fresh | Freshness::Expiring => AnswerSource::Hit,
+            Freshness::Expired => AnswerSource::Revalidating,
+        }
+    }
 }
 
 edgelag_base::named! {

@@ -6,7 +6,7 @@ use edgelag_base::{KeyId, KeySet, Time, Version};
 
 use super::commits::Commit;
 use super::ledger::Ledger;
-use super::verdict::{Hits, Verdict, judge, newest_committed};
+use super::verdict::{Verdict, judge, newest_committed};
 
 /// Commit times of all versions of all keys, in one list that threads can share.
 #[derive(Debug)]
@@ -101,18 +101,6 @@ impl CommitReader {
 
         self.cursors[index].newest = newest as u32;
         verdict
-    }
-
-    /// Prepares to judge a series of reads of `key` that all return `version` immediately. The
-    /// reads must come in order of time, at `from` or later.
-    #[inline]
-    pub(crate) fn hits(&self, key: KeyId, version: Version, from: Time) -> Hits<'_> {
-        let Some(index) = self.history.written.rank(key) else {
-            return Hits::OF_UNWRITTEN_KEY;
-        };
-
-        let guess = self.cursors[index].newest as usize;
-        Hits::new(self.commits(index), guess, version.number() as usize, from)
     }
 
     /// Loads the data for judging a key into the processor's cache.

@@ -11,7 +11,7 @@ use super::write_order::{Place, WriteOrder};
 /// A write is first *issued* its version, and *commits* later, or never.
 ///
 /// Old commits can be [freed](Ledger::free_before). Answers about the remaining versions stay the
-/// same; all others are wrong, which [`Ledger::has_freed_too_early`] reveals.
+/// same; all others are wrong, which [`Ledger::needs_freed`] reveals.
 #[derive(Default)]
 pub(crate) struct Ledger {
     histories: KeyMap<KeyHistory>,
@@ -247,18 +247,19 @@ impl Ledger {
         Some(history.first_commit_after(0))
     }
 
-    /// Checks that [`Ledger::judge`] needs no freed commit for a read of `version` that began at
+    /// Whether [`Ledger::judge`] would need a freed commit for a read of `version` that began at
     /// `invoked`.
     #[inline]
-    pub(crate) fn check_kept(&mut self, key: KeyId, version: Version, invoked: Time) {
+    pub(crate) fn needs_freed(&self, key: KeyId, version: Version, invoked: Time) -> bool {
         if self.freed > 0
             && let Some(history) = self.histories.get(key)
             && history.freed > 0
         {
             let is_newest_kept = history.last_commit <= invoked;
-            self.has_freed_too_early |= history.rank(&self.order, key, version) == 0
+            return history.rank(&self.order, key, version) == 0
                 || (!is_newest_kept && invoked < history.first_commit_after(0));
         }
+        false
     }
 
     /// Whether the version, or one with a greater number, may have been freed.
@@ -272,7 +273,7 @@ impl Ledger {
         self.freed
     }
 
-    /// Whether a write or a [checked](Ledger::check_kept) read has needed a freed commit.
+    /// Whether a write has needed a freed commit.
     pub(crate) fn has_freed_too_early(&self) -> bool {
         self.has_freed_too_early
     }
@@ -452,9 +453,9 @@ mod tests {
                 assert_eq!(freed, [1, 2, 3]);
 
                 let version = Version::present(number);
-                freeing.check_kept(KEY, version, time);
-                assert_eq!(freeing.has_freed_too_early(), number < 4 || time < at(30));
-                if !freeing.has_freed_too_early() {
+                let needs_freed = freeing.needs_freed(KEY, version, time);
+                assert_eq!(needs_freed, number < 4 || time < at(30));
+                if !needs_freed {
                     let expected = ledger(is_stamped).judge(KEY, version, time, time);
                     assert_eq!(freeing.judge(KEY, version, time, time), expected);
                 }

@@ -1,24 +1,24 @@
 //! Commits of writes. From its commit on, a read that misses a write is stale.
 
-use edgelag_base::Time;
+use edgelag_base::{KeyId, Time, Version};
 use edgelag_model::replication::Exchange;
 
-use crate::World;
-use crate::event::ExchangeId;
-use crate::group::NamespaceState;
+use super::ReplicaHandler;
+use super::running::RunningExchange;
+use crate::effect::{Commit, Effect};
+use crate::group::ReplicaGroup;
+use crate::hold::ExchangeId;
+use crate::meter::Meter;
 use crate::oracle::UpdateConflict;
-use crate::replica::exchange::RunningExchange;
 use crate::requests::CommittedWrite;
 use crate::trace::StepKind;
 
-impl World<'_> {
-    /// Commits a write now, and starts all that follows a commit: purges, observers, and changes
-    /// for other namespaces.
+impl ReplicaHandler<'_, '_> {
+    /// Commits a write now.
     pub(super) fn commit(&mut self, id: ExchangeId) {
         let now = self.context.now();
         let running = &self.exchanges[id];
         let subject = running.subject();
-        let namespace = running.namespace;
         let from = running.from;
         let version = running.exchange.version;
         let write = CommittedWrite {
@@ -28,39 +28,52 @@ impl World<'_> {
             rng_stream: subject.rng_stream,
         };
 
-        let state = &mut self.namespaces[namespace];
         let is_measured = now >= self.context.trial.case.warmup;
-        let weight = self.context.trial.weight(namespace, subject.key, now);
-        let conflict = state.record_commit(running, now, is_measured, weight);
+        let weight = self
+            .context
+            .trial
+            .weight(subject.namespace, subject.key, now);
+        let conflict = self.group.record_commit(running, now, is_measured, weight);
         if is_measured {
-            state.count_commit(running, conflict.as_ref(), weight);
+            self.group
+                .count_commit(self.meter, running, conflict.as_ref(), weight);
         }
-        state.free_old_versions(subject.key, now);
-        state.send_purges(&mut self.context, write);
+        self.group.free_old_versions(subject.key, now);
 
-        let history = self
-            .clients
-            .requests
-            .history(running.writer, running.rng_stream);
-        let record = self
-            .recorder
-            .as_mut()
-            .and_then(|recorder| recorder.committed(history?, now));
         self.context
-            .note(namespace, subject.key, || StepKind::Committed { version });
-
-        // A change was announced when it committed in its source.
-        if state.received.is_none() {
-            self.notify_observers(|observers, world| {
-                observers.committed(world, subject, version, from);
+            .note(self.group.index, subject.key, || StepKind::Committed {
+                version,
             });
-            self.announce(namespace, version, write, from, record);
-        }
-        self.send_changes(namespace, version, write);
+
+        self.effects.emit(Effect::Committed(Commit {
+            namespace: subject.namespace,
+            write,
+            version,
+            from,
+            history: running.tags.as_ref().and_then(|tags| tags.history),
+        }));
     }
 }
 
-impl NamespaceState<'_> {
+impl ReplicaGroup<'_> {
+    /// From its commit in `source` on, a write is also the newest one here, although it arrives later.
+    pub(crate) fn expect_change(
+        &mut self,
+        source: &ReplicaGroup,
+        key: KeyId,
+        version: Version,
+        now: Time,
+    ) {
+        let ledger = self.commits.ledger();
+        ledger.issue_at(key, source.commits.place(key, version));
+        ledger.commit(key, version, now);
+
+        let expires = source.expiry(key, version);
+        if expires != Time::NEVER {
+            self.replicas.set_expiry(key, version, expires);
+        }
+    }
+
     /// Enters a commit in the record against which reads are judged. Returns how the write
     /// conflicts with updates; `None` if the namespace keeps no account of them.
     fn record_commit(
@@ -74,40 +87,42 @@ impl NamespaceState<'_> {
 
         if self.replicas.merges() {
             let coordinator = write.exchange.coordinator;
-            return Some(self.commit_merged(key, version, coordinator, write.put.base, now));
+            return Some(self.commit_merged(key, version, coordinator, write.base(), now));
         }
 
         // The ledger has had a change since its commit in the source.
-        if let Some(received) = &mut self.received {
+        if let Some(received) = &mut self.commits.received {
             received.add(key, version, now);
             return None;
         }
 
-        self.ledger().commit(key, version, now);
-        let updates = self.updates.as_mut()?;
+        self.commits.ledger().commit(key, version, now);
+        let updates = self.commits.updates.as_mut()?;
         Some(updates.commit(key, version, is_measured, weight))
     }
 
     /// Counts a commit after the warm-up.
     fn count_commit(
         &mut self,
+        meter: &mut Meter,
         write: &RunningExchange,
         conflict: Option<&UpdateConflict>,
         weight: u64,
     ) {
-        self.tally.commits += weight;
+        meter.tally.commits += weight;
         let Exchange { key, version, .. } = write.exchange;
 
         if self.clocks.is_some() {
-            self.count_outranked(key, version, weight);
+            self.count_outranked(key, version, weight, &mut meter.tally);
         }
 
         // A change has no client, whose operation would be billed.
-        if self.received.is_some() {
-            self.count_written_value(key, version.is_absent(), weight);
+        if self.commits.received.is_some() {
+            meter.count_written_value(key, version.is_absent(), weight);
         }
         if let Some(conflict) = conflict {
-            self.tally
+            meter
+                .tally
                 .count_update_conflict(write.from, conflict, weight);
         }
     }

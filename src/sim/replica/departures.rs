@@ -7,11 +7,11 @@ use edgelag_model::faults::{Disk, FaultEffect};
 use edgelag_model::replication::{Delivery, Message, Participant};
 
 use crate::context::Context;
-use crate::group::NamespaceState;
+use crate::group::ReplicaGroup;
 use crate::group::channels::Channel;
-use crate::network::OutgoingMessage;
+use crate::group::transit::OutgoingMessage;
 
-impl NamespaceState<'_> {
+impl ReplicaGroup<'_> {
     /// The lag of the receiver of a message, if that is a replica and the message enters its log.
     #[inline]
     pub(super) fn lag_of_message(&mut self, context: &Context, outgoing: OutgoingMessage) -> Span {

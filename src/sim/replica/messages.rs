@@ -1,20 +1,22 @@
 //! Messages between the participants of an exchange: its coordinator and the replicas.
 
-use edgelag_base::{NamespaceIx, Span, Time};
+use edgelag_base::{Span, Time};
 use edgelag_model::replication::{Delivery, Message, Participant};
 
-use crate::event::{Event, ExchangeId};
+use super::ReplicaHandler;
+use super::running::RunningExchange;
+use crate::event::ExchangeEvent;
 use crate::faults::Dropped;
 use crate::group::absent_messages::OrderedMessage;
 use crate::group::channels::Channel;
-use crate::network::{OutgoingMessage, Transit};
-use crate::replica::exchange::RunningExchange;
+use crate::group::transit::{OutgoingMessage, Transit};
+use crate::hold::ExchangeId;
+use crate::priority;
 use crate::requests::SentValue;
 use crate::trace::Payload;
 use crate::trial::MemberMessage;
-use crate::{World, priority};
 
-impl World<'_> {
+impl ReplicaHandler<'_, '_> {
     /// Sends a message, which first waits for `wait` at its sender. Faults can prevent or lose it.
     pub(super) fn send(
         &mut self,
@@ -25,7 +27,6 @@ impl World<'_> {
     ) {
         let running = &self.exchanges[id];
         let subject = running.subject();
-        let namespace = subject.namespace;
         let outgoing = OutgoingMessage {
             coordinator: running.exchange.coordinator,
             trip,
@@ -33,28 +34,30 @@ impl World<'_> {
             rng_stream: subject.rng_stream,
         };
 
-        let Some(sent) = self.namespaces[namespace].transmit(&self.context, outgoing) else {
+        let Some(sent) = self.group.transmit(self.context, outgoing) else {
             return;
         };
         let Ok(transit) = sent.and_then(|transit| self.add_transfer_time(id, trip, transit)) else {
-            let ends = self.namespaces[namespace].endpoints_of(trip, outgoing.coordinator);
+            let ends = self.group.endpoints_of(trip, outgoing.coordinator);
             self.context.note_lost(subject, ends);
             return;
         };
-        let state = &mut self.namespaces[namespace];
-        let wait = wait + state.lag_of_message(&self.context, outgoing);
-        let Some(wait) = state.wait_at_sender(&self.context, outgoing, wait, transit.held) else {
+        let wait = wait + self.group.lag_of_message(self.context, outgoing);
+        let Some(wait) = self
+            .group
+            .wait_at_sender(self.context, outgoing, wait, transit.held)
+        else {
             return;
         };
         if self.context.trial.sample.is_some() && outgoing.delivery == Delivery::InOrder {
-            self.send_absent_before(namespace, outgoing, wait, transit.delay);
+            self.send_absent_before(outgoing, wait, transit.delay);
         }
-        let arrival = self.enter_channel(namespace, outgoing, wait, transit.delay);
+        let arrival = self.enter_channel(outgoing, wait, transit.delay);
 
         self.schedule_message(id, outgoing, arrival);
 
         if self.context.tracer.is_some() {
-            let ends = self.namespaces[namespace].endpoints_of(trip, outgoing.coordinator);
+            let ends = self.group.endpoints_of(trip, outgoing.coordinator);
             let duration = arrival.since(self.context.now());
             let payload = Payload::Member(trip.message);
             self.context
@@ -79,11 +82,8 @@ impl World<'_> {
             return Ok(transit);
         };
 
-        let state = &self.namespaces[running.namespace];
-        let ends = state.endpoints_of(trip, running.exchange.coordinator);
-        let transfer = self
-            .stations
-            .send_value(&self.context, &self.namespaces, ends, value)?;
+        let ends = self.group.endpoints_of(trip, running.exchange.coordinator);
+        let transfer = self.stations.send_value(self.context, ends, value)?;
         Ok(Transit {
             delay: transit.delay + transfer,
             held: transit.held + transfer,
@@ -91,45 +91,32 @@ impl World<'_> {
     }
 
     /// Lets the messages of the keys that a sample lacks enter the channel before this one.
-    fn send_absent_before(
-        &mut self,
-        namespace: NamespaceIx,
-        outgoing: OutgoingMessage,
-        wait: Span,
-        delay: Span,
-    ) {
+    fn send_absent_before(&mut self, outgoing: OutgoingMessage, wait: Span, delay: Span) {
         let OutgoingMessage {
             coordinator,
             trip,
             rng_stream,
             ..
         } = outgoing;
-        let state = &mut self.namespaces[namespace];
         let trial = self.context.trial;
-        let by_faults = delay - trial.member_delay(state.spec, coordinator, trip, rng_stream);
+        let by_faults = delay - trial.member_delay(self.group.spec, coordinator, trip, rng_stream);
 
         let message = OrderedMessage {
             coordinator,
             trip,
             wait: wait + by_faults,
         };
-        state.send_absent_before(&self.context, message);
+        self.group.send_absent_before(self.context, message);
     }
 
     /// Queues a message behind the earlier ones of its channel, as far as its kind of delivery
     /// demands. Returns when it arrives.
     #[inline]
-    fn enter_channel(
-        &mut self,
-        namespace: NamespaceIx,
-        outgoing: OutgoingMessage,
-        wait: Span,
-        delay: Span,
-    ) -> Time {
+    fn enter_channel(&mut self, outgoing: OutgoingMessage, wait: Span, delay: Span) -> Time {
         let now = self.context.now();
         let unqueued = now + (wait + delay);
 
-        let channels = &mut self.namespaces[namespace].channels;
+        let channels = &mut self.group.channels;
         let channel = Channel::of(outgoing.trip, outgoing.coordinator);
         match outgoing.delivery {
             Delivery::Independent | Delivery::Batched(_) => unqueued,
@@ -145,11 +132,10 @@ impl World<'_> {
     fn schedule_message(&mut self, id: ExchangeId, outgoing: OutgoingMessage, arrival: Time) {
         let MemberMessage { from, to, message } = outgoing.trip;
         let running = &mut self.exchanges[id];
-        running.pending += 1;
         running.exchange.note_sent(to, message);
 
-        let priority = priority::of(running.exchange.kind);
-        let event = Event::MessageAtMember(id, to, message);
+        let priority = running.priority();
+        let event = ExchangeEvent::AtMember(running.holds.acquire(id), to, message);
         if message == Message::LeaderConfirmed
             && matches!(outgoing.delivery, Delivery::Independent)
             && let Participant::Replica(voter) = from
@@ -158,7 +144,7 @@ impl World<'_> {
             let rank = priority::rank_of_confirmation(running.rank, voter);
             self.context
                 .pending
-                .schedule_ranked(arrival, priority, rank, event);
+                .schedule_ranked(arrival, priority, rank, event.into());
         } else {
             self.context.at(arrival, priority, event);
         }
@@ -166,20 +152,28 @@ impl World<'_> {
 
     /// Delivers a message to a participant of an exchange. A participant that is down, or in
     /// another term than a write, does not respond.
-    pub(crate) fn deliver(&mut self, id: ExchangeId, at: Participant, message: Message) {
+    pub(super) fn deliver(&mut self, id: ExchangeId, at: Participant, message: Message) {
         let running = &mut self.exchanges[id];
-        let state = &mut self.namespaces[running.namespace];
-        if state.hold_back(id, at, message) {
+        if self
+            .group
+            .hold_back(at, message, || running.holds.acquire(id))
+        {
             return;
         }
-        running.arrives(at, message);
+        running.exchange.note_delivered(at, message);
 
         let coordinator = running.exchange.coordinator;
-        if !state.responds_to(at, message, coordinator, self.context.now())
-            || state.disowns(at, message, &running.exchange, running.term)
+        if !self
+            .group
+            .responds_to(at, message, coordinator, self.context.now())
+            || self
+                .group
+                .disowns(at, message, &running.exchange, running.term)
         {
-            self.end_exchange(id);
-        } else if message == Message::CaughtUp && running.token_requirement.is_some() {
+            return;
+        }
+
+        if message == Message::CaughtUp && running.token_requirement.is_some() {
             self.resume_with_token(id);
         } else {
             self.run_policy(id, |policy, exchange, context| {

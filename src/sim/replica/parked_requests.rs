@@ -1,61 +1,69 @@
 //! Requests whose coordinator is down.
 
-use edgelag_base::{Failure, LocationIx, NamespaceIx};
+use edgelag_base::{Failure, LocationIx};
 use edgelag_model::replication::Participant;
 
-use crate::World;
-use crate::event::{ExchangeId, Requester};
+use super::ReplicaHandler;
+use crate::effect::Effect;
+use crate::event::Requester;
+use crate::hold::ExchangeId;
 
-impl World<'_> {
+impl ReplicaHandler<'_, '_> {
     /// Parks a request whose coordinator is down, or is a leader whose lease has expired. Returns
     /// whether it did.
     #[inline]
     pub(super) fn park_if_unavailable(&mut self, id: ExchangeId) -> bool {
         let running = &mut self.exchanges[id];
-        let state = &mut self.namespaces[running.namespace];
-        if state.is_up(Participant::Coordinator, running.exchange.coordinator)
-            && !state.lease_expired(&running.exchange, self.context.now())
+        if self
+            .group
+            .is_up(Participant::Coordinator, running.exchange.coordinator)
+            && !self
+                .group
+                .lease_expired(&running.exchange, self.context.now())
         {
             return false;
         }
 
-        running.pending += 1;
-        state.membership.park(id);
+        self.group.membership.park(running.holds.acquire(id));
         true
     }
 
     /// Sends all parked requests to their current coordinators.
-    pub(crate) fn resend_parked(&mut self, namespace: NamespaceIx) {
+    pub(super) fn resend_parked(&mut self) {
         // Some arrive at once, and must find the log at its present leader.
-        self.update_log(namespace);
-        self.notify_observers(|observers, world| observers.coordinators_change(world, namespace));
+        self.update_log();
+        self.effects
+            .emit(Effect::CoordinatorsChanged(self.group.index));
 
-        for id in self.namespaces[namespace].membership.take_parked() {
-            self.exchanges[id].pending -= 1;
-            if self.exchanges[id].is_answered {
-                self.end_exchange(id);
-            } else {
-                self.send_to_coordinator(id);
+        for hold in self.group.membership.take_parked() {
+            if !self.exchanges[hold.id()].is_answered {
+                self.send_to_coordinator(hold.id());
             }
+            self.release(hold);
         }
     }
 
     /// Fails all operations that wait at a site for a response of the replicas.
-    pub(crate) fn fail_waiting(&mut self, namespace: NamespaceIx, site: LocationIx) {
+    pub(crate) fn fail_waiting(&mut self, site: LocationIx) {
         let mut waiting = Vec::new();
-        for (id, running) in self.exchanges.running.iter() {
-            let is_at_site = running.namespace == namespace && running.from == site;
-            let is_operation = matches!(running.requester, Requester::Operation(_));
-            if is_at_site && is_operation && !running.is_answered {
-                waiting.push(id);
+        for (id, running) in self.exchanges.running.iter_mut() {
+            if running.namespace != self.group.index || running.from != site {
+                continue;
+            }
+
+            // A read that waited for a fetch has failed with its cache.
+            running.token_holder = None;
+            if matches!(running.requester, Requester::Read(_) | Requester::Write(_)) {
+                waiting.push(running.holds.acquire(id));
             }
         }
 
         // Ids depend on the execution. The order decides which operations may still retry within
         // their budget.
-        waiting.sort_by_key(|&id| self.exchanges[id].rng_stream.bits());
-        for id in waiting {
-            self.fail_request(id, Failure::Unavailable);
+        waiting.sort_by_key(|hold| self.exchanges[hold.id()].rng_stream.bits());
+        for hold in waiting {
+            self.fail(hold.id(), Failure::Unavailable);
+            self.release(hold);
         }
     }
 }

@@ -5,10 +5,12 @@ use edgelag_base::{ReplicaIx, Time};
 use edgelag_model::case::WhenBehind;
 use edgelag_model::replication::{Exchange, ExchangeKind, Policy};
 
-use crate::World;
-use crate::event::{Event, ExchangeId};
-use crate::group::NamespaceState;
-use crate::replica::exchange::RunningExchange;
+use super::ReplicaHandler;
+use super::running::RunningExchange;
+use crate::effect::Effect;
+use crate::event::ExchangeEvent;
+use crate::group::ReplicaGroup;
+use crate::hold::ExchangeId;
 use crate::replica::waiting::Awaited;
 use crate::session::tokens::{Required, TokenRequirement};
 use crate::trial::streams::Purpose;
@@ -22,7 +24,7 @@ impl From<Required> for Awaited {
     }
 }
 
-impl World<'_> {
+impl ReplicaHandler<'_, '_> {
     /// Defers a read if its replica is behind the session token: the read then waits, or goes to
     /// another replica. Returns whether it was deferred.
     #[inline]
@@ -32,15 +34,14 @@ impl World<'_> {
         let Some(requirement) = running.token_requirement else {
             return false;
         };
-        let state = &self.namespaces[running.namespace];
-        let lacked = match state.replica_behind(running, requirement, now) {
+        let lacked = match self.group.replica_behind(running, requirement, now) {
             Some(behind) => Some((behind, requirement.required.into())),
             None => self.lacked_in_old_term(running),
         };
         let Some((behind, awaited)) = lacked else {
             return false;
         };
-        let alternative = state.alternative_replica(running, requirement, behind);
+        let alternative = self.group.alternative_replica(running, requirement, behind);
 
         // Bounds refer to the arrival of the read.
         self.exchanges[id].exchange.begun = now;
@@ -74,18 +75,26 @@ impl World<'_> {
     /// The replica of a read and what it lacks, if it follows a replaced primary. The writes of
     /// that have no position, so a token requires the user's version of the key instead.
     fn lacked_in_old_term(&self, read: &RunningExchange) -> Option<(ReplicaIx, Awaited)> {
-        let state = &self.namespaces[read.namespace];
         let has_position = matches!(read.token_requirement?.required, Required::Position(_));
-        if state.terms.old().is_empty() || !has_position || read.is_answered {
+        if self.group.terms.old().is_empty() || !has_position || read.is_answered {
             return None;
         }
 
-        let replica = state.route_of(&read.exchange).serving_replica()?;
-        let primary = state.terms.old_at(state.placement.at[replica])?.leader;
-        let version = self.required_version(self.token_bearer(read.requester)?)?;
+        let replica = self.group.route_of(&read.exchange).serving_replica()?;
+        let primary = self
+            .group
+            .terms
+            .old_at(self.group.placement.at[replica])?
+            .leader;
+        let version = self
+            .operations
+            .required_version(self.operations.get(read.token_holder?))?;
 
         let awaited = Awaited::VersionOfTerm(version);
-        let has = |one| state.has_awaited(one, read.exchange.key, awaited, self.context.now());
+        let has = |one| {
+            self.group
+                .has_awaited(one, read.exchange.key, awaited, self.context.now())
+        };
         if has(primary) && !has(replica) {
             Some((replica, awaited))
         } else {
@@ -98,19 +107,13 @@ impl World<'_> {
     #[inline]
     pub(super) fn attach_position(&mut self, id: ExchangeId) {
         let running = &self.exchanges[id];
-        let state = &self.namespaces[running.namespace];
-        let Some(log) = state.replicas.log() else {
+        let Some(log) = self.group.replicas.log() else {
             return;
         };
-        // The requester may be gone.
-        if running.is_answered {
-            return;
-        }
-        let Some(&operation) = self.token_bearer(running.requester) else {
+        let Some(op) = running.token_holder else {
             return;
         };
-        let replica = state.route_of(&running.exchange).serving_replica();
-        let (Some(replica), Some(request)) = (replica, operation.request_id) else {
+        let Some(replica) = self.group.route_of(&running.exchange).serving_replica() else {
             return;
         };
 
@@ -119,8 +122,8 @@ impl World<'_> {
             ExchangeKind::Write => log.position_of(key, version),
             ExchangeKind::Read => None,
         };
-        let rpc = self.clients.requests[request].rpc_mut(operation.rng_stream);
-        rpc.position = written.unwrap_or(log.position(replica));
+        let position = written.unwrap_or(log.position(replica));
+        self.effects.emit(Effect::AttachPosition(op, position));
     }
 
     /// Limits the time for which a read waits and moves on, if its client's token has a timeout.
@@ -129,7 +132,7 @@ impl World<'_> {
         if let Some(token) = population.token
             && let Some(timeout) = token.timeout
         {
-            self.schedule_for_exchange(id, timeout, Event::RequestTimeout(id));
+            self.schedule(id, timeout, ExchangeEvent::Timeout);
         }
     }
 
@@ -146,7 +149,7 @@ impl World<'_> {
     }
 }
 
-impl NamespaceState<'_> {
+impl ReplicaGroup<'_> {
     /// The replica that serves a read, if it is behind the token.
     fn replica_behind(
         &self,

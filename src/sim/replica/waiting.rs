@@ -1,15 +1,17 @@
 //! Exchanges that wait until a replica has caught up, and what faults do to the log.
 
-use edgelag_base::{KeyId, NamespaceIx, ReplicaIx, Span, Time, Version};
+use edgelag_base::{KeyId, ReplicaIx, Span, Time, Version};
 use edgelag_model::replication::{
     Applied, Coupling, ExchangeKind, LogTarget, Message, Participant,
 };
 
+use super::ReplicaHandler;
 use crate::context::Context;
-use crate::event::{Event, ExchangeId};
-use crate::group::NamespaceState;
-use crate::group::version_waiters::Waiter;
-use crate::{World, priority};
+use crate::effect::Effect;
+use crate::event::ExchangeEvent;
+use crate::group::ReplicaGroup;
+use crate::group::version_waiters::VersionWaiter;
+use crate::hold::{ExchangeId, Hold};
 
 /// What a replica must have before an exchange continues. It is fixed when the wait begins.
 #[derive(Clone, Copy, Debug)]
@@ -21,84 +23,88 @@ pub(super) enum Awaited {
     VersionOfTerm(Version),
 }
 
-impl World<'_> {
+impl ReplicaHandler<'_, '_> {
     /// Delivers [`Message::CaughtUp`] to a replica as soon as it has what an exchange awaits.
     pub(super) fn wait_at(&mut self, id: ExchangeId, replica: ReplicaIx, awaited: Awaited) {
         let running = &mut self.exchanges[id];
-        running.pending += 1;
 
+        let hold = running.holds.acquire(id);
         let key = running.exchange.key;
-        let state = &mut self.namespaces[running.namespace];
-        if state.has_awaited(replica, key, awaited, self.context.now()) {
-            self.wake(id, replica);
+        if self
+            .group
+            .has_awaited(replica, key, awaited, self.context.now())
+        {
+            self.wake(hold, replica);
             return;
         }
 
-        running.waiting_since = running.waiting_since.min(self.context.now());
+        running.waiting_since.get_or_insert(self.context.now());
         match awaited {
-            Awaited::Log(target) => state.log_waiters.insert(replica, target, id),
+            Awaited::Log(target) => self.group.log_waiters.insert(replica, target, hold),
             Awaited::Version(version) | Awaited::VersionOfTerm(version) => {
                 let ends_with_term = matches!(awaited, Awaited::VersionOfTerm(_));
-                let waiter = Waiter {
+                let waiter = VersionWaiter {
                     replica,
                     version,
-                    read: id,
-                    term: ends_with_term.then(|| state.term_of(replica)),
+                    read: hold,
+                    term: ends_with_term.then(|| self.group.term_of(replica)),
                 };
-                state.version_waiters.insert(key, waiter);
+                self.group.version_waiters.insert(key, waiter);
             }
         }
     }
 
     /// Wakes the exchanges that have waited for a write which a replica has now applied.
     #[inline]
-    pub(super) fn wake_after(&mut self, namespace: NamespaceIx, applied: &Applied) {
-        self.wake_log_waiters(namespace, applied.replica);
+    pub(super) fn wake_after(&mut self, applied: &Applied) {
+        self.wake_log_waiters(applied.replica);
 
-        let state = &mut self.namespaces[namespace];
-        for read in state.version_waiters.take_ready(applied, &state.replicas) {
+        for read in self
+            .group
+            .version_waiters
+            .take_ready(applied, &self.group.replicas)
+        {
             self.wake(read, applied.replica);
         }
     }
 
     /// Tells the log, if there is one, who leads and who hears from the leader. Either can end
     /// waits. Call it whenever a fault or its consequences have changed the replicas.
-    pub(crate) fn update_log(&mut self, namespace: NamespaceIx) {
-        self.release_version_waiters(namespace);
+    pub(crate) fn update_log(&mut self) {
+        self.release_version_waiters();
 
-        let state = &mut self.namespaces[namespace];
-        if state.replicas.log().is_none() {
+        if self.group.replicas.log().is_none() {
             return;
         }
-        let Some(leader) = state.leader() else {
+        let Some(leader) = self.group.leader() else {
             return;
         };
 
         // What a leader without a disk lacks is decided only when it has been rebuilt or replaced.
-        if state.membership[leader].is_up() {
-            state.replicas.continue_log_at(leader);
+        if self.group.membership[leader].is_up() {
+            self.group.replicas.continue_log_at(leader);
         }
 
         let now = self.context.now();
-        for replica in state.placement.replicas() {
-            let state = &mut self.namespaces[namespace];
-            let followed = state.leader_for(state.placement.at[replica]);
-            let has_contact = state.hears_from(&self.context, followed.unwrap_or(leader), replica);
-            state.replicas.set_contact(replica, has_contact, now);
-            self.release_writes(namespace, replica);
-            self.wake_log_waiters(namespace, replica);
+        for replica in self.group.placement.replicas() {
+            let followed = self.group.leader_for(self.group.placement.at[replica]);
+            let has_contact =
+                self.group
+                    .hears_from(self.context, followed.unwrap_or(leader), replica);
+            self.group.replicas.set_contact(replica, has_contact, now);
+            self.release_writes(replica);
+            self.wake_log_waiters(replica);
         }
     }
 
     /// Wakes the reads that wait for a version which will never come.
-    fn release_version_waiters(&mut self, namespace: NamespaceIx) {
-        let state = &mut self.namespaces[namespace];
-        let mut waiters = std::mem::take(&mut state.version_waiters);
+    fn release_version_waiters(&mut self) {
+        let mut waiters = std::mem::take(&mut self.group.version_waiters);
         let outlived = waiters.take_outlived(|key, waiter| match waiter.term {
-            Some(term) => term != state.term_of(waiter.replica),
-            None => state.is_lost_for(waiter.replica, key, waiter.version),
+            Some(term) => term != self.group.term_of(waiter.replica),
+            None => self.group.is_lost_for(waiter.replica, key, waiter.version),
         });
-        state.version_waiters = waiters;
+        self.group.version_waiters = waiters;
 
         for waiter in outlived {
             self.wake(waiter.read, waiter.replica);
@@ -106,47 +112,54 @@ impl World<'_> {
     }
 
     /// Wakes the throttled writes that wait for a replica on which their primary no longer counts.
-    fn release_writes(&mut self, namespace: NamespaceIx, replica: ReplicaIx) {
-        let state = &mut self.namespaces[namespace];
-        if state.spec.policy.coupling() != Some(Coupling::Waits) {
+    fn release_writes(&mut self, replica: ReplicaIx) {
+        if self.group.spec.policy.coupling() != Some(Coupling::Waits) {
             return;
         }
 
-        let released = state.log_waiters.take_if(replica, |&id| {
-            let exchange = &self.exchanges[id].exchange;
+        let released = self.group.log_waiters.take_if(replica, |hold| {
+            let exchange = &self.exchanges[hold.id()].exchange;
             exchange.kind == ExchangeKind::Write
-                && !state.placement.counts_on(exchange.coordinator, replica)
+                && !self
+                    .group
+                    .placement
+                    .counts_on(exchange.coordinator, replica)
         });
-        for id in released {
+        for hold in released {
             // The awaited replica would not respond.
-            let coordinator = self.exchanges[id].exchange.coordinator;
-            let primary = self.namespaces[namespace].leader_for(coordinator);
-            self.wake(id, primary.unwrap_or(replica));
+            let coordinator = self.exchanges[hold.id()].exchange.coordinator;
+            let primary = self.group.leader_for(coordinator);
+            self.wake(hold, primary.unwrap_or(replica));
         }
     }
 
     #[inline]
-    fn wake_log_waiters(&mut self, namespace: NamespaceIx, replica: ReplicaIx) {
-        let state = &mut self.namespaces[namespace];
-        let Some(log) = state.replicas.log() else {
+    fn wake_log_waiters(&mut self, replica: ReplicaIx) {
+        let Some(log) = self.group.replicas.log() else {
             return;
         };
 
-        for exchange in state.log_waiters.take_ready(replica, log) {
+        for exchange in self.group.log_waiters.take_ready(replica, log) {
             self.wake(exchange, replica);
         }
-        self.notify_observers(|observers, world| observers.log_followed(world, namespace, replica));
+        self.effects
+            .emit(Effect::LogFollowed(self.group.index, replica));
     }
 
-    /// Notifies a replica that it has what an exchange awaits. The wait already counts as pending.
-    fn wake(&mut self, id: ExchangeId, replica: ReplicaIx) {
-        let priority = priority::of(self.exchanges[id].exchange.kind);
-        let event = Event::MessageAtMember(id, Participant::Replica(replica), Message::CaughtUp);
+    /// Notifies a replica that it has what an exchange awaits.
+    fn wake(&mut self, hold: Hold, replica: ReplicaIx) {
+        self.deliver_soon(hold, replica, Message::CaughtUp);
+    }
+
+    /// Delivers a message after the events that are already due at this instant.
+    pub(super) fn deliver_soon(&mut self, hold: Hold, replica: ReplicaIx, message: Message) {
+        let priority = self.exchanges[hold.id()].priority();
+        let event = ExchangeEvent::AtMember(hold, Participant::Replica(replica), message);
         self.context.after(Span::ZERO, priority, event);
     }
 }
 
-impl NamespaceState<'_> {
+impl ReplicaGroup<'_> {
     /// Whether a replica has what an exchange of `key` awaits.
     pub(super) fn has_awaited(
         &self,
@@ -170,7 +183,7 @@ impl NamespaceState<'_> {
     /// Whether a version was lost with a leader, so that a replica will never get it. One that
     /// still follows the replaced leader can.
     fn is_lost_for(&self, replica: ReplicaIx, key: KeyId, version: Version) -> bool {
-        self.lost_writes.contains(key, version)
+        self.commits.lost_writes.contains(key, version)
             && self.leader().is_some()
             && self.term_of(replica) == self.terms.current()
     }

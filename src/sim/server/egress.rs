@@ -5,9 +5,8 @@ use edgelag_model::cache::Snapshot;
 
 use crate::context::Context;
 use crate::faults::Dropped;
-use crate::group::NamespaceState;
 use crate::message::Endpoints;
-use crate::requests::{Operation, Phase, SentValue};
+use crate::requests::{Phase, Response, SentValue};
 use crate::server::station::{Station, Stations};
 use crate::trial::congestion::Resource;
 
@@ -45,14 +44,14 @@ impl Stations<'_> {
     pub(crate) fn send_value(
         &mut self,
         context: &Context,
-        namespaces: &[NamespaceState],
+
         Endpoints { from, to }: Endpoints,
         value: SentValue,
     ) -> Result<Span, Dropped> {
         if from == to || !self.exists_at(from) {
             return Ok(Span::ZERO);
         }
-        self.transfer(context, namespaces, from, value)
+        self.transfer(context, from, value)
             .map_err(|SenderDown { .. }| Dropped)
     }
 
@@ -62,7 +61,7 @@ impl Stations<'_> {
     pub(crate) fn add_transfer(
         &mut self,
         context: &Context,
-        namespaces: &[NamespaceState],
+
         ends: Endpoints,
         delay: Result<Option<Span>, Dropped>,
         value: SentValue,
@@ -70,7 +69,7 @@ impl Stations<'_> {
         let Some(delay) = delay? else {
             return Ok(None);
         };
-        let transfer = self.send_value(context, namespaces, ends, value)?;
+        let transfer = self.send_value(context, ends, value)?;
         Ok(Some(delay + transfer))
     }
 
@@ -79,7 +78,7 @@ impl Stations<'_> {
     fn transfer(
         &mut self,
         context: &Context,
-        namespaces: &[NamespaceState],
+
         from: LocationIx,
         value: SentValue,
     ) -> Result<Span, SenderDown> {
@@ -91,7 +90,7 @@ impl Stations<'_> {
         };
 
         let now = context.now();
-        let bytes = namespaces[value.namespace].size(value.key);
+        let bytes = context.trial.sizes[value.namespace].get(value.key);
         let copies =
             context.trial.key_weight(value.namespace, value.key) * u64::from(value.thinning);
         if let Some(bandwidth) = station.spec.bandwidth {
@@ -120,12 +119,14 @@ impl Stations<'_> {
     pub(crate) fn transfer_to_client(
         &mut self,
         context: &Context,
-        namespaces: &[NamespaceState],
-        operation: &mut Operation,
+
+        from: LocationIx,
+        response: &mut Response,
         thinning: u32,
         delay: Option<Span>,
     ) -> Option<Span> {
-        let has_value = operation.phase == Phase::Reading && operation.snapshot.failure.is_none();
+        let operation = &response.operation;
+        let has_value = operation.phase == Phase::Reading && response.snapshot.failure.is_none();
         if !has_value {
             return delay;
         }
@@ -135,13 +136,13 @@ impl Stations<'_> {
             ..SentValue::new(
                 operation.namespace,
                 operation.key,
-                operation.snapshot.version,
+                response.snapshot.version,
             )
         };
-        let transfer = match self.transfer(context, namespaces, operation.location, value) {
+        let transfer = match self.transfer(context, from, value) {
             Ok(transfer) => transfer,
             Err(SenderDown { at }) => {
-                operation.snapshot = Snapshot::failed(Failure::Unavailable, at);
+                response.snapshot = Snapshot::failed(Failure::Unavailable, at);
                 at.since(context.now())
             }
         };

@@ -1,5 +1,4 @@
 //! Servers and links of locations: queues, service times, bandwidth.
 
-pub(crate) mod dispatch;
 pub(crate) mod egress;
 pub(crate) mod station;

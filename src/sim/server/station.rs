@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use slab::Slab;
 
-use edgelag_base::{LocationIx, RngStream, Span, Time};
+use edgelag_base::{LocationIx, NamespaceIx, RngStream, Span, Time};
 use edgelag_model::cache::Snapshot;
 use edgelag_model::case::Site;
 use edgelag_model::replication::{Message, Participant};
@@ -14,54 +14,64 @@ use edgelag_stats::Histogram;
 
 use crate::context::Context;
 use crate::counters::SiteTally;
-use crate::event::{Event, ExchangeId, FetchId, JobId, OpId};
+use crate::event::{Event, FetchId, JobId, Waiter};
 use crate::event_queue::Priority;
+use crate::hold::Hold;
+use crate::oracle::AnswerSource;
 use crate::trial::Trial;
 use crate::trial::congestion::{Course, Resource};
 use crate::trial::demand::Requests;
 use crate::trial_error::{Excess, Overload, TrialError};
 
-/// A request that needs a server, with what follows when it is served.
+/// A request that needs a server.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Task {
-    pub(super) work: ServiceKind,
+pub(crate) struct Task {
+    pub(crate) work: ServiceKind,
     /// The random stream of the service time.
-    pub(super) rng_stream: RngStream,
+    pub(crate) rng_stream: RngStream,
     /// The priority of the event that ends the service.
-    pub(super) priority: Priority,
-    pub(super) job: Job,
+    pub(crate) priority: Priority,
+
     /// For how many requests of its instant it stands; 1 without a sample.
-    pub(super) copies: u64,
+    pub(crate) copies: u64,
 }
 
 /// What happens when a server has finished a task.
+#[derive(Debug)]
+pub(crate) enum Job {
+    Cache(NamespaceIx, CacheJob),
+    Replica(NamespaceIx, ReplicaJob),
+}
+
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Job {
-    /// The edge cache answers an operation.
-    Hit(OpId),
-    /// The upper cache sends this answer to an edge cache.
-    RelayedHit(FetchId, Snapshot),
+pub(crate) enum CacheJob {
+    /// A cache serves a hit.
+    Hit(Waiter, Snapshot, AnswerSource),
     /// A cache stores the result of a fetch.
-    Fill(FetchId),
+    Fill(FetchId, Snapshot),
+}
+
+#[derive(Debug)]
+pub(crate) enum ReplicaJob {
     /// A replica carries out a request that it coordinates.
-    Coordinate(ExchangeId),
+    Coordinate(Hold),
     /// A member of an exchange handles a message.
-    Member(ExchangeId, Participant, Message),
+    Deliver(Hold, Participant, Message),
 }
 
 impl Job {
     /// Whether the job is lost if its site goes down, or with `caches_only` the caches of its site.
-    fn is_lost_in_crash(self, caches_only: bool) -> bool {
+    fn is_lost_in_crash(&self, caches_only: bool) -> bool {
         match self {
-            Job::Hit(_) | Job::RelayedHit(..) | Job::Fill(_) => true,
-            Job::Coordinate(_) | Job::Member(..) => !caches_only,
+            Job::Cache(..) => true,
+            Job::Replica(..) => !caches_only,
         }
     }
 }
 
 /// The result of submitting a task.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum Submission {
+pub(crate) enum Submission {
     /// The task takes no time at this location. The caller carries out the job itself.
     Immediate,
     /// The task waits or is in service. Its job is carried out later.
@@ -100,13 +110,14 @@ pub(crate) struct Station<'a> {
     pub(super) demand: SiteDemand,
 }
 
-#[derive(Clone, Copy, Debug)]
+#[derive(Debug)]
 struct Waiting {
+    job: Job,
     task: Task,
     arrived: Time,
 }
 
-#[derive(Clone, Copy, Debug)]
+#[derive(Debug)]
 struct InService {
     /// `None` if the job was aborted because the site went down.
     job: Option<Job>,
@@ -172,7 +183,13 @@ impl<'a> Station<'a> {
     }
 
     /// Takes a task of a sampled trial, with the wait or refusal that the full load gives it.
-    fn take_sampled(&mut self, context: &mut Context, at: LocationIx, task: Task) -> Submission {
+    fn take_sampled(
+        &mut self,
+        context: &mut Context,
+        at: LocationIx,
+        task: Task,
+        job: impl FnOnce() -> Job,
+    ) -> Submission {
         let now = context.now();
         self.count_demand(task.work, now, task.copies);
 
@@ -193,7 +210,7 @@ impl<'a> Station<'a> {
         }
 
         self.count_wait(now, begins, task.copies);
-        self.schedule_end(context, at, task, begins..begins + duration);
+        self.schedule_end(context, at, task, job(), begins..begins + duration);
         Submission::Accepted
     }
 
@@ -202,10 +219,11 @@ impl<'a> Station<'a> {
         context: &mut Context,
         at: LocationIx,
         task: Task,
+        job: Job,
         time: Range<Time>,
     ) {
         let slot = self.in_service.insert(InService {
-            job: Some(task.job),
+            job: Some(job),
             begun: time.start,
             copies: task.copies,
         });
@@ -243,8 +261,8 @@ impl<'a> Station<'a> {
     }
 
     /// Takes the first waiting task from the queue, if a server is free for it.
-    fn dequeue(&mut self, now: Time) -> Option<Task> {
-        let &Waiting { task, arrived } = self.waiting.front()?;
+    fn dequeue(&mut self, now: Time) -> Option<Waiting> {
+        let &Waiting { task, arrived, .. } = self.waiting.front()?;
         if let Some(servers) = self.servers(task.work)
             && self.busy_servers() >= servers
         {
@@ -252,9 +270,9 @@ impl<'a> Station<'a> {
         }
 
         self.record_queue(now);
-        self.waiting.pop_front();
+
         self.count_wait(arrived, now, task.copies);
-        Some(task)
+        self.waiting.pop_front()
     }
 
     /// Removes and returns the jobs that a crash destroys: first those in service, then those that
@@ -273,8 +291,8 @@ impl<'a> Station<'a> {
 
         self.record_queue(now);
         for waiting in std::mem::take(&mut self.waiting) {
-            if waiting.task.job.is_lost_in_crash(caches_only) {
-                lost.push(waiting.task.job);
+            if waiting.job.is_lost_in_crash(caches_only) {
+                lost.push(waiting.job);
             } else {
                 self.waiting.push_back(waiting);
             }
@@ -340,19 +358,26 @@ impl<'a> Stations<'a> {
 
     /// Submits a task to the servers of a location.
     #[inline]
-    pub(super) fn submit(
+    pub(crate) fn submit(
         &mut self,
         context: &mut Context,
         at: LocationIx,
         task: Task,
+        job: impl FnOnce() -> Job,
     ) -> Submission {
         if !self.exist() {
             return Submission::Immediate;
         }
-        self.serve_or_queue(context, at, task)
+        self.serve_or_queue(context, at, task, job)
     }
 
-    fn serve_or_queue(&mut self, context: &mut Context, at: LocationIx, task: Task) -> Submission {
+    fn serve_or_queue(
+        &mut self,
+        context: &mut Context,
+        at: LocationIx,
+        task: Task,
+        job: impl FnOnce() -> Job,
+    ) -> Submission {
         let Some(station) = self.at(at) else {
             return Submission::Immediate;
         };
@@ -361,13 +386,13 @@ impl<'a> Stations<'a> {
         };
 
         if context.trial.full_load.is_some() {
-            return station.take_sampled(context, at, task);
+            return station.take_sampled(context, at, task, job);
         }
 
         let now = context.now();
         if station.busy_servers() < servers {
             station.count_wait(now, now, task.copies);
-            self.begin_service(context, at, task);
+            self.begin_service(context, at, task, job());
             return Submission::Accepted;
         }
         if station.is_queue_full() {
@@ -376,7 +401,11 @@ impl<'a> Stations<'a> {
         }
 
         station.record_queue(now);
-        station.waiting.push_back(Waiting { task, arrived: now });
+        station.waiting.push_back(Waiting {
+            task,
+            job: job(),
+            arrived: now,
+        });
         self.waiting += 1;
         if self.waiting > context.trial.case.limits.waiting && self.overflow.is_none() {
             self.overflow = self.describe_overflow(context);
@@ -386,7 +415,7 @@ impl<'a> Stations<'a> {
 
     /// Starts the service of a task and draws its duration. Faults that begin later do not change
     /// the duration.
-    fn begin_service(&mut self, context: &mut Context, at: LocationIx, task: Task) {
+    fn begin_service(&mut self, context: &mut Context, at: LocationIx, task: Task, job: Job) {
         let Some(station) = self.at(at) else { return };
         let Some(mut duration) = station.service_time(task.work, task.rng_stream) else {
             return;
@@ -396,12 +425,12 @@ impl<'a> Stations<'a> {
         }
 
         let now = context.now();
-        station.schedule_end(context, at, task, now..now + duration);
+        station.schedule_end(context, at, task, job, now..now + duration);
     }
 
     /// Ends a service and starts the next one. Returns the job of the finished task; `None` if it
     /// was aborted.
-    pub(super) fn end_service(
+    pub(crate) fn end_service(
         &mut self,
         context: &mut Context,
         at: LocationIx,
@@ -420,18 +449,18 @@ impl<'a> Stations<'a> {
     }
 
     /// Assigns waiting tasks to free servers, in order of arrival.
-    pub(super) fn serve_waiting(&mut self, context: &mut Context, at: LocationIx) {
+    pub(crate) fn serve_waiting(&mut self, context: &mut Context, at: LocationIx) {
         while let Some(station) = self.at(at)
-            && let Some(task) = station.dequeue(context.now())
+            && let Some(Waiting { task, job, .. }) = station.dequeue(context.now())
         {
             self.waiting -= 1;
-            self.begin_service(context, at, task);
+            self.begin_service(context, at, task, job);
         }
     }
 
     /// Removes and returns the jobs of a site that goes down; with `caches_only`, only those of its
     /// caches.
-    pub(super) fn abort_jobs(&mut self, at: LocationIx, now: Time, caches_only: bool) -> Vec<Job> {
+    pub(crate) fn abort_jobs(&mut self, at: LocationIx, now: Time, caches_only: bool) -> Vec<Job> {
         let Some(station) = self.at(at) else {
             return Vec::new();
         };

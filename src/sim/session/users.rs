@@ -133,18 +133,18 @@ impl Users {
     }
 
     /// The newest version of a key that a user with a token has read or written.
-    pub(super) fn seen(&self, client: ClientId, key: KeyId) -> Option<Version> {
+    pub(crate) fn seen(&self, client: ClientId, key: KeyId) -> Option<Version> {
         self.seen.get(&(client, key)).copied()
     }
 
     /// The position in the log that the token of a user names.
-    pub(super) fn position(&self, client: ClientId) -> Position {
+    pub(crate) fn position(&self, client: ClientId) -> Position {
         let position = self.positions.get(&client);
         position.copied().unwrap_or(Position::START)
     }
 
     /// Moves the token of a user to a position, unless it is further already.
-    pub(super) fn advance(&mut self, client: ClientId, position: Position) {
+    pub(crate) fn advance(&mut self, client: ClientId, position: Position) {
         let known = self.positions.entry(client).or_insert(position);
         *known = position.max(*known);
     }

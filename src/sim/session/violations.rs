@@ -2,7 +2,8 @@
 
 use edgelag_model::case::Case;
 
-use crate::group::NamespaceState;
+use crate::group::ReplicaGroup;
+use crate::meter::Meter;
 use crate::oracle::Guarantee;
 use crate::session::history::{History, Record, Status};
 use crate::session::inclusion::{BY_INCLUSION, judge_by_inclusion};
@@ -13,7 +14,8 @@ use crate::trial::Trial;
 /// violated it.
 pub(crate) fn count_session_violations(
     trial: &Trial,
-    namespaces: &mut [NamespaceState],
+    groups: &mut [ReplicaGroup],
+    meters: &mut [Meter],
     history: &History,
 ) {
     let case = trial.case;
@@ -24,7 +26,7 @@ pub(crate) fn count_session_violations(
     let mut violations = history.violations();
     for (namespace, indices) in history.by_namespace() {
         if !history.is_ordered(namespace) {
-            let replicas = &mut namespaces[namespace].replicas;
+            let replicas = &mut groups[namespace].replicas;
             judge_by_inclusion(history, &indices, replicas, &mut violations);
         }
     }
@@ -37,7 +39,7 @@ pub(crate) fn count_session_violations(
             continue;
         }
 
-        let tally = &mut namespaces[record.namespace].tally;
+        let tally = &mut meters[record.namespace].tally;
         let sessions = &mut tally.location(record.location).sessions;
         let counts = if record.writes() {
             &mut sessions.writes

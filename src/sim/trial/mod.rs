@@ -11,6 +11,7 @@ pub(crate) mod request_rates;
 pub(crate) mod sample;
 pub(crate) mod sampled_keys;
 pub(crate) mod streams;
+pub(crate) mod value_sizes;
 
 use std::sync::Arc;
 
@@ -29,6 +30,7 @@ use crate::trial::sample::DrawnSample;
 use crate::trial::sampled_keys::SampledKeys;
 use crate::trial::streams::{Purpose, Streams};
 use crate::trial_error::{Excess, Overrun, TrialError};
+use value_sizes::ValueSizes;
 
 /// Number of events between two checks whether the trial has been cancelled.
 pub(crate) const EVENTS_BETWEEN_CHECKS: u64 = 1 << 14;
@@ -72,6 +74,8 @@ pub(crate) struct Trial<'a> {
     hot_keys: FxHashSet<(NamespaceIx, KeyId)>,
     /// By namespace.
     read_rates: Vec<ReadRates>,
+    /// By namespace.
+    pub(crate) sizes: Vec<ValueSizes<'a>>,
     /// The occurrences of all faults, sorted by fault, then by time.
     pub(crate) faults: Vec<Occurrence>,
     /// When faults and peaks are active; `None` if the case has none.
@@ -107,6 +111,11 @@ impl<'a> Trial<'a> {
             }
         }
 
+        let sizes = case
+            .namespaces
+            .iter()
+            .map(|namespace| ValueSizes::new(namespace, namespace_stream(rng_stream, namespace)))
+            .collect();
         let phase_times = case.phase_times(&faults).map(Arc::new);
         let full_load = sample
             .as_ref()
@@ -125,6 +134,7 @@ impl<'a> Trial<'a> {
             sampled_keys,
             hot_keys,
             read_rates: ReadRates::of_case(case),
+            sizes,
             phase_times,
             full_load,
             faults,
@@ -163,7 +173,7 @@ impl<'a> Trial<'a> {
 
     /// The random stream of a namespace, for draws that belong to no operation.
     pub(crate) fn stream(&self, namespace: &Namespace) -> RngStream {
-        self.rng_stream.named("namespace").named(&namespace.name)
+        namespace_stream(self.rng_stream, namespace)
     }
 
     /// The network delay of a request or a response; `None` within one location.
@@ -337,4 +347,8 @@ fn stream_label(participant: Participant) -> u64 {
         Participant::Coordinator => 0,
         Participant::Replica(replica) => 1 + u64::from(replica.0),
     }
+}
+
+fn namespace_stream(trial: RngStream, namespace: &Namespace) -> RngStream {
+    trial.named("namespace").named(&namespace.name)
 }

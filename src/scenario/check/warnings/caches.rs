@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use indexmap::IndexMap;
 
 use edgelag_base::{KeyId, LocationIx, Span, Time, Version};
-use edgelag_model::cache::{Snapshot, TierSpec};
+use edgelag_model::cache::{Rules, TierSpec};
 use edgelag_model::case::{Case, Namespace, Population, UpperTier};
 use edgelag_model::network::{Leg, MeanDelays};
 use edgelag_model::replication::{ExchangeKind, Route};
@@ -224,8 +224,7 @@ fn hottest_unstored_key(rules: &TierSpec, namespace: &Namespace) -> Option<Unsto
 
 /// Whether the reads that wait for a fetch can all use its answer, if that is `version`.
 fn shares_fetch(rules: &TierSpec, version: Version) -> bool {
-    let answer = Snapshot::of_replica(version, Time::ZERO);
-    rules.is_servable_at_once(answer, Time::ZERO, rules.ttl.longest)
+    Rules::new(rules).may_share(version)
 }
 
 /// Warns if the edge TTL is changed while the upper tier keeps a longer TTL. The edges then fetch

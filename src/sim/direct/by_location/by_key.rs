@@ -57,9 +57,6 @@ impl GroupReads<'_> {
         drawn.sort_by_key(&numbering);
         events.sort_by_key(|event| numbering.of_event(event));
 
-        for state in &mut self.world.namespaces {
-            state.keep_last_only();
-        }
         self.run_keys(&arrival_streams, &numbering, &mut drawn.reads, &events)?;
         self.drawn_reads = drawn;
 
@@ -78,7 +75,7 @@ impl GroupReads<'_> {
         mut events: &[ScheduledEvent],
     ) -> Result<(), TrialError> {
         let case = self.world.context.trial.case;
-        let only_cache = self.only_cache(arrival_streams);
+
         let arrive_as_drawn =
             matches!(arrival_streams, [only] if access_of(case, only).is_immediate());
 
@@ -104,14 +101,7 @@ impl GroupReads<'_> {
             events = later_events;
 
             let key = numbering.key(number);
-            if let Some(cache) = only_cache
-                && events_of_key.is_empty()
-                && !self.is_followed(cache.namespace(), key)
-            {
-                self.serve_key(cache, key, reads_of_key);
-            } else {
-                self.run_key(arrival_streams, key, reads_of_key, events_of_key)?;
-            }
+            self.run_key(arrival_streams, key, reads_of_key, events_of_key)?;
             self.check_limits()?;
         }
         Ok(())
@@ -134,7 +124,10 @@ impl GroupReads<'_> {
             let namespace = case.populations[arrivals.population].namespace;
             let key = numbering.key_in(namespace, read.key_number);
 
-            loaded ^= self.world.namespaces[namespace].prefetch_past(arrivals.location, key);
+            let group = &self.world.groups[namespace];
+            let nearest = group.placement.nearest[arrivals.location][0];
+            loaded ^=
+                self.world.meters[namespace].prefetch(key) ^ group.replicas.prefetch(nearest, key);
         }
 
         // Otherwise the compiler would remove the loads.
@@ -160,7 +153,7 @@ impl GroupReads<'_> {
                 self.check_limits()?;
             }
 
-            let mut handled = self.serve_together(arrivals, key, reads);
+            let mut handled = self.serve_undisturbed(arrivals, key, reads);
             if handled == 0 {
                 self.begin_alone(arrivals, key, read, access);
                 handled = 1;
@@ -196,11 +189,17 @@ impl GroupReads<'_> {
 
         if access.is_immediate() {
             self.world
+                .clients()
                 .begin(arrivals.population, arrivals.location, arrival);
         } else {
-            self.world
-                .begin_at_location(arrivals.population, arrivals.location, arrival, read.at);
+            self.world.clients().begin_at_location(
+                arrivals.population,
+                arrivals.location,
+                arrival,
+                read.at,
+            );
         }
+        self.world.route_effects();
     }
 
     /// Checks for cancellation and the limits of the trial, if enough events have been handled since

@@ -5,11 +5,11 @@
 mod by_key;
 mod drawn_reads;
 mod parallel_fold;
-mod plain_reads;
+mod undisturbed;
 
 use edgelag_base::{LocationIx, NamespaceIx, PopulationIx, Time};
 
-use crate::cache::capacity::BoundedCaches;
+use crate::cache::tiers::KeyOrder;
 use crate::client::arrivals::{ArrivalQueue, ArrivalStream, arrival_streams};
 use crate::client::replay::Replay;
 use crate::client::replayed_reads::ReplayedReads;
@@ -18,13 +18,13 @@ use crate::counters::Observations;
 use crate::direct::FinishedPart;
 use crate::direct::by_location::drawn_reads::DrawnReads;
 use crate::direct::by_location::parallel_fold::parallel_fold;
-use crate::event::{Event, WriteThroughId};
-use crate::group::NamespaceState;
+use crate::group::ReplicaGroup;
+use crate::meter::Meter;
 use crate::observer::{ObservedWrites, Observers, ServedSince};
 use crate::trial::{OnProgress, Part, Trial};
 use crate::trial_error::TrialError;
+use crate::world::World;
 use crate::write_log::{NamespaceLog, ScheduledEvent};
-use crate::{World, priority};
 
 /// Runs a trial on `threads` threads of the pool, or on the current thread if `threads` is 1.
 /// Groups with more than `max_reads_by_key` reads are simulated in order of time, others key by key
@@ -90,17 +90,18 @@ fn run_writes(
     let mut world = World::new(trial, Part::Writes);
     world.run(on_progress)?;
 
-    let (logs, tallies) = world
-        .namespaces
+    let logs = world
+        .groups
         .into_iter()
-        .map(NamespaceState::into_log)
-        .unzip();
+        .zip(world.caches.tiers)
+        .map(|(group, tiers)| group.into_log(tiers.log))
+        .collect();
 
     // A case with flows, sites or faults needs the order of time, and does not come here.
     let observations = Observations {
         fingerprint: world.context.fingerprint,
         events: world.context.events,
-        namespaces: tallies,
+        namespaces: world.meters.into_iter().map(Meter::into_tally).collect(),
         flows: Vec::new(),
         sites: Vec::new(),
         faults: Vec::new(),
@@ -173,12 +174,12 @@ impl<'a> GroupReads<'a> {
         replayed_reads: &'a [Option<ReplayedReads>],
         max_reads_by_key: f64,
     ) -> GroupReads<'a> {
-        let mut world = World::empty(trial, Part::Reads);
-        for (position, log) in log.namespaces.iter().enumerate() {
-            let namespace = NamespaceIx::from_position(position);
-            let state = NamespaceState::from_log(trial, namespace, log);
-            world.namespaces.push(state);
-        }
+        let groups = trial
+            .case
+            .namespace_indices()
+            .map(|index| ReplicaGroup::from_log(trial, index, &log.namespaces[index]))
+            .collect();
+        let mut world = World::idle(trial, Part::Reads, groups);
         world.observers = Observers::of_reads(trial.case, &log.observed_writes);
 
         GroupReads {
@@ -195,18 +196,20 @@ impl<'a> GroupReads<'a> {
     fn run_group(
         &mut self,
         group: &[LocationIx],
-        log: &TrialLog,
+        log: &'a TrialLog,
         on_progress: &OnProgress,
     ) -> Result<(), TrialError> {
         let trial = self.world.context.trial;
-        let events = self.enter_group(group, log);
+
         let arrival_streams = self.arrival_streams(group);
 
         if !trial.case.replays_at_several(group)
             && by_key::fits(trial, &arrival_streams, self.max_reads_by_key)
         {
+            let events = self.enter_group(group, log, KeyOrder::OneAtATime);
             self.run_by_key(arrival_streams, events, on_progress)?;
         } else {
+            let events = self.enter_group(group, log, KeyOrder::Interleaved);
             self.run_in_time_order(arrival_streams, &events, on_progress)?;
         }
 
@@ -218,23 +221,29 @@ impl<'a> GroupReads<'a> {
 
     /// Returns to the beginning of the trial for a new group of locations. Returns the events that
     /// the logged writes cause there.
-    fn enter_group(&mut self, group: &[LocationIx], log: &TrialLog) -> Vec<ScheduledEvent> {
+    fn enter_group(
+        &mut self,
+        group: &[LocationIx],
+        log: &'a TrialLog,
+        order: KeyOrder,
+    ) -> Vec<ScheduledEvent> {
         let trial = self.world.context.trial;
         self.world.context.pending.restart();
-        self.world.tiers.bounded_caches =
-            BoundedCaches::new(trial.case, |location| group.contains(&location));
+        self.world.caches.restart(trial, group, order);
 
         let mut events = Vec::new();
         for (position, writes) in log.namespaces.iter().enumerate() {
             let namespace = NamespaceIx::from_position(position);
-            let state = &mut self.world.namespaces[namespace];
+            self.world.meters[namespace].rewind();
 
-            state.enter(trial, group);
-            add_write_throughs(namespace, writes, group, &mut events);
-            state.schedule_past_purges(trial, &writes.purges, group, &mut events);
+            let caches = self.world.caches(namespace);
+            caches
+                .tiers
+                .schedule_past_writes(&writes.caches.write_throughs, &mut events);
+            caches.schedule_past_purges(&writes.caches.purges, group, &mut events);
         }
 
-        self.world.notify_observers(|observers, world| {
+        self.world.observe(|observers, world| {
             events.append(&mut observers.enter(world, group, &log.observed_writes));
         });
         events
@@ -269,8 +278,8 @@ impl<'a> GroupReads<'a> {
 
         world.run(on_progress)?;
         world
-            .tiers
-            .count_bounded_caches(world.context.trial, &mut world.namespaces);
+            .caches
+            .count_contents(world.context.trial, &mut world.meters);
         Ok(())
     }
 
@@ -279,33 +288,7 @@ impl<'a> GroupReads<'a> {
         for scheduled in events {
             self.world
                 .context
-                .at(scheduled.at, scheduled.priority, scheduled.event);
+                .at(scheduled.at, scheduled.priority, scheduled.to_event());
         }
-    }
-}
-
-/// Adds an event for each logged write that stores its value in a cache of the group.
-fn add_write_throughs(
-    namespace: NamespaceIx,
-    log: &NamespaceLog,
-    group: &[LocationIx],
-    events: &mut Vec<ScheduledEvent>,
-) {
-    for (index, write) in log.write_throughs.iter().enumerate() {
-        if !group.contains(&write.cache.location) {
-            continue;
-        }
-
-        let id = WriteThroughId {
-            namespace,
-            write_through: index as u32,
-        };
-        events.push(ScheduledEvent {
-            namespace,
-            key: write.key,
-            at: write.at,
-            priority: priority::WRITE,
-            event: Event::WriteThrough(id),
-        });
     }
 }

@@ -4,17 +4,18 @@
 //! replica stores the response (`receive_missed`). Meanwhile, new writes may have to wait
 //! (`hold_back`).
 
-use edgelag_base::{NamespaceIx, ReplicaIx, Span};
+use edgelag_base::{ReplicaIx, Span};
 use edgelag_model::faults::LinkEnds;
 use edgelag_model::replication::{ExchangeKind, Message, Participant};
 
 use crate::context::Context;
-use crate::event::{Event, ExchangeId, MembershipChange};
-use crate::group::NamespaceState;
+use crate::event::MembershipChange;
+use crate::group::ReplicaGroup;
 use crate::group::membership::{CatchUpResponse, HeldBackWrite, MissedWrite};
 use crate::group::unapplied_writes::ReceivedWrite;
+use crate::hold::Hold;
+use crate::replica::ReplicaHandler;
 use crate::trace::ReplicaChange;
-use crate::{World, priority};
 
 /// Time between two requests for missed writes, while older writes are still on their way.
 const REPEAT_AFTER: Span = Span::from_nanos(1_000_000_000);
@@ -32,7 +33,7 @@ enum Connection {
     Open,
 }
 
-impl NamespaceState<'_> {
+impl ReplicaGroup<'_> {
     /// Starts the catch-up of a replica that is up again, if the policy resends missed writes.
     pub(super) fn begin_catch_up(&mut self, context: &mut Context, replica: ReplicaIx) {
         if !self.spec.policy.resends_missed() {
@@ -208,9 +209,9 @@ impl NamespaceState<'_> {
     /// whether it waits.
     pub(crate) fn hold_back(
         &mut self,
-        exchange: ExchangeId,
         at: Participant,
         message: Message,
+        hold: impl FnOnce() -> Hold,
     ) -> bool {
         let Participant::Replica(replica) = at else {
             return false;
@@ -223,7 +224,7 @@ impl NamespaceState<'_> {
         if must_wait {
             self.membership.hold_back(HeldBackWrite {
                 replica,
-                exchange,
+                exchange: hold(),
                 message,
             });
         }
@@ -231,91 +232,84 @@ impl NamespaceState<'_> {
     }
 }
 
-impl World<'_> {
+impl ReplicaHandler<'_, '_> {
     /// Stores the response to a replica's request for missed writes. A replica that is down again
     /// ignores it, and sends another request when it returns.
-    pub(super) fn receive_missed(&mut self, namespace: NamespaceIx, replica: ReplicaIx) {
-        let state = &mut self.namespaces[namespace];
-        let Some(response) = state.membership[replica].receive_response(self.context.now()) else {
+    pub(super) fn receive_missed(&mut self, replica: ReplicaIx) {
+        let Some(response) = self.group.membership[replica].receive_response(self.context.now())
+        else {
             return;
         };
-        if !state.membership[replica].is_up() {
+        if !self.group.membership[replica].is_up() {
             return;
         }
         let missed = match response.missed {
-            Some(missed) if response.term == state.term_of(replica) => missed,
+            Some(missed) if response.term == self.group.term_of(replica) => missed,
             _ => {
-                state.request_missed(&mut self.context, replica, Connection::Closed);
+                self.group
+                    .request_missed(self.context, replica, Connection::Closed);
                 return;
             }
         };
 
-        let has_caught_up = !state.membership[replica].has_open_requests();
-        if state.replays_later(replica) {
+        let has_caught_up = !self.group.membership[replica].has_open_requests();
+        if self.group.replays_later(replica) {
             for &MissedWrite { key, version } in &missed {
                 let write = ReceivedWrite {
                     replica,
                     key,
                     version,
                 };
-                self.queue_for_replay(namespace, write, None);
+                self.queue_for_replay(write, None);
             }
         } else {
-            self.store_missed(namespace, replica, &missed);
+            self.store_missed(replica, &missed);
         }
         if has_caught_up {
-            self.namespaces[namespace].membership[replica].end_catch_up();
-            self.note_change(namespace, replica, ReplicaChange::CaughtUp);
+            self.group.membership[replica].end_catch_up();
+            self.note_change(replica, ReplicaChange::CaughtUp);
         }
-        self.namespaces[namespace].prefer_reachable_replicas(self.context.now());
+        self.group.prefer_reachable_replicas(self.context.now());
 
-        if self.may_miss_more(namespace, replica) {
-            self.namespaces[namespace].schedule_request(&mut self.context, replica, REPEAT_AFTER);
+        if self.may_miss_more(replica) {
+            self.group
+                .schedule_request(self.context, replica, REPEAT_AFTER);
         }
     }
 
     /// Whether a write that began before the return of a replica is still on its way to the others,
     /// so that no source could supply it yet. This is possible only if the coordinator of a write
     /// does not store it itself.
-    fn may_miss_more(&self, namespace: NamespaceIx, replica: ReplicaIx) -> bool {
-        let state = &self.namespaces[namespace];
-        if state.spec.policy.coordinator_stores() {
+    fn may_miss_more(&self, replica: ReplicaIx) -> bool {
+        if self.group.spec.policy.coordinator_stores() {
             return false;
         }
 
-        let back_since = state.membership[replica].back_since();
+        let back_since = self.group.membership[replica].back_since();
         self.exchanges.running.iter().any(|(_, running)| {
-            running.namespace == namespace
+            running.namespace == self.group.index
                 && running.exchange.kind == ExchangeKind::Write
                 && running.exchange.begun < back_since
         })
     }
 
     /// Lets a replica apply writes that it has missed, all at this instant.
-    pub(super) fn store_missed(
-        &mut self,
-        namespace: NamespaceIx,
-        replica: ReplicaIx,
-        missed: &[MissedWrite],
-    ) {
+    pub(super) fn store_missed(&mut self, replica: ReplicaIx, missed: &[MissedWrite]) {
         for &MissedWrite { key, version } in missed {
             let write = ReceivedWrite {
                 replica,
                 key,
                 version,
             };
-            self.apply_received(namespace, write);
+            self.apply_received(write);
         }
     }
 
     /// Delivers the new writes that have waited for a replica which has now caught up, or is down
     /// again.
-    pub(super) fn deliver_held_back(&mut self, namespace: NamespaceIx) {
-        for write in self.namespaces[namespace].membership.release_held_back() {
-            let priority = priority::of(self.exchanges[write.exchange].exchange.kind);
-            let receiver = Participant::Replica(write.replica);
-            let event = Event::MessageAtMember(write.exchange, receiver, write.message);
-            self.context.after(Span::ZERO, priority, event);
+    pub(super) fn deliver_held_back(&mut self) {
+        for write in self.group.membership.release_held_back() {
+            self.deliver_soon(write.exchange, write.replica, write.message);
         }
     }
 }

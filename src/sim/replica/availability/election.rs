@@ -3,52 +3,45 @@
 
 use rand::RngExt;
 
-use edgelag_base::{NamespaceIx, ReplicaIx, Span};
+use edgelag_base::{ReplicaIx, Span};
 use edgelag_model::replication::Election;
 
-use crate::World;
 use crate::context::Context;
 use crate::event::MembershipChange;
-use crate::group::NamespaceState;
+use crate::group::ReplicaGroup;
 use crate::oracle::Loss;
+use crate::replica::ReplicaHandler;
 use crate::trace::{ReplicaChange, StepKind};
 
-impl World<'_> {
+impl ReplicaHandler<'_, '_> {
     /// Completes an election when the votes of a majority have arrived, or the time for a promotion
     /// has come. If nobody can take over by now, another election starts.
-    pub(super) fn complete_election(
-        &mut self,
-        namespace: NamespaceIx,
-        candidate: ReplicaIx,
-        election: u16,
-    ) {
-        let state = &mut self.namespaces[namespace];
-        if !state.membership.leadership.is_in_progress(election) {
+    pub(super) fn complete_election(&mut self, candidate: ReplicaIx, election: u16) {
+        if !self.group.membership.leadership.is_in_progress(election) {
             return;
         }
-        state.membership.leadership.end_election();
+        self.group.membership.leadership.end_election();
 
-        if let Some(winner) = state.winner(&mut self.context, candidate) {
-            self.take_over(namespace, winner);
+        if let Some(winner) = self.group.winner(self.context, candidate) {
+            self.take_over(winner);
         }
-        self.namespaces[namespace].elect_if_needed(&mut self.context);
+        self.group.elect_if_needed(self.context);
     }
 
     /// Makes a replica the leader.
-    fn take_over(&mut self, namespace: NamespaceIx, leader: ReplicaIx) {
-        let inherited = self.namespaces[namespace].inherit(&self.context, leader);
-        self.store_missed(namespace, leader, &inherited);
-        self.note_change(namespace, leader, ReplicaChange::Leads);
+    fn take_over(&mut self, leader: ReplicaIx) {
+        let inherited = self.group.inherit(self.context, leader);
+        self.store_missed(leader, &inherited);
+        self.note_change(leader, ReplicaChange::Leads);
 
-        let state = &mut self.namespaces[namespace];
-        state.membership.leadership.regain_majority();
-        state.membership.leadership.recover();
-        state.begin_term(&mut self.context, leader, Loss::Promotion);
-        self.resend_parked(namespace);
+        self.group.membership.leadership.regain_majority();
+        self.group.membership.leadership.recover();
+        self.group.begin_term(self.context, leader, Loss::Promotion);
+        self.resend_parked();
     }
 }
 
-impl NamespaceState<'_> {
+impl ReplicaGroup<'_> {
     /// Starts an election if the leader is down, cut off or cannot reach a majority, and cancels
     /// one if it has recovered.
     pub(super) fn elect_if_needed(&mut self, context: &mut Context) {

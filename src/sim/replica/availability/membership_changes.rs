@@ -1,114 +1,104 @@
 //! Changes of the state of replicas, and their consequences.
 
-use edgelag_base::{NamespaceIx, ReplicaIx, Span};
+use edgelag_base::{ReplicaIx, Span};
 
 use crate::context::Context;
 use crate::event::{Event, MembershipChange};
-use crate::group::NamespaceState;
+use crate::group::ReplicaGroup;
+use crate::priority;
+use crate::replica::ReplicaHandler;
 use crate::trace::{ReplicaChange, StepKind};
-use crate::{World, priority};
 
-impl World<'_> {
+impl ReplicaHandler<'_, '_> {
     /// Applies a change of the state of a replica, and all that follows from it at this instant.
-    pub(crate) fn apply_membership_change(
-        &mut self,
-        namespace: NamespaceIx,
-        change: MembershipChange,
-    ) {
-        let state = &mut self.namespaces[namespace];
-        if !state.spec.has_faults {
+    pub(crate) fn apply_membership_change(&mut self, change: MembershipChange) {
+        if !self.group.spec.has_faults {
             return;
         }
 
         match change {
-            MembershipChange::Down(replica) => self.begin_outage(namespace, replica),
-            MembershipChange::Detected(replica) => self.detect_outage(namespace, replica),
-            MembershipChange::Up(replica) => self.end_outage(namespace, replica),
+            MembershipChange::Down(replica) => self.begin_outage(replica),
+            MembershipChange::Detected(replica) => self.detect_outage(replica),
+            MembershipChange::Up(replica) => self.end_outage(replica),
             MembershipChange::CopiesData { replica, loss } => {
-                if state.membership[replica].is_rebuilding(loss) {
-                    state.begin_rebuild(&mut self.context, replica);
+                if self.group.membership[replica].is_rebuilding(loss) {
+                    self.group.begin_rebuild(self.context, replica);
                 }
             }
             MembershipChange::DataCopied { replica, loss } => {
-                if state.membership[replica].is_rebuilding(loss)
-                    && self.complete_rebuild(namespace, replica)
+                if self.group.membership[replica].is_rebuilding(loss)
+                    && self.complete_rebuild(replica)
                 {
-                    self.return_to_service(namespace, replica);
+                    self.return_to_service(replica);
                 }
             }
             MembershipChange::RequestsMissed(replica) => {
-                state.send_missed(&mut self.context, replica);
+                self.group.send_missed(self.context, replica);
             }
-            MembershipChange::CaughtUp(replica) => self.receive_missed(namespace, replica),
+            MembershipChange::CaughtUp(replica) => self.receive_missed(replica),
             MembershipChange::Elected {
                 candidate,
                 election,
-            } => self.complete_election(namespace, candidate, election),
+            } => self.complete_election(candidate, election),
         }
 
-        self.deliver_held_back(namespace);
+        self.deliver_held_back();
     }
 
     /// Takes a replica down, unless another fault already does.
-    fn begin_outage(&mut self, namespace: NamespaceIx, replica: ReplicaIx) {
-        let is_first = self.namespaces[namespace].membership[replica].begin_outage();
+    fn begin_outage(&mut self, replica: ReplicaIx) {
+        let is_first = self.group.membership[replica].begin_outage();
         if is_first {
-            self.note_change(namespace, replica, ReplicaChange::Down);
-            self.namespaces[namespace].elect_if_needed(&mut self.context);
+            self.note_change(replica, ReplicaChange::Down);
+            self.group.elect_if_needed(self.context);
         }
     }
 
     /// Lets all locations avoid a replica if it is still down.
-    fn detect_outage(&mut self, namespace: NamespaceIx, replica: ReplicaIx) {
-        let state = &mut self.namespaces[namespace];
-        state.membership[replica].detect();
-        state.prefer_reachable_replicas(self.context.now());
-        self.resend_parked(namespace);
+    fn detect_outage(&mut self, replica: ReplicaIx) {
+        self.group.membership[replica].detect();
+        self.group.prefer_reachable_replicas(self.context.now());
+        self.resend_parked();
     }
 
     /// Starts a replica again, unless another fault still takes it down.
-    fn end_outage(&mut self, namespace: NamespaceIx, replica: ReplicaIx) {
-        let state = &mut self.namespaces[namespace];
-        let was_last = state.membership[replica].end_outage();
+    fn end_outage(&mut self, replica: ReplicaIx) {
+        let was_last = self.group.membership[replica].end_outage();
         if !was_last {
             return;
         }
 
-        if state.membership[replica].has_disk() || state.return_empty(&mut self.context, replica) {
-            self.return_to_service(namespace, replica);
+        if self.group.membership[replica].has_disk()
+            || self.group.return_empty(self.context, replica)
+        {
+            self.return_to_service(replica);
         } else {
-            state.begin_rebuild(&mut self.context, replica);
+            self.group.begin_rebuild(self.context, replica);
         }
     }
 
     /// Returns a replica to service that is up again and has its data. The others learn of it at
     /// once.
-    fn return_to_service(&mut self, namespace: NamespaceIx, replica: ReplicaIx) {
-        self.note_change(namespace, replica, ReplicaChange::Up);
-        self.replay_due_writes(namespace, replica);
+    fn return_to_service(&mut self, replica: ReplicaIx) {
+        self.note_change(replica, ReplicaChange::Up);
+        self.replay_due_writes(replica);
 
-        let state = &mut self.namespaces[namespace];
-        state.membership[replica].detect();
-        state.elect_if_needed(&mut self.context);
-        state.begin_catch_up(&mut self.context, replica);
-        state.prefer_reachable_replicas(self.context.now());
+        self.group.membership[replica].detect();
+        self.group.elect_if_needed(self.context);
+        self.group.begin_catch_up(self.context, replica);
+        self.group.prefer_reachable_replicas(self.context.now());
 
-        self.resend_parked(namespace);
+        self.resend_parked();
     }
 
     /// Records a change of a replica in the trace, if a key of its namespace is traced.
-    pub(super) fn note_change(
-        &mut self,
-        namespace: NamespaceIx,
-        replica: ReplicaIx,
-        change: ReplicaChange,
-    ) {
+    pub(super) fn note_change(&mut self, replica: ReplicaIx, change: ReplicaChange) {
         self.context
-            .note_for_all_keys(namespace, StepKind::Changed { replica, change });
+            .note_for_all_keys(self.group.index, StepKind::Changed { replica, change });
     }
 }
 
-impl NamespaceState<'_> {
+impl ReplicaGroup<'_> {
     /// Lets a change of one of this namespace's replicas happen `delay` from now.
     pub(super) fn schedule_change(
         &self,

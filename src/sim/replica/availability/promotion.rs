@@ -6,9 +6,9 @@ use std::cmp::Reverse;
 use edgelag_base::{LocationIx, ReplicaIx};
 
 use crate::context::Context;
-use crate::group::NamespaceState;
+use crate::group::ReplicaGroup;
 
-impl NamespaceState<'_> {
+impl ReplicaGroup<'_> {
     /// Records which replicas are cut off, after a link has failed or recovered.
     pub(super) fn update_cut_off(&mut self, context: &Context) {
         let policy = &self.spec.policy;

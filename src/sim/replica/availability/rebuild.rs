@@ -1,19 +1,19 @@
 //! Rebuilding: a replica that has lost its disk copies the data of the other replicas before it
 //! serves requests again. A leader then begins a new term, because it may lack what it had before.
 
-use edgelag_base::{NamespaceIx, ReplicaIx, Span};
+use edgelag_base::{ReplicaIx, Span};
 
-use crate::World;
 use crate::budget::RepeatingTimer;
 use crate::context::Context;
 use crate::event::MembershipChange;
-use crate::group::NamespaceState;
+use crate::group::ReplicaGroup;
 use crate::oracle::Loss;
+use crate::replica::ReplicaHandler;
 
 /// A replica that can reach no source retries after this time.
 const RETRY_AFTER: Span = Span::from_nanos(1_000_000_000);
 
-impl NamespaceState<'_> {
+impl ReplicaGroup<'_> {
     /// Lets a primary continue without the data that it has lost, if the policy does so. Returns
     /// whether it does.
     pub(super) fn return_empty(&mut self, context: &mut Context, replica: ReplicaIx) -> bool {
@@ -64,28 +64,27 @@ impl NamespaceState<'_> {
     }
 }
 
-impl World<'_> {
+impl ReplicaHandler<'_, '_> {
     /// Gives a replica the data of all replicas that it can reach now. Returns `false` if its
     /// sources have failed meanwhile, so that it has to start again.
-    pub(super) fn complete_rebuild(&mut self, namespace: NamespaceIx, replica: ReplicaIx) -> bool {
-        let state = &mut self.namespaces[namespace];
-        if state.rebuild_duration(&self.context, replica).is_none() {
-            state.begin_rebuild(&mut self.context, replica);
+    pub(super) fn complete_rebuild(&mut self, replica: ReplicaIx) -> bool {
+        if self.group.rebuild_duration(self.context, replica).is_none() {
+            self.group.begin_rebuild(self.context, replica);
             return false;
         }
-        state.membership[replica].end_rebuild();
+        self.group.membership[replica].end_rebuild();
 
-        let leads = state.leader() == Some(replica);
+        let leads = self.group.leader() == Some(replica);
         let copied = if leads {
-            state.inherit(&self.context, replica)
+            self.group.inherit(self.context, replica)
         } else {
-            let sources = state.within_reach(&self.context, replica);
-            state.missing_from(replica, &sources)
+            let sources = self.group.within_reach(self.context, replica);
+            self.group.missing_from(replica, &sources)
         };
-        self.store_missed(namespace, replica, &copied);
+        self.store_missed(replica, &copied);
 
         if leads {
-            self.namespaces[namespace].begin_term(&mut self.context, replica, Loss::Disk);
+            self.group.begin_term(self.context, replica, Loss::Disk);
         }
         true
     }

@@ -4,10 +4,11 @@ use edgelag_base::ReplicaIx;
 use edgelag_model::faults::LinkEnds;
 
 use crate::context::Context;
+use crate::group::ReplicaGroup;
+use crate::group::commits::Truth;
 use crate::group::membership::MissedWrite;
-use crate::group::{NamespaceState, Truth};
 
-impl NamespaceState<'_> {
+impl ReplicaGroup<'_> {
     /// The versions that a replica lacks and any of `sources` has: the newest of each key; the join
     /// if replicas merge. A source also supplies what it has received and not applied yet.
     pub(super) fn missing_from(
@@ -93,7 +94,7 @@ impl NamespaceState<'_> {
                     logged.extend(self.missing_from(leader, &[other]));
                 }
             }
-            if let Truth::Live(ledger) = &self.truth {
+            if let Truth::Live(ledger) = &self.commits.truth {
                 logged.retain(|write| ledger.has_committed(write.key, write.version));
             }
             inherited.extend(logged);

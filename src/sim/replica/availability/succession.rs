@@ -4,12 +4,12 @@
 use edgelag_base::{LocationIx, ReplicaIx};
 
 use crate::context::Context;
-use crate::group::NamespaceState;
+use crate::group::ReplicaGroup;
 use crate::group::membership::MissedWrite;
 use crate::group::terms::{OldTerm, SurvivingVersions, Term};
 use crate::oracle::Loss;
 
-impl NamespaceState<'_> {
+impl ReplicaGroup<'_> {
     /// Begins a term in which `leader` continues from the data that it has now. All later versions
     /// are lost, for the reason `loss`.
     pub(super) fn begin_term(&mut self, context: &mut Context, leader: ReplicaIx, loss: Loss) {
@@ -28,13 +28,14 @@ impl NamespaceState<'_> {
         if term != self.terms.current() {
             self.terms.revive(term, &surviving, loss);
             for &key in &keys {
-                self.lost_writes.note_stored(key, surviving.of(key));
+                self.commits.lost_writes.note_stored(key, surviving.of(key));
             }
         }
 
         for key in keys {
             let newest = self.newest_surviving(key);
-            self.lose_versions(key, surviving.of(key), newest, loss);
+            self.commits
+                .lose_versions(key, surviving.of(key), newest, loss);
         }
 
         let ended = OldTerm {

@@ -6,50 +6,72 @@
 //! the old value when it is read.
 
 use edgelag_base::{KeyId, LocationIx, Span, Time};
-use edgelag_model::cache::{KeptBy, Lookup, Snapshot, Tier};
+use edgelag_model::cache::{Demand, KeptBy, Snapshot, Tier};
 
+use super::CacheHandler;
 use crate::event::CacheId;
-use crate::group::NamespaceState;
 use crate::oracle::AnswerSource;
 use crate::requests::Request;
 
 /// An entry with which a cache answers a request.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct ServedEntry {
-    pub(crate) cache: CacheId,
-    pub(crate) key: KeyId,
-    pub(crate) snapshot: Snapshot,
-    pub(crate) source: AnswerSource,
+struct ServedEntry {
+    cache: CacheId,
+    key: KeyId,
+    snapshot: Snapshot,
+    source: AnswerSource,
 }
 
-impl NamespaceState<'_> {
-    /// The answer from an entry, with the place that is to blame if its value is overwritten.
+impl CacheHandler<'_, '_> {
+    /// The response that a cache gives from an entry now, with what is to blame if it is stale.
     #[inline(always)]
-    pub(crate) fn with_blame(&mut self, entry: ServedEntry, now: Time) -> Snapshot {
-        // If the only cache always gets fresh values, the source of the answer shows the cause.
-        if self.only_cache_is_to_blame {
-            return entry.snapshot;
+    pub(crate) fn response_from_entry(
+        &mut self,
+        cache: CacheId,
+        key: KeyId,
+        snapshot: Snapshot,
+        source: AnswerSource,
+    ) -> Snapshot {
+        // If the only cache always gets fresh values, the source of the response shows the cause.
+        if self.tiers.only_cache_is_to_blame {
+            return snapshot;
         }
 
-        let verdict = self.verdict(entry.key, entry.snapshot.version, now, now);
-        if !verdict.is_stale() {
-            return entry.snapshot;
+        let now = self.context.now();
+        let mut response = snapshot;
+        let verdict = self
+            .meter
+            .verdict(self.group, key, snapshot.version, now, now);
+        if verdict.is_stale() {
+            let entry = ServedEntry {
+                cache,
+                key,
+                snapshot,
+                source,
+            };
+            response.kept_by = self.keeper(entry, verdict.first_missed, now);
         }
-        Snapshot {
-            kept_by: self.keeper(entry, verdict.first_missed, now),
-            ..entry.snapshot
+
+        if cache.tier != self.tiers.spec.first_tier() {
+            response.relayed_at = now;
         }
+        if cache.tier == Tier::Upper {
+            response.past_ttl = source != AnswerSource::Hit;
+        }
+        response
     }
 
     /// Whether nothing behind a cache can be to blame for a value that it has stored, because the
     /// value was still fresh when it left there.
     pub(crate) fn was_fresh_on_arrival(&mut self, key: KeyId, stored: Snapshot) -> bool {
-        if self.only_cache_is_to_blame {
+        if self.tiers.only_cache_is_to_blame {
             return true;
         }
 
         let just_after = stored.relayed_at + Span::from_nanos(1);
-        let verdict = self.verdict(key, stored.version, just_after, just_after);
+        let verdict = self
+            .meter
+            .verdict(self.group, key, stored.version, just_after, just_after);
         !verdict.is_stale()
     }
 
@@ -81,18 +103,21 @@ impl NamespaceState<'_> {
     /// Whether the replicas that the caches of a location ask have nothing newer than a value. Of
     /// several routes, an arbitrary one counts.
     fn replicas_hold(&self, reader: LocationIx, key: KeyId, value: Snapshot, now: Time) -> bool {
-        let upper = self.spec.upper.as_ref();
+        let upper = self.tiers.spec.upper.as_ref();
         let from = upper.map_or(reader, |upper| upper.location_for(reader));
 
-        let held = self.version_on_route(Request::new(self.index, from, key, self.stream), now);
-        self.sees(key, value.version, held)
+        let held = self.group.version_on_route(
+            Request::new(self.tiers.index, from, key, self.group.stream),
+            now,
+        );
+        self.group.sees(key, value.version, held)
     }
 
     /// The nearest entry behind a cache that would answer it with the same value.
     fn same_value_behind(&self, entry: ServedEntry, now: Time) -> Option<ServedEntry> {
         let mut tier = entry.cache.tier;
         loop {
-            tier = self.spec.tier_behind(tier)?;
+            tier = self.tiers.spec.tier_behind(tier)?;
             if let Some(behind) = self.same_value_in(tier, entry, now) {
                 return Some(behind);
             }
@@ -100,30 +125,22 @@ impl NamespaceState<'_> {
     }
 
     fn same_value_in(&self, tier: Tier, entry: ServedEntry, now: Time) -> Option<ServedEntry> {
-        let rules = self.spec.tier(tier)?;
-        let caches = self.caches_serving(tier, entry.cache.location);
-
-        for (sub_cache, cache) in (0..).zip(caches) {
-            let (snapshot, source) = match cache.look_up(entry.key, now, rules) {
-                Lookup::Hit(held) | Lookup::HitRefresh(held) => (held, AnswerSource::Hit),
-                Lookup::Revalidate(held) => (held, AnswerSource::Revalidating),
-                Lookup::Miss => continue,
-            };
-
-            if snapshot.version.number() == entry.snapshot.version.number() {
-                let cache = CacheId {
-                    tier,
-                    sub_cache,
-                    ..entry.cache
-                };
-                return Some(ServedEntry {
+        self.tiers
+            .serving(tier, entry.cache.location)
+            .find_map(|cache| {
+                let hit = self
+                    .tiers
+                    .get(cache)
+                    .decide(entry.key, Demand::Any, now)
+                    .action
+                    .hit()?;
+                let is_same = hit.snapshot.version.number() == entry.snapshot.version.number();
+                is_same.then(|| ServedEntry {
                     cache,
-                    snapshot,
-                    source,
-                    ..entry
-                });
-            }
-        }
-        None
+                    key: entry.key,
+                    snapshot: hit.snapshot,
+                    source: hit.into(),
+                })
+            })
     }
 }

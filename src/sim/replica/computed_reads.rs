@@ -9,24 +9,28 @@ use edgelag_model::cache::Snapshot;
 use edgelag_model::network::Leg;
 use edgelag_model::replication::{ExchangeKind, ReadPath};
 
-use crate::event::{Event, Requester};
+use super::ReplicaHandler;
+use crate::effect::{Effect, Effects, ReplicaRead};
+use crate::event::{ComputedReadId, Event, Requester};
+use crate::group::ReplicaGroup;
+use crate::id_slab::IdSlab;
+use crate::priority;
 use crate::requests::Request;
 use crate::trial::Trial;
 use crate::trial::streams::Purpose;
-use crate::{World, priority};
 
 /// What a read at the replicas returns, and when.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct ReadOutcome {
-    pub(super) snapshot: Snapshot,
+pub(crate) struct ReadOutcome {
+    pub(crate) snapshot: Snapshot,
     /// When the response reaches the requester.
-    pub(super) answered: Time,
-    pub(super) coordinator: LocationIx,
+    pub(crate) answered: Time,
+    pub(crate) is_from_leader: bool,
 }
 
 /// A replica's answer to a read.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct ReplicaAnswer {
+struct ReplicaAnswer {
     /// When it reaches the coordinator.
     arrives: Time,
     /// When the replica reads its version.
@@ -34,33 +38,70 @@ pub(crate) struct ReplicaAnswer {
     replica: ReplicaIx,
 }
 
-impl World<'_> {
-    /// Computes a read at the replicas and schedules its answer.
-    pub(crate) fn read_ahead(&mut self, requester: Requester, request: Request) {
-        let outcome = self.compute_outcome(request, self.context.now());
+impl ReplicaHandler<'_, '_> {
+    /// Computes a read and schedules its result.
+    pub(super) fn schedule_computed(&mut self, read: &ReplicaRead, rank: u32) {
+        let trial = self.context.trial;
+        let outcome =
+            self.exchanges
+                .computed
+                .compute(trial, self.group, read.request, self.context.now());
 
-        if let Some(reader) = self.measured_reader(requester) {
-            let weight = self.weight_of_requester(requester, outcome.answered);
-            self.namespaces[request.namespace].count_route(reader, outcome.coordinator, weight);
+        if let Some(reader) = read.measured_at {
+            let key = read.request.key;
+            let weight = self.weight(read.requester, key);
+            self.meter.count_origin_response(
+                reader,
+                key,
+                outcome.snapshot,
+                outcome.is_from_leader,
+                weight,
+            );
         }
-        self.set_answer(requester, outcome.snapshot);
 
-        let rank = priority::rank_of_answer(self.exchanges.requests);
-        let event = Event::ReadAnswered(requester);
-        self.context
+        let id = self
+            .exchanges
+            .computed
             .pending
-            .schedule_ranked(outcome.answered, priority::READ_ANSWER, rank, event);
+            .insert((read.requester, outcome.snapshot));
+        let rank = priority::rank_of_answer(rank);
+        self.context.pending.schedule_ranked(
+            outcome.answered,
+            priority::READ_ANSWER,
+            rank,
+            Event::ComputedRead(id),
+        );
+    }
+}
+
+/// The computed reads whose results are on their way.
+#[derive(Default)]
+pub(crate) struct ComputedReads {
+    pending: IdSlab<ComputedReadId, (Requester, Snapshot)>,
+    /// A reusable buffer.
+    answers: Vec<ReplicaAnswer>,
+}
+
+impl ComputedReads {
+    /// The result of a read reaches its requester.
+    pub(crate) fn deliver(&mut self, id: ComputedReadId, effects: &mut Effects) {
+        let (requester, snapshot) = self.pending.remove(id);
+        effects.emit(Effect::FromReplicas(requester, snapshot));
     }
 
     /// Computes a read that is sent at `begun`, without counting it.
-    pub(super) fn compute_outcome(&mut self, request: Request, begun: Time) -> ReadOutcome {
-        let trial = self.context.trial;
-        let state = &self.namespaces[request.namespace];
-        let route = state.route(ExchangeKind::Read, request);
+    pub(crate) fn compute(
+        &mut self,
+        trial: &Trial,
+        group: &ReplicaGroup,
+        request: Request,
+        begun: Time,
+    ) -> ReadOutcome {
+        let route = group.route(ExchangeKind::Read, request);
         let coordinator = route.coordinator();
         let (up, down) = coordinator_delays(trial, request, coordinator);
 
-        let answers = &mut self.replica_answers;
+        let answers = &mut self.answers;
         answers.clear();
         let needed = route.for_each_asked(|replica| {
             answers.push(ask_replica(
@@ -79,7 +120,7 @@ impl World<'_> {
             .expect("a read waits for at least one replica");
 
         // The response has the newest version, as of the earliest time at which one was read.
-        let replicas = &state.replicas;
+        let replicas = &group.replicas;
         let mut version = replicas.read(last.replica, request.key, last.read_at);
         let mut read_at = last.read_at;
         for answer in earlier {
@@ -90,7 +131,7 @@ impl World<'_> {
         ReadOutcome {
             snapshot: Snapshot::of_replica(version, read_at),
             answered: last.arrives + down,
-            coordinator,
+            is_from_leader: group.leads(coordinator),
         }
     }
 }

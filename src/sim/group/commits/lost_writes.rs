@@ -12,9 +12,11 @@ use edgelag_base::{KeyId, LocationIx, ReplicaIx, Time, Version};
 use edgelag_model::case::Case;
 use edgelag_model::replication::Applied;
 
+use super::Truth;
 use crate::context::Context;
+use crate::counters::NamespaceTally;
+use crate::group::ReplicaGroup;
 use crate::group::membership::MissedWrite;
-use crate::group::{NamespaceState, Truth};
 use crate::oracle::{FreedVersion, Ledger, Loss};
 use crate::trace::StepKind;
 use crate::trial::{Part, Trial};
@@ -28,7 +30,7 @@ pub(crate) struct LostWrites {
     /// measured one has followed.
     kept: BTreeMap<(KeyId, u32), u64>,
     /// Whether the count needs versions that the ledger may have freed.
-    pub(super) needs_freed: bool,
+    pub(crate) needs_freed: bool,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -45,7 +47,7 @@ struct LostVersion {
 impl LostWrites {
     /// Adds the versions later than `after`, up to and including `up_to`. One that is lost already
     /// keeps its first reason.
-    fn add(&mut self, ledger: &Ledger, key: KeyId, after: u32, up_to: u32, loss: Loss) {
+    pub(super) fn add(&mut self, ledger: &Ledger, key: KeyId, after: u32, up_to: u32, loss: Loss) {
         self.needs_freed |= after < up_to && ledger.may_have_freed(key, Version::present(after));
 
         let mut number = up_to;
@@ -89,7 +91,7 @@ impl LostWrites {
     }
 
     /// Keeps the commit of a version that the ledger frees, if the version is lost.
-    pub(super) fn note_freed(&mut self, key: KeyId, freed: FreedVersion) {
+    pub(crate) fn note_freed(&mut self, key: KeyId, freed: FreedVersion) {
         if let Some(versions) = self.by_key.get_mut(&key)
             && let Some(lost) = versions.get_mut(&freed.number)
         {
@@ -129,7 +131,7 @@ impl LostWrites {
     }
 }
 
-impl NamespaceState<'_> {
+impl ReplicaGroup<'_> {
     /// Returns a replica to an older version of a key. Every fault that makes a replica go back
     /// passes through here.
     pub(crate) fn roll_back(
@@ -145,7 +147,7 @@ impl NamespaceState<'_> {
         }
 
         if context.part == Part::Writes {
-            self.log.applied.push(Applied {
+            self.applied_log.push(Applied {
                 key,
                 replica,
                 held: version,
@@ -191,7 +193,8 @@ impl NamespaceState<'_> {
         if !self.has_committed_log() {
             for MissedWrite { key, version } in std::mem::take(&mut self.membership.only_in_logs) {
                 let surviving = self.newest_surviving(key);
-                self.lose_versions(key, surviving, version, Loss::Disk);
+                self.commits
+                    .lose_versions(key, surviving, version, Loss::Disk);
             }
         }
     }
@@ -210,31 +213,25 @@ impl NamespaceState<'_> {
         !rules.is_promotion() && without_disk.count() < rules.majority()
     }
 
-    /// Records that the versions later than `after`, up to and including `up_to`, are lost.
-    pub(crate) fn lose_versions(&mut self, key: KeyId, after: Version, up_to: Version, loss: Loss) {
-        if let Truth::Live(ledger) = &self.truth {
-            self.lost_writes
-                .add(ledger, key, after.number(), up_to.number(), loss);
-        }
-    }
-
     /// Records that a new write is lost from the start if the primary at its coordinator has been
     /// replaced.
     #[inline]
     pub(crate) fn lose_if_replaced(&mut self, coordinator: LocationIx, key: KeyId, new: Version) {
         if let Some(old) = self.terms.old_at(coordinator)
-            && let Truth::Live(ledger) = &self.truth
+            && let Truth::Live(ledger) = &self.commits.truth
             && let Some(leader) = self.leader()
             && (self.clocks.is_some() || self.replicas.latest_version(leader, key) < new)
         {
-            self.lost_writes
+            self.commits
+                .lost_writes
                 .add(ledger, key, new.number() - 1, new.number(), old.loss);
         }
     }
 
-    /// Notes a new version that only versions outrank which are lost or of another term.
+    /// Records a new version that replicas keep despite its old timestamp. For example, the write with
+    /// the later timestamp was lost in a failover, so nothing supersedes this one.
     pub(crate) fn note_if_kept(&mut self, coordinator: LocationIx, key: KeyId, new: Version) {
-        if !self.spec.has_faults || self.place(key, new).outranked_by().is_none() {
+        if !self.spec.has_faults || self.commits.place(key, new).outranked_by().is_none() {
             return;
         }
 
@@ -243,35 +240,46 @@ impl NamespaceState<'_> {
             None => self.replicas.join_of_all(key),
         };
         if held < new {
-            self.lost_writes.kept.insert((key, new.number()), 0);
+            self.commits.lost_writes.kept.insert((key, new.number()), 0);
         }
     }
 
     /// Counts whether a wrong clock makes replicas discard a measured write that commits.
-    pub(crate) fn count_outranked(&mut self, key: KeyId, version: Version, weight: u64) {
-        let mut is_discarded = self.place(key, version).outranked_by().is_some();
-        if let Some(kept) = self.lost_writes.kept.get_mut(&(key, version.number())) {
+    pub(crate) fn count_outranked(
+        &mut self,
+        key: KeyId,
+        version: Version,
+        weight: u64,
+        tally: &mut NamespaceTally,
+    ) {
+        let mut is_discarded = self.commits.place(key, version).outranked_by().is_some();
+        if let Some(kept) = self
+            .commits
+            .lost_writes
+            .kept
+            .get_mut(&(key, version.number()))
+        {
             *kept = weight;
             is_discarded = false;
         }
-        self.tally.outranked.count_times(is_discarded, weight);
+        tally.outranked.count_times(is_discarded, weight);
     }
 
     /// Checks at the end that the ledger still has the versions that
-    /// [`NamespaceState::count_lost_writes`] judges.
+    /// [`ReplicaGroup::count_lost_writes`] judges.
     pub(crate) fn check_final_versions(&mut self) {
-        let Truth::Live(ledger) = &self.truth else {
+        let Truth::Live(ledger) = &self.commits.truth else {
             return;
         };
-        for &key in self.lost_writes.by_key.keys() {
+        for &key in self.commits.lost_writes.by_key.keys() {
             let newest = self.replicas.join_of_all(key);
-            self.lost_writes.needs_freed |= ledger.may_have_freed(key, newest);
+            self.commits.lost_writes.needs_freed |= ledger.may_have_freed(key, newest);
         }
     }
 
     /// Counts the measured writes that were lost, and notes those that no later write has replaced.
-    pub(crate) fn count_lost_writes(&mut self, trial: &Trial) {
-        let Truth::Live(ledger) = &mut self.truth else {
+    pub(crate) fn count_lost_writes(&mut self, trial: &Trial, tally: &mut NamespaceTally) {
+        let Truth::Live(ledger) = &mut self.commits.truth else {
             return;
         };
         let Case {
@@ -284,17 +292,17 @@ impl NamespaceState<'_> {
                 0
             }
         };
-        self.tally.lost_writes += self.lost_writes.count(ledger, weight);
+        tally.lost_writes += self.commits.lost_writes.count(ledger, weight);
 
         // After the last stretch of a sample, no write could have replaced them.
         let end = trial.traffic_until(horizon);
-        for &key in self.lost_writes.by_key.keys() {
+        for &key in self.commits.lost_writes.by_key.keys() {
             let newest = self.replicas.join_of_all(key);
             let verdict = ledger.judge(key, newest, end, end);
             if verdict.is_stale() {
                 let readers = &self.spec.visibility.readers;
                 let age = verdict.overdue(end);
-                self.tally.note_lasting_loss(readers, age);
+                tally.note_lasting_loss(readers, age);
             }
         }
     }

@@ -9,8 +9,9 @@ use edgelag_base::{Freeing, KeyId, KeyMap, Span, Time, Version};
 use edgelag_model::case::Namespace;
 use edgelag_model::replication::Replicas;
 
-use crate::group::{NamespaceState, Truth};
-use crate::oracle::{FreedVersion, Updates};
+use super::Truth;
+use crate::group::ReplicaGroup;
+use crate::oracle::FreedVersion;
 use crate::trial::Trial;
 
 /// The margin for reads and writes that are on their way.
@@ -23,7 +24,7 @@ const COMMITS_BEFORE_FREEING: u64 = 1 << 15;
 const MARGIN_OF_RANDOM_TTL: f64 = 3.0;
 
 /// Decides when the old versions of each key are freed.
-pub(super) struct Retention {
+pub(crate) struct Retention {
     freeing: Freeing,
     /// How long a version is kept after it has left all replicas.
     duration: Span,
@@ -75,7 +76,7 @@ impl RetentionRules {
 
 impl Retention {
     /// `None` if all versions of the namespace have to be kept.
-    pub(super) fn new(
+    pub(crate) fn new(
         rules: RetentionRules,
         spec: &Namespace,
         replicas: &Replicas,
@@ -137,10 +138,12 @@ fn time_in_caches(spec: &Namespace) -> Span {
     total
 }
 
-impl NamespaceState<'_> {
+impl ReplicaGroup<'_> {
     /// Frees the old versions of a key that has just had a commit, if that is due.
     pub(crate) fn free_old_versions(&mut self, key: KeyId, now: Time) {
-        let (Some(retention), Truth::Live(ledger)) = (&mut self.retention, &mut self.truth) else {
+        let (Some(retention), Truth::Live(ledger)) =
+            (&mut self.commits.retention, &mut self.commits.truth)
+        else {
             return;
         };
         let oldest_at_replicas = || {
@@ -156,26 +159,16 @@ impl NamespaceState<'_> {
 
         let on_freed = |freed: FreedVersion| {
             self.replicas.free_expiry(key, freed.number);
-            self.lost_writes.note_freed(key, freed);
+            self.commits.lost_writes.note_freed(key, freed);
         };
         let Some(kept_since) = ledger.free_before(key, oldest, on_freed) else {
             return;
         };
-        if let Some(updates) = &mut self.updates {
+        if let Some(updates) = &mut self.commits.updates {
             updates.free_before(key, oldest);
         }
-        if let Some(received) = &mut self.received {
+        if let Some(received) = &mut self.commits.received {
             received.free_before(key, kept_since);
         }
-    }
-
-    /// Whether a freed version was needed after all, so that the measurements may be wrong.
-    pub(crate) fn has_freed_too_early(&self) -> bool {
-        matches!(&self.truth, Truth::Live(ledger) if ledger.has_freed_too_early())
-            || self.lost_writes.needs_freed
-            || self
-                .updates
-                .as_ref()
-                .is_some_and(Updates::has_freed_too_early)
     }
 }

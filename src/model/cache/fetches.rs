@@ -1,0 +1,73 @@
+//! The fetches that a cache has in progress.
+
+use rustc_hash::FxHashMap;
+
+use edgelag_base::KeyId;
+
+/// The fetches in progress, by key.
+#[derive(Debug)]
+pub(super) enum Fetches<F> {
+    ManyKeys(FxHashMap<KeyId, KeyFetches<F>>),
+    /// With [`Setup::one_key_at_a_time`](super::Setup::one_key_at_a_time): for at most one key at a time, without hashing.
+    OneKey(Option<(KeyId, KeyFetches<F>)>),
+}
+
+/// The fetches in progress for one key.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct KeyFetches<F> {
+    pub(super) count: u32,
+    /// The fetch that other requests can join.
+    pub(super) joinable: Option<F>,
+}
+
+impl<F> Fetches<F> {
+    /// The keys with fetches in progress, in arbitrary order.
+    pub(super) fn keys(&self) -> impl Iterator<Item = KeyId> {
+        // Both variants must return the same type: a chain of two parts, one of which is empty.
+        let (many_keys, one_key) = match self {
+            Fetches::ManyKeys(by_key) => (Some(by_key.keys()), None),
+            Fetches::OneKey(Some((key, _))) => (None, Some(key)),
+            Fetches::OneKey(None) => (None, None),
+        };
+        many_keys.into_iter().flatten().chain(one_key).copied()
+    }
+
+    pub(super) fn get(&self, key: KeyId) -> Option<&KeyFetches<F>> {
+        match self {
+            Fetches::ManyKeys(by_key) => by_key.get(&key),
+            Fetches::OneKey(Some((only_key, fetches))) if *only_key == key => Some(fetches),
+            Fetches::OneKey(_) => None,
+        }
+    }
+
+    pub(super) fn get_mut(&mut self, key: KeyId) -> Option<&mut KeyFetches<F>> {
+        match self {
+            Fetches::ManyKeys(by_key) => by_key.get_mut(&key),
+            Fetches::OneKey(Some((only_key, fetches))) if *only_key == key => Some(fetches),
+            Fetches::OneKey(_) => None,
+        }
+    }
+
+    pub(super) fn get_or_insert(&mut self, key: KeyId) -> &mut KeyFetches<F> {
+        let none_yet = KeyFetches {
+            count: 0,
+            joinable: None,
+        };
+        match self {
+            Fetches::ManyKeys(by_key) => by_key.entry(key).or_insert(none_yet),
+            Fetches::OneKey(only) => {
+                let (_, fetches) = only.get_or_insert((key, none_yet));
+                fetches
+            }
+        }
+    }
+
+    pub(super) fn remove(&mut self, key: KeyId) {
+        match self {
+            Fetches::ManyKeys(by_key) => {
+                by_key.remove(&key);
+            }
+            Fetches::OneKey(only) => *only = None,
+        }
+    }
+}

@@ -1,0 +1,214 @@
+//! The rules of a cache tier, as [`Cache`](super::Cache) applies them.
+
+use edgelag_base::{KeyId, Probability, RngStream, Span, Time, Version};
+
+use super::decision::WarmStart;
+use super::snapshot::Snapshot;
+use super::spec::{PurgeBy, PurgeSpec, TierSpec, TtlFrom};
+use super::ttl::{Ttl, TtlCap};
+
+/// With a shorter TTL, a value may be too old to share by the time it arrives.
+const MIN_TTL_TO_SHARE: Span = Span::from_nanos(1_000_000_000);
+
+/// The rules that all caches of a tier share. [`TierSpec`] documents them.
+///
+/// The fields are private, so that the simulation has to ask the cache what it does.
+#[derive(Debug)]
+#[expect(
+    clippy::struct_excessive_bools,
+    reason = "they are independent options"
+)]
+pub struct Rules {
+    ttl: Ttl,
+    cap: TtlCap,
+    ttl_from: TtlFrom,
+    negative: bool,
+    negative_ttl: Option<Span>,
+    write_through: Probability,
+    keeps_entries_forever: bool,
+    pub(super) ttl_capped: bool,
+    pub(super) sliding_ttl: Option<Span>,
+    pub(super) coalesce: bool,
+    pub(super) refresh_ahead: Span,
+    pub(super) refresh_every: Option<Span>,
+    pub(super) refresh_with_edge: bool,
+    pub(super) stale_while_revalidate: Span,
+    pub(super) stale_if_error: Span,
+    pub(super) purge: PurgeRules,
+}
+
+/// What a purge does once it arrives.
+#[derive(Debug, Default)]
+pub(super) struct PurgeRules {
+    pub(super) by: PurgeBy,
+    pub(super) soft: bool,
+    pub(super) lease: bool,
+}
+
+impl Rules {
+    /// The rules of a tier with these options.
+    pub fn new(spec: &TierSpec) -> Rules {
+        // No `..`, so that a new option doesn't compile until it has a rule.
+        let TierSpec {
+            ref ttl,
+            cap,
+            ttl_from,
+            negative,
+            negative_ttl,
+            write_through,
+            ttl_capped,
+            sliding_ttl,
+            coalesce,
+            refresh_ahead,
+            refresh_every,
+            refresh_with_edge,
+            stale_while_revalidate,
+            stale_if_error,
+            ref purge,
+            // These say where the caches are and how large, not what they do.
+            at: _,
+            sub_caches: _,
+            entries: _,
+        } = *spec;
+
+        Rules {
+            ttl: ttl.clone(),
+            cap,
+            ttl_from,
+            negative,
+            negative_ttl,
+            write_through,
+            keeps_entries_forever: spec.lifetimes().is_unbounded(),
+            ttl_capped,
+            sliding_ttl,
+            coalesce,
+            refresh_ahead,
+            refresh_every,
+            refresh_with_edge,
+            stale_while_revalidate,
+            stale_if_error,
+            purge: purge.as_ref().map(PurgeRules::new).unwrap_or_default(),
+        }
+    }
+
+    /// Draws whether a write stores its value in the cache that it passes.
+    #[inline]
+    pub fn writes_through(&self, draw: RngStream) -> bool {
+        self.write_through.occurs(draw.bits())
+    }
+
+    /// When a value that is stored at `now` expires, or `None` if it must not be stored.
+    ///
+    /// A request's `own_ttl` may also replace the TTL of the next tier, so the cap doesn't apply.
+    #[inline]
+    pub(super) fn expiry(
+        &self,
+        key: KeyId,
+        snapshot: Snapshot,
+        now: Time,
+        own_ttl: Option<Span>,
+        ttl_stream: RngStream,
+    ) -> Option<Time> {
+        if !self.stores(snapshot.version) {
+            return None;
+        }
+
+        let ttl = own_ttl.unwrap_or_else(|| self.ttl.draw(ttl_stream, key, now));
+        let expires = match (self.ttl_for(snapshot.version, ttl), self.ttl_from) {
+            (Span::MAX, _) => Time::NEVER,
+            (ttl, TtlFrom::Fill) => now + ttl,
+            (ttl, TtlFrom::Origin) => snapshot.read_at + ttl,
+        };
+
+        let cap = self.cap.of(snapshot.version);
+        if cap == Span::MAX || own_ttl.is_some() {
+            return Some(expires);
+        }
+        Some(expires.min(now + cap))
+    }
+
+    #[inline]
+    fn stores(&self, version: Version) -> bool {
+        self.negative || !version.is_absent()
+    }
+
+    /// The TTL of a version, which may be a "not found", if values get `ttl`.
+    #[inline]
+    fn ttl_for(&self, version: Version, ttl: Span) -> Span {
+        match self.negative_ttl {
+            Some(negative_ttl) if version.is_absent() => negative_ttl,
+            _ => ttl,
+        }
+    }
+
+    fn mean_ttl(&self, version: Version) -> Span {
+        self.ttl_for(version, self.ttl.mean)
+            .min(self.cap.of(version))
+    }
+
+    /// When an entry with this expiry can no longer be served for any reason.
+    #[inline]
+    pub(super) fn useless_at(&self, expires: Time) -> Time {
+        expires + self.stale_while_revalidate.max(self.stale_if_error)
+    }
+
+    /// Whether the requests that wait for a fetch can ever share this result.
+    pub fn may_share(&self, version: Version) -> bool {
+        let longest_ttl = self
+            .ttl_for(version, self.ttl.longest)
+            .min(self.cap.of(version));
+        self.stores(version) && longest_ttl + self.stale_while_revalidate > Span::ZERO
+    }
+
+    /// Whether all requests that join a fetch get its result, whatever that is.
+    pub(super) fn always_shares(&self) -> bool {
+        let shortest_ttl = self
+            .mean_ttl(Version::present(0))
+            .min(self.mean_ttl(Version::absent(0)));
+        self.negative
+            && self.ttl_from == TtlFrom::Fill
+            && !self.ttl_capped
+            && shortest_ttl >= MIN_TTL_TO_SHARE
+    }
+
+    /// When the entry expires that the cache would have started with in the steady state. `None` if
+    /// there is no such entry, or if it would be due for renewal by `now`.
+    ///
+    /// A key's entries are a renewal process. Each cycle is the lifetime of an entry plus the wait
+    /// for the next request, and the cache starts at a uniformly random point of a cycle (D. R. Cox,
+    /// Renewal Theory, 1962, section 5).
+    pub(super) fn initial_expiry(
+        &self,
+        start: WarmStart,
+        version: Version,
+        now: Time,
+    ) -> Option<Time> {
+        if self.keeps_entries_forever {
+            return None;
+        }
+
+        let lifetime = (self.mean_ttl(version) - self.refresh_ahead).as_secs_f64();
+        let cycle = lifetime + 1.0 / start.request_rate;
+        let uniform = (start.rng_stream.bits() >> 11) as f64 / (1u64 << 53) as f64;
+        let remaining = uniform * cycle;
+
+        let renewed = start.since + Span::from_nanos_f64(remaining * 1e9);
+        (remaining < lifetime && now < renewed).then(|| renewed + self.refresh_ahead)
+    }
+}
+
+impl PurgeRules {
+    fn new(spec: &PurgeSpec) -> PurgeRules {
+        let PurgeSpec {
+            by,
+            soft,
+            lease,
+            // These decide when a purge arrives.
+            batch: _,
+            delay: _,
+            loss: _,
+            repeat_after: _,
+        } = *spec;
+        PurgeRules { by, soft, lease }
+    }
+}

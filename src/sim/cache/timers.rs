@@ -1,0 +1,67 @@
+//! Timers that refresh entries whether or not anybody reads them.
+//!
+//! Clients stop at the horizon. Timers keep running, unmeasured, for the entries that are stale, so
+//! that the last writes become visible like all others.
+
+use edgelag_base::{KeyId, Time};
+use edgelag_model::cache::{Demand, Input};
+
+use super::{CacheHandler, FetchCause, Lookup};
+use crate::budget::RepeatingTimer;
+use crate::event::{CacheEvent, CacheId};
+use crate::priority;
+use crate::trial::streams::Purpose;
+
+impl CacheHandler<'_, '_> {
+    pub(super) fn schedule_timer(&mut self, cache: CacheId, key: KeyId, due: Time) {
+        // A lost write never arrives, so there must be an end.
+        let case = self.context.trial.case;
+        if due < case.horizon + case.simulated_span() {
+            self.schedule(due, priority::READ_BEGINS, CacheEvent::Timer(cache, key));
+        }
+    }
+
+    pub(super) fn fire_timer(&mut self, cache: CacheId, key: KeyId) {
+        let now = self.context.now();
+        let trial = self.context.trial;
+
+        let keep_running = now < trial.case.horizon || self.holds_stale(cache, key);
+        let change = self.apply(cache, key, Input::Timer { keep_running });
+        if change.timer.is_some() {
+            let timer = RepeatingTimer::refresh_of(cache.tier);
+            self.context.budget.count_timer(cache.namespace, timer);
+        }
+        let Some(demand) = change.refresh else {
+            return;
+        };
+
+        let is_measured = trial.case.measures(now);
+        if is_measured {
+            self.meter.tally.polls += u128::from(trial.weight(cache.namespace, key, now));
+        }
+
+        let poll_stream = trial
+            .cache_stream(cache, Purpose::Poll)
+            .substream(u64::from(key.0))
+            .substream(now.label());
+        let lookup = Lookup {
+            key,
+            rng_stream: Purpose::Refresh.of(poll_stream),
+            demand,
+            is_measured,
+            ttl: None,
+        };
+        let fetch = self.begin_fetch(cache, lookup, FetchCause::Timer, true);
+        self.send_fetch(fetch);
+    }
+
+    fn holds_stale(&mut self, cache: CacheId, key: KeyId) -> bool {
+        let now = self.context.now();
+        let Some(held) = self.tiers.get(cache).decide(key, Demand::Any, now).usable() else {
+            return false;
+        };
+        self.meter
+            .verdict(self.group, key, held.version, now, now)
+            .is_stale()
+    }
+}

@@ -1,0 +1,104 @@
+//! Effects: how one subsystem hands something to another.
+//!
+//! A subsystem changes only its own state. For everything else it emits an effect, which the world
+//! routes at the same simulated instant, once the subsystem has returned.
+
+use edgelag_base::{KeyId, LocationIx, NamespaceIx, ReplicaIx, Version};
+use edgelag_model::cache::Snapshot;
+use edgelag_model::replication::{Applied, Position};
+
+use crate::event::{CacheId, FetchId, FlowId, OpId, Requester, Waiter};
+use crate::flow::judging::Miss;
+use crate::oracle::AnswerSource;
+use crate::request_record::{HistoryIx, WriteTags};
+use crate::requests::{CommittedWrite, Request, StartedWrite};
+
+/// Something for the world to route.
+#[derive(Debug)]
+pub(crate) enum Effect {
+    // Requests, on their way to the replicas.
+    ReadCache(OpId),
+    ReadReplicas(ReplicaRead),
+    Write(OpId),
+
+    // Responses, on their way back.
+    FromReplicas(Requester, Snapshot),
+    /// A replica attaches its position in the log to its response, for a session token.
+    AttachPosition(OpId, Position),
+    /// A location has the result of an operation.
+    Respond(OpId, Snapshot, AnswerSource),
+
+    // Work that a subsystem resumes after the consequences of its earlier effects.
+    /// A cache serves a hit, after sending the refresh that it triggered.
+    ServeHit(CacheId, Waiter, Snapshot, AnswerSource),
+    /// A cache passes the result of its fetch on to a fetch of the cache in front.
+    Relay(CacheId, FetchId, Snapshot),
+    /// A flow requests the next key of its current step.
+    RequestKey(FlowId, u16),
+
+    // News for whoever keeps track.
+    /// An entry has to make room for another, possibly of another namespace.
+    Evicted(CacheId, KeyId),
+    /// A cache may decide differently about a key from now on.
+    EntryChanged(CacheId, KeyId),
+    /// A coordinator has given a write its version.
+    Issued(NamespaceIx, StartedWrite, Option<Box<WriteTags>>),
+    Applied(NamespaceIx, Applied),
+    Committed(Commit),
+    FlowMissed(Box<Miss>),
+    FetchEnded(FetchId, Snapshot),
+    CoordinatorsChanged(NamespaceIx),
+    LogFollowed(NamespaceIx, ReplicaIx),
+}
+
+/// A read that no cache has served.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct ReplicaRead {
+    pub(crate) requester: Requester,
+    pub(crate) request: Request,
+    /// The location that counts it, or `None` if it is not measured.
+    pub(crate) measured_at: Option<LocationIx>,
+    /// The client read whose session token applies, if it has one.
+    pub(crate) on_behalf_of: Option<OpId>,
+    /// Whether it goes to the leader, whichever replica the policy would choose.
+    pub(crate) to_leader: bool,
+}
+
+/// A write that has just committed.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Commit {
+    pub(crate) namespace: NamespaceIx,
+    pub(crate) write: CommittedWrite,
+    pub(crate) version: Version,
+    /// The location that sent the write to its coordinator.
+    pub(crate) from: LocationIx,
+    pub(crate) history: Option<HistoryIx>,
+}
+
+/// The effects that have not been routed yet.
+///
+/// They come out in the order of nested function calls: an effect and all its consequences precede
+/// the effect that was emitted after it.
+#[derive(Default)]
+pub(crate) struct Effects {
+    /// The next effect is on top, except that those from `ordered` on are still in emission order.
+    stack: Vec<Effect>,
+    ordered: usize,
+}
+
+impl Effects {
+    #[inline]
+    pub(crate) fn emit(&mut self, effect: Effect) {
+        self.stack.push(effect);
+    }
+
+    #[inline]
+    pub(crate) fn pop(&mut self) -> Option<Effect> {
+        if self.stack.len() > self.ordered + 1 {
+            self.stack[self.ordered..].reverse();
+        }
+        let effect = self.stack.pop()?;
+        self.ordered = self.stack.len();
+        Some(effect)
+    }
+}

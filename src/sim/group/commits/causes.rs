@@ -1,0 +1,79 @@
+//! Whether a read has missed a write, and why.
+
+use edgelag_base::{KeyId, Version};
+use edgelag_model::cache::Snapshot;
+use edgelag_model::replication::Coupling;
+
+use super::Truth;
+use crate::group::ReplicaGroup;
+use crate::oracle::{AnswerSource, Cause, Loss, Verdict, cause};
+
+impl ReplicaGroup<'_> {
+    /// Whether a read that returns `returned` sees the write of `written`, or a newer one.
+    #[inline]
+    pub(crate) fn sees(&self, key: KeyId, returned: Version, written: Version) -> bool {
+        match self.commits.write_order() {
+            Some(order) => order.place(key, returned) >= order.place(key, written),
+            None => self.replicas.covers(returned, written),
+        }
+    }
+
+    /// Why a read of `key` with this verdict is stale; `None` if it is fresh.
+    #[inline]
+    pub(crate) fn cause(
+        &self,
+        key: KeyId,
+        source: AnswerSource,
+        snapshot: Snapshot,
+        verdict: Verdict,
+    ) -> Option<Cause> {
+        if !verdict.is_stale() {
+            return None;
+        }
+        match cause(
+            self.spec.first_tier(),
+            source,
+            snapshot,
+            verdict.first_missed,
+        ) {
+            Cause::ReplicaBehind => Some(self.why_replicas_missed(key, snapshot, verdict)),
+            other => Some(other),
+        }
+    }
+
+    /// Why replicas returned an old version after a newer one had committed.
+    fn why_replicas_missed(&self, key: KeyId, snapshot: Snapshot, verdict: Verdict) -> Cause {
+        let Snapshot {
+            version, read_at, ..
+        } = snapshot;
+
+        let missed = match &self.commits.truth {
+            Truth::Live(ledger) if self.spec.has_faults || ledger.order().has_discarded() => {
+                ledger.first_missed(key, version, verdict.first_missed)
+            }
+            _ => None,
+        };
+
+        // No replica prefers a write with the earlier time stamp.
+        if missed.is_some_and(|number| number < version.number()) {
+            return Cause::WrongClock;
+        }
+
+        let is_missed = |written| !self.sees(key, version, written);
+        if let Some(received) = &self.commits.received
+            && let Some(cause) = received.why_lacked(key, verdict.first_missed, read_at, is_missed)
+        {
+            return cause;
+        }
+
+        // Lost versions before the missed one have not committed, so they made no read stale.
+        let before_missed = missed.map_or(version, |number| Version::present(number - 1));
+        match self.commits.lost_writes.loss_of_next(key, before_missed) {
+            Some(Loss::Promotion) => Cause::Promotion,
+            Some(Loss::Disk | Loss::Wipe) => Cause::LostWrite,
+            // Such a read waits for a replica that is further behind than it asks for.
+            None if self.spec.policy.coupling() == Some(Coupling::Past) => Cause::PastRead,
+            None => Cause::ReplicaBehind,
+        }
+    }
+}

@@ -1,0 +1,279 @@
+//! Checks reads against the commits, and counts what happens in a namespace.
+
+use edgelag_base::{KeyId, LocationIx, NamespaceIx, Time, Version};
+use edgelag_model::cache::{Snapshot, Tier};
+use edgelag_model::case::{Case, Namespace};
+use edgelag_model::conflicts::ConflictsSpec;
+use edgelag_model::price::CostItem;
+use edgelag_model::workload::OpKind;
+
+use crate::counters::{CompletedRead, NamespaceTally, weighted};
+use crate::group::ReplicaGroup;
+use crate::group::commits::Truth;
+use crate::oracle::{AnswerSource, CommitReader, Verdict};
+use crate::requests::JudgedRead;
+use crate::trial::Trial;
+use crate::trial::value_sizes::ValueSizes;
+
+/// The measurements of one namespace. Every subsystem adds to them, and none acts on them.
+pub(crate) struct Meter<'a> {
+    spec: &'a Namespace,
+    sizes: &'a ValueSizes<'a>,
+    pub(crate) tally: NamespaceTally,
+    /// Speeds up searches in the commits, if writes were simulated before reads.
+    commit_reader: Option<CommitReader>,
+    /// Whether a read has needed a freed commit, so that its verdict may be wrong.
+    pub(crate) needs_freed: bool,
+    /// For each location, whether its edge caches have a limited capacity. Empty if none has.
+    bounded_edges: Vec<bool>,
+    /// Whether to count the bytes of responses, because egress has a price.
+    counts_answer_bytes: bool,
+}
+
+impl<'a> Meter<'a> {
+    pub(crate) fn new(trial: &'a Trial<'a>, index: NamespaceIx) -> Meter<'a> {
+        let spec = &trial.case.namespaces[index];
+        let price = spec.price.as_ref();
+        Meter {
+            spec,
+            sizes: &trial.sizes[index],
+            tally: empty_tally(trial, index),
+            commit_reader: None,
+            needs_freed: false,
+            bounded_edges: bounded_edges(trial.case),
+            counts_answer_bytes: price.is_some_and(|price| price.charges(CostItem::Egress)),
+        }
+    }
+
+    /// Prepares for reads from the beginning of the trial, at other locations.
+    pub(crate) fn rewind(&mut self) {
+        if let Some(reader) = &mut self.commit_reader {
+            reader.restart();
+        }
+    }
+
+    /// See [`CommitReader::prefetch`].
+    #[inline]
+    pub(crate) fn prefetch(&self, key: KeyId) -> u64 {
+        self.commit_reader
+            .as_ref()
+            .map_or(0, |reader| reader.prefetch(key))
+    }
+
+    /// Counts what only the final state of the replicas reveals.
+    pub(crate) fn count_final_state(&mut self, trial: &Trial, group: &mut ReplicaGroup) {
+        group.count_lost_writes(trial, &mut self.tally);
+        self.tally.lost_writes += self.tally.outranked.hits;
+
+        if let Some(updates) = &group.commits.updates {
+            self.tally.updates_kept = updates.count_kept_updates();
+        }
+        if let Some(kept) = group.count_kept_updates(trial) {
+            self.tally.updates_kept = kept;
+        }
+    }
+
+    pub(crate) fn into_tally(mut self) -> NamespaceTally {
+        self.tally.finish();
+        self.tally
+    }
+
+    /// Judges a read of `key` that began at `invoked` and returns a version at `at`.
+    #[inline(always)]
+    pub(crate) fn verdict(
+        &mut self,
+        group: &ReplicaGroup,
+        key: KeyId,
+        version: Version,
+        invoked: Time,
+        at: Time,
+    ) -> Verdict {
+        match &group.commits.truth {
+            Truth::Live(ledger) => {
+                self.needs_freed |= ledger.needs_freed(key, version, invoked);
+                ledger.judge(key, version, invoked, at)
+            }
+            Truth::Merged(ledger) => {
+                ledger.judge(key, group.replicas.included(version), invoked, at)
+            }
+            Truth::Past(history) => self
+                .commit_reader
+                .get_or_insert_with(|| CommitReader::new(history.clone()))
+                .judge(key, version, invoked, at),
+        }
+    }
+
+    /// Judges a read of `key`, or the read of an update, and counts it.
+    #[inline]
+    pub(crate) fn count_read(
+        &mut self,
+        group: &ReplicaGroup,
+        location: LocationIx,
+        key: KeyId,
+        read: &JudgedRead,
+    ) -> Verdict {
+        let verdict = self.verdict(group, key, read.snapshot.version, read.invoked, read.at);
+
+        if read.measured {
+            self.count_answer(group, key, read);
+            // Behind local caches, the edge caches count their own requests.
+            if self.spec.local.is_none() {
+                let is_hit = matches!(read.source, AnswerSource::Hit | AnswerSource::Revalidating);
+                self.count_bounded_edge_lookup(location, key, is_hit, read.weight);
+            } else if read.source == AnswerSource::Fetched {
+                self.tally.local_fetches += read.weight;
+            }
+        }
+
+        let completed = CompletedRead {
+            kind: read.kind,
+            invoked: read.invoked,
+            began: read.since,
+            verdict,
+            first_tier: self.spec.first_rules().map(|_| read.source),
+            cause: group.cause(key, read.source, read.snapshot, verdict),
+            latency: (read.kind == OpKind::Read).then(|| read.at.since(read.since)),
+            measured: read.measured,
+            weight: read.weight,
+        };
+        self.tally.count_read(location, &completed);
+        verdict
+    }
+
+    /// Counts what a measured read has returned: its siblings, its bytes, or "not found".
+    #[inline(always)]
+    fn count_answer(&mut self, group: &ReplicaGroup, key: KeyId, read: &JudgedRead) {
+        if matches!(group.commits.truth, Truth::Merged(_))
+            && matches!(self.spec.conflicts, ConflictsSpec::Siblings)
+        {
+            let siblings = group.replicas.siblings(read.snapshot.version);
+            self.tally.count_siblings(read.kind, siblings, read.weight);
+        }
+
+        self.tally.answered_bytes += weighted(self.bytes_answered(key, read.snapshot), read.weight);
+
+        if read.kind == OpKind::Read && read.snapshot.version.is_absent() {
+            self.tally.not_found += read.weight;
+        }
+    }
+
+    /// Counts a hit or a miss of a location's edge caches, if their capacity is limited.
+    #[inline(always)]
+    pub(crate) fn count_bounded_edge_lookup(
+        &mut self,
+        location: LocationIx,
+        key: KeyId,
+        is_hit: bool,
+        weight: u64,
+    ) {
+        if self.bounded_edges.get(location.index()) != Some(&true) {
+            return;
+        }
+
+        let bytes = self.sizes.get(key).as_u64();
+        self.tally
+            .bounded_cache(Tier::Edge as usize, location)
+            .count(bytes, is_hit, weight);
+    }
+
+    /// The size of an answer to a client; 0 if it contains no value, or if the bytes of answers are
+    /// not counted.
+    #[inline]
+    fn bytes_answered(&self, key: KeyId, snapshot: Snapshot) -> u64 {
+        if self.counts_answer_bytes && !snapshot.version.is_absent() {
+            self.sizes.get(key).as_u64()
+        } else {
+            0
+        }
+    }
+
+    /// Counts a read that is sent to the replicas, and at a location if it is measured.
+    #[inline]
+    pub(crate) fn count_origin_request(
+        &mut self,
+        measured_at: Option<LocationIx>,
+        now: Time,
+        weight: u64,
+    ) {
+        self.tally.count_origin_request(now, weight);
+        if let Some(location) = measured_at {
+            self.tally
+                .count_measured_origin_request(location, now, weight);
+        }
+    }
+
+    /// Counts the replicas' response to a measured read of a location. Failures and "not found" have
+    /// no bytes.
+    pub(crate) fn count_origin_response(
+        &mut self,
+        location: LocationIx,
+        key: KeyId,
+        answer: Snapshot,
+        is_from_leader: bool,
+        weight: u64,
+    ) {
+        let routing = &mut self.tally.location(location).routing;
+        routing.at_primary.count_times(is_from_leader, weight);
+
+        if answer.failure.is_some() || answer.version.is_absent() {
+            return;
+        }
+
+        let bytes = self.sizes.get(key).as_u64();
+        self.tally.location(location).origin_bytes += weighted(bytes, weight);
+        if let Some(price) = &self.spec.price {
+            self.tally.further_units.origin_requests +=
+                weighted(price.further_units(CostItem::OriginRequests, bytes), weight);
+        }
+    }
+
+    /// Counts the size of a billed write or delete.
+    pub(crate) fn count_written_value(&mut self, key: KeyId, is_delete: bool, weight: u64) {
+        let Some(price) = &self.spec.price else {
+            return;
+        };
+
+        let bytes = self.sizes.get(key).as_u64();
+        if is_delete {
+            self.tally.further_units.deletes +=
+                weighted(price.further_units(CostItem::Deletes, bytes), weight);
+        } else {
+            self.tally.further_units.writes +=
+                weighted(price.further_units(CostItem::Writes, bytes), weight);
+            self.tally.written_bytes += weighted(bytes, weight);
+        }
+    }
+}
+
+/// For each location, whether its edge caches have a limited capacity. Empty if none has.
+fn bounded_edges(case: &Case) -> Vec<bool> {
+    if !case.limits_caches() {
+        return Vec::new();
+    }
+
+    (0..case.locations.len())
+        .map(LocationIx::from_position)
+        .map(|location| case.limited_edge(location).is_some())
+        .collect()
+}
+
+/// A tally with room for every location that has clients or observers of the namespace.
+fn empty_tally(trial: &Trial, index: NamespaceIx) -> NamespaceTally {
+    let case = trial.case;
+    let spec = &case.namespaces[index];
+    let measured_locations = case
+        .clients(index)
+        .flat_map(|population| &population.at)
+        .chain(&spec.visibility.from)
+        .chain(&spec.visibility.readers)
+        .copied();
+
+    let mut tally = NamespaceTally::new(case.locations.len(), measured_locations, case.horizon);
+    if spec.has_faults {
+        tally.enable_fine_timeline();
+    }
+    if let Some(times) = &trial.phase_times {
+        tally.enable_phases(times);
+    }
+    tally
+}

@@ -1,0 +1,153 @@
+//! What caches and replicas may know about the operations that they serve.
+
+use edgelag_base::{Span, Time, Version};
+use edgelag_model::case::TokenScope;
+use edgelag_model::workload::OpKind;
+
+use crate::effect::ReplicaRead;
+use crate::event::{OpId, Requester};
+use crate::id_slab::IdSlab;
+use crate::oracle::ClientId;
+use crate::request_record::{RequestRecords, WriteTags};
+use crate::requests::Operation;
+use crate::session::tokens::{Required, TokenRequirement};
+use crate::session::users::Users;
+use crate::trial::Trial;
+
+/// A read-only view of the clients' operations in progress.
+#[derive(Clone, Copy)]
+pub(crate) struct Operations<'w> {
+    pub(crate) trial: &'w Trial<'w>,
+    pub(crate) in_flight: &'w IdSlab<OpId, Operation>,
+    pub(crate) requests: &'w RequestRecords,
+    /// `None` if no client has a session.
+    pub(crate) users: Option<&'w Users>,
+}
+
+impl<'w> Operations<'w> {
+    #[inline]
+    pub(crate) fn get(&self, id: OpId) -> &'w Operation {
+        &self.in_flight[id]
+    }
+
+    /// How many operations an operation stands for in a sampled trial, possibly none.
+    ///
+    /// An operation keeps one weight from its first attempt to its end. Anything else, such as a
+    /// fetch, a commit or an eviction, has the weight of its key at the time it is counted.
+    #[inline]
+    pub(crate) fn weight(&self, operation: &Operation) -> u64 {
+        // Most trials have no weights, and the record is rarely in the CPU cache.
+        if self.trial.sample.is_none() && self.trial.weight_without_sample == 1 {
+            return 1;
+        }
+
+        let began = self.requests.latency_start(operation);
+        self.trial.weight(operation.namespace, operation.key, began) * self.thinning(operation)
+    }
+
+    /// How many reads of its own key an operation stands for.
+    #[inline]
+    pub(crate) fn thinning(&self, operation: &Operation) -> u64 {
+        self.requests
+            .of(operation)
+            .map_or(1, |record| record.thinning)
+    }
+
+    /// A client's read that bypasses all caches.
+    #[inline]
+    pub(crate) fn replica_read(&self, id: OpId) -> ReplicaRead {
+        let read = self.get(id);
+        ReplicaRead {
+            requester: Requester::Read(id),
+            request: read.request().thinned(self.thinning(read)),
+            measured_at: read.client.measured.then_some(read.location),
+            on_behalf_of: Some(id),
+            to_leader: false,
+        }
+    }
+
+    /// The cache TTL that a read sets for the value it fetches. An update's TTL is for its put.
+    #[inline]
+    pub(crate) fn fetch_ttl(&self, read: &Operation) -> Option<Span> {
+        let record = self.requests.of(read)?;
+        if read.client.kind == OpKind::Read && record.rpc(read.rng_stream).sets_ttls {
+            record.ttls.cache
+        } else {
+            None
+        }
+    }
+
+    /// `None` if the write has no record.
+    pub(crate) fn write_tags(&self, write: &Operation) -> Option<WriteTags> {
+        let record = self.requests.of(write)?;
+        Some(WriteTags {
+            population: write.client.population,
+            ttls: record.ttls,
+            history: record.rpc(write.rng_stream).history,
+            change: record.change,
+        })
+    }
+
+    /// The version that a read of a flow names, if it does.
+    #[inline]
+    pub(crate) fn named_version(&self, read: &Operation) -> Option<Version> {
+        self.requests.of(read)?.step?.named_version
+    }
+
+    /// Whether the user of a read is within `primary_after_write` of a write.
+    #[inline]
+    pub(crate) fn follows_recent_write(&self, read: &Operation, now: Time) -> bool {
+        match (self.users, self.user(read)) {
+            (Some(users), Some(user)) => users.reads_from_primary(user, now),
+            _ => false,
+        }
+    }
+
+    #[inline]
+    pub(crate) fn has_token(&self, operation: &Operation) -> bool {
+        self.users.is_some()
+            && self.trial.case.populations[operation.client.population]
+                .token
+                .is_some()
+    }
+
+    /// The oldest version that a read's session token allows. `None` if its user has no token, or
+    /// has not read or written the key before.
+    #[inline]
+    pub(crate) fn required_version(&self, read: &Operation) -> Option<Version> {
+        if !self.has_token(read) {
+            return None;
+        }
+
+        let seen = self.users?.seen(self.user(read)?, read.key)?;
+        // Whoever has the value knows when it expires.
+        Some(Version::present(seen.number()))
+    }
+
+    /// What a read's session token requires of a replica, which may follow a log.
+    pub(crate) fn token_requirement(
+        &self,
+        read: &Operation,
+        has_log: bool,
+    ) -> Option<TokenRequirement> {
+        let population = read.client.population;
+        let token = self.trial.case.populations[population].token?;
+
+        let required = if has_log && token.covers == TokenScope::Log {
+            Required::Position(self.users?.position(self.user(read)?))
+        } else {
+            Required::Version(self.required_version(read)?)
+        };
+        Some(TokenRequirement {
+            required,
+            population,
+            when_behind: token.when_behind,
+            tried: 0,
+        })
+    }
+
+    #[inline]
+    fn user(&self, operation: &Operation) -> Option<ClientId> {
+        self.requests.of(operation)?.user
+    }
+}

@@ -1,0 +1,122 @@
+//! The state of one exchange with the replicas.
+
+use edgelag_base::{LocationIx, NamespaceIx, RngStream, Time, Version};
+use edgelag_model::cache::Snapshot;
+use edgelag_model::replication::{Exchange, ExchangeKind, Route};
+
+use crate::event::{OpId, Requester};
+use crate::event_queue::Priority;
+use crate::group::terms::Term;
+use crate::hold::Holds;
+use crate::message::Subject;
+use crate::priority;
+use crate::request_record::WriteTags;
+use crate::requests::{NewValue, Request};
+use crate::session::tokens::TokenRequirement;
+
+/// An exchange in progress.
+#[derive(Debug)]
+pub(crate) struct RunningExchange {
+    /// The state that the replication policy keeps.
+    pub(super) exchange: Exchange,
+    pub(super) namespace: NamespaceIx,
+    /// The location of the requester.
+    pub(super) from: LocationIx,
+    /// Its ID is no longer valid once the exchange `is_answered`.
+    pub(super) requester: Requester,
+    /// The number of earlier requests. Responses that arrive at the same instant come in this order.
+    pub(super) rank: u32,
+    pub(super) rng_stream: RngStream,
+    /// See [`Request::thinning`].
+    pub(super) thinning: u32,
+    pub(super) holds: Holds,
+    /// Whether the coordinator has accepted the request. Forwarded requests are not checked again.
+    pub(super) is_accepted: bool,
+    /// The response, once the coordinator has sent one.
+    pub(super) response: Option<Snapshot>,
+    /// Whether the requester has received a response or has timed out.
+    pub(super) is_answered: bool,
+
+    /// The term in which the coordinator began a write.
+    pub(super) term: Term,
+    /// What a client writes. A change from another namespace already has its version instead.
+    pub(super) value: Option<NewValue>,
+    pub(super) tags: Option<Box<WriteTags>>,
+
+    /// The location that counts a read; `None` for writes and unmeasured reads.
+    pub(super) measured_at: Option<LocationIx>,
+    /// When it first had to wait for a replica to catch up.
+    pub(super) waiting_since: Option<Time>,
+    /// The operation whose session token the exchange carries, as long as it waits for the result.
+    pub(super) token_holder: Option<OpId>,
+    pub(super) token_requirement: Option<TokenRequirement>,
+}
+
+impl RunningExchange {
+    /// A request before it reaches the coordinator of its route.
+    #[inline]
+    pub(super) fn new(
+        requester: Requester,
+        request: Request,
+        route: Route,
+        rank: u32,
+    ) -> RunningExchange {
+        RunningExchange {
+            exchange: route.exchange(),
+            namespace: request.namespace,
+            from: request.from,
+            requester,
+            rank,
+            rng_stream: request.rng_stream,
+            thinning: request.thinning,
+            holds: Holds::default(),
+            is_accepted: false,
+            response: None,
+            is_answered: false,
+            term: Term::default(),
+            value: None,
+            tags: None,
+            measured_at: None,
+            waiting_since: None,
+            token_holder: None,
+            token_requirement: None,
+        }
+    }
+
+    /// The request that started this exchange.
+    #[inline]
+    pub(super) fn request(&self) -> Request {
+        Request::new(
+            self.namespace,
+            self.from,
+            self.exchange.key,
+            self.rng_stream,
+        )
+        .thinned(self.thinning.into())
+    }
+
+    /// The key of the exchange and the request that it belongs to, for traces.
+    pub(super) fn subject(&self) -> Subject {
+        Subject::new(self.namespace, self.exchange.key, self.rng_stream)
+    }
+
+    /// The priority of its events.
+    #[inline]
+    pub(super) fn priority(&self) -> Priority {
+        match self.exchange.kind {
+            ExchangeKind::Read => priority::READ_ANSWER,
+            ExchangeKind::Write => priority::WRITE,
+        }
+    }
+
+    /// Whether a write deletes its key.
+    pub(super) fn deletes(&self) -> bool {
+        self.value
+            .map_or(self.exchange.version.is_absent(), |value| value.absent)
+    }
+
+    /// The version that an update has read.
+    pub(super) fn base(&self) -> Option<Version> {
+        self.value?.base
+    }
+}

@@ -1,0 +1,35 @@
+//! The sizes of a namespace's values.
+
+use edgelag_base::{Bytes, KeyId, RngStream};
+use edgelag_model::case::Namespace;
+
+/// How many of the first keys, which are read most, have their sizes drawn in advance.
+const PRECOMPUTED: usize = 1024;
+
+pub(crate) struct ValueSizes<'a> {
+    namespace: &'a Namespace,
+    stream: RngStream,
+    first: Vec<Bytes>,
+}
+
+impl<'a> ValueSizes<'a> {
+    pub(super) fn new(namespace: &'a Namespace, stream: RngStream) -> ValueSizes<'a> {
+        let first = (0..namespace.catalogue.count().min(PRECOMPUTED))
+            .map(KeyId::from_position)
+            .map(|key| namespace.catalogue.size(key, stream))
+            .collect();
+        ValueSizes {
+            namespace,
+            stream,
+            first,
+        }
+    }
+
+    #[inline]
+    pub(crate) fn get(&self, key: KeyId) -> Bytes {
+        match self.first.get(key.index()) {
+            Some(&size) => size,
+            None => self.namespace.catalogue.size(key, self.stream),
+        }
+    }
+}

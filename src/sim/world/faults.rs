@@ -1,0 +1,123 @@
+//! Routes faults. They concern several subsystems, each of which reacts in turn.
+
+use edgelag_base::{LocationIx, NamespaceIx};
+use edgelag_model::cache::Tier;
+use edgelag_model::faults::FaultEffect;
+
+use super::World;
+use crate::event::{FaultPhase, MembershipChange, Waiter};
+use crate::server::station::{CacheJob, Job};
+use crate::trace::StepKind;
+
+impl World<'_> {
+    /// Routes the beginning, the detection or the end of the occurrence with this index.
+    pub(super) fn change_fault(&mut self, index: u32, phase: FaultPhase) {
+        let case = self.context.trial.case;
+        let Some(faults) = &mut self.context.faults else {
+            return;
+        };
+        let occurrence = faults.occurrences[index as usize];
+        let fault = &case.faults[usize::from(occurrence.fault)];
+        faults.change(index, fault, phase);
+
+        if let FaultEffect::Site {
+            at, caches_only, ..
+        } = &fault.effect
+            && phase == FaultPhase::Begins
+        {
+            for &location in at {
+                self.crash_caches(location, *caches_only);
+                self.crash_servers(location, *caches_only);
+            }
+        }
+        for namespace in case.namespace_indices() {
+            self.replicas(namespace)
+                .apply_fault(&fault.effect, occurrence.from, phase);
+            self.route_effects();
+        }
+        if phase == FaultPhase::Ends {
+            self.context.schedule_reconnection(occurrence);
+        }
+
+        for namespace in case.namespace_indices() {
+            if fault.effect.can_fail_operations_of(namespace) {
+                self.observe(|observers, view| observers.faults_change(view, namespace));
+            }
+        }
+        self.adapt_to_faults();
+    }
+
+    /// With `caches_only`, replicas stay up, and so do the clients of namespaces without edge caches.
+    fn crash_caches(&mut self, location: LocationIx, caches_only: bool) {
+        for namespace in self.context.trial.case.namespace_indices() {
+            let is_closed = !caches_only || self.groups[namespace].spec.edge.is_some();
+            let tiers: &[Tier] = if is_closed {
+                &Tier::ALL
+            } else {
+                &[Tier::Upper]
+            };
+
+            self.caches(namespace).crash(location, tiers);
+            if is_closed {
+                self.replicas(namespace).fail_waiting(location);
+                self.context
+                    .note_for_all_keys(namespace, StepKind::Emptied { at: location });
+            }
+            self.route_effects();
+            self.observe(|observers, view| {
+                observers.site_goes_down(view, namespace, location, tiers)
+            });
+        }
+    }
+
+    fn crash_servers(&mut self, location: LocationIx, caches_only: bool) {
+        let mut aborted = self
+            .stations
+            .abort_jobs(location, self.context.now(), caches_only);
+
+        // The order decides who may still retry within a budget, so it must not depend on the execution.
+        let operations = self.clients.operations(self.context.trial);
+        aborted.sort_by_key(|job| match job {
+            Job::Cache(_, CacheJob::Hit(Waiter::Read(op), ..)) => {
+                Some(operations.get(*op).rng_stream.bits())
+            }
+            _ => None,
+        });
+
+        for job in aborted {
+            match job {
+                Job::Cache(namespace, job) => self.caches(namespace).abort_job(job),
+                Job::Replica(namespace, job) => self.replicas(namespace).abort_job(job),
+            }
+        }
+        self.route_effects();
+        self.stations.serve_waiting(&mut self.context, location);
+    }
+
+    pub(super) fn change_membership(&mut self, namespace: NamespaceIx, change: MembershipChange) {
+        self.replicas(namespace).apply_membership_change(change);
+        self.route_effects();
+
+        self.observe(|observers, view| observers.faults_change(view, namespace));
+        self.adapt_to_faults();
+    }
+
+    /// Connections transmit again after the link fault with this index.
+    pub(super) fn resume_connections(&mut self, fault: u16) {
+        let case = self.context.trial.case;
+        if let FaultEffect::Link { ends, .. } = &case.faults[usize::from(fault)].effect {
+            for namespace in case.namespace_indices() {
+                self.replicas(namespace).resume_connections(ends);
+            }
+        }
+        self.adapt_to_faults();
+    }
+
+    /// Updates what depends on the state of faults and replicas, after an event has changed it.
+    fn adapt_to_faults(&mut self) {
+        for namespace in self.context.trial.case.namespace_indices() {
+            self.replicas(namespace).update_log();
+        }
+        self.clients().review_all_hot_reads();
+    }
+}

@@ -1,0 +1,83 @@
+//! The end of a trial: collects its measurements.
+
+use super::World;
+use crate::counters::Observations;
+use crate::faults::Faults;
+use crate::meter::Meter;
+use crate::session::history::History;
+use crate::session::violations::count_session_violations;
+use crate::trial::OnProgress;
+use crate::trial_error::TrialError;
+
+impl World<'_> {
+    /// Runs the trial and returns its measurements, or `None` if a freed version was needed after all.
+    pub(crate) fn run_to_end(
+        mut self,
+        on_progress: &OnProgress,
+    ) -> Result<Option<Observations>, TrialError> {
+        self.run(on_progress)?;
+        Ok((!self.has_given_up()).then(|| self.finish()))
+    }
+
+    /// Returns all measurements of the trial.
+    pub(crate) fn finish(mut self) -> Observations {
+        let history = self.take_history();
+        self.finish_with(&history)
+    }
+
+    /// Returns the recorded operations, if any.
+    pub(crate) fn take_history(&mut self) -> History {
+        let mut history = match self.clients.recorder.take() {
+            Some(recorder) => recorder.into_history(self.context.trial),
+            None => History::default(),
+        };
+        history.unordered = self
+            .groups
+            .iter()
+            .filter(|group| group.spec.conflicts.merges())
+            .map(|group| group.index)
+            .collect();
+        history.orders = self
+            .groups
+            .iter()
+            .map(|group| group.commits.write_order().cloned().unwrap_or_default())
+            .collect();
+        let flows = &mut self.clients.flows;
+        if let Some(log) = flows.log.take() {
+            history.broken_flows =
+                log.into_broken_flows(self.context.trial, &flows.changes, &history.records);
+        }
+        history
+    }
+
+    /// Returns all measurements; `history` is the result of [`World::take_history`].
+    pub(crate) fn finish_with(mut self, history: &History) -> Observations {
+        assert!(self.clients.is_idle());
+        assert!(self.caches.is_idle());
+        assert!(!self.exchanges.has_waiting_requester());
+
+        let trial = self.context.trial;
+        count_session_violations(trial, &mut self.groups, &mut self.meters, history);
+        for (meter, group) in self.meters.iter_mut().zip(&mut self.groups) {
+            meter.count_final_state(trial, group);
+        }
+        self.caches.count_contents(trial, &mut self.meters);
+
+        let mut observations = Observations {
+            fingerprint: self.context.fingerprint,
+            events: self.context.events,
+            faults: self
+                .context
+                .faults
+                .as_deref()
+                .map_or_else(Vec::new, Faults::periods),
+            namespaces: self.meters.into_iter().map(Meter::into_tally).collect(),
+            flows: self.clients.flows.tallies,
+            sites: self.stations.into_tallies(),
+        };
+        if let Some(observers) = self.observers {
+            observers.report(trial, &mut observations);
+        }
+        observations
+    }
+}

@@ -1,0 +1,265 @@
+//! Hands each event and effect to its subsystems.
+
+use edgelag_base::NamespaceIx;
+use edgelag_model::cache::Snapshot;
+
+use super::World;
+use crate::cache::CacheHandler;
+use crate::change_streams::{Change, stream_of_change};
+use crate::client::ClientHandler;
+use crate::effect::{Commit, Effect};
+use crate::event::{Event, Requester};
+use crate::flow::judging::FlowChecker;
+use crate::observer::{Observers, View};
+use crate::oracle::AnswerSource;
+use crate::replica::ReplicaHandler;
+use crate::request_record::WriteTags;
+use crate::requests::StartedWrite;
+use crate::server::station::Job;
+use crate::session::history::Record;
+use crate::trace::{RequestTrace, StepKind};
+
+/// What each subsystem may touch.
+impl<'a> World<'a> {
+    #[inline(always)]
+    pub(crate) fn clients(&mut self) -> ClientHandler<'_, 'a> {
+        ClientHandler {
+            clients: &mut self.clients,
+            context: &mut self.context,
+            stations: &mut self.stations,
+            meters: &mut self.meters,
+            effects: &mut self.effects,
+            groups: &self.groups,
+            caches: &self.caches,
+        }
+    }
+
+    #[inline(always)]
+    pub(crate) fn caches(&mut self, namespace: NamespaceIx) -> CacheHandler<'_, 'a> {
+        CacheHandler {
+            operations: self.clients.operations(self.context.trial),
+            tiers: &mut self.caches.tiers[namespace],
+            shared: &mut self.caches.shared,
+            context: &mut self.context,
+            stations: &mut self.stations,
+            meter: &mut self.meters[namespace],
+            effects: &mut self.effects,
+            group: &self.groups[namespace],
+        }
+    }
+
+    #[inline(always)]
+    pub(super) fn replicas(&mut self, namespace: NamespaceIx) -> ReplicaHandler<'_, 'a> {
+        ReplicaHandler {
+            operations: self.clients.operations(self.context.trial),
+            group: &mut self.groups[namespace],
+            exchanges: &mut self.exchanges,
+            context: &mut self.context,
+            stations: &mut self.stations,
+            meter: &mut self.meters[namespace],
+            effects: &mut self.effects,
+        }
+    }
+
+    /// Lets the observers, if there are any, look at the trial.
+    #[inline]
+    pub(crate) fn observe(&mut self, notify: impl FnOnce(&mut Observers, &View)) {
+        let Some(observers) = &mut self.observers else {
+            return;
+        };
+
+        let view = View {
+            context: &self.context,
+            groups: &self.groups,
+            tiers: &self.caches.tiers,
+            flows: FlowChecker {
+                case: self.context.trial.case,
+                groups: &self.groups,
+                changes: &self.clients.flows.changes,
+            },
+        };
+        notify(observers, &view);
+        observers.flush(&mut self.context);
+    }
+}
+
+impl World<'_> {
+    #[inline(always)]
+    pub(super) fn route_event(&mut self, event: Event) {
+        match event {
+            Event::Client(event) => self.clients().handle(event),
+            Event::Cache(namespace, event) => self.caches(namespace).handle(event),
+            Event::Exchange(event) => {
+                let namespace = self.exchanges.namespace_of(event.exchange());
+                self.replicas(namespace).handle(event);
+            }
+            Event::Observer(event) => {
+                self.observe(|observers, view| observers.handle_event(view, event))
+            }
+            Event::ComputedRead(id) => self.exchanges.computed.deliver(id, &mut self.effects),
+            Event::ReplayDue(namespace, replica) => {
+                self.replicas(namespace).replay_due_writes(replica)
+            }
+            Event::ChangeDue(id) => {
+                let Change { request, version } = self.change_streams.get(id);
+                self.replicas(request.namespace)
+                    .write_change(id, request, version);
+            }
+            Event::ServiceDone(location, id) => {
+                match self.stations.end_service(&mut self.context, location, id) {
+                    Some(Job::Cache(namespace, job)) => self.caches(namespace).finish_job(job),
+                    Some(Job::Replica(namespace, job)) => self.replicas(namespace).finish_job(job),
+                    None => {}
+                }
+            }
+            Event::Membership(namespace, change) => self.change_membership(namespace, change),
+            Event::Fault { occurrence, phase } => self.change_fault(occurrence, phase),
+            Event::ConnectionsResume { fault } => self.resume_connections(fault),
+        }
+    }
+
+    /// Routes effects until none are left. Whoever calls a subsystem must call this afterward.
+    pub(crate) fn route_effects(&mut self) {
+        while let Some(effect) = self.effects.pop() {
+            match effect {
+                Effect::ReadCache(op) => self.caches(self.clients.namespace_of(op)).read(op),
+                Effect::ReadReplicas(read) => self.replicas(read.request.namespace).read(read),
+                Effect::Write(op) => self.replicas(self.clients.namespace_of(op)).write(op),
+
+                Effect::FromReplicas(requester, result) => self.route_result(requester, result),
+                Effect::AttachPosition(op, position) => {
+                    self.clients().attach_position(op, position)
+                }
+                Effect::Respond(op, snapshot, source) => {
+                    self.clients().respond(op, snapshot, source)
+                }
+
+                Effect::ServeHit(cache, waiter, snapshot, source) => self
+                    .caches(cache.namespace)
+                    .serve_hit(cache, waiter, snapshot, source),
+                Effect::Relay(cache, front, snapshot) => {
+                    self.caches(cache.namespace).relay(cache, front, snapshot)
+                }
+                Effect::RequestKey(flow, nth) => self.clients().request_key(flow, nth),
+
+                Effect::Evicted(cache, key) => self.caches(cache.namespace).evict(cache, key),
+                Effect::EntryChanged(cache, key) => {
+                    self.clients().entry_changed(cache, key);
+                    self.observe(|observers, view| observers.entry_changed(view, cache, key));
+                }
+                Effect::Issued(namespace, write, tags) => {
+                    self.route_issued(namespace, write, tags.as_deref())
+                }
+                Effect::Applied(namespace, applied) => {
+                    self.observe(|observers, view| observers.applied(view, namespace, &applied))
+                }
+                Effect::Committed(commit) => self.route_commit(&commit),
+                Effect::FlowMissed(miss) => {
+                    self.observe(|observers, view| observers.flow_missed(view, &miss))
+                }
+                Effect::FetchEnded(id, result) => {
+                    self.observe(|observers, view| observers.fetched(view, id, result))
+                }
+                Effect::CoordinatorsChanged(namespace) => {
+                    self.observe(|observers, view| observers.coordinators_change(view, namespace))
+                }
+                Effect::LogFollowed(namespace, replica) => {
+                    self.observe(|observers, view| observers.log_followed(view, namespace, replica))
+                }
+            }
+        }
+    }
+
+    #[inline]
+    fn route_result(&mut self, requester: Requester, result: Snapshot) {
+        match requester {
+            Requester::Read(op) => self.clients().respond(op, result, AnswerSource::Fetched),
+            Requester::Write(op) => self
+                .caches(self.clients.namespace_of(op))
+                .acknowledge(op, result),
+            Requester::Fetch(id) => self
+                .caches(self.caches.namespace_of(id))
+                .receive(id, result),
+            Requester::Change(id) => self.change_streams.end(&mut self.context, id, result),
+        }
+    }
+
+    fn route_issued(
+        &mut self,
+        namespace: NamespaceIx,
+        write: StartedWrite,
+        tags: Option<&WriteTags>,
+    ) {
+        self.observe(|observers, view| observers.follow(view, namespace, write));
+
+        let Some(tags) = tags else {
+            return;
+        };
+        self.clients().record_issued(&write, tags);
+        if let Some(ttl) = tags.ttls.cache {
+            self.caches.tiers[namespace].set_ttl(write.key, write.version, ttl);
+        }
+    }
+
+    fn route_commit(&mut self, commit: &Commit) {
+        self.caches(commit.namespace).send_purges(commit.write);
+        let record = self.clients().record_commit(commit);
+
+        // A change was announced when it committed in its source.
+        if self.groups[commit.namespace].spec.change_stream.is_none() {
+            self.observe(|observers, view| observers.committed(view, commit));
+            self.announce(commit, record);
+        }
+        self.change_streams
+            .send(&mut self.context, &self.groups, commit);
+    }
+
+    /// Tells all namespaces that will receive a write, directly or not, that it has committed.
+    fn announce(&mut self, commit: &Commit, record: Option<Record>) {
+        let Commit {
+            namespace,
+            write,
+            version,
+            from,
+            ..
+        } = *commit;
+        let key = write.key;
+
+        for (to, _) in self.context.trial.case.receivers_of_changes(namespace) {
+            let [source, receiver] = self
+                .groups
+                .get_disjoint_mut([namespace.index(), to.index()])
+                .expect("no namespace is its own source");
+            receiver.expect_change(source, key, version, write.at);
+
+            let mut change = Commit {
+                namespace: to,
+                ..*commit
+            };
+            let started = StartedWrite {
+                key,
+                version,
+                stream: write.rng_stream,
+                from,
+                began: write.at,
+            };
+            self.observe(|observers, view| {
+                observers.follow(view, to, started);
+                observers.committed(view, &change);
+            });
+            if let Some(recorder) = &mut self.clients.recorder
+                && let Some(record) = record
+            {
+                recorder.announced(record, to, write.at);
+            }
+
+            change.write.rng_stream = stream_of_change(&self.groups[to], write.rng_stream);
+            self.context.note(to, key, || StepKind::Issued {
+                trace_id: RequestTrace::of(change.write.rng_stream),
+                at: write.coordinator,
+                version,
+            });
+            self.announce(&change, record);
+        }
+    }
+}
