@@ -91,13 +91,7 @@ impl ChangeStreams {
                 due = last.due;
             }
 
-            let request = Request {
-                namespace: to,
-                from: write.coordinator,
-                key: write.key,
-                rng_stream,
-                thinning: 1,
-            };
+            let request = Request::new(to, write.coordinator, write.key, rng_stream);
             let change = self.waiting.insert(Change { request, version });
             context.at(due, priority::WRITE_BEGINS, Event::ChangeDue(change));
         }

@@ -105,6 +105,14 @@ impl<'a> Context<'a> {
         }
     }
 
+    /// Like [`Context::note`], for a step of a request that may be a probe.
+    #[inline]
+    pub(crate) fn note_request(&mut self, subject: Subject, what: impl FnOnce() -> StepKind) {
+        if !subject.is_probe {
+            self.note(subject.namespace, subject.key, what);
+        }
+    }
+
     /// Records a step that concerns all keys of a namespace, if one of them is traced.
     pub(crate) fn note_for_all_keys(&mut self, namespace: NamespaceIx, what: StepKind) {
         if let Some(tracer) = &mut self.tracer
@@ -131,7 +139,7 @@ impl<'a> Context<'a> {
             && let Some(delay) = delay
         {
             let arrives = Some(self.now() + delay);
-            self.note(subject.namespace, subject.key, || StepKind::Sent {
+            self.note_request(subject, || StepKind::Sent {
                 trace_id: subject.trace_id(),
                 from,
                 to,
@@ -144,7 +152,7 @@ impl<'a> Context<'a> {
     /// Records that a fault drops a message.
     #[cold]
     pub(crate) fn note_lost(&mut self, subject: Subject, Endpoints { from, to }: Endpoints) {
-        self.note(subject.namespace, subject.key, || StepKind::Lost {
+        self.note_request(subject, || StepKind::Lost {
             trace_id: subject.trace_id(),
             from,
             to,

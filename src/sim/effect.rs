@@ -3,7 +3,7 @@
 //! A subsystem changes only its own state. For everything else it emits an effect, which the world
 //! routes at the same simulated instant, once the subsystem has returned.
 
-use edgelag_base::{KeyId, LocationIx, NamespaceIx, ReplicaIx, Version};
+use edgelag_base::{KeyId, LocationIx, NamespaceIx, Version};
 use edgelag_model::cache::Snapshot;
 use edgelag_model::replication::{Applied, Position};
 
@@ -11,7 +11,7 @@ use crate::event::{CacheId, FetchId, FlowId, OpId, Requester, Waiter};
 use crate::flow::judging::Miss;
 use crate::oracle::AnswerSource;
 use crate::request_record::{HistoryIx, WriteTags};
-use crate::requests::{CommittedWrite, Request, StartedWrite};
+use crate::requests::{CommittedWrite, Probe, Request, StartedWrite};
 
 /// Something for the world to route.
 #[derive(Debug)]
@@ -20,6 +20,7 @@ pub(crate) enum Effect {
     ReadCache(OpId),
     ReadReplicas(ReplicaRead),
     Write(OpId),
+    Probe(Probe),
 
     // Responses, on their way back.
     FromReplicas(Requester, Snapshot),
@@ -27,6 +28,8 @@ pub(crate) enum Effect {
     AttachPosition(OpId, Position),
     /// A location has the result of an operation.
     Respond(OpId, Snapshot, AnswerSource),
+    /// A probe has returned a version, or has failed.
+    Probed(Probe, Option<Version>),
 
     // Work that a subsystem resumes after the consequences of its earlier effects.
     /// A cache serves a hit, after sending the refresh that it triggered.
@@ -46,9 +49,6 @@ pub(crate) enum Effect {
     Applied(NamespaceIx, Applied),
     Committed(Commit),
     FlowMissed(Box<Miss>),
-    FetchEnded(FetchId, Snapshot),
-    CoordinatorsChanged(NamespaceIx),
-    LogFollowed(NamespaceIx, ReplicaIx),
 }
 
 /// A read that no cache has served.

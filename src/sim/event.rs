@@ -116,6 +116,7 @@ macro_rules! slab_indices {
 }
 slab_indices!(
     OpId,
+    ProbeId,
     ResponseId,
     ComputedReadId,
     FlowId,
@@ -131,6 +132,7 @@ pub(crate) enum Requester {
     Write(OpId),
     Fetch(FetchId),
     Change(ChangeId),
+    Probe(ProbeId),
 }
 
 /// Who waits for a response from a cache.
@@ -139,6 +141,7 @@ pub(crate) enum Waiter {
     Read(OpId),
     /// A fetch of the cache in front.
     Fetch(FetchId),
+    Probe(ProbeId),
 }
 
 /// A read that a source of hot reads has drawn.
@@ -153,6 +156,10 @@ pub(crate) struct HotReadId {
 /// The index of a job in service at a location.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct JobId(pub(crate) u32);
+
+/// The index of a probe in progress.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct ProbeId(u32);
 
 /// The index of a probed write.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -210,8 +217,6 @@ pub(crate) enum ObserverEvent {
     CheckMissed(u32),
     /// Starts the hypothetical reads of a [`Question`](crate::Question).
     AskQuestion,
-    /// The next step of an observer's read, by its index in the list of planned steps.
-    ReadStep(u32),
 }
 
 /// An event of the clients.

@@ -11,18 +11,10 @@ pub(crate) struct Subject {
     pub(crate) key: KeyId,
     /// The random stream of the request, which also identifies it.
     pub(crate) rng_stream: RngStream,
+    pub(crate) is_probe: bool,
 }
 
 impl Subject {
-    #[inline]
-    pub(crate) fn new(namespace: NamespaceIx, key: KeyId, rng_stream: RngStream) -> Subject {
-        Subject {
-            namespace,
-            key,
-            rng_stream,
-        }
-    }
-
     /// The name of the request in a trace.
     pub(crate) fn trace_id(self) -> RequestTrace {
         RequestTrace::of(self.rng_stream)

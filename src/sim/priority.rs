@@ -37,3 +37,8 @@ pub(crate) const fn rank_of_confirmation(request: u32, voter: ReplicaIx) -> Even
         part: 1 + voter.0 as u8,
     }
 }
+
+/// The priority of an event that belongs to a client, or else to a probe.
+pub(crate) const fn unless_probe(priority: Priority, is_probe: bool) -> Priority {
+    if is_probe { OBSERVER } else { priority }
+}

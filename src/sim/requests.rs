@@ -10,7 +10,7 @@ use edgelag_model::case::{CacheGroup, Namespace};
 use edgelag_model::conflicts::UpdatesSpec;
 use edgelag_model::workload::OpKind;
 
-use crate::event::{CacheId, RequestId};
+use crate::event::{CacheId, ProbedWriteId, RequestId};
 use crate::event_queue::Priority;
 use crate::oracle::{AnswerSource, Verdict};
 use crate::priority;
@@ -175,6 +175,8 @@ pub(crate) struct Request {
     pub(crate) rng_stream: RngStream,
     /// For how many reads of its key it stands; 1 unless it is a thinned read of a hot key.
     pub(crate) thinning: u32,
+    /// Whether it belongs to a [`Probe`].
+    pub(crate) is_probe: bool,
 }
 
 impl Request {
@@ -192,6 +194,7 @@ impl Request {
             key,
             rng_stream,
             thinning: 1,
+            is_probe: false,
         }
     }
 
@@ -314,4 +317,25 @@ pub(crate) struct StartedWrite {
     /// Start of the client's operation. If the client had already timed out, the time at which the
     /// coordinator started the write.
     pub(crate) began: Time,
+}
+
+/// An observer's read. It takes the same path as a client's read, but leaves no mark: it changes no
+/// cache or replica, uses no server, link or quota, and is neither counted nor traced. Its events come
+/// after all others of their instant.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Probe {
+    pub(crate) namespace: NamespaceIx,
+    pub(crate) location: LocationIx,
+    pub(crate) key: KeyId,
+    pub(crate) rng_stream: RngStream,
+    pub(crate) kind: ProbeKind,
+}
+
+/// What an observer wants to know from a probe.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum ProbeKind {
+    /// Whether a write is visible. `delay` is an index into the delays after its commit.
+    Visibility { write: ProbedWriteId, delay: u16 },
+    /// The answer to the [`Question`](crate::Question).
+    Question,
 }

@@ -183,9 +183,8 @@ pub fn ask(case: &Case, trial: u32, question: Question) -> Vec<HypotheticalRead>
     let reader_count = question.from.len();
 
     // The observers of the case have no influence on the answer.
-    let mut observers = Observers::with_question(case, question);
-    observers.flush(&mut world.context);
-    world.observers = Some(Box::new(observers));
+    world.observers = Some(Box::new(Observers::idle(case)));
+    world.observe(|observers, _| observers.ask(question));
 
     let is_waiting = |world: &World| {
         world

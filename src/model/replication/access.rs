@@ -91,11 +91,11 @@ impl ReplicaAccess<'_> {
 /// the two ranges do not overlap.
 const FIRST_TEMPORARY: u32 = 1 << 30;
 
-/// The joins that one read of an observer has computed. Only replicas that merge need them.
+/// The joins that the reads of observers have computed. Only replicas that merge need them.
 ///
 /// An observer must not add states to the shared table, because that would change the version
 /// numbers that clients see later. So a join that is not in the table gets a temporary number,
-/// which is valid only during this read.
+/// which only observers see.
 #[derive(Debug, Default)]
 pub struct ReadJoins {
     /// The states of the versions from [`FIRST_TEMPORARY`] on.
@@ -103,7 +103,7 @@ pub struct ReadJoins {
 }
 
 impl ReadJoins {
-    /// Like [`Replicas::covers`], but also for the temporary versions of this read.
+    /// Like [`Replicas::covers`], but also for temporary versions.
     pub fn covers(&self, replicas: &Replicas, held: Version, version: Version) -> bool {
         match replicas.states() {
             Some(table) => self.state(table, held).covers(self.state(table, version)),
@@ -111,7 +111,7 @@ impl ReadJoins {
         }
     }
 
-    /// Like [`Replicas::included`], but also for the temporary versions of this read.
+    /// Like [`Replicas::included`], but also for temporary versions.
     pub fn included<'a>(&'a self, replicas: &'a Replicas, version: Version) -> &'a [u32] {
         match replicas.states() {
             Some(table) => self.state(table, version).included(),

@@ -76,7 +76,7 @@ impl CacheHandler<'_, '_> {
     fn drop_waiter(&mut self, waiter: Waiter) {
         match waiter {
             Waiter::Fetch(front) => self.await_timeout(front),
-            Waiter::Read(_) => {
+            Waiter::Read(_) | Waiter::Probe(_) => {
                 let failure = Snapshot::failed(Failure::Unavailable, self.context.now());
                 self.respond(waiter, failure, AnswerSource::Fetched);
             }

@@ -39,8 +39,10 @@ impl CacheHandler<'_, '_> {
             is_abandoned: false,
         });
 
-        let joinable = is_joinable.then_some(id);
-        self.apply(cache, lookup.key, Input::FetchStarted { joinable });
+        if !lookup.is_probe {
+            let joinable = is_joinable.then_some(id);
+            self.apply(cache, lookup.key, Input::FetchStarted { joinable });
+        }
         id
     }
 
@@ -73,18 +75,21 @@ impl CacheHandler<'_, '_> {
         let from = cache.host(self.tiers.spec);
         ReplicaRead {
             requester: Requester::Fetch(id),
-            request: Request::new(cache.namespace, from, lookup.key, lookup.rng_stream),
+            request: Request {
+                is_probe: lookup.is_probe,
+                ..Request::new(cache.namespace, from, lookup.key, lookup.rng_stream)
+            },
             measured_at: lookup.is_measured.then_some(cache.location),
             on_behalf_of: None,
             to_leader: false,
         }
     }
 
-    /// Whether the cache of a fetch, or one that waits for it, has something to serve if it fails.
+    /// Whether the cache of a fetch, or one that caused it, has something to serve if it fails.
     fn has_fallback(&self, id: FetchId) -> bool {
         let fetch = &self.shared.fetches[id];
         self.fallback(fetch).is_some()
-            || matches!(fetch.waiters().next(), Some(Waiter::Fetch(front)) if self.has_fallback(front))
+            || matches!(fetch.initiator(), Some(Waiter::Fetch(front)) if self.has_fallback(front))
     }
 
     /// What the cache of a fetch serves if the fetch fails now.
@@ -112,7 +117,11 @@ impl CacheHandler<'_, '_> {
 
         self.context
             .note_sent(subject, ends, delay, Payload::ToUpper);
-        self.deliver(delay, priority::READ_REQUEST, CacheEvent::AtUpperTier(id));
+        self.deliver(
+            delay,
+            priority::unless_probe(priority::READ_REQUEST, subject.is_probe),
+            CacheEvent::AtUpperTier(id),
+        );
     }
 
     pub(super) fn reach_upper_tier(&mut self, id: FetchId) {
@@ -178,7 +187,7 @@ impl CacheHandler<'_, '_> {
         let mut sent = self
             .context
             .message_delay(subject.namespace, Leg::Response, ends, stream);
-        if snapshot.failure.is_none() {
+        if snapshot.failure.is_none() && !subject.is_probe {
             let value = SentValue::new(subject.namespace, subject.key, snapshot.version);
             sent = self.stations.add_transfer(self.context, ends, sent, value);
         }
@@ -191,16 +200,20 @@ impl CacheHandler<'_, '_> {
         self.shared.fetches[id].response = Some(snapshot);
         self.context
             .note_sent(subject, ends, delay, Payload::FromUpper(snapshot.version));
-        self.deliver(delay, priority::READ_ANSWER, CacheEvent::FromUpperTier(id));
+        self.deliver(
+            delay,
+            priority::unless_probe(priority::READ_ANSWER, subject.is_probe),
+            CacheEvent::FromUpperTier(id),
+        );
     }
 
     /// Lets a fetch time out, because the next tier will not respond.
     pub(super) fn await_timeout(&mut self, id: FetchId) {
-        let deadline =
-            self.shared.fetches[id].started + self.tiers.spec.timeout.unwrap_or_default();
+        let fetch = &self.shared.fetches[id];
+        let deadline = fetch.started + self.tiers.spec.timeout.unwrap_or_default();
         self.schedule(
             deadline,
-            priority::READ_ANSWER,
+            priority::unless_probe(priority::READ_ANSWER, fetch.lookup.is_probe),
             CacheEvent::FromUpperTier(id),
         );
     }

@@ -4,7 +4,7 @@
 //! a fetch of its own, and the cache sends these one after another.
 
 use edgelag_base::{KeyId, Time};
-use edgelag_model::cache::{Fill, Input, Snapshot, Tier};
+use edgelag_model::cache::{Change, Fill, Input, Snapshot, Tier};
 use edgelag_model::site::ServiceKind;
 
 use super::{CacheHandler, Fetch, FetchCause};
@@ -21,7 +21,8 @@ impl CacheHandler<'_, '_> {
     pub(crate) fn receive(&mut self, id: FetchId, snapshot: Snapshot) {
         let fetch = &self.shared.fetches[id];
         let cache = fetch.cache;
-        if !self.needs_server(cache) || fetch.is_abandoned || snapshot.failure.is_some() {
+        let is_stored = !fetch.is_abandoned && !fetch.lookup.is_probe && snapshot.failure.is_none();
+        if !is_stored || !self.needs_server(cache) {
             self.complete_fetch(id, snapshot);
             return;
         }
@@ -48,12 +49,29 @@ impl CacheHandler<'_, '_> {
             return;
         }
 
+        let change = if fetch.lookup.is_probe {
+            Change::default()
+        } else {
+            self.fill(id, &fetch, snapshot)
+        };
+        if snapshot.failure.is_some() {
+            self.fail_fetch(&fetch, snapshot);
+        } else if change.is_private {
+            self.pass_to_first(fetch, snapshot);
+        } else {
+            self.pass_to_all(&fetch, snapshot);
+        }
+    }
+
+    /// Hands the result of a fetch to its cache.
+    #[inline]
+    fn fill(&mut self, id: FetchId, fetch: &Fetch, snapshot: Snapshot) -> Change {
         let cache = fetch.cache;
         let key = fetch.lookup.key;
         let fill = Fill {
             fetch: Some(id),
             snapshot,
-            is_awaited: fetch.waiters().next().is_some(),
+            is_awaited: fetch.waiters().any(|waiter| !self.is_probe(waiter)),
             ttl: self
                 .tiers
                 .client_ttl(cache.tier, key, snapshot.version, fetch.lookup.ttl),
@@ -65,22 +83,11 @@ impl CacheHandler<'_, '_> {
         };
         let change = self.apply(cache, key, Input::Fetched(fill));
 
-        let seen = snapshot.failure.and_then(|_| self.fallback(&fetch));
-        self.effects
-            .emit(Effect::FetchEnded(id, seen.unwrap_or(snapshot)));
-
-        if snapshot.failure.is_some() {
-            self.fail_fetch(&fetch, snapshot);
-            return;
+        if snapshot.failure.is_none() {
+            self.count_local_refresh(fetch);
+            self.note_stored(cache, key, snapshot, Some(fetch.subject().trace_id()));
         }
-
-        self.count_local_refresh(&fetch);
-        self.note_stored(cache, key, snapshot, Some(fetch.subject().trace_id()));
-        if change.is_private {
-            self.pass_to_first(fetch, snapshot);
-        } else {
-            self.pass_to_all(&fetch, snapshot);
-        }
+        change
     }
 
     /// A miss at the current time whose result arrives at `arrives`, for a caller who knows that
@@ -127,7 +134,7 @@ impl CacheHandler<'_, '_> {
 
         let subject = fetch.subject();
         self.context
-            .note(subject.namespace, subject.key, || StepKind::StaleIfError {
+            .note_request(subject, || StepKind::StaleIfError {
                 trace_id: subject.trace_id(),
                 tier: fetch.cache.tier,
             });
@@ -150,29 +157,31 @@ impl CacheHandler<'_, '_> {
         let mut queued = std::mem::take(&mut fetch.queued);
         queued.extend(&fetch.joined);
 
-        if let Some(first) = fetch.initiator().or_else(|| queued.pop_front()) {
+        let first = fetch.initiator().or_else(|| {
+            let position = queued.iter().position(|&waiter| !self.is_probe(waiter))?;
+            queued.remove(position)
+        });
+        if let Some(first) = first {
             self.pass_on(fetch.cache, first, snapshot, source_for(&fetch, first));
         }
 
-        if let Some(waiter) = queued.pop_front() {
+        while let Some(waiter) = queued.pop_front() {
             // An upper cache counts each fetch at the location whose request causes it.
             let mut cache = fetch.cache;
             if let Waiter::Fetch(front) = waiter {
                 cache.location = self.shared.fetches[front].cache.location;
             }
 
-            let next = self.begin_fetch(
-                cache,
-                self.lookup_of(waiter),
-                FetchCause::Miss(waiter),
-                true,
-            );
-            self.shared.fetches[next].queued = queued;
-            self.schedule(
-                self.context.now(),
-                priority::READ_REQUEST,
-                CacheEvent::FetchBegins(next),
-            );
+            let lookup = self.lookup_of(waiter);
+            let next = self.begin_fetch(cache, lookup, FetchCause::Miss(waiter), true);
+            let priority = priority::unless_probe(priority::READ_REQUEST, lookup.is_probe);
+            self.schedule(self.context.now(), priority, CacheEvent::FetchBegins(next));
+
+            // A probe waits for its turn, but holds up nobody.
+            if !lookup.is_probe {
+                self.shared.fetches[next].queued = queued;
+                return;
+            }
         }
     }
 
@@ -184,10 +193,11 @@ impl CacheHandler<'_, '_> {
         snapshot: Snapshot,
         source: AnswerSource,
     ) {
-        self.effects.emit(match waiter {
-            Waiter::Read(op) => Effect::Respond(op, snapshot, source),
-            Waiter::Fetch(front) => Effect::Relay(cache, front, snapshot),
-        });
+        if let Waiter::Fetch(front) = waiter {
+            self.effects.emit(Effect::Relay(cache, front, snapshot));
+        } else {
+            self.respond(waiter, snapshot, source);
+        }
     }
 
     /// Counts a successful refresh of a local cache. Misses count with their reads, and polls when

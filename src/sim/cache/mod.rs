@@ -8,6 +8,7 @@ mod capacity;
 mod crash;
 mod fetch;
 mod fill;
+mod probe;
 mod purge;
 mod read;
 pub(crate) mod tiers;
@@ -22,13 +23,14 @@ use edgelag_model::case::Case;
 
 use crate::context::Context;
 use crate::effect::{Effect, Effects};
-use crate::event::{CacheEvent, CacheId, Event, FetchId, OpId, Waiter};
+use crate::event::{CacheEvent, CacheId, Event, FetchId, OpId, ProbeId, Waiter};
 use crate::event_queue::Priority;
 use crate::group::ReplicaGroup;
 use crate::id_slab::IdSlab;
 use crate::message::Subject;
 use crate::meter::Meter;
 use crate::operations::Operations;
+use crate::requests::Probe;
 use crate::server::station::{CacheJob, Stations};
 use crate::trial::Trial;
 use capacity::BoundedCaches;
@@ -45,6 +47,7 @@ pub(crate) struct Caches<'a> {
 #[derive(Default)]
 pub(crate) struct SharedCacheState {
     fetches: IdSlab<FetchId, Fetch>,
+    probes: IdSlab<ProbeId, Probe>,
     /// `None` if no capacity is limited.
     bounded: Option<Box<BoundedCaches>>,
 }
@@ -76,7 +79,7 @@ impl<'a> Caches<'a> {
     }
 
     pub(crate) fn is_idle(&self) -> bool {
-        self.shared.fetches.is_empty()
+        self.shared.fetches.is_empty() && self.shared.probes.is_empty()
     }
 }
 
@@ -161,6 +164,7 @@ struct Lookup {
     rng_stream: RngStream,
     demand: Demand,
     is_measured: bool,
+    is_probe: bool,
     /// The edge TTL that the client has asked for.
     ttl: Option<Span>,
 }
@@ -216,10 +220,11 @@ impl Fetch {
     }
 
     fn subject(&self) -> Subject {
-        Subject::new(
-            self.cache.namespace,
-            self.lookup.key,
-            self.lookup.rng_stream,
-        )
+        Subject {
+            namespace: self.cache.namespace,
+            key: self.lookup.key,
+            rng_stream: self.lookup.rng_stream,
+            is_probe: self.lookup.is_probe,
+        }
     }
 }

@@ -1,6 +1,6 @@
 //! A request reaches a cache, which serves it, lets it wait or starts a fetch.
 
-use edgelag_base::{Failure, KeyId, RngStream};
+use edgelag_base::{Failure, KeyId};
 use edgelag_model::cache::{Action, Demand, Hit, Input, Snapshot, Tier};
 use edgelag_model::site::ServiceKind;
 
@@ -73,6 +73,17 @@ impl CacheHandler<'_, '_> {
     pub(super) fn lookup_of(&self, waiter: Waiter) -> Lookup {
         match waiter {
             Waiter::Fetch(front) => self.shared.fetches[front].lookup,
+            Waiter::Probe(id) => {
+                let probe = &self.shared.probes[id];
+                Lookup {
+                    key: probe.key,
+                    rng_stream: probe.rng_stream,
+                    demand: Demand::Any,
+                    is_measured: false,
+                    is_probe: true,
+                    ttl: None,
+                }
+            }
             Waiter::Read(op) => {
                 let read = self.operations.get(op);
                 Lookup {
@@ -80,6 +91,7 @@ impl CacheHandler<'_, '_> {
                     rng_stream: read.rng_stream,
                     demand: Demand::Any,
                     is_measured: read.client.measured,
+                    is_probe: false,
                     ttl: self.operations.fetch_ttl(read),
                 }
             }
@@ -97,9 +109,8 @@ impl CacheHandler<'_, '_> {
             .decide(key, lookup.demand, self.context.now())
             .action;
 
-        self.apply(cache, key, Input::Request);
-        if action.hit().is_some() {
-            self.record_use(cache, key);
+        if !lookup.is_probe {
+            self.apply(cache, key, Input::Request);
         }
         // Clients count their own reads when they end.
         if matches!(waiter, Waiter::Fetch(_)) && lookup.is_measured && lookup.demand == Demand::Any
@@ -108,6 +119,9 @@ impl CacheHandler<'_, '_> {
         }
 
         match action {
+            Action::Serve(hit) | Action::ServeAndRefresh(hit) if lookup.is_probe => {
+                self.respond(waiter, hit.snapshot, hit.into())
+            }
             Action::Serve(hit) => {
                 let snapshot = self.take_hit(cache, key, waiter, hit);
                 self.serve_hit(cache, waiter, snapshot, hit.into());
@@ -118,7 +132,7 @@ impl CacheHandler<'_, '_> {
                 self.effects
                     .emit(Effect::ServeHit(cache, waiter, snapshot, hit.into()));
             }
-            Action::Join(fetch) => self.join(fetch, waiter, lookup.rng_stream),
+            Action::Join(fetch) => self.join(fetch, waiter, lookup),
             Action::Fetch { is_joinable } => {
                 let fetch = self.begin_fetch(cache, lookup, FetchCause::Miss(waiter), is_joinable);
                 self.send_fetch(fetch);
@@ -126,9 +140,10 @@ impl CacheHandler<'_, '_> {
         }
     }
 
-    /// The response to a hit.
+    /// Uses an entry for a hit, and returns the response.
     #[inline(always)]
     fn take_hit(&mut self, cache: CacheId, key: KeyId, waiter: Waiter, hit: Hit) -> Snapshot {
+        self.record_use(cache, key);
         if let Waiter::Fetch(front) = waiter {
             self.announce_expiry(cache, front);
         }
@@ -150,14 +165,17 @@ impl CacheHandler<'_, '_> {
         self.send_fetch(fetch);
     }
 
-    fn join(&mut self, id: FetchId, waiter: Waiter, request: RngStream) {
+    fn join(&mut self, id: FetchId, waiter: Waiter, lookup: Lookup) {
         let fetch = &mut self.shared.fetches[id];
         fetch.joined.push(waiter);
+        if lookup.is_probe {
+            return;
+        }
 
         self.context
             .note(fetch.cache.namespace, fetch.lookup.key, || {
                 StepKind::Joined {
-                    trace_id: RequestTrace::of(request),
+                    trace_id: RequestTrace::of(lookup.rng_stream),
                     fetch: fetch.subject().trace_id(),
                     tier: fetch.cache.tier,
                 }
@@ -186,7 +204,9 @@ impl CacheHandler<'_, '_> {
                 Purpose::Service.of(rng_stream),
                 self.operations.thinning(self.operations.get(op)),
             ),
-            Waiter::Fetch(_) => (Purpose::Service.nth(rng_stream, ServiceKind::Hit as u16), 1),
+            Waiter::Fetch(_) | Waiter::Probe(_) => {
+                (Purpose::Service.nth(rng_stream, ServiceKind::Hit as u16), 1)
+            }
         };
         let task = Task {
             work: ServiceKind::Hit,
@@ -232,6 +252,7 @@ impl CacheHandler<'_, '_> {
         match waiter {
             Waiter::Read(op) => self.effects.emit(Effect::Respond(op, snapshot, source)),
             Waiter::Fetch(front) => self.respond_to_fetch(front, snapshot),
+            Waiter::Probe(id) => self.shared.end_probe(id, snapshot, self.effects),
         }
     }
 

@@ -49,6 +49,7 @@ impl CacheHandler<'_, '_> {
             rng_stream: Purpose::Refresh.of(poll_stream),
             demand,
             is_measured,
+            is_probe: false,
             ttl: None,
         };
         let fetch = self.begin_fetch(cache, lookup, FetchCause::Timer, true);

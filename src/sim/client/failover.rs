@@ -172,7 +172,12 @@ fn send_between(
     let stream = purpose.of(operation.rng_stream);
     let delay = context.client_message_delay(operation.namespace, leg, ends, stream);
     if delay.is_err() {
-        let subject = Subject::new(operation.namespace, operation.key, operation.rng_stream);
+        let subject = Subject {
+            namespace: operation.namespace,
+            key: operation.key,
+            rng_stream: operation.rng_stream,
+            is_probe: false,
+        };
         context.note_lost(subject, ends);
     }
     Ok(delay?.unwrap_or_default())

@@ -5,30 +5,24 @@ use std::collections::BTreeMap;
 use edgelag_base::ReplicaIx;
 use edgelag_model::replication::{Log, LogTarget, Position};
 
-/// All that wait at the replicas of a namespace. `T` is the id of an exchange, or of an observer's
-/// read.
-pub(crate) struct LogWaiters<T> {
+use crate::hold::Hold;
+
+/// All that wait at the replicas of a namespace.
+#[derive(Default)]
+pub(crate) struct LogWaiters {
     /// Only for the replicas at which anything has waited.
-    queues: BTreeMap<ReplicaIx, Queue<T>>,
+    queues: BTreeMap<ReplicaIx, Queue>,
 }
 
 /// All that wait at one replica.
-struct Queue<T> {
-    by_position: BTreeMap<Position, Vec<(LogTarget, T)>>,
+struct Queue {
+    by_position: BTreeMap<Position, Vec<(LogTarget, Hold)>>,
     /// Those whose position the replica has reached, but without contact with the leader.
-    for_contact: Vec<T>,
+    for_contact: Vec<Hold>,
 }
 
-impl<T> Default for LogWaiters<T> {
-    fn default() -> LogWaiters<T> {
-        LogWaiters {
-            queues: BTreeMap::new(),
-        }
-    }
-}
-
-impl<T> LogWaiters<T> {
-    pub(crate) fn insert(&mut self, replica: ReplicaIx, target: LogTarget, waiter: T) {
+impl LogWaiters {
+    pub(crate) fn insert(&mut self, replica: ReplicaIx, target: LogTarget, waiter: Hold) {
         let queue = self.queues.entry(replica).or_insert_with(|| Queue {
             by_position: BTreeMap::new(),
             for_contact: Vec::new(),
@@ -39,12 +33,16 @@ impl<T> LogWaiters<T> {
     }
 
     /// Removes and returns those at a replica that need not wait any longer, whatever it has.
-    pub(crate) fn take_if(&mut self, replica: ReplicaIx, is_free: impl Fn(&T) -> bool) -> Vec<T> {
+    pub(crate) fn take_if(
+        &mut self,
+        replica: ReplicaIx,
+        is_free: impl Fn(&Hold) -> bool,
+    ) -> Vec<Hold> {
         let Some(queue) = self.queues.get_mut(&replica) else {
             return Vec::new();
         };
 
-        let mut free: Vec<T> = queue.for_contact.extract_if(.., |w| is_free(w)).collect();
+        let mut free: Vec<Hold> = queue.for_contact.extract_if(.., |w| is_free(w)).collect();
         queue.by_position.retain(|_, waiters| {
             let taken = waiters.extract_if(.., |(_, waiter)| is_free(waiter));
             free.extend(taken.map(|(_, waiter)| waiter));
@@ -55,7 +53,7 @@ impl<T> LogWaiters<T> {
 
     /// Removes and returns those whose target a replica has reached: by position, then in the order
     /// in which they began to wait.
-    pub(crate) fn take_ready(&mut self, replica: ReplicaIx, log: &Log) -> Vec<T> {
+    pub(crate) fn take_ready(&mut self, replica: ReplicaIx, log: &Log) -> Vec<Hold> {
         let mut ready = Vec::new();
         let Some(queue) = self.queues.get_mut(&replica) else {
             return ready;

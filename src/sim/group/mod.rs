@@ -35,7 +35,9 @@ use edgelag_model::case::{Namespace, Population};
 use edgelag_model::conflicts::{Clocks, UpdatesSpec};
 use edgelag_model::hedge_delay::LatencyQuantiles;
 use edgelag_model::quota::Quota;
-use edgelag_model::replication::{Applied, Contacts, Placement, Replicas, VersionHistory};
+use edgelag_model::replication::{
+    Applied, Contacts, Placement, ReadJoins, Replicas, VersionHistory,
+};
 
 use crate::faults::wrong_clocks;
 use crate::group::absent_messages::AbsentMessages;
@@ -48,7 +50,6 @@ use crate::group::membership::Membership;
 use crate::group::terms::Terms;
 use crate::group::unapplied_writes::UnappliedWrites;
 use crate::group::version_waiters::VersionWaiters;
-use crate::hold::Hold;
 use crate::oracle::CommitHistory;
 use crate::trial::Trial;
 use crate::trial::demand::Requests;
@@ -69,6 +70,8 @@ pub(crate) struct ReplicaGroup<'a> {
     /// The random stream for draws that belong to no operation.
     pub(crate) stream: RngStream,
     pub(crate) replicas: Replicas,
+    /// The merged states that only probes have seen.
+    pub(crate) probe_joins: ReadJoins,
     pub(crate) commits: Commits,
 
     pub(crate) channels: Channels,
@@ -88,7 +91,7 @@ pub(crate) struct ReplicaGroup<'a> {
     /// The latencies of reads at their coordinators, if they determine when reads are hedged.
     pub(crate) read_latencies: LatencyQuantiles<LocationIx>,
     /// Exchanges that wait until a replica has followed the log far enough.
-    pub(crate) log_waiters: LogWaiters<Hold>,
+    pub(crate) log_waiters: LogWaiters,
     /// Reads that wait until a replica has a version, if there is no log.
     pub(crate) version_waiters: VersionWaiters,
     /// Confirmations of the leadership that reads share.
@@ -117,6 +120,7 @@ impl<'a> ReplicaGroup<'a> {
             terms: Terms::default(),
             stream: trial.stream(spec),
             replicas,
+            probe_joins: ReadJoins::default(),
             commits: Commits::new(trial.case, index, retention),
             channels: Channels::default(),
             absent: AbsentMessages::default(),

@@ -12,7 +12,6 @@ use super::selection::Observed;
 use super::{DueEvent, Observers, View};
 use crate::effect::Commit;
 use crate::event::{FollowedWriteId, ObserverEvent};
-use crate::message::Subject;
 use crate::requests::StartedWrite;
 use crate::trial::Part;
 use crate::trial::streams::Purpose;
@@ -20,9 +19,9 @@ use crate::write_log::ScheduledEvent;
 
 impl Observers {
     /// Follows a write from now on, if it belongs to the sample.
-    pub(crate) fn follow(&mut self, world: &View, namespace: NamespaceIx, write: StartedWrite) {
-        let now = world.context.now();
-        let trial = world.context.trial;
+    pub(crate) fn follow(&mut self, view: &View, namespace: NamespaceIx, write: StartedWrite) {
+        let now = view.context.now();
+        let trial = view.context.trial;
         let share = trial.case.namespaces[namespace].visibility.followed_share;
 
         let writes = trial.weight(namespace, write.key, now);
@@ -31,17 +30,17 @@ impl Observers {
             return;
         };
 
-        let followed = FollowedWrite::new(write, observed, &world.groups[namespace], now);
+        let followed = FollowedWrite::new(write, observed, &view.groups[namespace], now);
         let followed_writes = &mut self.followed_writes[namespace];
         let index = followed_writes.insert(followed);
         followed_writes.add_to_key(index);
     }
 
     /// Handles a version that a replica has received.
-    pub(crate) fn applied(&mut self, world: &View, namespace: NamespaceIx, applied: &Applied) {
-        self.missed_key_changes(world, namespace, applied.key, |_| true);
+    pub(crate) fn applied(&mut self, view: &View, namespace: NamespaceIx, applied: &Applied) {
+        self.missed_key_changes(view, namespace, applied.key, |_| true);
 
-        let state = &world.groups[namespace];
+        let state = &view.groups[namespace];
         // A copy, because scheduling borrows all observers.
         let affected = self.followed_writes[namespace].of_key(applied.key).to_vec();
         if affected.is_empty() {
@@ -53,43 +52,39 @@ impl Observers {
             let has_changed = followed.update(applied.replica, applied.held, state, applied.at);
             if has_changed {
                 let id = FollowedWriteId { namespace, write };
-                self.schedule_checks(world, id, |_, reader| reader.awaits_replicas);
+                self.schedule_checks(view, id, |_, reader| reader.awaits_replicas);
             }
         }
-        self.release_if_recorded(world, namespace, applied.key);
+        self.release_if_recorded(view, namespace, applied.key);
     }
 
     /// Handles the commit of a write. Checks all watched locations if the
     /// write is followed, and probes it if it belongs to the sample of probed writes.
-    pub(crate) fn committed(&mut self, world: &View, commit: &Commit) {
+    pub(crate) fn committed(&mut self, view: &View, commit: &Commit) {
         let Commit {
-            namespace,
-            version,
-            from,
-            ..
+            namespace, version, ..
         } = *commit;
         let key = commit.write.key;
         if let Some(write) = self.followed_writes[namespace].find(key, version) {
-            self.followed_write_commits(world, FollowedWriteId { namespace, write });
-            self.release_if_recorded(world, namespace, key);
+            self.followed_write_commits(view, FollowedWriteId { namespace, write });
+            self.release_if_recorded(view, namespace, key);
         }
 
-        let subject = Subject::new(namespace, key, commit.write.rng_stream);
-        self.probe(world, subject, version, from);
+        self.probe(view, commit);
     }
 
-    fn followed_write_commits(&mut self, world: &View, id: FollowedWriteId) {
-        let now = world.context.now();
+    fn followed_write_commits(&mut self, view: &View, id: FollowedWriteId) {
+        let now = view.context.now();
         let followed = &mut self.followed_writes[id.namespace][id.write];
         followed.committed = now;
-        self.schedule_checks(world, id, |_, _| true);
+        self.schedule_checks(view, id, |_, _| true);
     }
 
     /// If only writes are simulated: a committed write that all replicas have is recorded
     /// completely, so changes of its key no longer matter.
-    fn release_if_recorded(&mut self, world: &View, namespace: NamespaceIx, key: KeyId) {
-        if world.context.part == Part::Writes {
-            self.followed_writes[namespace].release_applied(key, world.context.now());
+    fn release_if_recorded(&mut self, view: &View, namespace: NamespaceIx, key: KeyId) {
+        if view.context.part == Part::Writes {
+            self.followed_writes[namespace].release_applied(key, view.context.now());
         }
     }
 
@@ -117,15 +112,15 @@ impl Observers {
     }
 
     /// Handles the commit of a recorded write.
-    pub(super) fn follow_from_commit(&mut self, world: &View, id: FollowedWriteId) {
+    pub(super) fn follow_from_commit(&mut self, view: &View, id: FollowedWriteId) {
         self.followed_writes[id.namespace].add_to_key(id.write);
-        self.schedule_checks(world, id, |_, _| true);
+        self.schedule_checks(view, id, |_, _| true);
     }
 
     /// Schedules checks of the locations that may now serve another version of a key.
     pub(super) fn serving_changed(
         &mut self,
-        world: &View,
+        view: &View,
         namespace: NamespaceIx,
         key: KeyId,
         has_changed: impl Fn(LocationIx) -> bool,
@@ -134,20 +129,20 @@ impl Observers {
         for position in 0..self.followed_writes[namespace].of_key(key).len() {
             let write = self.followed_writes[namespace].of_key(key)[position];
             let id = FollowedWriteId { namespace, write };
-            self.schedule_checks(world, id, |location, _| has_changed(location));
+            self.schedule_checks(view, id, |location, _| has_changed(location));
         }
     }
 
     /// Schedules checks of all locations after a fault or a change of membership: caches may be
     /// empty, locations may read other replicas, and replicas may have lost their disks.
-    pub(crate) fn faults_change(&mut self, world: &View, namespace: NamespaceIx) {
-        self.all_missed_keys_change(world, namespace);
+    pub(crate) fn faults_change(&mut self, view: &View, namespace: NamespaceIx) {
+        self.all_missed_keys_change(view, namespace);
 
         let followed_writes = &mut self.followed_writes[namespace];
-        followed_writes.update_all(&world.groups[namespace], world.context.now());
+        followed_writes.update_all(&view.groups[namespace], view.context.now());
 
         for key in followed_writes.sorted_keys() {
-            self.serving_changed(world, namespace, key, |_| true);
+            self.serving_changed(view, namespace, key, |_| true);
         }
     }
 
@@ -155,18 +150,18 @@ impl Observers {
     /// They come after all other events of this instant, so each location is checked only once.
     fn schedule_checks(
         &mut self,
-        world: &View,
+        view: &View,
         id: FollowedWriteId,
         has_changed: impl Fn(LocationIx, &ReaderState) -> bool,
     ) {
-        let now = world.context.now();
+        let now = view.context.now();
         let followed_writes = &mut self.followed_writes[id.namespace];
         let followed = &mut followed_writes.writes[id.write as usize];
         if followed.committed > now {
             return;
         }
 
-        let locations = &world.groups[id.namespace].spec.visibility.readers;
+        let locations = &view.groups[id.namespace].spec.visibility.readers;
         let readers = followed.readers.iter_mut().zip(&followed_writes.watched);
         for (reader, (state, &position)) in (0..).zip(readers) {
             if state.settled
@@ -183,8 +178,8 @@ impl Observers {
     }
 
     /// Checks whether a watched location could return an older version than a followed write now.
-    pub(super) fn check_visibility(&mut self, world: &View, id: FollowedWriteId, reader: u16) {
-        let now = world.context.now();
+    pub(super) fn check_visibility(&mut self, view: &View, id: FollowedWriteId, reader: u16) {
+        let now = view.context.now();
         let followed_writes = &mut self.followed_writes[id.namespace];
         let Some(followed) = followed_writes.writes.get_mut(id.write as usize) else {
             return;
@@ -197,18 +192,15 @@ impl Observers {
         if followed.committed > now || state.settled {
             return;
         }
-        if followed
-            .observed
-            .is_interrupted_by(world.context.trial, now)
-        {
-            self.finish(world, id);
+        if followed.observed.is_interrupted_by(view.context.trial, now) {
+            self.finish(view, id);
             return;
         }
 
         let position = followed_writes.watched[usize::from(reader)];
-        let locations = &world.groups[id.namespace].spec.visibility.readers;
+        let locations = &view.groups[id.namespace].spec.visibility.readers;
         let location = locations[usize::from(position)];
-        let serving = world.would_serve(id.namespace, location, &followed.write, is_applied);
+        let serving = view.would_serve(id.namespace, location, &followed.write, is_applied);
 
         state.since = if serving.fresh {
             state.since.min(now)
@@ -218,7 +210,7 @@ impl Observers {
         state.settled = serving.settled;
         state.awaits_replicas = serving.awaits_replicas;
         if state.settled {
-            self.finish_if_settled(world, id);
+            self.finish_if_settled(view, id);
             return;
         }
 
@@ -238,24 +230,24 @@ impl Observers {
         }
     }
 
-    fn finish_if_settled(&mut self, world: &View, id: FollowedWriteId) {
+    fn finish_if_settled(&mut self, view: &View, id: FollowedWriteId) {
         let readers = &self.followed_writes[id.namespace][id.write].readers;
         if readers.iter().all(|reader| reader.settled) {
-            self.finish(world, id);
+            self.finish(view, id);
         }
     }
 
     /// Stops following a write and records its result.
-    fn finish(&mut self, world: &View, id: FollowedWriteId) {
+    fn finish(&mut self, view: &View, id: FollowedWriteId) {
         let followed_writes = &mut self.followed_writes[id.namespace];
         let followed = followed_writes.remove(id.write);
-        if world.context.part == Part::Reads {
+        if view.context.part == Part::Reads {
             // The write is counted when the results of all groups of locations are known.
             followed_writes.keep_results(id.write, &followed);
             return;
         }
 
-        let trial = world.context.trial;
+        let trial = view.context.trial;
         let spec = &trial.case.namespaces[id.namespace];
         let tally = &mut self.tallies[id.namespace];
         trial.count_followed(spec, &followed, followed.served_since(), tally);

@@ -91,18 +91,18 @@ struct WaitingFlow {
 
 impl Observers {
     /// Handles a flow that breaks now, because it has found too old a version.
-    pub(crate) fn flow_missed(&mut self, world: &View, miss: &Miss) {
+    pub(crate) fn flow_missed(&mut self, view: &View, miss: &Miss) {
         let step = StepRef {
             flow: miss.flow,
             index: miss.step,
         };
-        let spec = &world.context.trial.case.flows[miss.flow].steps[miss.step];
+        let spec = &view.context.trial.case.flows[miss.flow].steps[miss.step];
         let flow = self.missed.waits.flows.insert(WaitingFlow {
             step,
             began: miss.began,
             observed: Observed {
                 weight: miss.weight,
-                until: world.context.trial.traffic_until(miss.began),
+                until: view.context.trial.traffic_until(miss.began),
             },
             open_keys: miss.keys.len(),
             served_since: miss.began,
@@ -117,7 +117,7 @@ impl Observers {
             };
             let demand = match wanted {
                 Wanted::Version(version) => {
-                    Demand::Version(world.groups[spec.namespace].commits.place(key, version))
+                    Demand::Version(view.groups[spec.namespace].commits.place(key, version))
                 }
                 Wanted::Change(_, change) => Demand::Change(change),
             };
@@ -125,7 +125,7 @@ impl Observers {
             let index = self.missed.find_or_add_watch(step, read);
             let watch = &mut self.missed.watches[index];
             watch.missing.insert(Waiter { demand, flow, nth }, wanted);
-            watch.schedule_check(index, world.context.now(), &mut self.new_events);
+            watch.schedule_check(index, view.context.now(), &mut self.new_events);
         }
     }
 
@@ -133,7 +133,7 @@ impl Observers {
     #[inline]
     pub(super) fn missed_key_changes(
         &mut self,
-        world: &View,
+        view: &View,
         namespace: NamespaceIx,
         key: KeyId,
         has_changed: impl Fn(LocationIx) -> bool,
@@ -145,32 +145,32 @@ impl Observers {
         for &index in indices {
             let watch = &mut self.missed.watches[index];
             if has_changed(watch.read.location) {
-                watch.schedule_check(index, world.context.now(), &mut self.new_events);
+                watch.schedule_check(index, view.context.now(), &mut self.new_events);
             }
         }
     }
 
     /// Schedules checks of all watched keys of a namespace.
-    pub(super) fn all_missed_keys_change(&mut self, world: &View, namespace: NamespaceIx) {
+    pub(super) fn all_missed_keys_change(&mut self, view: &View, namespace: NamespaceIx) {
         for (index, watch) in &mut self.missed.watches {
             if watch.read.namespace == namespace {
-                watch.schedule_check(index, world.context.now(), &mut self.new_events);
+                watch.schedule_check(index, view.context.now(), &mut self.new_events);
             }
         }
     }
 
     /// Checks which flows of a watch its location would satisfy now. The index may belong to a
     /// later watch by now, which one more check does not harm.
-    pub(super) fn check_missed(&mut self, world: &View, index: usize) {
-        let now = world.context.now();
+    pub(super) fn check_missed(&mut self, view: &View, index: usize) {
+        let now = view.context.now();
         let Some(watch) = self.missed.watches.get_mut(index) else {
             return;
         };
         watch.is_due = false;
 
-        watch.take_back_unserved(world);
-        let next_served = watch.advance_served(world);
-        let next_settled = watch.release_settled(world, &mut self.missed.waits);
+        watch.take_back_unserved(view);
+        let next_served = watch.advance_served(view);
+        let next_settled = watch.release_settled(view, &mut self.missed.waits);
         if watch.missing.is_empty() && watch.served.is_empty() {
             self.missed.remove_watch(index);
             return;
@@ -249,9 +249,9 @@ impl Watch {
     }
 
     /// Lets the flows wait again for which an old version has returned.
-    fn take_back_unserved(&mut self, world: &View) {
+    fn take_back_unserved(&mut self, view: &View) {
         while let Some(last) = self.served.last_entry()
-            && !world.would_satisfy(self.read, last.get().wanted).fresh
+            && !view.would_satisfy(self.read, last.get().wanted).fresh
         {
             let (waiter, served) = last.remove_entry();
             self.missing.insert(waiter, served.wanted);
@@ -259,15 +259,15 @@ impl Watch {
     }
 
     /// Notes the flows that are served from now on. Returns the next expiry that may help another.
-    fn advance_served(&mut self, world: &View) -> Time {
+    fn advance_served(&mut self, view: &View) -> Time {
         while let Some(first) = self.missing.first_entry() {
-            let serving = world.would_satisfy(self.read, *first.get());
+            let serving = view.would_satisfy(self.read, *first.get());
             if !serving.fresh {
                 return serving.next_expiry;
             }
 
             let (waiter, wanted) = first.remove_entry();
-            let since = world.context.now();
+            let since = view.context.now();
             self.served.insert(waiter, Served { wanted, since });
         }
         Time::NEVER
@@ -275,19 +275,19 @@ impl Watch {
 
     /// Ends the waits for which no old version is left. Returns the next expiry that may change
     /// what the other served flows would find.
-    fn release_settled(&mut self, world: &View, waits: &mut Waits) -> Time {
+    fn release_settled(&mut self, view: &View, waits: &mut Waits) -> Time {
         while let Some(first) = self.served.first_entry()
-            && world.would_satisfy(self.read, first.get().wanted).settled
+            && view.would_satisfy(self.read, first.get().wanted).settled
         {
             let (waiter, served) = first.remove_entry();
-            waits.end_key(world.context.trial, waiter, served.since);
+            waits.end_key(view.context.trial, waiter, served.since);
         }
 
         // To the last one, the most entries are old.
         let Some((_, last)) = self.served.last_key_value() else {
             return Time::NEVER;
         };
-        world.would_satisfy(self.read, last.wanted).next_expiry
+        view.would_satisfy(self.read, last.wanted).next_expiry
     }
 }
 

@@ -4,45 +4,38 @@
 //!
 //! Observers get only a read-only [`View`], so the compiler guarantees that they change no replica,
 //! cache, queue, quota, budget or count. They keep their own state and counts, and schedule only
-//! events of their own.
+//! events of their own. A [`Probe`] does pass through the caches and replicas, so there a property
+//! test takes the place of the compiler.
 
-mod exchange;
 mod follow;
 pub(crate) mod followed_writes;
 pub(crate) mod isolated;
 mod missed_versions;
 mod probe;
 mod propagation;
-mod read;
-mod reads_in_progress;
 mod round_trips;
 mod selection;
 mod serving;
 mod threshold;
 mod what_if;
 
-use rustc_hash::FxHashMap;
-use slab::Slab;
-
-use edgelag_base::{KeyId, LocationIx, NamespaceIx, Probability, Time};
+use edgelag_base::{KeyId, LocationIx, NamespaceIx, Probability, Time, Version};
 use edgelag_model::case::{CacheGroup, Case};
-use edgelag_model::replication::Effects;
 
 use crate::cache::tiers::Tiers;
 use crate::context::Context;
 use crate::counters::{Merge, NamespaceTally, Observations};
-use crate::event::{CacheId, Event, FetchId, ObserverEvent, ProbedWriteId};
+use crate::effect::{Effect, Effects};
+use crate::event::{CacheId, Event, ObserverEvent, ProbedWriteId};
 use crate::flow::judging::FlowChecker;
 use crate::group::ReplicaGroup;
-use crate::group::log_waiters::LogWaiters;
 use crate::priority;
+use crate::requests::{Probe, ProbeKind};
 use crate::trial::{Part, Trial};
 use crate::write_log::{LoggedEvent, ScheduledEvent};
 use followed_writes::FollowedWrites;
 use missed_versions::MissedVersions;
 use probe::ProbedWrite;
-use read::ScheduledStep;
-use reads_in_progress::{ReadId, ReadsInProgress};
 
 pub(crate) use followed_writes::{FollowedWrite, ServedSince};
 
@@ -56,29 +49,18 @@ pub(crate) struct Observers {
     /// The followed writes of each namespace.
     followed_writes: Vec<FollowedWrites>,
     missed: MissedVersions,
-    /// The question, until its reads begin.
+    /// The question of [`ask`](crate::ask), if that runs the trial.
     question: Option<Question>,
     /// The answers to it that have arrived.
     answers: Vec<HypotheticalRead>,
 
-    reads: ReadsInProgress,
-    /// The steps that [`ObserverEvent::ReadStep`] refers to.
-    scheduled_steps: Slab<ScheduledStep>,
-    /// Reads that wait for a client's fetch.
-    fetch_waiters: FxHashMap<FetchId, Vec<ReadId>>,
-    /// Reads that wait until a replica has followed the log far enough, for each namespace.
-    log_waiters: Vec<LogWaiters<ReadId>>,
-    /// Reads at coordinators that cannot answer now.
-    parked: Vec<ReadId>,
-    /// A buffer for the effects of replication policies.
-    effects: Effects,
-
     /// The observers' counts for each namespace.
     tallies: Vec<NamespaceTally>,
-    /// Number of messages that the observers' reads have sent, without lost ones.
-    messages: u64,
+
     /// Events that have yet to be scheduled.
     new_events: Vec<DueEvent>,
+    /// Probes that have yet to be sent.
+    new_probes: Vec<Probe>,
 }
 
 /// An event that observers want to handle at a time.
@@ -147,7 +129,7 @@ impl Observers {
     }
 
     /// Observers that watch no location yet.
-    fn idle(case: &Case) -> Observers {
+    pub(crate) fn idle(case: &Case) -> Observers {
         let mut observers = Observers {
             missed: MissedVersions::new(case),
             ..Observers::default()
@@ -156,7 +138,6 @@ impl Observers {
             let tally = NamespaceTally::new(case.locations.len(), [].into_iter(), case.horizon);
             observers.tallies.push(tally);
             observers.followed_writes.push(FollowedWrites::default());
-            observers.log_waiters.push(LogWaiters::default());
         }
         observers
     }
@@ -165,40 +146,51 @@ impl Observers {
         self.new_events.push(DueEvent { at, event });
     }
 
-    /// Schedules the events that the observers have asked for since the last call.
+    /// Schedules the events and sends the probes that the observers have asked for since the last call.
     #[inline]
-    pub(crate) fn flush(&mut self, context: &mut Context) {
-        if self.new_events.is_empty() {
+    pub(crate) fn flush(&mut self, context: &mut Context, effects: &mut Effects) {
+        if self.new_events.is_empty() && self.new_probes.is_empty() {
             return;
         }
+
         for DueEvent { at, event } in self.new_events.drain(..) {
             context.at(at, priority::OBSERVER, Event::Observer(event));
+        }
+        for probe in self.new_probes.drain(..) {
+            effects.emit(Effect::Probe(probe));
+        }
+    }
+
+    /// Handles the end of a probe, which has no version if it failed.
+    pub(crate) fn probed(&mut self, view: &View, probe: Probe, version: Option<Version>) {
+        match (probe.kind, version) {
+            (ProbeKind::Visibility { write, delay }, Some(version)) => {
+                self.probe_answered(view, write, delay, probe.location, version)
+            }
+            (ProbeKind::Visibility { .. }, None) => {}
+            (ProbeKind::Question, _) => self.question_answered(view, probe.location, version),
         }
     }
 
     /// Checks the locations whose reads pass a cache that has changed.
     #[inline]
-    pub(crate) fn entry_changed(&mut self, world: &View, cache: CacheId, key: KeyId) {
-        let spec = world.groups[cache.namespace].spec;
+    pub(crate) fn entry_changed(&mut self, view: &View, cache: CacheId, key: KeyId) {
+        let spec = view.groups[cache.namespace].spec;
         let is_served =
             |reader| CacheGroup::serving(spec, cache.tier, cache.location).serves(spec, reader);
-        self.missed_key_changes(world, cache.namespace, key, is_served);
-        self.serving_changed(world, cache.namespace, key, is_served);
+        self.missed_key_changes(view, cache.namespace, key, is_served);
+        self.serving_changed(view, cache.namespace, key, is_served);
     }
 
-    pub(crate) fn handle_event(&mut self, world: &View, event: ObserverEvent) {
+    pub(crate) fn handle_event(&mut self, view: &View, event: ObserverEvent) {
         match event {
-            ObserverEvent::ProbeDue { write, delay } => self.send_probes(world, write, delay),
-            ObserverEvent::Follow(write) => self.follow_from_commit(world, write),
+            ObserverEvent::ProbeDue { write, delay } => self.send_probes(view, write, delay),
+            ObserverEvent::Follow(write) => self.follow_from_commit(view, write),
             ObserverEvent::CheckVisibility { write, reader } => {
-                self.check_visibility(world, write, reader);
+                self.check_visibility(view, write, reader);
             }
-            ObserverEvent::CheckMissed(watch) => self.check_missed(world, watch as usize),
-            ObserverEvent::AskQuestion => self.send_question(world),
-            ObserverEvent::ReadStep(index) => {
-                let scheduled = self.scheduled_steps.remove(index as usize);
-                self.continue_read(world, scheduled.read, scheduled.step);
-            }
+            ObserverEvent::CheckMissed(watch) => self.check_missed(view, watch as usize),
+            ObserverEvent::AskQuestion => self.send_question(view),
         }
     }
 
@@ -211,7 +203,7 @@ impl Observers {
     /// trial. Returns the events that let them observe the recorded writes there.
     pub(crate) fn enter(
         &mut self,
-        world: &View,
+        view: &View,
         group: &[LocationIx],
         observed: &ObservedWrites,
     ) -> Vec<ScheduledEvent> {
@@ -219,13 +211,13 @@ impl Observers {
 
         for (position, followed) in observed.followed.iter().enumerate() {
             let namespace = NamespaceIx::from_position(position);
-            let visibility = &world.context.trial.case.namespaces[namespace].visibility;
+            let visibility = &view.context.trial.case.namespaces[namespace].visibility;
             self.followed_writes[namespace].watch(visibility, |location| group.contains(&location));
             self.follow_recorded(namespace, followed, &mut events);
         }
 
         for (id, write) in (0..).map(ProbedWriteId).zip(&self.probed_writes) {
-            for due in write.probe_events(world, id) {
+            for due in write.probe_events(view, id) {
                 events.push(due.caused_by_write(write.namespace, write.key));
             }
         }
@@ -256,7 +248,6 @@ impl Observers {
 
     /// Adds the observers' counts to the observations at the end of a trial.
     pub(crate) fn report(mut self, trial: &Trial, observations: &mut Observations) {
-        observations.events += self.messages;
         observations.flows.merge(&self.missed.into_tallies(trial));
 
         for (index, tally) in self.tallies.iter_mut().enumerate() {

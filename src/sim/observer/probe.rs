@@ -3,12 +3,12 @@
 
 use edgelag_base::{KeyId, LocationIx, NamespaceIx, RngStream, Time, Version};
 
-use super::reads_in_progress::{ObserverRead, ReadKind};
 use super::selection::Observed;
 use super::{DueEvent, Observers, View};
 use crate::counters::ProbeOrigin;
+use crate::effect::Commit;
 use crate::event::{ObserverEvent, ProbedWriteId};
-use crate::message::Subject;
+use crate::requests::{Probe, ProbeKind};
 use crate::trial::Part;
 use crate::trial::streams::Purpose;
 
@@ -31,15 +31,15 @@ impl ProbedWrite {
     /// simulates no probing location. Like arrivals, probes end at the horizon, or at a pause.
     pub(super) fn probe_events(
         &self,
-        world: &View,
+        view: &View,
         id: ProbedWriteId,
     ) -> impl Iterator<Item = DueEvent> {
-        let case = world.context.trial.case;
+        let case = view.context.trial.case;
         let visibility = &case.namespaces[self.namespace].visibility;
         let is_probed_here = visibility
             .from
             .iter()
-            .any(|&location| is_simulated(world, location));
+            .any(|&location| is_simulated(view, location));
         let delays = if is_probed_here {
             visibility.delays.as_slice()
         } else {
@@ -58,22 +58,16 @@ impl ProbedWrite {
 
 impl Observers {
     /// Probes a write that commits now, if it belongs to the sample.
-    pub(super) fn probe(
-        &mut self,
-        world: &View,
-        subject: Subject,
-        version: Version,
-        writer: LocationIx,
-    ) {
-        let now = world.context.now();
-        let trial = world.context.trial;
-        let visibility = &trial.case.namespaces[subject.namespace].visibility;
+    pub(super) fn probe(&mut self, view: &View, commit: &Commit) {
+        let now = view.context.now();
+        let trial = view.context.trial;
+        let visibility = &trial.case.namespaces[commit.namespace].visibility;
         if visibility.from.is_empty() {
             return;
         }
 
-        let writes = trial.weight(subject.namespace, subject.key, now);
-        let draw = Purpose::Sample.nth(subject.rng_stream, 0).bits();
+        let writes = trial.weight(commit.namespace, commit.write.key, now);
+        let draw = Purpose::Sample.nth(commit.write.rng_stream, 0).bits();
         let Some(observed) = Observed::select(trial, now, writes, visibility.probed_share, draw)
         else {
             return;
@@ -81,60 +75,66 @@ impl Observers {
 
         let id = ProbedWriteId(self.probed_writes.len() as u32);
         let write = ProbedWrite {
-            namespace: subject.namespace,
-            key: subject.key,
-            version,
-            writer,
-            stream: Purpose::Probe.of(subject.rng_stream),
+            namespace: commit.namespace,
+            key: commit.write.key,
+            version: commit.version,
+            writer: commit.from,
+            stream: Purpose::Probe.of(commit.write.rng_stream),
             committed: now,
             observed,
         };
         self.probed_writes.push(write);
 
         // If only writes are simulated, the probes follow with the reads (`Observers::enter`).
-        if world.context.part == Part::Everything {
-            self.new_events.extend(write.probe_events(world, id));
+        if view.context.part == Part::Everything {
+            self.new_events.extend(write.probe_events(view, id));
         }
     }
 
     /// Sends a probe from each probing location. `delay` is the index of the delay that has passed
     /// since the commit.
-    pub(super) fn send_probes(&mut self, world: &View, id: ProbedWriteId, delay: u16) {
+    pub(super) fn send_probes(&mut self, view: &View, id: ProbedWriteId, delay: u16) {
         let write = self.probed_writes[id.0 as usize];
-        let state = &world.groups[write.namespace];
+        let group = &view.groups[write.namespace];
 
-        for &location in &state.spec.visibility.from {
-            if !is_simulated(world, location) {
+        for &location in &group.spec.visibility.from {
+            if !is_simulated(view, location) {
                 continue;
             }
 
             let stream = write
                 .stream
                 .substream(u64::from(delay))
-                .substream(world.context.trial.streams.location(location));
-            let subject = Subject::new(write.namespace, write.key, stream);
-            let kind = ReadKind::Probe { write: id, delay };
-            self.begin_read(world, kind, subject, location);
+                .substream(view.context.trial.streams.location(location));
+            self.new_probes.push(Probe {
+                namespace: write.namespace,
+                location,
+                key: write.key,
+                rng_stream: stream,
+                kind: ProbeKind::Visibility { write: id, delay },
+            });
         }
     }
 
     /// Judges and counts a probe that has returned the version `answer`.
     pub(super) fn probe_answered(
         &mut self,
-        world: &View,
+        view: &View,
         id: ProbedWriteId,
         delay: u16,
-        probe: &ObserverRead,
+        location: LocationIx,
         answer: Version,
     ) {
         let write = self.probed_writes[id.0 as usize];
-        let state = &world.groups[write.namespace];
-        let is_fresh = if state.replicas.merges() {
-            probe.joins.covers(&state.replicas, answer, write.version)
+        let group = &view.groups[write.namespace];
+        let is_fresh = if group.replicas.merges() {
+            group
+                .probe_joins
+                .covers(&group.replicas, answer, write.version)
         } else {
-            state.sees(write.key, answer, write.version)
+            group.sees(write.key, answer, write.version)
         };
-        self.count_probe(&write, delay, probe.location, is_fresh);
+        self.count_probe(&write, delay, location, is_fresh);
     }
 
     fn count_probe(&mut self, write: &ProbedWrite, delay: u16, from: LocationIx, is_fresh: bool) {
@@ -149,9 +149,8 @@ impl Observers {
 }
 
 /// Whether this part of the trial simulates a location. All namespaces agree on that.
-fn is_simulated(world: &View, location: LocationIx) -> bool {
-    world
-        .tiers
+fn is_simulated(view: &View, location: LocationIx) -> bool {
+    view.tiers
         .first()
         .is_some_and(|tiers| tiers.simulates(location))
 }

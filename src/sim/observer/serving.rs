@@ -132,7 +132,7 @@ enum Answering {
 
 /// A comparison of what a namespace has of a key with one version.
 struct Inspection<'w> {
-    world: &'w View<'w>,
+    view: &'w View<'w>,
     namespace: &'w ReplicaGroup<'w>,
     key: KeyId,
     wanted: Wanted,
@@ -155,7 +155,7 @@ impl View<'_> {
             .of(write.stream)
             .substream(self.context.trial.streams.location(location));
         let inspection = Inspection {
-            world: self,
+            view: self,
             namespace: &self.groups[namespace],
             key: write.key,
             wanted: Wanted::Version(write.version),
@@ -199,7 +199,7 @@ impl View<'_> {
             by_version,
         } = read;
         let inspection = Inspection {
-            world: self,
+            view: self,
             namespace: &self.groups[namespace],
             key,
             wanted,
@@ -233,7 +233,7 @@ impl Inspection<'_> {
     fn is_old(&self, held: Version) -> bool {
         let namespace = self.namespace.index;
         let found = self
-            .world
+            .view
             .flows
             .compare_version(namespace, self.key, held, self.wanted);
         found == Found::Older
@@ -294,7 +294,7 @@ impl Inspection<'_> {
             passes_on: false,
             ..TierContent::ABSENT
         };
-        let tiers = &self.world.tiers[self.namespace.index];
+        let tiers = &self.view.tiers[self.namespace.index];
         for id in tiers.serving(tier, location) {
             let cache = tiers.get(id);
             let decision = cache.decide(self.key, Demand::Any, self.now);
@@ -336,7 +336,7 @@ impl Inspection<'_> {
     /// The worst answer of the store, if its replicas would give `answer` without errors.
     fn with_errors(&self, answer: WorstAnswer) -> WorstAnswer {
         let namespace = self.namespace.index;
-        match self.world.context.active_faults() {
+        match self.view.context.active_faults() {
             Some(faults) if faults.answers_only_with_errors(namespace) => WorstAnswer::Failure,
             Some(faults) if faults.may_answer_with_error(namespace) => {
                 answer.max(WorstAnswer::Failure)
@@ -414,7 +414,7 @@ impl Inspection<'_> {
     fn reaches_age(&self, age: Span) -> Option<Time> {
         let version = match self.wanted {
             Wanted::Version(version) => version,
-            Wanted::Change(..) => self.world.flows.oldest_sufficient(self.wanted)?,
+            Wanted::Change(..) => self.view.flows.oldest_sufficient(self.wanted)?,
         };
         let log = self.namespace.replicas.log()?;
         Some(log.time_of(self.key, version)? + age)
@@ -427,21 +427,21 @@ impl Inspection<'_> {
 
     /// Whether a read from `sender` reaches a coordinator that may answer it.
     fn is_coordinated(&self, sender: LocationIx, read: &Exchange) -> bool {
-        let state = self.namespace;
+        let group = self.namespace;
         self.are_connected(sender, read.coordinator)
-            && state.is_up(Participant::Coordinator, read.coordinator)
-            && !state.lease_expired(read, self.now)
+            && group.is_up(Participant::Coordinator, read.coordinator)
+            && !group.lease_expired(read, self.now)
     }
 
     fn responds(&self, replica: ReplicaIx, coordinator: LocationIx) -> bool {
-        let state = self.namespace;
+        let group = self.namespace;
         let node = Participant::Replica(replica);
-        self.are_connected(coordinator, state.placement.at[replica])
-            && state.responds_to(node, Message::Read, coordinator, self.now)
+        self.are_connected(coordinator, group.placement.at[replica])
+            && group.responds_to(node, Message::Read, coordinator, self.now)
     }
 
     fn are_connected(&self, one: LocationIx, other: LocationIx) -> bool {
-        let Some(faults) = &self.world.context.faults else {
+        let Some(faults) = &self.view.context.faults else {
             return true;
         };
         !faults.is_partitioned(one, other) && !faults.is_partitioned(other, one)

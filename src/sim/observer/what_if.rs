@@ -1,14 +1,12 @@
 //! Answers what reads of one key would return at several locations at the same instant.
 
 use edgelag_base::{KeyId, LocationIx, NamespaceIx, Time, Version};
-use edgelag_model::case::Case;
 
-use super::reads_in_progress::{ObserverRead, ReadKind};
 use super::{Observers, View};
 use crate::event::ObserverEvent;
 use crate::group::commits::Truth;
-use crate::message::Subject;
 use crate::oracle::{CommitReader, Verdict};
+use crate::requests::{Probe, ProbeKind};
 use crate::trace::ReadResult;
 use crate::trial::streams::Purpose;
 
@@ -35,12 +33,10 @@ pub struct HypotheticalRead {
 }
 
 impl Observers {
-    /// Observers that only answer a question.
-    pub(crate) fn with_question(case: &Case, question: Question) -> Observers {
-        let mut observers = Observers::idle(case);
-        observers.schedule(question.at, ObserverEvent::AskQuestion);
-        observers.question = Some(question);
-        observers
+    /// Sends probes for a question when its time has come.
+    pub(crate) fn ask(&mut self, question: Question) {
+        self.schedule(question.at, ObserverEvent::AskQuestion);
+        self.question = Some(question);
     }
 
     /// The answers to the question that have arrived.
@@ -49,51 +45,57 @@ impl Observers {
     }
 
     /// Starts a read at each location of the question.
-    pub(super) fn send_question(&mut self, world: &View) {
-        let Some(question) = self.question.take() else {
+    pub(super) fn send_question(&mut self, view: &View) {
+        let Some(question) = &self.question else {
             return;
         };
 
-        let question_stream = Purpose::Probe.of(world.groups[question.namespace].stream);
-        for location in question.from {
-            let stream = question_stream.substream(world.context.trial.streams.location(location));
-            let subject = Subject::new(question.namespace, question.key, stream);
-            self.begin_read(world, ReadKind::Question, subject, location);
+        let question_stream = Purpose::Probe.of(view.groups[question.namespace].stream);
+        for &location in &question.from {
+            let stream = question_stream.substream(view.context.trial.streams.location(location));
+            self.new_probes.push(Probe {
+                namespace: question.namespace,
+                location,
+                key: question.key,
+                rng_stream: stream,
+                kind: ProbeKind::Question,
+            });
         }
     }
 
     /// Records the answer to one read of the question; `None` if the read failed.
     pub(super) fn question_answered(
         &mut self,
-        world: &View,
-        read: &ObserverRead,
+        view: &View,
+        location: LocationIx,
         answer: Option<Version>,
     ) {
+        let Some(question) = &self.question else {
+            return;
+        };
+
         let result = answer.map(|version| ReadResult {
             version,
-            verdict: judge(world, read, version),
+            verdict: judge(view, question, version),
         });
-        self.answers.push(HypotheticalRead {
-            location: read.location,
-            result,
-        });
+        self.answers.push(HypotheticalRead { location, result });
     }
 }
 
 /// Judges a read that returns `version` now, without counting it.
-fn judge(world: &View, read: &ObserverRead, version: Version) -> Verdict {
-    let state = &world.groups[read.namespace];
-    let now = world.context.now();
+fn judge(view: &View, question: &Question, version: Version) -> Verdict {
+    let group = &view.groups[question.namespace];
+    let now = view.context.now();
 
-    match &state.commits.truth {
-        Truth::Live(ledger) => ledger.judge(read.key, version, read.begun, now),
+    match &group.commits.truth {
+        Truth::Live(ledger) => ledger.judge(question.key, version, question.at, now),
         Truth::Merged(ledger) => {
-            let included = read.joins.included(&state.replicas, version);
-            ledger.judge(read.key, included, read.begun, now)
+            let included = group.probe_joins.included(&group.replicas, version);
+            ledger.judge(question.key, included, question.at, now)
         }
 
         Truth::Past(commits) => {
-            CommitReader::new(commits.clone()).judge(read.key, version, read.begun, now)
+            CommitReader::new(commits.clone()).judge(question.key, version, question.at, now)
         }
     }
 }

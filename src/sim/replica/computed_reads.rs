@@ -67,7 +67,7 @@ impl ReplicaHandler<'_, '_> {
         let rank = priority::rank_of_answer(rank);
         self.context.pending.schedule_ranked(
             outcome.answered,
-            priority::READ_ANSWER,
+            priority::unless_probe(priority::READ_ANSWER, read.request.is_probe),
             rank,
             Event::ComputedRead(id),
         );

@@ -28,9 +28,14 @@ impl ReplicaHandler<'_, '_> {
 
         // The current step has one of the holds.
         let pending = running.holds.count() - 1;
+        let replicas = if running.is_probe {
+            ReplicaAccess::ReadOnly(&self.group.replicas, &mut self.group.probe_joins)
+        } else {
+            ReplicaAccess::ReadWrite(&mut self.group.replicas)
+        };
         let mut context = PolicyContext {
             placement: &self.group.placement,
-            replicas: ReplicaAccess::ReadWrite(&mut self.group.replicas),
+            replicas,
             now,
             // The count of pulls wraps if their period is tiny compared with the delay of a
             // message.
@@ -73,6 +78,12 @@ impl ReplicaHandler<'_, '_> {
             PolicyEffect::AwaitLog { replica, target } => {
                 self.wait_at(id, replica, Awaited::Log(target))
             }
+            // A probe has read-only access, so nothing was stored.
+            PolicyEffect::BeginReplay { .. }
+            | PolicyEffect::AwaitReplay { .. }
+            | PolicyEffect::Applied { .. }
+            | PolicyEffect::Commit
+                if self.exchanges[id].is_probe => {}
             PolicyEffect::BeginReplay { replica } => self.begin_replay(id, replica),
             PolicyEffect::AwaitReplay { replica } => self.await_replay(id, replica),
             PolicyEffect::Redirect { to } => {

@@ -23,7 +23,9 @@ impl ReplicaHandler<'_, '_> {
     /// Starts a read.
     pub(crate) fn read(&mut self, read: ReplicaRead) {
         let rank = self.next_rank();
-        self.count_origin_request(&read);
+        if !read.request.is_probe {
+            self.count_origin_request(&read);
+        }
         if self.context.part == Part::Reads {
             self.schedule_computed(&read, rank);
             return;
@@ -116,6 +118,7 @@ impl ReplicaHandler<'_, '_> {
             Requester::Read(op) | Requester::Write(op) => {
                 self.operations.weight(self.operations.get(op))
             }
+            Requester::Probe(_) => 0,
             Requester::Fetch(_) | Requester::Change(_) => {
                 self.context.weight_now(self.group.index, key)
             }

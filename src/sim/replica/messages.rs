@@ -27,7 +27,7 @@ impl ReplicaHandler<'_, '_> {
     ) {
         let running = &self.exchanges[id];
         let subject = running.subject();
-        let outgoing = OutgoingMessage {
+        let mut outgoing = OutgoingMessage {
             coordinator: running.exchange.coordinator,
             trip,
             delivery,
@@ -42,6 +42,11 @@ impl ReplicaHandler<'_, '_> {
             self.context.note_lost(subject, ends);
             return;
         };
+        // A probe's message waits for earlier ones, but no later one waits for it.
+        if subject.is_probe {
+            outgoing.delivery = Delivery::Independent;
+        }
+
         let wait = wait + self.group.lag_of_message(self.context, outgoing);
         let Some(wait) = self
             .group
@@ -52,7 +57,13 @@ impl ReplicaHandler<'_, '_> {
         if self.context.trial.sample.is_some() && outgoing.delivery == Delivery::InOrder {
             self.send_absent_before(outgoing, wait, transit.delay);
         }
-        let arrival = self.enter_channel(outgoing, wait, transit.delay);
+        let mut arrival = self.enter_channel(outgoing, wait, transit.delay);
+        if subject.is_probe {
+            arrival =
+                self.group
+                    .channels
+                    .would_arrive(outgoing.coordinator, trip, delivery, arrival);
+        }
 
         self.schedule_message(id, outgoing, arrival);
 
@@ -74,7 +85,7 @@ impl ReplicaHandler<'_, '_> {
         trip: MemberMessage,
         transit: Transit,
     ) -> Result<Transit, Dropped> {
-        if !self.stations.exist() {
+        if !self.uses_stations(id) {
             return Ok(transit);
         }
         let running = &self.exchanges[id];

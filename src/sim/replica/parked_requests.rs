@@ -4,7 +4,6 @@ use edgelag_base::{Failure, LocationIx};
 use edgelag_model::replication::Participant;
 
 use super::ReplicaHandler;
-use crate::effect::Effect;
 use crate::event::Requester;
 use crate::hold::ExchangeId;
 
@@ -32,8 +31,6 @@ impl ReplicaHandler<'_, '_> {
     pub(super) fn resend_parked(&mut self) {
         // Some arrive at once, and must find the log at its present leader.
         self.update_log();
-        self.effects
-            .emit(Effect::CoordinatorsChanged(self.group.index));
 
         for hold in self.group.membership.take_parked() {
             if !self.exchanges[hold.id()].is_answered {
@@ -53,7 +50,10 @@ impl ReplicaHandler<'_, '_> {
 
             // A read that waited for a fetch has failed with its cache.
             running.token_holder = None;
-            if matches!(running.requester, Requester::Read(_) | Requester::Write(_)) {
+            if matches!(
+                running.requester,
+                Requester::Read(_) | Requester::Write(_) | Requester::Probe(_)
+            ) {
                 waiting.push(running.holds.acquire(id));
             }
         }

@@ -25,7 +25,8 @@ impl ReplicaHandler<'_, '_> {
         let subject = running.subject();
         let kind = running.exchange.kind;
         let ends = Endpoints::new(running.exchange.coordinator, running.from);
-        let has_read = kind == ExchangeKind::Read && snapshot.failure.is_none();
+        let has_read =
+            kind == ExchangeKind::Read && !running.is_probe && snapshot.failure.is_none();
         let value = if has_read {
             Some(SentValue {
                 thinning: running.thinning,
@@ -47,12 +48,11 @@ impl ReplicaHandler<'_, '_> {
             self.end_confirmation(id);
         }
 
-        self.context
-            .note(subject.namespace, subject.key, || StepKind::Replied {
-                trace_id: subject.trace_id(),
-                at: ends.from,
-                snapshot,
-            });
+        self.context.note_request(subject, || StepKind::Replied {
+            trace_id: subject.trace_id(),
+            at: ends.from,
+            snapshot,
+        });
         let Ok(delay) = self.transmit_reply(subject, ends, value) else {
             self.context.note_lost(subject, ends);
             return;

@@ -29,6 +29,7 @@ pub(crate) struct RunningExchange {
     pub(super) rng_stream: RngStream,
     /// See [`Request::thinning`].
     pub(super) thinning: u32,
+    pub(super) is_probe: bool,
     pub(super) holds: Holds,
     /// Whether the coordinator has accepted the request. Forwarded requests are not checked again.
     pub(super) is_accepted: bool,
@@ -69,6 +70,7 @@ impl RunningExchange {
             rank,
             rng_stream: request.rng_stream,
             thinning: request.thinning,
+            is_probe: request.is_probe,
             holds: Holds::default(),
             is_accepted: false,
             response: None,
@@ -86,25 +88,31 @@ impl RunningExchange {
     /// The request that started this exchange.
     #[inline]
     pub(super) fn request(&self) -> Request {
-        Request::new(
-            self.namespace,
-            self.from,
-            self.exchange.key,
-            self.rng_stream,
-        )
-        .thinned(self.thinning.into())
+        Request {
+            namespace: self.namespace,
+            from: self.from,
+            key: self.exchange.key,
+            rng_stream: self.rng_stream,
+            thinning: self.thinning,
+            is_probe: self.is_probe,
+        }
     }
 
     /// The key of the exchange and the request that it belongs to, for traces.
     pub(super) fn subject(&self) -> Subject {
-        Subject::new(self.namespace, self.exchange.key, self.rng_stream)
+        Subject {
+            namespace: self.namespace,
+            key: self.exchange.key,
+            rng_stream: self.rng_stream,
+            is_probe: self.is_probe,
+        }
     }
 
     /// The priority of its events.
     #[inline]
     pub(super) fn priority(&self) -> Priority {
         match self.exchange.kind {
-            ExchangeKind::Read => priority::READ_ANSWER,
+            ExchangeKind::Read => priority::unless_probe(priority::READ_ANSWER, self.is_probe),
             ExchangeKind::Write => priority::WRITE,
         }
     }

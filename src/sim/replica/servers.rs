@@ -42,7 +42,7 @@ impl ReplicaHandler<'_, '_> {
 
     /// The coordinator's own work; `None` if it needs no server.
     fn task_of_coordinator(&self, id: ExchangeId) -> Option<Task> {
-        if !self.stations.exist() {
+        if !self.uses_stations(id) {
             return None;
         }
 
@@ -72,7 +72,7 @@ impl ReplicaHandler<'_, '_> {
     /// A message reaches a member of an exchange. This takes service time if a replica reads or
     /// stores.
     pub(super) fn reach_member(&mut self, id: ExchangeId, node: Participant, message: Message) {
-        if self.stations.exist()
+        if self.uses_stations(id)
             && let Participant::Replica(replica) = node
             && let Some(task) = self.task_of_replica(id, replica, message)
         {
@@ -211,6 +211,12 @@ impl ReplicaHandler<'_, '_> {
         delay += last_hop.unwrap_or_default();
 
         self.schedule(id, delay, ExchangeEvent::AtRequester);
+    }
+
+    /// Whether an exchange may put load on servers and links.
+    #[inline]
+    pub(super) fn uses_stations(&self, id: ExchangeId) -> bool {
+        self.stations.exist() && !self.exchanges[id].is_probe
     }
 
     fn submit(

@@ -10,10 +10,11 @@ impl ReplicaHandler<'_, '_> {
     /// progress ends.
     pub(super) fn awaits_confirmation(&mut self, id: ExchangeId, entry: EntryPoint) -> bool {
         let running = &mut self.exchanges[id];
-        if self
-            .group
-            .confirming_entry(running.exchange.kind, running.from)
-            != Some(entry)
+        if running.is_probe
+            || self
+                .group
+                .confirming_entry(running.exchange.kind, running.from)
+                != Some(entry)
         {
             return false;
         }

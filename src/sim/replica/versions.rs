@@ -37,7 +37,9 @@ impl ReplicaGroup<'_> {
             ExchangeKind::Read => QuotaRequest::Read,
             ExchangeKind::Write => QuotaRequest::Write,
         };
-        if !self.try_charge_quota(context.trial, running.request(), charge, now) {
+        if !running.is_probe
+            && !self.try_charge_quota(context.trial, running.request(), charge, now)
+        {
             return Some(Failure::Throttled);
         }
 

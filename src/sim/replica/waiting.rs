@@ -7,7 +7,6 @@ use edgelag_model::replication::{
 
 use super::ReplicaHandler;
 use crate::context::Context;
-use crate::effect::Effect;
 use crate::event::ExchangeEvent;
 use crate::group::ReplicaGroup;
 use crate::group::version_waiters::VersionWaiter;
@@ -142,8 +141,6 @@ impl ReplicaHandler<'_, '_> {
         for exchange in self.group.log_waiters.take_ready(replica, log) {
             self.wake(exchange, replica);
         }
-        self.effects
-            .emit(Effect::LogFollowed(self.group.index, replica));
     }
 
     /// Notifies a replica that it has what an exchange awaits.

@@ -64,9 +64,6 @@ impl World<'_> {
                     .note_for_all_keys(namespace, StepKind::Emptied { at: location });
             }
             self.route_effects();
-            self.observe(|observers, view| {
-                observers.site_goes_down(view, namespace, location, tiers)
-            });
         }
     }
 

@@ -79,7 +79,7 @@ impl<'a> World<'a> {
             },
         };
         notify(observers, &view);
-        observers.flush(&mut self.context);
+        observers.flush(&mut self.context, &mut self.effects);
     }
 }
 
@@ -125,6 +125,7 @@ impl World<'_> {
                 Effect::ReadCache(op) => self.caches(self.clients.namespace_of(op)).read(op),
                 Effect::ReadReplicas(read) => self.replicas(read.request.namespace).read(read),
                 Effect::Write(op) => self.replicas(self.clients.namespace_of(op)).write(op),
+                Effect::Probe(probe) => self.caches(probe.namespace).probe(probe),
 
                 Effect::FromReplicas(requester, result) => self.route_result(requester, result),
                 Effect::AttachPosition(op, position) => {
@@ -132,6 +133,9 @@ impl World<'_> {
                 }
                 Effect::Respond(op, snapshot, source) => {
                     self.clients().respond(op, snapshot, source)
+                }
+                Effect::Probed(probe, version) => {
+                    self.observe(|observers, view| observers.probed(view, probe, version))
                 }
 
                 Effect::ServeHit(cache, waiter, snapshot, source) => self
@@ -157,15 +161,6 @@ impl World<'_> {
                 Effect::FlowMissed(miss) => {
                     self.observe(|observers, view| observers.flow_missed(view, &miss))
                 }
-                Effect::FetchEnded(id, result) => {
-                    self.observe(|observers, view| observers.fetched(view, id, result))
-                }
-                Effect::CoordinatorsChanged(namespace) => {
-                    self.observe(|observers, view| observers.coordinators_change(view, namespace))
-                }
-                Effect::LogFollowed(namespace, replica) => {
-                    self.observe(|observers, view| observers.log_followed(view, namespace, replica))
-                }
             }
         }
     }
@@ -180,6 +175,7 @@ impl World<'_> {
             Requester::Fetch(id) => self
                 .caches(self.caches.namespace_of(id))
                 .receive(id, result),
+            Requester::Probe(id) => self.caches.shared.end_probe(id, result, &mut self.effects),
             Requester::Change(id) => self.change_streams.end(&mut self.context, id, result),
         }
     }

@@ -1,0 +1,62 @@
+//! Where a [`Probe`] enters and leaves the path of reads.
+
+use edgelag_model::cache::Snapshot;
+
+use super::{CacheHandler, SharedCacheState};
+use crate::effect::{Effect, Effects, ReplicaRead};
+use crate::event::{ProbeId, Requester, Waiter};
+use crate::requests::{Probe, Request, sub_cache};
+
+impl CacheHandler<'_, '_> {
+    /// Starts a probe. Unlike a client, it never fails over to another location.
+    pub(crate) fn probe(&mut self, probe: Probe) {
+        let Probe {
+            namespace,
+            location,
+            key,
+            rng_stream,
+            ..
+        } = probe;
+        if self.context.is_closed(namespace, location) {
+            self.effects.emit(Effect::Probed(probe, None));
+            return;
+        }
+
+        let id = self.shared.probes.insert(probe);
+        if let Some(cache) = self
+            .tiers
+            .first(location, sub_cache(self.tiers.spec, rng_stream))
+        {
+            self.look_up(cache, Waiter::Probe(id));
+            return;
+        }
+
+        self.effects.emit(Effect::ReadReplicas(ReplicaRead {
+            requester: Requester::Probe(id),
+            request: Request {
+                is_probe: true,
+                ..Request::new(namespace, location, key, rng_stream)
+            },
+            measured_at: None,
+            on_behalf_of: None,
+            to_leader: false,
+        }));
+    }
+
+    /// Whether a request is a probe, or a fetch on behalf of one.
+    #[inline]
+    pub(super) fn is_probe(&self, waiter: Waiter) -> bool {
+        match waiter {
+            Waiter::Read(_) => false,
+            Waiter::Fetch(front) => self.shared.fetches[front].lookup.is_probe,
+            Waiter::Probe(_) => true,
+        }
+    }
+}
+
+impl SharedCacheState {
+    pub(crate) fn end_probe(&mut self, id: ProbeId, result: Snapshot, effects: &mut Effects) {
+        let version = result.failure.is_none().then_some(result.version);
+        effects.emit(Effect::Probed(self.probes.remove(id), version));
+    }
+}
