@@ -3,7 +3,7 @@
 //! A subsystem changes only its own state. For everything else it emits an effect, which the world
 //! routes at the same simulated instant, once the subsystem has returned.
 
-use edgelag_base::{KeyId, LocationIx, NamespaceIx, Version};
+use edgelag_base::{KeyId, LocationIx, NamespaceIx, Time, Version};
 use edgelag_model::cache::Snapshot;
 use edgelag_model::replication::{Applied, Position};
 
@@ -44,6 +44,7 @@ pub(crate) enum Effect {
     Evicted(CacheId, KeyId),
     /// A cache may decide differently about a key from now on.
     EntryChanged(CacheId, KeyId),
+    FetchDelivered(FetchDelivery),
     /// A coordinator has given a write its version.
     Issued(NamespaceIx, StartedWrite, Option<Box<WriteTags>>),
     Applied(NamespaceIx, Applied),
@@ -62,6 +63,17 @@ pub(crate) struct ReplicaRead {
     pub(crate) on_behalf_of: Option<OpId>,
     /// Whether it goes to the leader, whichever replica the policy would choose.
     pub(crate) to_leader: bool,
+}
+
+/// The version that a fetch has delivered to the requests that waited for it. Until then, nobody knew
+/// whether they would be stale.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct FetchDelivery {
+    pub(crate) cache: CacheId,
+    pub(crate) key: KeyId,
+    pub(crate) version: Version,
+    /// The last time at which a request could reach the cache and get this version.
+    pub(crate) until: Time,
 }
 
 /// A write that has just committed.

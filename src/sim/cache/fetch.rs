@@ -34,6 +34,8 @@ impl CacheHandler<'_, '_> {
             joined: Vec::new(),
             queued: VecDeque::new(),
             started: self.context.now(),
+            last_request: matches!(cause, FetchCause::Miss(_) | FetchCause::MinVersion(_))
+                .then_some(self.context.now()),
             response: None,
             upstream_expiry: None,
             is_abandoned: false,

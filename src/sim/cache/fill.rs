@@ -4,11 +4,11 @@
 //! a fetch of its own, and the cache sends these one after another.
 
 use edgelag_base::{KeyId, Time};
-use edgelag_model::cache::{Change, Fill, Input, Snapshot, Tier};
+use edgelag_model::cache::{Action, Change, Demand, Fill, Input, Snapshot, Tier};
 use edgelag_model::site::ServiceKind;
 
 use super::{CacheHandler, Fetch, FetchCause};
-use crate::effect::Effect;
+use crate::effect::{Effect, FetchDelivery};
 use crate::event::{CacheEvent, CacheId, FetchId, Waiter};
 use crate::oracle::AnswerSource;
 use crate::priority;
@@ -68,6 +68,8 @@ impl CacheHandler<'_, '_> {
     fn fill(&mut self, id: FetchId, fetch: &Fetch, snapshot: Snapshot) -> Change {
         let cache = fetch.cache;
         let key = fetch.lookup.key;
+        let now = self.context.now();
+
         let fill = Fill {
             fetch: Some(id),
             snapshot,
@@ -76,12 +78,30 @@ impl CacheHandler<'_, '_> {
                 .tiers
                 .client_ttl(cache.tier, key, snapshot.version, fetch.lookup.ttl),
             upstream_expiry: fetch.upstream_expiry,
-            warm_start: self
-                .context
-                .trial
-                .warm_start(cache, key, self.context.now()),
+            warm_start: self.context.trial.warm_start(cache, key, now),
         };
+        let before = self.tiers.get(cache).decide(key, Demand::Any, now);
         let change = self.apply(cache, key, Input::Fetched(fill));
+
+        let delivered = match snapshot.failure {
+            None => Some(snapshot),
+            Some(_) => before.on_error,
+        };
+        let until = if change.is_private && fetch.initiator().is_some() {
+            Some(fetch.started)
+        } else if before.action == Action::Join(id) {
+            Some(now)
+        } else {
+            fetch.last_request
+        };
+        if let (Some(Snapshot { version, .. }), Some(until)) = (delivered, until) {
+            self.effects.emit(Effect::FetchDelivered(FetchDelivery {
+                cache,
+                key,
+                version,
+                until,
+            }));
+        }
 
         if snapshot.failure.is_none() {
             self.count_local_refresh(fetch);

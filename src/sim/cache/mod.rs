@@ -181,6 +181,8 @@ struct Fetch {
     /// Requests that could not share the result of an earlier fetch, in order of arrival.
     queued: VecDeque<Waiter>,
     started: Time,
+    /// When the last request arrived that waits for it, not counting probes.
+    last_request: Option<Time>,
     /// The upper tier's response, while it is on its way.
     response: Option<Snapshot>,
     /// The expiry of the entry that has served it.

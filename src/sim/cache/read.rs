@@ -171,6 +171,7 @@ impl CacheHandler<'_, '_> {
         if lookup.is_probe {
             return;
         }
+        fetch.last_request = Some(self.context.now());
 
         self.context
             .note(fetch.cache.namespace, fetch.lookup.key, || {

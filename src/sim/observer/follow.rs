@@ -2,7 +2,8 @@
 //! that reads can return an older version.
 //!
 //! A location is checked whenever something happens that may change what it serves: the commit, a
-//! new version at a replica or in a cache, the expiry of an entry, or a fault.
+//! new version at a replica or in a cache, the expiry of an entry, or a fault. What a fetch in progress
+//! will deliver is not known yet, so that is taken into account when it ends.
 
 use edgelag_base::{KeyId, LocationIx, NamespaceIx, Time};
 use edgelag_model::replication::Applied;
@@ -10,7 +11,7 @@ use edgelag_model::replication::Applied;
 use super::followed_writes::{FollowedWrite, ReaderState};
 use super::selection::Observed;
 use super::{DueEvent, Observers, View};
-use crate::effect::Commit;
+use crate::effect::{Commit, FetchDelivery};
 use crate::event::{FollowedWriteId, ObserverEvent};
 use crate::requests::StartedWrite;
 use crate::trial::Part;
@@ -130,6 +131,35 @@ impl Observers {
             let write = self.followed_writes[namespace].of_key(key)[position];
             let id = FollowedWriteId { namespace, write };
             self.schedule_checks(view, id, |location, _| has_changed(location));
+        }
+    }
+
+    /// Keeps the windows of the writes that a fetch has missed open for as long as reads could join it.
+    #[inline]
+    pub(super) fn extend_windows(&mut self, view: &View, delivery: FetchDelivery) {
+        let FetchDelivery {
+            cache,
+            key,
+            version,
+            until,
+        } = delivery;
+        let group = &view.groups[cache.namespace];
+        let followed_writes = &mut self.followed_writes[cache.namespace];
+
+        for nth in 0..followed_writes.of_key(key).len() {
+            let index = followed_writes.of_key(key)[nth];
+            let followed = &mut followed_writes.writes[index as usize];
+            if group.sees(key, version, followed.write.version) {
+                continue;
+            }
+
+            for (reader, &position) in followed.readers.iter_mut().zip(&followed_writes.watched) {
+                let location = group.spec.visibility.readers[usize::from(position)];
+                if reader.since < until && !reader.settled && view.reads_reach(cache, key, location)
+                {
+                    reader.since = until;
+                }
+            }
         }
     }
 

@@ -17,8 +17,9 @@ use super::selection::Observed;
 use super::serving::RequiringRead;
 use super::{DueEvent, Observers, View};
 use crate::counters::FlowTally;
+use crate::effect::FetchDelivery;
 use crate::event::ObserverEvent;
-use crate::flow::judging::{Miss, MissedKey, Wanted};
+use crate::flow::judging::{Found, Miss, MissedKey, Wanted};
 use crate::oracle::Place;
 use crate::request_record::ChangeNumber;
 use crate::trial::Trial;
@@ -146,6 +147,38 @@ impl Observers {
             let watch = &mut self.missed.watches[index];
             if has_changed(watch.read.location) {
                 watch.schedule_check(index, view.context.now(), &mut self.new_events);
+            }
+        }
+    }
+
+    /// Lets the flows that a fetch would not have satisfied wait for as long as reads could join it.
+    #[inline]
+    pub(super) fn extend_waits(&mut self, view: &View, delivery: FetchDelivery) {
+        let FetchDelivery {
+            cache,
+            key,
+            version,
+            until,
+        } = delivery;
+        let Some(indices) = self.missed.by_key.get(&(cache.namespace, key)) else {
+            return;
+        };
+
+        for &index in indices {
+            let watch = &mut self.missed.watches[index];
+            if watch.read.by_version || !view.reads_reach(cache, key, watch.read.location) {
+                continue;
+            }
+
+            for served in watch.served.values_mut().rev() {
+                if view
+                    .flows
+                    .compare_version(cache.namespace, key, version, served.wanted)
+                    != Found::Older
+                {
+                    break;
+                }
+                served.since = served.since.max(until);
             }
         }
     }

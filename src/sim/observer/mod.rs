@@ -25,7 +25,7 @@ use edgelag_model::case::{CacheGroup, Case};
 use crate::cache::tiers::Tiers;
 use crate::context::Context;
 use crate::counters::{Merge, NamespaceTally, Observations};
-use crate::effect::{Effect, Effects};
+use crate::effect::{Effect, Effects, FetchDelivery};
 use crate::event::{CacheId, Event, ObserverEvent, ProbedWriteId};
 use crate::flow::judging::FlowChecker;
 use crate::group::ReplicaGroup;
@@ -180,6 +180,13 @@ impl Observers {
             |reader| CacheGroup::serving(spec, cache.tier, cache.location).serves(spec, reader);
         self.missed_key_changes(view, cache.namespace, key, is_served);
         self.serving_changed(view, cache.namespace, key, is_served);
+    }
+
+    /// Extends the staleness windows and waits that an old version from a fetch has outlasted.
+    #[inline]
+    pub(crate) fn fetch_delivered(&mut self, view: &View, delivery: FetchDelivery) {
+        self.extend_windows(view, delivery);
+        self.extend_waits(view, delivery);
     }
 
     pub(crate) fn handle_event(&mut self, view: &View, event: ObserverEvent) {

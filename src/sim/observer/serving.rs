@@ -3,9 +3,11 @@
 
 use edgelag_base::{KeyId, LocationIx, NamespaceIx, ReplicaIx, RngStream, Span, Time, Version};
 use edgelag_model::cache::{Action, Demand, Tier};
+use edgelag_model::case::CacheGroup;
 use edgelag_model::replication::{Asker, Exchange, ExchangeKind, Message, Participant, Route};
 
 use super::View;
+use crate::event::CacheId;
 use crate::flow::judging::{Found, Wanted};
 use crate::group::ReplicaGroup;
 use crate::requests::StartedWrite;
@@ -141,6 +143,22 @@ struct Inspection<'w> {
 }
 
 impl View<'_> {
+    /// Whether a read that starts now at a location can get as far as this cache.
+    pub(super) fn reads_reach(&self, cache: CacheId, key: KeyId, location: LocationIx) -> bool {
+        let spec = self.groups[cache.namespace].spec;
+        let tiers = &self.tiers[cache.namespace];
+        let fetches = |id| {
+            let decision = tiers.get(id).decide(key, Demand::Any, self.context.now());
+            matches!(decision.action, Action::Fetch { .. })
+        };
+
+        let mut in_front = std::iter::successors(spec.tier_in_front(cache.tier), |&tier| {
+            spec.tier_in_front(tier)
+        });
+        CacheGroup::serving(spec, cache.tier, cache.location).serves(spec, location)
+            && in_front.all(|tier| tiers.serving(tier, location).any(fetches))
+    }
+
     /// What a read that starts now at a location would return, compared with a write. Considers
     /// what the caches and the replicas on its way contain at this instant. A read that fails
     /// returns no older version. `is_applied` says whether all replicas have the write.

@@ -151,6 +151,9 @@ impl World<'_> {
                     self.clients().entry_changed(cache, key);
                     self.observe(|observers, view| observers.entry_changed(view, cache, key));
                 }
+                Effect::FetchDelivered(delivery) => {
+                    self.observe(|observers, view| observers.fetch_delivered(view, delivery))
+                }
                 Effect::Issued(namespace, write, tags) => {
                     self.route_issued(namespace, write, tags.as_deref())
                 }
