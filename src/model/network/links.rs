@@ -343,6 +343,19 @@ impl LinkDelay<'_> {
         random.unwrap_or_else(|| Dist::constant(Span::ZERO))
     }
 
+    /// The shortest travel time.
+    pub fn least(&self) -> Span {
+        self.base + self.random.map_or(Span::ZERO, Dist::least)
+    }
+
+    /// A travel time that at most one of this many `messages` exceeds.
+    pub fn rare(&self, messages: f64) -> Span {
+        self.base
+            + self
+                .random
+                .map_or(Span::ZERO, |random| random.rare(messages))
+    }
+
     /// Draws the travel time of one message.
     #[inline]
     pub fn delay(&self, rng: &mut Rng) -> Span {

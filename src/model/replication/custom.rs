@@ -17,6 +17,7 @@ use serde::Deserialize;
 use edgelag_base::{KeyId, LocationIx, ReplicaIx, RngStream, Span};
 
 use super::asker::Destination;
+use super::candidates::Candidates;
 use super::config::ConfigError;
 use super::context::PolicyContext;
 use super::effect::{Delivery, Effect, Message, Participant};
@@ -213,22 +214,27 @@ impl Custom {
         quorum
     }
 
-    /// All replicas that the policy may ask for a read, and the fewest responses it may wait for.
+    /// The quorums that the policy may choose for a read.
     ///
     /// The policy is a black box, so this samples it. Assuming that it may ask any replica would
     /// report a staleness window for policies that are never stale, such as chain replication.
-    pub(super) fn candidates(&self, read: &Exchange, placement: &Placement) -> ReadQuorum {
-        let mut candidates = self.read_quorum(read, placement);
+    pub(super) fn candidates(&self, read: &Exchange, placement: &Placement) -> Vec<Candidates> {
+        let mut quorums = Vec::new();
 
         let streams = RngStream::of_trial(0, 0);
         let mut read = *read;
         for draw in 0..CANDIDATE_DRAWS {
             read.rng_stream = streams.substream(draw);
             let quorum = self.read_quorum(&read, placement);
-            candidates.ask = candidates.ask.union(quorum.ask);
-            candidates.wait_for = candidates.wait_for.min(quorum.wait_for);
+            if !quorums.contains(&quorum) {
+                quorums.push(quorum);
+            }
         }
-        candidates
+
+        quorums
+            .iter()
+            .map(|quorum| Candidates::exactly(quorum.ask.iter().collect(), quorum.wait_for))
+            .collect()
     }
 
     /// Sends a write from `sender` to each replica for which the policy names this sender.

@@ -3,6 +3,7 @@
 
 use edgelag_base::{ReplicaIx, Time, Version};
 
+use super::candidates::Candidates;
 use super::context::PolicyContext;
 use super::custom::Custom;
 use super::effect::{Message, Participant, Timer};
@@ -81,23 +82,15 @@ impl FirstOf {
         }
     }
 
-    /// See [`Route::for_each_candidate`](super::Route::for_each_candidate).
-    pub(super) fn for_each_candidate(
-        &self,
-        read: &Exchange,
-        placement: &Placement,
-        visit: impl FnMut(ReplicaIx),
-    ) -> u16 {
+    /// See [`Route::candidates`](super::Route::candidates).
+    pub(super) fn candidates(&self, read: &Exchange, placement: &Placement) -> Vec<Candidates> {
         match &self.asked {
             Asked::Pool {
                 pool,
                 selection,
                 hedge,
-            } => {
-                pool.for_each_candidate(*selection, hedge.is_some(), read, placement, visit);
-                selection.needed
-            }
-            Asked::Custom(custom) => custom.candidates(read, placement).for_each(visit),
+            } => pool.candidates(*selection, hedge.is_some(), read, placement),
+            Asked::Custom(custom) => custom.candidates(read, placement),
         }
     }
 }

@@ -25,6 +25,7 @@ mod replicas;
 
 // The interface between the simulation and the policies.
 mod asker;
+mod candidates;
 mod config;
 mod context;
 mod effect;
@@ -62,6 +63,7 @@ mod stores;
 pub use access::{ReadJoins, ReplicaAccess};
 pub use asker::Asker;
 pub use bounds::Bounds;
+pub use candidates::Candidates;
 pub use catch_up::CatchUp;
 pub use config::ConfigError;
 pub use consensus::{Consensus, ConsensusRead, ConsensusSpec};

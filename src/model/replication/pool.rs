@@ -4,6 +4,7 @@ use rand::RngExt;
 
 use edgelag_base::{KeyId, ReplicaIx};
 
+use super::candidates::Candidates;
 use super::exchange::Exchange;
 use super::homes::Homes;
 use super::placement::Placement;
@@ -206,40 +207,72 @@ impl ReplicaPool {
 
 /// What a read can select under any random stream.
 impl ReplicaPool {
-    /// Visits each replica that could receive a request for this read, once.
-    pub(super) fn for_each_candidate(
+    /// The candidates in each region to which the read may be confined.
+    pub(super) fn candidates(
         &self,
         selection: Selection,
         hedges: bool,
         read: &Exchange,
         placement: &Placement,
-        mut visit: impl FnMut(ReplicaIx),
-    ) {
-        // Only stand-ins and regions cause duplicates, and with either, all replicas fit in a set.
-        let mut visited = ReplicaSet::EMPTY;
-        let mut visit_region = |region| {
-            let readable = self.readable_replicas(region, read, placement);
-            let reach = self.reach(selection, readable.clone(), read, placement);
-
-            for home in readable {
-                let rank = selection.rank(home, read, placement);
-                let is_spare =
-                    hedges && rank <= reach.hedged && self.is_available(home, read, placement);
-                let replica = self.home_or_stand_in(home, read, placement);
-                if (rank <= reach.initial || is_spare) && !visited.contains(replica) {
-                    visited.insert(replica);
-                    visit(replica);
-                }
-            }
+    ) -> Vec<Candidates> {
+        let in_region = |region| self.candidates_in(region, selection, hedges, read, placement);
+        let Some(regions) = &self.regions else {
+            return vec![in_region(None)];
         };
 
-        match &self.regions {
-            None => visit_region(None),
-            Some(regions) => {
-                for &nearest in placement.equally_near(read.coordinator) {
-                    visit_region(Some(regions.region_of(nearest)));
-                }
+        let nearest = placement.equally_near(read.coordinator).iter();
+        nearest
+            .map(|&replica| in_region(Some(regions.region_of(replica))))
+            .collect()
+    }
+
+    fn candidates_in(
+        &self,
+        region: Option<ReplicaSet>,
+        selection: Selection,
+        hedges: bool,
+        read: &Exchange,
+        placement: &Placement,
+    ) -> Candidates {
+        let readable = self.readable_replicas(region, read, placement);
+        let reach = self.reach(selection, readable.clone(), read, placement);
+        let rank = |home| selection.rank(home, read, placement);
+
+        let within_reach = readable
+            .clone()
+            .filter(|&home| rank(home) <= reach.initial)
+            .count() as u16;
+        let asked = match selection.reads_to {
+            ReadsTo::All => within_reach,
+            ReadsTo::Nearest | ReadsTo::Random => selection.needed,
+        };
+
+        let mut certain = Vec::new();
+        let mut possible = Vec::new();
+        for home in readable {
+            let rank = rank(home);
+            let is_spare =
+                hedges && rank <= reach.hedged && self.is_available(home, read, placement);
+            let replica = self.home_or_stand_in(home, read, placement);
+            if rank < reach.initial || (rank == reach.initial && within_reach <= asked) {
+                certain.push(replica);
+            } else if rank == reach.initial || is_spare {
+                possible.push(replica);
             }
+        }
+
+        // Several homes can have the same stand-in.
+        for replicas in [&mut certain, &mut possible] {
+            replicas.sort_unstable();
+            replicas.dedup();
+        }
+        possible.retain(|replica| !certain.contains(replica));
+
+        Candidates {
+            certain,
+            possible,
+            asked,
+            needed: selection.needed,
         }
     }
 
@@ -392,12 +425,24 @@ mod tests {
                 )
             };
 
+            let by_region = pool.candidates(selection, hedges, &read_with(0), &placement);
             let mut asked = BTreeSet::new();
             let mut regions = Vec::new();
             for read in (0..200).map(read_with) {
+                let mut selected = Vec::new();
                 pool.select(selection, &read, &placement, |home| {
-                    asked.insert(pool.home_or_stand_in(home, &read, &placement));
+                    selected.push(pool.home_or_stand_in(home, &read, &placement));
                 });
+                let fits = |region: &Candidates| {
+                    usize::from(region.asked) == selected.len()
+                        && region
+                            .certain
+                            .iter()
+                            .all(|replica| selected.contains(replica))
+                };
+                assert!(by_region.iter().any(fits), "{selected:?} {by_region:?}");
+
+                asked.extend(selected);
                 if hedges {
                     asked.extend(pool.hedge_target(selection, &read, &placement));
                 }
@@ -405,9 +450,10 @@ mod tests {
             }
 
             let mut candidates = BTreeSet::new();
-            pool.for_each_candidate(selection, hedges, &read_with(0), &placement, |replica| {
-                assert!(candidates.insert(replica), "visited twice");
-            });
+            for region in by_region {
+                candidates.extend(region.certain);
+                candidates.extend(region.possible);
+            }
 
             // One draw breaks the ties both between regions and within them, so some combinations
             // of the two never occur.

@@ -9,13 +9,11 @@ use edgelag_base::{KeyId, LocationIx, ReplicaIx, Span};
 use super::bounds::{Bounds, WhoWaits};
 use super::contacts::ContactsSpec;
 use super::fan_out::{PollTimer, Propagator};
-use super::first_of::Asked;
 use super::gossip;
 use super::homes::Homes;
 use super::lags::ReplicaLags;
 use super::placement::Placement;
 use super::policy::Policy;
-use super::quorum::ReadsTo;
 use super::read_plan::{Coupling, ReadPath, ReadPlan, ReadSteps};
 use super::traits::{Copies, Election, Leadership, Propagation, Recovery, Writer};
 use crate::hedge_delay::HedgeAfter;
@@ -375,22 +373,6 @@ impl Policy {
     #[inline]
     pub fn hedges_by_quantile(&self) -> bool {
         matches!(self.hedge(), Some(HedgeAfter::Quantile(_)))
-    }
-
-    /// Whether chance decides which replicas a coordinator asks for a read, so that one
-    /// [`Route`](super::Route) does not list all that may answer.
-    #[inline]
-    pub fn may_ask_any_replica(&self, placement: &Placement) -> bool {
-        let varies = match &self.traits.reads {
-            ReadPlan::FirstOf(plan) => match &plan.asked {
-                Asked::Pool {
-                    selection, hedge, ..
-                } => selection.reads_to == ReadsTo::Random || hedge.is_some(),
-                Asked::Custom(_) => true,
-            },
-            ReadPlan::Local | ReadPlan::Steps(_) => false,
-        };
-        varies || placement.has_ties()
     }
 
     /// How old the state is that reads return, if they read the past.

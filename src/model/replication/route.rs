@@ -11,6 +11,7 @@
 use edgelag_base::{KeyId, LocationIx, ReplicaIx, RngStream};
 
 use super::asker::{Asker, Destination, Target};
+use super::candidates::Candidates;
 use super::exchange::{Exchange, ExchangeKind};
 use super::placement::Placement;
 use super::policy::Policy;
@@ -131,15 +132,16 @@ impl<'a> Route<'a> {
         }
     }
 
-    /// Visits each replica that a read with this destination and key could ask under any random
-    /// stream, including ties, hedged requests and stand-ins. Returns the number of responses that
-    /// the read waits for. [`Route::for_each_alternative`] lists the other destinations.
-    pub fn for_each_candidate(&self, visit: impl FnMut(ReplicaIx)) -> u16 {
+    /// The replicas that a read with this destination and key could ask under any random stream,
+    /// including ties, hedged requests and stand-ins. Each read stays within one element, such as a
+    /// region. [`Route::for_each_alternative`] lists the other destinations.
+    pub fn candidates(&self) -> Vec<Candidates> {
+        let read = self.exchange();
         match &self.policy.traits.reads {
-            ReadPlan::FirstOf(plan) => {
-                plan.for_each_candidate(&self.exchange(), self.placement, visit)
+            ReadPlan::FirstOf(plan) => plan.candidates(&read, self.placement),
+            ReadPlan::Local | ReadPlan::Steps(_) => {
+                vec![Candidates::exactly(vec![read.serving_replica()], 1)]
             }
-            ReadPlan::Local | ReadPlan::Steps(_) => self.for_each_asked(visit),
         }
     }
 

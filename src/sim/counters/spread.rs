@@ -19,7 +19,7 @@ pub struct SpreadWrite {
     /// The written key.
     pub key: KeyId,
     /// The written version.
-    pub(crate) version: Version,
+    pub version: Version,
     /// Location of the client.
     pub from: LocationIx,
     /// Start of the operation, including the get of an update. If the client had already timed out,

@@ -1,17 +1,23 @@
 //! Whether a location could return an older version than a write, or than a flow requires,
 //! according to the present content of its caches and the replicas.
 
-use edgelag_base::{KeyId, LocationIx, NamespaceIx, ReplicaIx, RngStream, Span, Time, Version};
+use edgelag_base::{KeyId, LocationIx, NamespaceIx, ReplicaIx, Span, Time, Version};
 use edgelag_model::cache::{Action, Demand, Tier};
 use edgelag_model::case::CacheGroup;
-use edgelag_model::replication::{Asker, Exchange, ExchangeKind, Message, Participant, Route};
+use edgelag_model::hedge_delay::HedgeAfter;
+use edgelag_model::network::{Leg, LinkDelay};
+use edgelag_model::replication::{
+    Asker, Candidates, Exchange, ExchangeKind, Message, Participant, Route,
+};
 
 use super::View;
 use crate::event::CacheId;
 use crate::flow::judging::{Found, Wanted};
 use crate::group::ReplicaGroup;
 use crate::requests::StartedWrite;
-use crate::trial::streams::Purpose;
+
+/// A replica cannot respond first if that takes a network delay as rare as one in this many.
+const RARE_DELAY: f64 = 1e6;
 
 /// What reads at a location return, compared with a write.
 #[derive(Clone, Copy, Debug)]
@@ -123,22 +129,13 @@ enum WorstAnswer {
     Old,
 }
 
-/// Which of the replicas that a read asks by messages are taken to answer it.
-#[derive(Clone, Copy)]
-enum Answering {
-    /// The nearest ones. The stream selects the replicas if the coordinator chooses them at random.
-    Nearest(RngStream),
-    /// The oldest ones that chance could select.
-    Oldest,
-}
-
 /// A comparison of what a namespace has of a key with one version.
 struct Inspection<'w> {
     view: &'w View<'w>,
     namespace: &'w ReplicaGroup<'w>,
     key: KeyId,
     wanted: Wanted,
-    answering: Answering,
+
     now: Time,
 }
 
@@ -169,15 +166,12 @@ impl View<'_> {
         write: &StartedWrite,
         is_applied: bool,
     ) -> Serving {
-        let stream = Purpose::Follow
-            .of(write.stream)
-            .substream(self.context.trial.streams.location(location));
         let inspection = Inspection {
             view: self,
             namespace: &self.groups[namespace],
             key: write.key,
             wanted: Wanted::Version(write.version),
-            answering: Answering::Nearest(stream),
+
             now: self.context.now(),
         };
 
@@ -207,7 +201,7 @@ impl View<'_> {
     /// Whether a read of a flow that starts now is sure to find what it wants.
     ///
     /// This is stricter than [`View::would_serve`], because people choose their waits by it. It
-    /// does not suffice that the read would fail, that the right replicas may answer, or that a
+    /// does not suffice that the read would fail, or that a
     /// cache hides replicas that are behind.
     pub(super) fn would_satisfy(&self, read: RequiringRead, wanted: Wanted) -> Serving {
         let RequiringRead {
@@ -221,7 +215,7 @@ impl View<'_> {
             namespace: &self.groups[namespace],
             key,
             wanted,
-            answering: Answering::Oldest,
+
             now: self.context.now(),
         };
 
@@ -247,7 +241,7 @@ impl View<'_> {
     }
 }
 
-impl Inspection<'_> {
+impl<'w> Inspection<'w> {
     fn is_old(&self, held: Version) -> bool {
         let namespace = self.namespace.index;
         let found = self
@@ -338,12 +332,8 @@ impl Inspection<'_> {
         let policy = &self.namespace.spec.policy;
         let placement = &*self.namespace.placement;
 
-        let stream = match self.answering {
-            Answering::Nearest(stream) => stream,
-            // The result is the same with any stream.
-            Answering::Oldest => self.namespace.stream,
-        };
-        let asker = Asker::new(sender, stream);
+        // The result is the same with any stream.
+        let asker = Asker::new(sender, self.namespace.stream);
         let route = policy.route(ExchangeKind::Read, self.key, asker, placement);
 
         let mut worst = WorstAnswer::Fresh;
@@ -363,69 +353,118 @@ impl Inspection<'_> {
         }
     }
 
-    /// What the R nearest replicas answer to a read, among those that it asks and that respond. R
-    /// is the number of answers that it waits for.
+    /// The worst response on a route, whichever replicas it asks and whichever respond first.
     fn answer_on(&self, route: Route, sender: LocationIx) -> WorstAnswer {
         let coordinator = route.coordinator();
         if !self.is_coordinated(sender, &route.exchange()) {
             return WorstAnswer::Failure;
         }
-
-        let mut responding = 0;
-        let mut old = 0;
-        let awaited = route.for_each_asked(|replica| {
-            if self.responds(replica, coordinator) {
-                responding += 1;
-                old += u16::from(self.holds_old(replica));
-            }
-        });
-
-        if responding < awaited {
-            return WorstAnswer::Failure;
-        }
-        if matches!(self.answering, Answering::Oldest) {
-            return self.answer_of_oldest(route, old, awaited);
-        }
-        if old < awaited {
-            return WorstAnswer::Fresh;
-        }
-        if old == responding {
-            return WorstAnswer::Old;
+        if let Some(replica) = route.serving_replica() {
+            return self.answer_of(replica, coordinator);
         }
 
-        // Only here does it matter which replicas are nearest, which takes longer to find out.
-        let mut nearest = route
-            .asked_by_preference()
-            .into_iter()
-            .filter(|&replica| self.responds(replica, coordinator))
-            .take(usize::from(awaited));
-        if nearest.all(|replica| self.holds_old(replica)) {
+        route
+            .candidates()
+            .iter()
+            .map(|candidates| self.answer_among(candidates, coordinator))
+            .fold(WorstAnswer::Fresh, WorstAnswer::max)
+    }
+
+    fn answer_of(&self, replica: ReplicaIx, coordinator: LocationIx) -> WorstAnswer {
+        if !self.responds(replica, coordinator) {
+            WorstAnswer::Failure
+        } else if self.holds_old(replica) {
             WorstAnswer::Old
         } else {
             WorstAnswer::Fresh
         }
     }
 
-    /// What the `awaited` oldest replicas answer, among those that a read may ask. On this route,
-    /// it asks `old` ones that respond with too old a version.
-    fn answer_of_oldest(&self, route: Route, mut old: u16, awaited: u16) -> WorstAnswer {
-        let ReplicaGroup {
-            spec, placement, ..
-        } = self.namespace;
-        if route.serving_replica().is_none() && spec.policy.may_ask_any_replica(placement) {
-            old = 0;
-            for replica in placement.replicas() {
-                let may_answer = self.namespace.may_store(replica, self.key)
-                    && self.responds(replica, route.coordinator());
-                old += u16::from(may_answer && self.holds_old(replica));
-            }
+    fn answer_among(&self, candidates: &Candidates, coordinator: LocationIx) -> WorstAnswer {
+        let count = |replicas: &[ReplicaIx], answer| {
+            replicas
+                .iter()
+                .filter(|&&replica| self.answer_of(replica, coordinator) == answer)
+                .count()
+        };
+        let total =
+            |answer| count(&candidates.certain, answer) + count(&candidates.possible, answer);
+        let needed = usize::from(candidates.needed);
+
+        if total(WorstAnswer::Old) >= needed
+            && self.count_old_first(candidates, coordinator) >= needed
+        {
+            return WorstAnswer::Old;
         }
 
-        if old < awaited {
-            WorstAnswer::Fresh
+        let asked = usize::from(candidates.asked)
+            + usize::from(self.namespace.spec.policy.hedge().is_some());
+        let asked = asked.min(candidates.certain.len() + candidates.possible.len());
+        if total(WorstAnswer::Failure) + needed > asked {
+            WorstAnswer::Failure
         } else {
-            WorstAnswer::Old
+            WorstAnswer::Fresh
         }
+    }
+
+    /// The most responses with an old version that can arrive before any with a fresh one.
+    fn count_old_first(&self, candidates: &Candidates, coordinator: LocationIx) -> usize {
+        let deadline = candidates
+            .certain
+            .iter()
+            .filter(|&&replica| self.answer_of(replica, coordinator) == WorstAnswer::Fresh)
+            .map(|&replica| self.slowest_round_trip(replica, coordinator))
+            .fold(Span::MAX, Span::min);
+        let count_in_time = |replicas: &[ReplicaIx], sent_after: Span| {
+            replicas
+                .iter()
+                .filter(|&&replica| self.answer_of(replica, coordinator) == WorstAnswer::Old)
+                .filter(|&&replica| {
+                    sent_after + self.round_trip(replica, coordinator, LinkDelay::least) <= deadline
+                })
+                .count()
+        };
+
+        let hedged = match self.namespace.spec.policy.hedge() {
+            None => 0,
+            Some(HedgeAfter::Time(delay)) => count_in_time(&candidates.possible, delay),
+            Some(HedgeAfter::Quantile(_)) => count_in_time(&candidates.possible, Span::ZERO),
+        };
+        let open_requests =
+            usize::from(candidates.asked) - candidates.certain.len() + hedged.min(1);
+
+        count_in_time(&candidates.certain, Span::ZERO)
+            + count_in_time(&candidates.possible, Span::ZERO).min(open_requests)
+    }
+
+    /// Queues and faults can hold up a response for any length of time.
+    fn slowest_round_trip(&self, replica: ReplicaIx, coordinator: LocationIx) -> Span {
+        let context = self.view.context;
+        let site = context
+            .trial
+            .case
+            .sites
+            .get(self.namespace.placement.at[replica].index());
+        let has_queue = site
+            .and_then(Option::as_ref)
+            .is_some_and(|site| site.station.is_some() || site.bandwidth.is_some());
+        if has_queue || context.active_faults().is_some() {
+            return Span::MAX;
+        }
+
+        self.round_trip(replica, coordinator, |link| link.rare(RARE_DELAY))
+    }
+
+    fn round_trip(
+        &self,
+        replica: ReplicaIx,
+        coordinator: LocationIx,
+        delay: impl Fn(&LinkDelay<'w>) -> Span,
+    ) -> Span {
+        let network = self.view.context.trial.network;
+        let at = self.namespace.placement.at[replica];
+        delay(&network.link_delay(Leg::ReadRequest, coordinator, at))
+            + delay(&network.link_delay(Leg::ReadResponse, at, coordinator))
     }
 
     /// When the wanted write has been in the log for this time; `None` if it is not in the log.

@@ -42,8 +42,7 @@ pub(crate) enum Purpose {
     ToReplica = 16,
     /// Delay from a replica to the coordinator, by replica.
     FromReplica = 17,
-    /// The reads that check where a followed write is visible.
-    Follow = 18,
+
     /// The user of an operation, and the location where it enters.
     User = 19,
     /// The next step of a flow.

@@ -40,9 +40,7 @@ impl World<'_> {
         }
 
         for namespace in case.namespace_indices() {
-            if fault.effect.can_fail_operations_of(namespace) {
-                self.observe(|observers, view| observers.faults_change(view, namespace));
-            }
+            self.observe(|observers, view| observers.faults_change(view, namespace));
         }
         self.adapt_to_faults();
     }

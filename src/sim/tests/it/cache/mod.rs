@@ -2,6 +2,7 @@
 
 mod batches;
 mod caps;
+mod decisions;
 mod errors;
 mod naive;
 mod polls;

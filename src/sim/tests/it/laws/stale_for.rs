@@ -2,8 +2,12 @@
 
 use edgelag_experiment::{self as experiment, Row};
 use edgelag_model::case::{MetricName, Stat};
+use edgelag_model::conflicts::ConflictsSpec;
 use edgelag_model::workload::OpKind;
-use edgelag_test_support::generator::{Feature, Scenarios};
+use edgelag_sim::record_trial;
+use edgelag_test_support::generator::{Feature, Sample, Scenarios};
+
+use super::observers::coupled;
 
 /// A stale read shows that an old value lasted that long, and no statistic exceeds the maximum.
 #[test]
@@ -43,4 +47,74 @@ fn the_maximum_is_above_each_stale_read_and_each_percentile() {
         }
     });
     assert!(with_stale_reads > 20, "{with_stale_reads}");
+}
+
+/// Asserts that no read misses a followed write once its staleness window has ended. Returns the
+/// number of reads that missed one before.
+fn check_windows(sample: &Sample) -> usize {
+    let case = sample.case();
+    let Ok((observations, history)) = record_trial(case, 0) else {
+        return 0;
+    };
+    // Hedged and redirected reads are served elsewhere, so only the last location's window applies.
+    let reads_move = !case.faults.is_empty()
+        || case
+            .populations
+            .iter()
+            .any(|clients| clients.hedge.is_some());
+
+    let mut missed = 0;
+    for namespace in case.namespace_indices() {
+        let readers = &case.namespaces[namespace].visibility.readers;
+        let is_numbered = matches!(case.namespaces[namespace].conflicts, ConflictsSpec::Arrival);
+
+        for write in observations.namespaces[namespace].spread.by_time_taken() {
+            for read in &history.records {
+                let misses = read.staleness().is_some_and(|staleness| {
+                    if is_numbered {
+                        read.version().number() < write.version.number()
+                    } else {
+                        staleness.first_missed == write.committed
+                    }
+                });
+                if !misses || read.namespace != namespace || read.key != write.key {
+                    continue;
+                }
+
+                let end = readers
+                    .iter()
+                    .zip(&write.since)
+                    .filter(|&(&reader, _)| reads_move || reader == read.location)
+                    .map(|(_, &end)| end)
+                    .max();
+                assert!(
+                    end.is_none_or(|end| read.begun <= end),
+                    "{read:?} misses {write:?}"
+                );
+                missed += 1;
+            }
+        }
+    }
+    missed
+}
+
+#[test]
+fn no_read_misses_a_write_after_its_staleness_window() {
+    let mut missed = 0;
+    Scenarios::simultaneous_events().check(60, |sample| missed += check_windows(sample));
+    assert!(missed > 1_000, "{missed} stale reads are too few");
+}
+
+#[test]
+#[ignore = "slow"]
+fn no_read_misses_a_write_after_its_staleness_window_with_any_settings() {
+    for scenarios in [
+        Scenarios::simultaneous_events(),
+        Scenarios::all_settings(),
+        coupled(),
+    ] {
+        let mut missed = 0;
+        scenarios.check(200, |sample| missed += check_windows(sample));
+        assert!(missed > 1_000, "{missed} stale reads are too few");
+    }
 }
