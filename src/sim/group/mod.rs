@@ -70,6 +70,8 @@ pub(crate) struct ReplicaGroup<'a> {
     /// The random stream for draws that belong to no operation.
     pub(crate) stream: RngStream,
     pub(crate) replicas: Replicas,
+    /// How often a fault has returned a replica to an older version.
+    pub(crate) rollbacks: u64,
     /// The merged states that only probes have seen.
     pub(crate) probe_joins: ReadJoins,
     pub(crate) commits: Commits,
@@ -120,6 +122,7 @@ impl<'a> ReplicaGroup<'a> {
             terms: Terms::default(),
             stream: trial.stream(spec),
             replicas,
+            rollbacks: 0,
             probe_joins: ReadJoins::default(),
             commits: Commits::new(trial.case, index, retention),
             channels: Channels::default(),

@@ -6,13 +6,14 @@
 //! will deliver is not known yet, so that is taken into account when it ends.
 
 use edgelag_base::{KeyId, LocationIx, NamespaceIx, Time};
+use edgelag_model::cache::Demand;
 use edgelag_model::replication::Applied;
 
 use super::followed_writes::{FollowedWrite, ReaderState};
 use super::selection::Observed;
 use super::{DueEvent, Observers, View};
 use crate::effect::{Commit, FetchDelivery};
-use crate::event::{FollowedWriteId, ObserverEvent};
+use crate::event::{CacheId, FollowedWriteId, ObserverEvent};
 use crate::requests::StartedWrite;
 use crate::trial::Part;
 use crate::trial::streams::Purpose;
@@ -42,6 +43,8 @@ impl Observers {
         self.missed_key_changes(view, namespace, applied.key, |_| true);
 
         let state = &view.groups[namespace];
+        self.followed_writes[namespace].reopen(applied.key, applied.held, state);
+
         // A copy, because scheduling borrows all observers.
         let affected = self.followed_writes[namespace].of_key(applied.key).to_vec();
         if affected.is_empty() {
@@ -118,6 +121,37 @@ impl Observers {
         self.schedule_checks(view, id, |_, _| true);
     }
 
+    /// Checks the locations again whose cache now holds an older version than a settled write. For
+    /// example, two writes commit in one order and are written through in the other.
+    #[inline]
+    pub(super) fn unsettle(
+        &mut self,
+        view: &View,
+        cache: CacheId,
+        key: KeyId,
+        is_served: impl Fn(LocationIx) -> bool,
+    ) {
+        let followed_writes = &mut self.followed_writes[cache.namespace];
+        if !followed_writes.knows(key) {
+            return;
+        }
+        let decision =
+            view.tiers[cache.namespace]
+                .get(cache)
+                .decide(key, Demand::Any, view.context.now());
+        let Some(held) = decision.usable() else {
+            return;
+        };
+
+        let group = &view.groups[cache.namespace];
+        followed_writes.reopen(key, held.version, group);
+        followed_writes.for_each_missing(key, held.version, group, |location, reader| {
+            if is_served(location) {
+                reader.settled = false;
+            }
+        });
+    }
+
     /// Schedules checks of the locations that may now serve another version of a key.
     pub(super) fn serving_changed(
         &mut self,
@@ -146,21 +180,11 @@ impl Observers {
         let group = &view.groups[cache.namespace];
         let followed_writes = &mut self.followed_writes[cache.namespace];
 
-        for nth in 0..followed_writes.of_key(key).len() {
-            let index = followed_writes.of_key(key)[nth];
-            let followed = &mut followed_writes.writes[index as usize];
-            if group.sees(key, version, followed.write.version) {
-                continue;
+        followed_writes.for_each_missing(key, version, group, |location, reader| {
+            if reader.since < until && view.reads_reach(cache, key, location) {
+                reader.since = until;
             }
-
-            for (reader, &position) in followed.readers.iter_mut().zip(&followed_writes.watched) {
-                let location = group.spec.visibility.readers[usize::from(position)];
-                if reader.since < until && !reader.settled && view.reads_reach(cache, key, location)
-                {
-                    reader.since = until;
-                }
-            }
-        }
+        });
     }
 
     /// Schedules checks of all locations after a fault or a change of membership: caches may be
@@ -240,7 +264,7 @@ impl Observers {
         state.settled = serving.settled;
         state.awaits_replicas = serving.awaits_replicas;
         if state.settled {
-            self.finish_if_settled(view, id);
+            self.set_aside_if_settled(view, id);
             return;
         }
 
@@ -260,22 +284,17 @@ impl Observers {
         }
     }
 
-    fn finish_if_settled(&mut self, view: &View, id: FollowedWriteId) {
+    fn set_aside_if_settled(&mut self, view: &View, id: FollowedWriteId) {
         let readers = &self.followed_writes[id.namespace][id.write].readers;
         if readers.iter().all(|reader| reader.settled) {
-            self.finish(view, id);
+            self.followed_writes[id.namespace].settle(id.write, &view.groups[id.namespace]);
         }
     }
 
-    /// Stops following a write and records its result.
+    /// Stops following a write whose sampling window has ended, and counts it.
     fn finish(&mut self, view: &View, id: FollowedWriteId) {
         let followed_writes = &mut self.followed_writes[id.namespace];
         let followed = followed_writes.remove(id.write);
-        if view.context.part == Part::Reads {
-            // The write is counted when the results of all groups of locations are known.
-            followed_writes.keep_results(id.write, &followed);
-            return;
-        }
 
         let trial = view.context.trial;
         let spec = &trial.case.namespaces[id.namespace];

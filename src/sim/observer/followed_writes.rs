@@ -16,10 +16,14 @@ use crate::requests::StartedWrite;
 /// The followed writes of a namespace.
 #[derive(Default)]
 pub(super) struct FollowedWrites {
-    /// The writes, until they have settled at all watched locations.
     pub(super) writes: Slab<FollowedWrite>,
     /// For each key, the writes that a change of the key can affect.
     by_key: FxHashMap<KeyId, Vec<u32>>,
+    /// For each key, the writes that have settled at all watched locations, oldest first. Only the
+    /// return of an older version affects them.
+    settled: FxHashMap<KeyId, Vec<u32>>,
+    /// The value of [`ReplicaGroup::rollbacks`] when the settled writes were last checked.
+    rollbacks: u64,
     /// The watched locations, as indices into [`VisibilityPlan::readers`].
     pub(super) watched: Vec<u16>,
     /// Results for writes that were simulated before the reads.
@@ -57,7 +61,7 @@ pub(super) struct ReaderState {
     /// Since when it has returned no older version; [`Time::NEVER`] if it would return one now.
     pub(super) since: Time,
     /// Whether all replicas have the write, and no cache that the location reads through has an
-    /// older version. The location is then no longer checked.
+    /// older version. The location is then no longer checked, unless one comes back.
     pub(super) settled: bool,
     /// Whether a check is scheduled for the current instant.
     pub(super) is_due: bool,
@@ -120,6 +124,11 @@ impl FollowedWrite {
         } else {
             Time::NEVER
         };
+        if had_write && !has_write {
+            for reader in &mut self.readers {
+                reader.settled = false;
+            }
+        }
         has_write != had_write
     }
 
@@ -165,7 +174,7 @@ impl FollowedWrites {
     }
 
     /// Keeps the results for a write that was simulated before the reads.
-    pub(super) fn keep_results(&mut self, write: u32, followed: &FollowedWrite) {
+    fn keep_results(&mut self, write: u32, followed: &FollowedWrite) {
         for (&reader, state) in self.watched.iter().zip(&followed.readers) {
             self.served_since.push(ServedSince {
                 write,
@@ -182,6 +191,7 @@ impl FollowedWrites {
             self.keep_results(write as u32, &followed);
         }
         self.by_key.clear();
+        self.settled.clear();
 
         std::mem::take(&mut self.served_since)
     }
@@ -216,6 +226,57 @@ impl FollowedWrites {
     pub(super) fn insert(&mut self, mut followed: FollowedWrite) -> u32 {
         followed.readers = vec![ReaderState::NOT_CHECKED; self.watched.len()];
         self.writes.insert(followed) as u32
+    }
+
+    /// Sets aside a write that has settled at all watched locations.
+    pub(super) fn settle(&mut self, index: u32, group: &ReplicaGroup) {
+        self.remove_from_key(index);
+
+        let StartedWrite { key, version, .. } = self[index].write;
+        let settled = self.settled.entry(key).or_default();
+        let last_older = settled.iter().rposition(|&other| {
+            group.sees(key, version, self.writes[other as usize].write.version)
+        });
+        settled.insert(last_older.map_or(0, |position| position + 1), index);
+    }
+
+    /// Visits the watched locations of each unsettled write that is newer than `version`.
+    #[inline]
+    pub(super) fn for_each_missing(
+        &mut self,
+        key: KeyId,
+        version: Version,
+        group: &ReplicaGroup,
+        mut visit: impl FnMut(LocationIx, &mut ReaderState),
+    ) {
+        for &index in self.by_key.get(&key).into_iter().flatten() {
+            let followed = &mut self.writes[index as usize];
+            if group.sees(key, version, followed.write.version) {
+                continue;
+            }
+            for (reader, &position) in followed.readers.iter_mut().zip(&self.watched) {
+                visit(group.spec.visibility.readers[usize::from(position)], reader);
+            }
+        }
+    }
+
+    /// Whether any write of a key is followed, settled or not.
+    #[inline]
+    pub(super) fn knows(&self, key: KeyId) -> bool {
+        self.follows(key) || self.settled.contains_key(&key)
+    }
+
+    /// Resumes following the settled writes that are newer than what a cache or a replica now holds.
+    #[inline]
+    pub(super) fn reopen(&mut self, key: KeyId, held: Version, group: &ReplicaGroup) {
+        let Some(settled) = self.settled.get_mut(&key) else {
+            return;
+        };
+        let is_missed =
+            |index: &mut u32| !group.sees(key, held, self.writes[*index as usize].write.version);
+        while let Some(index) = settled.pop_if(is_missed) {
+            self.by_key.entry(key).or_default().push(index);
+        }
     }
 
     pub(super) fn remove(&mut self, index: u32) -> FollowedWrite {
@@ -258,14 +319,30 @@ impl FollowedWrites {
         }
     }
 
-    /// Records the versions that all replicas hold now, for all writes.
-    pub(super) fn update_all(&mut self, namespace: &ReplicaGroup, now: Time) {
-        for (_, followed) in &mut self.writes {
-            for replica in (0..followed.applied.len()).map(ReplicaIx::from_position) {
-                let held = namespace
-                    .replicas
-                    .version_at(replica, followed.write.key, now);
-                followed.update(replica, held, namespace, now);
+    /// Records the versions that all replicas hold now, after a fault may have changed them.
+    pub(super) fn update_all(&mut self, group: &ReplicaGroup, now: Time) {
+        let holders = |key| {
+            group
+                .placement
+                .replicas()
+                .filter(move |&replica| group.may_store(replica, key))
+        };
+
+        if std::mem::replace(&mut self.rollbacks, group.rollbacks) != group.rollbacks {
+            let keys: Vec<KeyId> = self.settled.keys().copied().collect();
+            for key in keys {
+                for replica in holders(key) {
+                    self.reopen(key, group.replicas.version_at(replica, key, now), group);
+                }
+            }
+        }
+
+        for (&key, indices) in &self.by_key {
+            for replica in holders(key) {
+                let held = group.replicas.version_at(replica, key, now);
+                for &index in indices {
+                    self.writes[index as usize].update(replica, held, group, now);
+                }
             }
         }
     }

@@ -179,6 +179,7 @@ impl Observers {
         let is_served =
             |reader| CacheGroup::serving(spec, cache.tier, cache.location).serves(spec, reader);
         self.missed_key_changes(view, cache.namespace, key, is_served);
+        self.unsettle(view, cache, key, is_served);
         self.serving_changed(view, cache.namespace, key, is_served);
     }
 
@@ -258,7 +259,6 @@ impl Observers {
         observations.flows.merge(&self.missed.into_tallies(trial));
 
         for (index, tally) in self.tallies.iter_mut().enumerate() {
-            // Writes that have not settled, such as those that a replica has missed for good.
             for (_, followed) in &self.followed_writes[index].writes {
                 let namespace = &trial.case.namespaces[index];
                 trial.count_followed(namespace, followed, followed.served_since(), tally);

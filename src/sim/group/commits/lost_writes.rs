@@ -146,6 +146,7 @@ impl ReplicaGroup<'_> {
             return;
         }
 
+        self.rollbacks += 1;
         if context.part == Part::Writes {
             self.applied_log.push(Applied {
                 key,
