@@ -62,7 +62,7 @@ impl WriteOrder {
 
     /// Where a version stands in the order of its key. Only discarded versions need a record.
     #[inline]
-    pub(crate) fn place(&self, key: KeyId, version: Version) -> Place {
+    pub fn place(&self, key: KeyId, version: Version) -> Place {
         let discarded = self.discarded.get(&(key, version.number()));
         discarded.copied().unwrap_or(Place::of(version))
     }

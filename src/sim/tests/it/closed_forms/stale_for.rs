@@ -435,3 +435,97 @@ fn a_lost_write_is_stale_for_ever() {
 
     assert_at_least(found.overall(Stat::Max), 55.0, 120.0);
 }
+
+/// Each write purges the entry, and the next read starts a fetch of 200 ms whose value is read at its
+/// start. A write during a fetch revokes the lease, but reads still join it until it ends. If fetches
+/// cover a share p of the time, the window is uniform up to 200 ms with probability p, and otherwise 0.
+#[test]
+fn reads_that_join_a_fetch_keep_the_window_open() {
+    let stale_for = StaleFor::of(indoc! {r#"
+        seed = 1
+        trials = 5
+        horizon = "300s"
+        [locations.own]
+        app = {}
+        db = {}
+        [network]
+        rtt.constant = "0ms"
+        legs.read_response.constant = "200ms"
+        [namespace.kv]
+        keys.count = 1
+        replicas = ["db"]
+        replication.quorum = { r = 1, w = 1, coordinator = "local" }
+        cache.edge = { ttl = "60s", purge = { lease = true } }
+        [client.readers]
+        at = "app"
+        namespace = "kv"
+        arrivals.poisson = "200/s"
+        [client.writer]
+        at = "app"
+        namespace = "kv"
+        arrivals.poisson = "2/s"
+        mix = { write = 1 }
+    "#});
+
+    // A cycle is a fetch, the wait for a write if none came meanwhile, and the wait for a read.
+    let share = 0.2 / (0.2 + f64::exp(-2.0 * 0.2) / 2.0 + 1.0 / 200.0);
+    assert_covers(stale_for.overall(Stat::Mean), share * 0.1);
+    assert_covers(stale_for.overall(Stat::P99), 0.2 * (1.0 - 0.01 / share));
+}
+
+/// At the commit, two of three replicas lack the write, and any of the three may serve a read. So the
+/// window is the greater of two exponential times: P(T < t) = (1 − exp(−t / 100 ms))².
+#[test]
+fn the_window_ends_with_the_last_replica_that_may_respond_first() {
+    let scenario = indoc! {r#"
+        seed = 1
+        trials = 5
+        horizon = "2000s"
+        [locations.own]
+        hub = {}
+        r1 = {}
+        r2 = {}
+        r3 = {}
+        [network.legs]
+        write_request.exponential.mean = "100ms"
+        write_ack.constant = "0ms"
+        read_request.constant = "0ms"
+        read_response.exponential.mean = "1ms"
+        [namespace.kv]
+        keys.count = 1
+        replicas = ["r1", "r2", "r3"]
+        replication.quorum = { r = 1, w = 1, coordinator = "local", reads_to = "ASKED" }
+        [client.readers]
+        at = "hub"
+        namespace = "kv"
+        arrivals.poisson = "2/s"
+        [client.writer]
+        at = "hub"
+        namespace = "kv"
+        arrivals.every = "2s"
+        mix = { write = 1 }
+    "#};
+
+    // The nearest replicas are tied.
+    for asked in ["all", "random", "nearest"] {
+        let stale_for = StaleFor::of(&scenario.replace("ASKED", asked));
+        assert_covers(stale_for.overall(Stat::Mean), 0.15);
+        assert_covers(
+            stale_for.overall(Stat::P50),
+            -0.1 * f64::ln(1.0 - f64::sqrt(0.5)),
+        );
+    }
+}
+
+/// Sydney gets each write about 100 ms late, but its response never beats the local one.
+#[test]
+fn a_replica_that_cannot_respond_first_keeps_no_window_open() {
+    let stale_for = StaleFor::of(indoc! {r#"
+        trials = 2
+        horizon = "100s"
+        network.jitter.exponential.mean = "1ms"
+        namespace.kv = { keys.count = 1, replicas = ["IAD", "SYD"], replication.quorum = { r = 1, w = 1 } }
+        client.users = { at = "IAD", namespace = "kv", reads = "10/s", writes = "1/s" }
+    "#});
+    assert_eq!(stale_for.overall(Stat::Max).value, 0.0);
+}

@@ -105,6 +105,12 @@ fn observers_change_nothing() {
     assert!(compared >= 300, "{compared} are too few");
 }
 
+/// Probes use the same code as clients, so the quick tests need some of these scenarios, too.
+#[test]
+fn observers_change_nothing_in_a_few_scenarios() {
+    assert!(assert_undisturbed(&coupled().replace("horizon", "4s"), 30) >= 20);
+}
+
 /// Covers scenarios in which many events coincide.
 #[test]
 #[ignore = "slow"]
@@ -270,4 +276,45 @@ fn probes_get_stale_entries_after_errors_as_readers_do() {
 
     let answered = |fallback: &str| answered_probes(&trials(&text.replace("OLD", fallback))[0]);
     assert_eq!(answered(r#", stale_if_error = "1h""#), answered("") + 1);
+}
+
+/// A cache that stores nothing gives each request a fetch of its own, which starts after the request
+/// does. So a single copy is never stale behind it, at any tier.
+#[test]
+fn probes_share_no_response_that_reads_cannot_share() {
+    let scenario = indoc! {r#"
+        seed = 1
+        trials = 1
+        horizon = "600s"
+        [network]
+        rtt.constant = "200ms"
+        [namespace.kv]
+        keys.count = 1
+        replicas = ["IAD"]
+        replication.single = {}
+        cache = { TIERS }
+        visibility = { delays = ["0s", "50ms"] }
+        [client.readers]
+        at = "SYD"
+        namespace = "kv"
+        arrivals.poisson = "4/s"
+        [client.writer]
+        at = "IAD"
+        namespace = "kv"
+        arrivals.poisson = "1/s"
+        mix = { write = 1 }
+    "#};
+
+    for tiers in [
+        "edge.ttl = '0s'",
+        "local.ttl = '0s'",
+        "edge = { ttl = '50ms', ttl_from = 'origin' }",
+        "edge = { ttl = '0s', coalesce = false }, upper = { ttl = '0s', at = ['SYD'] }",
+    ] {
+        let trial = &trials(&scenario.replace("TIERS", tiers))[0];
+        assert!(answered_probes(trial) > 500);
+        for probes in trial.namespaces[0].all.probes.iter().flatten() {
+            assert_eq!(probes.hits, probes.of, "{tiers}");
+        }
+    }
 }

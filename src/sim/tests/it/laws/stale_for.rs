@@ -2,7 +2,6 @@
 
 use edgelag_experiment::{self as experiment, Row};
 use edgelag_model::case::{MetricName, Stat};
-use edgelag_model::conflicts::ConflictsSpec;
 use edgelag_model::workload::OpKind;
 use edgelag_sim::record_trial;
 use edgelag_test_support::generator::{Feature, Sample, Scenarios};
@@ -66,15 +65,17 @@ fn check_windows(sample: &Sample) -> usize {
     let mut missed = 0;
     for namespace in case.namespace_indices() {
         let readers = &case.namespaces[namespace].visibility.readers;
-        let is_numbered = matches!(case.namespaces[namespace].conflicts, ConflictsSpec::Arrival);
+        let merges = case.namespaces[namespace].conflicts.merges();
+        let order = &history.orders[namespace];
 
         for write in observations.namespaces[namespace].spread.by_time_taken() {
             for read in &history.records {
                 let misses = read.staleness().is_some_and(|staleness| {
-                    if is_numbered {
-                        read.version().number() < write.version.number()
-                    } else {
+                    if merges {
                         staleness.first_missed == write.committed
+                    } else {
+                        order.place(write.key, read.version())
+                            < order.place(write.key, write.version)
                     }
                 });
                 if !misses || read.namespace != namespace || read.key != write.key {
