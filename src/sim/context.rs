@@ -5,7 +5,7 @@ use edgelag_base::{KeyId, NamespaceIx, RngStream, Span, Time, Version};
 
 use crate::budget::Budget;
 use crate::event::Event;
-use crate::event_queue::{Pending, Priority};
+use crate::event_queue::{EventRank, Pending, Priority};
 use crate::faults::Faults;
 use crate::message::{Endpoints, Subject};
 use crate::trace::{Payload, Step, StepKind, Tracer};
@@ -61,15 +61,32 @@ impl<'a> Context<'a> {
     }
 
     /// Schedules an event at a time.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn at(&mut self, at: Time, priority: Priority, event: impl Into<Event>) {
-        self.pending.schedule_at(at, priority, event.into());
+        // Counted here, where the kind of event is known at compile time.
+        let event = event.into();
+        self.events += u64::from(event.is_counted());
+        self.pending.schedule_at(at, priority, event);
+    }
+
+    /// Like [`Context::at`], but `rank` decides the order within the instant.
+    #[inline(always)]
+    pub(crate) fn at_ranked(
+        &mut self,
+        at: Time,
+        priority: Priority,
+        rank: EventRank,
+        event: impl Into<Event>,
+    ) {
+        let event = event.into();
+        self.events += u64::from(event.is_counted());
+        self.pending.schedule_ranked(at, priority, rank, event);
     }
 
     /// Schedules an event `delay` from now.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn after(&mut self, delay: Span, priority: Priority, event: impl Into<Event>) {
-        self.pending.schedule_after(delay, priority, event.into());
+        self.at(self.now() + delay, priority, event);
     }
 
     /// For how many events of the full traffic an event of a key counts that happens now.

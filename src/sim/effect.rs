@@ -99,9 +99,14 @@ pub(crate) struct Effects {
 }
 
 impl Effects {
-    #[inline]
+    #[inline(always)]
     pub(crate) fn emit(&mut self, effect: Effect) {
         self.stack.push(effect);
+    }
+
+    #[inline]
+    pub(crate) fn is_empty(&self) -> bool {
+        self.stack.is_empty()
     }
 
     #[inline]

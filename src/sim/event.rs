@@ -265,38 +265,21 @@ pub(crate) enum CacheEvent {
     Purge(CacheGroup, KeyId),
 }
 
-/// An event of an exchange with the replicas.
-#[derive(Debug)]
-pub(crate) enum ExchangeEvent {
-    /// The request reaches its coordinator.
-    AtCoordinator(Hold),
-    /// A message reaches the coordinator or a replica.
-    AtMember(Hold, Participant, Message),
-    /// The coordinator's response reaches the requester.
-    AtRequester(Hold),
-    /// The requester's timeout expires.
-    Timeout(Hold),
-}
-
-impl ExchangeEvent {
-    #[inline]
-    pub(crate) fn exchange(&self) -> ExchangeId {
-        match self {
-            ExchangeEvent::AtCoordinator(hold)
-            | ExchangeEvent::AtMember(hold, ..)
-            | ExchangeEvent::AtRequester(hold)
-            | ExchangeEvent::Timeout(hold) => hold.id(),
-        }
-    }
-}
-
 /// Something that happens at a scheduled time.
 #[derive(Debug)]
 pub(crate) enum Event {
     Client(ClientEvent),
     Cache(NamespaceIx, CacheEvent),
-    Exchange(ExchangeEvent),
+
     Observer(ObserverEvent),
+    /// A request reaches its coordinator.
+    AtCoordinator(Hold),
+    /// A message reaches the coordinator or a replica.
+    AtMember(Hold, Participant, Message),
+    /// The coordinator's response reaches the requester.
+    AtRequester(Hold),
+    /// A request to the replicas times out.
+    RequestTimeout(Hold),
     /// The result of a computed read reaches its requester.
     ComputedRead(ComputedReadId),
     /// The replay lag of a write ends at a follower.
@@ -322,8 +305,7 @@ pub(crate) enum Event {
 const _: () = assert!(size_of::<Option<Event>>() == 24);
 
 impl Event {
-    /// Whether the event counts as work of the trial. The others carry no message, or were counted
-    /// when they were scheduled.
+    /// Whether the event counts as work of the trial. The others carry no message, or are counted elsewhere.
     #[inline]
     pub(crate) fn is_counted(&self) -> bool {
         match self {
@@ -339,7 +321,10 @@ impl Event {
                 event,
                 CacheEvent::AtUpperTier(_) | CacheEvent::FromUpperTier(_)
             ),
-            Event::Exchange(_)
+            Event::AtCoordinator(_)
+            | Event::AtMember(..)
+            | Event::AtRequester(_)
+            | Event::RequestTimeout(_)
             | Event::ComputedRead(_)
             | Event::Membership(..)
             | Event::ServiceDone(..)
@@ -355,11 +340,5 @@ impl Event {
 impl From<ClientEvent> for Event {
     fn from(event: ClientEvent) -> Event {
         Event::Client(event)
-    }
-}
-
-impl From<ExchangeEvent> for Event {
-    fn from(event: ExchangeEvent) -> Event {
-        Event::Exchange(event)
     }
 }

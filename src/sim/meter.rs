@@ -104,7 +104,7 @@ impl<'a> Meter<'a> {
     }
 
     /// Judges a read of `key`, or the read of an update, and counts it.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn count_read(
         &mut self,
         group: &ReplicaGroup,

@@ -227,7 +227,7 @@ impl Context<'_> {
             return;
         };
 
-        for (index, occurrence) in (0..).zip(&faults.occurrences) {
+        for (index, occurrence) in (0..).zip(faults.occurrences.clone()) {
             let phases = [
                 (FaultPhase::Begins, occurrence.from),
                 (FaultPhase::Detected, occurrence.detected),
@@ -242,7 +242,7 @@ impl Context<'_> {
                     occurrence: index,
                     phase,
                 };
-                self.pending.schedule_at(at, priority::WRITE, event);
+                self.at(at, priority::WRITE, event);
             }
         }
     }

@@ -53,11 +53,13 @@ impl<E> Pending<E> {
     }
 
     /// Schedules `event` at `delay` after [`Pending::now`].
+    #[inline(always)]
     pub fn schedule_after(&mut self, delay: Span, priority: Priority, event: E) {
         self.schedule_at(self.now + delay, priority, event);
     }
 
     /// Schedules `event` at `at`, or now if `at` has passed.
+    #[inline(always)]
     pub(crate) fn schedule_at(&mut self, at: Time, priority: Priority, event: E) {
         self.last_sequence += 1;
         self.insert(at, priority, self.last_sequence, event);
@@ -65,6 +67,7 @@ impl<E> Pending<E> {
 
     /// Schedules `event` after all unranked events of its priority at that instant. Ranked events
     /// come in the order of their ranks, no matter which was scheduled first.
+    #[inline(always)]
     pub(crate) fn schedule_ranked(
         &mut self,
         at: Time,
@@ -75,7 +78,6 @@ impl<E> Pending<E> {
         self.insert(at, priority, rank.sequence(), event);
     }
 
-    #[expect(clippy::inline_always, reason = "it runs for every event of a trial")]
     #[inline(always)]
     fn insert(&mut self, at: Time, priority: Priority, sequence: u64, event: E) {
         self.len += 1;
@@ -117,6 +119,7 @@ impl<E> Pending<E> {
     }
 
     /// Removes the next event and moves the clock to it.
+    #[inline(always)]
     pub fn pop(&mut self) -> Option<E> {
         if self.window.is_empty() {
             self.heap.refill(&mut self.window);

@@ -47,6 +47,7 @@ impl<E> SortedWindow<E> {
     }
 
     /// Removes the next event.
+    #[inline(always)]
     pub(super) fn pop(&mut self) -> Option<(EventKey, E)> {
         let key = self.keys.pop()?;
         self.free_slots.push(key.slot());
@@ -54,33 +55,29 @@ impl<E> SortedWindow<E> {
     }
 
     /// Inserts an event at its place in the order.
+    // Inlined, so that the caller builds the event in its slot instead of having it copied there.
+    #[inline(always)]
     pub(super) fn insert(&mut self, key: EventKey, event: E) {
-        self.append(key, event);
-
-        // One step of an insertion sort. A binary search with one block move was twice as slow,
-        // because reading a block that was just written elsewhere stalls the processor.
-        let keys = self.keys.as_mut_slice();
-        let mut position = keys.len() - 1;
-        let new_key = keys[position];
-        while position > 0 && keys[position - 1] < new_key {
-            keys[position] = keys[position - 1];
-            position -= 1;
-        }
-        keys[position] = new_key;
+        let slot = self.store(event);
+        insert_sorted(&mut self.keys, key.with_slot(slot));
     }
 
     /// Appends an event without sorting, so that many events can be sorted at once. The window is
     /// out of order until [`SortedWindow::sort`] has run.
     pub(super) fn append(&mut self, key: EventKey, event: E) {
-        let slot = if let Some(slot) = self.free_slots.pop() {
-            self.slots[usize::from(slot)] = Some(event);
-            slot
-        } else {
-            self.slots.push(Some(event));
-            (self.slots.len() - 1) as u8
-        };
-
+        let slot = self.store(event);
         self.keys.push(key.with_slot(slot));
+    }
+
+    /// Puts an event into a free slot, and returns the slot.
+    #[inline(always)]
+    fn store(&mut self, event: E) -> u8 {
+        let slot = self.free_slots.pop().unwrap_or_else(|| {
+            self.slots.push(None);
+            (self.slots.len() - 1) as u8
+        });
+        self.slots[usize::from(slot)] = Some(event);
+        slot
     }
 
     pub(super) fn sort(&mut self) {
@@ -96,4 +93,16 @@ impl<E> SortedWindow<E> {
             receive(key.with_slot(0), event.expect("each key has its event"));
         }
     }
+}
+
+/// One step of an insertion sort, in descending order. A binary search with one block move was twice
+/// as slow, because reading a block that was just written elsewhere stalls the processor.
+fn insert_sorted(keys: &mut Vec<EventKey>, new_key: EventKey) {
+    keys.push(new_key);
+    let (mut hole, others) = keys.split_last_mut().expect("a key was just added");
+    for key in others.iter_mut().rev().take_while(|key| **key < new_key) {
+        *hole = *key;
+        hole = key;
+    }
+    *hole = new_key;
 }

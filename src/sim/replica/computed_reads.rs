@@ -65,7 +65,7 @@ impl ReplicaHandler<'_, '_> {
             .pending
             .insert((read.requester, outcome.snapshot));
         let rank = priority::rank_of_answer(rank);
-        self.context.pending.schedule_ranked(
+        self.context.at_ranked(
             outcome.answered,
             priority::unless_probe(priority::READ_ANSWER, read.request.is_probe),
             rank,

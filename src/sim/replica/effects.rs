@@ -8,7 +8,7 @@ use edgelag_model::replication::{
 use super::ReplicaHandler;
 use crate::budget::RepeatingTimer;
 use crate::effect::Effect;
-use crate::event::ExchangeEvent;
+use crate::event::Event;
 use crate::hold::ExchangeId;
 use crate::replica::waiting::Awaited;
 use crate::trace::StepKind;
@@ -47,7 +47,7 @@ impl ReplicaHandler<'_, '_> {
         };
         step(&self.group.spec.policy, &mut running.exchange, &mut context);
 
-        for &effect in &effects {
+        for effect in &effects {
             self.carry_out(id, effect);
         }
         effects.clear();
@@ -55,8 +55,8 @@ impl ReplicaHandler<'_, '_> {
     }
 
     #[inline]
-    fn carry_out(&mut self, id: ExchangeId, effect: PolicyEffect) {
-        match effect {
+    fn carry_out(&mut self, id: ExchangeId, effect: &PolicyEffect) {
+        match *effect {
             PolicyEffect::Send {
                 from,
                 to,
@@ -72,7 +72,7 @@ impl ReplicaHandler<'_, '_> {
                     self.context.budget.count_timer(self.group.index, repeating);
                 }
                 self.schedule(id, after, |hold| {
-                    ExchangeEvent::AtMember(hold, at, Message::Timer(timer))
+                    Event::AtMember(hold, at, Message::Timer(timer))
                 });
             }
             PolicyEffect::AwaitLog { replica, target } => {

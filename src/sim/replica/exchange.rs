@@ -9,7 +9,7 @@ use edgelag_model::workload::OpKind;
 use super::ReplicaHandler;
 use super::running::RunningExchange;
 use crate::effect::ReplicaRead;
-use crate::event::{ChangeId, ExchangeEvent, OpId, Requester};
+use crate::event::{ChangeId, Event, OpId, Requester};
 use crate::group::confirmations::EntryPoint;
 use crate::hold::ExchangeId;
 use crate::message::Endpoints;
@@ -96,7 +96,7 @@ impl ReplicaHandler<'_, '_> {
         let hold = self.exchanges.hold(id);
 
         if let Some(timeout) = timeout {
-            self.schedule(id, timeout, ExchangeEvent::Timeout);
+            self.schedule(id, timeout, Event::RequestTimeout);
         }
         if !self.awaits_confirmation(id, EntryPoint::Replica(from)) {
             self.send_request(id, from, rng_stream);
@@ -166,7 +166,7 @@ impl ReplicaHandler<'_, '_> {
         self.context
             .note_sent(subject, ends, delay, Payload::ToCoordinator);
         match delay {
-            Some(delay) => self.schedule(id, delay, ExchangeEvent::AtCoordinator),
+            Some(delay) => self.schedule(id, delay, Event::AtCoordinator),
             None => self.reach_coordinator(id),
         }
     }
@@ -201,7 +201,7 @@ impl ReplicaHandler<'_, '_> {
 
         self.context
             .note_sent(subject, ends, Some(delay), Payload::ToCoordinator);
-        self.schedule(id, delay, ExchangeEvent::AtCoordinator);
+        self.schedule(id, delay, Event::AtCoordinator);
     }
 
     /// Handles a request that has reached its coordinator, or has waited there for a confirmation.

@@ -5,7 +5,7 @@ use edgelag_model::replication::{Delivery, Message, Participant};
 
 use super::ReplicaHandler;
 use super::running::RunningExchange;
-use crate::event::ExchangeEvent;
+use crate::event::Event;
 use crate::faults::Dropped;
 use crate::group::absent_messages::OrderedMessage;
 use crate::group::channels::Channel;
@@ -146,16 +146,14 @@ impl ReplicaHandler<'_, '_> {
         running.exchange.note_sent(to, message);
 
         let priority = running.priority();
-        let event = ExchangeEvent::AtMember(running.holds.acquire(id), to, message);
+        let event = Event::AtMember(running.holds.acquire(id), to, message);
         if message == Message::LeaderConfirmed
             && matches!(outgoing.delivery, Delivery::Independent)
             && let Participant::Replica(voter) = from
         {
             // Simultaneous confirmations arrive in request order, like the answers to reads.
             let rank = priority::rank_of_confirmation(running.rank, voter);
-            self.context
-                .pending
-                .schedule_ranked(arrival, priority, rank, event.into());
+            self.context.at_ranked(arrival, priority, rank, event);
         } else {
             self.context.at(arrival, priority, event);
         }

@@ -27,13 +27,13 @@ mod waiting;
 
 use std::ops::{Index, IndexMut};
 
-use edgelag_base::{Failure, NamespaceIx, Span};
+use edgelag_base::{NamespaceIx, Span};
 use edgelag_model::replication;
 use edgelag_model::replication::ExchangeKind;
 
 use crate::context::Context;
 use crate::effect::Effects;
-use crate::event::ExchangeEvent;
+use crate::event::Event;
 use crate::group::ReplicaGroup;
 use crate::hold::{ExchangeId, Hold};
 use crate::id_slab::IdSlab;
@@ -55,23 +55,9 @@ pub(crate) struct ReplicaHandler<'w, 'a> {
 }
 
 impl ReplicaHandler<'_, '_> {
-    #[inline]
-    pub(crate) fn handle(&mut self, event: ExchangeEvent) {
-        match event {
-            ExchangeEvent::AtCoordinator(hold) => self.resume(hold, Self::reach_coordinator),
-            ExchangeEvent::AtMember(hold, at, message) => {
-                self.resume(hold, |replicas, id| replicas.reach_member(id, at, message))
-            }
-            ExchangeEvent::AtRequester(hold) => self.resume(hold, Self::receive_response),
-            ExchangeEvent::Timeout(hold) => {
-                self.resume(hold, |replicas, id| replicas.fail(id, Failure::TimedOut))
-            }
-        }
-    }
-
     /// Takes the next step of an exchange, and releases the hold that has kept it for that step.
     #[inline(always)]
-    fn resume(&mut self, hold: Hold, step: impl FnOnce(&mut Self, ExchangeId)) {
+    pub(crate) fn resume(&mut self, hold: Hold, step: impl FnOnce(&mut Self, ExchangeId)) {
         step(self, hold.id());
         self.release(hold);
     }
@@ -96,7 +82,7 @@ impl ReplicaHandler<'_, '_> {
 
     /// Schedules an event of an exchange `delay` from now.
     #[inline]
-    fn schedule(&mut self, id: ExchangeId, delay: Span, event: impl FnOnce(Hold) -> ExchangeEvent) {
+    fn schedule(&mut self, id: ExchangeId, delay: Span, event: impl FnOnce(Hold) -> Event) {
         let priority = self.exchanges[id].priority();
         self.context
             .after(delay, priority, event(self.exchanges.hold(id)));

@@ -7,7 +7,7 @@ use edgelag_model::replication::ExchangeKind;
 
 use super::ReplicaHandler;
 use crate::effect::Effect;
-use crate::event::ExchangeEvent;
+use crate::event::Event;
 use crate::faults::links::Dropped;
 use crate::group::confirmations::EntryPoint;
 use crate::hold::ExchangeId;
@@ -19,6 +19,7 @@ use crate::trial::streams::Purpose;
 
 impl ReplicaHandler<'_, '_> {
     /// Sends the response of the coordinator to the requester.
+    #[inline(always)]
     pub(super) fn reply(&mut self, id: ExchangeId, snapshot: Snapshot) {
         let running = &mut self.exchanges[id];
         running.response = Some(snapshot);
@@ -91,23 +92,19 @@ impl ReplicaHandler<'_, '_> {
         let running = &self.exchanges[id];
         match (running.exchange.kind, delay) {
             (ExchangeKind::Write, None) => self.receive_response(id),
-            (ExchangeKind::Write, Some(delay)) => {
-                self.schedule(id, delay, ExchangeEvent::AtRequester)
-            }
+            (ExchangeKind::Write, Some(delay)) => self.schedule(id, delay, Event::AtRequester),
             // Computed reads are scheduled earlier, so the order must not depend on that.
             (ExchangeKind::Read, _) => {
                 let at = self.context.now() + delay.unwrap_or_default();
                 let priority = running.priority();
                 let rank = priority::rank_of_answer(running.rank);
-                let event = ExchangeEvent::AtRequester(self.exchanges.hold(id));
-                self.context
-                    .pending
-                    .schedule_ranked(at, priority, rank, event.into());
+                let event = Event::AtRequester(self.exchanges.hold(id));
+                self.context.at_ranked(at, priority, rank, event);
             }
         }
     }
 
-    pub(super) fn receive_response(&mut self, id: ExchangeId) {
+    pub(crate) fn receive_response(&mut self, id: ExchangeId) {
         let response = self.exchanges[id]
             .response
             .expect("the coordinator has responded");
@@ -116,7 +113,7 @@ impl ReplicaHandler<'_, '_> {
 
     /// Gives the requester a failure at once, without a message from the coordinator.
     #[inline]
-    pub(super) fn fail(&mut self, id: ExchangeId, failure: Failure) {
+    pub(crate) fn fail(&mut self, id: ExchangeId, failure: Failure) {
         self.return_to_requester(id, Snapshot::failed(failure, self.context.now()));
     }
 

@@ -8,7 +8,7 @@ use edgelag_model::replication::{Exchange, ExchangeKind, Message, Participant, R
 use edgelag_model::site::ServiceKind;
 
 use super::ReplicaHandler;
-use crate::event::ExchangeEvent;
+use crate::event::Event;
 use crate::faults::Transmission;
 use crate::faults::connections::{RETRANSMISSION_TIMEOUT, patience};
 use crate::hold::{ExchangeId, Hold};
@@ -20,7 +20,7 @@ use crate::trial::streams::Purpose;
 impl ReplicaHandler<'_, '_> {
     /// A request reaches its coordinator. This takes service time if the coordinator reads or
     /// stores locally.
-    pub(super) fn reach_coordinator(&mut self, id: ExchangeId) {
+    pub(crate) fn reach_coordinator(&mut self, id: ExchangeId) {
         let Some(task) = self.task_of_coordinator(id) else {
             self.coordinate(id);
             return;
@@ -71,7 +71,8 @@ impl ReplicaHandler<'_, '_> {
 
     /// A message reaches a member of an exchange. This takes service time if a replica reads or
     /// stores.
-    pub(super) fn reach_member(&mut self, id: ExchangeId, node: Participant, message: Message) {
+    #[inline(always)]
+    pub(crate) fn reach_member(&mut self, id: ExchangeId, node: Participant, message: Message) {
         if self.uses_stations(id)
             && let Participant::Replica(replica) = node
             && let Some(task) = self.task_of_replica(id, replica, message)
@@ -144,7 +145,7 @@ impl ReplicaHandler<'_, '_> {
                 .has_lost_disk_since(coordinator, begun)
                 && let Some(again) = self.group.leaves_disk(self.context, coordinator, due)
             {
-                let event = ExchangeEvent::AtMember(running.holds.acquire(id), node, message);
+                let event = Event::AtMember(running.holds.acquire(id), node, message);
                 self.context.at(again, priority::WRITE, event);
                 return;
             }
@@ -210,7 +211,7 @@ impl ReplicaHandler<'_, '_> {
         };
         delay += last_hop.unwrap_or_default();
 
-        self.schedule(id, delay, ExchangeEvent::AtRequester);
+        self.schedule(id, delay, Event::AtRequester);
     }
 
     /// Whether an exchange may put load on servers and links.

@@ -8,7 +8,7 @@ use edgelag_model::replication::{Exchange, ExchangeKind, Policy};
 use super::ReplicaHandler;
 use super::running::RunningExchange;
 use crate::effect::Effect;
-use crate::event::ExchangeEvent;
+use crate::event::Event;
 use crate::group::ReplicaGroup;
 use crate::hold::ExchangeId;
 use crate::replica::waiting::Awaited;
@@ -132,7 +132,7 @@ impl ReplicaHandler<'_, '_> {
         if let Some(token) = population.token
             && let Some(timeout) = token.timeout
         {
-            self.schedule(id, timeout, ExchangeEvent::Timeout);
+            self.schedule(id, timeout, Event::RequestTimeout);
         }
     }
 

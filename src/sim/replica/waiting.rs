@@ -7,7 +7,7 @@ use edgelag_model::replication::{
 
 use super::ReplicaHandler;
 use crate::context::Context;
-use crate::event::ExchangeEvent;
+use crate::event::Event;
 use crate::group::ReplicaGroup;
 use crate::group::version_waiters::VersionWaiter;
 use crate::hold::{ExchangeId, Hold};
@@ -151,7 +151,7 @@ impl ReplicaHandler<'_, '_> {
     /// Delivers a message after the events that are already due at this instant.
     pub(super) fn deliver_soon(&mut self, hold: Hold, replica: ReplicaIx, message: Message) {
         let priority = self.exchanges[hold.id()].priority();
-        let event = ExchangeEvent::AtMember(hold, Participant::Replica(replica), message);
+        let event = Event::AtMember(hold, Participant::Replica(replica), message);
         self.context.after(Span::ZERO, priority, event);
     }
 }

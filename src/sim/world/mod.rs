@@ -265,9 +265,10 @@ impl World<'_> {
 
     pub(crate) fn handle_next_event(&mut self) {
         if let Some(event) = self.context.pending.pop() {
-            self.context.events += u64::from(event.is_counted());
             self.route_event(event);
-            self.route_effects();
+            if !self.effects.is_empty() {
+                self.route_effects();
+            }
         }
     }
 }

@@ -1,6 +1,6 @@
 //! Hands each event and effect to its subsystems.
 
-use edgelag_base::NamespaceIx;
+use edgelag_base::{Failure, NamespaceIx};
 use edgelag_model::cache::Snapshot;
 
 use super::World;
@@ -10,6 +10,7 @@ use crate::client::ClientHandler;
 use crate::effect::{Commit, Effect};
 use crate::event::{Event, Requester};
 use crate::flow::judging::FlowChecker;
+use crate::hold::Hold;
 use crate::observer::{Observers, View};
 use crate::oracle::AnswerSource;
 use crate::replica::ReplicaHandler;
@@ -61,6 +62,11 @@ impl<'a> World<'a> {
         }
     }
 
+    #[inline(always)]
+    fn replicas_of(&mut self, exchange: &Hold) -> ReplicaHandler<'_, 'a> {
+        self.replicas(self.exchanges.namespace_of(exchange.id()))
+    }
+
     /// Lets the observers, if there are any, look at the trial.
     #[inline]
     pub(crate) fn observe(&mut self, notify: impl FnOnce(&mut Observers, &View)) {
@@ -89,10 +95,18 @@ impl World<'_> {
         match event {
             Event::Client(event) => self.clients().handle(event),
             Event::Cache(namespace, event) => self.caches(namespace).handle(event),
-            Event::Exchange(event) => {
-                let namespace = self.exchanges.namespace_of(event.exchange());
-                self.replicas(namespace).handle(event);
-            }
+            Event::AtCoordinator(hold) => self
+                .replicas_of(&hold)
+                .resume(hold, ReplicaHandler::reach_coordinator),
+            Event::AtMember(hold, at, message) => self
+                .replicas_of(&hold)
+                .resume(hold, |replicas, id| replicas.reach_member(id, at, message)),
+            Event::AtRequester(hold) => self
+                .replicas_of(&hold)
+                .resume(hold, ReplicaHandler::receive_response),
+            Event::RequestTimeout(hold) => self
+                .replicas_of(&hold)
+                .resume(hold, |replicas, id| replicas.fail(id, Failure::TimedOut)),
             Event::Observer(event) => {
                 self.observe(|observers, view| observers.handle_event(view, event))
             }
