@@ -37,12 +37,13 @@ def store(
 ):
     """A namespace with its clients. `rate` and `users` are totals over all cities."""
     sessions = f"sessions.users = {users // cities}" if users else ""
+    cache = f'cache.edge.ttl = "{ttl}"' if ttl else ""
     return f"""
 [namespace.{name}]
 keys = {{ count = {keys}, popularity.zipf = 0.99 }}
 replicas = ["IAD", "FRA", "SIN"]
 replication.quorum = {{ r = 1, w = 2 }}
-cache.edge.ttl = "{ttl}"
+{cache}
 
 [client.{name}]
 at = "edges"
@@ -94,6 +95,13 @@ def users(count):
     return head() + store(keys=100, rate=5 * count, writes=0.05, ttl="5s", users=count)
 
 
+def write_rate(rate):
+    """Half of the operations are writes, and without caches every read meets them."""
+    traffic = store(keys=100_000, rate=2 * rate, writes=0.5, ttl=None)
+    # A timeout couples reads and writes, so they are simulated in time order.
+    return head(horizon=2) + traffic.replace("\n[client", 'timeout = "2s"\n\n[client')
+
+
 class Axis(NamedTuple):
     smallest: int
     scenario: Callable[[int], str]
@@ -110,6 +118,7 @@ AXES = {
     # Without updates, writes run before reads. That is faster, but holds them all, up to a limit.
     "horizon-by-location": Axis(500, lambda seconds: head(horizon=seconds) + store()),
     "rate": Axis(200_000, lambda rate: head() + store(rate=rate)),
+    "write-rate": Axis(25_000, write_rate),
 }
 
 
