@@ -14,21 +14,15 @@ use std::time::Duration;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use edgelag_base::{KeyId, LocationIx, ReplicaIx, RngStream, Span};
+use edgelag_base::{LocationIx, ReplicaIx, RngStream, Span};
 
-use super::asker::Destination;
 use super::candidates::Candidates;
 use super::config::ConfigError;
 use super::context::PolicyContext;
 use super::effect::{Delivery, Effect, Message, Participant};
-use super::exchange::{Exchange, ExchangeKind};
-use super::first_of::{Asked, FirstOf};
+use super::exchange::Exchange;
 use super::placement::Placement;
-use super::protocol::Protocol;
-use super::quorum::ReadRepair;
-use super::read_plan::ReadPlan;
 use super::replica_set::ReplicaSet;
-use super::traits::{Copies, Propagation, Recovery, Traits, Writer};
 
 /// An exchange records its acknowledgements in a [`ReplicaSet`].
 const MAX_REPLICAS: usize = ReplicaSet::CAPACITY as usize;
@@ -238,7 +232,12 @@ impl Custom {
     }
 
     /// Sends a write from `sender` to each replica for which the policy names this sender.
-    fn forward_write(&self, sender: Participant, exchange: &Exchange, context: &mut PolicyContext) {
+    pub(super) fn forward_write(
+        &self,
+        sender: Participant,
+        exchange: &Exchange,
+        context: &mut PolicyContext,
+    ) {
         let placement = context.placement;
         let mut buffer = [0; MAX_REPLICAS];
         let write = Operation::new(exchange, placement, &mut buffer);
@@ -287,71 +286,11 @@ impl Custom {
     }
 
     /// Whether the acknowledgements so far are enough for the policy to commit a write.
-    fn commits(&self, exchange: &Exchange, placement: &Placement) -> bool {
+    pub(super) fn commits(&self, exchange: &Exchange, placement: &Placement) -> bool {
         let mut buffer = [0; MAX_REPLICAS];
         let write = Operation::new(exchange, placement, &mut buffer);
 
         let acknowledged: Vec<u16> = exchange.responded.iter().map(|replica| replica.0).collect();
         self.policy.commits(&write, &acknowledged)
-    }
-}
-
-impl Protocol for Custom {
-    fn traits(&self) -> Traits {
-        Traits {
-            copies: Copies::Everywhere,
-            writer: Writer::Coordinator { merges: false },
-            propagation: Propagation::Opaque,
-            recovery: Recovery::CatchUp,
-            reads: ReadPlan::FirstOf(FirstOf {
-                asked: Asked::Custom(self.clone()),
-                repair: ReadRepair::None,
-            }),
-            reads_are_fresh: false,
-        }
-    }
-
-    #[inline]
-    fn destinations(
-        &self,
-        _: ExchangeKind,
-        _: KeyId,
-        from: LocationIx,
-        _: &Placement,
-    ) -> impl Iterator<Item = Destination> + Clone {
-        std::iter::once(Destination::coordinator(from))
-    }
-
-    fn begin(&self, write: &mut Exchange, context: &mut PolicyContext) {
-        self.forward_write(Participant::Coordinator, write, context);
-    }
-
-    fn receive(
-        &self,
-        at: Participant,
-        message: Message,
-        exchange: &mut Exchange,
-        context: &mut PolicyContext,
-    ) {
-        if let Participant::Replica(replica) = at {
-            context.serve(replica, message, exchange);
-            if message == Message::Store {
-                self.forward_write(at, exchange, context);
-            }
-            return;
-        }
-
-        // From here on, the message has arrived at the coordinator.
-        // It ignores responses that come after the client has its answer.
-        if exchange.has_enough {
-            return;
-        }
-
-        if let Message::Stored { by } = message {
-            exchange.responded.insert(by);
-            if self.commits(exchange, context.placement) {
-                context.commit_once(exchange);
-            }
-        }
     }
 }

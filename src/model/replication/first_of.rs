@@ -10,8 +10,7 @@ use super::effect::{Message, Participant, Timer};
 use super::exchange::Exchange;
 use super::placement::Placement;
 use super::pool::{ReplicaPool, Selection};
-use super::quorum::ReadRepair;
-use super::read_plan::ReadPath;
+use super::quorum::spec::ReadRepair;
 use crate::hedge_delay::HedgeAfter;
 
 /// A read that returns the newest version among the first responses.
@@ -36,18 +35,15 @@ pub(super) enum Asked {
 
 /// What follows from the plan without sending messages.
 impl FirstOf {
+    /// Whether a read may take more than one round of requests to the replicas that it selects.
     #[inline]
-    pub(super) fn path(&self) -> ReadPath {
+    pub(super) fn takes_more_steps(&self) -> bool {
         let may_ask_others = match &self.asked {
             Asked::Pool { pool, hedge, .. } => pool.sloppy || hedge.is_some(),
             Asked::Custom(_) => false,
         };
 
-        if may_ask_others || self.repair == ReadRepair::Blocking {
-            ReadPath::AfterStep
-        } else {
-            ReadPath::Collected
-        }
+        may_ask_others || self.repair == ReadRepair::Blocking
     }
 
     #[inline]

@@ -53,11 +53,13 @@ mod sampling;
 // The policies.
 mod consensus;
 mod custom;
+mod custom_protocol;
 mod gossip;
 mod multi_primary;
 mod primary_backup;
 mod quorum;
 mod single;
+mod store_repair;
 mod stores;
 
 pub use access::{ReadJoins, ReplicaAccess};

@@ -8,7 +8,8 @@ use super::candidates::Candidates;
 use super::exchange::Exchange;
 use super::homes::Homes;
 use super::placement::Placement;
-use super::quorum::{ReadsTo, Regions};
+use super::quorum::regions::Regions;
+use super::quorum::spec::ReadsTo;
 use super::replica_set::ReplicaSet;
 use super::sampling::SelectionSampler;
 

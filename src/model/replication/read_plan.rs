@@ -41,7 +41,8 @@ impl ReadPlan {
     pub(super) fn path(&self) -> ReadPath {
         match self {
             ReadPlan::Local => ReadPath::Local,
-            ReadPlan::FirstOf(plan) => plan.path(),
+            ReadPlan::FirstOf(plan) if plan.takes_more_steps() => ReadPath::AfterStep,
+            ReadPlan::FirstOf(_) => ReadPath::Collected,
             ReadPlan::Steps(steps) => match steps {
                 ReadSteps::CheckBounds(_) => ReadPath::Local,
                 ReadSteps::ConfirmLeader | ReadSteps::AppendToLog => ReadPath::AfterStep,

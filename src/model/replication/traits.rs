@@ -10,7 +10,7 @@ use super::fan_out::Propagator;
 use super::key_homes::KeyHomes;
 use super::read_plan::ReadPlan;
 use super::replica_set::ReplicaSet;
-use super::stores::Repair;
+use super::store_repair::Repair;
 
 /// What the rest of the program may assume about a policy without knowing which one it is.
 #[derive(Clone, Debug)]

@@ -152,9 +152,11 @@ impl RecordedOperation {
         let if_known = |time: Time| (time < until).then_some(time.signed_nanos());
         let has_ended = record.ended() < until;
         // A write has its version as soon as the coordinator issues it, a read only with its answer.
-        let version = record
-            .known_version()
-            .filter(|_| record.writes() || has_ended);
+        let version = if record.writes() || has_ended {
+            record.known_version()
+        } else {
+            None
+        };
 
         let mut operation = RecordedOperation {
             kind: record.kind.name(),

@@ -7,11 +7,11 @@
 //! the place of a home replica that is down.
 
 mod hints;
-mod regions;
-mod spec;
+pub(super) mod regions;
+pub(super) mod spec;
 
 pub(crate) use hints::HintsSpec;
-pub(super) use regions::Regions;
+use regions::Regions;
 pub use spec::{Coordinator, QuorumSpec, Scope};
 pub(crate) use spec::{ReadRepair, ReadsTo, WritesTo};
 

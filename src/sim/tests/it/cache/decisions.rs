@@ -180,6 +180,7 @@ fn no_entry_outlives_its_declared_lifetime() {
         let lifetimes = walk.options.lifetimes();
         let age_at = |snapshot: Snapshot, at: Time| {
             at.since(walk.arrivals[snapshot.version.number() as usize])
+                .min(Span::MAX)
         };
         // The declared maximum of a random TTL is only an estimate.
         let tail = lifetimes

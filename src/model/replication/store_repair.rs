@@ -1,0 +1,100 @@
+//! Writes that a central store misses, and their later repair.
+
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use edgelag_base::dist::Dist;
+use edgelag_base::{Probability, ReplicaIx, RngStream, Span};
+
+use super::config::ConfigError;
+use super::exchange::Exchange;
+use super::replica_set::ReplicaSet;
+
+/// Stores that a read contacts.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum StoreRead {
+    /// All stores; the first response counts.
+    #[default]
+    Race,
+    /// The nearest store.
+    Nearest,
+}
+
+/// Missed writes and their later repair. Set at least one of `after` and `crawler`.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Repair {
+    /// Probability that a store misses a write, independently for each store and write.
+    pub(crate) missed: Probability,
+    /// Delay after which a retry queue delivers a missed write.
+    pub(crate) after: Option<Dist<Span>>,
+    /// Interval at which a crawler visits each key and delivers missed writes. It visits each key
+    /// at a fixed, random offset within the interval.
+    pub(crate) crawler: Option<Span>,
+    /// Read repair: whether a read that finds different versions sends the newest one to the other
+    /// stores; default false. Requires `read = "race"`.
+    #[serde(default)]
+    pub(crate) by_reads: bool,
+}
+
+impl Repair {
+    /// Checks that missed writes are delivered in the end, and that read repair can work.
+    pub(super) fn check(&self, read: StoreRead, store_count: u16) -> Result<(), ConfigError> {
+        if self.crawler == Some(Span::ZERO) {
+            let problem = "`crawler` must be longer than 0s";
+            return Err(ConfigError::new("repair", problem));
+        }
+
+        if self.after.is_none() && self.crawler.is_none() {
+            let problem =
+                "`repair` needs a way to deliver missed writes; set `after`, `crawler` or both";
+            return Err(ConfigError::new("repair", problem));
+        }
+
+        if self.by_reads && read == StoreRead::Nearest {
+            let problem =
+                "`by_reads` needs `read = \"race\"`; a read from one store finds no differences";
+            return Err(ConfigError::new("repair", problem));
+        }
+
+        if self.by_reads && store_count > ReplicaSet::CAPACITY {
+            let problem = format!(
+                "`by_reads` supports at most {} stores",
+                ReplicaSet::CAPACITY
+            );
+            return Err(ConfigError::new("repair", problem));
+        }
+
+        Ok(())
+    }
+
+    /// See [`Policy::rare_lag`](super::Policy::rare_lag).
+    pub(super) fn rare_lag(&self, writes: f64) -> Span {
+        let missed = writes * self.missed.as_f64();
+        let by_queue = self.after.as_ref().map(|after| after.rare(missed));
+        let delays = by_queue.into_iter().chain(self.crawler);
+        delays.min().unwrap_or(Span::MAX)
+    }
+
+    /// Whether reads, and no queue, usually repair the writes that a store has missed.
+    pub(super) fn relies_on_reads(&self) -> bool {
+        self.by_reads && self.after.is_none()
+    }
+
+    /// Draws whether a store misses a write. The same write and store always give the same answer.
+    pub(super) fn is_missed(&self, write: &Exchange, store: ReplicaIx) -> bool {
+        self.missed.occurs(store_stream(write, store).bits())
+    }
+
+    /// Draws the time after which the retry queue delivers a missed write; `None` without a queue.
+    pub(super) fn queue_delay(&self, write: &Exchange, store: ReplicaIx) -> Option<Span> {
+        let after = self.after.as_ref()?;
+        Some(after.first_of(store_stream(write, store)))
+    }
+}
+
+/// The random stream for what happens to one write at one store.
+pub(super) fn store_stream(write: &Exchange, store: ReplicaIx) -> RngStream {
+    write.rng_stream.substream(u64::from(store.0))
+}
