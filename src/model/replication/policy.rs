@@ -287,7 +287,7 @@ impl Policy {
     ) {
         match &self.kind {
             PolicyKind::Quorum(quorum) => {
-                quorum.compute_isolated_write(placement, write, round_trip)
+                quorum.compute_isolated_write(placement, write, round_trip);
             }
             PolicyKind::PrimaryBackup(policy) => {
                 policy.compute_isolated_write(exchange, placement, write, round_trip);
