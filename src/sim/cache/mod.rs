@@ -103,7 +103,7 @@ impl CacheHandler<'_, '_> {
             CacheEvent::FromUpperTier(fetch) => self.return_from_upper_tier(fetch),
             CacheEvent::Timer(cache, key) => self.fire_timer(cache, key),
             CacheEvent::WriteThrough(index) => {
-                self.write_through(self.tiers.past_writes[index as usize])
+                self.write_through(self.tiers.past_writes[index as usize]);
             }
             CacheEvent::PurgeDue(purge) => self.send_waiting_purge(purge),
             CacheEvent::Purge(caches, key) => self.purge(caches, key),

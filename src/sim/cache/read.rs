@@ -120,7 +120,7 @@ impl CacheHandler<'_, '_> {
 
         match action {
             Action::Serve(hit) | Action::ServeAndRefresh(hit) if lookup.is_probe => {
-                self.respond(waiter, hit.snapshot, hit.into())
+                self.respond(waiter, hit.snapshot, hit.into());
             }
             Action::Serve(hit) => {
                 let snapshot = self.take_hit(cache, key, waiter, hit);

@@ -165,7 +165,7 @@ impl Observers {
     pub(crate) fn probed(&mut self, view: &View, probe: Probe, version: Option<Version>) {
         match (probe.kind, version) {
             (ProbeKind::Visibility { write, delay }, Some(version)) => {
-                self.probe_answered(view, write, delay, probe.location, version)
+                self.probe_answered(view, write, delay, probe.location, version);
             }
             (ProbeKind::Visibility { .. }, None) => {}
             (ProbeKind::Question, _) => self.question_answered(view, probe.location, version),

@@ -76,7 +76,7 @@ impl ReplicaHandler<'_, '_> {
                 });
             }
             PolicyEffect::AwaitLog { replica, target } => {
-                self.wait_at(id, replica, Awaited::Log(target))
+                self.wait_at(id, replica, Awaited::Log(target));
             }
             // A probe has read-only access, so nothing was stored.
             PolicyEffect::BeginReplay { .. }

@@ -108,11 +108,11 @@ impl World<'_> {
                 .replicas_of(&hold)
                 .resume(hold, |replicas, id| replicas.fail(id, Failure::TimedOut)),
             Event::Observer(event) => {
-                self.observe(|observers, view| observers.handle_event(view, event))
+                self.observe(|observers, view| observers.handle_event(view, event));
             }
             Event::ComputedRead(id) => self.exchanges.computed.deliver(id, &mut self.effects),
             Event::ReplayDue(namespace, replica) => {
-                self.replicas(namespace).replay_due_writes(replica)
+                self.replicas(namespace).replay_due_writes(replica);
             }
             Event::ChangeDue(id) => {
                 let Change { request, version } = self.change_streams.get(id);
@@ -143,20 +143,20 @@ impl World<'_> {
 
                 Effect::FromReplicas(requester, result) => self.route_result(requester, result),
                 Effect::AttachPosition(op, position) => {
-                    self.clients().attach_position(op, position)
+                    self.clients().attach_position(op, position);
                 }
                 Effect::Respond(op, snapshot, source) => {
-                    self.clients().respond(op, snapshot, source)
+                    self.clients().respond(op, snapshot, source);
                 }
                 Effect::Probed(probe, version) => {
-                    self.observe(|observers, view| observers.probed(view, probe, version))
+                    self.observe(|observers, view| observers.probed(view, probe, version));
                 }
 
                 Effect::ServeHit(cache, waiter, snapshot, source) => self
                     .caches(cache.namespace)
                     .serve_hit(cache, waiter, snapshot, source),
                 Effect::Relay(cache, front, snapshot) => {
-                    self.caches(cache.namespace).relay(cache, front, snapshot)
+                    self.caches(cache.namespace).relay(cache, front, snapshot);
                 }
                 Effect::RequestKey(flow, nth) => self.clients().request_key(flow, nth),
 
@@ -166,17 +166,17 @@ impl World<'_> {
                     self.observe(|observers, view| observers.entry_changed(view, cache, key));
                 }
                 Effect::FetchDelivered(delivery) => {
-                    self.observe(|observers, view| observers.fetch_delivered(view, delivery))
+                    self.observe(|observers, view| observers.fetch_delivered(view, delivery));
                 }
                 Effect::Issued(namespace, write, tags) => {
-                    self.route_issued(namespace, write, tags.as_deref())
+                    self.route_issued(namespace, write, tags.as_deref());
                 }
                 Effect::Applied(namespace, applied) => {
-                    self.observe(|observers, view| observers.applied(view, namespace, &applied))
+                    self.observe(|observers, view| observers.applied(view, namespace, &applied));
                 }
                 Effect::Committed(commit) => self.route_commit(&commit),
                 Effect::FlowMissed(miss) => {
-                    self.observe(|observers, view| observers.flow_missed(view, &miss))
+                    self.observe(|observers, view| observers.flow_missed(view, &miss));
                 }
             }
         }

@@ -197,7 +197,7 @@ fn all_settings() -> Scenarios {
 fn a_weight_repeats_every_count() {
     let mut seen = BTreeSet::new();
     all_settings().check(60, |sample| {
-        assert_weights_repeat_counts(sample.case(), &mut seen)
+        assert_weights_repeat_counts(sample.case(), &mut seen);
     });
 }
 
