@@ -9,6 +9,7 @@ use edgelag_base::{Failure, Freeing, KeyId, Rng, RngStream, Span, Time, Version}
 use edgelag_model::cache::{
     Action, Cache, Change, Decision, Demand, Fill, Input, Rules, Setup, Snapshot, TierSpec,
 };
+use edgelag_model::case::Namespace;
 use edgelag_test_support::generator::{Feature, Scenarios};
 
 const KEY: KeyId = KeyId(0);
@@ -125,11 +126,7 @@ fn check(property: impl Fn(&mut Walk)) {
             one_key_at_a_time: false,
         };
 
-        for options in case
-            .namespaces
-            .iter()
-            .flat_map(|namespace| namespace.tiers())
-        {
+        for options in case.namespaces.iter().flat_map(Namespace::tiers) {
             let mut walk = Walk {
                 options,
                 cache: Cache::new(Arc::new(Rules::new(options)), setup),
