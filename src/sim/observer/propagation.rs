@@ -68,13 +68,6 @@ impl Trial<'_> {
         } = namespace;
         let mut calculator = ThresholdCalculator::new(namespace);
 
-        // The leader applies a write first. Beyond the bounds, no replica answers without it.
-        let first_applied = followed.applied.iter().min();
-        let deadline = match (first_applied, namespace.policy.max_age()) {
-            (Some(&applied), Some(max_age)) => applied + max_age,
-            _ => Time::NEVER,
-        };
-
         for &location in &visibility.from {
             let stream = Purpose::Threshold
                 .of(followed.write.stream)
@@ -91,7 +84,6 @@ impl Trial<'_> {
                 calculator.threshold(&route, at_coordinator, &followed.applied, |replica| {
                     self.draw_read_round_trip(namespace, coordinator, replica, stream)
                 });
-            let threshold = threshold.min(deadline.since(at_coordinator));
             thresholds.record(threshold, &visibility.delays, followed.observed.weight);
         }
     }
@@ -123,6 +115,7 @@ fn draws_thresholds(namespace: &Namespace) -> bool {
     );
 
     reads_in_one_step
+        && !namespace.policy.uses_log()
         && !namespace.has_caches()
         && !namespace.has_faults
         && namespace.visibility.isolated_writes == 0

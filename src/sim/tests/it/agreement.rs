@@ -59,6 +59,24 @@ fn thresholds_agree_with_probes() {
     }
 }
 
+/// A threshold follows from the delays of one write. Reads that depend on the whole log, such as
+/// those that a lagging replica redirects, are measured only by probes and by the reads of clients.
+#[test]
+fn reads_that_depend_on_the_log_have_no_thresholds() {
+    for replication in [
+        "primary-backup = { primary = 'b', bounds.age = '20ms' }",
+        "primary-backup = { primary = 'b', bounds = { versions = 1, waits = 'reader' } }",
+        "consensus = { leader = 'b', reads = 'local', bounds.versions = 1 }",
+        "consensus = { leader = 'b', reads = 'follower' }",
+        "consensus = { leader = 'b', reads.past = '50ms' }",
+    ] {
+        let curves = store(replication).curves.visibility;
+        let has_curve = |source| curves.iter().any(|point| point.source == source);
+        assert!(has_curve("probe"), "{replication}");
+        assert!(!has_curve("threshold"), "{replication}");
+    }
+}
+
 /// One edge and one replica, which stores a write at its commit. Returns the results of propagation
 /// and of probes.
 fn edge(rules: &str) -> Finding {
