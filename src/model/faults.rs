@@ -287,21 +287,6 @@ impl FaultEffect {
         }
     }
 
-    /// Whether the fault can make operations on this namespace fail.
-    pub fn can_fail_operations_of(&self, namespace: NamespaceIx) -> bool {
-        let answers_errors = match self {
-            FaultEffect::StoreErrors { .. } => true,
-            FaultEffect::Link { .. }
-            | FaultEffect::Site { .. }
-            | FaultEffect::Slow { .. }
-            | FaultEffect::Clock { .. }
-            | FaultEffect::Store(_)
-            | FaultEffect::ChangeStreams { .. }
-            | FaultEffect::Replicas { .. } => false,
-        };
-        (answers_errors || self.can_withhold_answers()) && self.affects_namespace(namespace, false)
-    }
-
     /// Whether the fault affects a namespace. Clock faults only matter if clocks order its writes.
     pub(crate) fn affects_namespace(&self, namespace: NamespaceIx, orders_by_clock: bool) -> bool {
         match self {

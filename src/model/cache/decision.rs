@@ -144,7 +144,6 @@ pub struct WarmStart {
 
 /// The consequences of an [`Input`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-
 pub struct Change {
     /// What happened to the entry, if anything.
     pub entry: Option<EntryChange>,

@@ -73,7 +73,10 @@ impl Namespace {
 
     /// Whether timers ask its replicas for news. It then has the metric `polls`.
     pub fn polls(&self) -> bool {
-        self.policy.poll_timer().is_some() || self.tiers().any(|tier| tier.refresh_every.is_some())
+        self.policy.poll_timer().is_some()
+            || self
+                .tiers()
+                .any(|tier| tier.lifetimes().poll_interval.is_some())
     }
 
     /// Whether its bill has the servers of its replicas.

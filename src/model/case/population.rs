@@ -94,25 +94,6 @@ impl Population {
         self.trace.is_none() && !self.follows_a_step() && self.operations_per_second() == 0.0
     }
 
-    /// Share of their writes, updates and deletes whose value expires.
-    pub fn expiring_share(&self) -> f64 {
-        let writes = self.mix.share_of_writes();
-        if writes <= 0.0 {
-            return 0.0;
-        }
-
-        if self.expires.is_some() {
-            // A delete leaves no value that could expire.
-            let with_value = self.mix.share(OpKind::Write) + self.mix.share(OpKind::Update);
-            with_value / writes
-        } else if let Some(trace) = &self.trace {
-            let with_expiry = trace.counts.with_expiry as f64 / trace.counts.rows as f64;
-            (with_expiry / writes).min(1.0)
-        } else {
-            0.0
-        }
-    }
-
     /// Mean operations per second that start, over all locations.
     pub fn operations_per_second(&self) -> f64 {
         self.streams.iter().map(|stream| stream.per_second).sum()

@@ -3,7 +3,6 @@
 //! Only `replica` changes it. Caches, clients and observers can read it.
 
 pub(crate) mod absent_messages;
-
 pub(crate) mod channels;
 pub(crate) mod commits;
 pub(crate) mod confirmations;
@@ -11,14 +10,12 @@ pub(crate) mod in_flight_writes;
 mod lags;
 pub(crate) mod liveness;
 pub(crate) mod log_waiters;
-pub(crate) mod transit;
-
 pub(crate) mod membership;
 pub(crate) mod merging;
 mod quota;
-
 mod routing;
 pub(crate) mod terms;
+pub(crate) mod transit;
 pub(crate) mod unapplied_writes;
 pub(crate) mod version_waiters;
 

@@ -64,7 +64,6 @@ impl ReplicaHandler<'_, '_> {
             work,
             rng_stream: Purpose::Service.of(running.rng_stream),
             priority: running.priority(),
-
             copies: running.request().copies(self.context.trial),
         })
     }
@@ -117,7 +116,6 @@ impl ReplicaHandler<'_, '_> {
             work,
             rng_stream,
             priority: running.priority(),
-
             copies: running.request().copies(self.context.trial),
         })
     }

@@ -44,7 +44,6 @@ impl Stations<'_> {
     pub(crate) fn send_value(
         &mut self,
         context: &Context,
-
         Endpoints { from, to }: Endpoints,
         value: SentValue,
     ) -> Result<Span, Dropped> {
@@ -61,7 +60,6 @@ impl Stations<'_> {
     pub(crate) fn add_transfer(
         &mut self,
         context: &Context,
-
         ends: Endpoints,
         delay: Result<Option<Span>, Dropped>,
         value: SentValue,
@@ -78,7 +76,6 @@ impl Stations<'_> {
     fn transfer(
         &mut self,
         context: &Context,
-
         from: LocationIx,
         value: SentValue,
     ) -> Result<Span, SenderDown> {
@@ -119,7 +116,6 @@ impl Stations<'_> {
     pub(crate) fn transfer_to_client(
         &mut self,
         context: &Context,
-
         from: LocationIx,
         response: &mut Response,
         thinning: u32,
