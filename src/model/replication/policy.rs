@@ -225,8 +225,11 @@ impl Policy {
         context: &mut PolicyContext,
     ) {
         match (exchange.kind, &self.traits.reads) {
-            // A local read ends in `begin`.
-            (ExchangeKind::Read, ReadPlan::Local) => {}
+            // A local read sends nothing, so this is the end of a wait for its session token.
+            (ExchangeKind::Read, ReadPlan::Local) => {
+                debug_assert_eq!(message, Message::CaughtUp);
+                self.begin(exchange, context);
+            }
             (ExchangeKind::Read, ReadPlan::FirstOf(plan)) => {
                 plan.receive(at, message, exchange, context);
             }

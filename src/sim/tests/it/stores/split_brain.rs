@@ -59,7 +59,6 @@ fn split(seconds: u32) -> String {
 /// waits for less than its timeout, and finds its user's write. Only the read-backs that still wait
 /// when the split ends with the trial lose theirs: those of the last 90 ms of 100 s.
 #[test]
-#[ignore = "slow"]
 fn a_token_holds_on_the_old_side() {
     let users = client("users", "'b'", "write = 0.5, read = 0.5")
         + indoc! {"
