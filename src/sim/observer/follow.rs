@@ -45,13 +45,9 @@ impl Observers {
         let state = &view.groups[namespace];
         self.followed_writes[namespace].reopen(applied.key, applied.held, state);
 
-        // A copy, because scheduling borrows all observers.
-        let affected = self.followed_writes[namespace].of_key(applied.key).to_vec();
-        if affected.is_empty() {
-            return;
-        }
-
-        for write in affected {
+        // By position, because scheduling borrows all observers and a copy would allocate.
+        for position in 0..self.followed_writes[namespace].of_key(applied.key).len() {
+            let write = self.followed_writes[namespace].of_key(applied.key)[position];
             let followed = &mut self.followed_writes[namespace][write];
             let has_changed = followed.update(applied.replica, applied.held, state, applied.at);
             if has_changed {

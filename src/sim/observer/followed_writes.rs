@@ -233,14 +233,20 @@ impl FollowedWrites {
         self.remove_from_key(index);
 
         let StartedWrite { key, version, .. } = self[index].write;
-        let settled = self.settled.entry(key).or_default();
-        let last_older = settled.iter().rposition(|&other| {
-            group.sees(key, version, self.writes[other as usize].write.version)
-        });
-        settled.insert(last_older.map_or(0, |position| position + 1), index);
+        let position = self.first_missed(key, version, group).unwrap_or(0);
+        self.settled.entry(key).or_default().insert(position, index);
     }
 
-    /// Visits the watched locations of each unsettled write that is newer than `version`.
+    /// The position in the settled writes of a key from which they are newer than `version`.
+    fn first_missed(&self, key: KeyId, version: Version, group: &ReplicaGroup) -> Option<usize> {
+        let settled = self.settled.get(&key)?;
+        let last_seen = settled
+            .iter()
+            .rposition(|&index| group.sees(key, version, self[index].write.version));
+        Some(last_seen.map_or(0, |position| position + 1))
+    }
+
+    /// Visits the watched locations of each write that is newer than `version`.
     #[inline]
     pub(super) fn for_each_missing(
         &mut self,
@@ -249,7 +255,11 @@ impl FollowedWrites {
         group: &ReplicaGroup,
         mut visit: impl FnMut(LocationIx, &mut ReaderState),
     ) {
-        for &index in self.by_key.get(&key).into_iter().flatten() {
+        let settled = match self.first_missed(key, version, group) {
+            Some(first) => &self.settled[&key][first..],
+            None => &[],
+        };
+        for &index in self.by_key.get(&key).into_iter().flatten().chain(settled) {
             let followed = &mut self.writes[index as usize];
             if group.sees(key, version, followed.write.version) {
                 continue;
@@ -269,13 +279,13 @@ impl FollowedWrites {
     /// Resumes following the settled writes that are newer than what a cache or a replica now holds.
     #[inline]
     pub(super) fn reopen(&mut self, key: KeyId, held: Version, group: &ReplicaGroup) {
-        let Some(settled) = self.settled.get_mut(&key) else {
-            return;
-        };
-        let is_missed =
-            |index: &mut u32| !group.sees(key, held, self.writes[*index as usize].write.version);
-        while let Some(index) = settled.pop_if(is_missed) {
-            self.by_key.entry(key).or_default().push(index);
+        if let Some(first) = self.first_missed(key, held, group)
+            && let Some(settled) = self.settled.get_mut(&key)
+            && first < settled.len()
+        {
+            // Oldest first, so that each settles again at the end of the list.
+            let unsettled = self.by_key.entry(key).or_default();
+            unsettled.extend(settled.drain(first..));
         }
     }
 
@@ -297,7 +307,9 @@ impl FollowedWrites {
             return;
         };
 
-        indices.retain(|&other| other != index);
+        if let Some(position) = indices.iter().position(|&other| other == index) {
+            indices.remove(position);
+        }
         if indices.is_empty() {
             self.by_key.remove(&key);
         }
