@@ -176,6 +176,19 @@ impl ArrivalProcess {
         }
     }
 
+    /// The maximum of [`ArrivalProcess::rate_at`] over all times, per second.
+    pub fn max_rate(&self) -> f64 {
+        match self {
+            ArrivalProcess::Daily { rate, day } => rate * day.max_factor(),
+            ArrivalProcess::Pulses { rate, .. } => *rate,
+            ArrivalProcess::Peak { at_full_height, .. } => at_full_height.max_rate(),
+            ArrivalProcess::Steady(_)
+            | ArrivalProcess::Replayed(_)
+            | ArrivalProcess::Every(_)
+            | ArrivalProcess::Closed { .. } => self.rate_at(Time::ZERO),
+        }
+    }
+
     /// The process with `factor` times its rate. Periodic arrivals and closed loops have no rate,
     /// and stay as they are.
     #[must_use]

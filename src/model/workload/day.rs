@@ -183,7 +183,7 @@ impl DailyVariation {
         (self.curve.integral(local_end) - self.curve.integral(self.local_start)) / seconds
     }
 
-    fn max_factor(&self) -> f64 {
+    pub(super) fn max_factor(&self) -> f64 {
         match &self.curve {
             DailyCurve::Sine { amplitude, .. } => 1.0 + amplitude,
             DailyCurve::Hourly(factors) => factors.iter().copied().fold(0.0, f64::max),

@@ -51,6 +51,22 @@ impl Faults<'_> {
         Ok(site_delay + resent_after + self.slow_link_delay(&sent))
     }
 
+    /// Whether an active fault can delay a request from one location to another, or its response.
+    pub(crate) fn may_delay(&self, one: LocationIx, other: LocationIx) -> bool {
+        self.active.iter().any(|active| match &active.fault.effect {
+            FaultEffect::Link { ends, .. } => ends.affects(one, other) || ends.affects(other, one),
+            FaultEffect::Slow { at, factor, .. } => {
+                (at.contains(&one) || at.contains(&other)) && (one != other || *factor > 1.0)
+            }
+            FaultEffect::Site { .. }
+            | FaultEffect::Clock { .. }
+            | FaultEffect::Store(_)
+            | FaultEffect::StoreErrors { .. }
+            | FaultEffect::ChangeStreams { .. }
+            | FaultEffect::Replicas { .. } => false,
+        })
+    }
+
     /// The delay that link faults add to a message. Ignores faults of the sending site.
     pub(crate) fn link_delay(&self, sent: Transmission) -> Result<Span, Dropped> {
         Ok(self.retransmission_delay(&sent)? + self.slow_link_delay(&sent))

@@ -15,9 +15,8 @@ use crate::event::CacheId;
 use crate::flow::judging::{Found, Wanted};
 use crate::group::ReplicaGroup;
 use crate::requests::StartedWrite;
-
-/// A replica cannot respond first if that takes a network delay as rare as one in this many.
-const RARE_DELAY: f64 = 1e6;
+use crate::trial::detours::Detour;
+use crate::trial::read_times::RARE_DELAY;
 
 /// What reads at a location return, compared with a write.
 #[derive(Clone, Copy, Debug)]
@@ -32,6 +31,18 @@ pub(super) struct Serving {
     /// Whether the result may change when a replica receives a version. It does not while caches
     /// hide the replicas and are not settled themselves.
     pub(super) awaits_replicas: bool,
+}
+
+impl Serving {
+    /// The result for a location whose reads can take either of two paths.
+    fn and(self, other: Serving) -> Serving {
+        Serving {
+            fresh: self.fresh && other.fresh,
+            settled: self.settled && other.settled,
+            next_expiry: self.next_expiry.min(other.next_expiry),
+            awaits_replicas: self.awaits_replicas || other.awaits_replicas,
+        }
+    }
 }
 
 /// A read of a flow that requires a version.
@@ -85,7 +96,7 @@ impl TierContent {
     }
 
     fn is_settled(&self) -> bool {
-        !self.answers_old && !self.falls_back_to_old && !self.is_fetching
+        !self.answers_old && !self.falls_back_to_old
     }
 }
 
@@ -115,6 +126,10 @@ impl CacheContents {
         self.tiers.iter().all(TierContent::is_settled)
     }
 
+    fn are_fetching(&self) -> bool {
+        self.tiers.iter().any(|tier| tier.is_fetching)
+    }
+
     fn next_expiry(&self) -> Time {
         let expiries = self.tiers.iter().map(|tier| tier.next_expiry);
         expiries.fold(Time::NEVER, Time::min)
@@ -129,13 +144,13 @@ enum WorstAnswer {
     Old,
 }
 
-/// A comparison of what a namespace has of a key with one version.
+/// A comparison of what the reads of a location can find of a key with one version.
 struct Inspection<'w> {
     view: &'w View<'w>,
     namespace: &'w ReplicaGroup<'w>,
+    location: LocationIx,
     key: KeyId,
     wanted: Wanted,
-
     now: Time,
 }
 
@@ -169,33 +184,22 @@ impl View<'_> {
         let inspection = Inspection {
             view: self,
             namespace: &self.groups[namespace],
+            location,
             key: write.key,
             wanted: Wanted::Version(write.version),
-
             now: self.context.now(),
         };
 
         let upper = self.context.upper_to_ask(namespace, location);
-        let caches = inspection.cache_contents(location, upper.is_some());
-
-        // Going through the routes to the replicas takes longest, and mostly changes nothing.
-        let may_settle = is_applied && caches.are_settled();
-        let has_faults = self.context.faults.is_some() || inspection.namespace.spec.has_faults;
-        let (answer, deadline) = if may_settle && !has_faults {
-            (WorstAnswer::Fresh, Time::NEVER)
-        } else if !may_settle && caches.hide_store() {
-            (WorstAnswer::Old, Time::NEVER)
-        } else {
-            inspection.answer_of_store(upper.unwrap_or(location))
-        };
-
-        let serving = inspection.through_caches(answer, &caches);
-        Serving {
-            fresh: serving.fresh || self.context.is_closed(namespace, location),
-            settled: serving.settled && is_applied,
-            next_expiry: serving.next_expiry.min(deadline),
-            ..serving
+        let caches = inspection.cache_contents(upper.is_some());
+        let mut serving = inspection.serving(&caches, upper.unwrap_or(location), is_applied);
+        if inspection.may_take(Detour::PastLaterTiers) {
+            let first_tier = inspection.first_tier_contents();
+            serving = serving.and(inspection.serving(&first_tier, location, is_applied));
         }
+
+        serving.fresh |= self.context.is_closed(namespace, location);
+        serving
     }
 
     /// Whether a read of a flow that starts now is sure to find what it wants.
@@ -213,9 +217,9 @@ impl View<'_> {
         let inspection = Inspection {
             view: self,
             namespace: &self.groups[namespace],
+            location,
             key,
             wanted,
-
             now: self.context.now(),
         };
 
@@ -228,8 +232,11 @@ impl View<'_> {
         let is_stored =
             answer == WorstAnswer::Fresh && !self.context.is_closed(namespace, location);
         if is_stored && !by_version {
-            let caches = inspection.cache_contents(location, upper.is_some());
-            return inspection.through_caches(answer, &caches);
+            let caches = inspection.cache_contents(upper.is_some());
+            let mut serving = inspection.through_caches(answer, &caches);
+            // A settled flow is forgotten, so it has to wait for what the fetches bring.
+            serving.settled &= !caches.are_fetching();
+            return serving;
         }
 
         Serving {
@@ -249,6 +256,32 @@ impl<'w> Inspection<'w> {
             .flows
             .compare_version(namespace, self.key, held, self.wanted);
         found == Found::Older
+    }
+
+    fn may_take(&self, detour: Detour) -> bool {
+        let detours = &self.view.context.trial.detours;
+        detours.contains(self.namespace.index, self.location, detour)
+    }
+
+    /// What reads return on one path: through `caches`, and from `sender` to the replicas.
+    fn serving(&self, caches: &CacheContents, sender: LocationIx, is_applied: bool) -> Serving {
+        // Going through the routes to the replicas takes longest, and mostly changes nothing.
+        let may_settle = is_applied && caches.are_settled();
+        let has_faults = self.view.context.faults.is_some() || self.namespace.spec.has_faults;
+        let (answer, deadline) = if may_settle && !has_faults {
+            (WorstAnswer::Fresh, Time::NEVER)
+        } else if !may_settle && caches.hide_store() {
+            (WorstAnswer::Old, Time::NEVER)
+        } else {
+            self.answer_of_store(sender)
+        };
+
+        let serving = self.through_caches(answer, caches);
+        Serving {
+            settled: serving.settled && is_applied,
+            next_expiry: serving.next_expiry.min(deadline),
+            ..serving
+        }
     }
 
     /// The worst answer of the replicas to a read that `sender` sends them, and when it improves
@@ -284,20 +317,23 @@ impl<'w> Inspection<'w> {
         }
     }
 
-    fn cache_contents(&self, location: LocationIx, asks_upper: bool) -> CacheContents {
-        let content = |tier| self.content(tier, location);
+    fn cache_contents(&self, asks_upper: bool) -> CacheContents {
         CacheContents {
-            tiers: [
-                content(Tier::Upper),
-                content(Tier::Edge),
-                content(Tier::Local),
-            ],
+            tiers: [Tier::Upper, Tier::Edge, Tier::Local].map(|tier| self.content(tier)),
             asks_upper,
         }
     }
 
-    /// The content of the caches of a tier that serve a location.
-    fn content(&self, tier: Tier, location: LocationIx) -> TierContent {
+    fn first_tier_contents(&self) -> CacheContents {
+        let first = self.content(self.namespace.spec.first_tier());
+        CacheContents {
+            tiers: [TierContent::ABSENT, TierContent::ABSENT, first],
+            asks_upper: false,
+        }
+    }
+
+    /// The content of the caches of a tier that serve the location.
+    fn content(&self, tier: Tier) -> TierContent {
         if self.namespace.spec.tier(tier).is_none() {
             return TierContent::ABSENT;
         }
@@ -307,7 +343,7 @@ impl<'w> Inspection<'w> {
             ..TierContent::ABSENT
         };
         let tiers = &self.view.tiers[self.namespace.index];
-        for id in tiers.serving(tier, location) {
+        for id in tiers.serving(tier, self.location) {
             let cache = tiers.get(id);
             let decision = cache.decide(self.key, Demand::Any, self.now);
             content.is_fetching |= cache.is_fetching(self.key);
@@ -338,6 +374,14 @@ impl<'w> Inspection<'w> {
 
         let mut worst = WorstAnswer::Fresh;
         route.for_each_alternative(|route| worst = worst.max(self.answer_on(route, sender)));
+
+        if self.may_take(Detour::ToAnyReplica) {
+            for replica in placement.replicas() {
+                if route.can_redirect_to(replica) {
+                    worst = worst.max(self.answer_of(replica, sender));
+                }
+            }
+        }
         worst
     }
 
@@ -437,22 +481,26 @@ impl<'w> Inspection<'w> {
             + count_in_time(&candidates.possible, Span::ZERO).min(open_requests)
     }
 
-    /// Queues and faults can hold up a response for any length of time.
+    /// Queues and faults on the way can hold up a response for any length of time.
     fn slowest_round_trip(&self, replica: ReplicaIx, coordinator: LocationIx) -> Span {
         let context = self.view.context;
-        let site = context
-            .trial
-            .case
-            .sites
-            .get(self.namespace.placement.at[replica].index());
-        let has_queue = site
-            .and_then(Option::as_ref)
-            .is_some_and(|site| site.station.is_some() || site.bandwidth.is_some());
-        if has_queue || context.active_faults().is_some() {
+        let at = self.namespace.placement.at[replica];
+
+        let site = context.trial.case.sites.get(at.index());
+        let shares_link = at != coordinator
+            && site
+                .and_then(Option::as_ref)
+                .is_some_and(|site| site.bandwidth.is_some());
+        let is_impaired = context
+            .active_faults()
+            .is_some_and(|faults| faults.may_delay(coordinator, at));
+        if shares_link || is_impaired {
             return Span::MAX;
         }
 
-        self.round_trip(replica, coordinator, |link| link.rare(RARE_DELAY))
+        let service = context.trial.slowest_reads.get(at.index()).copied();
+        let travel = self.round_trip(replica, coordinator, |link| link.rare(RARE_DELAY));
+        travel + service.unwrap_or_default()
     }
 
     fn round_trip(

@@ -3,9 +3,11 @@
 
 pub(crate) mod congestion;
 pub(crate) mod demand;
+pub(crate) mod detours;
 pub(crate) mod full_load;
 pub(crate) mod initial_entries;
 pub(crate) mod key_choice;
+pub(crate) mod read_times;
 mod read_together;
 pub(crate) mod request_rates;
 pub(crate) mod sample;
@@ -23,6 +25,7 @@ use edgelag_model::faults::{Fault, Occurrence};
 use edgelag_model::network::{Leg, Network};
 use edgelag_model::replication::{Message, Participant};
 
+use crate::trial::detours::Detours;
 use crate::trial::full_load::FullLoad;
 use crate::trial::key_choice::ClientKeys;
 use crate::trial::request_rates::ReadRates;
@@ -76,6 +79,9 @@ pub(crate) struct Trial<'a> {
     read_rates: Vec<ReadRates>,
     /// By namespace.
     pub(crate) sizes: Vec<ValueSizes<'a>>,
+    pub(crate) detours: Detours,
+    /// By location, as far as there are sites; see [`read_times::slowest_reads`].
+    pub(crate) slowest_reads: Vec<Span>,
     /// The occurrences of all faults, sorted by fault, then by time.
     pub(crate) faults: Vec<Occurrence>,
     /// When faults and peaks are active; `None` if the case has none.
@@ -135,6 +141,8 @@ impl<'a> Trial<'a> {
             hot_keys,
             read_rates: ReadRates::of_case(case),
             sizes,
+            detours: Detours::new(case),
+            slowest_reads: read_times::slowest_reads(case),
             phase_times,
             full_load,
             faults,

@@ -1,6 +1,6 @@
 //! How long old values can be read: `stale_for`.
 
-use indoc::indoc;
+use indoc::{formatdoc, indoc};
 
 use edgelag_experiment::Row;
 use edgelag_model::case::{MetricName, Stat};
@@ -517,15 +517,97 @@ fn the_window_ends_with_the_last_replica_that_may_respond_first() {
     }
 }
 
-/// Sydney gets each write about 100 ms late, but its response never beats the local one.
+/// Sydney gets each write about 100 ms late. Its response beats the local one only if that can wait
+/// in a queue or is slowed by a fault.
 #[test]
-fn a_replica_that_cannot_respond_first_keeps_no_window_open() {
-    let stale_for = StaleFor::of(indoc! {r#"
+fn only_a_replica_that_can_respond_first_keeps_a_window_open() {
+    let scenario = indoc! {r#"
         trials = 2
         horizon = "100s"
         network.jitter.exponential.mean = "1ms"
         namespace.kv = { keys.count = 1, replicas = ["IAD", "SYD"], replication.quorum = { r = 1, w = 1 } }
         client.users = { at = "IAD", namespace = "kv", reads = "10/s", writes = "1/s" }
-    "#});
-    assert_eq!(stale_for.overall(Stat::Max).value, 0.0);
+        namespace.other = { keys.count = 1, replicas = ["GRU"], replication.single = {} }
+        client.others = { at = "GRU", namespace = "other", reads = "1/s" }
+    "#};
+    let site = |keys| format!("site.s = {{ at = 'IAD', {keys} }}");
+    let fault = |what| format!("fault.f = {{ at = '1s', for = '90s', what.{what} }}");
+
+    for (addition, is_open) in [
+        (String::new(), false),
+        (site("service.replica_write = '1ms'"), false),
+        (site("bandwidth = '1Gbit/s'"), false),
+        (site("servers = 100, service.replica_read = '1ms'"), false),
+        (site("servers = 100, service.replica_read = '1s'"), true),
+        (site("servers = 1, service.replica_read = '50ms'"), true),
+        (fault("site-down.at = 'GRU'"), false),
+        (fault("site-slow = { at = 'IAD', added = '1s' }"), false),
+        (
+            site("servers = 100, service.replica_read = '1ms'")
+                + "\n"
+                + &fault("site-slow = { at = 'IAD', factor = 1000 }"),
+            true,
+        ),
+    ] {
+        let longest = StaleFor::of(&format!("{scenario}{addition}")).overall(Stat::Max);
+        assert_eq!(longest.value > 0.0, is_open, "{addition}");
+    }
+}
+
+/// A writer in Washington, and a reader with a token in Frankfurt. Messages take 1 ms.
+fn with_token(namespace: &str, when_behind: &str) -> StaleFor {
+    StaleFor::of(&formatdoc! {"
+        trials = 3
+        horizon = '600s'
+        network.rtt.constant = '2ms'
+        [namespace.kv]
+        keys.count = 1
+        {namespace}
+        [client.reader]
+        at = 'FRA'
+        namespace = 'kv'
+        reads = '0.1/s'
+        sessions.users = 1
+        token.when_behind = '{when_behind}'
+        [client.writer]
+        at = 'IAD'
+        namespace = 'kv'
+        arrivals.every = '20s'
+        mix.write = 1
+    "})
+}
+
+/// The upper cache is next to the primary and stores nothing, so the usual path is never stale. But
+/// a read with a token goes straight to the backup.
+#[test]
+fn the_window_covers_reads_that_skip_the_upper_tier() {
+    let namespace = indoc! {"
+        replicas = ['IAD', 'FRA']
+        replication.primary-backup = { primary = 'IAD', lag = '5s' }
+        cache.edge = { ttl = '0s', coalesce = false }
+        cache.upper = { ttl = '0s', coalesce = false, at = ['IAD'] }
+    "};
+    let median = with_token(namespace, "wait").overall(Stat::P50).value;
+    assert!((median - 5.001).abs() < 0.01, "{median}");
+}
+
+/// Only London lags. Frankfurt sends a read there if it lacks an earlier write, and has this one only
+/// if writes can overtake each other.
+#[test]
+fn the_window_covers_reads_that_a_token_redirects() {
+    for (fan_out, when_behind, expected) in [
+        ("per-key", "other-replica", 5.001),
+        ("per-key", "wait", 0.001),
+        ("log", "other-replica", 0.001),
+    ] {
+        let namespace = formatdoc! {"
+            replicas = ['IAD', 'FRA', 'LHR']
+            replication.primary-backup = {{ primary = 'IAD', fan_out = '{fan_out}', per_replica.LHR.lag = '5s' }}
+        "};
+        let median = with_token(&namespace, when_behind).overall(Stat::P50).value;
+        assert!(
+            (median / expected - 1.0).abs() < 0.01,
+            "{fan_out}, {when_behind}: {median}"
+        );
+    }
 }
