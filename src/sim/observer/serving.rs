@@ -481,7 +481,7 @@ impl<'w> Inspection<'w> {
             + count_in_time(&candidates.possible, Span::ZERO).min(open_requests)
     }
 
-    /// Queues and faults on the way can hold up a response for any length of time.
+    /// A limited link or a fault on the way can hold up a response for any length of time.
     fn slowest_round_trip(&self, replica: ReplicaIx, coordinator: LocationIx) -> Span {
         let context = self.view.context;
         let at = self.namespace.placement.at[replica];

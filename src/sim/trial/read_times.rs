@@ -1,6 +1,7 @@
 //! How long the servers of a location can hold up a read at a replica.
 
 use edgelag_base::Span;
+use edgelag_base::math::ln;
 use edgelag_model::case::Case;
 use edgelag_model::site::{ServiceKind, StationSpec, ample_servers};
 
@@ -8,7 +9,7 @@ use edgelag_model::site::{ServiceKind, StationSpec, ample_servers};
 pub(crate) const RARE_DELAY: f64 = 1e6;
 
 /// The longest time from the arrival of a read until its response, for each of [`Case::sites`].
-/// [`Span::MAX`] if reads can queue. Faults are not included.
+/// [`Span::MAX`] if the queue may grow without bound. Faults are not included.
 pub(super) fn slowest_reads(case: &Case) -> Vec<Span> {
     let streams = case.populations.iter().flat_map(|clients| &clients.streams);
     let max_rate: f64 = streams.map(|stream| stream.process.max_rate()).sum();
@@ -20,16 +21,32 @@ pub(super) fn slowest_reads(case: &Case) -> Vec<Span> {
         .collect()
 }
 
+/// Errs on the high side: it assumes that every operation in the world needs every kind of service
+/// here, as a Poisson process of `max_rate` per second.
 fn slowest_read(station: &StationSpec, max_rate: f64) -> Span {
-    let Some(service) = station.service.of(ServiceKind::ReplicaRead) else {
+    let Some(read) = station.service.of(ServiceKind::ReplicaRead) else {
         return Span::ZERO;
     };
+    let slowest_service = read.rare(RARE_DELAY);
+    let servers = f64::from(station.servers);
 
-    // An overestimate: every operation in the world needs every kind of service here.
-    let mean_busy = max_rate * station.mean_service.iter().flatten().sum::<f64>();
-    if ample_servers(mean_busy) <= f64::from(station.servers) {
-        service.rare(RARE_DELAY)
-    } else {
-        Span::MAX
+    let mean_work: f64 = station.mean_service.iter().flatten().sum();
+    if ample_servers(max_rate * mean_work) <= servers {
+        return slowest_service;
     }
+
+    let rare_work: f64 = ServiceKind::ALL
+        .into_iter()
+        .filter_map(|kind| station.service.of(kind))
+        .map(|service| service.rare(RARE_DELAY).as_secs_f64())
+        .sum();
+    let spare_servers = servers - max_rate * rare_work;
+    if spare_servers <= 0.0 {
+        return Span::MAX;
+    }
+
+    // In an M/M/c queue with service time s, P(wait > t) ≤ exp(−t (c − λs) / s); see L. Kleinrock,
+    // Queueing Systems, vol. 1, 1975. Requests that take at most s wait less.
+    let wait = rare_work * (1.0 + ln(RARE_DELAY) / spare_servers);
+    slowest_service + Span::from_nanos_f64(wait * 1e9)
 }

@@ -517,8 +517,8 @@ fn the_window_ends_with_the_last_replica_that_may_respond_first() {
     }
 }
 
-/// Sydney gets each write about 100 ms late. Its response beats the local one only if that can wait
-/// in a queue or is slowed by a fault.
+/// Sydney gets each write about 100 ms late. Its response beats the local one only if a server, a
+/// queue or a fault can hold that up for a round trip.
 #[test]
 fn only_a_replica_that_can_respond_first_keeps_a_window_open() {
     let scenario = indoc! {r#"
@@ -539,6 +539,7 @@ fn only_a_replica_that_can_respond_first_keeps_a_window_open() {
         (site("bandwidth = '1Gbit/s'"), false),
         (site("servers = 100, service.replica_read = '1ms'"), false),
         (site("servers = 100, service.replica_read = '1s'"), true),
+        (site("servers = 1, service.replica_read = '1ms'"), false),
         (site("servers = 1, service.replica_read = '50ms'"), true),
         (fault("site-down.at = 'GRU'"), false),
         (fault("site-slow = { at = 'IAD', added = '1s' }"), false),
