@@ -107,16 +107,22 @@ impl Trial<'_> {
 }
 
 /// Whether the followed writes of a namespace yield thresholds. Its reads must go straight to the
-/// replicas, and depend on delays alone. If it has isolated writes, only those yield thresholds.
+/// replicas and depend on delays alone, and replicas must keep a write once they have it. If it has
+/// isolated writes, only those yield thresholds.
 fn draws_thresholds(namespace: &Namespace) -> bool {
     let reads_in_one_step = matches!(
         namespace.policy.read_path(),
         ReadPath::Collected | ReadPath::Local
     );
 
+    let stream = namespace.change_stream.as_ref();
+    let may_lose_writes = namespace.has_faults
+        || namespace.policy.forgets_deletes()
+        || stream.is_some_and(|stream| stream.overwrites);
+
     reads_in_one_step
         && !namespace.policy.uses_log()
         && !namespace.has_caches()
-        && !namespace.has_faults
+        && !may_lose_writes
         && namespace.visibility.isolated_writes == 0
 }

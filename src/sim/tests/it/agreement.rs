@@ -59,16 +59,17 @@ fn thresholds_agree_with_probes() {
     }
 }
 
-/// A threshold follows from the delays of one write. Reads that depend on the whole log, such as
-/// those that a lagging replica redirects, are measured only by probes and by the reads of clients.
+/// A threshold follows from the delays of one write. If reads depend on the whole log, or a replica
+/// can return to an older version, only probes and the reads of clients measure visibility.
 #[test]
-fn reads_that_depend_on_the_log_have_no_thresholds() {
+fn reads_that_depend_on_other_writes_have_no_thresholds() {
     for replication in [
         "primary-backup = { primary = 'b', bounds.age = '20ms' }",
         "primary-backup = { primary = 'b', bounds = { versions = 1, waits = 'reader' } }",
         "consensus = { leader = 'b', reads = 'local', bounds.versions = 1 }",
         "consensus = { leader = 'b', reads = 'follower' }",
         "consensus = { leader = 'b', reads.past = '50ms' }",
+        "gossip = { every = '100ms', tombstones = '0s' }",
     ] {
         let curves = store(replication).curves.visibility;
         let has_curve = |source| curves.iter().any(|point| point.source == source);
