@@ -114,9 +114,10 @@ fn check(property: impl Fn(&mut Walk)) {
     let scenarios = Scenarios::simultaneous_events()
         .always(Feature::Caches)
         .always(Feature::Rarities)
+        .sometimes(Feature::Purges, 70)
         .allow(&[Feature::StaleIfError, Feature::LocalCaches]);
 
-    scenarios.check(40, |sample| {
+    scenarios.check(150, |sample| {
         let case = sample.case();
         let stream = RngStream::of_trial(case.seed, 0);
         let setup = Setup {
