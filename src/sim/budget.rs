@@ -31,7 +31,7 @@ pub(crate) enum RepeatingTimer {
 
 impl RepeatingTimer {
     /// `None` for a timer of a policy that fires once for each request.
-    pub(crate) fn of_policy(timer: Timer) -> Option<RepeatingTimer> {
+    pub(crate) fn from_policy_timer(timer: Timer) -> Option<RepeatingTimer> {
         match timer {
             Timer::HandOff(_) => Some(RepeatingTimer::HintDelivery),
             Timer::Contact => Some(RepeatingTimer::Contact),

@@ -8,7 +8,7 @@ use edgelag_model::cache::Snapshot;
 use edgelag_model::replication::{Applied, Position};
 
 use crate::event::{CacheId, FetchId, FlowId, OpId, Requester, Waiter};
-use crate::flow::judging::Miss;
+use crate::flow::checker::Miss;
 use crate::oracle::AnswerSource;
 use crate::request_record::{HistoryIx, WriteTags};
 use crate::requests::{CommittedWrite, Probe, Request, StartedWrite};

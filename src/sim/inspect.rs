@@ -6,7 +6,7 @@ use edgelag_model::case::Case;
 use crate::counters::Observations;
 use crate::direct::by_location;
 use crate::execution::Execution;
-use crate::group::commits::Truth;
+use crate::group::commits::Oracle;
 use crate::oracle::Ledger;
 use crate::runs::{run_general, run_prepared, run_recorded};
 use crate::trace::Tracer;
@@ -99,7 +99,7 @@ pub fn final_versions(case: &Case, trial: u32) -> Result<Vec<FinalVersions>, Tri
     world.run(&|_| true)?;
 
     let namespace = &world.groups[0];
-    let Truth::Live(ledger) = &namespace.commits.truth else {
+    let Oracle::Live(ledger) = &namespace.commits.oracle else {
         unreachable!("a trial by general execution has a live ledger")
     };
 
@@ -127,6 +127,6 @@ pub fn trace_trial(
     namespace: NamespaceIx,
     key: KeyId,
 ) -> Result<TracedTrial, TrialError> {
-    let tracer = Tracer::of_steps(namespace, key);
+    let tracer = Tracer::new(namespace, key);
     run_recorded(case, trial, Some(tracer), &|| true)
 }

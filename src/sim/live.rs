@@ -71,7 +71,7 @@ pub fn live<T>(case: &Case, trial: u32, session: impl FnOnce(Live) -> T) -> T {
     let trial = Trial::new(case, trial, &|_| true);
     let mut world = World::new(&trial, Part::Everything);
     world.observers = None;
-    world.clients.recorder = Some(Recorder::of_outside(case));
+    world.clients.recorder = Some(Recorder::for_outside(case));
 
     let mut live = Live {
         world,

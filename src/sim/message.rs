@@ -17,7 +17,7 @@ pub(crate) struct Subject {
 impl Subject {
     /// The name of the request in a trace.
     pub(crate) fn trace_id(self) -> RequestTrace {
-        RequestTrace::of(self.rng_stream)
+        RequestTrace::new(self.rng_stream)
     }
 }
 

@@ -9,9 +9,9 @@ use edgelag_model::workload::OpKind;
 
 use crate::counters::{CompletedRead, NamespaceTally, weighted};
 use crate::group::ReplicaGroup;
-use crate::group::commits::Truth;
+use crate::group::commits::Oracle;
 use crate::oracle::{AnswerSource, CommitReader, Verdict};
-use crate::requests::JudgedRead;
+use crate::requests::CheckedRead;
 use crate::trial::Trial;
 use crate::trial::value_sizes::ValueSizes;
 
@@ -88,15 +88,15 @@ impl<'a> Meter<'a> {
         invoked: Time,
         at: Time,
     ) -> Verdict {
-        match &group.commits.truth {
-            Truth::Live(ledger) => {
+        match &group.commits.oracle {
+            Oracle::Live(ledger) => {
                 self.needs_freed |= ledger.needs_freed(key, version, invoked);
                 ledger.judge(key, version, invoked, at)
             }
-            Truth::Merged(ledger) => {
+            Oracle::Merged(ledger) => {
                 ledger.judge(key, group.replicas.included(version), invoked, at)
             }
-            Truth::Past(history) => self
+            Oracle::Past(history) => self
                 .commit_reader
                 .get_or_insert_with(|| CommitReader::new(history.clone()))
                 .judge(key, version, invoked, at),
@@ -110,7 +110,7 @@ impl<'a> Meter<'a> {
         group: &ReplicaGroup,
         location: LocationIx,
         key: KeyId,
-        read: &JudgedRead,
+        read: &CheckedRead,
     ) -> Verdict {
         let verdict = self.verdict(group, key, read.snapshot.version, read.invoked, read.at);
 
@@ -142,8 +142,8 @@ impl<'a> Meter<'a> {
 
     /// Counts what a measured read has returned: its siblings, its bytes, or "not found".
     #[inline(always)]
-    fn count_answer(&mut self, group: &ReplicaGroup, key: KeyId, read: &JudgedRead) {
-        if matches!(group.commits.truth, Truth::Merged(_))
+    fn count_answer(&mut self, group: &ReplicaGroup, key: KeyId, read: &CheckedRead) {
+        if matches!(group.commits.oracle, Oracle::Merged(_))
             && matches!(self.spec.conflicts, ConflictsSpec::Siblings)
         {
             let siblings = group.replicas.siblings(read.snapshot.version);

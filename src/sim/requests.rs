@@ -61,7 +61,7 @@ impl Response {
     pub(crate) fn answered_step(&self, verdict: Verdict) -> StepKind {
         let read = &self.operation;
         StepKind::Answered {
-            trace_id: RequestTrace::of(read.rng_stream),
+            trace_id: RequestTrace::new(read.rng_stream),
             location: read.location,
             sub: read.sub_cache,
             begun: read.invoked,
@@ -216,7 +216,7 @@ impl Request {
 
 /// An answered read, or the answered read of an update.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct JudgedRead {
+pub(crate) struct CheckedRead {
     pub(crate) kind: OpKind,
     pub(crate) invoked: Time,
     /// Start of the first attempt, from which the latency counts.

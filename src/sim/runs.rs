@@ -170,7 +170,7 @@ pub fn record_trial_until(case: &Case, trial: u32, until: Time) -> History {
 /// A world that records all operations, and the flows that break.
 fn recorded_world<'a>(trial: &'a Trial<'a>) -> World<'a> {
     let mut world = World::new(trial, Part::Everything);
-    world.clients.recorder = Some(Recorder::of_everything(trial.case));
+    world.clients.recorder = Some(Recorder::for_everything(trial.case));
     world.clients.flows.log = Some(Box::default());
     world
 }
@@ -179,7 +179,7 @@ fn recorded_world<'a>(trial: &'a Trial<'a>) -> World<'a> {
 /// start no fetch that others could join, but they can join a fetch in progress.
 pub fn ask(case: &Case, trial: u32, question: Question) -> Vec<HypotheticalRead> {
     let trial = settled_trial(case, trial);
-    let mut world = World::of_key(&trial, question.namespace, question.key);
+    let mut world = World::for_key(&trial, question.namespace, question.key);
     let reader_count = question.from.len();
 
     // The observers of the case have no influence on the answer.
@@ -220,9 +220,9 @@ pub fn trace_key(
     key: KeyId,
 ) -> Result<TracedKey, TrialError> {
     let trial = settled_trial(case, trial);
-    let mut world = with_tracer(World::of_key(&trial, namespace, key), namespace, key);
+    let mut world = with_tracer(World::for_key(&trial, namespace, key), namespace, key);
     world.run(&|_| true)?;
-    Ok(TracedKey::of(world, namespace, key))
+    Ok(TracedKey::new(world, namespace, key))
 }
 
 /// As [`trace_key`], but ends the trial at a given time. Operations in progress have no end then.
@@ -234,9 +234,9 @@ pub fn trace_key_until(
     until: Time,
 ) -> TracedKey {
     let trial = settled_trial(case, trial);
-    let mut world = with_tracer(World::of_key(&trial, namespace, key), namespace, key);
+    let mut world = with_tracer(World::for_key(&trial, namespace, key), namespace, key);
     while world.context.now() < until && world.step() {}
-    TracedKey::of(world, namespace, key)
+    TracedKey::new(world, namespace, key)
 }
 
 /// As [`trace_key_until`], but without the load of other keys: their reads are left out, and in a
@@ -252,18 +252,18 @@ pub fn trace_key_alone(
     let trial = Trial::new(case, trial, &|_| true);
     let mut world = with_tracer(World::with_reads_of(&trial, namespace, key), namespace, key);
     while world.context.now() < until && world.step() {}
-    TracedKey::of(world, namespace, key)
+    TracedKey::new(world, namespace, key)
 }
 
 /// Makes a world record everything that happens to one key.
 fn with_tracer(mut world: World, namespace: NamespaceIx, key: KeyId) -> World {
-    world.clients.recorder = Some(Recorder::of_everything(world.context.trial.case));
-    world.context.tracer = Some(Box::new(Tracer::of_steps(namespace, key)));
+    world.clients.recorder = Some(Recorder::for_everything(world.context.trial.case));
+    world.context.tracer = Some(Box::new(Tracer::new(namespace, key)));
     world
 }
 
 impl TracedKey {
-    fn of(mut world: World, namespace: NamespaceIx, key: KeyId) -> TracedKey {
+    fn new(mut world: World, namespace: NamespaceIx, key: KeyId) -> TracedKey {
         let mut history = world.take_history();
         history.retain_key(namespace, key);
 

@@ -47,7 +47,10 @@ impl VersionNumbers {
         }
         match self.by_stamp.get(&version.number()) {
             Some(&number) => number,
-            None => self.places.partition_point(|&one| one < Place::of(version)) as u32,
+            None => self
+                .places
+                .partition_point(|&one| one < Place::from_version(version))
+                as u32,
         }
     }
 

@@ -100,7 +100,7 @@ impl EntrySlot {
         let snapshot = Snapshot {
             relayed_at: Time::from_ordinal(self.relay >> 1),
             past_ttl: self.relay & 1 == 1,
-            ..Snapshot::of_replica(self.version, self.read_at)
+            ..Snapshot::from_replica(self.version, self.read_at)
         };
         TierEntry {
             snapshot,
@@ -315,7 +315,7 @@ mod tests {
 
     fn entry_with_version(number: u32) -> TierEntry {
         TierEntry {
-            snapshot: Snapshot::of_replica(Version::present(number), Time::ZERO),
+            snapshot: Snapshot::from_replica(Version::present(number), Time::ZERO),
             expires: Time::ZERO,
         }
     }

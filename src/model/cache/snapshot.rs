@@ -35,7 +35,7 @@ pub enum KeptBy {
 
 impl Snapshot {
     /// The result of reading a replica at `read_at`, before any cache has seen it.
-    pub const fn of_replica(version: Version, read_at: Time) -> Snapshot {
+    pub const fn from_replica(version: Version, read_at: Time) -> Snapshot {
         Snapshot {
             version,
             read_at,
@@ -50,7 +50,7 @@ impl Snapshot {
     pub const fn failed(failure: Failure, now: Time) -> Snapshot {
         Snapshot {
             failure: Some(failure),
-            ..Snapshot::of_replica(Version::absent(0), now)
+            ..Snapshot::from_replica(Version::absent(0), now)
         }
     }
 }

@@ -554,12 +554,12 @@ mod tests {
 
     /// A value that was read from a replica at this second.
     fn value(secs: u64) -> Snapshot {
-        Snapshot::of_replica(Version::present(1), at(secs))
+        Snapshot::from_replica(Version::present(1), at(secs))
     }
 
     /// A "not found" that was read from a replica at this second.
     fn not_found(secs: u64) -> Snapshot {
-        Snapshot::of_replica(Version::absent(1), at(secs))
+        Snapshot::from_replica(Version::absent(1), at(secs))
     }
 
     /// An entry is used while fill ≤ t < fill + TTL.

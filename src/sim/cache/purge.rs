@@ -205,7 +205,7 @@ impl CacheHandler<'_, '_> {
             && tracer.watches(self.tiers.index, write.key)
         {
             let what = StepKind::Sent {
-                trace_id: RequestTrace::of(write.rng_stream),
+                trace_id: RequestTrace::new(write.rng_stream),
                 from: write.coordinator,
                 to: message.to,
                 arrives: fault_delay.ok().map(|delay| message.arrives(trial) + delay),

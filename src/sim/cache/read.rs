@@ -176,7 +176,7 @@ impl CacheHandler<'_, '_> {
         self.context
             .note(fetch.cache.namespace, fetch.lookup.key, || {
                 StepKind::Joined {
-                    trace_id: RequestTrace::of(lookup.rng_stream),
+                    trace_id: RequestTrace::new(lookup.rng_stream),
                     fetch: fetch.subject().trace_id(),
                     tier: fetch.cache.tier,
                 }

@@ -70,12 +70,12 @@ pub(crate) struct ArrivalQueue {
 
 impl ArrivalQueue {
     /// Creates a queue of the selected operations at all locations.
-    pub(crate) fn of(trial: &Trial, selection: Selection) -> ArrivalQueue {
+    pub(crate) fn from_selection(trial: &Trial, selection: Selection) -> ArrivalQueue {
         let streams = arrival_streams(
             trial,
             |_| true,
             selection,
-            |population| Replay::of(trial, population),
+            |population| Replay::from_population(trial, population),
         );
         ArrivalQueue::new(trial, streams, selection)
     }
@@ -274,7 +274,7 @@ impl ArrivalStream {
         let mut periods = Vec::new();
         let mut sampled_mix = None;
         if let Some(sample) = &trial.sample {
-            let SampledPart { process, mix } = SampledPart::of(trial, population, stream);
+            let SampledPart { process, mix } = SampledPart::from_stream(trial, population, stream);
             sampled_mix = mix;
             for (number, traffic) in (0..).zip(&sample.traffic) {
                 let rng_stream = rng_stream.named("sample").substream(number);
@@ -482,7 +482,7 @@ struct SampledPart {
 }
 
 impl SampledPart {
-    fn of(trial: &Trial, population: PopulationIx, stream: &Stream) -> SampledPart {
+    fn from_stream(trial: &Trial, population: PopulationIx, stream: &Stream) -> SampledPart {
         let scaled_by = |share, mix| SampledPart {
             process: stream.process.scaled_by(share),
             mix,

@@ -22,7 +22,7 @@ impl ClientHandler<'_, '_> {
     pub(super) fn redirect(&mut self, op: OpId) {
         let operation = self.clients.ops[op];
         if !self.clients.is_redirected(&operation)
-            && let Some(failover) = Failover::of(self.context, &operation)
+            && let Some(failover) = Failover::new(self.context, &operation)
         {
             let operation = self.clients.take(op);
             self.clients.fail_over(self.context, operation, failover);
@@ -52,7 +52,7 @@ impl Clients {
 
         context.note(operation.namespace, operation.key, || {
             StepKind::Redirected {
-                trace_id: RequestTrace::of(operation.rng_stream),
+                trace_id: RequestTrace::new(operation.rng_stream),
                 from: home,
                 to: failover.to,
                 fault: failover.fault,
@@ -131,7 +131,7 @@ struct Failover {
 
 impl Failover {
     /// `None` if the client of an operation does not fail over, or knows no available location.
-    fn of(context: &Context, operation: &Operation) -> Option<Failover> {
+    fn new(context: &Context, operation: &Operation) -> Option<Failover> {
         let faults = context.faults.as_ref()?;
         let has_edge = context.trial.case.namespaces[operation.namespace]
             .edge

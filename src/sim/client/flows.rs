@@ -15,7 +15,7 @@ use crate::client::arrivals::{NextArrival, OperationSampler};
 use crate::client::retries::backoff;
 use crate::effect::Effect;
 use crate::event::{ClientEvent, ClosedLoopId, FlowId};
-use crate::flow::judging::{FlowChecker, Found, Miss, MissedKey};
+use crate::flow::checker::{FlowChecker, Found, Miss, MissedKey};
 use crate::flow::{Attempt, EndedPart, RunningFlow, StepRequest};
 use crate::priority;
 use crate::request_record::{PartOfChange, PartOfStep, stream_of_key};

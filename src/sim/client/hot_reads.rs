@@ -73,7 +73,7 @@ struct NextRead {
 
 impl HotReads {
     /// The sources of the selected reads of a trial.
-    pub(crate) fn of(trial: &Trial, selection: Selection) -> HotReads {
+    pub(crate) fn new(trial: &Trial, selection: Selection) -> HotReads {
         let mut hot_reads = HotReads::default();
         let Some(sample) = &trial.sample else {
             return hot_reads;

@@ -69,7 +69,8 @@ fn draw(trial: &Trial, sample: &DrawnSample, population: PopulationIx) -> Vec<Ne
     let has_arrivals = |stream: &&Stream| stream.is_regular() && stream.process.is_poisson();
     let streams: Vec<&Stream> = clients.streams.iter().filter(has_arrivals).collect();
     let by_rate = WeightedIndex::new(streams.iter().map(|stream| stream.per_second));
-    let (Ok(by_rate), Some(writing)) = (by_rate, Writing::of(trial.case, clients)) else {
+    let (Ok(by_rate), Some(writing)) = (by_rate, Writing::from_population(trial.case, clients))
+    else {
         return writes;
     };
     let gaps: Vec<Gap> = gaps.into_iter().map(|it| Gap::new(it, &streams)).collect();
@@ -119,7 +120,7 @@ struct Writing {
 
 impl Writing {
     /// `None` if the clients never write.
-    fn of(case: &Case, clients: &Population) -> Option<Writing> {
+    fn from_population(case: &Case, clients: &Population) -> Option<Writing> {
         let flow = clients.step.map(|step| &case.flows[step.flow]);
         if let Some(flow) = flow.filter(|flow| !flow.follows_writes_only) {
             return flow.writing_steps().next().map(|_| Writing {

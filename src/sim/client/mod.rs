@@ -69,7 +69,7 @@ impl Clients {
             ops: IdSlab::default(),
             responses: IdSlab::default(),
             flows: Flows::new(case),
-            recorder: Recorder::of_sessions(case),
+            recorder: Recorder::for_sessions(case),
             requests: RequestRecords::default(),
             closed_loops: ClosedLoops::default(),
             timers: ClientTimers::new(case),
@@ -129,7 +129,7 @@ impl ClientHandler<'_, '_> {
     /// Schedules the first of the selected operations that don't come from the arrival queue.
     pub(crate) fn start(&mut self, selection: Selection) {
         self.clients.closed_loops.start(self.context);
-        self.clients.hot_reads = HotReads::of(self.context.trial, selection);
+        self.clients.hot_reads = HotReads::new(self.context.trial, selection);
         self.start_hot_reads();
         self.schedule_last_writes(selection);
     }

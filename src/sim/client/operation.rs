@@ -201,7 +201,7 @@ impl ClientHandler<'_, '_> {
 
         self.context
             .note(operation.namespace, operation.key, || StepKind::Entered {
-                trace_id: RequestTrace::of(operation.rng_stream),
+                trace_id: RequestTrace::new(operation.rng_stream),
                 at: operation.location,
             });
         let operations = self.operations();

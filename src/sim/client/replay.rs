@@ -66,13 +66,13 @@ struct NumberedRow {
 
 impl Replay {
     /// Starts to replay the trace of a population; `None` if it has none.
-    pub(crate) fn of(trial: &Trial, population: PopulationIx) -> Option<Replay> {
+    pub(crate) fn from_population(trial: &Trial, population: PopulationIx) -> Option<Replay> {
         let trace = trial.case.populations[population].trace.as_ref()?;
         Some(Replay::new(trial, population, RowSource::open(trace)))
     }
 
     /// Starts to replay some rows of a population's trace.
-    pub(crate) fn of_rows(trial: &Trial, population: PopulationIx, chosen: ChosenRows) -> Replay {
+    pub(crate) fn from_rows(trial: &Trial, population: PopulationIx, chosen: ChosenRows) -> Replay {
         let rows = match chosen.numbers {
             Some(numbers) => RowSource::Chosen {
                 rows: chosen.rows,

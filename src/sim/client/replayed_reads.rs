@@ -20,7 +20,7 @@ pub(crate) struct ReplayedReads {
 impl ReplayedReads {
     /// Sorts the reads of a population by location, unless all locations are simulated `together`.
     /// Returns `None` if it replays no reads, or if the trace has changed.
-    pub(crate) fn of(
+    pub(crate) fn new(
         trial: &Trial,
         population: PopulationIx,
         together: bool,

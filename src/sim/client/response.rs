@@ -14,7 +14,7 @@ use crate::faults::links::Dropped;
 use crate::oracle::AnswerSource;
 use crate::priority;
 use crate::request_record::{PartOfStep, Rpc};
-use crate::requests::{JudgedRead, Operation, Phase, Response};
+use crate::requests::{CheckedRead, Operation, Phase, Response};
 use crate::trace::{RequestTrace, StepKind};
 use crate::trial::streams::Purpose;
 
@@ -32,7 +32,7 @@ impl ClientHandler<'_, '_> {
 
         self.context
             .note(operation.namespace, operation.key, || StepKind::Served {
-                trace_id: RequestTrace::of(operation.rng_stream),
+                trace_id: RequestTrace::new(operation.rng_stream),
                 at: operation.location,
             });
 
@@ -209,7 +209,7 @@ impl ClientHandler<'_, '_> {
         let operation = &response.operation;
         self.take_over_position(response);
 
-        let read = JudgedRead {
+        let read = CheckedRead {
             kind: operation.client.kind,
             invoked: operation.invoked,
             since,
@@ -295,7 +295,7 @@ impl ClientHandler<'_, '_> {
         let operation = &response.operation;
         self.context
             .note(operation.namespace, operation.key, || StepKind::Failed {
-                trace_id: RequestTrace::of(operation.rng_stream),
+                trace_id: RequestTrace::new(operation.rng_stream),
                 failure,
             });
         if !self.retry(operation, failure) {

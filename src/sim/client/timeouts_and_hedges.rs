@@ -186,8 +186,8 @@ impl Clients {
         }
         if rpc.rng_stream != original.rng_stream {
             context.note(original.namespace, original.key, || StepKind::HedgeWon {
-                trace_id: RequestTrace::of(original.rng_stream),
-                copy: RequestTrace::of(rpc.rng_stream),
+                trace_id: RequestTrace::new(original.rng_stream),
+                copy: RequestTrace::new(rpc.rng_stream),
             });
         }
         let operation = Operation {
@@ -266,8 +266,8 @@ impl ClientHandler<'_, '_> {
         }
         self.context
             .note(original.namespace, original.key, || StepKind::Hedged {
-                trace_id: RequestTrace::of(original.rng_stream),
-                copy: RequestTrace::of(copy.rng_stream),
+                trace_id: RequestTrace::new(original.rng_stream),
+                copy: RequestTrace::new(copy.rng_stream),
                 from: original.location,
                 to: copy.location,
             });

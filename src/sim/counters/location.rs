@@ -273,7 +273,7 @@ pub enum ProbeOrigin {
 
 impl ProbeOrigin {
     /// The origin of a probe at `reader` for a write that entered at `writer`.
-    pub(crate) fn of(reader: LocationIx, writer: LocationIx) -> ProbeOrigin {
+    pub(crate) fn new(reader: LocationIx, writer: LocationIx) -> ProbeOrigin {
         if reader == writer {
             ProbeOrigin::Writer
         } else {

@@ -131,8 +131,8 @@ impl UnansweredTally {
         let window = &mut windows[index];
         window.operations += 1;
         match outcome {
-            Outcome::Answered => Extremes::add(&mut window.answered, Extremes::of(wait)),
-            Outcome::Failed => Extremes::add(&mut window.failed, Extremes::of(wait)),
+            Outcome::Answered => Extremes::add(&mut window.answered, Extremes::from_wait(wait)),
+            Outcome::Failed => Extremes::add(&mut window.failed, Extremes::from_wait(wait)),
         }
     }
 
@@ -166,7 +166,7 @@ impl UnansweredTally {
                 began: cut,
                 ended: cut,
             };
-            Extremes::add(&mut windows[index].answered, Extremes::of(answer));
+            Extremes::add(&mut windows[index].answered, Extremes::from_wait(answer));
         }
 
         let operations: u64 = windows.iter().map(|window| window.operations).sum();
@@ -246,7 +246,7 @@ struct Extremes {
 }
 
 impl Extremes {
-    fn of(wait: Wait) -> Extremes {
+    fn from_wait(wait: Wait) -> Extremes {
         Extremes {
             oldest: wait,
             first_end: wait.ended,
@@ -350,7 +350,7 @@ fn longest_time(windows: &[Window], cutoff: Option<Time>) -> Option<UnansweredTi
     let mut failures: Vec<Wait> = Vec::new();
 
     let before_first = Window {
-        answered: Some(Extremes::of(Wait {
+        answered: Some(Extremes::from_wait(Wait {
             began: Time::MIN,
             ended: Time::MIN,
         })),

@@ -12,7 +12,7 @@ pub(super) struct AccessDelay<'a>(Option<&'a Dist<Span>>);
 
 impl<'a> AccessDelay<'a> {
     #[inline]
-    pub(super) fn of(clients: &'a Population) -> AccessDelay<'a> {
+    pub(super) fn new(clients: &'a Population) -> AccessDelay<'a> {
         AccessDelay(clients.access_delay.as_ref())
     }
 

@@ -85,7 +85,7 @@ impl<E> RadixHeap<E> {
 
     /// Inserts an event, which must come after the anchor.
     pub(super) fn push(&mut self, key: EventKey, event: E) {
-        let id = BucketId::of(key, self.anchor);
+        let id = BucketId::new(key, self.anchor);
         let bucket = &mut self.buckets[id.index()];
         let position_in_chunk = bucket.len as usize % CHUNK_LEN;
 
@@ -114,7 +114,7 @@ impl<E> RadixHeap<E> {
         let old_anchor = mem::replace(&mut self.anchor, new_anchor);
 
         // The highest level at which the two anchors differ.
-        let changed_level = BucketId::of(old_anchor, new_anchor).level;
+        let changed_level = BucketId::new(old_anchor, new_anchor).level;
 
         // All events on levels below `changed_level` now differ from the anchor at `changed_level`,
         // so they have to be pushed again. Usually there are no such events. They exist only if new
@@ -214,7 +214,7 @@ struct BucketId {
 impl BucketId {
     /// The highest level at which `key` differs from the anchor, and the digit of `key` there.
     #[inline]
-    fn of(key: EventKey, anchor: EventKey) -> BucketId {
+    fn new(key: EventKey, anchor: EventKey) -> BucketId {
         let differing_time_bits = key.at.ordinal() ^ anchor.at.ordinal();
         let (first_level, differing_bits, word) = if differing_time_bits == 0 {
             (0, key.order ^ anchor.order, key.order)

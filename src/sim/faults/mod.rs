@@ -120,7 +120,7 @@ impl Slowness {
 
 impl<'a> Faults<'a> {
     /// The faults at the start of a trial. `None` if the case has no faults.
-    pub(crate) fn of_trial(trial: &Trial<'a>) -> Option<Box<Faults<'a>>> {
+    pub(crate) fn new(trial: &Trial<'a>) -> Option<Box<Faults<'a>>> {
         let case = trial.case;
         if case.faults.is_empty() {
             return None;

@@ -6,9 +6,9 @@ use edgelag_base::{FlowIx, Span};
 use edgelag_model::case::Break;
 
 use super::changes::Changes;
-use super::judging::FlowChecker;
+use super::checker::FlowChecker;
 use crate::flow::changes::Link;
-use crate::flow::judging::{Found, Wanted};
+use crate::flow::checker::{Found, Wanted};
 use crate::flow::{EndedPart, RunningFlow};
 use crate::request_record::{ChangeNumber, HistoryIx};
 use crate::session::history::{BrokenFlow, ChangeVersions, Record};

@@ -2,7 +2,7 @@
 //! step. `client/flows.rs` sends their operations.
 
 pub(crate) mod changes;
-pub(crate) mod judging;
+pub(crate) mod checker;
 pub(crate) mod log;
 
 use edgelag_base::{FlowIx, LocationIx, RngStream, Time, Version};

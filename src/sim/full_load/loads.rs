@@ -72,9 +72,9 @@ impl Loads {
     ) -> Option<(Queue<'a>, Measured)> {
         match resource {
             Resource::Servers(at) => {
-                let queue = Queue::of_servers(case.station(at)?);
+                let queue = Queue::for_servers(case.station(at)?);
                 let mut measured = Measured::new(self.bins);
-                measured.add(&self.sites[&at].services, Factor::of(1.0));
+                measured.add(&self.sites[&at].services, Factor::new(1.0));
                 Some((queue, measured))
             }
             Resource::Link(at) => {
@@ -82,15 +82,15 @@ impl Loads {
                 let SiteDemand { bits, sizes, .. } = &self.sites[&at];
                 let values_per_bit = sizes.count() as f64 / sizes.sum().max(1) as f64;
                 let mut measured = Measured::new(self.bins);
-                measured.add(bits, Factor::of(values_per_bit));
-                Some((Queue::of_link(bandwidth, sizes), measured))
+                measured.add(bits, Factor::new(values_per_bit));
+                Some((Queue::for_link(bandwidth, sizes), measured))
             }
             Resource::Quota {
                 namespace,
                 partition,
                 limit,
             } => {
-                let queue = Queue::of_quota(case.namespaces[namespace].quota?.rate_of(limit)?);
+                let queue = Queue::for_quota(case.namespaces[namespace].quota?.rate_of(limit)?);
                 let mut measured = self.quotas[&namespace].measured(partition);
                 for request in [QuotaRequest::Read, QuotaRequest::Write] {
                     if !limit.applies_to(request) {

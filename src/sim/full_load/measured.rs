@@ -25,7 +25,7 @@ pub(super) struct Factor {
 }
 
 impl Factor {
-    pub(super) fn of(factor: f64) -> Factor {
+    pub(super) fn new(factor: f64) -> Factor {
         Factor {
             on_amounts: factor,
             on_variances: factor * factor,

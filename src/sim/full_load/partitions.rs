@@ -112,7 +112,7 @@ impl Partitions {
         let mut measured = self.even_share.clone();
         for (key, count) in counts {
             if let Some(requests) = self.requests.get(&key) {
-                measured.add(requests, Factor::of(count));
+                measured.add(requests, Factor::new(count));
             }
         }
         measured

@@ -80,7 +80,7 @@ impl Interval {
 }
 
 impl<'a> Queue<'a> {
-    pub(super) fn of_servers(station: &'a StationSpec) -> Queue<'a> {
+    pub(super) fn for_servers(station: &'a StationSpec) -> Queue<'a> {
         let times = ServiceKind::ALL.map(|kind| station.service.of(kind));
         let variability = |times: &Dist<Span>| {
             times.length_biased_mean(Span::MAX) / times.clamped_mean(Span::MAX)
@@ -101,7 +101,7 @@ impl<'a> Queue<'a> {
     }
 
     /// A link that sends values of these sizes in bits. They all are of the first kind.
-    pub(super) fn of_link(bandwidth: Bandwidth, sizes: &Histogram) -> Queue<'a> {
+    pub(super) fn for_link(bandwidth: Bandwidth, sizes: &Histogram) -> Queue<'a> {
         let per_second = bandwidth.as_bits_per_second();
         let mut times = Vec::new();
         let mut count = 0;
@@ -133,7 +133,7 @@ impl<'a> Queue<'a> {
     }
 
     /// A limit of a quota, as [`Quota`](quota::Quota) applies it.
-    pub(super) fn of_quota(rate: Rate) -> Queue<'a> {
+    pub(super) fn for_quota(rate: Rate) -> Queue<'a> {
         let service = 1.0 / rate.as_per_second();
         Queue {
             servers: 1,

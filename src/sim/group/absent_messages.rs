@@ -73,7 +73,7 @@ pub(crate) struct OrderedMessage {
 impl ReplicaGroup<'_> {
     /// Lets the absent messages enter the channel for which this one would have to wait.
     pub(crate) fn send_absent_before(&mut self, context: &Context, message: OrderedMessage) {
-        let channel = Channel::of(message.trip, message.coordinator);
+        let channel = Channel::for_message(message.trip, message.coordinator);
         let has_notices = message.trip.message == Message::Apply;
         if let Some(arrival) = self.draw_last_absent(context, message, has_notices) {
             if has_notices {
@@ -110,7 +110,7 @@ impl ReplicaGroup<'_> {
         } = message;
 
         let lane = Lane {
-            channel: Channel::of(trip, coordinator),
+            channel: Channel::for_message(trip, coordinator),
             has_notices,
         };
         let left = now + message.wait;

@@ -33,7 +33,7 @@ pub(crate) struct Channel {
 
 impl Channel {
     /// The channel that carries a message of an exchange with this coordinator.
-    pub(crate) fn of(message: MemberMessage, coordinator: LocationIx) -> Channel {
+    pub(crate) fn for_message(message: MemberMessage, coordinator: LocationIx) -> Channel {
         Channel {
             from: Node::new(message.from, coordinator),
             to: Node::new(message.to, coordinator),
@@ -94,7 +94,9 @@ impl Channels {
         at: Time,
     ) -> Time {
         match delivery {
-            Delivery::InOrder => self.after_earlier_messages(Channel::of(message, coordinator), at),
+            Delivery::InOrder => {
+                self.after_earlier_messages(Channel::for_message(message, coordinator), at)
+            }
             Delivery::Independent | Delivery::Batched(_) => at,
         }
     }

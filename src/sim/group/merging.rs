@@ -5,7 +5,7 @@ use edgelag_base::{KeyId, LocationIx, ReplicaIx, Time, Version};
 use edgelag_model::conflicts::ConflictsSpec;
 use edgelag_model::replication::{MergingWrite, ReplacedWrites};
 
-use super::commits::Truth;
+use super::commits::Oracle;
 use crate::group::ReplicaGroup;
 use crate::oracle::{KeptUpdates, UpdateConflict};
 use crate::requests::NewValue;
@@ -49,7 +49,7 @@ impl ReplicaGroup<'_> {
     /// Counts the committed updates that the join of all replicas includes at the end, and all
     /// committed updates. `None` if replicas do not merge.
     pub(crate) fn count_kept_updates(&mut self, trial: &Trial) -> Option<KeptUpdates> {
-        let Truth::Merged(ledger) = &mut self.commits.truth else {
+        let Oracle::Merged(ledger) = &mut self.commits.oracle else {
             return None;
         };
         let final_writes = |key| {
@@ -72,7 +72,7 @@ impl ReplicaGroup<'_> {
     ) -> UpdateConflict {
         let own = self.replica_at(coordinator).index();
         let number = self.replicas.included(version)[own];
-        let Truth::Merged(ledger) = &mut self.commits.truth else {
+        let Oracle::Merged(ledger) = &mut self.commits.oracle else {
             return UpdateConflict::default();
         };
 

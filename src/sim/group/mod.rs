@@ -52,7 +52,7 @@ use crate::trial::Trial;
 use crate::trial::demand::Requests;
 use crate::write_log::{CacheLog, NamespaceLog};
 use commits::retention::{Retention, RetentionRules};
-use commits::{Commits, Truth};
+use commits::{Commits, Oracle};
 
 /// The replicas of a namespace.
 pub(crate) struct ReplicaGroup<'a> {
@@ -147,7 +147,7 @@ impl<'a> ReplicaGroup<'a> {
     ) -> ReplicaGroup<'a> {
         let mut group = ReplicaGroup::new(trial, index, None);
         group.replicas = Replicas::Past(log.replicas.clone());
-        group.commits.truth = Truth::Past(log.commit_history.clone());
+        group.commits.oracle = Oracle::Past(log.commit_history.clone());
         group
     }
 

@@ -19,7 +19,7 @@ use super::{DueEvent, Observers, View};
 use crate::counters::FlowTally;
 use crate::effect::FetchDelivery;
 use crate::event::ObserverEvent;
-use crate::flow::judging::{Found, Miss, MissedKey, Wanted};
+use crate::flow::checker::{Found, Miss, MissedKey, Wanted};
 use crate::oracle::Place;
 use crate::request_record::ChangeNumber;
 use crate::trial::Trial;

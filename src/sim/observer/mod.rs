@@ -27,7 +27,7 @@ use crate::context::Context;
 use crate::counters::{Merge, NamespaceTally, Observations};
 use crate::effect::{Effect, Effects, FetchDelivery};
 use crate::event::{CacheId, Event, ObserverEvent, ProbedWriteId};
-use crate::flow::judging::FlowChecker;
+use crate::flow::checker::FlowChecker;
 use crate::group::ReplicaGroup;
 use crate::priority;
 use crate::requests::{Probe, ProbeKind};
@@ -103,7 +103,7 @@ impl ObservedWrites {
 
 impl Observers {
     /// Creates the observers of a case; `None` if it observes neither writes nor flows.
-    pub(crate) fn of_case(case: &Case, part: Part) -> Option<Box<Observers>> {
+    pub(crate) fn new(case: &Case, part: Part) -> Option<Box<Observers>> {
         let observes_writes = case.namespaces.iter().any(|namespace| {
             let plan = &namespace.visibility;
             plan.probed_share != Probability::ZERO || plan.followed_share != Probability::ZERO
@@ -122,8 +122,8 @@ impl Observers {
     }
 
     /// Creates the observers for a simulation of reads that follows the simulation of all writes.
-    pub(crate) fn of_reads(case: &Case, observed: &ObservedWrites) -> Option<Box<Observers>> {
-        let mut observers = Observers::of_case(case, Part::Reads)?;
+    pub(crate) fn for_reads(case: &Case, observed: &ObservedWrites) -> Option<Box<Observers>> {
+        let mut observers = Observers::new(case, Part::Reads)?;
         observers.probed_writes.clone_from(&observed.probed);
         Some(observers)
     }

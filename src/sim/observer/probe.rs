@@ -138,7 +138,7 @@ impl Observers {
     }
 
     fn count_probe(&mut self, write: &ProbedWrite, delay: u16, from: LocationIx, is_fresh: bool) {
-        let origin = ProbeOrigin::of(from, write.writer);
+        let origin = ProbeOrigin::new(from, write.writer);
         let weight = write.observed.weight;
         let tally = &mut self.tallies[write.namespace];
         tally.probe_weights.count(weight);

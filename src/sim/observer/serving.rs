@@ -12,7 +12,7 @@ use edgelag_model::replication::{
 
 use super::View;
 use crate::event::CacheId;
-use crate::flow::judging::{Found, Wanted};
+use crate::flow::checker::{Found, Wanted};
 use crate::group::ReplicaGroup;
 use crate::requests::StartedWrite;
 use crate::trial::detours::Detour;

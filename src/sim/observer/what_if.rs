@@ -4,7 +4,7 @@ use edgelag_base::{KeyId, LocationIx, NamespaceIx, Time, Version};
 
 use super::{Observers, View};
 use crate::event::ObserverEvent;
-use crate::group::commits::Truth;
+use crate::group::commits::Oracle;
 use crate::oracle::{CommitReader, Verdict};
 use crate::requests::{Probe, ProbeKind};
 use crate::trace::ReadResult;
@@ -87,14 +87,14 @@ fn judge(view: &View, question: &Question, version: Version) -> Verdict {
     let group = &view.groups[question.namespace];
     let now = view.context.now();
 
-    match &group.commits.truth {
-        Truth::Live(ledger) => ledger.judge(question.key, version, question.at, now),
-        Truth::Merged(ledger) => {
+    match &group.commits.oracle {
+        Oracle::Live(ledger) => ledger.judge(question.key, version, question.at, now),
+        Oracle::Merged(ledger) => {
             let included = group.probe_joins.included(&group.replicas, version);
             ledger.judge(question.key, included, question.at, now)
         }
 
-        Truth::Past(commits) => {
+        Oracle::Past(commits) => {
             CommitReader::new(commits.clone()).judge(question.key, version, question.at, now)
         }
     }

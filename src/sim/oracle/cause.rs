@@ -67,7 +67,7 @@ edgelag_base::named! {
 
 impl Cause {
     /// The cause of stale reads for which an entry of this tier is to blame within its TTL.
-    pub const fn of_tier(tier: Tier) -> Cause {
+    pub const fn from_tier(tier: Tier) -> Cause {
         match tier {
             Tier::Local => Cause::LocalCache,
             Tier::Edge => Cause::EdgeCache,
@@ -134,7 +134,7 @@ pub(crate) fn cause(first: Tier, source: AnswerSource, snapshot: Snapshot, misse
     };
 
     match kept_by {
-        KeptBy::Fresh(tier) => unless_negative(Cause::of_tier(tier)),
+        KeptBy::Fresh(tier) => unless_negative(Cause::from_tier(tier)),
         KeptBy::Revalidating => Cause::Revalidating,
         KeptBy::StaleIfError => Cause::StaleIfError,
     }

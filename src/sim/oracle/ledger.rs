@@ -63,7 +63,7 @@ impl Ledger {
             Some(earlier) if earlier.anchor > version.number() => {
                 self.order.place_after(earlier, version)
             }
-            _ => Place::of(version),
+            _ => Place::from_version(version),
         };
         self.issue_at(key, place);
         version
@@ -171,7 +171,7 @@ impl Ledger {
         };
 
         let commits = history.log.commits();
-        (history.rank_of(Place::of(after))..history.rank_of(Place::of(up_to)))
+        (history.rank_of(Place::from_version(after))..history.rank_of(Place::from_version(up_to)))
             .filter(|&index| !history.is_discarded(index))
             .filter(|&index| !commits[index].is_pending())
             .map(|index| weight(commits[index].at))
@@ -265,7 +265,7 @@ impl Ledger {
     /// Whether the version, or one with a greater number, may have been freed.
     pub(crate) fn may_have_freed(&self, key: KeyId, version: Version) -> bool {
         let history = self.histories.get(key);
-        history.is_some_and(|it| it.freed > 0 && it.rank_of(Place::of(version)) == 0)
+        history.is_some_and(|it| it.freed > 0 && it.rank_of(Place::from_version(version)) == 0)
     }
 
     /// The number of commits that have been freed.

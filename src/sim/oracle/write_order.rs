@@ -22,7 +22,7 @@ pub struct Place {
 
 impl Place {
     /// The place of a version that is not discarded.
-    pub const fn of(version: Version) -> Place {
+    pub const fn from_version(version: Version) -> Place {
         let number = version.number();
         Place {
             anchor: number,
@@ -64,7 +64,7 @@ impl WriteOrder {
     #[inline]
     pub fn place(&self, key: KeyId, version: Version) -> Place {
         let discarded = self.discarded.get(&(key, version.number()));
-        discarded.copied().unwrap_or(Place::of(version))
+        discarded.copied().unwrap_or(Place::from_version(version))
     }
 
     /// A place for a new version that the version at `outranking` makes replicas discard.

@@ -129,7 +129,7 @@ impl ComputedReads {
         }
 
         ReadOutcome {
-            snapshot: Snapshot::of_replica(version, read_at),
+            snapshot: Snapshot::from_replica(version, read_at),
             answered: last.arrives + down,
             is_from_leader: group.leads(coordinator),
         }

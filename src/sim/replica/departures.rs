@@ -46,7 +46,7 @@ impl ReplicaGroup<'_> {
         let OutgoingMessage { trip, delivery, .. } = outgoing;
         let ends = self.endpoints_of(trip, outgoing.coordinator);
         let sender = ends.from;
-        let channel = Channel::of(trip, outgoing.coordinator);
+        let channel = Channel::for_message(trip, outgoing.coordinator);
         let ready = (now + (wait + held)).max(self.channels.busy_until(channel, delivery));
 
         let mut due = ready;

@@ -68,7 +68,7 @@ impl ReplicaHandler<'_, '_> {
                 self.send(id, trip, extra_delay, delivery);
             }
             PolicyEffect::StartTimer { at, after, timer } => {
-                if let Some(repeating) = RepeatingTimer::of_policy(timer) {
+                if let Some(repeating) = RepeatingTimer::from_policy_timer(timer) {
                     self.context.budget.count_timer(self.group.index, repeating);
                 }
                 self.schedule(id, after, |hold| {
@@ -102,7 +102,7 @@ impl ReplicaHandler<'_, '_> {
             PolicyEffect::Commit => self.commit(id),
             PolicyEffect::Reply { version, read_at } => {
                 self.attach_position(id);
-                self.reply(id, Snapshot::of_replica(version, read_at));
+                self.reply(id, Snapshot::from_replica(version, read_at));
             }
         }
     }

@@ -128,7 +128,7 @@ impl ReplicaHandler<'_, '_> {
         let unqueued = now + (wait + delay);
 
         let channels = &mut self.group.channels;
-        let channel = Channel::of(outgoing.trip, outgoing.coordinator);
+        let channel = Channel::for_message(outgoing.trip, outgoing.coordinator);
         match outgoing.delivery {
             Delivery::Independent | Delivery::Batched(_) => unqueued,
             Delivery::InOrder if outgoing.trip.message == Message::Apply => {

@@ -334,7 +334,7 @@ impl History {
     pub fn place(&self, record: &Record) -> Place {
         match self.orders.get(record.namespace.index()) {
             Some(order) => order.place(record.key, record.version()),
-            None => Place::of(record.version()),
+            None => Place::from_version(record.version()),
         }
     }
 
@@ -400,7 +400,7 @@ impl History {
     fn rank_by_place(&self, indices: &[usize], operations: &mut [SessionOp]) {
         let place_at = |&index: &usize| self.place(&self.records[index]);
         let mut places: Vec<Place> = indices.iter().map(place_at).collect();
-        places.push(Place::of(Version::present(0)));
+        places.push(Place::from_version(Version::present(0)));
         places.sort_unstable();
 
         for (place, operation) in indices.iter().map(place_at).zip(operations) {

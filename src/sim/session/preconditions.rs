@@ -31,14 +31,14 @@ pub(super) struct Preconditions {
 }
 
 impl Preconditions {
-    pub(super) fn of(history: &History) -> Preconditions {
+    pub(super) fn from_history(history: &History) -> Preconditions {
         let mut first = Preconditions::default();
         for (index, record) in history.records.iter().enumerate() {
             if record.status() != Status::Done || record.version().number() == 0 {
                 continue;
             }
 
-            let session = Session::of(record);
+            let session = Session::from_record(record);
             let answer = Moment {
                 time: record.ended(),
                 index,
@@ -55,7 +55,7 @@ impl Preconditions {
 
     /// Whether the operation at this index of the history tests a guarantee.
     pub(super) fn hold_for(&self, guarantee: Guarantee, record: &Record, index: usize) -> bool {
-        let session = Session::of(record);
+        let session = Session::from_record(record);
         let of_key = (session, record.key);
         let start = Moment {
             time: record.begun,
@@ -88,7 +88,7 @@ struct Session {
 }
 
 impl Session {
-    fn of(record: &Record) -> Session {
+    fn from_record(record: &Record) -> Session {
         Session {
             client: record.client,
             namespace: record.namespace,

@@ -9,7 +9,7 @@ use edgelag_model::workload::OpKind;
 use crate::event::RequestId;
 use crate::oracle::{Cause, Verdict};
 use crate::request_record::{HistoryIx, RequestRecords};
-use crate::requests::{Arrival, JudgedRead, Operation, Phase, first_phase};
+use crate::requests::{Arrival, CheckedRead, Operation, Phase, first_phase};
 use crate::session::history::{History, Record, RecordState, Staleness, WriteProgress};
 use crate::session::users::{UserAt, Users};
 use crate::trial::Trial;
@@ -42,7 +42,7 @@ enum RecordingScope {
 impl Recorder {
     /// Creates a recorder of the operations that are needed to judge session guarantees; `None` if
     /// no client has a session.
-    pub(crate) fn of_sessions(case: &Case) -> Option<Box<Recorder>> {
+    pub(crate) fn for_sessions(case: &Case) -> Option<Box<Recorder>> {
         if case
             .populations
             .iter()
@@ -64,13 +64,13 @@ impl Recorder {
     }
 
     /// Creates a recorder of all operations.
-    pub(crate) fn of_everything(case: &Case) -> Box<Recorder> {
+    pub(crate) fn for_everything(case: &Case) -> Box<Recorder> {
         Recorder::new(case, |_| RecordingScope::Everything)
     }
 
     /// Creates a recorder of the operations from outside the simulation, and of those whose users
     /// act on earlier answers.
-    pub(crate) fn of_outside(case: &Case) -> Box<Recorder> {
+    pub(crate) fn for_outside(case: &Case) -> Box<Recorder> {
         Recorder::new(case, |population| {
             if population.is_outside() || Users::depend_on_answers(population) {
                 RecordingScope::Everything
@@ -214,7 +214,7 @@ impl Recorder {
     pub(crate) fn read(
         &mut self,
         index: HistoryIx,
-        read: &JudgedRead,
+        read: &CheckedRead,
         verdict: Verdict,
         cause: Option<Cause>,
     ) {

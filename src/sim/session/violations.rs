@@ -30,7 +30,7 @@ pub(crate) fn count_session_violations(
             judge_by_inclusion(history, &indices, replicas, &mut violations);
         }
     }
-    let preconditions = Preconditions::of(history);
+    let preconditions = Preconditions::from_history(history);
 
     let weight_of = |record: &Record| trial.weight(record.namespace, record.key, record.begun);
 

@@ -34,7 +34,7 @@ pub(crate) struct Tracer {
 
 impl Tracer {
     /// Creates a tracer that records all steps of a key.
-    pub(crate) const fn of_steps(namespace: NamespaceIx, key: KeyId) -> Tracer {
+    pub(crate) const fn new(namespace: NamespaceIx, key: KeyId) -> Tracer {
         Tracer {
             namespace,
             key,

@@ -13,7 +13,7 @@ use crate::oracle::{AnswerSource, Loss, Verdict};
 pub struct RequestTrace(u64);
 
 impl RequestTrace {
-    pub(crate) const fn of(rng_stream: RngStream) -> RequestTrace {
+    pub(crate) const fn new(rng_stream: RngStream) -> RequestTrace {
         RequestTrace(rng_stream.bits())
     }
 }

@@ -105,7 +105,7 @@ impl<'a> Trial<'a> {
 
         let sample = DrawnSample::draw(case, &keys, rng_stream);
         let sampled_keys = match &sample {
-            Some(sample) => SampledKeys::of_case(case, &keys, sample),
+            Some(sample) => SampledKeys::for_populations(case, &keys, sample),
             None => Vec::new(),
         };
 
@@ -139,7 +139,7 @@ impl<'a> Trial<'a> {
             weight_without_sample: 1,
             sampled_keys,
             hot_keys,
-            read_rates: ReadRates::of_case(case),
+            read_rates: ReadRates::for_namespaces(case),
             sizes,
             detours: Detours::new(case),
             slowest_reads: read_times::slowest_reads(case),

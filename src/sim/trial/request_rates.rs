@@ -30,7 +30,7 @@ struct PopulationRates {
 
 impl ReadRates {
     /// The rates of each namespace.
-    pub(super) fn of_case(case: &Case) -> Vec<ReadRates> {
+    pub(super) fn for_namespaces(case: &Case) -> Vec<ReadRates> {
         let no_reads = ReadRates {
             common: vec![0.0; case.locations.len()],
             own: Vec::new(),

@@ -68,7 +68,11 @@ struct Candidates {
 impl SampledKeys {
     /// Those of each population. A choice takes memory for every key of the sample, so populations
     /// with the popularity of their namespace share theirs.
-    pub(super) fn of_case(case: &Case, keys: &[ClientKeys], sample: &DrawnSample) -> Vec<Self> {
+    pub(super) fn for_populations(
+        case: &Case,
+        keys: &[ClientKeys],
+        sample: &DrawnSample,
+    ) -> Vec<Self> {
         let mut shared = BTreeMap::new();
         let mut all = Vec::new();
         for (clients, keys) in case.populations.iter().zip(keys) {

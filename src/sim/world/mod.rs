@@ -57,7 +57,7 @@ impl<'a> World<'a> {
 
     /// Creates a world in which everything that happens to one key is the same as in the whole
     /// trial. Leaves out the reads of all other keys if they cannot influence it.
-    pub(crate) fn of_key(trial: &'a Trial<'a>, namespace: NamespaceIx, key: KeyId) -> World<'a> {
+    pub(crate) fn for_key(trial: &'a Trial<'a>, namespace: NamespaceIx, key: KeyId) -> World<'a> {
         if !trial.case.keys_are_independent() {
             return World::new(trial, Part::Everything);
         }
@@ -83,7 +83,7 @@ impl<'a> World<'a> {
         selection: Selection,
     ) -> World<'a> {
         let case = trial.case;
-        let retention = (part == Part::Everything).then(|| RetentionRules::of(trial));
+        let retention = (part == Part::Everything).then(|| RetentionRules::new(trial));
         let groups = case
             .namespace_indices()
             .map(|index| ReplicaGroup::new(trial, index, retention))
@@ -91,7 +91,7 @@ impl<'a> World<'a> {
 
         let mut world = World::idle(trial, part, groups);
         world.stations = Stations::new(trial);
-        world.observers = Observers::of_case(case, part);
+        world.observers = Observers::new(case, part);
         if part == Part::Everything {
             let everywhere: Vec<LocationIx> = (0..case.locations.len())
                 .map(LocationIx::from_position)
@@ -101,9 +101,9 @@ impl<'a> World<'a> {
                 .restart(trial, &everywhere, KeyOrder::Interleaved);
         }
 
-        world.context.faults = Faults::of_trial(trial);
+        world.context.faults = Faults::new(trial);
         world.context.schedule_faults();
-        world.clients.arrivals = ArrivalQueue::of(trial, selection);
+        world.clients.arrivals = ArrivalQueue::from_selection(trial, selection);
         world.clients().start(selection);
         world
     }

@@ -9,7 +9,7 @@ use crate::change_streams::{Change, stream_of_change};
 use crate::client::ClientHandler;
 use crate::effect::{Commit, Effect};
 use crate::event::{Event, Requester};
-use crate::flow::judging::FlowChecker;
+use crate::flow::checker::FlowChecker;
 use crate::hold::Hold;
 use crate::observer::{Observers, View};
 use crate::oracle::AnswerSource;
@@ -268,7 +268,7 @@ impl World<'_> {
 
             change.write.rng_stream = stream_of_change(&self.groups[to], write.rng_stream);
             self.context.note(to, key, || StepKind::Issued {
-                trace_id: RequestTrace::of(change.write.rng_stream),
+                trace_id: RequestTrace::new(change.write.rng_stream),
                 at: write.coordinator,
                 version,
             });

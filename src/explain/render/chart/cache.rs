@@ -77,7 +77,7 @@ impl Cache {
 
     /// The cause of the stale reads for which a valid entry of this cache is to blame.
     pub(super) fn cause(&self) -> Cause {
-        Cause::of_tier(self.tier)
+        Cause::from_tier(self.tier)
     }
 
     fn kind(&self) -> &'static str {

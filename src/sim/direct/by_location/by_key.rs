@@ -221,7 +221,7 @@ impl GroupReads<'_> {
 
 #[inline]
 fn access_of<'a>(case: &'a Case, arrivals: &ArrivalStream) -> AccessDelay<'a> {
-    AccessDelay::of(&case.populations[arrivals.population])
+    AccessDelay::new(&case.populations[arrivals.population])
 }
 
 /// The lowest number of a key that has a read or an event; `None` if nothing is left.

@@ -131,7 +131,7 @@ impl DrawnReads {
 
         for (index, stream) in (0..).zip(arrival_streams) {
             let clients = &trial.case.populations[stream.population];
-            let access = AccessDelay::of(clients);
+            let access = AccessDelay::new(clients);
             let first_number = numbering.first[clients.namespace];
 
             loop {

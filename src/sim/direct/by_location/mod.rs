@@ -44,7 +44,7 @@ pub(crate) fn run(
 
     let replayed_reads: Vec<_> = (0..trial.case.populations.len())
         .map(PopulationIx::from_position)
-        .map(|population| ReplayedReads::of(trial, population, groups.len() == 1))
+        .map(|population| ReplayedReads::new(trial, population, groups.len() == 1))
         .collect();
     let workers = parallel_fold(
         &groups,
@@ -180,7 +180,7 @@ impl<'a> GroupReads<'a> {
             .map(|index| ReplicaGroup::from_log(trial, index, &log.namespaces[index]))
             .collect();
         let mut world = World::idle(trial, Part::Reads, groups);
-        world.observers = Observers::of_reads(trial.case, &log.observed_writes);
+        world.observers = Observers::for_reads(trial.case, &log.observed_writes);
 
         GroupReads {
             world,
@@ -259,7 +259,7 @@ impl<'a> GroupReads<'a> {
             Selection::Part(Part::Reads),
             |population| {
                 let reads = self.replayed_reads[population].as_ref()?;
-                Some(Replay::of_rows(trial, population, reads.of_group(group)?))
+                Some(Replay::from_rows(trial, population, reads.of_group(group)?))
             },
         )
     }

@@ -11,7 +11,7 @@ use crate::client::arrivals::ArrivalStream;
 use crate::direct::access::AccessDelay;
 use crate::event::CacheId;
 use crate::oracle::AnswerSource;
-use crate::requests::{JudgedRead, Request};
+use crate::requests::{CheckedRead, Request};
 
 /// Sampled trials are never simulated by location, so each read stands only for itself.
 const WEIGHT: u64 = 1;
@@ -41,7 +41,7 @@ impl GroupReads<'_> {
         let readers = Readers {
             cache,
             key,
-            access: AccessDelay::of(clients),
+            access: AccessDelay::new(clients),
         };
 
         let decision = tiers.get(cache).decide(key, Demand::Any, reads[0].at);
@@ -164,7 +164,7 @@ impl GroupReads<'_> {
         let group = &self.world.groups[cache.namespace];
 
         let invoked = read.invoked(access);
-        let judged = JudgedRead {
+        let judged = CheckedRead {
             kind: OpKind::Read,
             invoked,
             since: invoked,

@@ -4,7 +4,7 @@ use edgelag_base::{KeyId, Version};
 use edgelag_model::cache::Snapshot;
 use edgelag_model::replication::Coupling;
 
-use super::Truth;
+use super::Oracle;
 use crate::group::ReplicaGroup;
 use crate::oracle::{AnswerSource, Cause, Loss, Verdict, cause};
 
@@ -47,8 +47,8 @@ impl ReplicaGroup<'_> {
             version, read_at, ..
         } = snapshot;
 
-        let missed = match &self.commits.truth {
-            Truth::Live(ledger) if self.spec.has_faults || ledger.order().has_discarded() => {
+        let missed = match &self.commits.oracle {
+            Oracle::Live(ledger) if self.spec.has_faults || ledger.order().has_discarded() => {
                 ledger.first_missed(key, version, verdict.first_missed)
             }
             _ => None,

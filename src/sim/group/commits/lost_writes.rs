@@ -12,7 +12,7 @@ use edgelag_base::{KeyId, LocationIx, ReplicaIx, Time, Version};
 use edgelag_model::case::Case;
 use edgelag_model::replication::Applied;
 
-use super::Truth;
+use super::Oracle;
 use crate::context::Context;
 use crate::counters::NamespaceTally;
 use crate::group::ReplicaGroup;
@@ -219,7 +219,7 @@ impl ReplicaGroup<'_> {
     #[inline]
     pub(crate) fn lose_if_replaced(&mut self, coordinator: LocationIx, key: KeyId, new: Version) {
         if let Some(old) = self.terms.old_at(coordinator)
-            && let Truth::Live(ledger) = &self.commits.truth
+            && let Oracle::Live(ledger) = &self.commits.oracle
             && let Some(leader) = self.leader()
             && (self.clocks.is_some() || self.replicas.latest_version(leader, key) < new)
         {
@@ -269,7 +269,7 @@ impl ReplicaGroup<'_> {
     /// Checks at the end that the ledger still has the versions that
     /// [`ReplicaGroup::count_lost_writes`] judges.
     pub(crate) fn check_final_versions(&mut self) {
-        let Truth::Live(ledger) = &self.commits.truth else {
+        let Oracle::Live(ledger) = &self.commits.oracle else {
             return;
         };
         for &key in self.commits.lost_writes.by_key.keys() {
@@ -280,7 +280,7 @@ impl ReplicaGroup<'_> {
 
     /// Counts the measured writes that were lost, and notes those that no later write has replaced.
     pub(crate) fn count_lost_writes(&mut self, trial: &Trial, tally: &mut NamespaceTally) {
-        let Truth::Live(ledger) = &mut self.commits.truth else {
+        let Oracle::Live(ledger) = &mut self.commits.oracle else {
             return;
         };
         let Case {

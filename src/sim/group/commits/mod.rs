@@ -19,7 +19,7 @@ pub(crate) mod retention;
 
 /// The commits of a namespace.
 pub(crate) struct Commits {
-    pub(crate) truth: Truth,
+    pub(crate) oracle: Oracle,
     pub(crate) lost_writes: LostWrites,
     /// The changes that have arrived, if the writes come from another namespace.
     pub(crate) received: Option<ReceivedChanges>,
@@ -30,7 +30,7 @@ pub(crate) struct Commits {
 }
 
 /// The committed writes, against which reads are judged.
-pub(crate) enum Truth {
+pub(crate) enum Oracle {
     /// The commits so far.
     Live(Ledger),
     /// The commits so far, if replicas merge.
@@ -47,13 +47,13 @@ impl Commits {
             .clients(index)
             .any(|population| population.mix.share(OpKind::Update) > 0.0);
 
-        let truth = if merges {
-            Truth::Merged(CausalLedger::new(spec.placement.at.len()))
+        let oracle = if merges {
+            Oracle::Merged(CausalLedger::new(spec.placement.at.len()))
         } else {
-            Truth::Live(Ledger::default())
+            Oracle::Live(Ledger::default())
         };
         Commits {
-            truth,
+            oracle,
             lost_writes: LostWrites::default(),
             received: spec.change_stream.as_ref().map(ReceivedChanges::new),
             updates: (has_updates && !merges).then(Updates::default),
@@ -64,8 +64,8 @@ impl Commits {
     /// The order of writes, if wrong clocks have made it differ from that of their versions.
     #[inline]
     pub(crate) fn write_order(&self) -> Option<&WriteOrder> {
-        match &self.truth {
-            Truth::Live(ledger) if ledger.order().has_discarded() => Some(ledger.order()),
+        match &self.oracle {
+            Oracle::Live(ledger) if ledger.order().has_discarded() => Some(ledger.order()),
             _ => None,
         }
     }
@@ -74,15 +74,15 @@ impl Commits {
     pub(crate) fn place(&self, key: KeyId, version: Version) -> Place {
         match self.write_order() {
             Some(order) => order.place(key, version),
-            None => Place::of(version),
+            None => Place::from_version(version),
         }
     }
 
     /// The commits so far; `None` if replicas merge writes, or if all writes were simulated before.
     pub(crate) fn live_ledger(&self) -> Option<&Ledger> {
-        match &self.truth {
-            Truth::Live(ledger) => Some(ledger),
-            Truth::Merged(_) | Truth::Past(_) => None,
+        match &self.oracle {
+            Oracle::Live(ledger) => Some(ledger),
+            Oracle::Merged(_) | Oracle::Past(_) => None,
         }
     }
 
@@ -91,16 +91,16 @@ impl Commits {
     /// # Panics
     /// If replicas merge, or if only reads are simulated.
     pub(crate) fn ledger(&mut self) -> &mut Ledger {
-        match &mut self.truth {
-            Truth::Live(ledger) => ledger,
-            Truth::Merged(_) => panic!("what replicas merge has a ledger of its own"),
-            Truth::Past(_) => panic!("nothing is written any more"),
+        match &mut self.oracle {
+            Oracle::Live(ledger) => ledger,
+            Oracle::Merged(_) => panic!("what replicas merge has a ledger of its own"),
+            Oracle::Past(_) => panic!("nothing is written any more"),
         }
     }
 
     /// Records that the versions later than `after`, up to and including `up_to`, are lost.
     pub(crate) fn lose_versions(&mut self, key: KeyId, after: Version, up_to: Version, loss: Loss) {
-        if let Truth::Live(ledger) = &self.truth {
+        if let Oracle::Live(ledger) = &self.oracle {
             self.lost_writes
                 .add(ledger, key, after.number(), up_to.number(), loss);
         }
@@ -108,7 +108,7 @@ impl Commits {
 
     /// Whether a freed version was needed after all, so that the measurements may be wrong.
     pub(crate) fn has_freed_too_early(&self) -> bool {
-        matches!(&self.truth, Truth::Live(ledger) if ledger.has_freed_too_early())
+        matches!(&self.oracle, Oracle::Live(ledger) if ledger.has_freed_too_early())
             || self.lost_writes.needs_freed
             || self
                 .updates
@@ -117,9 +117,9 @@ impl Commits {
     }
 
     pub(super) fn causal_ledger(&mut self) -> &mut CausalLedger {
-        match &mut self.truth {
-            Truth::Merged(ledger) => ledger,
-            Truth::Live(_) | Truth::Past(_) => unreachable!("these replicas merge"),
+        match &mut self.oracle {
+            Oracle::Merged(ledger) => ledger,
+            Oracle::Live(_) | Oracle::Past(_) => unreachable!("these replicas merge"),
         }
     }
 }

@@ -9,7 +9,7 @@ use edgelag_base::{Freeing, KeyId, KeyMap, Span, Time, Version};
 use edgelag_model::case::Namespace;
 use edgelag_model::replication::Replicas;
 
-use super::Truth;
+use super::Oracle;
 use crate::group::ReplicaGroup;
 use crate::oracle::FreedVersion;
 use crate::trial::Trial;
@@ -52,7 +52,7 @@ pub(crate) struct RetentionRules {
 }
 
 impl RetentionRules {
-    pub(crate) fn of(trial: &Trial) -> RetentionRules {
+    pub(crate) fn new(trial: &Trial) -> RetentionRules {
         let case = trial.case;
 
         // Flows ask when a version was replaced, and the rows of traces may set any time to live.
@@ -141,8 +141,8 @@ fn time_in_caches(spec: &Namespace) -> Span {
 impl ReplicaGroup<'_> {
     /// Frees the old versions of a key that has just had a commit, if that is due.
     pub(crate) fn free_old_versions(&mut self, key: KeyId, now: Time) {
-        let (Some(retention), Truth::Live(ledger)) =
-            (&mut self.commits.retention, &mut self.commits.truth)
+        let (Some(retention), Oracle::Live(ledger)) =
+            (&mut self.commits.retention, &mut self.commits.oracle)
         else {
             return;
         };

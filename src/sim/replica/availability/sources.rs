@@ -5,7 +5,7 @@ use edgelag_model::faults::LinkEnds;
 
 use crate::context::Context;
 use crate::group::ReplicaGroup;
-use crate::group::commits::Truth;
+use crate::group::commits::Oracle;
 use crate::group::membership::MissedWrite;
 
 impl ReplicaGroup<'_> {
@@ -94,7 +94,7 @@ impl ReplicaGroup<'_> {
                     logged.extend(self.missing_from(leader, &[other]));
                 }
             }
-            if let Truth::Live(ledger) = &self.commits.truth {
+            if let Oracle::Live(ledger) = &self.commits.oracle {
                 logged.retain(|write| ledger.has_committed(write.key, write.version));
             }
             inherited.extend(logged);

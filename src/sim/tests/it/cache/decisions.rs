@@ -104,7 +104,7 @@ impl Walk<'_> {
     fn new_version(&mut self, read_at: Time) -> Snapshot {
         let version = Version::new(self.arrivals.len() as u32, self.rng.random_bool(0.3));
         self.arrivals.push(self.now);
-        Snapshot::of_replica(version, read_at)
+        Snapshot::from_replica(version, read_at)
     }
 }
 
