@@ -1,4 +1,4 @@
-//! The ground oracle: actual commits, and the verdict on each read.
+//! The oracle: actual commits, and the verdict on each read.
 //!
 //! While a trial runs, a `Ledger` records the commits of a namespace, or a `CausalLedger` if
 //! its replicas merge writes. If all writes are simulated before the reads, the ledger becomes a
