@@ -32,11 +32,11 @@ COMMANDS = [
     "run scenarios/partition.toml",
     "run scenarios/bench/global-kv.toml",
     # One preset of each kind: caches, a quorum, a primary, consensus, gossip.
-    "run preset:workers-kv",
-    "run preset:cassandra-local-quorum",
-    "run preset:postgres-async",
-    "run preset:dynamodb-mrsc",
-    "run preset:corrosion",
+    "run tools/cards/workloads/workers-kv.toml",
+    "run tools/cards/workloads/cassandra-local-quorum.toml",
+    "run tools/cards/workloads/postgres-async.toml",
+    "run tools/cards/workloads/dynamodb-mrsc.toml",
+    "run tools/cards/workloads/corrosion.toml",
 ]
 
 
@@ -91,7 +91,11 @@ def main():
         print_head("command", "CPU s")
 
     for command in COMMANDS:
-        name = command.replace("scenarios/", "").replace(".toml", "")
+        name = (
+            command.replace("scenarios/", "")
+            .replace("tools/cards/workloads/", "card ")
+            .replace(".toml", "")
+        )
         if options.before:
             now, before = median_seconds([EDGELAG, options.before], command)
             print_row(f"`{name}`", f"{now:.2f}", f"{before:.2f}", f"{now / before:.2f}")

@@ -47,6 +47,7 @@ replication.quorum = {{ r = 1, w = 2 }}
 
 [client.{name}]
 at = "edges"
+per_location = true
 namespace = "{name}"
 arrivals.poisson = "{rate / cities:.4f}/s"
 mix = {{ read = {1 - writes}, {kind} = {writes} }}

@@ -75,7 +75,7 @@ def cache(policy):
         name=f"cache-{policy}",
         work=f"reads through a bounded cache, {policy.upper()}",
         scenario="benches/peers/cache.toml",
-        options=["--set", f"site.all.cache.eviction={policy}"],
+        options=["--set", f"site.all.capacity.eviction={policy}"],
         operations=CACHE_READS,
         library="libcachesim",
         program=["cache.py", policy, str(KEYS)],

@@ -38,7 +38,7 @@ replicas = ["SFO", "IAD", "FRA"]
 [client.users]
 at = ["CDG", "JFK"]
 namespace = "kv"
-arrivals.poisson = "50/s"
+arrivals.poisson = "100/s"
 mix = { read = 0.9, write = 0.1 }
 
 [variant.quorum]

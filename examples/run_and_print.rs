@@ -16,7 +16,7 @@ cache.edge.ttl = "10s"
 [client.users]
 at = ["FRA", "SIN", "GRU"]
 namespace = "settings"
-arrivals.poisson = "50/s"
+arrivals.poisson = "150/s"
 mix = { read = 0.98, write = 0.02 }
 "#;
 

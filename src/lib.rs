@@ -53,8 +53,12 @@
 //!
 //! ```
 //! use edgelag::{Metric, Op, Options};
-//! # let scenario = include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/examples/settings.toml"));
 //!
+//! let scenario = r#"
+//!     horizon = "5min"
+//!     namespace.settings.keys = 10
+//!     client.users = { at = ["Frankfurt", "Singapore"], reads = "20/s", writes = "2/s" }
+//! "#;
 //! let results = edgelag::run(scenario, &Options::new().on(["workers-kv", "postgres-async"]))?;
 //!
 //! let stale = results.metric(Metric::StaleRate).op(Op::Read);

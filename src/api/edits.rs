@@ -66,8 +66,7 @@ impl Edits {
 
         settings.extend(self.vary.iter().map(Setting::vary));
         if !self.on.is_empty() {
-            let systems = toml::Value::from(self.on.clone());
-            settings.push(Setting::new("--on", format!("compare.systems={systems}")));
+            settings.push(Setting::on(&self.on));
         }
         settings
     }
@@ -80,7 +79,7 @@ impl Edits {
             [] => {}
             // A closer look at one system must not replace the comparison that led to it.
             [system] => {
-                let path = Path::new(system.trim_start_matches("preset:"));
+                let path = Path::new(system);
                 name.push_str("-on-");
                 name.push_str(&path.file_stem().unwrap_or_default().to_string_lossy());
             }

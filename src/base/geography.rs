@@ -113,15 +113,6 @@ impl Area {
         }
     }
 
-    /// The area with this name, in upper or lower case, with spaces or hyphens: `Europe`,
-    /// `north-america`.
-    pub fn from_name(name: &str) -> Option<Self> {
-        let name = name.replace('-', " ");
-        Self::ALL
-            .into_iter()
-            .find(|area| area.name().eq_ignore_ascii_case(&name))
-    }
-
     /// The area with this code.
     pub fn from_code(code: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|area| area.code() == code)

@@ -71,6 +71,10 @@ index!(
     PopulationIx(u16)
 );
 index!(
+    /// A pool of servers with its queue.
+    StationIx(u32)
+);
+index!(
     /// A flow of the scenario.
     FlowIx(u16)
 );

@@ -27,13 +27,13 @@ pub mod words;
 
 pub use failure::Failure;
 pub use freeing::Freeing;
-pub use id::{FlowIx, KeyId, LocationIx, NamespaceIx, PopulationIx, ReplicaIx, Version};
+pub use id::{FlowIx, KeyId, LocationIx, NamespaceIx, PopulationIx, ReplicaIx, StationIx, Version};
 pub use initial_versions::InitialVersions;
 pub use key_map::{KeyMap, KeyRows};
 pub use key_set::KeySet;
 pub use parse::parse_measured_nanos;
 pub use problem::Problem;
-pub use quantity::{Bandwidth, Bytes, Probability, Quantity, Rate, format_memory};
+pub use quantity::{Bandwidth, Bytes, Multiplier, Probability, Quantity, Rate, format_memory};
 pub use rng_stream::{Rng, RngStream};
 pub use source_file::SourceFile;
 pub use spanned::Spanned;

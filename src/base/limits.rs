@@ -67,7 +67,7 @@ pub(crate) const NAMESPACES: usize = 10_000;
 /// recursion.
 pub const RECEIVERS: usize = 200;
 
-/// Maximum number of `[client.NAME]` tables. Read-backs and streams of changes can each add as many
+/// Maximum number of `[client.NAME]` tables. Streams of changes can add as many
 /// populations again, and all must be numbered by a `u16`, together with those of [`STEPS`].
 pub const POPULATIONS: usize = 20_000;
 
@@ -119,6 +119,5 @@ pub const LIST_LIMITS: &[ListLimit] = &[
     ListLimit::new("client.*.flash", 1_000, "flash crowds"),
     ListLimit::new("network.link", LINKS, "links"),
     ListLimit::new("namespace.*.replicas", LOCATIONS, "locations"),
-    ListLimit::new("namespace.*.outages", 1_000, "outages"),
     ListLimit::new("namespace.*.visibility.delays", DELAYS, "delays"),
 ];

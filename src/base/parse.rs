@@ -1,5 +1,5 @@
 //! Parses the quantities of a scenario, which are text with a number and a unit: `"250ms"`,
-//! `"400/s"`, `"5%"`, `"4KiB"`, `"1Gbit/s"`.
+//! `"400/s"`, `"5%"`, `"4KiB"`, `"1Gbit/s"`, `"6x"`.
 //!
 //! Each quantity implements [`Parse`], and gets `Deserialize` and `JsonSchema` from that.
 
@@ -12,7 +12,7 @@ use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::de::{Deserialize, Deserializer, Error, Visitor};
 
 use super::math::normalize_zero;
-use super::{Bandwidth, Bytes, Probability, Problem, Rate, Span};
+use super::{Bandwidth, Bytes, Multiplier, Probability, Problem, Rate, Span};
 
 /// A quantity that is written as text with a unit.
 trait Parse: Sized {
@@ -51,10 +51,14 @@ impl Parse for Span {
         }
 
         // humantime would read `5M` as five months, which is hardly ever what the user means.
-        if text.ends_with('M') {
-            let number = text.trim_end_matches('M').trim_end();
-            let help =
-                format!("write \"{number}ms\" for milliseconds or \"{number}min\" for minutes");
+        if let Some(number) = text.strip_suffix('M') {
+            let number = number.trim_end();
+            let (millis, minutes) = (format!("{number}ms"), format!("{number}min"));
+            let help = if Span::parse(&millis).is_ok() && Span::parse(&minutes).is_ok() {
+                format!("write \"{millis}\" for milliseconds or \"{minutes}\" for minutes")
+            } else {
+                format!("write {}", Span::EXPECTED)
+            };
             return Err(Problem::new(format!("`{text}` is ambiguous")).help(help));
         }
 
@@ -123,14 +127,16 @@ pub fn parse_measured_nanos(text: &str, default_unit: f64) -> Option<f64> {
 impl Parse for Rate {
     const EXPECTED: &str = "a rate with a unit, such as \"400/s\" or \"12/h\"";
     const USUAL_UNIT: &str = "/s";
-    const PATTERN: &str = r"^\s*[0-9._eE+-]+[kM]?\s*/\s*[0-9.]*\s*(s|min|h|d)\s*$";
+    const PATTERN: &str = r"^\s*[0-9._eE+-]+\s*[kM]?\s*(rps|qps|/\s*[0-9.]*\s*(s|sec|second|min|minute|h|hour|d|day|week|month))\s*$";
 
     fn parse(text: &str) -> Result<Rate, Problem> {
-        let Some((events, period)) = text.split_once('/') else {
-            return Err(missing_unit::<Rate>(text));
+        let per_second = ["rps", "qps"].map(|unit| text.trim_end().strip_suffix(unit));
+        let (events, seconds) = match (text.split_once('/'), per_second) {
+            (Some((events, period)), _) => (events, parse_period_seconds(period.trim())?),
+            (None, [Some(events), _] | [_, Some(events)]) => (events, 1.0),
+            (None, _) => return Err(missing_unit::<Rate>(text)),
         };
 
-        let seconds = parse_period_seconds(period.trim())?;
         let events = parse_event_count(events.trim_end())?;
         Rate::per_second(events / seconds).ok_or_else(|| negative_or_infinite(text))
     }
@@ -158,13 +164,15 @@ fn parse_period_seconds(text: &str) -> Result<f64, Problem> {
         parse_number(count)?
     };
     let seconds_per_unit = match unit {
-        "s" | "sec" => 1.0,
-        "min" => 60.0,
-        "h" => 3_600.0,
+        "s" | "sec" | "second" => 1.0,
+        "min" | "minute" => 60.0,
+        "h" | "hour" => 3_600.0,
         "d" | "day" => 86_400.0,
+        "week" => 7.0 * 86_400.0,
+        "month" => Rate::SECONDS_PER_MONTH,
         _ => {
             let problem = Problem::new(format!("`{unit}` is not a rate unit"));
-            return Err(problem.help("use /s, /min, /h or /d"));
+            return Err(problem.help("use /s, /min, /h, /day, /week or /month"));
         }
     };
 
@@ -255,9 +263,13 @@ impl Parse for Bandwidth {
             return Err(problem.help(format!("write {}", Bandwidth::EXPECTED)));
         };
 
-        let bits = match amount.strip_suffix("bit") {
-            Some(bits) => parse_bit_count(bits)?,
-            None => Bytes::parse(amount)?.as_u64() as f64 * 8.0,
+        let bits = if let Some(bits) = amount.strip_suffix("bit") {
+            parse_bit_count(bits)?
+        } else {
+            // The help for a size would suggest no bandwidth.
+            let help = format!("write {}", Bandwidth::EXPECTED);
+            let bytes = Bytes::parse(amount).map_err(|problem| problem.help(help))?;
+            bytes.as_u64() as f64 * 8.0
         };
         Bandwidth::bits_per_second(bits).ok_or_else(|| negative_or_infinite(text))
     }
@@ -273,12 +285,26 @@ fn parse_bit_count(text: &str) -> Result<f64, Problem> {
     parse_number(text)
 }
 
+impl Parse for Multiplier {
+    const EXPECTED: &str = "a multiple greater than 0, such as \"6x\" or \"0.5x\"";
+    const USUAL_UNIT: &str = "x";
+    const PATTERN: &str = r"^\s*[0-9._eE+-]+\s*x\s*$";
+
+    fn parse(text: &str) -> Result<Multiplier, Problem> {
+        let Some(number) = text.trim().strip_suffix('x') else {
+            return Err(missing_unit::<Multiplier>(text));
+        };
+        Multiplier::new(parse_number(number)?)
+            .ok_or_else(|| Problem::new(format!("`{text}` must be greater than 0")))
+    }
+}
+
 /// Parses a finite number, in which `_` may group the digits.
 fn parse_number(text: &str) -> Result<f64, Problem> {
     let text = text.trim();
     if text.contains(',') {
         let problem = Problem::new(format!("`{text}` contains a comma"));
-        return Err(problem.help("use a point as the decimal separator"));
+        return Err(problem.help("use a point for decimals, and `_` to group digits"));
     }
 
     match text.replace('_', "").parse::<f64>() {
@@ -291,15 +317,20 @@ fn negative_or_infinite(text: &str) -> Problem {
     Problem::new(format!("`{text}` must be finite and not negative"))
 }
 
-fn missing_unit<T: Parse>(number: &str) -> Problem {
-    // A unit would not mend `inf` or `NaN`.
-    if number.parse::<f64>().is_ok_and(|value| !value.is_finite()) {
-        let help = format!("write {}", T::EXPECTED);
-        return Problem::new(format!("`{number}` is not finite")).help(help);
+/// The problem of a text without a known unit. It suggests the usual unit if that makes it valid.
+fn missing_unit<T: Parse>(text: &str) -> Problem {
+    let with_unit = format!("{}{}", text.trim(), T::USUAL_UNIT);
+    if T::parse(&with_unit).is_ok() {
+        let help = format!("write \"{with_unit}\", or {}", T::EXPECTED);
+        return Problem::new(format!("`{text}` has no unit")).help(help);
     }
 
-    let help = format!("write \"{number}{}\", or {}", T::USUAL_UNIT, T::EXPECTED);
-    Problem::new(format!("`{number}` has no unit")).help(help)
+    let message = match text.parse::<f64>() {
+        Ok(number) if !number.is_finite() => format!("`{text}` is not finite"),
+        Ok(_) => format!("`{text}` is out of range and has no unit"),
+        Err(_) => format!("`{text}` has no known unit"),
+    };
+    Problem::new(message).help(format!("write {}", T::EXPECTED))
 }
 
 /// Accepts numbers as well as text, so that a number without a unit gets a helpful message instead
@@ -353,6 +384,7 @@ impl_deserialize_and_schema!(Rate);
 impl_deserialize_and_schema!(Probability);
 impl_deserialize_and_schema!(Bytes);
 impl_deserialize_and_schema!(Bandwidth);
+impl_deserialize_and_schema!(Multiplier);
 
 #[cfg(test)]
 mod tests {
@@ -380,6 +412,11 @@ mod tests {
 
         assert_eq!(per_second("12/h"), 12.0 / 3600.0);
         assert_eq!(per_second("1200/5min"), 4.0);
+        assert_eq!(per_second("604800/week"), 1.0);
+        assert_eq!(per_second("2592k/month"), 1.0);
+        for text in ["20rps", "20 rps", "20qps", "0.02k qps"] {
+            assert_eq!(per_second(text), 20.0, "{text}");
+        }
         for text in ["40_000/s", "40k/s", "0.04M/s", "2_400k / min"] {
             assert_eq!(per_second(text), 40_000.0, "{text}");
         }
@@ -401,7 +438,44 @@ mod tests {
         assert_rejected::<Probability>(&["5", "101%", "-1%", "0,5%"]);
         assert_rejected::<Bandwidth>(&["1Gbit", "1Gb/s", "-1bit/s", "10/s", "1000"]);
         assert_rejected::<Bandwidth>(&["bit/s", "1,5Mbit/s"]);
+        assert_rejected::<Multiplier>(&["6", "0x", "-1x", "infx", "x"]);
         assert_rejected::<Bytes>(&["64k", "12", "3Mb", "1e30GB"]);
+    }
+
+    /// Parses all that the help for a rejected text has in quotes. Returns how much that was.
+    fn check_suggestions<T: Parse>(text: &str) -> usize {
+        let help = T::parse(text).err().and_then(|problem| problem.help);
+        let help = help.unwrap_or_default();
+
+        let suggestions = help.split('"').skip(1).step_by(2);
+        suggestions
+            .inspect(|suggestion| assert!(T::parse(suggestion).is_ok(), "{text}: {help}"))
+            .count()
+    }
+
+    #[test]
+    fn all_suggestions_are_valid() {
+        let numbers = "|0|5|0.5|-5|+5|1e3|1e30|1_000|1,5|40k|inf|NaN|five|5 5";
+        let units =
+            "|s|M|MM|m|k|%|x|B|b|Mb|GB|bit|Gbit|rps|RPS|tps|req|/|/s|/fortnight| per second";
+
+        let mut suggestions = 0;
+        for number in numbers.split('|') {
+            for first in units.split('|') {
+                for second in units.split('|') {
+                    for gap in ["", " "] {
+                        let text = format!("{number}{gap}{first}{second}");
+                        suggestions += check_suggestions::<Span>(&text)
+                            + check_suggestions::<Rate>(&text)
+                            + check_suggestions::<Probability>(&text)
+                            + check_suggestions::<Bytes>(&text)
+                            + check_suggestions::<Bandwidth>(&text)
+                            + check_suggestions::<Multiplier>(&text);
+                    }
+                }
+            }
+        }
+        assert!(suggestions > 10_000, "{suggestions}");
     }
 
     #[test]

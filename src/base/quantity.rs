@@ -29,6 +29,9 @@ impl Quantity for Span {
 pub struct Rate(f64);
 
 impl Rate {
+    /// The length of a month in rates and prices: 30 days.
+    pub const SECONDS_PER_MONTH: f64 = 30.0 * 86_400.0;
+
     /// `None` if the rate is negative or not finite.
     pub fn per_second(rate: f64) -> Option<Rate> {
         if rate.is_finite() && rate >= 0.0 {
@@ -40,6 +43,22 @@ impl Rate {
 
     /// Events per second, whichever unit the scenario used.
     pub fn as_per_second(self) -> f64 {
+        self.0
+    }
+}
+
+/// A multiple of something, such as of all traffic; finite and greater than 0.
+#[derive(Clone, Copy, PartialEq, PartialOrd, Debug)]
+pub struct Multiplier(f64);
+
+impl Multiplier {
+    /// `None` unless the factor is finite and greater than 0.
+    pub fn new(factor: f64) -> Option<Multiplier> {
+        (factor.is_finite() && factor > 0.0).then_some(Multiplier(factor))
+    }
+
+    /// The factor: 6 for `"6x"`.
+    pub fn as_f64(self) -> f64 {
         self.0
     }
 }

@@ -1,6 +1,7 @@
 //! Which part of a case an estimate covers.
 
-use edgelag_model::case::Phase;
+use edgelag_model::case::{Case, Phase};
+use edgelag_model::station::{StationOwner, StationSpec};
 
 /// How files write all namespaces, all locations, or the whole run. No name in a scenario can be this.
 const STAR: &str = "*";
@@ -52,6 +53,22 @@ impl Scope {
             subject: Subject::Flow(format!("{FLOW_PREFIX}{client}")),
             ..Scope::ALL
         }
+    }
+
+    /// A station at its location. The namespace is that of its replicas, `NAME.cache.edge` or
+    /// `NAME.cache.upper` for a cache tier, and all namespaces if they share the station.
+    pub fn from_station(case: &Case, station: &StationSpec) -> Scope {
+        let subject = match station.owner {
+            StationOwner::Site => Scope::ALL,
+            StationOwner::Namespace(namespace, role) => {
+                let name = &case.namespaces[namespace].name;
+                match role.tier() {
+                    Some(tier) => Scope::of_namespace(&format!("{name}.cache.{}", tier.name())),
+                    None => Scope::of_namespace(name),
+                }
+            }
+        };
+        subject.at(&case.locations[station.at].name)
     }
 
     /// Narrows the scope to one location.

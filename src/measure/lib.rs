@@ -10,7 +10,7 @@
 //! assert_eq!(file.lines().read(), 2);
 //!
 //! let scenario = fragment(vec![file], &Places::new())?.text;
-//! assert!(scenario.contains(r#"service.replica_read = { p50 = "12ms", p99 = "80ms" }"#));
+//! assert!(scenario.contains(r#"service.read = { p50 = "12ms", p99 = "80ms" }"#));
 //! # Ok::<(), edgelag_measure::ReadError>(())
 //! ```
 

@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use edgelag_base::dist::{Dist, standard_exponential};
-use edgelag_base::{LocationIx, NamespaceIx, Probability, Rate, ReplicaIx, RngStream, Span, Time};
+use edgelag_base::{LocationIx, NamespaceIx, Probability, Rate, RngStream, Span, Time};
 
 /// A fault that occurs once or repeatedly.
 #[derive(Clone, Debug)]
@@ -22,17 +22,14 @@ pub struct Fault {
     pub effect: FaultEffect,
     /// When the fault is active.
     pub schedule: Schedule,
-    /// Detection delay: the time until other locations know of the fault and can fail over, if the
-    /// policy allows it.
-    pub detection_delay: Span,
+    /// The time until other locations know of the fault and can fail over, if the policy allows it.
+    pub detection_time: Span,
 }
 
 edgelag_base::named! {
     /// The kinds of faults that scenarios and results distinguish.
     #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
     pub enum FaultKind {
-        /// One replica is down, as `outages` of its namespace says.
-        Outage = "outage",
         /// A link carries no messages.
         LinkDown = "link-down",
         /// A link delays messages.
@@ -40,15 +37,15 @@ edgelag_base::named! {
         /// A link loses some messages.
         LinkLossy = "link-lossy",
         /// All links between some locations and the others are down.
-        CutOff = "cut-off",
+        Partition = "partition",
         /// Locations are down, or their caches.
         SiteDown = "site-down",
         /// Locations serve and send slowly.
         SiteSlow = "site-slow",
         /// The clocks of locations are wrong.
         Clock = "clock",
-        /// All replicas of a namespace are down.
-        StoreDown = "store-down",
+        /// Replicas are down, while the caches and clients at their locations keep running.
+        ReplicaDown = "replica-down",
         /// Replicas answer with errors.
         StoreErrors = "store-errors",
         /// Streams of changes are paused.
@@ -59,6 +56,8 @@ edgelag_base::named! {
 /// When a fault is active.
 #[derive(Clone, Debug)]
 pub enum Schedule {
+    /// The steady state: the fault began long before the trial, and never ends.
+    Always,
     /// Once, at the same time in every trial.
     At {
         /// When the fault begins.
@@ -75,6 +74,17 @@ pub enum Schedule {
     },
 }
 
+impl Schedule {
+    /// When the fault is active from time zero on; `None` if that differs between trials.
+    pub fn fixed_period(&self) -> Option<Range<Time>> {
+        match *self {
+            Schedule::Always => Some(Time::ZERO..Time::END),
+            Schedule::At { from, until } => Some(from..until),
+            Schedule::Drawn { .. } => None,
+        }
+    }
+}
+
 /// One period in which a fault is active.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Occurrence {
@@ -82,7 +92,8 @@ pub struct Occurrence {
     pub fault: u16,
     /// When it begins.
     pub from: Time,
-    /// When it ends: at the horizon at the latest, so that operations in progress can complete.
+    /// When it ends: at the horizon at the latest, so that operations in progress can complete. Only
+    /// a steady state outlasts them.
     pub until: Time,
     /// When other locations detect the fault; at or after `until` if they never do.
     pub detected: Time,
@@ -92,10 +103,31 @@ impl Fault {
     /// Maximum expected number of occurrences of a random fault in one trial.
     pub const MAX_OCCURRENCES: f64 = 10_000.0;
 
+    /// How long before any traffic a steady-state fault begins: 30 days. Elections, promotions and
+    /// leases are over by then, and time without traffic costs nothing to simulate.
+    const HEAD_START: Span = Span::from_nanos(30 * 86_400 * 1_000_000_000);
+
     /// The occurrences of this fault in one trial, in order of time. `index` is its position in the
-    /// list of the case.
-    pub fn occurrences(&self, index: u16, rng_stream: RngStream, horizon: Time) -> Vec<Occurrence> {
+    /// list of the case. `busy` lasts from the start of the first operation until the last one has
+    /// timed out.
+    pub fn occurrences(
+        &self,
+        index: u16,
+        rng_stream: RngStream,
+        horizon: Time,
+        busy: Range<Time>,
+    ) -> Vec<Occurrence> {
+        // If a steady state ended at the horizon, the last operations would see it heal.
+        let latest_end = match self.schedule {
+            Schedule::Always => busy.end,
+            Schedule::At { .. } | Schedule::Drawn { .. } => horizon,
+        };
+
         let periods = match &self.schedule {
+            Schedule::Always => vec![Range {
+                start: busy.start.earlier_by(Fault::HEAD_START),
+                end: busy.end,
+            }],
             Schedule::At { from, until } => vec![Range {
                 start: *from,
                 end: *until,
@@ -110,8 +142,8 @@ impl Fault {
             .map(|period| Occurrence {
                 fault: index,
                 from: period.start,
-                until: period.end.min(horizon),
-                detected: period.start + self.detection_delay,
+                until: period.end.min(latest_end),
+                detected: period.start + self.detection_time,
             })
             .collect()
     }
@@ -189,8 +221,6 @@ pub enum FaultEffect {
         /// slow.
         drift: f64,
     },
-    /// Takes all replicas of the namespaces down.
-    Store(Vec<NamespaceIx>),
     /// Makes the stores of the namespaces answer requests with errors. Their replicas stay up.
     StoreErrors {
         /// The namespaces whose requests fail.
@@ -203,12 +233,12 @@ pub enum FaultEffect {
         /// The namespaces that receive the changes.
         namespaces: Vec<NamespaceIx>,
     },
-    /// Takes some replicas of a namespace down.
+    /// Takes replicas down, and nothing else at their locations.
     Replicas {
-        /// The namespace to which the replicas belong.
-        namespace: NamespaceIx,
-        /// The positions of the replicas in the namespace's list.
-        replicas: Vec<ReplicaIx>,
+        /// The namespaces whose replicas are down.
+        namespaces: Vec<NamespaceIx>,
+        /// The locations of these replicas.
+        at: Vec<LocationIx>,
         /// Whether the replicas keep their data.
         disk: Disk,
     },
@@ -224,7 +254,6 @@ impl FaultEffect {
             FaultEffect::Link { .. }
             | FaultEffect::Slow { .. }
             | FaultEffect::Clock { .. }
-            | FaultEffect::Store(_)
             | FaultEffect::StoreErrors { .. }
             | FaultEffect::ChangeStreams { .. } => false,
         }
@@ -249,19 +278,14 @@ impl FaultEffect {
                 let is_down = !caches_only && at.contains(&location);
                 is_down.then_some(*disk)
             }
-            FaultEffect::Store(namespaces) => {
-                let is_down = namespaces.contains(&namespace) && placement.contains(&location);
-                is_down.then_some(Disk::Kept)
-            }
             FaultEffect::Replicas {
-                namespace: affected,
-                replicas,
+                namespaces,
+                at,
                 disk,
             } => {
-                let is_down = *affected == namespace
-                    && replicas
-                        .iter()
-                        .any(|&replica| placement[replica] == location);
+                let is_down = namespaces.contains(&namespace)
+                    && at.contains(&location)
+                    && placement.contains(&location);
                 is_down.then_some(*disk)
             }
             FaultEffect::Link { .. }
@@ -279,7 +303,7 @@ impl FaultEffect {
                 LinkImpairment::Down | LinkImpairment::Lossy(_) => true,
                 LinkImpairment::Slow { .. } => false,
             },
-            FaultEffect::Site { .. } | FaultEffect::Store(_) | FaultEffect::Replicas { .. } => true,
+            FaultEffect::Site { .. } | FaultEffect::Replicas { .. } => true,
             FaultEffect::Slow { .. }
             | FaultEffect::Clock { .. }
             | FaultEffect::StoreErrors { .. }
@@ -290,13 +314,9 @@ impl FaultEffect {
     /// Whether the fault affects a namespace. Clock faults only matter if clocks order its writes.
     pub(crate) fn affects_namespace(&self, namespace: NamespaceIx, orders_by_clock: bool) -> bool {
         match self {
-            FaultEffect::Store(namespaces)
+            FaultEffect::Replicas { namespaces, .. }
             | FaultEffect::StoreErrors { namespaces, .. }
             | FaultEffect::ChangeStreams { namespaces } => namespaces.contains(&namespace),
-            FaultEffect::Replicas {
-                namespace: affected,
-                ..
-            } => *affected == namespace,
             FaultEffect::Clock { .. } => orders_by_clock,
             FaultEffect::Link { .. } | FaultEffect::Site { .. } | FaultEffect::Slow { .. } => true,
         }
@@ -357,7 +377,7 @@ pub enum LinkImpairment {
     Lossy(Probability),
 }
 
-/// What happens to the data of replicas at a site that is down.
+/// What happens to the data of replicas that are down.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Disk {
@@ -376,7 +396,7 @@ pub enum ClientsOfSite {
     /// Their operations fail immediately.
     #[default]
     Fail,
-    /// After the detection delay, the nearest other client location of their namespace that is not
+    /// After the detection time, the nearest other client location of their namespace that is not
     /// known to be down or unreachable serves them. The network delay applies.
     NextNearest,
 }

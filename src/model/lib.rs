@@ -12,6 +12,6 @@ pub mod network;
 pub mod price;
 pub mod quota;
 pub mod replication;
-pub mod site;
+pub mod station;
 pub mod topology;
 pub mod workload;

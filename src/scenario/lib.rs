@@ -10,6 +10,7 @@ mod sampling;
 mod schema;
 mod spec;
 mod start;
+mod starter;
 pub mod text;
 
 pub use check::missing_results::why_no_value;
@@ -19,10 +20,11 @@ pub use load::{
     SystemValue, Topic, Variant, Workloads, is_scenario_file, load, load_side_by_side,
     load_with_policies, merged_toml_with_sources, values_of_preset,
 };
-pub use presets::{Checked, Evidence, Preset, compositions, preset_named, presets, suggest_preset};
+pub use presets::{Checked, Evidence, Preset, preset_named, presets, suggest_preset};
 pub use resolve::goals::precision;
 pub use schema::schema;
 pub use start::{TURNOVERS, horizon_to_fill_caches};
+pub use starter::starter_scenario;
 pub use text::{Files, quoted};
 
 /// The JSON Schema (draft 7) of scenario files, for editor support.

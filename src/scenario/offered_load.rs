@@ -3,10 +3,10 @@
 
 use std::cell::LazyCell;
 
-use edgelag_base::{KeyId, LocationIx, Probability, RngStream, Time};
+use edgelag_base::{KeyId, LocationIx, Probability, RngStream, StationIx, Time};
 use edgelag_model::case::{Case, Namespace, Population, Stream};
 use edgelag_model::replication::{ExchangeKind, PossibleRoute, Route};
-use edgelag_model::site::ServiceKind;
+use edgelag_model::station::{ServerRole, ServiceKind};
 use edgelag_model::workload::{ArrivalProcess, OpKind};
 
 /// A queue with this load or more grows without bound. The value is 1, less a margin for rounding
@@ -19,35 +19,39 @@ const REPLICA_DRAWS: u32 = 64;
 /// How many keys are sampled to estimate the share of reads that miss a cache.
 const KEY_DRAWS: u32 = 256;
 
-/// The load that clients put on a location, per second.
+/// The load that clients put on a station, per second.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct OfferedLoad {
     /// Seconds of work for writes, and for reads if there is no cache.
-    pub(crate) uncached_work: f64,
+    pub(crate) uncached: f64,
     /// Seconds of work at the replicas for the misses of caches; a lower bound.
-    pub(crate) miss_work: f64,
+    pub(crate) misses: f64,
     /// Seconds of work for reads, if caches answer all of them.
-    pub(crate) hit_work: f64,
-    /// Bits sent to clients.
-    pub(crate) bits: f64,
+    pub(crate) hits: f64,
 }
 
 impl OfferedLoad {
     /// A lower bound of the seconds of work. The work for misses and that for hits are not added,
     /// because the latter assumes that no read misses.
     pub(crate) fn least_work(self) -> f64 {
-        self.uncached_work + self.miss_work.max(self.hit_work)
+        self.uncached + self.misses.max(self.hits)
     }
 }
 
-/// Estimates the mean load of each location. The list is empty if no location has servers or a
-/// link.
-pub(crate) fn estimate_loads(case: &Case) -> Vec<OfferedLoad> {
-    if case.sites.is_empty() {
-        return Vec::new();
-    }
+/// The load that clients put on all stations and links.
+pub(crate) struct OfferedLoads {
+    /// By station.
+    pub(crate) stations: Vec<OfferedLoad>,
+    /// By location: the bits per second that it sends to clients.
+    pub(crate) bits: Vec<f64>,
+}
 
-    let mut loads = vec![OfferedLoad::default(); case.sites.len()];
+/// Estimates the mean load of each station and link.
+pub(crate) fn estimate_loads(case: &Case) -> OfferedLoads {
+    let mut loads = OfferedLoads {
+        stations: vec![OfferedLoad::default(); case.stations.len()],
+        bits: vec![0.0; case.locations.len()],
+    };
     for clients in &case.populations {
         for stream in &clients.streams {
             // Closed-loop clients wait for each answer, so they cannot overload a server.
@@ -62,7 +66,7 @@ pub(crate) fn estimate_loads(case: &Case) -> Vec<OfferedLoad> {
 }
 
 /// Adds the reads of a stream to the loads of its own location and of the replicas.
-fn add_read_load(case: &Case, clients: &Population, stream: &Stream, loads: &mut [OfferedLoad]) {
+fn add_read_load(case: &Case, clients: &Population, stream: &Stream, loads: &mut OfferedLoads) {
     let namespace = &case.namespaces[clients.namespace];
     let from = stream.location;
     let reads = stream.per_second * stream.mix.share(OpKind::Read);
@@ -77,11 +81,11 @@ fn add_read_load(case: &Case, clients: &Population, stream: &Stream, loads: &mut
         uncached_reads += reads;
     }
 
-    if let Some(load) = loads.get_mut(from.index()) {
-        load.bits += 8.0 * reads * namespace.catalogue.mean_size();
-        if let Some(seconds) = mean_service_seconds(case, from, ServiceKind::Hit) {
-            load.hit_work += hits * seconds;
-        }
+    loads.bits[from] += 8.0 * reads * namespace.catalogue.mean_size();
+    if let Some((station, seconds)) =
+        mean_service(case, namespace, ServerRole::Edge, ServiceKind::Hit, from)
+    {
+        loads.stations[station].hits += hits * seconds;
     }
 
     // Estimating the misses is slow, so it is done only if a replica has a service time.
@@ -91,21 +95,35 @@ fn add_read_load(case: &Case, clients: &Population, stream: &Stream, loads: &mut
         requests_per_read,
     } in replicas_for_reads(namespace, from)
     {
-        if let Some(seconds) = mean_service_seconds(case, at, ServiceKind::ReplicaRead) {
-            loads[at].uncached_work += uncached_reads * requests_per_read * seconds;
-            loads[at].miss_work += *misses * requests_per_read * seconds;
+        if let Some((station, seconds)) = mean_service(
+            case,
+            namespace,
+            ServerRole::Replicas,
+            ServiceKind::ReplicaRead,
+            at,
+        ) {
+            let load = &mut loads.stations[station];
+            load.uncached += uncached_reads * requests_per_read * seconds;
+            load.misses += *misses * requests_per_read * seconds;
         }
     }
 }
 
 /// Adds the writes of a stream to the loads of the replicas that store them.
-fn add_write_load(case: &Case, clients: &Population, stream: &Stream, loads: &mut [OfferedLoad]) {
+fn add_write_load(case: &Case, clients: &Population, stream: &Stream, loads: &mut OfferedLoads) {
+    let namespace = &case.namespaces[clients.namespace];
     let Namespace {
         policy, placement, ..
-    } = &case.namespaces[clients.namespace];
+    } = namespace;
     let mut add_writes = |at: LocationIx, per_second: f64| {
-        if let Some(seconds) = mean_service_seconds(case, at, ServiceKind::ReplicaWrite) {
-            loads[at].uncached_work += per_second * seconds;
+        if let Some((station, seconds)) = mean_service(
+            case,
+            namespace,
+            ServerRole::Replicas,
+            ServiceKind::ReplicaWrite,
+            at,
+        ) {
+            loads.stations[station].uncached += per_second * seconds;
         }
     };
 
@@ -126,9 +144,22 @@ fn add_write_load(case: &Case, clients: &Population, stream: &Stream, loads: &mu
     }
 }
 
-/// The mean service time of a kind of request; `None` if it takes no time at this location.
-pub(crate) fn mean_service_seconds(case: &Case, at: LocationIx, kind: ServiceKind) -> Option<f64> {
-    case.station(at)?.mean_service[kind as usize]
+/// The station that does a kind of work at a location, and its mean service time in seconds; `None`
+/// if the work takes no time there.
+fn mean_service(
+    case: &Case,
+    namespace: &Namespace,
+    role: ServerRole,
+    kind: ServiceKind,
+    at: LocationIx,
+) -> Option<(StationIx, f64)> {
+    let station = namespace.station(role, kind, at)?;
+    Some((station, case.stations[station].mean_service[kind as usize]?))
+}
+
+/// The mean service time of a read at a replica; `None` if it takes no time.
+pub(crate) fn mean_read_seconds(case: &Case, namespace: &Namespace, at: LocationIx) -> Option<f64> {
+    case.stations[namespace.read_station(at)?].mean_service[ServiceKind::ReplicaRead as usize]
 }
 
 /// A lower bound of the share of reads that miss the edge cache at a location. After each miss, the

@@ -1,4 +1,4 @@
-//! Built-in scenarios of real systems, to extend or to start from.
+//! Built-in descriptions of real stores, which a namespace selects with `system = "NAME"`.
 
 mod marks;
 
@@ -6,16 +6,19 @@ use crate::text::nearest;
 
 pub use marks::{Checked, Evidence};
 
-/// A built-in scenario.
+/// Precedes the name of a preset in the names of source texts.
+pub(crate) const PRESET_PREFIX: &str = "preset:";
+
+/// A built-in store: the keys of a namespace that do not depend on its workload.
 #[derive(Clone, Copy, Debug)]
 pub struct Preset {
-    /// Its name, as in `extends = "preset:NAME"`.
+    /// Its name, as in `system = "NAME"`.
     pub name: &'static str,
     /// What answers call it, such as `Workers KV`; short enough for a row of a table.
     pub title: &'static str,
     /// What it models, in one line.
     pub about: &'static str,
-    /// The scenario text, with sources and dates of its figures, and marked assumptions.
+    /// Its TOML text, with sources and dates of its figures, and marked assumptions.
     pub text: &'static str,
 }
 
@@ -28,7 +31,7 @@ impl Preset {
 
 /// The services that place their replicas themselves. Customers can at most give a hint or a
 /// jurisdiction.
-pub(crate) const PLACED_BY_VENDOR: [&str; 11] = [
+pub(crate) const PLACED_BY_VENDOR: [&str; 10] = [
     "alibaba-esa",
     "cloudfront-kvs",
     "d1-replicas",
@@ -36,7 +39,6 @@ pub(crate) const PLACED_BY_VENDOR: [&str; 11] = [
     "durable-objects",
     "fastly-kv",
     "gcore-fastedge",
-    "kv-outage-2025-06-12",
     "vercel-edge-config",
     "workers-kv",
     "workers-kv-instant",
@@ -63,8 +65,6 @@ presets! {
         "Cloudflare Workers KV, 2025-26: edge caches, a regional tier, reads race two stores",
     "workers-kv-instant" as "KV Instant":
         "Cloudflare Workers KV Instant, 2026: up to 1 MB, pushed to every city in about 0.1 s",
-    "kv-outage-2025-06-12" as "Workers KV outage":
-        "Workers KV in the outage of 2025-06-12: its only store is down for 148 min",
     "durable-objects" as "Durable Objects":
         "Cloudflare Durable Objects: an object for each key, in a data centre near its creator",
 
@@ -115,7 +115,7 @@ presets! {
     "postgres-sync" as "PostgreSQL sync":
         "PostgreSQL with a synchronous standby, which has each write before it is acknowledged",
     "postgres-failover" as "PostgreSQL failover":
-        "PostgreSQL, asynchronous: the primary fails, and a replica takes over",
+        "PostgreSQL with Patroni: asynchronous replicas, one of which replaces a failed primary",
     "mysql-replicas" as "MySQL replicas":
         "MySQL or MariaDB, semi-synchronous: one replica has received each write, all apply it \
          later",
@@ -208,53 +208,25 @@ presets! {
         "Apache ZooKeeper with sync() before each read",
 }
 
-/// Systems in which the changes of one store feed or invalidate another store. These presets define
-/// their own clients, so no other workload can run on them.
-const COMPOSITIONS: &[Preset] = &[
-    Preset {
-        name: "object-feeds-kv",
-        title: "Durable Object with KV",
-        about: "A Durable Object that passes each change on to Workers KV",
-        text: include_str!("../../scenarios/object-feeds-kv.toml"),
-    },
-    Preset {
-        name: "postgres-invalidates-memcached",
-        title: "Textbook database with cache",
-        about: "Textbook: PostgreSQL whose stream of changes invalidates memcached in two regions",
-        text: include_str!("../../scenarios/postgres-invalidates-memcached.toml"),
-    },
-];
-
-/// All presets that can run any workload, in display order.
+/// All presets, in display order.
 pub fn presets() -> &'static [Preset] {
     PRESETS
 }
 
-/// Presets in which the changes of one store feed or invalidate another one.
-pub fn compositions() -> &'static [Preset] {
-    COMPOSITIONS
-}
-
-fn all_presets() -> impl Iterator<Item = &'static Preset> {
-    PRESETS.iter().chain(COMPOSITIONS)
-}
-
-/// Finds a preset or a composition by its name, without `preset:`.
+/// Finds a preset by its name.
 pub fn preset_named(name: &str) -> Option<&'static Preset> {
-    all_presets().find(|preset| preset.name == name)
+    PRESETS.iter().find(|preset| preset.name == name)
 }
 
 /// The help for an unknown preset name. It suggests one with a similar name. If there is none, it
 /// lists a few presets whose description contains a word of `name`.
-///
-/// `prefix` is what the user must write before the name of a preset, such as `preset:`.
-pub fn suggest_preset(name: &str, prefix: &str) -> String {
+pub fn suggest_preset(name: &str) -> String {
     const LIST_HELP: &str = "`edgelag list presets` lists all presets";
     const MAX_RELATED: usize = 5;
 
-    let names: Vec<&str> = all_presets().map(|preset| preset.name).collect();
+    let names: Vec<&str> = PRESETS.iter().map(|preset| preset.name).collect();
     if let Some(similar) = nearest(name, &names) {
-        return format!("did you mean `{prefix}{similar}`?");
+        return format!("did you mean `{similar}`?");
     }
 
     let words = search_words(name);
@@ -262,7 +234,7 @@ pub fn suggest_preset(name: &str, prefix: &str) -> String {
         .iter()
         .filter(|preset| mentions_any(preset, &words))
         .take(MAX_RELATED)
-        .map(|preset| format!("`{prefix}{}`", preset.name))
+        .map(|preset| format!("`{}`", preset.name))
         .collect();
     if related.is_empty() {
         return LIST_HELP.to_owned();

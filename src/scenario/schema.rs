@@ -17,7 +17,6 @@ pub fn schema() -> Value {
     properties["extends"] = extends_schema();
     properties["sweep"] = sweep_schema();
     properties["play"] = play_schema();
-    properties["compare"] = compare_schema();
     properties["variant"] = variant_schema();
     schema["title"] = "edgelag scenario".into();
 
@@ -39,18 +38,16 @@ fn make_keys_optional(schema: &mut Value) {
 
 fn extends_schema() -> Value {
     json!({
-        "description": "The scenario that this file extends: \"preset:NAME\" or the path of a \
-                        scenario file. Tables are merged. An empty `sweep`, `variant`, `compare`, \
-                        `fault`, `peak` or `site` removes the inherited one. A new namespace \
-                        without a store of its own gets that of the preset, and replaces its \
-                        example workload unless the file refers to that.",
+        "description": "Path of a scenario file that this one changes. Tables are merged key by \
+                        key. Lists, maps of locations, `mix` and a different choice replace the \
+                        inherited value; `{}` empties a table and \"off\" removes a key.",
         "type": "string"
     })
 }
 
 fn sweep_schema() -> Value {
     json!({
-        "description": "Lists of values by dotted key, or ranges such as \
+        "description": "Lists of values by key, written as for `--set`, or ranges: \"1..5\", \
                         { from = \"10/s\", to = \"1000/s\", steps = 7, scale = \"log\" }. \
                         Each combination is a case. Several keys can have the same value: \
                         ttl = { keys = [\"…edge.ttl\", \"…upper.ttl\"], \
@@ -74,38 +71,12 @@ fn play_schema() -> Value {
     })
 }
 
-fn compare_schema() -> Value {
-    json!({
-        "description": "Systems that store the data, for `edgelag run`. Each defines replicas, \
-                        replication, caches, service times, limits and prices; this scenario \
-                        defines everything else.",
-        "type": "object",
-        "properties": {
-            "systems": {
-                "description": "At least two presets, such as \"workers-kv\", or paths of scenario \
-                                files.",
-                "type": "array",
-                "items": { "type": "string" }
-            }
-        },
-        "additionalProperties": false
-    })
-}
-
 fn variant_schema() -> Value {
     json!({
-        "description": "Variants to compare, by name. Each contains edits: dotted keys, or tables \
-                        that are merged into the scenario. `extends` adds the system of a preset \
-                        or file, without its workload. Run `edgelag run` to compare them.",
+        "description": "Variants to compare, by name. Each changes the scenario, as a file that \
+                        extends it would. Keys can be short, as for `--set`: ttl = \"30s\", \
+                        system = \"etcd\".",
         "type": "object",
-        "additionalProperties": {
-            "type": "object",
-            "properties": {
-                "extends": {
-                    "description": "The system of the variant: \"preset:NAME\" or a file path.",
-                    "type": "string"
-                }
-            }
-        }
+        "additionalProperties": { "type": "object" }
     })
 }

@@ -115,7 +115,7 @@ fn lead_for_flows(case: &Case, index: NamespaceIx) -> Span {
 /// that long after the first flows have begun.
 fn longest_wait_of_flows(case: &Case, index: NamespaceIx) -> Span {
     let mut longest = Span::ZERO;
-    for (_, flow) in case.reported_flows() {
+    for flow in &case.flows {
         let mut waited = Span::ZERO;
         for step in &flow.steps {
             waited += step.after.as_ref().map_or(Span::ZERO, Dist::median);
@@ -149,7 +149,7 @@ fn longest_stale_if_error(case: &Case, index: NamespaceIx) -> Span {
     let may_fail_fetches = !case.faults.is_empty()
         || namespace.timeout.is_some()
         || namespace.quota.is_some_and(limits_reads)
-        || (namespace.may_fail && !case.sites.is_empty());
+        || (namespace.may_fail && case.has_stations_or_links());
     if !may_fail_fetches {
         return Span::ZERO;
     }
@@ -207,7 +207,9 @@ fn longest_lifetime(namespace: &Namespace, limit: impl Fn(Tier) -> Span) -> Span
 /// policies remember older reads, too. It also requires a single namespace with plain traffic,
 /// because the turnover time is only accurate for that case.
 fn forgets_within_turnover(case: &Case, index: NamespaceIx) -> bool {
-    let mut limited_edges = location_indices(case).filter_map(|at| case.limited_edge(at));
+    let namespace = &case.namespaces[index];
+    let mut limited_edges =
+        location_indices(case).filter_map(|at| namespace.limited_caches(Tier::Edge, at));
 
     case.namespaces.len() == 1
         && case.session_clients().next().is_none()
@@ -238,8 +240,8 @@ fn cache_turnover_time(case: &Case, index: NamespaceIx) -> Span {
     // reused.
     let mut requests_by_capacity = BTreeMap::new();
     let mut longest_seconds: f64 = 0.0;
-    for location in (0..case.capacities.len()).map(LocationIx::from_position) {
-        let Some(edge) = case.limited_edge(location) else {
+    for location in location_indices(case) {
+        let Some(edge) = case.namespaces[index].limited_caches(Tier::Edge, location) else {
             continue;
         };
         let rate_per_cache = gets_per_second_at(case, index, location) / f64::from(edge.count);
@@ -298,7 +300,7 @@ fn is_governed_by_eviction(case: &Case, index: NamespaceIx) -> bool {
     location_indices(case)
         .filter(|&location| gets_per_second_at(case, index, location) > 0.0)
         .all(|location| {
-            let edge = case.limited_edge(location);
+            let edge = namespace.limited_caches(Tier::Edge, location);
             edge.is_some_and(|edge| edge.entries < key_count)
         })
 }

@@ -2,7 +2,7 @@
 
 use std::num::NonZeroU32;
 
-use edgelag_base::{KeyId, LocationIx, NamespaceIx, ReplicaIx};
+use edgelag_base::{KeyId, LocationIx, NamespaceIx, ReplicaIx, StationIx};
 use edgelag_model::cache::Tier;
 use edgelag_model::case::{CacheGroup, Namespace};
 use edgelag_model::replication::{Message, Participant};
@@ -288,8 +288,8 @@ pub(crate) enum Event {
     Membership(NamespaceIx, MembershipChange),
     /// A change from another namespace is sent to the replicas.
     ChangeDue(ChangeId),
-    /// A server at a location finishes a job.
-    ServiceDone(LocationIx, JobId),
+    /// A server finishes a job.
+    ServiceDone(StationIx, JobId),
     /// A fault begins, is detected, or ends. `occurrence` is an index into `Faults::occurrences`.
     Fault {
         occurrence: u32,

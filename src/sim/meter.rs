@@ -40,7 +40,7 @@ impl<'a> Meter<'a> {
             tally: empty_tally(trial, index),
             commit_reader: None,
             needs_freed: false,
-            bounded_edges: bounded_edges(trial.case),
+            bounded_edges: bounded_edges(trial.case, index),
             counts_answer_bytes: price.is_some_and(|price| price.charges(CostItem::Egress)),
         }
     }
@@ -246,14 +246,15 @@ impl<'a> Meter<'a> {
 }
 
 /// For each location, whether its edge caches have a limited capacity. Empty if none has.
-fn bounded_edges(case: &Case) -> Vec<bool> {
-    if !case.limits_caches() {
+fn bounded_edges(case: &Case, index: NamespaceIx) -> Vec<bool> {
+    let namespace = &case.namespaces[index];
+    if !namespace.limits_edge_caches() {
         return Vec::new();
     }
 
     (0..case.locations.len())
         .map(LocationIx::from_position)
-        .map(|location| case.limited_edge(location).is_some())
+        .map(|location| namespace.limited_caches(Tier::Edge, location).is_some())
         .collect()
 }
 

@@ -227,7 +227,11 @@ impl Context<'_> {
             return;
         };
 
-        for (index, occurrence) in (0..).zip(faults.occurrences.clone()) {
+        // A fault that ends just as another one begins must end first, in any order of their tables.
+        let mut occurrences: Vec<_> = (0..).zip(faults.occurrences.clone()).collect();
+        occurrences.sort_by_key(|(_, occurrence)| occurrence.from);
+
+        for (index, occurrence) in occurrences {
             let phases = [
                 (FaultPhase::Begins, occurrence.from),
                 (FaultPhase::Detected, occurrence.detected),

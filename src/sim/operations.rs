@@ -119,7 +119,9 @@ impl<'w> Operations<'w> {
             return None;
         }
 
-        let seen = self.users?.seen(self.user(read)?, read.key)?;
+        let seen = self
+            .users?
+            .seen(self.user(read)?, read.namespace, read.key)?;
         // Whoever has the value knows when it expires.
         Some(Version::present(seen.number()))
     }
@@ -134,7 +136,7 @@ impl<'w> Operations<'w> {
         let token = self.trial.case.populations[population].token?;
 
         let required = if has_log && token.covers == TokenScope::Log {
-            Required::Position(self.users?.position(self.user(read)?))
+            Required::Position(self.users?.position(self.user(read)?, read.namespace))
         } else {
             Required::Version(self.required_version(read)?)
         };

@@ -316,7 +316,7 @@ fn the_numbers_of_servers_that_suffice_are_named() {
         [site.store]
         at = 'IAD'
         servers = 1
-        service.replica_read = '1ms'
+        service.read = '1ms'
         [client.users]
         namespace = 'kv'
         at = 'ORD'
@@ -363,8 +363,15 @@ fn an_objective_with_only_lower_bounds_is_said_to_be_unknown() {
 #[test]
 #[ignore = "slow"]
 fn a_forbidden_case_is_not_said_to_equal_the_others() {
-    let answer = answer_to(FEW_KEYS, "--on workers-kv,etcd --set ttl=15s", 0);
-    assert_eq!(verdict(&answer), ["Only etcd is allowed."]);
+    let scenario = indoc! {"
+        horizon = '2min'
+        namespace.kv.keys = 50
+        client.users = { at = 'Europe', reads = '50/s', writes = '0.5/s' }
+        variant.workers-kv = { system = 'workers-kv', ttl = '15s' }
+        variant.etcd.system = 'etcd'
+    "};
+    let answer = answer_to(scenario, "--trials 3", 0);
+    assert_eq!(verdict(&answer), [r#"Only "etcd" is allowed."#]);
 }
 
 #[test]
@@ -384,13 +391,13 @@ fn an_untested_goal_names_what_its_own_figure_lacks() {
 #[test]
 fn failures_of_users_who_wait_come_with_a_warning() {
     let closed = SMALL.replace(
-        r#"arrivals.poisson = "20/s""#,
-        r#"arrivals.closed = { clients = 2, think = "100ms" }"#,
+        r#"arrivals.poisson = "40/s""#,
+        r#"arrivals.closed = { clients = 4, think = "100ms" }"#,
     );
     let fault = indoc! {"
         [fault.down]
         what.site-down = { at = 'FRA' }
-        at = '5s'
+        start = '5s'
         for = '10s'"};
     let has_warning = |scenario: &str| {
         let warnings = answer_to(scenario, "", 0).warnings;
@@ -411,7 +418,7 @@ fn a_command_without_an_answer_warns_of_what_the_answer_would_say() {
             {SMALL}[site.slow]
             at = 'IAD'
             servers = 1
-            service.replica_write = '1s'"},
+            service.write = '1s'"},
     );
     let warnings = |command: &str| -> Vec<String> {
         let messages = folder.edgelag(command).run().exits(0).stderr();

@@ -98,7 +98,7 @@ fn the_ttl_of_a_cache_without_capacity_leaves_no_goal_undecided() {
         writes = "1/s"
         [site.edge]
         at = "SIN"
-        cache.entries = 0
+        capacity.entries = 0
     "#;
     let folder = Folder::empty().file("s.toml", scenario);
     let answer = folder.edgelag("run s.toml").run().exits(0).stdout();

@@ -65,7 +65,6 @@ at = "FRA"
 namespace = "store"
 arrivals.poisson = "250/s"
 mix = { read = 1 }
-weights = "off"
 "#;
 
 /// Calibrates with a file and runs a scenario that extends the result. Returns percentiles of its

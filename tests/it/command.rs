@@ -287,6 +287,7 @@ replicas = ["IAD", "SIN"]
 replication.primary-backup = { primary = "IAD" }
 [client.a]
 at = "edges"
+per_location = true
 namespace = "kv"
 arrivals.poisson = "40/s"
 mix = { read = 0.9, update = 0.1 }
@@ -570,9 +571,9 @@ fn all_included_scenarios_pass_check() {
             .run()
             .exits(0)
             .stdout();
+        fs::write(folder.at("mine.toml"), text).unwrap();
         folder
-            .edgelag("check -")
-            .stdin(text.as_bytes())
+            .edgelag(&format!("check preset:{name} --on mine.toml"))
             .run()
             .exits(0)
             .says_nothing();

@@ -129,7 +129,8 @@ fn variants_have_the_same_arrivals() {
         "namespace.kv.replication" = { primary-backup = { primary = "IAD" } }
         "namespace.kv.replicas" = ["IAD", "GRU"]
         [variant.preset]
-        extends = "preset:primary-backup"
+        system = "primary-backup"
+        "namespace.kv.replication" = "primary-backup"
     "#});
 
     let outcomes = outcomes(&scenario);
@@ -322,9 +323,12 @@ fn the_manifest_lists_each_variant() {
     let text = with(indoc! {r#"
         [variant.own]
         [variant.preset]
-        extends = "preset:workers-kv"
+        system = "workers-kv"
         "namespace.kv.cache.edge.ttl" = "20s"
-    "#});
+    "#})
+    .replace("replicas = [\"FRA\", \"IAD\", \"SIN\"]\n", "")
+    .replace("replication.quorum = { r = 1, w = 2 }\n", "")
+    .replace("[variant.own]", "[variant.own]\nreplicas = ['FRA']");
     let folder = Folder::empty().file("s.toml", text);
     folder
         .edgelag("run s.toml --trials 3 --set horizon=12s --set network.rtt.geo.profile=backbone")
@@ -338,9 +342,6 @@ fn the_manifest_lists_each_variant() {
     );
 
     let resolved = manifest["variants"][1]["resolved"].as_str().unwrap();
-    // The weights of the scenario replace those of the preset completely.
-    assert!(resolved.contains("read = 0.9\nwrite = 0.1\n"), "{resolved}");
-    assert!(!resolved.contains("delete"), "{resolved}");
     assert!(
         resolved.contains("[namespace.kv.cache.upper]"),
         "{resolved}"
@@ -416,10 +417,10 @@ fn settings_apply_to_all_files() {
 }
 
 #[test]
-fn a_preset_is_compared_with_a_file_at_their_common_locations() {
-    let folder = Folder::with_small();
+fn files_are_compared_at_their_common_locations() {
+    let folder = Folder::with_small().with_cards();
     let ran = folder
-        .edgelag("run preset:dynamo-quorum small.toml --trials 2 --allow-different-workloads")
+        .edgelag("run cards/dynamo-quorum.toml small.toml --trials 2 --allow-different-workloads")
         .run()
         .exits(0);
     assert_eq!(
@@ -508,50 +509,28 @@ fn a_setting_leaves_the_other_keys_of_a_joint_axis() {
 }
 
 #[test]
-fn a_setting_inside_a_swept_table_is_reported() {
+fn a_flag_fixes_a_swept_table() {
     let text = with("[sweep]\nnamespace.kv.cache.edge = [{ ttl = '1s' }, { ttl = '2s' }]\n");
-    assert_eq!(
-        edgelag_test_support::lab::load_with(&text, &["ttl=3s".to_owned()]).warnings()[0],
-        "the value of `namespace.kv.cache.edge.ttl` has no effect, because the sweep replaces all \
-         of `namespace.kv.cache.edge`"
-    );
+    let scenario = edgelag_test_support::lab::load_with(&text, &["ttl=3s".to_owned()]);
+    assert_eq!(scenario.cases.len(), 1);
 }
 
 #[test]
-fn a_key_that_is_both_set_and_varied_is_reported() {
+fn a_key_cannot_be_both_set_and_varied() {
     Folder::with_small()
         .edgelag("check small.toml --vary ttl=1s,2s --set ttl=3s")
         .run()
-        .exits(0)
-        .stderr_eq(str![[r#"
-warning: the value of `namespace.kv.cache.edge.ttl` has no effect, because another option varies it
-
-"#]]);
-}
-
-#[test]
-fn a_side_of_a_comparison_has_no_sweep() {
-    let sweep = "[sweep]\n\"namespace.kv.cache.edge.ttl\" = [\"1s\", \"2s\"]\n";
-    let folder = Folder::with_small().file("swept.toml", with(sweep));
-
-    folder
-        .edgelag("run small.toml swept.toml")
-        .run()
         .exits(2)
         .stderr_eq(str![[r#"
-error: `swept` cannot be one side of a comparison: it has a `sweep` table
-  --> swept.toml:19:1
-   |
-19 | [sweep]
-   | ^^^^^^^
-   |
-   = help: remove the sweep with --set sweep={}, and name its values with --vary KEY=A,B
+error: `namespace.kv.cache.edge.ttl` is both set and varied
+ --> --vary:1:1
+  |
+1 | ttl=1s,2s
+  | ^^^
+  |
+  = help: list all of its values in one place
 
 "#]]);
-    folder
-        .edgelag("run small.toml swept.toml --set sweep={}")
-        .run()
-        .exits(0);
 }
 
 /// Compares namespaces of the same name and lists the others as not compared.
@@ -648,4 +627,17 @@ fn settings_override_variants() {
         let edge = case.namespaces[0].edge.as_ref().expect("it has a cache");
         assert_eq!(edge.ttl.mean.as_secs_f64(), 30.0, "{}", case.label);
     }
+}
+
+#[test]
+fn a_file_with_a_sweep_can_be_compared_with_another() {
+    let sweep = "[sweep]\n\"namespace.kv.cache.edge.ttl\" = [\"1s\", \"2s\"]\n";
+    let folder = Folder::with_small().file("swept.toml", with(sweep));
+
+    let ran = folder.edgelag("run small.toml swept.toml -o out").run();
+    ran.exits(0);
+    assert_eq!(
+        texts_at(&folder.json("out/run.json")["cases"], "case"),
+        ["small", "swept ttl=1s", "swept ttl=2s"]
+    );
 }

@@ -102,29 +102,29 @@ error: unknown location `SNI`
  --> s.toml:6:17
   |
 6 | edges = ["FRA", "SNI"]
-  |                 ^^^^^ not a location
+  |                 ^^^^^
   |
   = help: did you mean `SIN`?
 
 "#]],
     );
     says(
-        &small(&[(r#"at = "edges""#, r#"at = "middle-earth""#)]),
+        &small(&[(r#"at = "edges""#, r#"at = "Mordor-upon-Sea""#)]),
         str![[r#"
-error: unknown location `middle-earth`
+error: unknown location `Mordor-upon-Sea`
   --> s.toml:15:6
    |
-15 | at = "middle-earth"
-   |      ^^^^^^^^^^^^^^ not a location
+15 | at = "Mordor-upon-Sea"
+   |      ^^^^^^^^^^^^^^^^^
    |
-   = help: use a city (Frankfurt), its IATA code (FRA) or a cloud region (aws:eu-central-1), or define it under [locations.own]; `edgelag list places` lists all built-in locations
+   = help: pick one from `edgelag list places`, or define it under [locations.own]
 
 "#]],
     );
     says(
         &small(&[(r#"at = "edges""#, r#"at = "San Jose""#)]),
         str![[r#"
-error: several cities are called `San Jose`
+error: several locations are called `San Jose`
   --> s.toml:15:6
    |
 15 | at = "San Jose"
@@ -214,7 +214,7 @@ fn syntax_errors_are_reported_together() {
             (r#"horizon = "22s""#, r#"horizon = "22""#),
             ("quorum", "quorm"),
             (r#"ttl = "2s""#, r#"ttl = "2s", tttl = "1s""#),
-            ("\"20/s\"", "\"20\""),
+            ("\"40/s\"", "\"20\""),
         ]),
         str![[r#"
 error: expected an integer, found a string
@@ -282,7 +282,7 @@ error: unknown location `IDA`
   --> s.toml:11:20
    |
 11 | replicas = ["FRA", "IDA", "SIN"]
-   |                    ^^^^^ not a location
+   |                    ^^^^^
    |
    = help: did you mean `IAD`?
 
@@ -290,7 +290,7 @@ error: unknown location `edgs`
   --> s.toml:15:6
    |
 15 | at = "edgs"
-   |      ^^^^^^ not a location
+   |      ^^^^^^
    |
    = help: did you mean `edges`?
 
@@ -336,7 +336,7 @@ error: `2` has no unit
 #[test]
 fn errors_in_overrides_of_a_preset_show_the_override() {
     says(
-        "extends = \"preset:workers-kv\"\nnamespace.kv.cache.edge.tll = \"5s\"\n",
+        "extends = \"cards/workers-kv.toml\"\nnamespace.kv.cache.edge.tll = \"5s\"\n",
         str![[r#"
 error: unknown key `tll`
  --> s.toml:2:25
@@ -384,7 +384,7 @@ error: `w` is 4; it must be from 1 to n, the number of replicas (3)
 20 | "namespace.kv.replication.quorum.w" = [1, 4]
    |                                           ^
    |
-   = help: this error is at the point w=4 of the sweep
+   = help: this error is in the case `w=4`
 
 "#]],
     );
@@ -447,7 +447,7 @@ fn more_memory_than_is_allowed() {
         .edgelag("run small.toml -o out")
         .set("limits.memory=1MiB")
         .set("namespace.kv.keys.count=1000000")
-        .set("client.users.arrivals.poisson=20000/s")
+        .set("client.users.arrivals.poisson=40000/s")
         .run()
         .exits(2);
 

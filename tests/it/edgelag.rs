@@ -14,6 +14,7 @@ use signal_hook::consts::signal as signals;
 use snapbox::IntoData;
 use tempfile::TempDir;
 
+use edgelag_test_support::cards;
 use edgelag_test_support::scenario_text::SMALL;
 use edgelag_test_support::snapshot::{Transcript, assert_text, assert_text_like};
 
@@ -52,9 +53,23 @@ impl Folder {
         Folder::empty().file("small.toml", SMALL)
     }
 
-    /// Adds a file.
+    /// Adds a file, and the workloads of the cards if it refers to one.
     pub(crate) fn file(self, name: &str, text: impl AsRef<[u8]>) -> Folder {
-        fs::write(self.at(name), text).expect("the temporary folder can be written");
+        fs::write(self.at(name), &text).expect("the temporary folder can be written");
+
+        let names_cards = format!("{}/", cards::FOLDER_NAME);
+        if String::from_utf8_lossy(text.as_ref()).contains(&names_cards) {
+            return self.with_cards();
+        }
+        self
+    }
+
+    /// Makes the workloads of the preset cards available as `cards/NAME.toml`.
+    pub(crate) fn with_cards(self) -> Folder {
+        let link = self.at(cards::FOLDER_NAME);
+        if !link.exists() {
+            std::os::unix::fs::symlink(cards::folder(), link).expect("links can be created");
+        }
         self
     }
 

@@ -109,7 +109,7 @@ fn invalid_exports_are_refused() {
 
     let refused = folder
         .edgelag("history export small.toml --case r=1")
-        .set("client.users.arrivals.poisson=20000/s")
+        .set("client.users.arrivals.poisson=40000/s")
         .set("limits.memory=200MiB")
         .run()
         .exits(2)
@@ -132,7 +132,6 @@ fn invalid_sessions_are_reported() {
         "{ users = 0 }",
         "{ route_change = 0.1 }",
         "{ users = 5, route_change = 1.5 }",
-        r#"{ users = 5, read_back = { at = "NOWHERE", after.constant = "1s" } }"#,
     ] {
         let folder = small(&format!("sessions = {sessions}"));
         folder
@@ -159,24 +158,6 @@ error: `route_change` has no effect: these clients have only one location
    |                                        ^^^
    |
    = help: add locations to `at`, or remove `route_change`
-
-"#]]);
-
-    let folder =
-        small(r#"sessions = { users = 5, read_back = { at = "FRA", after.constant = "1s" } }"#);
-    let idle = folder
-        .edgelag("check small.toml")
-        .set("client.users.mix={ read = 1 }")
-        .run()
-        .exits(2);
-    idle.stderr_eq(str![[r#"
-error: `read_back` has no effect: these clients have no writes
-  --> small.toml:19:37
-   |
-19 | sessions = { users = 5, read_back = { at = "FRA", after.constant = "1s" } }
-   |                                     ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^
-   |
-   = help: add writes, such as writes = "10/s" or mix = { read = 0.9, write = 0.1 }
 
 "#]]);
 }

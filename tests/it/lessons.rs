@@ -161,7 +161,7 @@ const EXPLAINED: [(usize, &[&str]); 10] = [
         8,
         &[
             "SIN stored version 2 at @",
-            "User 4 of TXL wrote",
+            "A client wrote version 3 of key 6 in TXL",
             "committed at @",
             "SIN began at @",
             "overdue by 10 s",

@@ -26,6 +26,7 @@ cache.edge.ttl = "5s"
 
 [client.users]
 at = ["FRA", "SIN"]
+per_location = true
 namespace = "settings"
 arrivals.poisson = "10/s"
 mix = { read = 0.9, write = 0.1 }
@@ -133,8 +134,8 @@ fn a_query_selects_one_estimate_or_says_why_not() {
 fn fault(name: &str, at: &str) -> String {
     formatdoc! {r#"
         [fault.{name}]
-        what.cut-off.at = ["SIN"]
-        at = "{at}"
+        what.partition.at = ["SIN"]
+        start = "{at}"
         for = "10s"
     "#}
 }
@@ -221,11 +222,11 @@ error: `5` has no unit
     assert_text(
         error.to_string(),
         str![[r#"
-error: unknown key `horizn`
+error: the scenario has no key `horizn`
  --> --set:1:1
   |
 1 | horizn="1s"
-  | ^^^^^^ not a key of the scenario
+  | ^^^^^^
   |
   = help: did you mean `horizon`?
 

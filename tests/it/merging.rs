@@ -25,7 +25,7 @@ fn settings_that_contradict_merging_are_rejected() {
     // Replicas would take old values back and delete them again without end.
     let tombstones = r#"replication.gossip = { every = "1s", tombstones = "1s" }"#;
     let deletes = "mix = { read = 0.9, delete = 0.1 }";
-    let tokens = format!("sessions.users = 5\ntoken.when_behind = \"wait\"\n{MIX}");
+    let tokens = format!("sessions.users = 5\n{MIX}\n[namespace.kv.token]\nwhen_behind = \"wait\"");
 
     let mut messages = Transcript::default();
     for (rule, replication, more, mix) in [

@@ -74,6 +74,7 @@ fn scenario(network: &str, namespace: &str) -> String {
         {namespace}
         [client.users]
         at = ["CDG", "NRT"]
+        per_location = true
         namespace = "kv"
         arrivals.poisson = "50/s"
         mix = {{ read = 0.8, write = 0.2 }}
@@ -163,7 +164,7 @@ fn a_quorum_of_ones_own_gives_the_answers_of_the_built_in_one() {
 
 #[test]
 fn both_executions_agree_also_with_caches_and_faults() {
-    let outage = r#"outages = [{ replicas = ["IAD"], at = "5s", for = "5s" }]"#;
+    let outage = "[fault.outage]\nwhat.replica-down.at = 'IAD'\nstart = '5s'\nfor = '5s'";
     let policies: [Arc<dyn ReplicationPolicy>; 3] = [
         Arc::new(example::Chain),
         Arc::new(AnyLiving),

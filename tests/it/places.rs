@@ -36,27 +36,47 @@ fn cities_name_locations() {
         "locations.edges = ['london', 'nyc', 'HND']",
         "namespace.kv.replicas = ['Frankfurt', 'Washington', 'Singapore']",
         "namespace.kv.replication = { primary-backup = { primary = 'Frankfurt' } }",
-        "client.users.weights.each = { LON = 1, 'New York' = 2, NRT = 1 }",
+        "client.users.at = { LON = 1, 'New York' = 2, NRT = 1 }",
         r#"require = ['stale_rate{location="Tokyo"} < 10%']"#,
     ]);
 
     assert_eq!(locations, ["LHR", "JFK", "NRT"]);
-    assert_eq!(rates, [5.0, 10.0, 5.0]);
+    assert_eq!(rates, [10.0, 20.0, 10.0]);
 }
 
-/// 20 operations per second, split by hand in proportion to the 18,804, 9,304 and 37,393 thousand
-/// people that the UN gives for 2020. JFK and EWR share the population of New York.
+/// Of 20 operations per second, 15 go to Japan. There they are split in proportion to the 37,393
+/// and 19,165 thousand people that the UN gives for Tokyo and Osaka in 2020.
 #[test]
-fn weights_follow_the_population() {
-    let (_, rates) = locations_and_rates(&[
-        "locations.edges = ['JFK', 'LHR', 'NRT', 'EWR']",
-        "client.users.weights = 'population'",
-    ]);
+fn a_country_divides_its_weight_by_population() {
+    let (locations, rates) =
+        locations_and_rates(&["client.users.at = { Japan = 3, 'us-east-1' = 1 }"]);
 
-    let thousands = [18_804.0 / 2.0, 9_304.0, 37_393.0, 18_804.0 / 2.0];
-    let total: f64 = thousands.iter().sum();
-    for (rate, people) in rates.iter().zip(thousands) {
-        assert!((rate - 20.0 * people / total).abs() < 1e-9, "{rates:?}");
+    assert_eq!(locations, ["NRT", "KIX", "FUK", "OKA", "aws:us-east-1"]);
+    assert!((rates[0] / rates[1] - 37_393.0 / 19_165.0).abs() < 1e-9);
+    assert!((rates[..4].iter().sum::<f64>() - 30.0).abs() < 1e-9);
+    assert!((rates[4] - 10.0).abs() < 1e-9);
+}
+
+/// The summary repeats the scenario's names, and the results do not depend on them.
+#[test]
+fn spelling_changes_only_the_names_in_the_summary() {
+    let run = |replicas: &str| {
+        let folder = Folder::empty().file("s.toml", SMALL);
+        let command = folder
+            .edgelag("run s.toml --out out --regions")
+            .arg(replicas);
+        let summary = command.run().exits(0).stdout();
+        (summary, folder.text("out/summary.csv"))
+    };
+    let (by_name, table_by_name) = run("Virginia,Frankfurt,eu-west-1");
+    let (by_code, table_by_code) = run("aws:us-east-1,fra,aws:eu-west-1");
+
+    assert_eq!(table_by_name, table_by_code);
+    for name in ["Virginia", "Frankfurt", " eu-west-1"] {
+        assert!(by_name.contains(name), "{by_name}");
+    }
+    for name in ["aws:us-east-1", "Frankfurt"] {
+        assert!(by_code.contains(name), "{by_code}");
     }
 }
 
@@ -99,26 +119,6 @@ error: unknown key `tops`
 
 "#]],
     );
-
-    let cloud = r#"edges = ["FRA", "aws:eu-central-1"]"#;
-    let weights = "[client.users]\nweights = \"population\"";
-    let folder = Folder::empty().file(
-        "s.toml",
-        SMALL
-            .replace(EDGES, cloud)
-            .replace("[client.users]", weights),
-    );
-    let refused = folder.edgelag("check s.toml").run().exits(2);
-    refused.stderr_eq(str![[r#"
-error: the population of `aws:eu-central-1` is unknown: it is no built-in edge city
-  --> s.toml:15:11
-   |
-15 | weights = "population"
-   |           ^^^^^^^^^^^^
-   |
-   = help: set the weights: weights.each = { FRA = 3, SIN = 2 }
-
-"#]]);
 }
 
 /// The output of `list places`.
@@ -152,6 +152,8 @@ fn places_are_listed() {
     );
 
     assert!(listed("FRA").contains(" ~1.9 M  Frankfurt am Main, Frankfurt\n"));
+    assert!(listed("us-east-1").contains("Ashburn, Virginia"));
+    assert!(listed("Japan").contains("%  Osaka\n"));
     assert!(listed("GND").contains(" ~4 k  "));
 
     Folder::empty()
@@ -160,7 +162,7 @@ fn places_are_listed() {
         .exits(2)
         .stderr_eq(str![[r#"
 error: no built-in location matches `atlantis`
-  = help: search for a part of a code, a city, a country code (DE) or a region (Europe)
+  = help: search for a part of a code, a city, a country (DE) or a continent (Europe)
 
 "#]]);
 }
@@ -196,7 +198,7 @@ error: unknown location `London`
 }
 
 fn history_of_trace(rows: &str) -> String {
-    let poisson = "arrivals.poisson = \"20/s\"\nmix = { read = 0.9, write = 0.1 }";
+    let poisson = "arrivals.poisson = \"40/s\"\nmix = { read = 0.9, write = 0.1 }";
     let text = SMALL.replace(poisson, r#"trace.file = "t.csv""#);
     let folder = Folder::empty()
         .file("s.toml", text)
@@ -230,6 +232,7 @@ fn the_median_of_ten_cities_is_a_latency_of_one_of_them() {
         namespace.kv.keys = { count = 30_000, size = "500B" }
         [client.users]
         at = "edges"
+        per_location = true
         namespace = "kv"
         arrivals.poisson = "30/s"
         mix = { read = 9, write = 1 }

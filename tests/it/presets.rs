@@ -38,8 +38,8 @@ fn a_system_beyond_its_limits_is_not_ranked() {
 #[ignore = "slow"]
 fn a_jurisdiction_keeps_the_caches() {
     for regions in ["FRA,AMS", "IAD,PDX"] {
-        let command = format!("run preset:workers-kv --trials 2 --regions {regions} -q -o out");
-        let folder = Folder::empty();
+        let command = format!("run cards/workers-kv.toml --trials 2 --regions {regions} -q -o out");
+        let folder = Folder::empty().with_cards();
         folder.edgelag(&command).run().exits(0);
 
         let summary = folder.text("out/summary.csv");

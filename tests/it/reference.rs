@@ -22,6 +22,16 @@ fn generated_files_are_up_to_date() {
         ("docs/src/reference/files.md", pages::files()),
         ("docs/src/reference/exit-codes.md", pages::exit_codes()),
         ("docs/src/reference/teachers-key.md", teachers_key::page()),
+    ];
+    for (path, text) in files {
+        assert_generated(path, &text);
+    }
+}
+
+/// The pages are made from the stored schemas, so these are renewed on their own.
+#[test]
+fn schemas_are_up_to_date() {
+    let files = [
         (
             "scenarios/scenario.schema.json",
             json(&edgelag_scenario::schema()),

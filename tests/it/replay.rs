@@ -102,12 +102,13 @@ error: cannot read `/dev/null`: it is not a regular file
 #[test]
 fn replays_say_what_their_intervals_cover() {
     let replay = SMALL.replace(
-        "arrivals.poisson = \"20/s\"\nmix = { read = 0.9, write = 0.1 }",
+        "arrivals.poisson = \"40/s\"\nmix = { read = 0.9, write = 0.1 }",
         r#"trace.file = "t.csv""#,
     );
     let others = indoc! {r#"
         [client.others]
         at = "edges"
+        per_location = true
         namespace = "kv"
         arrivals.poisson = "1/s"
     "#};

@@ -29,6 +29,7 @@ cache.edge.ttl = "60s"
 
 [client.users]
 at = ["CDG", "NRT"]
+per_location = true
 namespace = "kv"
 arrivals.poisson = "1/s"
 "#;
@@ -79,7 +80,7 @@ fn errors_of_the_store_have_status_500() {
     let fault = indoc! {"
         [fault.errors]
         what.store-errors.namespaces = ['kv']
-        at = '10s'
+        start = '10s'
         for = '10s'"};
     let text = format!("{SCENARIO}{fault}");
     let server = Server::of(&text, MANUAL);

@@ -86,13 +86,13 @@ fn wrong_clock(error: &str) -> String {
         conflicts.clock.skew.normal = '0ms'
         [client.app]
         at = ['n1', 'n2', 'n3']
-        namespace = 'db'
+        per_location = true
         arrivals.poisson = '1/s'
-        mix = {{ write = 1 }}
-        sessions = {{ users = 1, read_back = {{ at = 'n2', after = '10ms' }} }}
+        steps = [{{ write = 'db' }}, {{ read = 'db', at = 'n2', after = '10ms' }}]
+        sessions.users = 1
         [fault.f]
         what.clock = {{ at = 'n1', {error} }}
-        at = '0s'
+        start = '0s'
         for = '600s'
     "}
 }
@@ -214,7 +214,7 @@ fn discarded_writes_agree_with_the_exported_history() {
 /// All nodes have each write after 1 ms, so a hybrid clock has seen nearly every stamp.
 #[test]
 fn the_remedy_for_a_wrong_clock_is_a_hybrid_one() {
-    let answer = why(&wrong_clock("ahead = '2s'"), "--trials 4");
+    let answer = why(&wrong_clock("ahead = '2s'"), "--trials 4 --namespace db");
 
     assert_eq!(answer["reads"][0]["cause"], "wrong_clock");
     assert_says(
@@ -352,6 +352,7 @@ fn a_later_change_with_an_earlier_stamp_overwrites_nothing() {
         source = { namespace = 'ledger', lag = '80ms', overwrites = true }
         [client.writers]
         at = ['a', 'b']
+        per_location = true
         namespace = 'ledger'
         arrivals.poisson = '2/s'
         mix = { write = 1 }
@@ -361,7 +362,7 @@ fn a_later_change_with_an_earlier_stamp_overwrites_nothing() {
         arrivals.poisson = '50/s'
         [fault.clock]
         what.clock = { at = 'a', ahead = '2s' }
-        at = '0s'
+        start = '0s'
         for = '60s'
     "};
     let history = first_history(&load(text).cases[0]);
@@ -402,9 +403,13 @@ fn promotion(replicas: &str) -> String {
         replication.primary-backup.fan_out = 'log'
         replication.primary-backup.lag = '2s'
         replication.primary-backup.promote_after = '10s'
-        outages = [{{ replicas = ['p'], at = '30s', for = '30s' }}]
+        [fault.outage]
+        what.replica-down.at = 'p'
+        start = '30s'
+        for = '30s'
         [client.app]
         at = ['p', 's', 't']
+        per_location = true
         namespace = 'db'
         arrivals.poisson = '50/s'
         mix = {{ write = 0.05, read = 0.95 }}
@@ -466,16 +471,18 @@ fn read_backs(policy: &str) -> String {
         [client.app]
         at = 's'
         namespace = 'db'
-        arrivals.poisson = '50/s'
-        mix = {{ write = 0.1, read = 0.9 }}
-        sessions = {{ users = 200, read_back.after = '100ms' }}
+        reads = '45/s'
+        [client.editors]
+        at = 's'
+        arrivals.poisson = '5/s'
+        steps = [{{ write = 'db' }}, {{ read = 'db', after = '100ms' }}]
     "}
 }
 
 /// Each of them makes a read-back find its write. The time at the primary exceeds the lag of 0.8 s.
 #[test]
 fn the_remedies_for_missed_own_writes_are_all_tested() {
-    let answer = why(&read_backs("lag = '800ms'"), "--trials 4");
+    let answer = why(&read_backs("lag = '800ms'"), "--trials 4 --namespace db");
 
     for name in [
         "session token",
@@ -495,7 +502,10 @@ fn the_remedies_for_missed_own_writes_are_all_tested() {
 fn a_write_that_is_received_but_not_applied() {
     let policy = "mode = 'synchronous', fan_out = 'log', replay_lag = '800ms', \
                   read_from = 'random-backup'";
-    let answer = why(&read_backs(policy), "--trials 4 --all-remedies");
+    let answer = why(
+        &read_backs(policy),
+        "--namespace db --trials 4 --all-remedies",
+    );
 
     let story = answer["reads"][0].to_string();
     assert_says(&story, "The replica in s received version");
@@ -510,14 +520,14 @@ fn a_write_that_is_received_but_not_applied() {
 #[test]
 #[ignore = "slow"]
 fn the_remedy_for_a_split_brain_is_to_fence() {
-    let outage = "outages = [{ replicas = ['p'], at = '30s', for = '30s' }]";
+    let outage = "[fault.outage]\nwhat.replica-down.at = 'p'\nstart = '30s'\nfor = '30s'";
     let text = promotion("['p', 's', 't']")
         .replace(outage, "")
         .replace("replication.primary-backup.lag = '2s'", "")
         + indoc! {"
             [fault.cut]
-            what.cut-off.at = 'p'
-            at = '20s'
+            what.partition.at = 'p'
+            start = '20s'
             for = '40s'
         "};
 

@@ -22,28 +22,32 @@ const TABLES: &str = r#"
     replication.primary-backup = { primary = "IAD", lag.constant = "50ms", bounds.age = "1s" }
     cache = { edge = { ttl = "5s", purge = { delay.constant = "1s" } }, upper = { ttl = "9s", at = ["IAD"] } }
     visibility = { delays = ["1s"], writes = 0.5 }
-    outages = [{ replicas = ["FRA"], at = "9s", for = "5s" }]
     quota.writes_per_key = "1/s"
+    [fault.outage]
+    what.replica-down.at = "FRA"
+    start = "9s"
+    for = "5s"
     [client.users]
     at = ["FRA", "here"]
+    per_location = true
     namespace = "kv"
     arrivals.poisson = "20/s"
     mix = { read = 0.9, write = 0.1 }
-    flash.sale = { key = 3, at = "10s", for = "5s", extra = "50/s" }
-    sessions = { users = 5, read_back = { at = "FRA", after.constant = "1s" } }
+    flash.sale = { key = 3, start = "10s", for = "5s", extra = "50/s" }
+    sessions = { users = 5, route_change = 0.1 }
     retries = { retries = 2 }
     [client.jobs]
     at = "IAD"
     namespace = "kv"
     arrivals.poisson = "1/s"
     [fault.cut]
-    what.cut-off.at = "FRA"
-    at = "20s"
+    what.partition.at = "FRA"
+    start = "20s"
     for = "5s"
     [site.store]
     at = "IAD"
     servers = 5
-    service.replica_read.constant = "1ms"
+    service.read.constant = "1ms"
     "#;
 
 /// A scenario without optional tables.
@@ -54,10 +58,9 @@ const PLAIN: &str = indoc! {"
 "};
 
 /// The tables that make several cases, each with valid entries.
-const TABLES_OF_CASES: [(&str, &str); 3] = [
+const TABLES_OF_CASES: [(&str, &str); 2] = [
     ("sweep", "seed = [1, 2]"),
     ("variant", "a = {}, b.namespace.kv.keys.count = 2"),
-    ("compare", "systems = ['workers-kv', 'consul']"),
 ];
 
 /// The paths of all keys, at any depth.
@@ -143,7 +146,7 @@ fn is_plain(base: &str, own: &str) -> bool {
     let [case] = &scenario.cases[..] else {
         return false;
     };
-    case.faults.is_empty() && case.peaks.is_empty() && case.sites.iter().all(Option::is_none)
+    case.faults.is_empty() && case.peaks.is_empty() && case.stations.is_empty()
 }
 
 /// A scenario that empties a collection of its base equals the base without that collection.
@@ -152,20 +155,15 @@ fn an_empty_collection_removes_the_inherited_one() {
     let others = [
         (
             "fault",
-            "x = { what.cut-off.at = 'SIN', at = '0s', for = '1s' }",
+            "x = { what.partition.at = 'SIN', start = '0s', for = '1s' }",
         ),
-        ("peak", "x = { at = '0s', for = '1s', factor = 2 }"),
-        (
-            "site",
-            "x = { at = 'FRA', service.replica_read.constant = '1ms' }",
-        ),
+        ("peak", "x = { start = '0s', for = '1s', factor = 2 }"),
+        ("site", "x = { at = 'FRA', service.read.constant = '1ms' }"),
     ];
 
-    for (key, entries) in [TABLES_OF_CASES, others].concat() {
+    for (key, entries) in [&TABLES_OF_CASES[..], &others].concat() {
         let base = format!("{PLAIN}{key} = {{ {entries} }}");
-        if key != "compare" {
-            assert!(!is_plain(&base, ""), "{key}");
-        }
+        assert!(!is_plain(&base, ""), "{key}");
         for nothing in ["{}", "'off'"] {
             let own = format!("{key} = {nothing}");
             assert!(is_plain(&base, &own), "{own}");

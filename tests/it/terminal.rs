@@ -77,7 +77,7 @@ fn failures_come_before_stale_reads() {
     let fault = indoc! {"
         [fault.iad]
         what.site-down.at = ['IAD']
-        at = '6s'
+        start = '6s'
         for = '12s'
     "};
     let variants = indoc! {"

@@ -94,8 +94,8 @@ fn modules_after<'t>(line: &'t str, prefix: &str) -> Vec<&'t str> {
         .collect()
 }
 
-/// Parts of the model do not depend on each other. `case` combines them, and clients and
-/// quorums share `hedge_delay`.
+/// Parts of the model do not depend on each other. `case` combines them, clients and quorums share
+/// `hedge_delay`, and cache tiers have the service times of a `station`.
 #[test]
 fn parts_of_the_model_are_independent() {
     let mut wrong = Vec::new();
@@ -109,7 +109,8 @@ fn parts_of_the_model_are_independent() {
 
         for (number, line) in code(&text) {
             for used in modules_after(line, "crate::") {
-                if used != part && part != "case" && used != "hedge_delay" {
+                let is_shared = used == "hedge_delay" || (part == "cache" && used == "station");
+                if used != part && part != "case" && !is_shared {
                     wrong.push(format!("{name}:{number}: `{part}` knows `{used}`"));
                 }
             }
@@ -280,9 +281,13 @@ fn every_scenario_has_a_question() {
     let mut scenarios = files("scenarios", &["toml"]);
     // The texts of lessons are not scenarios.
     scenarios.retain(|(name, _)| !name.ends_with("/lesson.toml"));
-    scenarios.extend(files("src/scenario/presets", &["toml"]));
 
     let mut wrong = Vec::new();
+    for (name, text) in files("src/scenario/presets", &["toml"]) {
+        if !text.contains("# Expectation: ") || !text.contains("# Numbers: ") {
+            wrong.push(format!("{name}: no `# Expectation:` or no `# Numbers:`"));
+        }
+    }
     for (name, text) in scenarios {
         let above = "../".repeat(
             name.strip_prefix("scenarios/")

@@ -19,8 +19,8 @@ namespace = "kv"
 arrivals.poisson = "1/s"
 mix = { write = 1 }
 [fault.x]
-what.cut-off.at = "SIN"
-at = "0s"
+what.partition.at = "SIN"
+start = "0s"
 for = "10s"
 "#;
 
@@ -57,7 +57,7 @@ at = "IAD"
 namespace = "kv"
 arrivals.poisson = "50/s"
 [peak.sale]
-at = "59min"
+start = "59min"
 for = "1min"
 factor = 1e6
 "#;
@@ -67,7 +67,7 @@ factor = 1e6
     let said = check.exits(0).stdout();
     assert!(said.contains("833,400 operations/s in total"), "{said}");
 
-    let longer = "check s.toml --set peak.sale.at=50min --set peak.sale.for=10min";
+    let longer = "check s.toml --set peak.sale.start=50min --set peak.sale.for=10min";
     let said = folder.edgelag(longer).run().exits(2).stderr();
     assert!(
         said.contains("the run would have 1.2e11 operations"),
@@ -87,6 +87,7 @@ fn thousands_of_client_populations_are_checked_quickly() {
             formatdoc! {r#"
                 [client.c{number}]
                 at = "edges"
+                per_location = true
                 namespace = "kv"
                 arrivals.poisson = "1/s"
                 mix = {{ read = 0.9, write = 0.1 }}
@@ -105,7 +106,7 @@ fn thousands_of_client_populations_are_checked_quickly() {
         replication.quorum = {{ r = 2, w = 2 }}
         [site.s]
         at = "replicas"
-        service.replica_read.lognormal = {{ median = "1us", sigma = 1 }}
+        service.read.lognormal = {{ median = "1us", sigma = 1 }}
         {clients}"#};
 
     Folder::empty()
@@ -128,6 +129,7 @@ fn many_unknown_locations_are_reported_quickly() {
         clients += &formatdoc! {r#"
             [client.c{client}]
             at = {places:?}
+            per_location = true
             namespace = "kv"
             arrivals.poisson = "1/s"
             mix.read = 1

@@ -30,12 +30,11 @@ replication.single = {}
 [site.store]
 at = "FRA"
 servers = 1000
-service.replica_read.exponential.mean = "10ms"
+service.read.exponential.mean = "10ms"
 [client.users]
 at = "edges"
 namespace = "kv"
-arrivals.poisson = "200/s"
-weights = "off"
+arrivals.poisson = "400/s"
 mix = { read = 1 }
 "#;
 
@@ -353,7 +352,7 @@ fn nginx_log() -> String {
 fn hit_ratios_and_the_load_of_the_origin_are_compared() {
     let scenario = SCENARIO
         .replace("count = 5", "count = 1")
-        .replace("200/s", "10/s")
+        .replace("400/s", "10/s")
         .replace("\"SIN\"", "")
         .replace("[site.store]", "cache.edge.ttl = '1s'\n[site.store]")
         .replace("201s", "3001s");
@@ -370,7 +369,7 @@ fn hit_ratios_and_the_load_of_the_origin_are_compared() {
     // Reads during a fetch would miss, too.
     let at_once = folder
         .edgelag("validate s.toml nginx-fra.log")
-        .set("site.store.service.replica_read=0s");
+        .set("site.store.service.read=0s");
     let log = at_once.run().exits(0).stdout();
     assert!(
         log.contains("FRA hit ratio") && log.contains("FRA origin requests"),

@@ -21,7 +21,7 @@ pub const FAILING_ORIGIN: &str = r#"
 
     [fault.errors]
     what.store-errors.namespaces = ["kv"]
-    at = "15s"
+    start = "15s"
     for = "30s"
 "#;
 

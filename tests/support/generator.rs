@@ -100,9 +100,9 @@ pub enum Feature {
     Traces,
     ClosedLoops,
     Sessions,
-    /// Users who read back their writes. It needs `Sessions`.
+    /// Further clients with sessions, whose flows write a key and read it back.
     ReadBacks,
-    /// It needs `Sessions`.
+    /// Clients with sessions or steps carry them.
     Tokens,
     /// It needs `Sessions`.
     PrimaryAfterWrite,
@@ -308,7 +308,7 @@ impl Scenarios {
             .sometimes(Feature::Traces, 20)
             .sometimes(Feature::ClosedLoops, 10)
             .sometimes(Feature::Sessions, 40)
-            .sometimes(Feature::ReadBacks, 25)
+            .sometimes(Feature::ReadBacks, 10)
             .sometimes(Feature::PrimaryAfterWrite, 40)
             .sometimes(Feature::ClientTimeouts, 8)
             .sometimes(Feature::HedgedRequests, 8)
@@ -442,6 +442,7 @@ impl Scenarios {
             namespace::namespaces(self, context),
             site::sites(context),
             context.feature(Feature::Faults, fault::faults(context)),
+            context.rarity(15, set("traffic", one_of(["0.5x", "2x"]))),
             context.rarity(20, set("peak.rush", client::peak(context))),
             // Last, because another seed may hide a failure that all else could shrink with.
             set("seed", number(0..=1_000_000)),

@@ -13,7 +13,7 @@ replication.single = {}
 [site.origin]
 at = "IAD"
 servers = 1
-service.replica_read = "5ms"
+service.read = "5ms"
 queue = 100
 [client.base]
 at = "IAD"
@@ -39,7 +39,7 @@ namespace = "kv"
 arrivals.poisson = "10/s"
 [fault.outage]
 what.site-down.at = "IAD"
-at = "1h"
+start = "1h"
 for = "60s"
 "#;
 
@@ -57,6 +57,7 @@ replicas = ["a", "b"]
 replication.multi-primary = {}
 [client.users]
 at = ["a", "b"]
+per_location = true
 namespace = "kv"
 arrivals.every = "100ms"
 "#;
@@ -66,7 +67,7 @@ pub fn site_down(name: &str, site: &str, from: u32, seconds: u32) -> String {
     formatdoc! {"
         [fault.{name}]
         what.site-down.at = '{site}'
-        at = '{from}s'
+        start = '{from}s'
         for = '{seconds}s'
     "}
 }

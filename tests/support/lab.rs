@@ -6,10 +6,12 @@ use edgelag_experiment::{self as experiment, CaseTrials, CurvePoint, Curves, Row
 use edgelag_model::case::{Case, Measure, Metric, MetricName, Stat};
 use edgelag_model::workload::OpKind;
 use edgelag_scenario::{self as scenario, Scenario, Setting};
-use edgelag_sim::counters::{NamespaceTally, Observations, SiteTally};
+use edgelag_sim::counters::{NamespaceTally, Observations, StationTally};
 use edgelag_sim::{Execution, History, record_trial};
 use edgelag_stats as stats;
 use edgelag_stats::Estimate;
+
+use crate::cards;
 
 /// Number of trials for comparisons with expected values.
 pub const TRIALS: u32 = 20;
@@ -24,8 +26,9 @@ pub struct Finding {
     pub curves: Curves,
     summary: Summary,
     tallies: Vec<NamespaceTally>,
-    locations: Vec<String>,
-    sites: Vec<Vec<Option<Box<SiteTally>>>>,
+    station_scopes: Vec<Scope>,
+    /// By trial and station.
+    stations: Vec<Vec<StationTally>>,
 }
 
 /// Loads a valid scenario. The only file that it may name is `rtt.csv`.
@@ -47,17 +50,20 @@ pub fn load_with_file(text: &str, file: &str) -> Scenario {
 #[track_caller]
 pub fn load_with(text: &str, settings: &[String]) -> Scenario {
     let settings: Vec<_> = settings.iter().map(Setting::from_set).collect();
-    match scenario::load("case.toml", text.as_bytes(), &settings, &|_| {
-        Ok(RTT_CSV.into())
+    match scenario::load("case.toml", text.as_bytes(), &settings, &|name| {
+        cards::open(name).or_else(|_| Ok(RTT_CSV.into()))
     }) {
         Ok(scenario) => scenario,
         Err(error) => panic!("{error}\n{text}"),
     }
 }
 
-/// Loads a scenario or returns its error messages. Every file that it names has the content `file`.
+/// Loads a scenario or returns its error messages. Every file that it names, except for
+/// the workloads of cards, has the content `file`.
 pub fn try_load(text: &str, file: &str) -> Result<Scenario, String> {
-    let loaded = scenario::load("case.toml", text.as_bytes(), &[], &|_| Ok(file.into()));
+    let loaded = scenario::load("case.toml", text.as_bytes(), &[], &|name| {
+        cards::open(name).or_else(|_| Ok(file.into()))
+    });
     loaded.map_err(|failure| failure.to_string())
 }
 
@@ -197,16 +203,16 @@ impl Finding {
             label: outcome.case.label.clone(),
             curves: experiment::curves(&outcome).remove(0),
             summary: experiment::summarise(std::slice::from_ref(&outcome)),
-            locations: outcome
+            station_scopes: outcome
                 .case
-                .locations
+                .stations
                 .iter()
-                .map(|place| place.name.clone())
+                .map(|station| Scope::from_station(outcome.case, station))
                 .collect(),
-            sites: outcome
+            stations: outcome
                 .trials
                 .iter()
-                .map(|trial| trial.sites.clone())
+                .map(|trial| trial.stations.clone())
                 .collect(),
             tallies: outcome
                 .trials
@@ -241,26 +247,38 @@ impl Finding {
             .estimate
     }
 
-    /// A statistic of a location's servers or link.
+    /// A statistic of the link or of the only station of a location.
     pub fn site(&self, location: &str, metric: &str, stat: &str) -> Estimate {
+        if metric == "egress" {
+            return self.of_servers(&Scope::ALL.at(location), metric, stat);
+        }
+        self.of_servers(
+            &self.station_scopes[self.only_station(location)],
+            metric,
+            stat,
+        )
+    }
+
+    /// A statistic of the station with this scope.
+    pub fn of_servers(&self, scope: &Scope, metric: &str, stat: &str) -> Estimate {
         self.summary
-            .get(
-                &self.label,
-                &Scope::ALL.at(location),
-                measure("*", metric, stat),
-            )
-            .unwrap_or_else(|| panic!("no row {location} {metric} {stat}"))
+            .get(&self.label, scope, measure("*", metric, stat))
+            .unwrap_or_else(|| panic!("no row {scope:?} {metric} {stat}"))
             .estimate
     }
 
-    /// The share of the requests to a location's servers that had to wait.
+    fn only_station(&self, location: &str) -> usize {
+        let is_there =
+            |&position: &usize| self.station_scopes[position].location() == Some(location);
+        let found: Vec<usize> = (0..self.station_scopes.len()).filter(is_there).collect();
+        assert_eq!(found.len(), 1, "stations at {location}");
+        found[0]
+    }
+
+    /// The share of the requests to the only station of a location that had to wait.
     pub fn waits(&self, location: &str) -> Estimate {
-        let at = self
-            .locations
-            .iter()
-            .position(|name| name == location)
-            .expect("it is there");
-        let tallies = self.sites.iter().filter_map(|trial| trial[at].as_deref());
+        let station = self.only_station(location);
+        let tallies = self.stations.iter().map(|trial| &trial[station]);
         let waited = tallies.map(|tally| {
             let all = tally.waits.count();
             (all - tally.waits.count_up_to(0), all)

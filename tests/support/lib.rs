@@ -10,6 +10,7 @@
 
 pub mod assessed;
 pub mod caches;
+pub mod cards;
 pub mod executions;
 pub mod exported_history;
 pub mod fixtures;

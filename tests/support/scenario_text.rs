@@ -24,7 +24,7 @@ cache.edge = { ttl = "2s" }
 [client.users]
 at = "edges"
 namespace = "kv"
-arrivals.poisson = "20/s"
+arrivals.poisson = "40/s"
 mix = { read = 0.9, write = 0.1 }
 "#;
 
@@ -133,7 +133,7 @@ impl ScenarioText {
         )
     }
 
-    /// Adds a population of clients.
+    /// Adds a population of clients. Their `arrivals` apply at each location.
     pub fn clients(mut self, name: &str, locations: &str, fields: &str) -> ScenarioText {
         self.clients
             .push([name, locations, fields].map(str::to_owned));
@@ -185,9 +185,17 @@ impl ScenarioText {
         "};
 
         for [name, locations, fields] in &self.clients {
-            let at = list(locations);
-            text +=
-                &format!("client.{name} = {{ at = {at}, namespace = '{namespace}', {fields} }}\n");
+            let mut table = format!("at = {}, {fields}", list(locations));
+            if !fields.contains("steps") {
+                table += &format!(", namespace = '{namespace}'");
+            }
+            if locations.contains(' ')
+                && fields.contains("arrivals")
+                && !fields.contains("weights.each")
+            {
+                table += ", per_location = true";
+            }
+            text += &format!("client.{name} = {{ {table} }}\n");
         }
         text + tables
     }
@@ -195,6 +203,7 @@ impl ScenarioText {
 
 /// Three cities at longitudes 8.5, 104 and -122 degrees.
 pub fn three_cities(clients: &str) -> String {
+    let per_location = clients.contains("arrivals") && !clients.contains("weights.each");
     formatdoc! {r#"
         seed = 11
         trials = 1
@@ -211,6 +220,14 @@ pub fn three_cities(clients: &str) -> String {
         [client.users]
         at = "edges"
         namespace = "kv"
+        per_location = {per_location}
         {clients}
     "#}
+}
+
+/// The scenario with its clients at `at` instead of at the edges. With weights, rates are totals.
+pub fn with_clients_at(text: &str, at: &str) -> String {
+    let per_location = format!("per_location = {}", !at.starts_with('{'));
+    let text = text.replace("per_location = true", &per_location);
+    text.replace(r#"at = "edges""#, &format!("at = {at}"))
 }

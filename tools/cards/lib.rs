@@ -2,6 +2,8 @@
 
 mod published;
 
+use std::path::Path;
+
 use comfy_table::presets::UTF8_HORIZONTAL_ONLY;
 use comfy_table::{CellAlignment, ContentArrangement, Table};
 
@@ -17,6 +19,9 @@ use edgelag_stats::Estimate;
 
 use published::{PublishedFigure, PublishedFigures, published_for};
 
+/// The folder with one scenario for each preset: the workload that its published figures are for.
+const WORKLOADS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/workloads");
+
 /// The width of a card, in columns.
 const WIDTH: u16 = 80;
 /// Larger relative deviations from a published figure are marked.
@@ -30,10 +35,10 @@ pub fn card(preset: &Preset) -> Result<String, CliError> {
     let published = published_for(preset.name);
     let mut card = format!("{}: {}\n", preset.name, preset.about);
 
-    if published.figures.is_empty() {
-        card += &format!("No published figure: {}\n", published.reason);
-    } else {
+    if !published.figures.is_empty() {
         card += &comparison(preset, &[], &published.figures)?;
+    } else if published.workloads.is_empty() {
+        card += &format!("No published figure: {}\n", published.reason);
     }
     for workload in &published.workloads {
         card += &format!("\nWith {}:\n", workload.with);
@@ -118,8 +123,13 @@ fn load(preset: &Preset, settings: &[String]) -> Result<Scenario, CliError> {
         .iter()
         .map(|setting| Setting::new("cards.toml", setting))
         .collect();
-    let no_files = |_: &str| Err("presets have no files".to_owned());
-    edgelag_scenario::load(preset.name, preset.text.as_bytes(), &settings, &no_files)
+    let text = format!("extends = '{}.toml'", preset.name);
+    let files = |name: &str| {
+        let path = Path::new(WORKLOADS).join(name);
+        let text = std::fs::read_to_string(path).map_err(|error| error.to_string())?;
+        Ok(text.as_str().into())
+    };
+    edgelag_scenario::load(preset.name, text.as_bytes(), &settings, &files)
         .map_err(|errors| CliError::user(errors.to_string()))
 }
 
@@ -135,14 +145,10 @@ fn clients_in(region: &str, case: &Case) -> [String; 3] {
         }
     }
 
-    let cities: Vec<String> = rates.keys().cloned().collect();
     [
-        format!("client.users.at={}", toml::Value::from(cities)),
-        format!(
-            "client.users.weights={{ each = {} }}",
-            toml::Value::from(rates)
-        ),
+        format!("client.users.at={}", toml::Value::from(rates)),
         format!("client.users.arrivals={{ poisson = '{total}/s' }}"),
+        "client.users.per_location=false".to_owned(),
     ]
 }
 

@@ -9,6 +9,7 @@ use serde::Deserialize;
 #[serde(deny_unknown_fields)]
 pub(crate) struct PublishedFigures {
     /// The figures; may be empty.
+    #[serde(default)]
     pub(crate) figures: Vec<PublishedFigure>,
     /// Why there is no figure; empty if there is one.
     #[serde(default)]

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::{fs, io};
 
-use edgelag_scenario::presets;
+use edgelag_scenario::{presets, starter_scenario};
 
 use crate::input::Input;
 
@@ -17,7 +17,7 @@ pub fn read_corpus() -> Vec<Input> {
     let mut inputs = read_folder(&root.join("tools/fuzz/corpus"));
     inputs.extend(read_folder(&root.join("scenarios")));
     inputs.extend(presets().iter().map(|preset| Input {
-        text: preset.text.as_bytes().to_vec(),
+        text: starter_scenario(preset).into_bytes(),
         files: BTreeMap::new(),
     }));
     inputs

@@ -66,6 +66,7 @@ keys.count = 1
 {policy}
 [client.users]
 at = ["FRA", "SIN"]
+per_location = true
 namespace = "store"
 arrivals.poisson = "1/s"
 access = "{access_ns}ns"

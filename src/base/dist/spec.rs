@@ -81,6 +81,26 @@ pub enum DistSpec<Q> {
     Quantiles(Vec<QuantileSpec<Q>>),
 }
 
+impl<Q> Dist<Q> {
+    /// Whether a table with this key is a distribution: the key names a shape or a percentile.
+    pub fn has_key(key: &str) -> bool {
+        const SHAPES: [&str; 11] = [
+            "constant",
+            "uniform",
+            "exponential",
+            "normal",
+            "lognormal",
+            "gamma",
+            "weibull",
+            "pareto",
+            "shifted",
+            "mixture",
+            "quantiles",
+        ];
+        SHAPES.contains(&key) || PercentileKey::parse(key).is_some()
+    }
+}
+
 /// One part of a mixture.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(

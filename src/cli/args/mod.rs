@@ -78,7 +78,7 @@ pub struct NewArgs {
     pub(super) file: Option<PathBuf>,
     #[command(flatten)]
     pub(super) force: ForceArg,
-    /// Run the workload on this preset, such as workers-kv [default: a small store in the file]
-    #[arg(long, value_name = "SYSTEM")]
-    pub(super) on: Option<String>,
+    /// The preset that stores the data
+    #[arg(long, value_name = "SYSTEM", default_value = "workers-kv")]
+    pub(super) on: String,
 }

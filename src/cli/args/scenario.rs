@@ -28,8 +28,8 @@ pub struct OverrideArgs {
     /// Change a value: ttl=30s; repeatable
     ///
     /// The end of a key is enough if only one key has it. Cache tiers and namespaces with the same
-    /// value change together; NAME.ttl selects one namespace. A table in braces replaces the whole
-    /// table, and `off` removes it.
+    /// value change together. Tables are merged as in a file that extends the scenario: `{}` empties
+    /// a table, and `off` removes a key.
     #[arg(long, value_name = "KEY=VALUE", help_heading = CHANGES)]
     pub set: Vec<String>,
     /// Number of independent trials of each case
@@ -66,7 +66,7 @@ pub(crate) struct CasesArgs {
     /// A scenario file, `preset:NAME`, or `-` for standard input; several are compared
     #[arg(required = true, value_name = "SCENARIO", value_hint = ValueHint::FilePath)]
     pub(crate) scenarios: Vec<PathBuf>,
-    /// Run the workload on these presets or files
+    /// Run on these systems; short for --vary system=A,B
     #[arg(long, value_name = "SYSTEM,...", value_delimiter = ',')]
     on: Vec<String>,
     /// Put the replicas of every system in these places
@@ -78,7 +78,7 @@ pub(crate) struct CasesArgs {
     /// Try these values: ttl=5s,30s,60s; repeatable
     ///
     /// All combinations run. Keys are written as for --set. Values can be lists and tables:
-    /// `replicas=["FRA"],["FRA","IAD"]`. A range is one table: `ttl={from="1s",to="9s",steps=5}`.
+    /// `replicas=["FRA"],["FRA","IAD"]`. Ranges: `r=1..5`, `ttl={from="1s",to="9s",steps=5}`.
     #[arg(long, value_name = "KEY=A,B,...")]
     vary: Vec<String>,
     /// A limit: 'stale_for < 5s', 'failed < 1%'; repeatable

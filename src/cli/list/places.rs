@@ -3,7 +3,7 @@
 use comfy_table::presets::NOTHING;
 use comfy_table::{CellAlignment, Table};
 
-use edgelag_model::topology::{self, BuiltInLocation, MetropolitanArea};
+use edgelag_model::topology::{self, BuiltInLocation, MetropolitanArea, Territory, continent_of};
 
 use crate::failure::CliError;
 use crate::output::print;
@@ -17,9 +17,15 @@ Use a code or a name, in upper or lower case: at = [\"FRA\", \"London\", \"NYC\"
 /// Prints the locations that match `filter` in upper or lower case; all without a filter.
 pub(super) fn list(filter: Option<&str>) -> Result<(), CliError> {
     let wanted = filter.unwrap_or_default().to_lowercase();
-    let found = search(&wanted);
+    let territory = Territory::from_name(&wanted);
+    let found = match territory {
+        Some(territory) => topology::all()
+            .filter(|&location| territory.contains(&location.into()))
+            .collect(),
+        None => search(&wanted),
+    };
     if found.is_empty() {
-        let help = "search for a part of a code, a city, a country code (DE) or a region (Europe)";
+        let help = "search for a part of a code, a city, a country (DE) or a continent (Europe)";
         return Err(CliError::user(format!(
             "no built-in location matches `{}`",
             wanted.escape_debug()
@@ -29,7 +35,17 @@ pub(super) fn list(filter: Option<&str>) -> Result<(), CliError> {
 
     let mut rows = vec![PlaceRow::heading()];
     rows.extend(found.into_iter().map(PlaceRow::of));
-    print(&(format_table(&rows) + NOTES))
+    let cities = territory.map(format_cities).unwrap_or_default();
+    print(&(format_table(&rows) + &cities + NOTES))
+}
+
+/// The cities that clients in a territory are spread over, with their shares.
+fn format_cities(territory: &Territory) -> String {
+    let mut text = format!("\nClients at \"{}\" are spread over:\n", territory.name());
+    for city in territory.cities() {
+        text += &format!("{:5.1}%  {}\n", 100.0 * city.share, city.location.label());
+    }
+    text
 }
 
 /// The locations with a property that equals `wanted`, or else those with one that contains it. So
@@ -52,24 +68,24 @@ fn search(wanted: &str) -> Vec<&'static BuiltInLocation> {
 
 /// The texts that a filter is compared with, in lower case.
 fn properties(location: &BuiltInLocation) -> Vec<String> {
-    let mut properties = vec![location.name, location.country, location.region.name()];
+    let mut properties = vec![location.name, location.country, continent_of(location)];
     properties.extend(names(location));
     properties.into_iter().map(str::to_lowercase).collect()
 }
 
-/// The city, and for the main location of an area the other names of the area.
+/// The city, and the other names that scenarios accept, except for parts of the code.
 fn names(location: &BuiltInLocation) -> Vec<&'static str> {
-    match &topology::names_of(location.name)[..] {
-        [_code, names @ ..] if !names.is_empty() => names.to_vec(),
-        _ => vec![location.city],
-    }
+    let mut names = topology::names_of(location.name);
+    names.retain(|&name| name != location.city && !location.name.ends_with(name));
+    names.insert(0, location.city);
+    names
 }
 
 /// The cells of a line of the table.
 struct PlaceRow {
     code: &'static str,
     country: &'static str,
-    region: &'static str,
+    continent: &'static str,
     people: String,
     names: String,
 }
@@ -79,7 +95,7 @@ impl PlaceRow {
         PlaceRow {
             code: "CODE",
             country: "CC",
-            region: "REGION",
+            continent: "CONTINENT",
             people: "PEOPLE".to_owned(),
             names: "CITY AND OTHER NAMES".to_owned(),
         }
@@ -90,7 +106,7 @@ impl PlaceRow {
         PlaceRow {
             code: location.name,
             country: location.country,
-            region: location.region.name(),
+            continent: continent_of(location),
             people: area.map_or_else(String::new, format_population),
             names: names(location).join(", "),
         }
@@ -103,7 +119,13 @@ fn format_table(rows: &[PlaceRow]) -> String {
     let mut table = Table::new();
     table.load_style(NOTHING);
     for row in rows {
-        table.add_row([row.code, row.country, row.region, &row.people, &row.names]);
+        table.add_row([
+            row.code,
+            row.country,
+            row.continent,
+            &row.people,
+            &row.names,
+        ]);
     }
     for column in table.column_iter_mut() {
         column.set_padding((0, 2));

@@ -9,7 +9,9 @@ use edgelag_base::SourceFile;
 use edgelag_base::limits::SCENARIO_BYTES;
 use edgelag_report::{InputContent, ScenarioInput};
 use edgelag_scenario::text::escape;
-use edgelag_scenario::{Preset, is_scenario_file, load, preset_named, presets, suggest_preset};
+use edgelag_scenario::{
+    Preset, is_scenario_file, load, preset_named, presets, starter_scenario, suggest_preset,
+};
 
 use super::files::{InputFile, open_input};
 use crate::failure::CliError;
@@ -36,7 +38,8 @@ pub struct Source {
 }
 
 impl Source {
-    /// Reads a scenario file, a preset (`preset:NAME`) or standard input (`-`), without parsing it.
+    /// Reads a scenario file or standard input (`-`), without parsing it. `preset:NAME` stands for
+    /// the scenario that `edgelag new --on NAME` writes.
     ///
     /// # Errors
     /// The preset is unknown, or the text cannot be read or is too large.
@@ -52,7 +55,7 @@ impl Source {
             ));
         }
         if let Some(preset) = origin.strip_prefix("preset:") {
-            let text = find_preset(preset)?.text;
+            let text = starter_scenario(find_preset(preset)?);
             return Ok(Source::in_folder(
                 preset,
                 &origin,
@@ -179,11 +182,11 @@ impl Source {
     }
 }
 
-/// The built-in scenario with this name. The error suggests similar ones.
+/// The preset with this name. The error suggests similar ones.
 pub(crate) fn find_preset(name: &str) -> Result<&'static Preset, CliError> {
     preset_named(name).ok_or_else(|| {
         CliError::user(format!("unknown preset `{}`", name.escape_debug()))
-            .with_help(suggest_preset(name, ""))
+            .with_help(suggest_preset(name))
     })
 }
 
@@ -203,7 +206,9 @@ fn read_error(path: &Path, error: &io::Error) -> CliError {
         .any(|preset| Path::new(preset.name) == path);
     if names_preset {
         let name = path.display();
-        return failure.with_help(format!("for the built-in scenario, write preset:{name}"));
+        return failure.with_help(format!(
+            "for an example on this preset, write preset:{name}"
+        ));
     }
     failure
 }

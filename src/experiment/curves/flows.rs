@@ -82,7 +82,7 @@ pub(crate) struct NeededTimes<'a> {
 impl<'a> FlowCounts<'a> {
     /// One for each flow that results have figures of.
     pub(crate) fn all(outcome: &'a CaseTrials<'a>) -> impl Iterator<Item = FlowCounts<'a>> {
-        outcome.case.reported_flows().map(move |(index, flow)| {
+        outcome.case.indexed_flows().map(move |(index, flow)| {
             let tallies = per_trial(&outcome.trials, |trial| &trial.flows[index]);
             let changes = changes_per_trial(outcome, flow).map(|counts| counts.iter().sum());
             FlowCounts {

@@ -33,7 +33,7 @@ pub struct FigureValue {
     /// The seconds by which a time without answers may be longer than the operations showed, or the
     /// longest staleness than a sample showed; 0 for other figures. It can be infinite.
     pub unseen: f64,
-    /// The namespace that has this value; `None` for servers, for flows, and for a sum over all
+    /// The namespace that has this value; `None` for shared servers, for flows, and for a sum over all
     /// namespaces.
     pub namespace: Option<String>,
     /// For a figure of flows, the client that has this value.
@@ -131,6 +131,12 @@ impl FigureValue {
             Some(client) => Some(Scope::of_flow(client).namespace_or_star().to_owned()),
             None => self.namespace.clone(),
         }
+    }
+
+    /// Whether it has the namespace and the location of a scope.
+    pub fn is_at(&self, scope: &Scope) -> bool {
+        self.namespace.as_deref() == scope.namespace()
+            && self.location.as_deref() == scope.location()
     }
 
     /// Whether the value is only a lower bound because the run ended too early.
@@ -465,8 +471,11 @@ impl<'a> Figures<'a> {
         phase: Option<&Phase>,
     ) -> Vec<FigurePart> {
         let figure = selection.figure;
-        if figure.is_of_sites() {
+        if figure.main_measure().metric == MetricName::Egress {
             return self.values_of_rows(figure, &narrowed(Scope::ALL, location, phase));
+        }
+        if figure.is_of_sites() {
+            return self.parts_of_stations(selection, location, phase);
         }
         if figure.is_of_flows() {
             return self.parts_of_flows(selection, location, phase);
@@ -551,6 +560,36 @@ impl<'a> Figures<'a> {
             {
                 time.unseen = unseen_seconds(self.case, incidents, index, measure, &time.estimate);
                 time.is_at_least = time.unseen > NOTABLE_SECONDS.max(NOTABLE_SHARE * time.value());
+            }
+        }
+        parts
+    }
+
+    /// The figure at each station of a location that works for a selected namespace.
+    fn parts_of_stations(
+        &self,
+        selection: &Selection,
+        location: Option<&str>,
+        phase: Option<&Phase>,
+    ) -> Vec<FigurePart> {
+        let case = self.case;
+        let is_selected = |position: &usize| {
+            let name = &case.namespaces[*position].name;
+            selection.namespace.as_ref().is_none_or(|it| it == name)
+        };
+        let selected: Vec<NamespaceIx> = self
+            .namespaces()
+            .filter(is_selected)
+            .map(NamespaceIx::from_position)
+            .collect();
+
+        let mut parts = Vec::new();
+        for station in &case.stations {
+            if location == Some(case.locations[station.at].name.as_str())
+                && selected.iter().any(|&index| station.serves(index))
+            {
+                let scope = narrowed(Scope::from_station(case, station), None, phase);
+                parts.extend(self.values_of_rows(selection.figure, &scope));
             }
         }
         parts

@@ -129,7 +129,7 @@ impl FlowAdvice {
         let has_longer_flows = counts
             .outcome
             .case
-            .reported_flows()
+            .indexed_flows()
             .any(|(_, other)| other.has_reads() && other.steps.len() > 1);
 
         let needed = counts.needed_times();

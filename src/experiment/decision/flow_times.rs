@@ -201,7 +201,7 @@ fn setting_of_writer(counts: &FlowCounts, step: &FlowStep) -> Option<TimeSetting
         return None;
     }
 
-    let flows = counts.outcome.case.reported_flows();
+    let flows = counts.outcome.case.indexed_flows();
     let mut writers = flows.filter(|(_, flow)| flow.changes_both(earlier.key, step.key));
     let (Some((flow, writer)), None) = (writers.next(), writers.next()) else {
         return None;

@@ -99,9 +99,7 @@ pub(super) fn unreached_keep(figure: Figure, client: &str, figures: &Figures) ->
         return None;
     }
     let case = figures.case();
-    let (_, flow) = case
-        .reported_flows()
-        .find(|(_, flow)| flow.name == client)?;
+    let (_, flow) = case.indexed_flows().find(|(_, flow)| flow.name == client)?;
 
     let mut longest = None;
     for requirement in flow.steps.iter().filter_map(|step| step.requirement) {

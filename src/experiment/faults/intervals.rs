@@ -2,7 +2,8 @@
 
 use edgelag_base::{LocationIx, NamespaceIx, Span};
 use edgelag_model::case::{Case, Namespace};
-use edgelag_model::faults::{Fault, FaultEffect, FaultKind, Schedule};
+use edgelag_model::faults::{Fault, FaultEffect, FaultKind};
+use edgelag_model::topology::without_covered_nodes;
 use edgelag_sim::counters::{FaultPeriod, Observations};
 
 use crate::trials::{CaseTrials, per_trial};
@@ -32,15 +33,25 @@ const ANY_LOCATION: &str = "any";
 pub fn fault_label(case: &Case, fault: &Fault, namespace: &Namespace) -> String {
     let place = location_text(case, fault, namespace);
     match fault.kind {
-        FaultKind::Outage | FaultKind::SiteDown | FaultKind::LinkDown => format!("{place} down"),
+        FaultKind::ReplicaDown if takes_all_down(case, fault, namespace) => {
+            "all replicas down".to_owned()
+        }
+        FaultKind::ReplicaDown | FaultKind::SiteDown | FaultKind::LinkDown => {
+            format!("{place} down")
+        }
         FaultKind::LinkSlow | FaultKind::SiteSlow => format!("{place} slow"),
         FaultKind::LinkLossy => format!("{place} lossy"),
-        FaultKind::CutOff => format!("{place} cut off"),
+        FaultKind::Partition => format!("{place} cut off"),
         FaultKind::Clock => format!("clock skew in {place}"),
-        FaultKind::StoreDown => "all replicas down".to_owned(),
         FaultKind::StoreErrors => "store returns errors".to_owned(),
         FaultKind::ChangesPaused => "changes paused".to_owned(),
     }
+}
+
+/// Whether a namespace has several replicas, and the fault strikes all of them.
+fn takes_all_down(case: &Case, fault: &Fault, namespace: &Namespace) -> bool {
+    let struck = fault_locations(case, fault, namespace);
+    struck.len() > 1 && struck == namespace.placement.at
 }
 
 /// The occurrences of the faults that affect a namespace.
@@ -52,7 +63,7 @@ pub(crate) fn fault_intervals(outcome: &CaseTrials, namespace: NamespaceIx) -> V
         let location = location_text(case, fault, &case.namespaces[namespace]);
         let mut by_trial = per_trial(&outcome.trials, |trial| periods_of(trial, position));
 
-        let is_in_all_trials = matches!(fault.schedule, Schedule::At { .. });
+        let is_in_all_trials = fault.schedule.fixed_period().is_some();
         if is_in_all_trials {
             by_trial.truncate(1);
         }
@@ -65,7 +76,7 @@ pub(crate) fn fault_intervals(outcome: &CaseTrials, namespace: NamespaceIx) -> V
                     location: location.clone(),
                     kind: fault.kind.name(),
                     from: Span::from_nanos(period.from).as_secs_f64(),
-                    to: Span::from_nanos(period.until).as_secs_f64(),
+                    to: Span::from_nanos(period.until.min(case.horizon.as_nanos())).as_secs_f64(),
                 });
             }
         }
@@ -86,7 +97,7 @@ fn periods_of(trial: &Observations, fault: usize) -> Vec<FaultPeriod> {
 /// The location of a fault in words.
 fn location_text(case: &Case, fault: &Fault, namespace: &Namespace) -> String {
     match &fault.effect {
-        FaultEffect::Link { ends, .. } if fault.kind == FaultKind::CutOff => {
+        FaultEffect::Link { ends, .. } if fault.kind == FaultKind::Partition => {
             link_end(case, &ends.from)
         }
         FaultEffect::Link { ends, .. } => {
@@ -111,6 +122,7 @@ fn link_end(case: &Case, is_at_end: &[bool]) -> String {
 }
 
 fn name_list(case: &Case, locations: &[LocationIx]) -> String {
+    let locations = without_covered_nodes(&case.locations, locations);
     let names: Vec<&str> = locations
         .iter()
         .take(MAX_NAMED)
@@ -123,13 +135,17 @@ fn name_list(case: &Case, locations: &[LocationIx]) -> String {
     }
 }
 
-/// The locations that a fault strikes, as one namespace sees it: a fault of several whole stores
+/// The locations that a fault strikes, as one namespace sees it: a fault of several stores
 /// strikes only the replicas of this one.
 pub fn fault_locations(case: &Case, fault: &Fault, namespace: &Namespace) -> Vec<LocationIx> {
-    match fault.effect {
-        FaultEffect::Store(_)
-        | FaultEffect::StoreErrors { .. }
-        | FaultEffect::ChangeStreams { .. } => namespace.placement.at.clone(),
+    match &fault.effect {
+        FaultEffect::Replicas { at, .. } => {
+            let replicas = namespace.placement.at.iter().copied();
+            replicas.filter(|replica| at.contains(replica)).collect()
+        }
+        FaultEffect::StoreErrors { .. } | FaultEffect::ChangeStreams { .. } => {
+            namespace.placement.at.clone()
+        }
         _ => case.fault_places(fault),
     }
 }

@@ -156,7 +156,9 @@ impl CaseSummary {
             .filter(|row| row.matches(selection, phase))
             .collect();
 
-        if rows.iter().any(|row| row.namespace().is_none()) {
+        // Shared servers at a location are no total of the namespaces' own.
+        let is_total = |row: &&Row| row.namespace().is_none() && row.location().is_none();
+        if rows.iter().any(is_total) {
             rows.retain(|row| row.namespace().is_none());
         }
         rows

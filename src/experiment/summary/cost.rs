@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use edgelag_base::geography::great_circle_km;
+use edgelag_base::{LocationIx, StationIx, geography::great_circle_km};
 use edgelag_model::case::{Case, Measure, Namespace};
 use edgelag_model::price::{CostItem, MONTH, Price};
 use edgelag_model::topology::Location;
@@ -129,27 +129,54 @@ fn bill(case: &Case, index: usize, tally: &NamespaceTally, seconds: f64) -> Bill
 }
 
 /// The servers at the replicas of the namespace at this position, each weighted by the factor of
-/// its region. Namespaces share the servers of a location if these have the same price for them;
-/// only the first one pays.
+/// its region. Of namespaces that share servers and have the same price for them, only the first
+/// one pays.
 fn billed_servers(case: &Case, index: usize, price: &Price) -> f64 {
     let mut paid = BTreeSet::new();
     for earlier in &case.namespaces[..index] {
-        let Some(earlier_price) = &earlier.price else {
-            continue;
-        };
-        for replica in earlier.placement.replicas() {
-            let dollars = earlier_price.of_server_at(replica);
-            paid.insert((earlier.placement.at[replica], dollars.to_bits()));
+        if let Some(earlier_price) = &earlier.price {
+            unpaid_servers(case, earlier, earlier_price, &mut paid);
         }
     }
+    unpaid_servers(case, &case.namespaces[index], price, &mut paid)
+}
 
-    let placement = &case.namespaces[index].placement;
+/// Servers that are billed together: a station, or the one server of replicas without any.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct BilledPool {
+    at: LocationIx,
+    station: Option<StationIx>,
+    /// The bits of the price of one server.
+    price: u64,
+}
+
+/// The weighted servers of a namespace that are not `paid` yet. Adds them to that set.
+fn unpaid_servers(
+    case: &Case,
+    namespace: &Namespace,
+    price: &Price,
+    paid: &mut BTreeSet<BilledPool>,
+) -> f64 {
     let mut servers = 0.0;
-    for replica in placement.replicas() {
-        let at = placement.at[replica];
-        if paid.insert((at, price.of_server_at(replica).to_bits())) {
-            let count = case.servers_of_replicas(at).unwrap_or(1);
-            servers += f64::from(count) * price.factor_of(replica);
+    for replica in namespace.placement.replicas() {
+        let at = namespace.placement.at[replica];
+        let mut pay = |station, count: u32| {
+            let pool = BilledPool {
+                at,
+                station,
+                price: price.of_server_at(replica).to_bits(),
+            };
+            if paid.insert(pool) {
+                servers += f64::from(count) * price.factor_of(replica);
+            }
+        };
+
+        let stations = case.servers_of_replica(namespace, at);
+        if stations.is_empty() {
+            pay(None, 1);
+        }
+        for (station, count) in stations {
+            pay(Some(station), count);
         }
     }
     servers
@@ -229,8 +256,8 @@ fn billed_quantity(
 /// To how many regions a written value is sent, besides the first one that stores it.
 fn other_regions(case: &Case, namespace: &Namespace) -> u128 {
     let mut regions: Vec<&Location> = Vec::new();
-    for &at in &namespace.placement.at {
-        let location = &case.locations[at];
+    for replica in namespace.placement.replicas() {
+        let location = &case.locations[namespace.placement.location_of(replica)];
         if !regions.iter().any(|known| is_same_region(known, location)) {
             regions.push(location);
         }

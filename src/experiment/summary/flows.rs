@@ -45,7 +45,7 @@ struct FlowTrials<'a> {
 
 impl<'a> FlowTrials<'a> {
     fn all(outcome: &'a CaseTrials<'a>) -> impl Iterator<Item = FlowTrials<'a>> {
-        let flows = outcome.case.reported_flows();
+        let flows = outcome.case.indexed_flows();
         flows.map(move |(index, flow)| {
             let tallies = per_trial(&outcome.trials, |trial| &trial.flows[index]);
             FlowTrials::new(outcome, flow, tallies)

@@ -1,8 +1,8 @@
-//! The servers and the outgoing link of a location, which all namespaces share.
+//! The servers of each station, and the outgoing link of each location.
 
 use edgelag_model::case::{Measure, MetricName, OpLabel, Stat};
-use edgelag_model::site::StationSpec;
-use edgelag_sim::counters::{SiteTally, TimedSlice};
+use edgelag_model::station::StationSpec;
+use edgelag_sim::counters::{StationTally, TimedSlice};
 use edgelag_stats::{Estimate, ratio};
 
 use super::row::Row;
@@ -12,52 +12,56 @@ use crate::curves::{TimelineMetric, TimelinePoint};
 use crate::scope::Scope;
 use crate::trials::{CaseTrials, EffectiveSample, per_trial};
 
-/// The load of the servers of one location over simulated time.
+/// The load of the servers of one station over simulated time.
 #[derive(Clone, Debug)]
 pub struct ServerTimeline {
-    /// All namespaces at the location.
+    /// The station; see [`Scope::from_station`].
     pub scope: Scope,
     /// The utilisation and the mean length of the queue in each interval.
     pub points: Vec<TimelinePoint>,
 }
 
-/// The estimates of all locations with servers or a limited link.
+/// The estimates of all stations with limited servers, and of all links.
 pub(super) fn rows(outcome: &CaseTrials) -> Vec<Row> {
     let case = outcome.case;
 
     let mut rows = Vec::new();
-    for (location, site) in case.sites.iter().enumerate() {
-        let Some(site) = site else { continue };
-        let tallies = outcome.site_tallies(location);
-        let scope = Scope::ALL.at(&case.locations[location].name);
-        let mut table = ScopeTable::new(case, scope, EffectiveSample::of_site(case, &tallies));
+    for (index, servers) in case.limited_stations() {
+        let station = &case.stations[index];
+        let tallies = outcome.station_tallies(index);
+        let sample = EffectiveSample::from_station(case, &tallies);
+        let mut table = ScopeTable::new(case, Scope::from_station(case, station), sample);
 
-        if let Some(station) = &site.station {
-            let servers = utilisation::server_trials(outcome, location);
-            utilisation::add_mean_and_peak(&mut table, &servers);
-            add_queue(&mut table, station, &tallies);
-        }
-        let egress = per_trial(&tallies, |tally| tally.egress);
+        let servers = utilisation::server_trials(outcome, index, servers);
+        utilisation::add_mean_and_peak(&mut table, &servers);
+        add_queue(&mut table, station, &tallies);
+        rows.extend(table.into_rows());
+    }
+
+    for at in case.locations_with_egress() {
+        let scope = Scope::ALL.at(&case.locations[at].name);
+        let mut table = ScopeTable::new(case, scope, EffectiveSample::for_link(outcome));
+
+        let egress = per_trial(&outcome.trials, |trial| trial.egress[at]);
         table.add_per_second(Measure::of_all_ops(MetricName::Egress, Stat::Rate), &egress);
-
         rows.extend(table.into_rows());
     }
     rows
 }
 
-/// The utilisation of all locations with servers in each phase.
+/// The utilisation of all stations with limited servers in each phase.
 pub(super) fn phase_rows(outcome: &CaseTrials) -> Vec<Row> {
     let case = outcome.case;
     let phases = incidents::phases(case);
     let sample = EffectiveSample::of_trials(outcome.trials.len());
 
     let mut rows = Vec::new();
-    for location in 0..case.sites.len() {
-        let servers = utilisation::server_trials(outcome, location);
-        let site = Scope::ALL.at(&case.locations[location].name);
+    for (index, servers) in case.limited_stations() {
+        let servers = utilisation::server_trials(outcome, index, servers);
+        let station = Scope::from_station(case, &case.stations[index]);
 
         for counted in &phases {
-            let scope = site.clone().in_phase(counted.phase.clone());
+            let scope = station.clone().in_phase(counted.phase.clone());
             let mut table = ScopeTable::new(case, scope, sample);
             utilisation::add_phase(&mut table, &servers, counted);
             rows.extend(table.into_rows());
@@ -66,7 +70,7 @@ pub(super) fn phase_rows(outcome: &CaseTrials) -> Vec<Row> {
     rows
 }
 
-fn add_queue(table: &mut ScopeTable, station: &StationSpec, tallies: &[&SiteTally]) {
+fn add_queue(table: &mut ScopeTable, station: &StationSpec, tallies: &[&StationTally]) {
     let waits = per_trial(tallies, |tally| &tally.waits);
     durations::add_mean(table, OpLabel::All, MetricName::QueueWait, &waits);
     durations::add_percentiles(table, OpLabel::All, MetricName::QueueWait, &waits);
@@ -100,30 +104,26 @@ fn add_queue(table: &mut ScopeTable, station: &StationSpec, tallies: &[&SiteTall
     }
 }
 
-/// The timelines of all locations with servers.
+/// The timelines of all stations with limited servers.
 pub(super) fn server_timelines(outcome: &CaseTrials) -> Vec<ServerTimeline> {
     let case = outcome.case;
 
     let mut timelines = Vec::new();
-    for (location, site) in case.sites.iter().enumerate() {
-        if let Some(site) = site
-            && let Some(station) = &site.station
-        {
-            timelines.push(ServerTimeline {
-                scope: Scope::ALL.at(&case.locations[location].name),
-                points: timeline_points(station, &outcome.site_tallies(location)),
-            });
-        }
+    for (index, servers) in case.limited_stations() {
+        timelines.push(ServerTimeline {
+            scope: Scope::from_station(case, &case.stations[index]),
+            points: timeline_points(servers, &outcome.station_tallies(index)),
+        });
     }
     timelines
 }
 
-fn timeline_points(station: &StationSpec, tallies: &[&SiteTally]) -> Vec<TimelinePoint> {
+fn timeline_points(servers: u32, tallies: &[&StationTally]) -> Vec<TimelinePoint> {
     let timelines: Vec<Vec<_>> = per_trial(tallies, |tally| tally.timeline().collect());
     let Some(first) = timelines.first() else {
         return Vec::new();
     };
-    let servers = f64::from(station.servers);
+    let servers = f64::from(servers);
 
     let mut points = Vec::new();
     for (index, &TimedSlice { from, to, .. }) in first.iter().enumerate() {

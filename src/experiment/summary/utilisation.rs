@@ -1,4 +1,4 @@
-//! How busy the servers of a location are: on average, in each phase, and at their peak.
+//! How busy the servers of a station are: on average, in each phase, and at their peak.
 //!
 //! The peak is the utilisation in the busiest period. The plain maximum over the slices of the
 //! timeline would be too high, because it picks the slice with the most luck, and the more so the
@@ -12,9 +12,9 @@
 
 use std::ops::Range;
 
-use edgelag_base::LocationIx;
+use edgelag_base::StationIx;
 use edgelag_model::case::{Case, Measure, SLICES, Stage};
-use edgelag_sim::counters::SiteTally;
+use edgelag_sim::counters::StationTally;
 use edgelag_stats::{SampledEstimate, sampled_ratio};
 
 use super::incidents::CountedPhase;
@@ -32,20 +32,21 @@ const STANDARD_ERRORS: f64 = 5.0;
 /// of many periods. The margin only keeps out incidents that last for a few requests.
 const STANDARD_ERRORS_OF_INCIDENTS: f64 = 2.0;
 
-/// The servers of a location in one trial.
+/// The servers of a station in one trial.
 pub(super) struct ServerTrial<'a> {
-    tally: &'a SiteTally,
+    tally: &'a StationTally,
     /// Their number.
     servers: f64,
 }
 
-/// The servers of the location at this position in each trial; none if it has no servers.
-pub(super) fn server_trials<'a>(outcome: &'a CaseTrials, location: usize) -> Vec<ServerTrial<'a>> {
-    let Some(station) = outcome.case.station(LocationIx::from_position(location)) else {
-        return Vec::new();
-    };
-    let servers = f64::from(station.servers);
-    per_trial(&outcome.site_tallies(location), |&tally| ServerTrial {
+/// The servers of a station in each trial.
+pub(super) fn server_trials<'a>(
+    outcome: &'a CaseTrials,
+    station: StationIx,
+    servers: u32,
+) -> Vec<ServerTrial<'a>> {
+    let servers = f64::from(servers);
+    per_trial(&outcome.station_tallies(station), |&tally| ServerTrial {
         tally,
         servers,
     })

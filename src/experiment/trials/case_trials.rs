@@ -1,8 +1,9 @@
 //! The finished trials of a case, from which all estimates are made.
 
+use edgelag_base::StationIx;
 use edgelag_model::case::Case;
 use edgelag_sim::Execution;
-use edgelag_sim::counters::{LocationTally, NamespaceTally, Observations, SiteTally};
+use edgelag_sim::counters::{LocationTally, NamespaceTally, Observations, StationTally};
 use edgelag_stats::InterimAnalyses;
 
 use super::plan::Plan;
@@ -78,12 +79,9 @@ impl<'a> CaseTrials<'a> {
             .collect()
     }
 
-    /// What each trial counted at the servers and the link of a location; empty if it has neither.
-    pub(crate) fn site_tallies(&self, location: usize) -> Vec<&SiteTally> {
-        self.trials
-            .iter()
-            .filter_map(|trial| trial.sites.get(location)?.as_deref())
-            .collect()
+    /// What each trial counted at a station.
+    pub(crate) fn station_tallies(&self, station: StationIx) -> Vec<&StationTally> {
+        per_trial(&self.trials, |trial| &trial.stations[station])
     }
 }
 

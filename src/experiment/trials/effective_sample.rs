@@ -7,7 +7,7 @@ use edgelag_base::dist::{Dist, LagCycles};
 use edgelag_base::{NamespaceIx, Span, Time};
 use edgelag_model::case::{Case, Flow, Independent, MetricName, OpLabel, Stage, TypicalWeights};
 use edgelag_model::faults::{FaultEffect, LinkImpairment, Schedule};
-use edgelag_sim::counters::{LocationTally, SiteTally, WeightSums};
+use edgelag_sim::counters::{LocationTally, StationTally, WeightSums};
 use edgelag_stats::{Estimate, SampledEstimate, sampled_ratio, sampled_share};
 
 use super::case_trials::{CaseTrials, per_trial};
@@ -117,12 +117,20 @@ impl EffectiveSample {
         }
     }
 
-    /// For the servers of one location.
-    pub(crate) fn of_site(case: &Case, tallies: &[&SiteTally]) -> EffectiveSample {
+    /// For the servers of one station.
+    pub(crate) fn from_station(case: &Case, tallies: &[&StationTally]) -> EffectiveSample {
         EffectiveSample {
             weights: case.greatest_typical_weights(),
             idle_share: idle_share(tallies).unwrap_or(1.0),
             ..EffectiveSample::of_trials(tallies.len())
+        }
+    }
+
+    /// For the link of one location.
+    pub(crate) fn for_link(outcome: &CaseTrials) -> EffectiveSample {
+        EffectiveSample {
+            weights: outcome.case.greatest_typical_weights(),
+            ..EffectiveSample::of_trials(outcome.trials.len())
         }
     }
 
@@ -280,13 +288,15 @@ fn count_fetches(tallies: &[&LocationTally]) -> f64 {
 }
 
 fn lowest_idle_share(outcome: &CaseTrials) -> f64 {
-    (0..outcome.case.sites.len())
-        .filter_map(|location| idle_share(&outcome.site_tallies(location)))
+    outcome
+        .case
+        .limited_stations()
+        .filter_map(|(station, _)| idle_share(&outcome.station_tallies(station)))
         .fold(1.0, f64::min)
 }
 
 /// The share of requests that find a free server; `None` without requests.
-fn idle_share(tallies: &[&SiteTally]) -> Option<f64> {
+fn idle_share(tallies: &[&StationTally]) -> Option<f64> {
     let mut served_at_once = 0;
     let mut requests = 0;
     for tally in tallies {
@@ -320,6 +330,7 @@ fn burst_windows(case: &Case, index: NamespaceIx) -> f64 {
             }
         );
         match fault.schedule {
+            Schedule::Always if is_lossy => burst += measured,
             Schedule::At { from, until } if is_lossy => burst += until.since(from),
             Schedule::Drawn { .. } if namespace.policy.wipes_backups() => return 1.0,
             _ => {}

@@ -25,7 +25,7 @@ fn count_changes(case: &Case, trial: &Observations, [first, second]: [ItemKey; 2
     }
 
     let mut changes = 0;
-    for (index, flow) in case.reported_flows() {
+    for (index, flow) in case.indexed_flows() {
         if let (Some(a), Some(b)) = (flow.step_that_writes(first), flow.step_that_writes(second)) {
             changes += flows_beyond(&trial.flows[index], a.max(b));
         }

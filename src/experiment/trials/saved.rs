@@ -10,7 +10,7 @@ use sha2::{Digest, Sha256};
 
 use edgelag_model::case::Case;
 use edgelag_scenario::ContentHash;
-use edgelag_sim::counters::{FlowTally, NamespaceTally, Observations, SiteTally};
+use edgelag_sim::counters::{FlowTally, NamespaceTally, Observations, StationTally};
 
 /// Identifies a case by a hash of the scenario, the case number and the program version. Cases with
 /// equal ids give equal trials.
@@ -83,18 +83,18 @@ fn empty_trial(case: &Case) -> Observations {
         namespaces.push(tally);
     }
 
-    let mut sites = Vec::new();
-    for site in &case.sites {
-        let tally = site
-            .as_ref()
-            .map(|_| SiteTally::new(case.warmup, case.horizon, phase_times.clone()));
-        sites.push(tally.map(Box::new));
-    }
+    let station = StationTally::new(case.warmup, case.horizon, phase_times);
+    let links = if case.has_stations_or_links() {
+        case.locations.len()
+    } else {
+        0
+    };
 
     Observations {
         namespaces,
         flows: FlowTally::per_flow(case),
-        sites,
+        stations: vec![station; case.stations.len()],
+        egress: vec![0; links],
         fingerprint: 0,
         events: 0,
         faults: Vec::new(),

@@ -180,7 +180,7 @@ fn steps_between_writes<'a>(
     index: usize,
 ) -> impl Iterator<Item = &'a [FlowStep]> {
     let keys = case.compared_keys(flow, index);
-    case.reported_flows().filter_map(move |(_, writer)| {
+    case.indexed_flows().filter_map(move |(_, writer)| {
         let [earlier, later] = keys?;
         let between = writer.step_that_writes(later)? + 1..=writer.step_that_writes(earlier)?;
         Some(writer.steps.get(between).unwrap_or_default())

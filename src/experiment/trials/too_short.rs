@@ -4,7 +4,6 @@
 use edgelag_base::{LocationIx, Probability, Span};
 use edgelag_model::cache::{Tier, TierSpec};
 use edgelag_model::case::{Case, Namespace};
-use edgelag_model::faults::Schedule;
 
 /// A time is clearly longer than another if it exceeds it by this factor.
 const CLEARLY_LONGER: f64 = 1.2;
@@ -21,12 +20,12 @@ pub(super) fn is_clearly_longer(nanos: u64, other: u64) -> bool {
 /// `longest`. The trials cannot tell whether it would.
 pub(crate) fn has_unfinished_fault(case: &Case, longest: Span) -> bool {
     case.faults.iter().any(|fault| {
-        let Schedule::At { from, until } = fault.schedule else {
+        let Some(period) = fault.schedule.fixed_period() else {
             return false;
         };
 
-        let simulated = case.horizon.since(from);
-        (from..until).contains(&case.horizon)
+        let simulated = case.horizon.since(period.start);
+        period.contains(&case.horizon)
             && !is_clearly_longer(simulated.as_nanos(), longest.as_nanos())
     })
 }
@@ -63,8 +62,8 @@ impl TtlStaleness {
                 continue;
             };
             let stores_nothing = tier == Tier::Edge
-                && case
-                    .limited_edge(reader)
+                && namespace
+                    .limited_caches(tier, reader)
                     .is_some_and(|caches| caches.entries == 0.0);
             if stores_nothing || is_always_written_through(case, namespace, rules, reader) {
                 continue;

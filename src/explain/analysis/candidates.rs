@@ -9,8 +9,8 @@ use edgelag_model::cache::{PurgeSpec, Tier, TierSpec};
 use edgelag_model::case::{Adjustable, Namespace};
 use edgelag_model::faults::FaultEffect;
 use edgelag_model::replication::{
-    Ack, Acknowledge, BackupMode, Bounds, ConsensusRead, FanOut, PrimaryBackupSpec, QuorumSpec,
-    ReadFrom, ReplicaLagSpec, ReplicaLags, ReplicationSpec,
+    Ack, Acknowledge, BackupMode, Bounds, ConsensusRead, FanOut, PolicyKind, PrimaryBackupSpec,
+    QuorumSizes, ReadFrom, ReplicaLagSpec, ReplicaLags, ReplicationSpec,
 };
 use edgelag_scenario::{SingleCase, quoted};
 use edgelag_sim::History;
@@ -254,16 +254,12 @@ impl<'a> CandidateList<'a> {
         }
 
         // A fault of clocks is an error if no clock orders writes.
-        let of_clocks: Vec<&str> = self
-            .context
-            .case
-            .faults
-            .iter()
-            .filter(|fault| matches!(fault.effect, FaultEffect::Clock { .. }))
-            .map(|fault| fault.name.as_str())
-            .collect();
         let mut settings = vec![format!("{}.conflicts=arrival", self.path)];
-        settings.extend(self.scenario.assignment_to_remove_all("fault", &of_clocks));
+        for fault in &self.context.case.faults {
+            if matches!(fault.effect, FaultEffect::Clock { .. }) {
+                settings.extend(self.scenario.assignment_to_remove("fault", &fault.name));
+            }
+        }
         self.add_with_full_keys(Remedy::ArrivalOrder, settings);
     }
 
@@ -296,22 +292,24 @@ impl<'a> CandidateList<'a> {
         for clients in self.context.case.clients(self.namespace_index) {
             let key = format!("client.{}.primary_after_write", quoted(&clients.name));
             let is_shorter = self.scenario.read(&key).unwrap_or(Span::ZERO) < time;
-            if clients.sessions.is_some() && is_shorter {
-                settings.push(format!("{key}={}", toml_duration(time)));
+            let reads_own_write = clients.step.is_some_and(|step| {
+                self.context.case.flows[step.flow].requires_own_write(step.index)
+            });
+            let setting = format!("{key}={}", toml_duration(time));
+            if reads_own_write && is_shorter && !settings.contains(&setting) {
+                settings.push(setting);
             }
         }
         self.add_with_full_keys(Remedy::PrimaryAfterWrite(time), settings);
     }
 
     fn add_token(&mut self, remedy: Remedy, when_behind: &str) {
-        let mut tokens = Vec::new();
-        for clients in self.context.case.clients(self.namespace_index) {
-            let path = format!("client.{}", quoted(&clients.name));
-            if clients.sessions.is_some() && clients.token.is_none() {
-                tokens.push(format!("{path}.token.when_behind={when_behind}"));
-            }
+        let mut clients = self.context.case.clients(self.namespace_index);
+        let could_carry =
+            clients.any(|clients| clients.sessions.is_some() || clients.step.is_some());
+        if could_carry && self.toml_at("token").is_none() {
+            self.add(remedy, &format!("token.when_behind={when_behind}"));
         }
-        self.add_with_full_keys(remedy, tokens);
     }
 
     fn add_without_hedges(&mut self) {
@@ -647,7 +645,7 @@ impl CandidateList<'_> {
         };
 
         match &policy {
-            ReplicationSpec::Quorum(quorum) => self.add_quorum_sizes(quorum),
+            ReplicationSpec::Quorum(_) => self.add_quorum_sizes(),
             ReplicationSpec::PrimaryBackup(policy) => self.add_primary_backup(policy),
             ReplicationSpec::MultiPrimary(policy) => {
                 self.add_fan_out("multi-primary", policy.fan_out);
@@ -681,15 +679,17 @@ impl CandidateList<'_> {
     }
 
     /// For R and for W: the smallest value with which quorums overlap, and the next larger value.
-    fn add_quorum_sizes(&mut self, quorum: &QuorumSpec) {
-        let replicas = self.namespace.placement.count();
-        let copies = quorum.n.map_or(replicas, |copies| copies.min(replicas));
+    fn add_quorum_sizes(&mut self) {
+        let PolicyKind::Quorum(quorum) = self.namespace.policy.kind() else {
+            return;
+        };
+        let QuorumSizes { n, r, w } = quorum.sizes_in_scope();
 
-        for size in larger_quorums(quorum.r, quorum.w, copies) {
+        for size in larger_quorums(r, w, n) {
             let setting = format!("replication.quorum.r={size}");
             self.add(Remedy::ReadQuorum(size), &setting);
         }
-        for size in larger_quorums(quorum.w, quorum.r, copies) {
+        for size in larger_quorums(w, r, n) {
             let setting = format!("replication.quorum.w={size}");
             self.add(Remedy::WriteQuorum(size), &setting);
         }

@@ -239,7 +239,7 @@ impl BeforeAndAfter<'_> {
 
         let case = self.before.case();
         let mut rises = Vec::new();
-        for (_, flow) in case.reported_flows().filter(|(_, flow)| flow.name != *own) {
+        for (_, flow) in case.indexed_flows().filter(|(_, flow)| flow.name != *own) {
             let other = Target::BrokenFlows(flow.name.clone());
             if let Ok(before) = value_for(&other, self.before, Figure::Broken)
                 && let Ok(after) = value_for(&other, self.after, Figure::Broken)

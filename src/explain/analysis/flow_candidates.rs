@@ -558,7 +558,7 @@ impl<'a> Draft<'a> {
         self.case.clients(namespace).all(|clients| {
             clients.step.is_some_and(|step| {
                 let flow = &self.case.flows[step.flow];
-                flow.is_reported() && flow.steps[step.index].key_name.is_none()
+                flow.steps[step.index].key_name.is_none()
             })
         })
     }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use edgelag_base::{LocationIx, ReplicaIx, Time};
 use edgelag_model::case::Namespace;
-use edgelag_model::replication::{Ack, Message, ReplicationSpec, Scope};
+use edgelag_model::replication::{Ack, Message, PolicyKind, ReplicationSpec};
 use edgelag_scenario::{SingleCase, quoted};
 use edgelag_sim::{Payload, Record, RequestTrace, Step, StepKind};
 
@@ -38,15 +38,17 @@ pub(super) struct RequiredReplies {
 
 impl RequiredReplies {
     pub(super) fn of(namespace: &Namespace, single_case: &SingleCase) -> RequiredReplies {
-        let path = format!("namespace.{}.replication", quoted(&namespace.name));
+        if let PolicyKind::Quorum(quorum) = namespace.policy.kind()
+            && let Some(sizes) = quorum.sizes()
+        {
+            return RequiredReplies {
+                answers: Some(sizes.r),
+                acknowledgements: Some(sizes.w),
+            };
+        }
 
+        let path = format!("namespace.{}.replication", quoted(&namespace.name));
         match single_case.read(&path) {
-            Some(ReplicationSpec::Quorum(quorum)) if quorum.scope == Scope::All => {
-                RequiredReplies {
-                    answers: Some(quorum.r),
-                    acknowledgements: Some(quorum.w),
-                }
-            }
             Some(ReplicationSpec::Stores(stores)) => RequiredReplies {
                 answers: None,
                 acknowledgements: match stores.ack {

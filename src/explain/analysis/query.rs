@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use edgelag_base::{FlowIx, KeyId, LocationIx, NamespaceIx, Span, Time};
 use edgelag_model::case::{Case, Trace};
-use edgelag_model::topology::locations_named;
+use edgelag_model::topology;
 use edgelag_scenario::Scenario;
 use edgelag_scenario::text::{escape, parse_quantity};
 
@@ -84,7 +84,7 @@ impl WhyQuery {
             return Ok(None);
         };
         let (flows, names): (Vec<FlowIx>, Vec<&str>) = case
-            .reported_flows()
+            .indexed_flows()
             .map(|(index, flow)| (index, &*flow.name))
             .unzip();
         Ok(Some(flows[find_name(NameKind::Client, name, &names)?]))
@@ -126,14 +126,12 @@ fn find_name(kind: NameKind, name: &str, known: &[&str]) -> Result<usize, WhyErr
 
 /// The location with this name, or that of a city, a metropolitan area or another airport.
 fn find_location(name: &str, case: &Case) -> Result<LocationIx, WhyError> {
-    let codes: Vec<&str> = case.locations.iter().map(|one| &*one.name).collect();
-
-    let mut code = name;
-    if !codes.contains(&name) {
-        let mut aliases = locations_named(name).into_iter().map(|one| one.name);
-        code = aliases.find(|alias| codes.contains(alias)).unwrap_or(name);
+    if let Some(location) = topology::find_location(&case.locations, name) {
+        return Ok(location);
     }
-    find_name(NameKind::Location, code, &codes).map(LocationIx::from_position)
+
+    let codes: Vec<&str> = case.locations.iter().map(|one| &*one.name).collect();
+    find_name(NameKind::Location, name, &codes).map(LocationIx::from_position)
 }
 
 /// Selects the key with this name and, if only one namespace has it, that namespace. Traces name

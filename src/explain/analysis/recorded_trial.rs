@@ -82,7 +82,7 @@ impl<'a> RecordedTrial<'a> {
                 Finding::Stale(_) => first_stale = first_stale.or(Some(recorded.position)),
                 _ => {}
             }
-            let has_flows = scenario.cases[position].reported_flows().next().is_some();
+            let has_flows = !scenario.cases[position].flows.is_empty();
             if first_stale.is_none() || has_flows && query.asks_for_flows() {
                 // Two histories may not fit into the memory.
                 drop(recorded);

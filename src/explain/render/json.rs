@@ -32,7 +32,7 @@ pub(super) fn json(why: &Why) -> String {
         "advice": why.advice(),
         "reads": why.reads.iter().map(|read| read_entry(case, read)).collect::<Vec<_>>(),
     });
-    if case.reported_flows().next().is_some() {
+    if !case.flows.is_empty() {
         all["flows"] = why.flows.iter().map(|flow| flow_entry(why, flow)).collect();
     }
     serde_json::to_string_pretty(&all).expect("facts are valid JSON") + "\n"

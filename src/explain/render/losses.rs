@@ -153,7 +153,10 @@ pub(super) fn setback_sentences(context: &ReadContext) -> Vec<String> {
             setbacks.push((holder, setback));
         }
     }
-    let is_overwrite = |(_, setback): &(_, Setback)| setback.to.loss.is_none();
+    // A replica also goes back to an earlier write that has the later time stamp.
+    let is_overwrite = |(_, setback): &(_, Setback)| {
+        setback.to.loss.is_none() && setback.to.version.number() <= setback.from.number()
+    };
     if facts.cause == Cause::Overwritten && !setbacks.iter().any(is_overwrite) {
         return Vec::from_iter(overwritten_change(context));
     }

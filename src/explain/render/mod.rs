@@ -156,7 +156,7 @@ impl Why<'_> {
         let context = ReadContext::of(self.trial_context.case, &read.facts);
         let subtitle = format!(
             "The read in {} at {}, key {}{}, to scale",
-            city(context.client_location()),
+            city(&context.case.locations[read.facts.read.location]),
             format_time(read.facts.read.begun),
             context.key_name(),
             context.of_namespace()

@@ -93,7 +93,7 @@ pub(super) fn fault_sentence(case: &Case, namespace: &Namespace, active: &Active
 /// Says that no flow broke, if the query asked for one; otherwise empty.
 pub(crate) fn without_broken_flows(query: &WhyQuery, trial: &RecordedTrial) -> String {
     let case = trial.case;
-    let has_flows = !trial.flows.is_empty() && case.reported_flows().next().is_some();
+    let has_flows = !trial.flows.is_empty() && !case.flows.is_empty();
     if !has_flows || matches!(trial.finding, Finding::Broken(_)) {
         return String::new();
     }

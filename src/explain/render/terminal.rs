@@ -38,7 +38,7 @@ impl Why<'_> {
     /// A paragraph with the options that explain the other causes and clients; empty without any.
     fn other_broken_flows(&self, trial: &RecordedTrial) -> String {
         let mut text = String::new();
-        for (index, flow) in trial.case.reported_flows() {
+        for (index, flow) in trial.case.indexed_flows() {
             let explained = self
                 .flows
                 .iter()

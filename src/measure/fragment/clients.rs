@@ -118,16 +118,12 @@ impl<'s> Populations<'s> {
 
     fn write_rest(&self, writer: &mut Writer) {
         writer.begin_table("client", "users");
-        self.write_arrivals("edges", &self.rest, writer);
-        writer.line(
-            "weights = \"population\"    # the rate is the total of all edges, because the places \
-             are not known",
-        );
+        self.write_arrivals("world", &self.rest, writer);
         write_mix(&self.rest, writer);
 
         if self.places_of_rest > 0 {
             writer.warn(format!(
-                "{}: the requests of {} without a location ({} %) are spread over all edges; name \
+                "{}: the requests of {} without a location ({} %) are spread over the world; name \
                  locations with --place",
                 self.source.name(),
                 pluralize(self.places_of_rest, "sender"),

@@ -9,8 +9,8 @@ use crate::file::Source;
 use crate::measured::{Operation, TimeKind, Times};
 use crate::places::location;
 
-const READ: &str = "service.replica_read";
-const WRITE: &str = "service.replica_write";
+const READ: &str = "service.read";
+const WRITE: &str = "service.write";
 
 /// Times that could be those of a site.
 #[derive(Clone, Copy)]

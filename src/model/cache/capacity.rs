@@ -1,12 +1,53 @@
 //! The capacity of one cache, which all its namespaces share. It decides which objects are
 //! evicted to make room.
 
-use edgelag_base::Bytes;
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use edgelag_base::{Bytes, Problem};
 
 use super::eviction::{Arena, EvictionPolicy, EvictionSpec, Object};
 
+/// Capacity of a cache. Set either `bytes` or `entries`.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct CapacitySpec {
+    /// Maximum total size of the cached values, such as `"1GiB"`. Value sizes follow `keys.size`; a
+    /// cached "not found" counts as much as the value would.
+    bytes: Option<Bytes>,
+    /// Maximum number of entries. With 0, the cache stores nothing; concurrent misses can still
+    /// share a fetch.
+    entries: Option<u64>,
+    /// Eviction policy of a full cache; least recently used by default.
+    eviction: Option<EvictionSpec>,
+}
+
+impl TryFrom<CapacitySpec> for Capacity {
+    type Error = Problem;
+
+    fn try_from(spec: CapacitySpec) -> Result<Capacity, Problem> {
+        let limit = match (spec.bytes, spec.entries) {
+            (Some(bytes), None) => Limit::Bytes(bytes.as_u64()),
+            (None, Some(entries)) => Limit::Entries(entries),
+            (None, None) => {
+                let help = "set `bytes` or `entries`: capacity.bytes = \"1GiB\"";
+                return Err(Problem::new("`capacity` sets no limit").help(help));
+            }
+            (Some(_), Some(_)) => {
+                let message = "`bytes` and `entries` cannot be combined";
+                return Err(Problem::new(message).help("remove one of them"));
+            }
+        };
+
+        let eviction = spec.eviction.unwrap_or(EvictionSpec::Lru);
+        Ok(Capacity { limit, eviction })
+    }
+}
+
 /// Capacity settings of a cache.
-#[derive(Clone, Copy, PartialEq, Debug)]
+#[derive(Clone, Copy, PartialEq, Debug, Deserialize, JsonSchema)]
+#[serde(try_from = "CapacitySpec")]
+#[schemars(with = "CapacitySpec")]
 pub struct Capacity {
     /// How much the cache can hold.
     pub limit: Limit,

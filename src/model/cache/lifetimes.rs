@@ -63,9 +63,13 @@ impl TierSpec {
             refresh_every,
             stale_while_revalidate,
             stale_if_error,
-            entries,
+            ref capacity,
             ref purge,
             refresh_with_edge,
+            // These decide how long a request takes.
+            service: _,
+            servers: _,
+            queue: _,
             // These decide which caches get an entry, not how long it lives.
             sub_caches: _,
             write_through: _,
@@ -97,7 +101,7 @@ impl TierSpec {
         };
 
         let may_end_early =
-            purge.is_some() || entries.is_some() || ttl.is_random() || counts_from_origin;
+            purge.is_some() || capacity.is_some() || ttl.is_random() || counts_from_origin;
         let until_refresh = mean_fresh.min(max_not_found) - refresh_ahead;
         let min_fetch_gap = if may_end_early || !negative || !coalesce {
             None

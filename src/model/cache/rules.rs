@@ -68,7 +68,10 @@ impl Rules {
             // These say where the caches are and how large, not what they do.
             at: _,
             sub_caches: _,
-            entries: _,
+            capacity: _,
+            service: _,
+            servers: _,
+            queue: _,
         } = *spec;
 
         Rules {

@@ -6,7 +6,9 @@ use serde::Deserialize;
 use edgelag_base::dist::Dist;
 use edgelag_base::{KeyId, Probability, Span, Spanned, defaults};
 
+use super::capacity::Capacity;
 use super::ttl::{Ttl, TtlCap};
+use crate::station::{CacheService, ServiceSpec};
 
 /// The rules of one tier of caches. It needs at least one of `ttl`, `sliding_ttl` and
 /// `refresh_every`.
@@ -65,9 +67,18 @@ pub struct TierSpec {
     /// random one. For local caches, this is the number of processes.
     #[serde(default = "defaults::number::<u16, 1>")]
     pub sub_caches: u16,
-    /// Local caches only: maximum number of entries in each process, 1 or more; a full cache evicts
-    /// the least recently used one. Unlimited by default. `site.NAME.cache` limits the other tiers.
-    pub entries: Option<u32>,
+    /// Capacity at each location, divided equally among its sub-caches; for local caches, the
+    /// capacity of each process. Unlimited by default.
+    pub capacity: Option<Spanned<Capacity>>,
+    /// Edge and upper caches only: service time of hits and fills, such as `"0.5ms"`, or a table
+    /// with a time for each. None by default.
+    pub service: Option<Spanned<ServiceSpec<CacheService>>>,
+    /// Edge and upper caches only: number of requests that each location serves at the same time,
+    /// 1 to 1,000,000. Requires `service`. Unlimited by default, so that nothing queues.
+    pub servers: Option<Spanned<u32>>,
+    /// Edge and upper caches only: maximum number of requests that wait for a server at each
+    /// location. Further requests are rejected. Requires `servers`. Unlimited by default.
+    pub queue: Option<Spanned<u32>>,
     /// Local and edge caches only: probability that a write stores its value in the cache that it
     /// passes; default 0.
     #[serde(default)]

@@ -34,7 +34,7 @@ edgelag_base::named! {
         MessageOrder = "replication",
         GroupedMessages = "replication",
         HybridClocks = "conflicts.hybrid-clock",
-        UseCounts = "site.*.cache.eviction",
+        UseCounts = "*.capacity.eviction",
         Stampedes = "cache.*.coalesce",
         Sessions = "sessions",
         Steps = "steps",
@@ -49,7 +49,7 @@ edgelag_base::named! {
         RandomFaults = "fault.*.rate",
         AbsentValues = "keys",
         LostDisks = "fault.*.disk",
-        EvictionHistory = "site.*.cache",
+        EvictionHistory = "*.capacity",
     }
 }
 

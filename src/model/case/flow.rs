@@ -19,9 +19,6 @@ pub struct Flow {
     pub name: String,
     /// At least one.
     pub steps: Vec<FlowStep>,
-    /// Whether only writes, updates and deletes begin the flow, as for `read_back`. The reads of
-    /// these clients are then single operations.
-    pub follows_writes_only: bool,
 }
 
 edgelag_base::named! {
@@ -46,7 +43,7 @@ pub struct FlowStep {
     pub population: PopulationIx,
     /// The namespace of that population.
     pub namespace: NamespaceIx,
-    /// What it does. For the first step of `read_back`, a write stands for all kinds that write.
+    /// What it does.
     pub kind: OpKind,
     /// The locations from which its own is drawn; empty if it is where the user is.
     pub at: Vec<LocationIx>,
@@ -84,15 +81,6 @@ pub struct ItemKey {
 pub struct Item(pub u32);
 
 impl ItemKey {
-    /// The key of a namespace in which each key is an item of its own.
-    pub const fn only(origin: NamespaceIx) -> ItemKey {
-        ItemKey {
-            origin,
-            index: 0,
-            of: 1,
-        }
-    }
-
     /// This key of an item.
     pub fn of_item(self, item: Item) -> KeyId {
         KeyId(item.0 * u32::from(self.of) + u32::from(self.index))
@@ -127,12 +115,6 @@ pub struct StepRef {
 }
 
 impl Flow {
-    /// Whether results have figures of the flow. The short form `read_back` has none: the figures
-    /// of its reads say all.
-    pub const fn is_reported(&self) -> bool {
-        !self.follows_writes_only
-    }
-
     /// The steps that write, update or delete.
     pub fn writing_steps(&self) -> impl Iterator<Item = &FlowStep> + Clone {
         self.steps.iter().filter(|step| step.kind != OpKind::Read)
@@ -184,20 +166,19 @@ impl Population {
 }
 
 impl Case {
-    /// The flows that results have figures of.
-    pub fn reported_flows(&self) -> impl Iterator<Item = (FlowIx, &Flow)> {
+    /// The flows with their indices.
+    pub fn indexed_flows(&self) -> impl Iterator<Item = (FlowIx, &Flow)> {
         self.flows
             .iter()
             .enumerate()
-            .filter(|(_, flow)| flow.is_reported())
             .map(|(position, flow)| (FlowIx::from_position(position), flow))
     }
 
-    /// The reported flows, or the one that a selection names.
+    /// All flows, or the one that a selection names.
     pub fn selected_flows(&self, selection: &Selection) -> Vec<&Flow> {
         let client = selection.flow.as_ref();
-        let flows = self.reported_flows().map(|(_, flow)| flow);
-        flows
+        self.flows
+            .iter()
             .filter(|flow| client.is_none_or(|name| *name == flow.name))
             .collect()
     }
@@ -222,20 +203,16 @@ impl Case {
         let step = &flow.steps[index];
         let earlier = &flow.steps[step.requirement?.step];
 
-        let mut flows = self.reported_flows();
-        let are_changed = flows.any(|(_, change)| change.changes_both(earlier.key, step.key))
+        let mut flows = self.flows.iter();
+        let are_changed = flows.any(|change| change.changes_both(earlier.key, step.key))
             || self.has_writers_without_steps(step.key.origin);
         are_changed.then_some([earlier.key, step.key])
     }
 
     /// Whether clients without `steps` write to this namespace.
     pub fn has_writers_without_steps(&self, namespace: NamespaceIx) -> bool {
-        self.clients(namespace).any(|clients| {
-            let has_steps = clients
-                .step
-                .is_some_and(|step| self.flows[step.flow].is_reported());
-            !has_steps && clients.writes_per_second() > 0.0
-        })
+        self.clients(namespace)
+            .any(|clients| clients.step.is_none() && clients.writes_per_second() > 0.0)
     }
 
     /// The step that a population takes, if it belongs to a flow.

@@ -31,7 +31,7 @@ pub struct Incident {
 /// What happens in an incident.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum IncidentKind {
-    /// A fault, or the outage of a replica.
+    /// A fault.
     Fault(FaultKind),
     /// The traffic of all clients rises: a table `[peak.NAME]`.
     Peak,
@@ -154,6 +154,10 @@ impl Case {
     fn fault_incident(&self, parts: &[Fault]) -> Incident {
         let fault = &parts[0];
         let timing = match fault.schedule {
+            Schedule::Always => {
+                let period = Time::ZERO..self.horizon;
+                Timing::Fixed(vec![period])
+            }
             Schedule::At { from, .. } if from >= self.horizon => Timing::Fixed(Vec::new()),
             Schedule::At { from, until } => {
                 let period = from..until.min(self.horizon);
@@ -179,27 +183,16 @@ impl Case {
         match &fault.effect {
             FaultEffect::Link { ends, .. } => ends.named_end(),
             FaultEffect::Site { at, .. }
+            | FaultEffect::Replicas { at, .. }
             | FaultEffect::Slow { at, .. }
             | FaultEffect::Clock { at, .. } => at.clone(),
-            FaultEffect::Store(namespaces)
-            | FaultEffect::StoreErrors { namespaces, .. }
+            FaultEffect::StoreErrors { namespaces, .. }
             | FaultEffect::ChangeStreams { namespaces } => {
                 let replicas = namespaces
                     .iter()
                     .flat_map(|&namespace| &self.namespaces[namespace].placement.at);
                 let distinct: IndexSet<LocationIx> = replicas.copied().collect();
                 distinct.into_iter().collect()
-            }
-            FaultEffect::Replicas {
-                namespace,
-                replicas,
-                ..
-            } => {
-                let placement = &self.namespaces[*namespace].placement;
-                replicas
-                    .iter()
-                    .map(|&replica| placement.at[replica])
-                    .collect()
             }
         }
     }
@@ -287,7 +280,10 @@ impl Case {
 
         for occurrence in faults {
             let fault = &self.faults[usize::from(occurrence.fault)];
-            add(&fault.name, occurrence.from..occurrence.until);
+            add(
+                &fault.name,
+                occurrence.from..occurrence.until.min(self.horizon),
+            );
         }
         for peak in incidents.iter().filter(|incident| incident.kind.is_peak()) {
             if let Timing::Fixed(periods) = &peak.timing {

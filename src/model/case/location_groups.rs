@@ -2,7 +2,8 @@
 
 use edgelag_base::LocationIx;
 
-use super::{Case, UpperTier};
+use super::{Case, Namespace, UpperTier};
+use crate::cache::Tier;
 
 impl Case {
     /// The locations that read or probe, grouped by shared upper caches. If writes are simulated
@@ -12,7 +13,7 @@ impl Case {
         for upper in self.upper_tiers() {
             join_users_of_same_cache(&mut partition, upper);
         }
-        if self.limits_caches() {
+        if self.has_shared_caches() {
             self.join_users_of_same_capacity(&mut partition);
         }
 
@@ -49,7 +50,8 @@ impl Case {
             .any(|namespace| namespace.visibility.reads_at(location));
 
         // Limited caches report their entries even if only writes fill them.
-        reads || self.limited_edge(location).is_some()
+        let is_limited = |it: &Namespace| it.limited_caches(Tier::Edge, location).is_some();
+        reads || self.namespaces.iter().any(is_limited)
     }
 }
 

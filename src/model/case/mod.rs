@@ -32,11 +32,12 @@ mod trial_limits;
 
 use std::sync::Arc;
 
-use edgelag_base::{LocationIx, NamespaceIx, Probability, Span, Time};
+use edgelag_base::{Bandwidth, LocationIx, NamespaceIx, Probability, Span, Time};
 
 use crate::cache::Capacity;
 use crate::faults::Fault;
 use crate::network::Network;
+use crate::station::StationSpec;
 use crate::topology::Location;
 use crate::workload::{OpKind, Peak};
 
@@ -58,7 +59,7 @@ pub use sample::{
     TypicalWeights, WeightMeans,
 };
 pub use sessions::{Token, TokenScope, UserSessions, WhenBehind};
-pub use sites::{LimitedCaches, LimitedTiers, ReplacedTable, Site, SitePart};
+pub use sites::{LimitedCaches, LimitedTiers, StationTable};
 pub use slices::{SLICES, slice_width};
 pub use sweep_axis::SweepAxis;
 pub use trace::{LocationShare, Trace, TraceCounts};
@@ -88,7 +89,7 @@ pub struct Case {
     pub populations: Vec<Population>,
     /// The operations that follow one another, indexed by [`FlowIx`](edgelag_base::FlowIx).
     pub flows: Vec<Flow>,
-    /// Faults, and outages of replicas.
+    /// The faults.
     pub faults: Vec<Fault>,
     /// Peaks of traffic, in order of time. They do not overlap, and start before the horizon. The
     /// populations already have streams for the operations that they add.
@@ -97,16 +98,13 @@ pub struct Case {
     pub sample: Option<Arc<Sample>>,
     /// What stops a trial.
     pub limits: TrialLimits,
-    /// Servers and links of each location; empty without `[site]` tables.
-    pub sites: Vec<Option<Site>>,
-    /// Capacity of each cache at each location, `None` if unlimited; empty if no capacity is
-    /// limited.
+    /// All pools of servers, indexed by [`StationIx`](edgelag_base::StationIx).
+    pub stations: Vec<StationSpec>,
+    /// Bandwidth of the link of each location, `None` if unlimited; empty if none is limited.
+    pub bandwidths: Vec<Option<Bandwidth>>,
+    /// Capacity of the caches that the namespaces at each location share, `None` if they share none;
+    /// empty if no site has a capacity.
     pub capacities: Vec<Option<Capacity>>,
-    /// The caches that have each of these capacities.
-    pub limited_tiers: Vec<LimitedTiers>,
-    /// The `[site]` tables that a later table replaces at some location. They are kept only to warn
-    /// the user.
-    pub replaced_tables: Vec<ReplacedTable>,
     /// The limits that the results must meet. The default goal, if the case has it, is the last.
     pub goals: Vec<Goal>,
     /// What decides among the cases that meet their goals; the same in all cases of a scenario.

@@ -5,7 +5,7 @@ use serde::Deserialize;
 
 use edgelag_base::{Bytes, LocationIx, NamespaceIx, PopulationIx, Probability, Rate, Span, Time};
 
-use super::ChangeStream;
+use super::{ChangeStream, LimitedTiers, StationTable};
 use crate::cache::{Lifetimes, PurgeSpec, Tier, TierSpec};
 use crate::conflicts::{ConflictsSpec, UpdatesSpec};
 use crate::price::{CostItem, Price};
@@ -39,6 +39,10 @@ pub struct Namespace {
     pub change_stream: Option<ChangeStream>,
     /// The namespaces whose `change_stream` has this one as its source, ascending.
     pub receivers: Vec<NamespaceIx>,
+    /// The stations that do its work at each location; empty if no work takes time.
+    pub stations: Vec<StationTable>,
+    /// Its edge and upper caches of limited capacity at each location; empty if there are none.
+    pub limited_tiers: Vec<LimitedTiers>,
     /// The populations that use it, ascending.
     pub populations: Vec<PopulationIx>,
     /// How the visibility of its writes is observed.

@@ -18,10 +18,10 @@ use edgelag_base::Probability;
 use self::Need::{KeysTogether, KeysTogetherInCaches, TimeOrder, TimeOrderPerKey};
 use super::dependence::{Dependence, Omission};
 use super::{
-    Case, ChangeStream, Namespace, Population, PopulationKeys, Site, Stream, Token, TokenScope,
-    Trace, UpperTier, UserSessions,
+    Case, ChangeStream, Namespace, Population, PopulationKeys, Stream, Token, TokenScope, Trace,
+    UpperTier, UserSessions,
 };
-use crate::cache::{Capacity, EvictionSpec, PurgeBy, PurgeSpec, TierSpec};
+use crate::cache::{Capacity, EvictionSpec, PurgeBy, PurgeSpec, Tier, TierSpec};
 use crate::conflicts::{ConflictsSpec, Retries};
 use crate::faults::{Fault, Schedule};
 use crate::quota::QuotaSpec;
@@ -102,11 +102,10 @@ impl Needs {
     /// The needs of all but the namespaces and the clients.
     pub(super) fn of_surroundings(case: &Case) -> Needs {
         let Case {
-            sites,
+            stations,
+            bandwidths,
             capacities,
             faults,
-            // They follow from the capacities.
-            limited_tiers: _,
             // `of_case` adds the needs of each.
             namespaces,
             populations: _,
@@ -128,13 +127,21 @@ impl Needs {
             horizon: _,
             // They are not simulated.
             label: _,
-            replaced_tables: _,
             goals: _,
             objective: _,
         } = case;
 
-        let mut needs = Needs::of_sites(sites);
-        for capacity in capacities.iter().flatten() {
+        let mut needs = Needs::default();
+        // Reads and writes of all keys wait in the same queues.
+        if !stations.is_empty() || !bandwidths.is_empty() {
+            needs.add(&[TimeOrder, KeysTogether]);
+        }
+
+        let tiers = namespaces
+            .iter()
+            .flat_map(|it| Tier::ALL.into_iter().filter_map(|tier| it.tier(tier)));
+        let of_tiers = tiers.filter_map(|rules| Some(rules.capacity.as_ref()?.get_ref()));
+        for capacity in capacities.iter().flatten().chain(of_tiers) {
             needs |= Needs::of_capacity(*capacity);
         }
         for fault in faults {
@@ -164,7 +171,7 @@ impl Needs {
             effect,
             schedule,
             // A sample simulates the time of a fault in full, and that of the recovery.
-            detection_delay: _,
+            detection_time: _,
             // They are not simulated.
             name: _,
             location: _,
@@ -177,29 +184,6 @@ impl Needs {
         }
         if effect.loses_disk() {
             needs.depend_on(Dependence::LostDisks);
-        }
-        needs
-    }
-
-    fn of_sites(sites: &[Option<Site>]) -> Needs {
-        let mut needs = Needs::default();
-        // Reads and writes wait in the same queues.
-        if !sites.is_empty() {
-            needs.add(&[TimeOrder]);
-        }
-
-        for site in sites.iter().flatten() {
-            let Site {
-                bandwidth,
-                station,
-                // It has been moved to `Case::capacities`.
-                cache: _,
-            } = site;
-
-            // All keys share the servers and the link.
-            if station.is_some() || bandwidth.is_some() {
-                needs.add(&[KeysTogether]);
-            }
         }
         needs
     }
@@ -227,6 +211,9 @@ impl Needs {
             // It acts only after faults, which `has_faults` and `may_fail` cover. The missed
             // writes of a sampled key count with its weight.
             catch_up: _,
+            // The needs of the case cover its stations and capacities.
+            stations: _,
+            limited_tiers: _,
             // They are fixed before the first operation.
             placement: _,
             begins: _,
@@ -437,7 +424,7 @@ impl Needs {
         let TierSpec {
             write_through,
             purge,
-            entries,
+            capacity,
             refresh_every,
             coalesce,
             // They decide what becomes of the entry of one key, and no write depends on that. The
@@ -455,12 +442,16 @@ impl Needs {
             stale_if_error: _,
             // Each request draws its cache from a stream of its own.
             sub_caches: _,
+            // They have been resolved to `Case::stations`.
+            service: _,
+            servers: _,
+            queue: _,
             // It has been resolved to `UpperTier::at`.
             at: _,
         } = rules;
 
         let mut needs = Needs::default();
-        if entries.is_some() {
+        if capacity.is_some() {
             needs.add(&[KeysTogetherInCaches]);
         }
         if !coalesce {
@@ -711,5 +702,5 @@ fn has_updates(case: &Case) -> bool {
 
 /// Whether a write that changes a cache can take or free the room of another namespace's entries.
 fn namespaces_share_capacity(case: &Case) -> bool {
-    case.limits_caches() && case.namespaces.len() > 1
+    case.has_shared_caches() && case.namespaces.len() > 1
 }

@@ -52,8 +52,10 @@ impl Case {
             .filter_map(|it| it.trace.as_ref())
             .any(|it| it.counts.with_ttl + it.counts.with_expiry > 0);
         let locations = self.cache_locations(namespace, rules.write_through > Probability::ZERO);
-        let evicts =
-            front == Tier::Edge && locations.iter().any(|&at| self.limited_edge(at).is_some());
+        let evicts = front == Tier::Edge
+            && locations
+                .iter()
+                .any(|&at| namespace.limited_caches(front, at).is_some());
         if namespace.has_faults || traces_set_ttls || evicts {
             return None;
         }

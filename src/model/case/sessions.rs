@@ -1,15 +1,18 @@
 //! Users with sessions: how they move between locations, and carry tokens.
 
+use std::collections::BTreeMap;
+
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use edgelag_base::{Probability, Span};
+use edgelag_base::{LocationIx, Probability, Span};
 
 /// How the users of a population move.
 #[derive(Clone, Debug)]
 pub struct UserSessions {
-    /// Number of users at each location of the population.
-    pub users: u32,
+    /// The number of users whose home is at each location of the population; at least 1. `None` if
+    /// each flow has a new user.
+    pub users: Option<BTreeMap<LocationIx, u32>>,
     /// Probability that an operation enters at another location than the user's current one.
     pub route_change: Probability,
     /// Whether the user then stays at that location.

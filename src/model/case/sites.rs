@@ -1,73 +1,40 @@
-//! Servers, links and limited caches of locations.
+//! Servers, links and limited caches.
 
-use edgelag_base::{Bandwidth, LocationIx, NamespaceIx};
+use edgelag_base::{Bandwidth, LocationIx, NamespaceIx, StationIx};
 
 use super::{Case, Namespace};
-use crate::cache::{Capacity, Limit, TierSpec};
-use crate::site::StationSpec;
+use crate::cache::{Capacity, Limit, Tier};
+use crate::station::{ServerRole, ServiceKind, StationOwner};
 
-/// Servers, link and cache capacity of one location.
-#[derive(Clone, Debug, Default)]
-pub struct Site {
-    /// Its servers and their queue, which queueing theory calls a *station*; `None` if no request
-    /// takes time.
-    pub station: Option<StationSpec>,
-    /// The link for values sent to clients; `None` if its bandwidth is unlimited.
-    pub bandwidth: Option<Bandwidth>,
-    /// Capacity of each cache, until it is moved to [`Case::capacities`].
-    pub cache: Option<Capacity>,
-}
-
-impl Site {
-    /// The parts that it sets.
-    pub fn parts(&self) -> Vec<SitePart> {
-        let mut parts = Vec::new();
-        if self.station.is_some() {
-            parts.push(SitePart::Servers);
+impl ServerRole {
+    /// The role of a cache tier; `None` for local caches, which run inside the application.
+    pub fn from_tier(tier: Tier) -> Option<ServerRole> {
+        match tier {
+            Tier::Local => None,
+            Tier::Edge => Some(ServerRole::Edge),
+            Tier::Upper => Some(ServerRole::Upper),
         }
-        if self.bandwidth.is_some() {
-            parts.push(SitePart::Bandwidth);
-        }
-        if self.cache.is_some() {
-            parts.push(SitePart::Cache);
-        }
-        parts
     }
 
-    /// Takes the parts that `later` sets, and keeps the others.
-    pub fn update(&mut self, later: &Site) {
-        for part in later.parts() {
-            match part {
-                SitePart::Servers => self.station.clone_from(&later.station),
-                SitePart::Bandwidth => self.bandwidth = later.bandwidth,
-                SitePart::Cache => self.cache = later.cache,
-            }
+    /// The cache tier; `None` for replicas.
+    pub fn tier(self) -> Option<Tier> {
+        match self {
+            ServerRole::Replicas => None,
+            ServerRole::Edge => Some(Tier::Edge),
+            ServerRole::Upper => Some(Tier::Upper),
         }
     }
 }
 
-/// What a `[site]` table sets as a whole. Each part of a location can come from another table.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-pub enum SitePart {
-    /// The keys `servers`, `service` and `queue`.
-    Servers,
-    /// The key `bandwidth`.
-    Bandwidth,
-    /// The table `cache`.
-    Cache,
-}
+/// The stations that do the work of one namespace at one location.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct StationTable([[Option<StationIx>; ServiceKind::ALL.len()]; ServerRole::ALL.len()]);
 
-/// A part of a `[site]` table that a later table replaces at a location, perhaps by mistake.
-#[derive(Clone, Debug)]
-pub struct ReplacedTable {
-    /// A location that both tables name.
-    pub at: LocationIx,
-    /// The part that both tables set.
-    pub part: SitePart,
-    /// The name of the earlier table.
-    pub name: String,
-    /// The name of the later table.
-    pub by: String,
+impl StationTable {
+    /// Gives a kind of work to a station.
+    pub fn assign(&mut self, role: ServerRole, kind: ServiceKind, station: StationIx) {
+        self.0[role as usize][kind as usize] = Some(station);
+    }
 }
 
 /// The caches of one tier at one location, if their capacity is limited.
@@ -79,9 +46,11 @@ pub struct LimitedCaches {
     pub capacity: Capacity,
     /// Approximate number of entries that fit into each sub-cache; at most the number of keys.
     pub entries: f64,
+    /// Whether they belong to a site, so that all namespaces at the location share them.
+    pub is_shared: bool,
 }
 
-/// The caches of limited capacity at one location.
+/// The edge and upper caches of limited capacity that a namespace uses at one location.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct LimitedTiers {
     edge: Option<LimitedCaches>,
@@ -89,19 +58,24 @@ pub struct LimitedTiers {
 }
 
 impl LimitedCaches {
-    /// Divides the capacity of a location among the sub-caches that these namespaces share. `None`
-    /// if there are no namespaces.
-    fn new(total: Capacity, cached: &[(&Namespace, &TierSpec)]) -> Option<LimitedCaches> {
-        let (_, rules) = cached.first()?;
-        let count = rules.sub_caches;
+    /// Divides a capacity among the sub-caches of a tier that these namespaces use. `None` if there
+    /// are no namespaces.
+    fn new(total: Capacity, tier: Tier, users: &[&Namespace]) -> Option<LimitedCaches> {
+        let count = users.first()?.tier(tier)?.sub_caches;
+        // Each process has the whole capacity of a local cache.
+        let parts = if tier == Tier::Local {
+            1
+        } else {
+            u64::from(count)
+        };
         let limit = match total.limit {
-            Limit::Bytes(bytes) => Limit::Bytes(bytes / u64::from(count)),
-            Limit::Entries(entries) => Limit::Entries(entries / u64::from(count)),
+            Limit::Bytes(bytes) => Limit::Bytes(bytes / parts),
+            Limit::Entries(entries) => Limit::Entries(entries / parts),
         };
 
         let mut all_keys = 0.0;
         let mut all_bytes = 0.0;
-        for (namespace, _) in cached {
+        for namespace in users {
             let keys = namespace.catalogue.count() as f64;
             all_keys += keys;
             all_bytes += keys * namespace.catalogue.mean_size();
@@ -117,87 +91,198 @@ impl LimitedCaches {
             count,
             capacity: Capacity { limit, ..total },
             entries: fitting_entries.min(all_keys),
+            is_shared: false,
         })
     }
 }
 
+impl Namespace {
+    /// The station that does a kind of work at a location; `None` if that work takes no time.
+    #[inline]
+    pub fn station(
+        &self,
+        role: ServerRole,
+        kind: ServiceKind,
+        at: LocationIx,
+    ) -> Option<StationIx> {
+        self.stations.get(at.index())?.0[role as usize][kind as usize]
+    }
+
+    /// The station that serves the reads of the replica at a location.
+    pub fn read_station(&self, at: LocationIx) -> Option<StationIx> {
+        self.station(ServerRole::Replicas, ServiceKind::ReplicaRead, at)
+    }
+
+    /// The caches of a tier at a location, if there are any and their capacity is limited.
+    pub fn limited_caches(&self, tier: Tier, at: LocationIx) -> Option<LimitedCaches> {
+        match tier {
+            Tier::Local => self.own_limited_caches(tier),
+            Tier::Edge => self.limited_tiers.get(at.index())?.edge,
+            Tier::Upper => self.limited_tiers.get(at.index())?.upper,
+        }
+    }
+
+    /// The caches of a tier at any location where no site replaces them.
+    pub fn own_limited_caches(&self, tier: Tier) -> Option<LimitedCaches> {
+        let capacity = self.tier(tier)?.capacity.as_ref()?;
+        LimitedCaches::new(*capacity.get_ref(), tier, &[self])
+    }
+
+    /// Whether the capacity of its edge caches is limited at any location.
+    pub fn limits_edge_caches(&self) -> bool {
+        self.limited_tiers.iter().any(|tiers| tiers.edge.is_some())
+    }
+}
+
 impl Case {
-    /// The servers of a location, if it has any.
-    pub fn station(&self, at: LocationIx) -> Option<&StationSpec> {
-        let site = self.sites.get(at.index())?.as_ref()?;
-        site.station.as_ref()
+    /// Whether any request takes service time, or any link has a limited bandwidth.
+    pub fn has_stations_or_links(&self) -> bool {
+        !self.stations.is_empty() || !self.bandwidths.is_empty()
     }
 
-    /// The number of servers that work for the replicas at a location; `None` if neither their
-    /// reads nor their writes take time, so that they answer any load.
-    pub fn servers_of_replicas(&self, at: LocationIx) -> Option<u32> {
-        let station = self.station(at)?;
-        let service = &station.service;
-        let takes_time = service.replica_read.is_some() || service.replica_write.is_some();
-        takes_time.then_some(station.servers)
+    /// The bandwidth of the link of a location; `None` if it is unlimited.
+    #[inline]
+    pub fn bandwidth(&self, at: LocationIx) -> Option<Bandwidth> {
+        *self.bandwidths.get(at.index())?
     }
 
-    /// The namespaces with edge caches at a location, with their rules. A namespace has such caches
-    /// wherever its clients or probes are.
-    pub fn edges_at(&self, location: LocationIx) -> Vec<(&Namespace, &TierSpec)> {
-        let mut cached = Vec::new();
-        for (index, namespace) in self.namespaces.iter().enumerate() {
-            let Some(rules) = &namespace.edge else {
-                continue;
-            };
+    /// The locations whose egress is reported: those with a station or a limited link.
+    pub fn locations_with_egress(&self) -> Vec<LocationIx> {
+        let locations = (0..self.bandwidths.len()).map(LocationIx::from_position);
+        let mut found: Vec<_> = locations
+            .filter(|&at| self.bandwidth(at).is_some())
+            .collect();
+        found.extend(self.stations.iter().map(|station| station.at));
+        found.sort_unstable();
+        found.dedup();
+        found
+    }
 
-            let has_clients = self
-                .clients(NamespaceIx::from_position(index))
-                .any(|population| population.at.contains(&location));
-            if has_clients || namespace.visibility.reads_at(location) {
-                cached.push((namespace, rules));
-            }
+    /// The stations whose servers are limited, each with their number.
+    pub fn limited_stations(&self) -> impl Iterator<Item = (StationIx, u32)> {
+        let stations = self.stations.iter().enumerate();
+        stations.filter_map(|(position, station)| {
+            Some((StationIx::from_position(position), station.servers?))
+        })
+    }
+
+    /// Names a station in a message, after "the servers of".
+    pub fn station_name(&self, station: StationIx) -> String {
+        let station = &self.stations[station];
+        let location = &self.locations[station.at].name;
+        let StationOwner::Namespace(namespace, role) = station.owner else {
+            return location.clone();
+        };
+
+        let namespace = &self.namespaces[namespace].name;
+        match role.tier() {
+            Some(tier) => format!("the {} cache of `{namespace}` in {location}", tier.name()),
+            None => format!("`{namespace}` in {location}"),
         }
-        cached
     }
 
-    /// The namespaces with upper caches at a location, with their rules.
-    pub fn uppers_at(&self, location: LocationIx) -> Vec<(&Namespace, &TierSpec)> {
-        let mut cached = Vec::new();
-        for namespace in &self.namespaces {
-            if let Some(upper) = &namespace.upper
-                && upper.at.contains(&location)
+    /// The stations with limited servers that work for the replica of a namespace at a location,
+    /// each with their number. Without any, the replica answers any load.
+    pub fn servers_of_replica(
+        &self,
+        namespace: &Namespace,
+        at: LocationIx,
+    ) -> Vec<(StationIx, u32)> {
+        let role = ServerRole::Replicas;
+        let mut found = Vec::new();
+        for kind in role.kinds() {
+            if let Some(station) = namespace.station(role, kind, at)
+                && let Some(servers) = self.stations[station].servers
             {
-                cached.push((namespace, &upper.rules));
+                found.push((station, servers));
             }
         }
-        cached
+        found.dedup();
+        found
     }
 
-    /// Whether any location limits the capacity of its caches.
+    /// The locations of the replicas or caches of a namespace, ascending. It has edge caches
+    /// wherever its clients or probes are.
+    pub fn hosts(&self, index: NamespaceIx, role: ServerRole) -> Vec<LocationIx> {
+        let namespace = &self.namespaces[index];
+
+        let mut hosts = Vec::new();
+        match role {
+            ServerRole::Replicas => hosts.extend(&namespace.placement.at),
+            ServerRole::Edge if namespace.edge.is_some() => {
+                hosts.extend(self.clients(index).flat_map(|clients| &clients.at));
+                hosts.extend(&namespace.visibility.from);
+            }
+            ServerRole::Edge => {}
+            ServerRole::Upper => hosts.extend(namespace.upper.iter().flat_map(|upper| &upper.at)),
+        }
+        hosts.sort_unstable();
+        hosts.dedup();
+        hosts
+    }
+
+    /// For each location, the namespaces that have replicas or caches of this role there.
+    pub fn namespaces_by_host(&self, role: ServerRole) -> Vec<Vec<NamespaceIx>> {
+        let mut by_host = vec![Vec::new(); self.locations.len()];
+        for index in self.namespace_indices() {
+            for at in self.hosts(index, role) {
+                by_host[at].push(index);
+            }
+        }
+        by_host
+    }
+
+    /// Whether the capacity of any edge or upper cache is limited.
     pub fn limits_caches(&self) -> bool {
+        let mut namespaces = self.namespaces.iter();
+        namespaces.any(|namespace| !namespace.limited_tiers.is_empty())
+    }
+
+    /// Whether any site has a capacity, which the namespaces there share.
+    pub fn has_shared_caches(&self) -> bool {
         !self.capacities.is_empty()
     }
 
-    /// The edge caches of a location, if it has any and their capacity is limited.
-    pub fn limited_edge(&self, location: LocationIx) -> Option<LimitedCaches> {
-        self.limited_tiers.get(location.index())?.edge
-    }
+    /// Computes [`Namespace::limited_tiers`] from the capacities of sites and tiers.
+    pub fn divide_capacities(&mut self) {
+        for (role, tier) in [
+            (ServerRole::Edge, Tier::Edge),
+            (ServerRole::Upper, Tier::Upper),
+        ] {
+            for (position, users) in self.namespaces_by_host(role).into_iter().enumerate() {
+                let at = LocationIx::from_position(position);
+                let shared = self.shared_caches(tier, at, &users);
 
-    /// The upper caches of a location, if it has any and their capacity is limited.
-    pub fn limited_upper(&self, location: LocationIx) -> Option<LimitedCaches> {
-        self.limited_tiers.get(location.index())?.upper
-    }
+                for index in users {
+                    let namespace = &mut self.namespaces[index];
+                    let Some(caches) = shared.or_else(|| namespace.own_limited_caches(tier)) else {
+                        continue;
+                    };
 
-    /// Computes [`Case::limited_tiers`], which reads all namespaces for each location.
-    pub fn divide_capacities(&self) -> Vec<LimitedTiers> {
-        let mut limited = vec![LimitedTiers::default(); self.capacities.len()];
-        for (position, &capacity) in self.capacities.iter().enumerate() {
-            let Some(capacity) = capacity else {
-                continue;
-            };
-
-            let at = LocationIx::from_position(position);
-            limited[position] = LimitedTiers {
-                edge: LimitedCaches::new(capacity, &self.edges_at(at)),
-                upper: LimitedCaches::new(capacity, &self.uppers_at(at)),
-            };
+                    let limited = &mut namespace.limited_tiers;
+                    limited.resize(self.locations.len(), LimitedTiers::default());
+                    if tier == Tier::Edge {
+                        limited[at].edge = Some(caches);
+                    } else {
+                        limited[at].upper = Some(caches);
+                    }
+                }
+            }
         }
-        limited
+    }
+
+    /// The caches that these namespaces share, if a site sets the capacity of their location.
+    fn shared_caches(
+        &self,
+        tier: Tier,
+        at: LocationIx,
+        users: &[NamespaceIx],
+    ) -> Option<LimitedCaches> {
+        let capacity = (*self.capacities.get(at.index())?)?;
+        let users: Vec<_> = users.iter().map(|&index| &self.namespaces[index]).collect();
+        Some(LimitedCaches {
+            is_shared: true,
+            ..LimitedCaches::new(capacity, tier, &users)?
+        })
     }
 }

@@ -91,6 +91,20 @@ impl RoundTrips {
             .or_else(|| self.in_direction(to, from))
     }
 
+    /// Replaces the names of the locations. If two pairs then have the same names, one that already
+    /// had them takes precedence.
+    #[must_use]
+    pub fn renamed(self, rename: impl Fn(&str) -> &str) -> RoundTrips {
+        let mut by_pair = BTreeMap::new();
+        for (old, round_trip) in self.by_pair {
+            let new = (rename(&old.0).to_owned(), rename(&old.1).to_owned());
+            if new == old || !by_pair.contains_key(&new) {
+                by_pair.insert(new, round_trip);
+            }
+        }
+        RoundTrips { by_pair }
+    }
+
     fn in_direction(&self, from: &str, to: &str) -> Option<&Dist<Span>> {
         self.by_pair.get(&(from.to_owned(), to.to_owned()))
     }

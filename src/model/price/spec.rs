@@ -37,7 +37,7 @@ pub struct PriceSpec {
     pub(crate) transfer: Option<VolumePrice>,
     /// Stored bytes: the values that exist at the start of a trial.
     pub(crate) storage: Option<VolumePrice>,
-    /// Price per month of each of the `servers` that `[site]` gives to the location of a replica. A
+    /// Price per month of each of the `servers` of a replica. A
     /// replica whose requests take no time is billed as one server.
     pub server_per_month: Option<Money>,
     /// Fixed price per month, independent of use.

@@ -1,9 +1,21 @@
 //! The error type and the lookup of locations with which all policies check their parameters.
 
-use edgelag_base::LocationIx;
+use edgelag_base::{LocationIx, ReplicaIx};
 
-/// Finds a location of the scenario by its name.
+use super::placement::Placement;
+
+/// Finds a location or node of the scenario by its name.
 pub(super) type FindLocation<'a> = &'a dyn Fn(&str) -> Option<LocationIx>;
+
+/// The replicas that a name stands for: all those of a location, or the one on a node.
+pub(super) fn replicas_named(
+    name: &str,
+    placement: &Placement,
+    find_location: FindLocation,
+) -> Vec<ReplicaIx> {
+    let location = find_location(name).into_iter();
+    location.flat_map(|at| placement.replicas_at(at)).collect()
+}
 
 /// An invalid parameter of a replication policy.
 #[derive(Clone, PartialEq, Eq, Debug)]

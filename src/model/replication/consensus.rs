@@ -17,7 +17,7 @@ use edgelag_base::{KeyId, LocationIx, ReplicaIx, Span, defaults};
 
 use super::asker::Destination;
 use super::bounds::Bounds;
-use super::config::{ConfigError, FindLocation};
+use super::config::{ConfigError, FindLocation, replicas_named};
 use super::context::PolicyContext;
 use super::effect::{Delivery, Effect, Message, Participant, Timer};
 use super::exchange::{Exchange, ExchangeKind};
@@ -33,8 +33,9 @@ use super::traits::{Copies, Election, Leadership, Propagation, Recovery, Traits,
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ConsensusSpec {
-    /// Location of the initial leader; one of the namespace's replicas.
-    pub(crate) leader: String,
+    /// Location of the initial leader; by default the first replica that is neither a witness nor a
+    /// learner.
+    pub(crate) leader: Option<String>,
     /// How reads are served; default `lease`.
     #[serde(default)]
     pub reads: ConsensusRead,
@@ -199,12 +200,12 @@ impl Roles {
             return Err(ConfigError::new("leader", problem));
         }
 
-        let leader = find_replica("leader", &spec.leader, placement, find_location)?;
         let witnesses = find_replicas("witnesses", &spec.witnesses, placement, find_location)?;
         let learners = find_replicas("learners", &spec.learners, placement, find_location)?;
 
         for name in &spec.learners {
-            if spec.witnesses.contains(name) {
+            let replicas = replicas_named(name, placement, find_location);
+            if replicas.iter().any(|&replica| witnesses.contains(replica)) {
                 let problem = format!(
                     "`{name}` is both a witness and a learner; remove it from one of the lists"
                 );
@@ -212,13 +213,22 @@ impl Roles {
             }
         }
 
-        if witnesses.contains(leader) || learners.contains(leader) {
-            let problem = format!(
-                "the leader `{}` cannot be a witness or a learner; remove it from that list",
-                spec.leader
-            );
-            return Err(ConfigError::new("leader", problem));
-        }
+        let can_lead = |replica| !witnesses.contains(replica) && !learners.contains(replica);
+        let leader = if let Some(name) = &spec.leader {
+            let leader = find_named("leader", name, placement, find_location)?[0];
+            if !can_lead(leader) {
+                let problem = format!(
+                    "the leader `{name}` cannot be a witness or a learner; remove it from that list"
+                );
+                return Err(ConfigError::new("leader", problem));
+            }
+            leader
+        } else {
+            let first = placement.replicas().find(|&replica| can_lead(replica));
+            first.ok_or_else(|| {
+                ConfigError::of_policy("no replica can lead: all are witnesses or learners")
+            })?
+        };
 
         let all: ReplicaSet = placement.replicas().collect();
         Ok(Roles {
@@ -229,19 +239,19 @@ impl Roles {
     }
 }
 
-/// The replica at the location that the parameter `field` names.
-fn find_replica(
+/// The replicas that `name` in the parameter `field` stands for; at least one.
+fn find_named(
     field: &'static str,
     name: &str,
     placement: &Placement,
     find_location: FindLocation,
-) -> Result<ReplicaIx, ConfigError> {
-    let replica = find_location(name).and_then(|location| placement.replica_at(location));
-
-    replica.ok_or_else(|| {
+) -> Result<Vec<ReplicaIx>, ConfigError> {
+    let replicas = replicas_named(name, placement, find_location);
+    if replicas.is_empty() {
         let problem = format!("`{name}` is not one of the namespace's replicas");
-        ConfigError::new(field, problem)
-    })
+        return Err(ConfigError::new(field, problem));
+    }
+    Ok(replicas)
 }
 
 /// The replicas at the locations that the parameter `field` lists.
@@ -254,11 +264,12 @@ fn find_replicas(
     let mut replicas = ReplicaSet::EMPTY;
 
     for name in names {
-        let replica = find_replica(field, name, placement, find_location)?;
-        if replicas.contains(replica) {
-            return Err(ConfigError::new(field, format!("`{name}` is listed twice")));
+        for replica in find_named(field, name, placement, find_location)? {
+            if replicas.contains(replica) {
+                return Err(ConfigError::new(field, format!("`{name}` is listed twice")));
+            }
+            replicas.insert(replica);
         }
-        replicas.insert(replica);
     }
 
     Ok(replicas)

@@ -11,7 +11,7 @@ use serde::Deserialize;
 use edgelag_base::dist::Dist;
 use edgelag_base::{ReplicaIx, Span};
 
-use super::config::{ConfigError, FindLocation};
+use super::config::{ConfigError, FindLocation, replicas_named};
 use super::exchange::Exchange;
 use super::placement::Placement;
 
@@ -81,14 +81,10 @@ impl ReplicaLags {
         let mut names = BTreeMap::new();
         for (name, own) in parameters.per_replica {
             let error = |problem| ConfigError::of_entry("per_replica", name, problem);
-            let Some(replica) = find_location(name).and_then(|at| placement.replica_at(at)) else {
+            let replicas = replicas_named(name, placement, find_location);
+            if replicas.is_empty() {
                 return Err(error(format!(
                     "`{name}` is not one of the namespace's replicas"
-                )));
-            };
-            if let Some(other) = names.insert(replica, name) {
-                return Err(error(format!(
-                    "`{other}` and `{name}` are the same replica; remove one of them"
                 )));
             }
             if own.lag.is_none() && own.replay_lag.is_none() {
@@ -97,11 +93,19 @@ impl ReplicaLags {
                 )));
             }
 
-            if let Some(lag) = &own.lag {
-                lags.replicas[replica].receive = lags.add(lag);
-            }
-            if let Some(lag) = &own.replay_lag {
-                lags.replicas[replica].replay = lags.add(lag);
+            for replica in replicas {
+                if let Some(other) = names.insert(replica, name) {
+                    return Err(error(format!(
+                        "`{other}` and `{name}` are the same replica; remove one of them"
+                    )));
+                }
+
+                if let Some(lag) = &own.lag {
+                    lags.replicas[replica].receive = lags.add(lag);
+                }
+                if let Some(lag) = &own.replay_lag {
+                    lags.replicas[replica].replay = lags.add(lag);
+                }
             }
         }
         Ok(lags)

@@ -87,7 +87,7 @@ pub use multi_primary::{MultiPrimary, MultiPrimarySpec};
 pub use placement::Placement;
 pub use policy::{Policy, PolicyKind, PolicyNames, ReplicationSpec};
 pub use primary_backup::{Acknowledge, BackupMode, PrimaryBackup, PrimaryBackupSpec, ReadFrom};
-pub use quorum::{Coordinator, Quorum, QuorumSizes, QuorumSpec, Scope};
+pub use quorum::{Coordinator, Quorum, QuorumSizes, QuorumSpec, Scope, majority};
 pub use read_plan::{Coupling, ReadPath};
 pub use replica_set::ReplicaSet;
 pub use replicas::Replicas;

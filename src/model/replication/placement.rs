@@ -10,8 +10,10 @@ const TIES: u64 = 0x71E5;
 /// Locations of a namespace's replicas, and the order in which each location prefers them.
 #[derive(Clone, Debug)]
 pub struct Placement {
-    /// The location of each replica.
+    /// The location of each replica, or its node if the location holds several.
     pub at: Vec<LocationIx>,
+    /// For each replica, the location that encloses its entry of `at`.
+    locations: Vec<LocationIx>,
     /// For each location of the scenario: all replicas, nearest first, and equally near ones by
     /// name. During a fault, the replicas that the location [avoids](Placement::avoid) come last.
     pub nearest: Vec<Vec<ReplicaIx>>,
@@ -55,6 +57,7 @@ impl Placement {
         }
 
         Placement {
+            locations: at.clone(),
             at,
             nearest,
             ranks,
@@ -63,6 +66,14 @@ impl Placement {
             leader: None,
             believed_leaders: Vec::new(),
         }
+    }
+
+    /// Records which replicas are nodes of one location. `enclosing` maps a node to its location,
+    /// and a location to itself.
+    #[must_use]
+    pub fn with_nodes(mut self, enclosing: impl Fn(LocationIx) -> LocationIx) -> Placement {
+        self.locations = self.at.iter().copied().map(enclosing).collect();
+        self
     }
 
     /// Makes a location use the replicas that are `is_avoided` only if no other one will do.
@@ -117,10 +128,21 @@ impl Placement {
         self.replicas().filter(move |&replica| replica != excluded)
     }
 
-    /// The first replica at a location, if it has any.
+    /// The location of a replica, even if the replica is one of several nodes there.
+    pub fn location_of(&self, replica: ReplicaIx) -> LocationIx {
+        self.locations[replica]
+    }
+
+    /// All replicas of a location, or the replica on a node.
+    pub(super) fn replicas_at(&self, location: LocationIx) -> impl Iterator<Item = ReplicaIx> {
+        self.replicas().filter(move |&replica| {
+            self.at[replica] == location || self.locations[replica] == location
+        })
+    }
+
+    /// The first of [`Placement::replicas_at`].
     pub(super) fn replica_at(&self, location: LocationIx) -> Option<ReplicaIx> {
-        self.replicas()
-            .find(|&replica| self.at[replica] == location)
+        self.replicas_at(location).next()
     }
 
     /// Whether any location has two equally near replicas.

@@ -1,7 +1,8 @@
 //! The list of all replication policies, and the dispatch to them.
 
-use schemars::JsonSchema;
-use serde::Deserialize;
+use schemars::{JsonSchema, Schema, json_schema};
+use serde::de::value::MapDeserializer;
+use serde::{Deserialize, Deserializer};
 
 use edgelag_base::{KeyId, LocationIx, ReplicaIx};
 
@@ -25,29 +26,62 @@ use super::single::{Single, SingleSpec};
 use super::stores::{Stores, StoresSpec};
 use super::traits::Traits;
 
-/// Replication policy of a namespace.
+/// Replication policy of a namespace. The name alone, as in `replication = "quorum"`, selects a
+/// policy with all its defaults.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
+#[schemars(transform = add_bare_names)]
 pub enum ReplicationSpec {
     /// Leaderless quorum: writes go to all replicas and wait for W acknowledgements; reads wait for
     /// R responses.
-    Quorum(QuorumSpec),
+    Quorum(#[serde(deserialize_with = "parameters_or_defaults")] QuorumSpec),
     /// Primary-backup: one replica orders all writes, and the others follow.
-    PrimaryBackup(PrimaryBackupSpec),
+    PrimaryBackup(#[serde(deserialize_with = "parameters_or_defaults")] PrimaryBackupSpec),
     /// Multi-primary: every replica accepts writes and sends them to all others afterwards.
-    MultiPrimary(MultiPrimarySpec),
+    MultiPrimary(#[serde(deserialize_with = "parameters_or_defaults")] MultiPrimarySpec),
     /// Consensus: a replicated log with a leader and majority agreement, as in Raft.
-    Consensus(ConsensusSpec),
+    Consensus(#[serde(deserialize_with = "parameters_or_defaults")] ConsensusSpec),
     /// Gossip: every replica accepts writes, and periodic contacts between replicas spread them.
     Gossip(GossipSpec),
     /// A single copy of each key, without followers.
-    Single(SingleSpec),
+    Single(#[serde(deserialize_with = "parameters_or_defaults")] SingleSpec),
     /// Central stores: a few stores are written in parallel; a write waits for the first, for k or
     /// for all of them.
     Stores(StoresSpec),
     /// The name of a policy of your own, written in Rust. Only for programs that use edgelag as a
     /// library.
     Custom(CustomSpec),
+}
+
+/// The policies whose parameters all have defaults.
+const BARE_NAMES: [&str; 5] = [
+    "quorum",
+    "primary-backup",
+    "multi-primary",
+    "consensus",
+    "single",
+];
+
+/// Reads the parameters of a policy. A bare name has none, which equals an empty table.
+fn parameters_or_defaults<'de, D, T>(deserializer: D) -> Result<T, D::Error>
+where
+    D: Deserializer<'de>,
+    T: Deserialize<'de>,
+{
+    match Option::deserialize(deserializer)? {
+        Some(parameters) => Ok(parameters),
+        None => T::deserialize(MapDeserializer::new(std::iter::empty::<(&str, &str)>())),
+    }
+}
+
+fn add_bare_names(schema: &mut Schema) {
+    let choices = schema.get_mut("oneOf").and_then(|it| it.as_array_mut());
+    let choices = choices.expect("an enum has choices");
+    for name in BARE_NAMES {
+        let description = format!("`{name}` with all its defaults.");
+        let choice = json_schema!({ "description": description, "type": "string", "const": name });
+        choices.push(choice.to_value());
+    }
 }
 
 /// What the parameters of a replication policy can refer to.
@@ -61,6 +95,11 @@ pub struct PolicyNames<'a> {
 }
 
 impl ReplicationSpec {
+    /// The policy of a namespace with one replica, unless the scenario names another one.
+    pub fn single_copy() -> ReplicationSpec {
+        ReplicationSpec::Single(SingleSpec::default())
+    }
+
     /// Checks the parameters against the namespace's replicas.
     ///
     /// # Errors
@@ -103,8 +142,8 @@ impl ReplicationSpec {
                 Coordinator::At(name) => Some(name),
                 Coordinator::Nearest | Coordinator::Local => None,
             },
-            Self::PrimaryBackup(spec) => Some(&spec.primary),
-            Self::Consensus(spec) => Some(&spec.leader),
+            Self::PrimaryBackup(spec) => spec.primary.as_deref(),
+            Self::Consensus(spec) => spec.leader.as_deref(),
             Self::MultiPrimary(_)
             | Self::Gossip(_)
             | Self::Single(_)

@@ -12,7 +12,7 @@ use edgelag_base::{KeyId, LocationIx, ReplicaIx, Span, Time};
 
 use super::asker::Destination;
 use super::bounds::Bounds;
-use super::config::{ConfigError, FindLocation};
+use super::config::{ConfigError, FindLocation, replicas_named};
 use super::context::PolicyContext;
 use super::effect::{Message, Participant, Timer};
 use super::exchange::{Exchange, ExchangeKind};
@@ -32,8 +32,8 @@ const ACK_TIMEOUT: Span = Span::from_nanos(1_000_000_000);
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PrimaryBackupSpec {
-    /// Location of the primary; one of the namespace's replicas.
-    pub(crate) primary: String,
+    /// Location of the primary; one of the namespace's replicas, by default the first.
+    pub(crate) primary: Option<String>,
     /// Which acknowledgements a write waits for; default `asynchronous`.
     #[serde(default)]
     pub mode: BackupMode,
@@ -133,6 +133,22 @@ pub enum Acknowledge {
 }
 
 impl PrimaryBackupSpec {
+    fn resolve_primary(
+        &self,
+        placement: &Placement,
+        find_location: FindLocation,
+    ) -> Result<ReplicaIx, ConfigError> {
+        let Some(name) = &self.primary else {
+            return Ok(ReplicaIx(0));
+        };
+
+        let primary = find_location(name).and_then(|location| placement.replica_at(location));
+        primary.ok_or_else(|| {
+            let problem = format!("primary `{name}` is not one of the namespace's replicas");
+            ConfigError::new("primary", problem)
+        })
+    }
+
     /// Checks how writes reach the backups, and that the settings for this have an effect.
     fn propagator(
         &self,
@@ -145,8 +161,10 @@ impl PrimaryBackupSpec {
             return Err(ConfigError::new("acknowledge", problem));
         }
 
+        let primary = self.resolve_primary(placement, find_location)?;
         for name in self.per_replica.keys() {
-            if self.promote_after.is_none() && find_location(name) == find_location(&self.primary) {
+            let is_primary = replicas_named(name, placement, find_location) == [primary];
+            if is_primary && self.promote_after.is_none() {
                 let problem = format!(
                     "`{name}` is the primary, and without `promote_after` it never lags; name a \
                      backup"
@@ -234,13 +252,7 @@ impl PrimaryBackup {
         placement: &Placement,
         find_location: FindLocation,
     ) -> Result<PrimaryBackup, ConfigError> {
-        let name = &spec.primary;
-        let primary = find_location(name).and_then(|location| placement.replica_at(location));
-        let Some(initial_primary) = primary else {
-            let problem = format!("primary `{name}` is not one of the namespace's replicas");
-            return Err(ConfigError::new("primary", problem));
-        };
-
+        let initial_primary = spec.resolve_primary(placement, find_location)?;
         let needed_backups = NeededBackups::new(spec.mode, placement.count() - 1)?;
         let propagator = spec.propagator(placement, find_location)?;
 

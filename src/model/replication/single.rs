@@ -18,7 +18,7 @@ use super::read_plan::ReadPlan;
 use super::traits::{Copies, Propagation, Recovery, Traits, Writer};
 
 /// A single copy of each key.
-#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SingleSpec {
     /// Whether each key lives at a replica of its own, as with a Durable Object for each key. This
@@ -29,7 +29,7 @@ pub struct SingleSpec {
     pub(crate) per_key: bool,
     /// Whether each write is also stored elsewhere before it is answered, as by the followers of a
     /// Durable Object. A replica that loses its disk then has all data again when its outage ends.
-    /// The time for this storage belongs in `service.replica_write`. Default false.
+    /// The time for this storage belongs in `service.write`. Default false.
     #[serde(default)]
     pub(crate) durable: bool,
 }

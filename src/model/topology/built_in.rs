@@ -23,6 +23,21 @@ pub struct BuiltInLocation {
     pub region: Area,
 }
 
+impl BuiltInLocation {
+    /// The name for people: the city of an airport code, or the name of a cloud region.
+    pub fn label(&self) -> &'static str {
+        match self.kind {
+            LocationKind::Edge => self.city.trim_end_matches(" am Main"),
+            LocationKind::Cloud => self.name,
+        }
+    }
+
+    /// The provider of a cloud region, and the provider's name for it: `aws` and `us-east-1`.
+    pub(super) fn provider_and_region(&self) -> Option<(&'static str, &'static str)> {
+        self.name.split_once(':')
+    }
+}
+
 /// The type of a built-in location.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum LocationKind {
@@ -79,6 +94,14 @@ pub fn find(name: &str) -> Option<&'static BuiltInLocation> {
 /// All edge cities, sorted by name.
 pub fn edge_cities() -> impl Iterator<Item = &'static BuiltInLocation> {
     all().filter(|location| location.kind == LocationKind::Edge)
+}
+
+/// The regions of a cloud provider such as `aws`, in any case; none for other names.
+pub fn regions_of_provider(name: &str) -> impl Iterator<Item = &'static BuiltInLocation> {
+    all().filter(move |location| {
+        let parts = location.provider_and_region();
+        parts.is_some_and(|(provider, _)| provider.eq_ignore_ascii_case(name))
+    })
 }
 
 /// All built-in locations, sorted by name.

@@ -7,6 +7,24 @@ use std::sync::LazyLock;
 
 use super::built_in::{BuiltInLocation, all, find};
 
+/// The common names of cloud regions that are not named after an edge city.
+const REGION_NAMES: [(&str, &[&str]); 8] = [
+    ("aws:eu-west-1", &["Ireland"]),
+    ("aws:me-south-1", &["Bahrain"]),
+    (
+        "aws:us-east-1",
+        &["Virginia", "N. Virginia", "Northern Virginia", "Ashburn"],
+    ),
+    ("aws:us-east-2", &["Ohio"]),
+    (
+        "aws:us-west-1",
+        &["California", "N. California", "Northern California"],
+    ),
+    ("aws:us-west-2", &["Oregon"]),
+    ("gcp:us-central1", &["Iowa"]),
+    ("gcp:us-east1", &["South Carolina"]),
+];
+
 /// A metropolitan area with at least one edge city.
 #[derive(Clone, Debug)]
 pub struct MetropolitanArea {
@@ -71,12 +89,38 @@ static BY_NAME: LazyLock<BTreeMap<String, Vec<&BuiltInLocation>>> = LazyLock::ne
         }
     }
 
+    // Cities take precedence, so `london` does not mean `ibm:london`.
+    let mut regions: BTreeMap<String, Vec<&BuiltInLocation>> = BTreeMap::new();
+    for location in all() {
+        for name in region_names(location) {
+            regions
+                .entry(name.to_lowercase())
+                .or_default()
+                .push(location);
+        }
+    }
+    for (name, locations) in regions {
+        by_name.entry(name).or_insert(locations);
+    }
+
     // A code means only its own location, even if a city has the same name.
     for location in all() {
         by_name.insert(location.name.to_lowercase(), vec![location]);
     }
     by_name
 });
+
+/// The other names of a cloud region: its name without the provider, and its common names.
+fn region_names(location: &BuiltInLocation) -> Vec<&'static str> {
+    let mut names = Vec::new();
+    names.extend(location.provider_and_region().map(|(_, region)| region));
+    for (region, common_names) in REGION_NAMES {
+        if region == location.name {
+            names.extend(common_names);
+        }
+    }
+    names
+}
 
 /// All metropolitan areas, the most populous first.
 pub fn metropolitan_areas() -> &'static [MetropolitanArea] {
@@ -93,7 +137,9 @@ pub fn metropolitan_area(code: &str) -> Option<&'static MetropolitanArea> {
 /// The built-in locations that a name can mean, in upper or lower case.
 ///
 /// A code (`LHR`) means its location. A city (`London`), a metropolitan area (`LON`) or another
-/// airport (`LGW`) means one location in each area that has this name.
+/// airport (`LGW`) means one location in each area that has this name. A cloud region without its
+/// provider (`us-east-1`) means that region of each provider, and a common name (`Oregon`) means one
+/// region.
 pub fn locations_named(name: &str) -> Vec<&'static BuiltInLocation> {
     BY_NAME
         .get(&name.to_lowercase())
@@ -107,13 +153,15 @@ pub fn names_of(code: &str) -> Vec<&'static str> {
     let Some(location) = find(code) else {
         return Vec::new();
     };
-    let Some(area) = metropolitan_area(code) else {
-        return vec![location.name];
-    };
+
+    let mut names = vec![location.name];
+    names.extend(region_names(location));
+    if let Some(area) = metropolitan_area(code) {
+        names.push(location.city);
+        names.extend(&area.aliases);
+    }
 
     // In an area with several locations, the city or an alias may refer to another location.
-    let mut names = vec![location.name, location.city];
-    names.extend(&area.aliases);
     names.retain(|name| locations_named(name).contains(&location));
     names
 }
@@ -180,6 +228,11 @@ mod tests {
             ("london", "LHR"),
             ("são paulo", "GRU"),
             ("fra", "FRA"),
+            ("us-east-1", "aws:us-east-1"),
+            ("US-EAST1", "gcp:us-east1"),
+            ("westeurope", "azure:westeurope"),
+            ("n. virginia", "aws:us-east-1"),
+            ("Ireland", "aws:eu-west-1"),
         ] {
             assert_eq!(codes_named(name), [code], "{name}");
         }

@@ -17,21 +17,23 @@ use super::day::{ArrivalSearch, DailyArrivals, DailyVariation};
 use super::peak::Peak;
 use super::pulses::{PulsedArrivals, Pulses};
 
-/// Arrival process of the operations at each location of a population. With `weights`, rates apply
-/// to all locations together.
+/// Arrival process of a client's operations. Rates and counts are totals over its locations, unless
+/// it sets `per_location`.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub enum ArrivalsSpec {
-    /// Poisson process with this rate at each location.
+    /// Poisson process with this rate.
     Poisson(Rate),
     /// Bursts without operations in between: a Poisson process with a constant rate during each
     /// burst.
     Bursts(BurstsSpec),
-    /// Periodic: one operation per interval at each location, with a random phase.
+    /// Periodic: one operation per interval. Each location is periodic with its own random phase,
+    /// so with three locations, each starts one operation every three intervals.
     Every(Span),
     /// Closed loop: each client waits for the response, then thinks before its next operation.
     Closed {
-        /// Number of clients at each location, 1 to 100,000.
+        /// Number of clients, from 1 to 100,000 per location. They are split like a rate; what does
+        /// not divide evenly goes to the locations with the largest remainders, then to the first.
         clients: u32,
         /// Mean think time; exponentially distributed.
         think: Span,

@@ -1,9 +1,13 @@
 //! The keys of a namespace: number, popularity and value sizes.
 
+use std::borrow::Cow;
+use std::fmt;
 use std::sync::Arc;
 
-use schemars::JsonSchema;
+use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::Deserialize;
+use serde::de::value::{I64Deserializer, MapAccessDeserializer};
+use serde::de::{Deserializer, Error, MapAccess, Visitor};
 
 use edgelag_base::dist::Dist;
 use edgelag_base::{Bytes, InitialVersions, KeyId, Probability, Problem, RngStream, defaults};
@@ -40,14 +44,24 @@ pub(crate) struct KeysSpec {
     pub(crate) existing: Probability,
 }
 
+impl KeysSpec {
+    /// The defaults for all keys but `count`.
+    fn new(count: Option<u64>) -> KeysSpec {
+        KeysSpec {
+            count,
+            popularity: PopularitySpec::Uniform,
+            size: one_kilobyte(),
+            existing: Probability::ONE,
+        }
+    }
+}
+
 fn one_kilobyte() -> Dist<Bytes> {
     Dist::constant(Bytes::new(1_000))
 }
 
 /// The checked keys of a namespace.
-#[derive(Clone, Debug, Deserialize, JsonSchema)]
-#[serde(try_from = "KeysSpec")]
-#[schemars(with = "KeysSpec")]
+#[derive(Clone, Debug)]
 pub struct Keys {
     count: u32,
     /// Whether the scenario sets the number of keys.
@@ -97,13 +111,46 @@ impl TryFrom<KeysSpec> for Keys {
 /// The keys of a namespace without settings; traces determine the number.
 impl Default for Keys {
     fn default() -> Keys {
-        let spec = KeysSpec {
-            count: None,
-            popularity: PopularitySpec::Uniform,
-            size: one_kilobyte(),
-            existing: Probability::ONE,
-        };
-        Keys::try_from(spec).expect("the defaults are valid")
+        Keys::try_from(KeysSpec::new(None)).expect("the defaults are valid")
+    }
+}
+
+/// Reads a number of keys, or a [`KeysSpec`].
+struct KeysVisitor;
+
+impl<'de> Visitor<'de> for KeysVisitor {
+    type Value = KeysSpec;
+
+    fn expecting(&self, formatter: &mut fmt::Formatter) -> fmt::Result {
+        formatter.write_str("a number of keys or a table such as { count = 1000 }")
+    }
+
+    fn visit_i64<E: Error>(self, count: i64) -> Result<KeysSpec, E> {
+        let count = u64::deserialize(I64Deserializer::new(count))?;
+        Ok(KeysSpec::new(Some(count)))
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, table: A) -> Result<KeysSpec, A::Error> {
+        KeysSpec::deserialize(MapAccessDeserializer::new(table))
+    }
+}
+
+impl<'de> Deserialize<'de> for Keys {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Keys, D::Error> {
+        let spec = deserializer.deserialize_any(KeysVisitor)?;
+        Keys::try_from(spec).map_err(D::Error::custom)
+    }
+}
+
+impl JsonSchema for Keys {
+    fn schema_name() -> Cow<'static, str> {
+        "Keys".into()
+    }
+
+    fn json_schema(generator: &mut SchemaGenerator) -> Schema {
+        let count = generator.subschema_for::<u64>();
+        let table = generator.subschema_for::<KeysSpec>();
+        json_schema!({ "anyOf": [count, table], "x-short-for": "count" })
     }
 }
 

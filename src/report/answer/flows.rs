@@ -181,7 +181,7 @@ impl FlowWording<'_> {
     fn cause(self, breaks: &StepBreaks) -> String {
         let step = &self.flow().steps[breaks.step];
         let there = match step.at[..] {
-            [only] => format!(" in {}", place(&self.case.locations[only].name)),
+            [only] => format!(" in {}", place(&self.case.locations[only])),
             _ => String::new(),
         };
         let subject = if self.follows_other_read(breaks.step) {

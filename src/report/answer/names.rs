@@ -1,10 +1,12 @@
 //! The reader's names for cases and places: "Workers KV", "TTL 60 s", "Frankfurt".
 
+use std::collections::BTreeMap;
+
 use itertools::Itertools;
 
 use edgelag_experiment::{Decision, MAX_NAMED};
 use edgelag_model::case::{Case, FlowStep, Population, Stream, SweepAxis};
-use edgelag_model::topology;
+use edgelag_model::topology::{self, Location};
 use edgelag_scenario::text::escape;
 use edgelag_scenario::{Scenario, preset_named};
 
@@ -16,6 +18,8 @@ use crate::text::numbers::{number, range, with_separators};
 pub(super) struct Names {
     kind: CaseKind,
     cases: Vec<CaseName>,
+    /// The locations of all cases, by canonical name. The first spelling counts.
+    locations: BTreeMap<String, Location>,
 }
 
 /// What distinguishes the cases of a run.
@@ -45,12 +49,17 @@ struct SettingName {
     number: Option<f64>,
 }
 
-/// The city of a built-in location, or else the name that the scenario gives it, in quotes.
-pub(super) fn place(location: &str) -> String {
-    match topology::find(location) {
+/// A location in a sentence. The name of one that is not built in is quoted.
+pub(super) fn place(location: &Location) -> String {
+    match location.region {
         Some(_) => city(location),
-        None => quoted(location),
+        None => quoted(&location.label),
     }
+}
+
+/// Like [`place`], for a canonical name whose spelling in the scenario is not at hand.
+pub(super) fn place_named(name: &str) -> String {
+    topology::find(name).map_or_else(|| quoted(name), |location| location.label().to_owned())
 }
 
 pub(super) fn quoted(name: &str) -> String {
@@ -64,17 +73,13 @@ pub(super) fn key_of_step(case: &Case, step: &FlowStep) -> String {
 }
 
 /// The traffic that the scenario states, with a population for each step of a flow. It leaves out
-/// read-backs, and the copies of writers that stand for a stream of changes.
+/// the copies of writers that stand for a stream of changes.
 pub(super) fn clients(case: &Case) -> impl Iterator<Item = &Population> {
     case.populations.iter().filter(|population| {
         let has_source = case.namespaces[population.namespace]
             .change_stream
             .is_some();
-        let is_read_back = population.follows_a_step()
-            && population
-                .step
-                .is_some_and(|step| !case.flows[step.flow].is_reported());
-        !is_read_back && (!has_source || population.writes_per_second() == 0.0)
+        !has_source || population.writes_per_second() == 0.0
     })
 }
 
@@ -90,14 +95,12 @@ pub(super) fn regular_rate(case: &Case, rate: fn(&Stream) -> f64) -> f64 {
 }
 
 /// The locations that have a replica of any namespace, each once.
-pub(super) fn replica_locations(case: &Case) -> impl Iterator<Item = &str> {
-    let replicas = case
-        .namespaces
-        .iter()
-        .flat_map(|namespace| &namespace.placement.at);
-    replicas
-        .map(|&at| case.locations[at].name.as_str())
-        .unique()
+pub(super) fn replica_locations(case: &Case) -> impl Iterator<Item = &Location> {
+    let replicas = case.namespaces.iter().flat_map(|namespace| {
+        let placement = &namespace.placement;
+        placement.replicas().map(|it| placement.location_of(it))
+    });
+    replicas.unique().map(|at| &case.locations[at])
 }
 
 impl Names {
@@ -113,7 +116,28 @@ impl Names {
             let label = |position: usize| CaseName::label(&scenario.cases[position].label);
             cases = positions().map(label).collect();
         }
-        Names { kind, cases }
+
+        let mut locations = BTreeMap::new();
+        for location in positions().flat_map(|position| &scenario.cases[position].locations) {
+            if !locations.contains_key(&location.name) {
+                locations.insert(location.name.clone(), location.clone());
+            }
+        }
+        Names {
+            kind,
+            cases,
+            locations,
+        }
+    }
+
+    /// The location with this canonical name, as a label.
+    pub(super) fn city(&self, name: &str) -> String {
+        self.locations.get(name).map_or_else(|| escape(name), city)
+    }
+
+    /// The location with this canonical name, in a sentence.
+    pub(super) fn place(&self, name: &str) -> String {
+        self.locations.get(name).map_or_else(|| quoted(name), place)
     }
 
     pub(super) fn kind(&self) -> CaseKind {
@@ -321,7 +345,7 @@ impl Names {
 impl CaseKind {
     fn of(scenario: &Scenario) -> CaseKind {
         if !scenario.variants.is_empty() {
-            let are_whole_systems = scenario.merged_toml.is_empty();
+            let are_whole_systems = !scenario.variants[0].is_in_table;
             return if are_whole_systems {
                 CaseKind::System
             } else {
@@ -394,7 +418,7 @@ impl SettingName {
             number: in_base_unit,
         };
 
-        // Arrivals are given for each city, but the reader thinks of all traffic.
+        // Arrivals may be given for each location, but the reader thinks of all traffic.
         let is_client_rate = axis.unit == "1/s" && axis.path.starts_with("client.");
         let before = match last_key(axis) {
             "reads" if is_client_rate => return total(Stream::reads_per_second, " reads/s"),
@@ -461,7 +485,8 @@ fn words_before_value(name: &str) -> String {
 /// `60 s` for `60s`. Other values stay as they are.
 fn with_space_before_unit(value: &str) -> String {
     let digits = value.trim_end_matches(|c: char| c.is_ascii_alphabetic() || c == '%');
-    if digits.len() == value.len() || digits.parse::<f64>().is_err() {
+    let is_multiple = value[digits.len()..] == *"x";
+    if digits.len() == value.len() || is_multiple || digits.parse::<f64>().is_err() {
         return value.to_owned();
     }
     format!("{digits} {}", &value[digits.len()..])

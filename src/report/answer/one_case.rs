@@ -4,7 +4,7 @@ use edgelag_experiment::{CaseVerdict, Check, Finding, Incidents, MAX_NAMED, Prof
 use edgelag_model::case::{Case, Figure, Period, Selection};
 
 use super::flows::FlowWording;
-use super::names::{place, quoted};
+use super::names::quoted;
 use super::simulated::faults_in_words;
 use super::statement::Statement;
 use super::text::{WIDTH, first_that_fits, list};
@@ -275,7 +275,7 @@ fn worst_cities(wording: &Wording, profile: &Profile) -> Option<String> {
 
     let worst = |figure: Figure, label: &str| {
         let value = wording.decision.worst_city(figure)?;
-        let city = place(value.location.as_deref()?);
+        let city = wording.names.place(value.location.as_deref()?);
         let value = wording.value(&figure.into(), value);
         Some(format!("{city} ({label}{value})"))
     };

@@ -241,10 +241,10 @@ fn rate_of_flows(per_second: f64) -> Option<String> {
 /// A line for each client with steps, with as many details as all cases share.
 fn flows(cases: &[&Case]) -> Vec<String> {
     let mut lines = Vec::new();
-    for (_, flow) in cases[0].reported_flows() {
+    for flow in &cases[0].flows {
         let forms = common_to(cases, |case| {
             let same = case
-                .reported_flows()
+                .indexed_flows()
                 .find(|(_, other)| other.name == flow.name);
             same.map_or_else(Vec::new, |(_, same)| forms_of_flow(case, same))
         });
@@ -355,7 +355,7 @@ fn keys(case: &Case) -> String {
 /// near enough.
 fn regions_differ(cases: &[&Case]) -> bool {
     let countries = |case: &&Case| -> BTreeSet<&str> {
-        let built_in = replica_locations(case).filter_map(topology::find);
+        let built_in = replica_locations(case).filter_map(|it| topology::find(&it.name));
         built_in.map(|location| location.country).collect()
     };
     !cases.iter().map(countries).all_equal()
@@ -380,7 +380,7 @@ pub(super) fn store(case: &Case) -> Vec<String> {
     if let [namespace] = &case.namespaces[..] {
         parts.extend(replication(namespace));
         parts.extend(caches(namespace));
-    } else if case.reported_flows().next().is_some() && case.namespaces.len() <= MAX_NAMESPACES {
+    } else if !case.flows.is_empty() && case.namespaces.len() <= MAX_NAMESPACES {
         // Flows break because their namespaces differ.
         for namespace in &case.namespaces {
             let rules: Vec<String> = replication(namespace)
@@ -552,15 +552,14 @@ fn added_rate(case: &Case, peak: &Incident) -> f64 {
 
 fn fault_words(kind: FaultKind, places: &str) -> String {
     match kind {
-        FaultKind::Outage => format!("replica in {places} down"),
+        FaultKind::ReplicaDown => format!("replica in {places} down"),
         FaultKind::SiteDown => format!("{places} down"),
         FaultKind::SiteSlow => format!("{places} slow"),
-        FaultKind::CutOff => format!("{places} cut off"),
+        FaultKind::Partition => format!("{places} cut off"),
         FaultKind::LinkDown => format!("link {places} down"),
         FaultKind::LinkSlow => format!("link {places} slow"),
         FaultKind::LinkLossy => format!("link {places} lossy"),
         FaultKind::Clock => format!("wrong clock in {places}"),
-        FaultKind::StoreDown => "store down".to_owned(),
         FaultKind::StoreErrors => "store returns errors".to_owned(),
         FaultKind::ChangesPaused => "changes paused".to_owned(),
     }
@@ -570,7 +569,7 @@ fn fault_words(kind: FaultKind, places: &str) -> String {
 fn fault_places(case: &Case, incident: &Incident) -> Vec<String> {
     let fault = case.faults.iter().find(|fault| fault.name == incident.name);
     let Some(fault) =
-        fault.filter(|fault| fault.kind != FaultKind::CutOff && fault.location.is_none())
+        fault.filter(|fault| fault.kind != FaultKind::Partition && fault.location.is_none())
     else {
         return places(case, incident.places.iter().copied());
     };
@@ -620,7 +619,8 @@ fn period_in_words(case: &Case, Range { start, end }: &Range<Time>) -> String {
 }
 
 fn places(case: &Case, locations: impl Iterator<Item = LocationIx>) -> Vec<String> {
-    let names = locations.map(|location| place(&case.locations[location].name));
+    let locations = topology::without_covered_nodes(&case.locations, &locations.collect_vec());
+    let names = locations.iter().map(|&at| place(&case.locations[at]));
     names.unique().collect()
 }
 

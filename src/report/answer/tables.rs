@@ -11,7 +11,6 @@ use super::table::{Mark, Table, TableCell, TableColumn, TableRow};
 use super::wording::{Wording, label, remark_on_namespaces, whose_flows};
 use crate::charts::Tone;
 use crate::charts::values::for_drawing;
-use crate::text::names::city;
 use crate::text::numbers::{PER_MONTH, UNCERTAIN, interval, is_uncertain, limit};
 
 /// How much of the results a table shows.
@@ -527,7 +526,7 @@ fn table_of_figures(wording: &Wording, profile: &Profile, selections: &[Selectio
         {
             let texts = [wording.value(selection, worst), interval(figure, worst)];
             let cells = texts.map(TableCell::plain).to_vec();
-            rows.push(row(format!("  in {}", city(location)), cells));
+            rows.push(row(format!("  in {}", wording.names.city(location)), cells));
         }
     }
 

@@ -10,7 +10,7 @@ use edgelag_model::case::{Cities, Figure, Goal, Operator, Period, Selection};
 use edgelag_scenario::text::escape;
 use edgelag_sim::oracle::Cause;
 
-use super::names::{Names, place, quoted};
+use super::names::{Names, place_named, quoted};
 use super::text::list;
 use crate::text::numbers::{
     UNKNOWN, amount, count, horizon_option, limit, missing_text, range, value_text,
@@ -153,7 +153,7 @@ impl<'a> Wording<'a> {
             .map(|period| format!(" {period}"));
         format!(
             "{label} {values}{}{}",
-            whereabouts(profiles, selection),
+            whereabouts(&self.names, profiles, selection),
             period.unwrap_or_default()
         )
     }
@@ -200,7 +200,7 @@ impl<'a> Wording<'a> {
                 format!("{} {verb} {value}", escape(&figure.label()))
             }
         };
-        format!("{clause}{}", whereabouts(profiles, selection))
+        format!("{clause}{}", whereabouts(&self.names, profiles, selection))
     }
 
     /// A sentence on a figure that is trouble, without a capital. A sentence with the cause
@@ -287,7 +287,7 @@ pub(super) fn label(selection: &Selection) -> String {
     let city = match &selection.cities {
         Cities::Together => String::new(),
         Cities::Each => ", worst city".to_owned(),
-        Cities::One(location) => format!(" in {}", place(location)),
+        Cities::One(location) => format!(" in {}", place_named(location)),
     };
     format!("{label}{}{city}", in_namespace(selection))
 }
@@ -597,7 +597,7 @@ pub(super) fn remark_on_namespaces(profiles: &[&Profile], shown: &[Selection]) -
 }
 
 /// Where values were taken, such as ` in Singapore`; empty if they cover everything.
-fn whereabouts(profiles: &[&Profile], selection: &Selection) -> String {
+fn whereabouts(names: &Names, profiles: &[&Profile], selection: &Selection) -> String {
     let mut text = in_namespace(selection) + &whose_flows(profiles, selection);
     text += &in_worst_namespace(profiles, selection);
     if selection.cities == Cities::Together {
@@ -610,9 +610,9 @@ fn whereabouts(profiles: &[&Profile], selection: &Selection) -> String {
         .all_equal_value()
     {
         Ok(Some(location)) if selection.cities == Cities::Each => {
-            text += &format!(" in the worst city, {}", place(location));
+            text += &format!(" in the worst city, {}", names.place(location));
         }
-        Ok(Some(location)) => text += &format!(" in {}", place(location)),
+        Ok(Some(location)) => text += &format!(" in {}", names.place(location)),
         _ => text += " in the worst city",
     }
     text

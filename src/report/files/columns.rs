@@ -218,7 +218,7 @@ pub static TABLES: &[TableFile] = &[
     },
     TableFile {
         name: "faults.csv",
-        about: "When faults and outages begin and end.",
+        about: "When faults begin and end.",
         groups: &[
             SCOPE,
             &column("trial", "Trial, counted from 0; `*` for all trials"),

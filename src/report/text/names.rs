@@ -1,12 +1,9 @@
 //! Names of places and namespaces for people.
 
-use edgelag_model::topology::find;
+use edgelag_model::topology::Location;
 use edgelag_scenario::text::escape;
 
-/// The name of a city, or of a location that is none.
-pub fn city(name: &str) -> String {
-    match find(name) {
-        Some(location) => location.city.trim_end_matches(" am Main").to_owned(),
-        None => escape(name),
-    }
+/// The name of a location as the scenario spells it, except that an airport code becomes a city.
+pub fn city(location: &Location) -> String {
+    escape(&location.label)
 }

@@ -113,18 +113,33 @@ fn check_keys_of_tier(tier: Tier, table: &Spanned<TierSpec>, errors: &mut Vec<Di
         );
     }
 
-    match (tier, rules.entries) {
-        (Tier::Local, Some(0)) => errors.push(Diagnostic::new_with_help(
-            "local caches of 0 entries store nothing",
-            table.span(),
+    if tier == Tier::Local {
+        check_local_tier(rules, errors);
+    }
+}
+
+fn check_local_tier(rules: &TierSpec, errors: &mut Vec<Diagnostic>) {
+    if let Some(capacity) = &rules.capacity
+        && capacity.get_ref().limit.amount() == 0
+    {
+        errors.push(Diagnostic::new_with_help(
+            "local caches with a capacity of 0 store nothing",
+            capacity.span(),
             "remove cache.local",
-        )),
-        (Tier::Edge | Tier::Upper, Some(entries)) => errors.push(Diagnostic::new_with_help(
-            "`entries` applies only to local caches; all namespaces share the other caches",
-            table.span(),
-            format!("limit them in a [site.NAME] table: cache.entries = {entries}"),
-        )),
-        _ => {}
+        ));
+    }
+
+    let server_keys = [
+        rules.service.as_ref().map(Spanned::span),
+        rules.servers.as_ref().map(Spanned::span),
+        rules.queue.as_ref().map(Spanned::span),
+    ];
+    if let Some(place) = server_keys.into_iter().flatten().next() {
+        errors.push(Diagnostic::new_with_help(
+            "local caches have no servers: they run inside the application",
+            place,
+            "remove `service`, `servers` and `queue`, or set them in cache.edge",
+        ));
     }
 }
 

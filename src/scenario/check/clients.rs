@@ -87,14 +87,6 @@ fn check_hedge(hedge: &Spanned<Hedge>, spec: &ClientSpec, errors: &mut Vec<Diagn
         };
         errors.push(Diagnostic::unlabelled(message, hedge.span()));
     }
-
-    if spec.token.is_some() {
-        errors.push(Diagnostic::new_with_help(
-            "hedged reads cannot carry a `token`",
-            hedge.span(),
-            "remove `hedge` or `token`",
-        ));
-    }
 }
 
 /// Whether the mix or the total rates of clients include reads. A trace is assumed to have some.
@@ -116,8 +108,14 @@ pub(super) fn check_clients_of_namespace(
     if let Some(retries) = &clients.spec.retries {
         check_retry_count(retries.get_ref(), retries.span(), errors);
     }
-    if let Some(token) = &clients.spec.token {
-        check_token(token, clients.spec, policy, errors);
+    if let Some(hedge) = &clients.spec.hedge
+        && clients.population.token.is_some()
+    {
+        errors.push(Diagnostic::new_with_help(
+            "hedged reads cannot carry the `token` of their namespace",
+            hedge.span(),
+            "remove `hedge` or `token`",
+        ));
     }
     check_primary_after_write(clients, policy, errors);
     check_think(clients, namespace, errors);
@@ -177,21 +175,8 @@ pub(super) fn check_retry_count(rule: &Retries, place: SourceRange, errors: &mut
     }
 }
 
-/// Checks that a token has a session, and that a single replica answers each read.
-fn check_token(
-    token: &Spanned<Token>,
-    spec: &ClientSpec,
-    policy: &Policy,
-    errors: &mut Vec<Diagnostic>,
-) {
-    if spec.sessions.is_none() {
-        errors.push(Diagnostic::new_with_help(
-            "`token` needs `sessions`, but these clients have none",
-            token.span(),
-            "add sessions = { users = 100 }",
-        ));
-    }
-
+/// Checks that a single replica answers each read that carries a token.
+pub(super) fn check_token(token: &Spanned<Token>, policy: &Policy, errors: &mut Vec<Diagnostic>) {
     if policy.read_path() != ReadPath::Local {
         errors.push(Diagnostic::new_with_help(
             "`token` needs a policy in which a single replica answers each read",
@@ -223,9 +208,9 @@ fn check_primary_after_write(
         errors.push(Diagnostic::new_with_help(message, window.span(), help));
     };
 
-    if clients.spec.sessions.is_none() {
+    if clients.population.sessions.is_none() {
         reject(
-            "needs `sessions`, but these clients have none",
+            "needs `sessions` or `steps`, but these clients have neither",
             "add sessions = { users = 100 }",
         );
     } else if clients.population.mix.share_of_writes() == 0.0 {

@@ -1,49 +1,41 @@
 //! Reports faults without effect, and faults that the rest of a scenario does not support.
 
 use std::collections::BTreeSet;
-use std::ops::Range;
 
-use edgelag_base::{LocationIx, NamespaceIx, Time};
+use edgelag_base::{LocationIx, NamespaceIx};
 use edgelag_model::case::{Case, Namespace};
-use edgelag_model::faults::{ClientsOfSite, Disk, Fault, FaultEffect, LinkEnds, Schedule};
+use edgelag_model::faults::{ClientsOfSite, Disk, Fault, FaultEffect, LinkEnds};
 use edgelag_model::replication::ExchangeKind;
 
 use crate::spec::NO_PLACE;
 use crate::spec::file::ScenarioFile;
 use crate::text::{Diagnostic, SourceRange};
 
-/// Maximum number of faults and outages of a case. A trial stores the index of a fault in a `u16`.
+/// Maximum number of faults of a case. A trial stores the index of a fault in a `u16`.
 const MAX_FAULTS: usize = u16::MAX as usize;
 
-/// Checks the faults and outages of a case.
+/// Checks the faults of a case.
 pub(crate) fn check_faults(case: &Case, file: &ScenarioFile, errors: &mut Vec<Diagnostic>) {
-    for (namespace, spec) in case.namespaces.iter().zip(file.namespace.values()) {
-        if let Some(outage) = spec.outages.iter().find(|outage| outage.disk == Disk::Lost) {
-            check_lost_disks(namespace, outage.replicas.span(), errors);
-        }
-    }
-
     let count = case.faults.len();
     if count > MAX_FAULTS {
-        let message = format!("{count} faults and outages exceed the limit of {MAX_FAULTS}");
+        let message = format!("{count} faults exceed the limit of {MAX_FAULTS}");
         errors.push(Diagnostic::unlabelled(message, NO_PLACE));
         return;
     }
 
     for (position, fault) in case.faults.iter().enumerate() {
-        let table = file
+        let (name, spec) = file
             .fault
             .iter()
-            .find(|(name, _)| *name.get_ref() == fault.name);
-        // Outages have no `[fault.NAME]` table.
-        let Some((name, spec)) = table else { continue };
+            .find(|(name, _)| *name.get_ref() == fault.name)
+            .expect("each fault comes from a table");
 
         check_effect(&fault.effect, spec.what.span(), case, errors);
 
         let earlier_faults = &case.faults[..position];
         if let Some(earlier) = earlier_faults
             .iter()
-            .find(|earlier| faults_overlap(earlier, fault))
+            .find(|earlier| faults_overlap(case, earlier, fault))
         {
             let message = format!(
                 "this fault overlaps with the fault `{}` at the same locations",
@@ -85,7 +77,7 @@ fn check_effect(
             errors.push(Diagnostic::new_with_help(
                 format!("`factor` has no effect: `{location}` has no servers with a service time"),
                 place,
-                "add servers, such as [site.slow] at = \"FRA\", service.replica_read = \"1ms\"; \
+                "add servers, such as [site.slow] at = \"FRA\", service.read = \"1ms\"; \
                  or use `added`",
             ));
         }
@@ -98,6 +90,15 @@ fn check_effect(
                 if has_replica_at(namespace, at) {
                     check_lost_disks(namespace, place.clone(), errors);
                 }
+            }
+        }
+        FaultEffect::Replicas {
+            namespaces,
+            disk: Disk::Lost,
+            ..
+        } => {
+            for &namespace in namespaces {
+                check_lost_disks(&case.namespaces[namespace], place.clone(), errors);
             }
         }
         _ => {}
@@ -128,7 +129,9 @@ pub(crate) fn has_replica_at(namespace: &Namespace, locations: &[LocationIx]) ->
 }
 
 fn has_servers(case: &Case, locations: &[LocationIx]) -> bool {
-    locations.iter().any(|&at| case.station(at).is_some())
+    case.stations
+        .iter()
+        .any(|station| locations.contains(&station.at))
 }
 
 fn uses_clocks(case: &Case) -> bool {
@@ -205,11 +208,13 @@ fn can_switch_location(case: &Case, namespace: NamespaceIx) -> bool {
     hedges || fails_over
 }
 
-/// Whether two faults stop the same site or store at the same time. Faults at random times never
+/// Whether two faults stop the same site or replica at the same time. Faults at random times never
 /// count as overlapping.
-fn faults_overlap(first: &Fault, second: &Fault) -> bool {
-    let (Some(first_period), Some(second_period)) = (fixed_period(first), fixed_period(second))
-    else {
+fn faults_overlap(case: &Case, first: &Fault, second: &Fault) -> bool {
+    let (Some(first_period), Some(second_period)) = (
+        first.schedule.fixed_period(),
+        second.schedule.fixed_period(),
+    ) else {
         return false;
     };
     if first_period.end <= second_period.start || second_period.end <= first_period.start {
@@ -220,15 +225,14 @@ fn faults_overlap(first: &Fault, second: &Fault) -> bool {
         (FaultEffect::Site { at: a, .. }, FaultEffect::Site { at: b, .. }) => {
             have_common_item(a, b)
         }
-        (FaultEffect::Store(a), FaultEffect::Store(b)) => have_common_item(a, b),
+        (FaultEffect::Replicas { namespaces, at, .. }, other @ FaultEffect::Replicas { .. }) => {
+            namespaces.iter().any(|&namespace| {
+                let replicas = &case.namespaces[namespace].placement.at;
+                at.iter()
+                    .any(|&location| other.takes_down(location, namespace, replicas).is_some())
+            })
+        }
         _ => false,
-    }
-}
-
-fn fixed_period(fault: &Fault) -> Option<Range<Time>> {
-    match fault.schedule {
-        Schedule::At { from, until } => Some(from..until),
-        Schedule::Drawn { .. } => None,
     }
 }
 

@@ -8,6 +8,7 @@ use edgelag_model::case::{
     Break, Case, Cities, EACH_LOCATION, Figure, Flow, Measure, Metric, MetricName, OpLabel,
     Population, Prerequisite, RowSelection, Selection, Stat, Stream,
 };
+use edgelag_model::station::StationSpec;
 use edgelag_model::workload::{Mix, OpKind};
 
 /// The cases that have a goal with the same text.
@@ -182,31 +183,37 @@ fn selects_location(case: &Case, rows: &RowSelection, location: LocationIx) -> b
 /// servers or the link that the metric measures.
 fn why_no_site_rows(case: &Case, rows: &RowSelection) -> Option<String> {
     let metric = rows.metric.id;
-    let mut sites = (0..case.sites.len())
-        .map(LocationIx::from_position)
-        .filter(|&at| selects_location(case, rows, at))
-        .filter_map(|at| case.sites[at].as_ref());
+    let is_selected = |station: &&StationSpec| {
+        let has_namespace = rows.namespace.as_deref().is_none_or(|name| {
+            let mut served = case.namespace_indices().filter(|&it| station.serves(it));
+            served.any(|index| case.namespaces[index].name == name)
+        });
+        has_namespace && selects_location(case, rows, station.at)
+    };
+    let mut stations = case.stations.iter().filter(is_selected);
+
     let (is_present, feature) = match metric {
         _ if rows.metric.requires == Prerequisite::ServersOrLink => {
-            (sites.next().is_some(), "servers or a link")
+            let mut locations = case.locations_with_egress().into_iter();
+            (
+                locations.any(|at| selects_location(case, rows, at)),
+                "`service` or `bandwidth`",
+            )
         }
-        MetricName::Overloaded => (
-            sites.any(|site| {
-                site.station
-                    .as_ref()
-                    .is_some_and(|station| station.queue.is_some())
-            }),
-            "servers with a queue that can be full",
-        ),
-        _ => (sites.any(|site| site.station.is_some()), "servers"),
+        MetricName::Overloaded => (stations.any(|it| it.queue.is_some()), "`queue`"),
+        _ => (stations.any(|it| it.servers.is_some()), "`servers`"),
     };
     if is_present {
         return None;
     }
 
+    let subject = match &rows.namespace {
+        Some(name) => format!("`{name}`"),
+        None => "the scenario".to_owned(),
+    };
     Some(match rows.single_location() {
-        Some(location) => format!("no [site] at {location} has {feature}"),
-        None => format!("no location has {feature}"),
+        Some(location) => format!("{subject} sets no {feature} at {location}"),
+        None => format!("{subject} sets no {feature}"),
     })
 }
 
@@ -253,7 +260,7 @@ fn missing_feature(
 
     let (is_present, missing) = match required {
         Prerequisite::Price => (namespace.price.is_some(), "no price"),
-        Prerequisite::Faults => (namespace.has_faults, "no faults or outages"),
+        Prerequisite::Faults => (namespace.has_faults, "no faults"),
         Prerequisite::Incidents => (!case.incidents().is_empty(), "no faults or peaks"),
 
         Prerequisite::Caches => (namespace.has_caches(), "no caches"),
@@ -271,7 +278,7 @@ fn missing_feature(
             (false, "a sample that is too short to fill its caches")
         }
         Prerequisite::BoundedCaches | Prerequisite::FilledCaches => (
-            case.limits_caches() && edge.is_some(),
+            namespace.limits_edge_caches(),
             "no edge caches of limited capacity",
         ),
 

@@ -1,12 +1,13 @@
 //! Checks the options of a namespace against one another and against its replication policy.
 
 use edgelag_base::Spanned;
+use edgelag_model::case::Token;
 use edgelag_model::conflicts::{ConflictsSpec, UpdatesSpec};
 use edgelag_model::replication::{CatchUp, Placement, Policy, ReplicaLags};
 use edgelag_model::workload::OpKind;
 
 use crate::check::clients::{
-    ResolvedClients, check_clients_of_namespace, check_retry_count, check_timeout,
+    ResolvedClients, check_clients_of_namespace, check_retry_count, check_timeout, check_token,
 };
 use crate::spec::namespaces::NamespaceSpec;
 use crate::text::Diagnostic;
@@ -25,11 +26,24 @@ pub(crate) fn check_namespace(
         errors.push(Diagnostic::unlabelled(problem, quota.span()));
     }
 
+    // The token is part of the store, so it need only fit the policy if some clients carry it.
+    let is_carried = clients
+        .iter()
+        .any(|clients| clients.population.token.is_some());
+    let token = if is_carried {
+        spec.token.as_ref()
+    } else {
+        None
+    };
+    if let Some(token) = token {
+        check_token(token, policy, errors);
+    }
+
     if let Some(conflicts) = &spec.conflicts
         && conflicts.get_ref().merges()
     {
         check_merging_replicas(conflicts, spec, policy, errors);
-        check_clients_of_merging_replicas(conflicts, clients, errors);
+        check_clients_of_merging_replicas(conflicts, clients, token, errors);
     } else if let Some(updates) = &spec.updates {
         check_updates(updates, spec, placement, policy, errors);
     }
@@ -170,12 +184,13 @@ fn check_merging_replicas(
 fn check_clients_of_merging_replicas(
     conflicts: &Spanned<ConflictsSpec>,
     clients: &[ResolvedClients],
+    token: Option<&Spanned<Token>>,
     errors: &mut Vec<Diagnostic>,
 ) {
     let rule = quote_merging_rule(conflicts.get_ref());
     let is_counter = matches!(conflicts.get_ref(), ConflictsSpec::Counter);
 
-    for ResolvedClients { spec, population } in clients {
+    for ResolvedClients { population, .. } in clients {
         if is_counter && population.mix.share(OpKind::Delete) > 0.0 {
             errors.push(Diagnostic::new_with_help(
                 "counters cannot be deleted, but clients of this namespace have `delete` in their \
@@ -184,14 +199,14 @@ fn check_clients_of_merging_replicas(
                 "remove `delete` from the mix, or use `conflicts = \"set\"`",
             ));
         }
+    }
 
-        if let Some(token) = &spec.token {
-            let message = format!(
-                "a token names the newest version that a user has seen, but with {rule} versions \
-                 have no single order"
-            );
-            let help = "remove `token` or `conflicts`";
-            errors.push(Diagnostic::new_with_help(message, token.span(), help));
-        }
+    if let Some(token) = token {
+        let message = format!(
+            "a token names the newest version that a user has seen, but with {rule} versions have \
+             no single order"
+        );
+        let help = "remove `token` or `conflicts`";
+        errors.push(Diagnostic::new_with_help(message, token.span(), help));
     }
 }

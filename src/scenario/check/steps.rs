@@ -14,7 +14,7 @@ use crate::check::clients::check_retry_count;
 use crate::spec::OptionalValue;
 use crate::spec::clients::ClientSpec;
 use crate::spec::file::ScenarioFile;
-use crate::spec::steps::{Requires, StepSpec};
+use crate::spec::steps::{Requires, StepOperation, StepSpec};
 use crate::text::{Diagnostic, SourceRange, check_name};
 
 /// Maximum number of steps of a flow.
@@ -75,7 +75,7 @@ pub(crate) fn check_steps(spec: &ClientSpec, horizon: Span, errors: &mut Vec<Dia
         check_length(steps, horizon, errors);
         check_operations(spec, steps, errors);
     }
-    check_tokens(spec, steps, errors);
+    check_primary_after_write(spec, errors);
 }
 
 fn check_key_count(keys: &Spanned<u16>, errors: &mut Vec<Diagnostic>) {
@@ -106,16 +106,13 @@ fn check_other_keys(spec: &ClientSpec, errors: &mut Vec<Diagnostic>) {
     reject("namespace", place_of(spec.namespace.as_ref()), remove);
     reject("mix", place_of(spec.mix.as_ref()), remove);
     if let Some(rate) = spec.total_rates().next() {
-        let help = "say how many flows begin at each location: arrivals.poisson = \"10/s\"";
+        let help = "say how many flows begin: arrivals.poisson = \"10/s\"";
         reject(rate.key(), Some(rate.place), help);
     }
 
     let separate = "move it to another [client.NAME] table";
     reject("trace", place_of(spec.trace.as_ref()), separate);
     reject("flash", place_of(spec.flash.keys().next()), separate);
-
-    let read_back = spec.sessions.as_ref().and_then(|it| it.read_back.as_ref());
-    reject("read_back", place_of(read_back), "add a step that reads");
 }
 
 fn check_first_step(first: &StepSpec, errors: &mut Vec<Diagnostic>) {
@@ -266,28 +263,27 @@ fn check_operations(spec: &ClientSpec, steps: &[Spanned<StepSpec>], errors: &mut
     }
 }
 
-/// What a user remembers for a token, or of a recent write, concerns one namespace.
-fn check_tokens(spec: &ClientSpec, steps: &[Spanned<StepSpec>], errors: &mut Vec<Diagnostic>) {
-    let operations = steps.iter().flat_map(|step| step.get_ref().operations());
-    let mut names = operations.map(|operation| operation.namespace.get_ref());
-    let first = names.next();
-    if names.all(|name| Some(name) == first) {
+/// Checks that `primary_after_write` concerns one namespace, and can apply to a read.
+fn check_primary_after_write(spec: &ClientSpec, errors: &mut Vec<Diagnostic>) {
+    let Some(window) = &spec.primary_after_write else {
         return;
-    }
+    };
+    let operations = spec.operations_of_steps();
+    let is_read = |operation: &StepOperation| operation.kind == OpKind::Read;
 
-    let window = spec.primary_after_write.as_ref();
-    let keys = [
-        ("token", place_of(spec.token.as_ref())),
-        ("primary_after_write", place_of(window)),
-    ];
-    for (key, place) in keys {
-        if let Some(place) = place {
-            errors.push(Diagnostic::new_with_help(
-                format!("`{key}` works within one namespace, but the steps use several"),
-                place,
-                "put the keys into one namespace, and give each step a `key`",
-            ));
-        }
+    let mut pairs = operations.array_windows();
+    if pairs.clone().any(|[a, b]| a.namespace != b.namespace) {
+        errors.push(Diagnostic::new_with_help(
+            "`primary_after_write` works within one namespace, but the steps use several",
+            window.span(),
+            "put the keys into one namespace, and give each step a `key`",
+        ));
+    } else if spec.sessions.is_none() && !pairs.any(|[a, b]| !is_read(a) && is_read(b)) {
+        errors.push(Diagnostic::new_with_help(
+            "`primary_after_write` has no effect: no step reads after a write",
+            window.span(),
+            "add a step that reads, or remove `primary_after_write`",
+        ));
     }
 }
 
@@ -296,7 +292,7 @@ pub(crate) fn check_flows(case: &Case, file: &ScenarioFile, errors: &mut Vec<Dia
     // A wrong number of keys concerns all steps in its namespace, but is one mistake.
     let mut miscounted = BTreeSet::new();
 
-    for (_, flow) in case.reported_flows() {
+    for flow in &case.flows {
         let spec = &file.client[flow.steps[0].population.index()];
         let written = spec.steps.value().into_iter().flatten();
         for (step, written) in flow.steps.iter().zip(written) {
@@ -323,7 +319,7 @@ fn key_count(case: &Case, step: &FlowStep) -> usize {
 
 /// The names that steps give to the keys in the namespace of this one: "`a`, `b`, no `key`".
 fn key_names(case: &Case, step: &FlowStep) -> String {
-    case.reported_flows()
+    case.indexed_flows()
         .flat_map(|(_, flow)| &flow.steps)
         .filter(|other| other.key.origin == step.key.origin)
         .map(|other| match &other.key_name {

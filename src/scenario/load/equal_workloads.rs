@@ -9,8 +9,8 @@ use indexmap::IndexSet;
 use edgelag_model::replication::CustomPolicies;
 use edgelag_model::topology::locations_named;
 
-use super::choices::CHOICES;
-use super::comparison::{COMPARE_ON_HELP, VariantDraft};
+use super::comparison::COMPARE_ON_HELP;
+use super::drafts::Draft;
 use super::workloads::{common_namespaces, workload_paths};
 use crate::check::size_limits::check_counts;
 use crate::resolve::{CommonInputs, resolve};
@@ -21,7 +21,7 @@ use crate::text::{Diagnostic, Document, Entry, Files, LoadError, Node, TEXT_STAR
 const MAX_LISTED: usize = 6;
 
 /// Checks that all scenarios have the workload of the first one.
-pub(super) fn check_equal_workloads(drafts: &[VariantDraft]) -> Result<(), LoadError> {
+pub(super) fn check_equal_workloads(drafts: &[&Draft]) -> Result<(), LoadError> {
     let Some((baseline, variants)) = drafts.split_first() else {
         return Ok(());
     };
@@ -38,8 +38,8 @@ pub(super) fn check_equal_workloads(drafts: &[VariantDraft]) -> Result<(), LoadE
 
 /// The error for a variant that differs from the baseline at one or more paths.
 fn different_workloads_error(
-    baseline: &VariantDraft,
-    variant: &VariantDraft,
+    baseline: &Draft,
+    variant: &Draft,
     differences: &[String],
 ) -> Diagnostic {
     let message = format!(
@@ -67,14 +67,14 @@ fn different_workloads_error(
         .with_help("to compare them anyway: --allow-different-workloads")
 }
 
-fn describe_value(draft: &VariantDraft, path: &str) -> String {
+fn describe_value(draft: &Draft, path: &str) -> String {
     match written_value(draft, path) {
         Some(value) => format!("`{value}` in `{}`", draft.name),
         None => format!("not set in `{}`", draft.name),
     }
 }
 
-fn written_value(draft: &VariantDraft, path: &str) -> Option<String> {
+fn written_value(draft: &Draft, path: &str) -> Option<String> {
     draft.document.get(path).map(Node::to_inline)
 }
 
@@ -82,7 +82,7 @@ fn written_value(draft: &VariantDraft, path: &str) -> Option<String> {
 ///
 /// The result is empty if the scenarios have no namespace in common, or if either is invalid. A
 /// later check rejects such scenarios with a more helpful error.
-fn differing_paths(baseline: &VariantDraft, variant: &VariantDraft) -> Vec<String> {
+fn differing_paths(baseline: &Draft, variant: &Draft) -> Vec<String> {
     let namespaces = common_namespaces(&baseline.document, &variant.document);
     let mut paths = workload_paths(&baseline.document, &namespaces);
     paths.extend(workload_paths(&variant.document, &namespaces));
@@ -133,8 +133,8 @@ fn differing_paths(baseline: &VariantDraft, variant: &VariantDraft) -> Vec<Strin
 /// Copies values from the scenario `source` into the scenario `target`, to see whether the resolved
 /// case changes.
 struct Substitution<'a> {
-    target: &'a VariantDraft<'a>,
-    source: &'a VariantDraft<'a>,
+    target: &'a Draft<'a>,
+    source: &'a Draft<'a>,
     /// The paths at which the values are written differently.
     paths: &'a IndexSet<String>,
 }
@@ -163,7 +163,7 @@ impl Substitution<'_> {
     /// Resolves the target with the selected values replaced, and returns the case as a text that
     /// can be compared. `None` if the resulting scenario is invalid.
     fn resolve_to_text(&self, replace: Replace) -> Option<String> {
-        let mut document = self.target.document.clone();
+        let mut document = self.target.typical_document();
         for path in self.paths {
             let origin = if replace.includes(path) {
                 self.source
@@ -175,7 +175,7 @@ impl Substitution<'_> {
             // Errors are never shown, so any place will do.
             if let Some(value) = origin.document.get(path) {
                 let value = with_sorted_lists(value);
-                document.set_value(path, &TEXT_START, value, CHOICES).ok()?;
+                document.set_value(path, &TEXT_START, value).ok()?;
             } else {
                 document.take(path);
             }

@@ -1,11 +1,8 @@
 //! The table `play`: settings that the playground shows as sliders. Results do not depend on it.
 
-use super::PLAY;
-use super::choices::CHOICES;
-use super::misspelt_tables::TableNames;
-use super::sweep::{SweptKey, WrittenAxis, read_axes};
+use super::sweep::{Axis, read_axes};
 use crate::spec::file::ScenarioFile;
-use crate::text::{Diagnostic, Diagnostics, Document, LoadError, Node, SourceRange, TEXT_START};
+use crate::text::{Diagnostic, Diagnostics, Document, Node, SourceRange, dotted};
 
 /// Maximum number of values of all settings. The scenario is deserialized once for each.
 const MAX_VALUES: u64 = 100;
@@ -21,18 +18,11 @@ pub struct PlaySetting {
     pub values: Vec<Node>,
 }
 
-/// Removes the table `play` from a scenario, checks it, and returns its settings. Later stages
-/// never see the table, so it cannot change results.
-pub(super) fn take_play_settings(document: &mut Document) -> Result<Vec<PlaySetting>, LoadError> {
-    match document.take(PLAY) {
-        Some(table) if !table.is_off() => {
-            read_settings(&table, document).map_err(|errors| document.failure(errors))
-        }
-        _ => Ok(Vec::new()),
-    }
-}
-
-fn read_settings(table: &Node, document: &Document) -> Result<Vec<PlaySetting>, Diagnostics> {
+/// Reads the table `play`, and checks it against the finished `document` of its scenario.
+pub(super) fn read_settings(
+    table: &Node,
+    document: &Document,
+) -> Result<Vec<PlaySetting>, Diagnostics> {
     if table.as_table().is_none() {
         let message = "`play` must be a table of lists";
         return Err(Diagnostic::new_with_help(message, table.place.clone(), EXAMPLE).into());
@@ -50,16 +40,18 @@ fn read_settings(table: &Node, document: &Document) -> Result<Vec<PlaySetting>, 
 
     let mut settings = Vec::new();
     let mut errors = Vec::new();
-    for axis in axes {
+    for mut axis in axes {
+        axis.resolve_keys(document.root())?;
         let [key] = &axis.keys[..] else {
-            errors.push(several_keys_error(&axis));
+            let message = format!("`{}` has several keys; a slider changes one", axis.path);
+            errors.push(Diagnostic::new_with_help(message, axis.place, EXAMPLE));
             continue;
         };
         for value in &axis.values {
-            errors.extend(errors_caused_by(key, value, document));
+            errors.extend(errors_caused_by(&axis, value, document));
         }
         settings.push(PlaySetting {
-            path: key.path.clone(),
+            path: dotted(key),
             values: axis.values,
         });
     }
@@ -68,19 +60,10 @@ fn read_settings(table: &Node, document: &Document) -> Result<Vec<PlaySetting>, 
     Ok(settings)
 }
 
-fn several_keys_error(axis: &WrittenAxis) -> Diagnostic {
-    let message = format!("`{}` has several keys; a slider changes one", axis.path);
-    let place = axis
-        .keys
-        .first()
-        .map_or(TEXT_START, |key| key.place.clone());
-    Diagnostic::new_with_help(message, place, EXAMPLE)
-}
-
 /// Tries one value of a slider, and returns the errors that point to its key or to that value.
 /// Other errors belong to the scenario itself, which is checked later.
-fn errors_caused_by(key: &SweptKey, value: &Node, document: &Document) -> Vec<Diagnostic> {
-    let Err(errors) = check_value(key, value, document) else {
+fn errors_caused_by(axis: &Axis, value: &Node, document: &Document) -> Vec<Diagnostic> {
+    let Err(errors) = check_value(axis, value, document) else {
         return Vec::new();
     };
 
@@ -88,17 +71,18 @@ fn errors_caused_by(key: &SweptKey, value: &Node, document: &Document) -> Vec<Di
         .into_iter()
         .filter(|error| {
             let place = &error.primary.place;
-            is_within(place, &key.place) || is_within(place, &value.place)
+            is_within(place, &axis.place) || is_within(place, &value.place)
         })
         .collect()
 }
 
 /// Checks that the scenario can be deserialized with this value.
-fn check_value(key: &SweptKey, value: &Node, document: &Document) -> Result<(), Diagnostics> {
+fn check_value(axis: &Axis, value: &Node, document: &Document) -> Result<(), Diagnostics> {
     let mut changed = document.clone();
-    changed.set_value(&key.path, &key.place, value.clone(), CHOICES)?;
-    TableNames::of(document).check_created_tables(&changed)?;
-    changed.deserialize::<ScenarioFile>()?;
+    axis.patch(value).apply(changed.root_mut())?;
+    changed
+        .deserialize::<ScenarioFile>()
+        .map_err(|errors| super::misspelt_tables::suggest_names(errors, &changed))?;
     Ok(())
 }
 

@@ -2,9 +2,9 @@
 
 use itertools::Itertools;
 
-use super::base::parse_with_bases;
-use super::settings::{Setting, apply_comparison_settings, apply_settings};
-use super::{COMPARE, VARIANTS, systems, variants};
+use super::SourceText;
+use super::drafts::Layers;
+use super::settings::Setting;
 use crate::text::{
     Document, Files, LoadError, Located, Node, SourceMap, SourceRange, line_number, quoted,
 };
@@ -24,34 +24,14 @@ pub fn merged_toml_with_sources(
     settings: &[Setting],
     files: &Files,
 ) -> Result<String, LoadError> {
-    let mut document = parse_with_bases(name, bytes, files)?;
-    let settings = apply_comparison_settings(&mut document, settings)?;
-
-    let mut unused_notes = Vec::new();
-    if let Some(on_system) =
-        systems::on_only_system(&document, &settings, files, &mut unused_notes)?
-    {
-        document = on_system;
+    let drafts = Layers::read(&SourceText::new(name, bytes, files), settings)?.drafts("", files)?;
+    if let [only] = &drafts[..] {
+        return Ok(values_with_sources(&only.with_sweep()));
     }
-
-    let drafts = if document.get(COMPARE).is_some() {
-        systems::draft_each_system(&document, &settings, files, &mut unused_notes)?
-    } else if document.get(VARIANTS).is_some() {
-        variants::draft_each_variant(
-            &document,
-            &settings,
-            files,
-            &mut Vec::new(),
-            &mut unused_notes,
-        )?
-    } else {
-        apply_settings(&mut document, &settings)?;
-        return Ok(values_with_sources(&document));
-    };
 
     let mut text = String::new();
     for draft in drafts {
-        let values = values_with_sources(&draft.document);
+        let values = values_with_sources(&draft.with_sweep());
         text.push_str(&format!("# {}\n\n{values}\n", draft.name));
     }
     Ok(text)

@@ -1,7 +1,7 @@
 //! Numbers with units, read without knowing which key they belong to. Ranges in sweeps
 //! interpolate between such numbers, and write the results in the notation that the user chose.
 
-use edgelag_base::{Bytes, Rate, Span};
+use edgelag_base::{Bytes, Multiplier, Rate, Span};
 
 use crate::text::{Node, Value, parse_quantity};
 
@@ -22,7 +22,7 @@ impl BaseQuantity {
         BaseQuantity { number, unit }
     }
 
-    /// Reads a number, a percentage, a duration, a rate or a size.
+    /// Reads a number, a percentage, a duration, a rate, a size or a multiple.
     pub(super) fn read(node: &Node) -> Option<BaseQuantity> {
         match &node.value {
             Value::Integer(number) => Some(Self::new(*number as f64, DIMENSIONLESS)),
@@ -46,6 +46,9 @@ impl BaseQuantity {
         }
         if let Ok(bytes) = parse_quantity::<Bytes>(text) {
             return Some(Self::new(bytes.as_u64() as f64, "B"));
+        }
+        if let Ok(multiple) = parse_quantity::<Multiplier>(text) {
+            return Some(Self::new(multiple.as_f64(), DIMENSIONLESS));
         }
         None
     }

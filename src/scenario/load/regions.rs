@@ -1,28 +1,20 @@
 //! `--regions`: moves the replicas of a system to other places, with everything that names them.
 //!
-//! Replicas that are close together form a *region*, such as the zones of a data centre. The region
-//! of the leader moves to the first place, and the others follow in their order. Further places get
-//! a copy of the last region; regions for which no place is left are dropped. Within a region,
-//! replicas keep their roles, their lags and their distances. Witnesses hold no data, so they stay
-//! near the leader.
+//! The location of the leader moves to the first place, and the others follow in their order, those
+//! of witnesses last. Each keeps its number of nodes, its roles and its lags. Further places get a
+//! copy of the last location that holds data; locations for which no place is left are dropped.
 
 use std::collections::BTreeMap;
 
 use indexmap::IndexMap;
 use itertools::Itertools;
 
-use edgelag_base::geography::{Area, Coordinates, great_circle_km};
-use edgelag_model::topology;
+use edgelag_model::topology::{self, Territory, split_node_name};
 
-use super::base::PRESET_PREFIX;
-use super::choices::CHOICES;
-use super::sweep::swept_paths;
 use super::workloads::quoted_keys;
-use crate::presets::PLACED_BY_VENDOR;
-use crate::text::{Diagnostic, Diagnostics, Document, Node, SourceRange, Value, quoted};
-
-/// Replicas within this distance are zones of one region.
-const REGION_RADIUS_KM: f64 = 100.0;
+use crate::presets::{PLACED_BY_VENDOR, PRESET_PREFIX};
+use crate::spec::locations::{ReplicaCount, ReplicasSpec};
+use crate::text::{Diagnostic, Diagnostics, Document, Entry, Node, SourceRange, Value, quoted};
 
 /// The keys below `replication` that name the replica that leads.
 const LEADER_KEYS: [&str; 3] = [
@@ -36,14 +28,18 @@ const LEARNERS: &str = "consensus.learners";
 /// The policies whose only replica is an origin, which has no copies elsewhere.
 const POLICIES_OF_ORIGINS: [&str; 2] = ["single", "stores"];
 
-/// The replicas that take the place of each old one; none if it is dropped.
+/// The places that each old location moves to, by its canonical name; none if it is dropped.
 type Successors = BTreeMap<String, Vec<String>>;
 
 /// A place of the option.
 struct Place {
+    /// The name as the user wrote it.
     name: String,
     written_at: SourceRange,
 }
+
+/// The number of replicas in each location or group.
+type Layout = IndexMap<String, u32>;
 
 /// Moves the replicas of all namespaces to the places in `list`, which are separated by commas.
 /// Returns notes on the namespaces that do not get replicas in exactly these places, and on a
@@ -55,11 +51,6 @@ pub(super) fn move_replicas(
 ) -> Result<Vec<String>, Diagnostics> {
     let list = document.parse_list(origin, "", list)?;
     let places = read_places(&list.items, document)?;
-    if swept_paths(document).iter().any(|path| is_replicas(path)) {
-        let message = "the sweep of the scenario already places the replicas";
-        let help = "leave out this option, or remove the sweep: --set sweep={}";
-        return Err(Diagnostic::new_with_help(message, list.place, help).into());
-    }
 
     let namespaces = quoted_keys(document, "namespace");
     let mut notes = Vec::new();
@@ -83,7 +74,6 @@ pub(super) fn move_replicas(
         }
     }
     mover.move_sites_and_links(&all_successors)?;
-    mover.remove_unused_locations(&all_successors);
 
     for (remark, subjects) in mover.remarks {
         if subjects.len() > 1 && subjects == namespaces {
@@ -104,15 +94,11 @@ fn is_placed_by_vendor(namespace: &str, document: &Document) -> bool {
         .is_some_and(|preset| PLACED_BY_VENDOR.contains(&preset))
 }
 
-fn is_replicas(path: &[String]) -> bool {
-    matches!(path, [top, _, key] if top == "namespace" && key == "replicas")
-}
-
 fn read_places(items: &[Node], document: &Document) -> Result<Vec<Place>, Diagnostic> {
     let mut places: Vec<Place> = Vec::new();
     for item in items {
         let written_at = item.place.clone();
-        let Some(name) = item.as_str().filter(|name| !is_group(name)) else {
+        let Some(name) = item.as_str().filter(|name| !is_group(name, document)) else {
             let help = "name cities or cloud regions, such as FRA,aws:us-east-1";
             return Err(Diagnostic::new_with_help(
                 "expected one place",
@@ -120,11 +106,13 @@ fn read_places(items: &[Node], document: &Document) -> Result<Vec<Place>, Diagno
                 help,
             ));
         };
-        let name = canonical_name(name, document);
-        if places.iter().any(|place| place.name == name) {
+        let is_same =
+            |place: &Place| canonical_name(&place.name, document) == canonical_name(name, document);
+        if places.iter().any(is_same) {
             let message = format!("`{name}` is listed twice");
             return Err(Diagnostic::unlabelled(message, written_at));
         }
+        let name = name.to_owned();
         places.push(Place { name, written_at });
     }
     Ok(places)
@@ -133,17 +121,27 @@ fn read_places(items: &[Node], document: &Document) -> Result<Vec<Place>, Diagno
 /// The code of a city that is written by name, so that `Frankfurt` and `FRA` are one place. Other
 /// names stay as they are; unknown ones are reported when the case is resolved.
 fn canonical_name(name: &str, document: &Document) -> String {
-    let is_own = document
-        .get(&format!("locations.own.{}", quoted(name)))
-        .is_some();
-    match topology::locations_named(name)[..] {
-        [city] if !is_own && !is_group(name) => city.name.to_owned(),
-        _ => name.to_owned(),
-    }
+    let built_in = |name| match topology::locations_named(name)[..] {
+        [location] if !is_own(name, document) => Some(location.name),
+        _ => None,
+    };
+    let node = || {
+        let (location, number) = split_node_name(name)?;
+        Some(format!("{}.{number}", built_in(location)?))
+    };
+
+    let canonical = built_in(name).map(str::to_owned).or_else(node);
+    canonical.unwrap_or_else(|| name.to_owned())
 }
 
-fn is_group(name: &str) -> bool {
-    matches!(name, "edges" | "replicas" | "all") || Area::from_name(name).is_some()
+fn is_own(name: &str, document: &Document) -> bool {
+    let path = format!("locations.own.{}", quoted(name));
+    document.get(&path).is_some()
+}
+
+fn is_group(name: &str, document: &Document) -> bool {
+    let is_territory = Territory::from_name(name).is_some() && !is_own(name, document);
+    matches!(name, "edges" | "replicas" | "all") || is_territory
 }
 
 /// Edits one document.
@@ -160,13 +158,11 @@ impl Mover<'_> {
     fn move_namespace(&mut self, namespace: &str) -> Result<Successors, Diagnostics> {
         let replicas_path = format!("namespace.{namespace}.replicas");
         let policy_path = format!("namespace.{namespace}.replication");
-        let (groups, replicas): (Vec<String>, Vec<String>) = self
-            .names_at(&replicas_path)
+        let (groups, mut old): (Layout, Layout) = self
+            .layout_at(&replicas_path)
             .into_iter()
-            .partition(|name| is_group(name));
-
-        let regions = self.regions(&replicas, &policy_path);
-        if regions.is_empty() {
+            .partition(|(name, _)| is_group(name, self.document));
+        if old.is_empty() {
             self.remark(
                 namespace,
                 "cannot be moved: its replicas are not listed by place",
@@ -180,8 +176,7 @@ impl Mover<'_> {
                 .get(&format!("{policy_path}.{policy}"))
                 .is_some()
         });
-        let is_central =
-            regions.len() == 1 && (replicas.len() > 1 || is_origin || !groups.is_empty());
+        let is_central = old.len() == 1 && (old[0] > 1 || is_origin || !groups.is_empty());
         if is_central && places.len() > 1 {
             places = &places[..1];
             let only = &places[0].name;
@@ -191,36 +186,35 @@ impl Mover<'_> {
             );
         }
         if !groups.is_empty() {
-            let groups = groups.join("`, `");
+            let groups = groups.keys().join("`, `");
             self.remark(namespace, &format!("also keeps its replicas at `{groups}`"));
         }
 
-        let mut successors: Successors = replicas
-            .iter()
-            .map(|old| (old.clone(), Vec::new()))
-            .collect();
-        let mut new_regions = Vec::new();
+        let data_count = self.sort_by_role(&mut old, &policy_path);
+        let mut successors: Successors = old.keys().map(|it| (it.clone(), Vec::new())).collect();
+        let mut new = Layout::new();
         for (index, place) in places.iter().enumerate() {
-            let old_region = &regions[index.min(regions.len() - 1)];
-            let new_region = self.copy_region(old_region, place)?;
-            for (old, new) in old_region.iter().zip(&new_region) {
-                successors.entry(old.clone()).or_default().push(new.clone());
-            }
-            new_regions.push(new_region);
+            let (name, &count) = old
+                .get_index(index)
+                .or_else(|| old.get_index(data_count.saturating_sub(1)))
+                .expect("there is an old location");
+            let moved_to = successors.entry(name.clone()).or_default();
+            moved_to.push(place.name.clone());
+            new.insert(place.name.clone(), count);
         }
 
-        let new_replicas = new_regions.concat();
         self.move_roles(&policy_path, &successors)?;
         self.move_lags(&policy_path, &successors)?;
         if groups.is_empty() {
             let counts = ReplicaCounts {
-                old: replicas.len() as u32,
-                new: new_replicas.len() as u32,
+                old: replica_count(&old),
+                new: replica_count(&new),
             };
-            self.adapt_quorum(&format!("{policy_path}.quorum"), &new_regions, counts)?;
+            self.adapt_quorum(&format!("{policy_path}.quorum"), &successors, counts)?;
         }
-        self.move_outages(namespace, &successors)?;
-        self.set(&replicas_path, self.list(&[new_replicas, groups].concat()))?;
+
+        new.extend(groups);
+        self.set(&replicas_path, self.layout_value(&new))?;
         Ok(successors)
     }
 
@@ -229,85 +223,20 @@ impl Mover<'_> {
         subjects.push(namespace.to_owned());
     }
 
-    /// Groups replicas into regions. The leader is the first replica of the first region.
-    fn regions(&self, replicas: &[String], policy_path: &str) -> Vec<Vec<String>> {
+    /// Puts the leader's location first and those of witnesses last. Returns the number of
+    /// locations that hold data.
+    fn sort_by_role(&self, layout: &mut Layout, policy_path: &str) -> usize {
         let leaders = LEADER_KEYS.map(|key| self.names_at(&format!("{policy_path}.{key}")));
         let leaders = leaders.concat();
         let witnesses = self.names_at(&format!("{policy_path}.{WITNESSES}"));
 
-        let mut regions: Vec<Vec<String>> = Vec::new();
-        for replica in replicas
-            .iter()
-            .sorted_by_key(|name| !leaders.contains(name))
-        {
-            let region = if witnesses.contains(replica) {
-                regions.first_mut()
-            } else {
-                let is_near = |region: &&mut Vec<String>| self.are_near(&region[0], replica);
-                regions.iter_mut().find(is_near)
-            };
-            match region {
-                Some(region) => region.push(replica.clone()),
-                None => regions.push(vec![replica.clone()]),
-            }
-        }
-        regions
-    }
-
-    fn are_near(&self, first: &str, second: &str) -> bool {
-        match (self.coordinates(first), self.coordinates(second)) {
-            (Some(first), Some(second)) => great_circle_km(first, second) <= REGION_RADIUS_KM,
-            _ => false,
-        }
-    }
-
-    fn coordinates(&self, location: &str) -> Option<Coordinates> {
-        let path = format!("locations.own.{}", quoted(location));
-        if self.document.get(&path).is_none() {
-            return topology::find(location).map(|location| location.coordinates);
-        }
-
-        let latitude = self.document.deserialize_at(&format!("{path}.latitude"));
-        let longitude = self.document.deserialize_at(&format!("{path}.longitude"));
-        Coordinates::new(latitude.ok()?, longitude.ok()?).ok()
-    }
-
-    /// The replicas of a region at another place. The first one is at the place itself; the others
-    /// become new locations around it, `FRA-2` and so on.
-    fn copy_region(
-        &mut self,
-        region: &[String],
-        place: &Place,
-    ) -> Result<Vec<String>, Diagnostics> {
-        let mut copies = vec![place.name.clone()];
-        for zone in &region[1..] {
-            let (Some(old_centre), Some(old_zone), Some(new_centre)) = (
-                self.coordinates(&region[0]),
-                self.coordinates(zone),
-                self.coordinates(&place.name),
-            ) else {
-                let message = format!(
-                    "the replica `{zone}` cannot be placed near `{}`",
-                    place.name
-                );
-                let help = "choose a place with coordinates; `edgelag list places` shows them";
-                return Err(
-                    Diagnostic::new_with_help(message, place.written_at.clone(), help).into(),
-                );
-            };
-
-            let north = old_zone.latitude_deg() - old_centre.latitude_deg();
-            let east = old_zone.longitude_deg() - old_centre.longitude_deg();
-            let latitude = (new_centre.latitude_deg() + north).clamp(-90.0, 90.0);
-            let longitude = (new_centre.longitude_deg() + east + 180.0).rem_euclid(360.0) - 180.0;
-
-            let name = format!("{}-{}", place.name, copies.len() + 1);
-            let path = format!("locations.own.{}", quoted(&name));
-            self.set(&format!("{path}.latitude"), Value::Float(latitude))?;
-            self.set(&format!("{path}.longitude"), Value::Float(longitude))?;
-            copies.push(name);
-        }
-        Ok(copies)
+        let leads = |location: &str| {
+            leaders.iter().any(|leader| {
+                leader == location || split_node_name(leader).is_some_and(|(at, _)| at == location)
+            })
+        };
+        layout.sort_by_cached_key(|name, _| (!leads(name), witnesses.contains(name)));
+        layout.keys().filter(|it| !witnesses.contains(it)).count()
     }
 
     fn move_roles(
@@ -341,12 +270,8 @@ impl Mover<'_> {
             for entry in entries {
                 for name in renamed(&[canonical_name(&entry.key, self.document)], successors) {
                     let path = format!("{path}.{}", quoted(&name));
-                    self.document.set_value(
-                        &path,
-                        &entry.key_place,
-                        entry.node.clone(),
-                        CHOICES,
-                    )?;
+                    self.document
+                        .set_value(&path, &entry.key_place, entry.node.clone())?;
                 }
             }
         }
@@ -357,13 +282,17 @@ impl Mover<'_> {
     fn adapt_quorum(
         &mut self,
         path: &str,
-        regions: &[Vec<String>],
+        successors: &Successors,
         replicas: ReplicaCounts,
     ) -> Result<(), Diagnostics> {
         let regions_path = format!("{path}.regions");
         if self.document.get(&regions_path).is_some() {
-            let lists = regions.iter().map(|region| self.node(self.list(region)));
-            self.set(&regions_path, Value::Array(lists.collect()))?;
+            let regions = (1..=self.length_of(&regions_path))
+                .map(|number| self.names_at(&format!("{regions_path}.{number}")))
+                .map(|names| renamed(&names, successors))
+                .filter(|names| !names.is_empty())
+                .map(|names| self.node(self.list(&names)));
+            self.set(&regions_path, Value::Array(regions.collect()))?;
         }
 
         // With another scope, the sizes count within each region, which has not changed.
@@ -392,28 +321,6 @@ impl Mover<'_> {
         Ok(())
     }
 
-    /// An outage follows its replica, unless it names a place that still has one.
-    fn move_outages(
-        &mut self,
-        namespace: &str,
-        successors: &Successors,
-    ) -> Result<(), Diagnostics> {
-        let mut moved = successors.clone();
-        for place in self.places {
-            if successors.values().flatten().contains(&place.name) {
-                moved.remove(&place.name);
-            }
-        }
-        // An outage of a dropped replica is reported as an error, not dropped with it.
-        moved.retain(|_, new| !new.is_empty());
-
-        let path = format!("namespace.{namespace}.outages");
-        for number in 1..=self.length_of(&path) {
-            self.rename_list(&format!("{path}.{number}.replicas"), &moved)?;
-        }
-        Ok(())
-    }
-
     /// Service times and the delays of single links belong to the replicas for which they are given.
     fn move_sites_and_links(&mut self, successors: &Successors) -> Result<(), Diagnostics> {
         for site in quoted_keys(self.document, "site") {
@@ -429,16 +336,6 @@ impl Mover<'_> {
             self.rename_list(&format!("network.link.{number}.to"), successors)?;
         }
         Ok(())
-    }
-
-    /// Removes the own locations that only had old replicas.
-    fn remove_unused_locations(&mut self, successors: &Successors) {
-        for old in successors.keys() {
-            if !self.document.root().mentions(old) {
-                self.document
-                    .take(&format!("locations.own.{}", quoted(old)));
-            }
-        }
     }
 
     fn rename_list(&mut self, path: &str, successors: &Successors) -> Result<(), Diagnostics> {
@@ -467,17 +364,47 @@ impl Mover<'_> {
         list.map_or(0, <[Node]>::len)
     }
 
-    /// A list of names. Those of the option keep their position, for errors about unknown places.
-    fn list(&self, names: &[String]) -> Value {
-        let mut items = Vec::new();
-        for name in names {
-            let mut item = self.node(Value::String(name.clone()));
-            if let Some(place) = self.places.iter().find(|place| place.name == *name) {
-                item.place = place.written_at.clone();
-            }
-            items.push(item);
+    /// The replicas at a path, with canonical names; none if they are combinations or malformed.
+    fn layout_at(&self, path: &str) -> Layout {
+        let spec = self.document.deserialize_at::<ReplicasSpec>(path);
+        let mut layout = Layout::new();
+        for ReplicaCount { name, count } in spec.map_or(Vec::new(), |spec| spec.entries) {
+            let total = layout
+                .entry(canonical_name(name.get_ref(), self.document))
+                .or_default();
+            *total = total.saturating_add(count);
         }
-        Value::Array(items)
+        layout
+    }
+
+    /// A list if each location has one replica, otherwise a table of counts.
+    fn layout_value(&self, layout: &Layout) -> Value {
+        if layout.values().all(|&count| count == 1) {
+            return self.list(&layout.keys().cloned().collect_vec());
+        }
+
+        let entries = layout.iter().map(|(name, &count)| Entry {
+            key: name.clone(),
+            key_place: self.position_of(name),
+            node: self.node(Value::Integer(count.into())),
+        });
+        Value::Table(entries.collect())
+    }
+
+    fn list(&self, names: &[String]) -> Value {
+        let items = names.iter().map(|name| Node {
+            place: self.position_of(name),
+            value: Value::String(name.clone()),
+        });
+        Value::Array(items.collect())
+    }
+
+    /// Where errors about a name point: at the name itself if it is in the option.
+    fn position_of(&self, name: &str) -> SourceRange {
+        let place = self.places.iter().find(|place| place.name == name);
+        place
+            .map_or(&self.option, |place| &place.written_at)
+            .clone()
     }
 
     fn node(&self, value: Value) -> Node {
@@ -489,7 +416,7 @@ impl Mover<'_> {
 
     fn set(&mut self, path: &str, value: Value) -> Result<(), Diagnostics> {
         let node = self.node(value);
-        self.document.set_value(path, &self.option, node, CHOICES)
+        self.document.set_value(path, &self.option, node)
     }
 }
 
@@ -515,14 +442,23 @@ impl ReplicaCounts {
     }
 }
 
-/// Replaces each replica among the names by its successors.
+fn replica_count(layout: &Layout) -> u32 {
+    layout.values().copied().fold(0, u32::saturating_add)
+}
+
+/// Replaces each location among the names by its successors. A node keeps its number.
 fn renamed(names: &[String], successors: &Successors) -> Vec<String> {
     let mut new_names = Vec::new();
     for name in names {
-        match successors.get(name) {
-            Some(new) => new_names.extend(new),
-            None => new_names.push(name),
+        if let Some(new) = successors.get(name) {
+            new_names.extend(new.iter().cloned());
+        } else if let Some((location, number)) = split_node_name(name)
+            && let Some(new) = successors.get(location)
+        {
+            new_names.extend(new.iter().map(|place| format!("{place}.{number}")));
+        } else {
+            new_names.push(name.clone());
         }
     }
-    new_names.into_iter().unique().cloned().collect()
+    new_names.into_iter().unique().collect()
 }

@@ -1,288 +1,252 @@
-//! Keys of settings that are written by their end only: `ttl` for `namespace.kv.cache.edge.ttl`.
+//! Keys that are written by their end only: `ttl` for `namespace.kv.cache.edge.ttl`.
 
-use indexmap::IndexSet;
 use itertools::Itertools;
-use serde::de::{self, Deserialize, Deserializer, Visitor};
-use serde_json::Value as Json;
 
-use edgelag_base::Problem;
-
-use super::sweep::{swept_paths, unquoted_keys};
-use super::workloads::SYSTEM_KEYS;
-use super::{COMPARE, PLAY, SWEEP, VARIANTS};
+use super::shape::Shape;
 use crate::spec::clients::TOTAL_RATE_KEYS;
-use crate::spec::file::ScenarioFile;
-use crate::text::{Document, Node, element_key, quoted};
-
-/// The top-level keys that the loader removes before it reads a [`ScenarioFile`].
-const LOADER_KEYS: [&str; 5] = [COMPARE, PLAY, SWEEP, VARIANTS, "extends"];
+use crate::text::{
+    Diagnostic, KeyPath, Node, Segment, SourceRange, Table, Value, dotted, element_key, nearest,
+};
 
 /// The most candidates that an error lists.
 const MAX_LISTED: usize = 8;
 
-/// The keys of a path, without quotes.
-type Keys = Vec<String>;
-
-/// The full paths that `written` stands for; none if no key of the scenario ends with it.
+/// The full paths that `written` stands for in the scenario `root`.
 ///
-/// A path that begins with a top-level key stands for itself. The last keys of a short path need
-/// not exist yet: `edge.purge.by` is found by `edge`. The name of a namespace limits the search to
-/// it: `flags.ttl`. There are several paths only if tiers of caches, or the stores of namespaces,
-/// have the same value, which users take for one setting.
+/// A path that begins with a top-level key stands for itself. Any other path must be the end of
+/// exactly one key that the scenario has or, failing that, that one of its tables could have. Its
+/// last keys may be new: `edge.purge.by` is found by `edge`.
+///
+/// Keys that differ only in their namespace or cache tier, and have the same value, count as one
+/// setting. For example, `ttl` changes both tiers of Workers KV, as its `cacheTtl` does.
 ///
 /// # Errors
-/// Several unrelated keys end with `written`.
-pub(super) fn full_paths(written: &str, document: &Document) -> Result<Vec<String>, Problem> {
-    // An invalid path is reported when it is applied.
-    let Some(keys) = unquoted_keys(written).filter(|keys| !is_top_level(&keys[0])) else {
-        return Ok(vec![written.to_owned()]);
+/// No key, or several unrelated keys, end with `written`.
+pub(super) fn full_paths(written: &[Segment], root: &Node) -> Result<Vec<KeyPath>, Diagnostic> {
+    let scenario = Shape::scenario();
+    let Some(first) = written
+        .first()
+        .filter(|first| !scenario.has_field(&first.key))
+    else {
+        return Ok(vec![written.to_vec()]);
     };
 
-    // Policies, quotas and prices have keys such as `reads`, too, but users mean their traffic.
-    if let [key] = &keys[..]
-        && TOTAL_RATE_KEYS.contains(&key.as_str())
-        && let Ok(client) = document.entries("client").exactly_one()
-    {
-        return Ok(vec![format!("client.{}.{key}", quoted(&client.key))]);
+    let mut keys = Vec::new();
+    collect_keys(root, &scenario, &[], &mut keys);
+    let found = best_matches(written, &keys);
+
+    let place = first.place.start..written[written.len() - 1].place.end;
+    if found.is_empty() {
+        return Err(unknown_key_error(written, &keys, place));
     }
 
-    let search = Search::new(&keys, document);
-    let found = search.best_matches();
-    let paths: Vec<String> = found.iter().map(|keys| to_path(keys)).collect();
-    if found.len() > 1 && !are_one_setting(&found, document) {
-        return Err(ambiguous(written.trim(), &paths));
+    let paths: Vec<KeyPath> = found.iter().map(|key| key.completed_by(written)).collect();
+    if paths.len() > 1 && !are_one_setting(&paths, root) {
+        let message = format!("{} keys end with `{}`", paths.len(), dotted(written));
+        let help = format!("write one of them: {}", list(&paths));
+        return Err(Diagnostic::new_with_help(message, place, help));
     }
     Ok(paths)
 }
 
-/// The path under which to report a short key that the scenario does not have.
-///
-/// # Errors
-/// Tables of the scenario could have this key. The help lists the full paths.
-pub(super) fn path_of_missing_key(written: &str, document: &Document) -> Result<String, Problem> {
-    let Some(keys) = unquoted_keys(written) else {
-        return Ok(written.to_owned());
+/// A key that a short path can begin with.
+struct Key {
+    path: Vec<String>,
+    kind: KeyKind,
+}
+
+/// Short paths prefer the earlier kinds.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum KeyKind {
+    /// A client's rate, set or not. Policies, quotas and prices have `reads` and `writes`, too, but
+    /// users mean their traffic.
+    Rate,
+    /// A field that has a value.
+    Set,
+    /// A field that an existing table could have.
+    Unset,
+    /// The name of a namespace, a client and so on. Names come last, so that calling a client `ttl`
+    /// does not change what `ttl` means.
+    Name,
+}
+
+impl Key {
+    fn new(parent: &[String], key: &str, kind: KeyKind) -> Key {
+        let is_rate =
+            matches!(parent, [top, _] if top == "client") && TOTAL_RATE_KEYS.contains(&key);
+        Key {
+            path: [parent, &[key.to_owned()]].concat(),
+            kind: if is_rate { KeyKind::Rate } else { kind },
+        }
+    }
+
+    fn last(&self) -> &str {
+        &self.path[self.path.len() - 1]
+    }
+
+    /// The full path for a short path that begins with this key. The keys that the user has not
+    /// written get the place of the first one.
+    fn completed_by(&self, written: &[Segment]) -> KeyPath {
+        let parents = self.path[..self.path.len() - 1].iter().map(|key| Segment {
+            key: key.clone(),
+            place: written[0].place.clone(),
+        });
+        parents.chain(written.iter().cloned()).collect()
+    }
+}
+
+/// Adds the keys below `node`, which is at `path`, to `keys`. A key comes before those inside it.
+fn collect_keys(node: &Node, shape: &Shape, path: &[String], keys: &mut Vec<Key>) {
+    let mut add_unset = |parent: &[String], fields: &mut dyn Iterator<Item = &str>| {
+        keys.extend(
+            fields
+                .unique()
+                .map(|field| Key::new(parent, field, KeyKind::Unset)),
+        );
     };
-    let search = Search::new(&keys, document);
-    let schema = parse_schema();
 
-    let mut paths = Vec::new();
-    for table in &search.existing {
-        let is_table = document.table(&to_path(table)).is_some();
-        if is_table && has_field(&schema, table, &search.keys[0]) {
-            paths.push(format!("`{}`", to_path(&[table, search.keys].concat())));
-        }
-    }
-    if paths.is_empty() {
-        paths = paths_in_new_caches(&search, &schema);
-    }
-    if paths.is_empty() {
-        let prefix = if search.is_in_namespace {
-            "namespace."
-        } else {
-            ""
-        };
-        return Ok(format!("{prefix}{written}"));
-    }
+    match &node.value {
+        Value::Table(table) => {
+            let fields = shape.fields_beside(table);
+            add_unset(
+                path,
+                &mut fields.into_iter().filter(|field| !is_set(table, field)),
+            );
 
-    let listed = paths.iter().take(MAX_LISTED).join(" or ");
-    let message = format!("the scenario has no key `{}` yet", to_path(&keys));
-    Err(Problem::new(message).help(format!("to add it, write it in full: {listed}")))
-}
-
-/// The quoted paths that the key would have if the namespaces had edge caches. Users try `ttl` on a
-/// store without knowing whether it has any.
-fn paths_in_new_caches(search: &Search, schema: &Json) -> Vec<String> {
-    let mut paths = Vec::new();
-    for table in &search.existing {
-        if !matches!(&table[..], [top, _name] if top == "namespace") {
-            continue;
-        }
-
-        let cache = [&table[..], &["cache".to_owned(), "edge".to_owned()]].concat();
-        if has_field(schema, &cache, &search.keys[0]) {
-            paths.push(format!("`{}`", to_path(&[&cache, search.keys].concat())));
-        }
-    }
-    paths
-}
-
-/// A short path, and the paths of the scenario among which it is sought.
-struct Search<'k> {
-    keys: &'k [String],
-    existing: IndexSet<Keys>,
-    /// Whether the first written key has selected a namespace. It is then not among the `keys`.
-    is_in_namespace: bool,
-}
-
-impl<'k> Search<'k> {
-    fn new(keys: &'k [String], document: &Document) -> Search<'k> {
-        let mut existing = existing_paths(document);
-        let namespace = vec!["namespace".to_owned(), keys[0].clone()];
-
-        // Two keys that can follow each other are taken as they stand, as in `flags.timeout`.
-        let is_in_namespace = keys.len() > 1
-            && existing.contains(&namespace)
-            && !existing.iter().any(|path| path.ends_with(&keys[..2]))
-            && !has_field(&parse_schema(), &namespace, &keys[1]);
-        if is_in_namespace {
-            existing.retain(|path| path.starts_with(&namespace));
-        }
-
-        Search {
-            keys: if is_in_namespace { &keys[1..] } else { keys },
-            existing,
-            is_in_namespace,
-        }
-    }
-
-    /// The full paths in which the most of the keys exist already.
-    fn best_matches(&self) -> Vec<Keys> {
-        for length in (1..=self.keys.len()).rev() {
-            let (end, new_keys) = self.keys.split_at(length);
-            let found: Vec<Keys> = self
-                .existing
-                .iter()
-                .filter(|path| path.ends_with(end))
-                .map(|path| [path, new_keys].concat())
-                .collect();
-            if !found.is_empty() {
-                return found;
+            for entry in table.iter().filter(|entry| !entry.node.is_off()) {
+                let is_name = !shape.has_field(&entry.key) && shape.fields().next().is_none();
+                let kind = if is_name { KeyKind::Name } else { KeyKind::Set };
+                let key = Key::new(path, &entry.key, kind);
+                let inner_path = key.path.clone();
+                keys.push(key);
+                collect_keys(&entry.node, &shape.child(&entry.key), &inner_path, keys);
             }
         }
-        Vec::new()
-    }
-}
-
-fn parse_schema() -> Json {
-    serde_json::from_str(crate::SCHEMA).expect("the schema is valid JSON")
-}
-
-/// Whether the schema names `field` among the keys of the table at a path.
-fn has_field(root: &Json, table: &[String], field: &str) -> bool {
-    let mut schemas = alternatives(root, root);
-    for key in table {
-        let mut inner = Vec::new();
-        for schema in schemas {
-            let named = schema["properties"].get(key);
-            let of_key = named.unwrap_or(&schema["additionalProperties"]);
-            inner.extend(alternatives(root, of_key));
-            inner.extend(alternatives(root, &schema["items"]));
+        Value::Array(items) => {
+            for (index, item) in items
+                .iter()
+                .enumerate()
+                .filter(|(_, item)| !item.is_scalar())
+            {
+                let number = element_key(index);
+                let inner_path = [path, std::slice::from_ref(&number)].concat();
+                collect_keys(item, &shape.child(&number), &inner_path, keys);
+            }
         }
-        schemas = inner;
-    }
-    schemas
-        .iter()
-        .any(|schema| schema["properties"].get(field).is_some())
-}
-
-/// A schema, and all that it refers to for the same value.
-fn alternatives<'a>(root: &'a Json, schema: &'a Json) -> Vec<&'a Json> {
-    let mut all = vec![schema];
-    if let Some(reference) = schema["$ref"].as_str()
-        && let Some(target) = root.pointer(reference.trim_start_matches('#'))
-    {
-        all.extend(alternatives(root, target));
-    }
-    for keyword in ["allOf", "anyOf", "oneOf"] {
-        for part in schema[keyword].as_array().into_iter().flatten() {
-            all.extend(alternatives(root, part));
+        // `replication = "quorum"` is short for `replication.quorum = {}`.
+        Value::String(choice) if shape.has_field(choice) => {
+            let key = Key::new(path, choice, KeyKind::Set);
+            add_unset(&key.path, &mut shape.child(choice).fields());
+            keys.push(key);
         }
+        _ if !shape.short_for().is_empty() => add_unset(path, &mut shape.fields()),
+        _ => {}
     }
-    all
 }
 
-pub(super) fn to_path(keys: &[String]) -> String {
-    keys.iter().map(|key| quoted(key)).join(".")
+fn is_set(table: &Table, key: &str) -> bool {
+    table.get(key).is_some_and(|value| !value.is_off())
 }
 
-/// The paths of all values and tables of the scenario, and those that only its sweep sets.
-fn existing_paths(document: &Document) -> IndexSet<Keys> {
-    let mut paths = IndexSet::new();
-    for entry in document.root().as_table().into_iter().flatten() {
-        if !LOADER_KEYS.contains(&entry.key.as_str()) {
-            add_paths(&mut paths, vec![entry.key.clone()], &entry.node);
+/// The keys that `written` most likely begins with: those below which the most of its further keys
+/// are known, and of these the preferred kind.
+fn best_matches<'k>(written: &[Segment], keys: &'k [Key]) -> Vec<&'k Key> {
+    let rank = |start: &Key| {
+        let mut path = start.path.clone();
+        let mut ranks = Vec::new();
+        for segment in &written[1..] {
+            path.push(segment.key.clone());
+            let known = keys.iter().find(|key| key.path == path);
+            // An unknown key ranks behind all kinds.
+            ranks.push(known.map_or(u8::MAX, |key| key.kind as u8));
         }
-    }
-    paths.extend(swept_paths(document));
-    paths
+        (start.kind == KeyKind::Name, ranks, start.kind)
+    };
+
+    let candidates = keys.iter().filter(|key| key.last() == written[0].key);
+    candidates.min_set_by_key(|key| rank(key))
 }
 
-fn add_paths(paths: &mut IndexSet<Keys>, path: Keys, node: &Node) {
-    for entry in node.as_table().into_iter().flatten() {
-        let mut inner = path.clone();
-        inner.push(entry.key.clone());
-        add_paths(paths, inner, &entry.node);
-    }
-    for (index, item) in node.as_array().into_iter().flatten().enumerate() {
-        if item.as_table().is_some() {
-            add_paths(paths, [&path[..], &[element_key(index)]].concat(), item);
-        }
-    }
-    paths.insert(path);
-}
-
-/// Whether the paths lead into stores, differ only in the namespace or in the tier of caches, and
-/// have the same value.
-fn are_one_setting(paths: &[Keys], document: &Document) -> bool {
+/// Whether the paths differ only in the namespace or in the cache tier, and have the same value.
+fn are_one_setting(paths: &[KeyPath], root: &Node) -> bool {
     let mut settings = Vec::new();
     for path in paths {
-        let [top, _namespace, part, in_part @ ..] = &path[..] else {
-            return false;
+        let keys: Vec<&str> = path.iter().map(|segment| segment.key.as_str()).collect();
+        let setting = match keys[..] {
+            ["namespace", _, "cache", _, ref rest @ ..] => [&["cache"], rest].concat(),
+            ["namespace", _, ref rest @ ..] => rest.to_vec(),
+            _ => return false,
         };
-        if top != "namespace" || !SYSTEM_KEYS.contains(&part.as_str()) {
-            return false;
-        }
-
-        let inner = match in_part {
-            [_tier, in_tier @ ..] if part == "cache" => in_tier,
-            _ => in_part,
-        };
-        let value = document.get(&to_path(path)).map(Node::to_inline);
-        settings.push((part, inner, value));
+        let value = keys.iter().try_fold(root, |node, key| node.child(key));
+        settings.push((setting, value.map(Node::to_inline)));
     }
     settings.iter().all_equal()
 }
 
-fn ambiguous(written: &str, paths: &[String]) -> Problem {
-    let mut listed = paths.iter().take(MAX_LISTED).join(", ");
+fn unknown_key_error(written: &[Segment], keys: &[Key], place: SourceRange) -> Diagnostic {
+    let message = format!("the scenario has no key `{}`", dotted(written));
+    let error = Diagnostic::unlabelled(message, place);
+
+    let new_paths = paths_in_new_tables(written, keys);
+    if !new_paths.is_empty() {
+        return error.with_help(format!("to add it, write more of it: {}", list(&new_paths)));
+    }
+
+    let known: Vec<&str> = keys.iter().map(Key::last).unique().collect();
+    match nearest(&written[0].key, &known) {
+        Some(similar) => {
+            let mut corrected = written.to_vec();
+            similar.clone_into(&mut corrected[0].key);
+            error.with_help(format!("did you mean `{}`?", dotted(&corrected)))
+        }
+        None => error.with_help("`edgelag check FILE --resolved` prints the keys that are set"),
+    }
+}
+
+/// The paths that `written` would have in tables that the scenario does not have yet. Users try
+/// `ttl` on a store without knowing whether it has a cache.
+fn paths_in_new_tables(written: &[Segment], keys: &[Key]) -> Vec<KeyPath> {
+    /// `cache.edge.ttl` is two levels below `cache`.
+    const MAX_DEPTH: usize = 2;
+
+    let mut tables: Vec<(Vec<String>, Shape)> = Vec::new();
+    for key in keys.iter().filter(|key| key.kind == KeyKind::Unset) {
+        let shape = key
+            .path
+            .iter()
+            .fold(Shape::scenario(), |shape, key| shape.child(key));
+        tables.push((key.path.clone(), shape));
+    }
+
+    for _ in 0..MAX_DEPTH {
+        let found: Vec<KeyPath> = tables
+            .iter()
+            .filter(|(_, shape)| shape.has_field(&written[0].key))
+            .map(|(path, _)| Key::new(path, &written[0].key, KeyKind::Unset).completed_by(written))
+            .collect();
+        if !found.is_empty() {
+            return found;
+        }
+
+        let mut inner_tables = Vec::new();
+        for (path, shape) in &tables {
+            for field in shape.fields().unique() {
+                inner_tables.push(([path, &[field.to_owned()][..]].concat(), shape.child(field)));
+            }
+        }
+        tables = inner_tables;
+    }
+    Vec::new()
+}
+
+fn list(paths: &[KeyPath]) -> String {
+    let mut listed = paths
+        .iter()
+        .take(MAX_LISTED)
+        .map(|path| dotted(path))
+        .join(", ");
     if paths.len() > MAX_LISTED {
         listed.push_str(", …");
     }
-    Problem::new(format!("{} keys end with `{written}`", paths.len()))
-        .help(format!("write more of the one that you mean: {listed}"))
-}
-
-/// Whether a scenario may have this key at its top level.
-fn is_top_level(key: &str) -> bool {
-    let mut fields: &[&str] = &[];
-    // The deserializer always fails, after it has seen the names.
-    let _ = ScenarioFile::deserialize(FieldNames(&mut fields));
-    fields.contains(&key) || LOADER_KEYS.contains(&key)
-}
-
-/// A deserializer that only records the fields of a struct, so that no list of them is needed here.
-struct FieldNames<'a>(&'a mut &'static [&'static str]);
-
-impl<'de> Deserializer<'de> for FieldNames<'_> {
-    type Error = de::value::Error;
-
-    fn deserialize_struct<V: Visitor<'de>>(
-        self,
-        _name: &'static str,
-        fields: &'static [&'static str],
-        visitor: V,
-    ) -> Result<V::Value, Self::Error> {
-        *self.0 = fields;
-        self.deserialize_any(visitor)
-    }
-
-    fn deserialize_any<V: Visitor<'de>>(self, _visitor: V) -> Result<V::Value, Self::Error> {
-        Err(de::Error::custom("there are no values"))
-    }
-
-    serde::forward_to_deserialize_any! {
-        bool i8 i16 i32 i64 u8 u16 u32 u64 f32 f64 char str string bytes byte_buf option unit
-        unit_struct newtype_struct seq tuple tuple_struct map enum identifier ignored_any
-    }
+    listed
 }

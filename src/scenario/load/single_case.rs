@@ -4,12 +4,9 @@ use serde::de::DeserializeOwned;
 
 use edgelag_model::case::Case;
 
-use super::choices::CHOICES;
-use super::settings::Setting;
-use super::sweep::{Sweep, SweepPoint};
+use super::settings::{Flags, Setting};
 use super::system_values::{AssumedValues, SystemValue, assumed_among, system_values};
-use super::traffic_forms::remove_traffic_replaced_by;
-use super::{SWEEP, Scenario, VARIANTS, Variant, load};
+use super::{Scenario, VARIANTS, Variant, load};
 use crate::presets::Evidence;
 use crate::text::{Document, Files, LoadError, quoted, split_assignment};
 
@@ -31,7 +28,7 @@ impl Scenario {
     /// Extracts the case at this index.
     pub fn single_case(&self, index: usize) -> SingleCase {
         let mut single = match self.variants.get(index) {
-            Some(variant) => self.variant_case(variant),
+            Some(variant) => Scenario::variant_case(variant),
             None => self.sweep_case(index),
         };
 
@@ -44,44 +41,22 @@ impl Scenario {
         single
     }
 
-    fn variant_case(&self, variant: &Variant) -> SingleCase {
-        // The scenario has a text of its own only if its variants come from the table `variant`.
-        // Compared systems and files have no entry in such a table.
-        let name_in_table = if self.merged_toml.is_empty() {
-            None
-        } else {
-            Some(variant.name.clone())
-        };
+    fn variant_case(variant: &Variant) -> SingleCase {
         SingleCase {
             text: variant.merged_toml.clone(),
             settings: Vec::new(),
-            variant: name_in_table,
+            variant: variant.is_in_table.then(|| variant.name.clone()),
             assumed: AssumedValues::new(),
         }
     }
 
     fn sweep_case(&self, index: usize) -> SingleCase {
-        let mut settings = Vec::new();
-        if let Some(point) = self.sweep_point(index) {
-            settings.push(format!("{SWEEP}={{}}"));
-            for (key, value) in point.values {
-                settings.push(format!("{}={}", key.path, value.to_inline()));
-            }
-        }
         SingleCase {
             text: self.merged_toml.clone(),
-            settings,
+            settings: self.case_settings[index].clone(),
             variant: None,
             assumed: AssumedValues::new(),
         }
-    }
-
-    /// The point of the sweep at `index`, or `None` without a sweep. A loaded scenario does not
-    /// keep its points, so they are read from its text again.
-    fn sweep_point(&self, index: usize) -> Option<SweepPoint> {
-        let document = Document::parse("resolved", &self.merged_toml).ok()?;
-        let sweep = Sweep::read(document.get(SWEEP)?, u64::MAX).ok()?;
-        sweep.points.into_iter().nth(index)
     }
 }
 
@@ -134,15 +109,9 @@ impl SingleCase {
 
     /// The assignment that removes `key` from the table at a path; `None` if it has no such key.
     pub fn assignment_to_remove(&self, path: &str, key: &str) -> Option<String> {
-        self.assignment_to_remove_all(path, &[key])
-    }
-
-    /// The assignment that removes `keys` from the table at a path; `None` if it has none of them.
-    pub fn assignment_to_remove_all(&self, path: &str, keys: &[&str]) -> Option<String> {
-        let mut table: toml::Table = self.read(path)?;
-        let count = table.len();
-        table.retain(|key, _| !keys.contains(&key));
-        (table.len() < count).then(|| format!("{path}={}", toml::Value::Table(table)))
+        let path = format!("{path}.{}", quoted(key));
+        let is_set = !self.document()?.get(&path)?.is_off();
+        is_set.then(|| format!("{path}=off"))
     }
 
     /// The value at a path; `None` if there is none, or if it is not a `T`.
@@ -153,13 +122,9 @@ impl SingleCase {
     /// The text with the settings applied.
     fn document(&self) -> Option<Document> {
         let mut document = Document::parse("resolved", &self.text).ok()?;
-        for assignment in &self.settings {
-            let (path, value) = split_assignment(assignment)?;
-            document
-                .apply_assignment(path, value, "--set", CHOICES)
-                .ok()?;
-            remove_traffic_replaced_by(&mut document, path);
-        }
+        let settings: Vec<Setting> = self.settings.iter().map(Setting::from_set).collect();
+        let flags = Flags::parse(&settings, &mut document).ok()?;
+        flags.set.apply(document.root_mut()).ok()?;
         Some(document)
     }
 }

@@ -24,7 +24,7 @@ pub(super) fn clarify_step_errors(errors: Diagnostics, document: &Document) -> D
     Diagnostics::check(merge_repeated(errors, &lists)).expect_err("there was at least one error")
 }
 
-/// A path such as `steps.3.keep` leaves a table instead of the list if there is no such step.
+/// A path such as `steps.3.keep` leaves a table instead of a list if the client has no steps.
 fn missing_step_error(steps: &Node) -> Option<Diagnostic> {
     let numbered = steps
         .as_table()?

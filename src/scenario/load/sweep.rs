@@ -1,136 +1,152 @@
-//! Sweeps: lists, ranges and combinations of values by dotted key, or for several keys together.
-//! Each point of the sweep is a case.
+//! Sweeps: keys with several values each. Every combination of values is a case.
 
 pub(super) mod combinations;
 mod range;
 
 use std::collections::BTreeMap;
 
+use itertools::Itertools;
+
 use edgelag_model::case::SweepAxis;
 
-use super::SWEEP;
-use super::choices::CHOICES;
-use super::misspelt_tables::TableNames;
+use super::patch::{Edit, Patch};
 use super::quantity::{BaseQuantity, DIMENSIONLESS};
-use super::traffic_forms::remove_traffic_replaced_by;
+use super::short_keys::full_paths;
 use crate::text::{
-    Diagnostic, Diagnostics, Document, Entry, Node, SourceRange, Table, Value, parse_path, quoted,
+    Diagnostic, Diagnostics, Entry, KeyPath, Node, SourceRange, Table, Value, dotted,
+    parse_quoted_path, quoted,
 };
-use combinations::{CaseBudget, expand_combinations, is_combinations, paths_of_chosen_replicas};
-
-/// A sweep, expanded to its points.
-pub(super) struct Sweep {
-    pub(super) axes: Vec<SweepAxis>,
-    /// All combinations of values. The last axis varies fastest.
-    pub(super) points: Vec<SweepPoint>,
-}
-
-impl Sweep {
-    /// The sweep of a scenario that has none: one point that changes nothing.
-    pub(super) fn single_point() -> Sweep {
-        Sweep {
-            axes: Vec::new(),
-            points: vec![SweepPoint::default()],
-        }
-    }
-
-    /// Reads the table `sweep`, which may have at most `limit` points.
-    pub(super) fn read(table: &Node, limit: u64) -> Result<Sweep, Diagnostics> {
-        let axes = read_axes(table, limit)?;
-
-        let count = count_points(&axes);
-        if count > limit {
-            let message = format!("the sweep has {count} points; the limit is {limit}");
-            let help = "use fewer values, or raise the limit: [limits] cases = …";
-            return Err(Diagnostic::new_with_help(message, table.place.clone(), help).into());
-        }
-
-        let mut sweep = Sweep::single_point();
-        for axis in &axes {
-            sweep.add_axis(axis, short_name(axis, &axes));
-        }
-        Ok(sweep)
-    }
-
-    /// Combines each point with each value of another axis, which labels call `name`.
-    fn add_axis(&mut self, axis: &WrittenAxis, name: &str) {
-        let mut combined = Vec::new();
-        for point in &self.points {
-            for (value, value_name) in axis.values.iter().zip(&axis.value_names) {
-                let mut point = point.clone();
-                if !point.label.is_empty() {
-                    point.label.push(' ');
-                }
-                point.label.push_str(&format!("{name}={value_name}"));
-                point.is_combination |= axis.has_combinations;
-
-                for key in &axis.keys {
-                    point.values.push((key.clone(), value.clone()));
-                }
-                combined.push(point);
-            }
-        }
-
-        self.points = combined;
-        self.axes.push(axis.to_axis(name));
-    }
-}
-
-fn count_points(axes: &[WrittenAxis]) -> u64 {
-    let lengths = axes.iter().map(|axis| axis.values.len() as u64);
-    lengths.fold(1, u64::saturating_mul)
-}
+use combinations::{CaseBudget, expand_combinations, is_combinations};
 
 /// One combination of values.
 #[derive(Clone, Debug, Default)]
 pub(super) struct SweepPoint {
     /// Names each axis with its value at this point, such as `r=1 w=2`.
     pub(super) label: String,
-    /// Each swept key with its value at this point.
-    pub(super) values: Vec<(SweptKey, Node)>,
-    /// Whether a value is one of the combinations of `{ choose = …, from = … }`.
-    pub(super) is_combination: bool,
+    pub(super) patch: Patch,
 }
 
-impl SweepPoint {
-    /// A copy of the scenario with the values of this point.
-    pub(super) fn apply_to(&self, scenario: &Document) -> Result<Document, Diagnostics> {
-        let mut document = scenario.clone();
-        for (key, value) in &self.values {
-            document.set_value(&key.path, &key.place, value.clone(), CHOICES)?;
-            remove_traffic_replaced_by(&mut document, &key.path);
-        }
-        TableNames::of(scenario).check_created_tables(&document)?;
-        Ok(document)
+/// All combinations of the values of the axes; the last axis varies fastest. Without axes, there is
+/// one point that changes nothing. `label` names the value of an axis at an index.
+pub(super) fn points(axes: &[Axis], label: impl Fn(&Axis, usize) -> String) -> Vec<SweepPoint> {
+    let mut points = vec![SweepPoint::default()];
+    for axis in axes {
+        let combinations = points.iter().cartesian_product(0..axis.values.len());
+        points = combinations
+            .map(|(point, index)| {
+                let mut patch = point.patch.clone();
+                patch.extend(&axis.patch(&axis.values[index]));
+                SweepPoint {
+                    label: join_labels(&point.label, &label(axis, index)),
+                    patch,
+                }
+            })
+            .collect();
     }
+    points
 }
 
-/// A key of the scenario that a sweep varies.
-#[derive(Clone, Debug)]
-pub(super) struct SweptKey {
-    /// Its dotted path.
+/// Joins two parts of the label of a case. Either may be empty.
+pub(super) fn join_labels(first: &str, second: &str) -> String {
+    format!("{first} {second}").trim().to_owned()
+}
+
+pub(super) fn count_points(axes: &[Axis]) -> u64 {
+    let lengths = axes.iter().map(|axis| axis.values.len() as u64);
+    lengths.fold(1, u64::saturating_mul)
+}
+
+/// An axis from outside the table `sweep`, before its values are read.
+#[derive(Clone)]
+pub(super) struct AxisSource {
+    pub(super) key: String,
+    pub(super) key_place: SourceRange,
+    pub(super) values: Node,
+}
+
+/// One or more keys that get each of some values.
+#[derive(Clone)]
+pub(super) struct Axis {
+    /// The dotted path of the key. If the axis changes several keys together, this is the name or
+    /// the short key that the user wrote.
     pub(super) path: String,
-    /// Where the sweep names it.
+    /// Where `path` is written.
     pub(super) place: SourceRange,
-}
-
-/// An axis as the scenario defines it.
-pub(super) struct WrittenAxis {
-    /// The dotted path of the swept key. If the axis changes several keys together, this is the
-    /// name that the user gave the axis.
-    pub(super) path: String,
     /// The keys that get each value; usually one.
-    pub(super) keys: Vec<SweptKey>,
+    pub(super) keys: Vec<KeyPath>,
     pub(super) values: Vec<Node>,
     /// The name of each value in labels.
-    value_names: Vec<String>,
-    /// Whether the values are the combinations of `{ choose = …, from = … }`.
-    has_combinations: bool,
+    pub(super) value_names: Vec<String>,
+    /// The list, range, combinations or table from which the values come.
+    pub(super) written: Node,
 }
 
-impl WrittenAxis {
+impl Axis {
+    /// The patch that gives all keys this value.
+    pub(super) fn patch(&self, value: &Node) -> Patch {
+        let edits = self.keys.iter().map(|path| Edit {
+            path: path.clone(),
+            value: value.clone(),
+        });
+        Patch {
+            edits: edits.collect(),
+        }
+    }
+
+    /// A patch that shows which keys the cases have: that of the first value that is not `"off"`.
+    pub(super) fn typical_patch(&self) -> Patch {
+        let value = self.values.iter().find(|value| !value.is_off());
+        value.map(|value| self.patch(value)).unwrap_or_default()
+    }
+
+    /// Replaces short keys by their full paths in the scenario `root`.
+    pub(super) fn resolve_keys(&mut self, root: &Node) -> Result<(), Diagnostic> {
+        let is_named = !matches!(&self.keys[..], [only] if self.is_path_of(only));
+
+        let mut keys = Vec::new();
+        for key in &self.keys {
+            keys.extend(full_paths(key, root)?);
+        }
+        if let [only] = &keys[..]
+            && !is_named
+        {
+            self.path = dotted(only);
+        }
+        self.keys = keys;
+        Ok(())
+    }
+
+    fn is_path_of(&self, key: &KeyPath) -> bool {
+        parse_quoted_path(&self.path, &self.place).is_ok_and(|path| dotted(&path) == dotted(key))
+    }
+
+    pub(super) fn has_combinations(&self) -> bool {
+        self.written.as_table().is_some_and(is_combinations)
+    }
+
+    /// The axis as an entry of the table `sweep`.
+    pub(super) fn to_entry(&self) -> Entry {
+        let node = |value| Node {
+            place: self.place.clone(),
+            value,
+        };
+
+        let has_named_values =
+            self.written.as_table().is_some() && !stands_for_values(&self.written);
+        if matches!(&self.keys[..], [only] if self.is_path_of(only)) && !has_named_values {
+            return Entry::new(&self.path, self.written.clone());
+        }
+
+        let keys = self.keys.iter().map(|key| node(Value::String(dotted(key))));
+        let table = Table::from_iter([
+            Entry::new("keys", node(Value::Array(keys.collect()))),
+            Entry::new("values", self.written.clone()),
+        ]);
+        Entry::new(&self.path, node(Value::Table(table)))
+    }
+
     /// The axis for tables and charts, which call it `name`.
-    fn to_axis(&self, name: &str) -> SweepAxis {
+    pub(super) fn to_axis(&self, name: &str) -> SweepAxis {
         let quantities: Option<Vec<BaseQuantity>> =
             self.values.iter().map(BaseQuantity::read).collect();
         let quantities = quantities.unwrap_or_default();
@@ -165,7 +181,7 @@ impl WrittenAxis {
 }
 
 /// The last key of the path, or the whole path if another axis has the same last key.
-fn short_name<'a>(axis: &'a WrittenAxis, all: &[WrittenAxis]) -> &'a str {
+pub(super) fn short_name<'a>(axis: &'a Axis, all: &[Axis]) -> &'a str {
     let last_key = axis.last_key();
     let namesakes = all.iter().filter(|axis| axis.last_key() == last_key);
     if namesakes.count() > 1 {
@@ -175,25 +191,42 @@ fn short_name<'a>(axis: &'a WrittenAxis, all: &[WrittenAxis]) -> &'a str {
     }
 }
 
+/// Whether one value stands for several: a range or combinations.
+pub(super) fn stands_for_values(node: &Node) -> bool {
+    match node.as_table() {
+        Some(table) => {
+            table.get("from").is_some() && (is_combinations(table) || range::is_range(table))
+        }
+        None => range::integer_bounds(node).is_some(),
+    }
+}
+
 /// Reads all axes of a table. A range may have at most `max_steps` values.
-pub(super) fn read_axes(table: &Node, max_steps: u64) -> Result<Vec<WrittenAxis>, Diagnostics> {
+pub(super) fn read_axes(table: &Node, max_steps: u64) -> Result<Vec<Axis>, Diagnostics> {
     let Some(entries) = table.as_table() else {
         let message = "`sweep` must be a table of lists";
         let help = "write [sweep] seed = [1, 2, 3]";
         return Err(Diagnostic::new_with_help(message, table.place.clone(), help).into());
     };
 
-    let mut reader = AxisReader {
-        max_steps,
-        axes: Vec::new(),
-        errors: Vec::new(),
-    };
+    let mut reader = AxisReader::new(max_steps);
     for entry in entries {
         reader.read_entry(entry.key.clone(), entry);
     }
+    reader.finish()
+}
 
-    Diagnostics::check(reader.errors)?;
-    Ok(reader.axes)
+/// Reads axes that are written outside of a table. A range may have at most `max_steps` values.
+pub(super) fn read_sources(
+    sources: &[AxisSource],
+    max_steps: u64,
+) -> Result<Vec<Axis>, Diagnostics> {
+    let mut reader = AxisReader::new(max_steps);
+    for source in sources {
+        let keys = reader.read_key(&source.key, &source.key_place);
+        reader.read_axis(source.key.clone(), &source.key_place, keys, &source.values);
+    }
+    reader.finish()
 }
 
 /// The forms of an entry in the table `sweep`.
@@ -207,7 +240,7 @@ enum EntryShape<'a> {
 }
 
 impl EntryShape<'_> {
-    fn of(node: &Node) -> EntryShape<'_> {
+    fn new(node: &Node) -> EntryShape<'_> {
         let Some(table) = node.as_table() else {
             return EntryShape::Values;
         };
@@ -230,30 +263,42 @@ impl EntryShape<'_> {
     }
 }
 
-/// Collects the axes of a table, and all errors in them.
+/// Collects axes, and all errors in them.
 struct AxisReader {
     max_steps: u64,
-    axes: Vec<WrittenAxis>,
+    axes: Vec<Axis>,
     errors: Vec<Diagnostic>,
 }
 
 impl AxisReader {
+    fn new(max_steps: u64) -> AxisReader {
+        AxisReader {
+            max_steps,
+            axes: Vec::new(),
+            errors: Vec::new(),
+        }
+    }
+
+    fn finish(self) -> Result<Vec<Axis>, Diagnostics> {
+        Diagnostics::check(self.errors)?;
+        Ok(self.axes)
+    }
+
     /// Reads the axes of an entry. Its `path` may be written as one quoted key or as nested tables.
     fn read_entry(&mut self, path: String, entry: &Entry) {
-        let swept_key = SweptKey {
-            path: path.clone(),
-            place: entry.key_place.clone(),
-        };
-
-        match EntryShape::of(&entry.node) {
-            EntryShape::Values => self.read_axis(path, vec![swept_key], &entry.node),
+        let place = &entry.key_place;
+        match EntryShape::new(&entry.node) {
+            EntryShape::Values => {
+                let keys = self.read_key(&path, place);
+                self.read_axis(path, place, keys, &entry.node);
+            }
             EntryShape::AxisTable { table, values } => {
                 self.check_axis_table(&path, table);
                 let keys = match table.get("keys") {
-                    Some(list) => self.read_joint_keys(&path, &entry.key_place, list),
-                    None => vec![swept_key],
+                    Some(list) => self.read_joint_keys(&path, place, list),
+                    None => self.read_key(&path, place),
                 };
-                self.read_axis(path, keys, values);
+                self.read_axis(path, place, keys, values);
             }
             EntryShape::Nested(table) => {
                 for inner in table {
@@ -263,16 +308,32 @@ impl AxisReader {
         }
     }
 
+    /// The parsed path, or nothing after an error.
+    fn read_key(&mut self, path: &str, place: &SourceRange) -> Vec<KeyPath> {
+        match parse_quoted_path(path, place) {
+            Ok(key) => vec![key],
+            Err(error) => {
+                self.errors.push(error);
+                Vec::new()
+            }
+        }
+    }
+
     /// Reads the values of an axis: a list, combinations, a range, or a table of values by their
     /// names.
-    fn read_axis(&mut self, path: String, keys: Vec<SweptKey>, written: &Node) {
+    fn read_axis(
+        &mut self,
+        path: String,
+        key_place: &SourceRange,
+        keys: Vec<KeyPath>,
+        written: &Node,
+    ) {
         let place = &written.place;
-        let has_combinations = written.as_table().is_some_and(is_combinations);
         let mut given_names = None;
         let values = match &written.value {
             Value::Array(list) => list_values(&path, list, place).map_err(Diagnostics::from),
             Value::Table(table) if table.is_empty() => Err(no_values(&path, place).into()),
-            Value::Table(_) if has_combinations => {
+            Value::Table(table) if is_combinations(table) => {
                 let budget = CaseBudget {
                     cases_so_far: count_points(&self.axes),
                     limit: self.max_steps,
@@ -288,16 +349,22 @@ impl AxisReader {
                 given_names = Some(named.iter().map(|value| value.key.clone()).collect());
                 Ok(named.iter().map(|value| value.node.clone()).collect())
             }
-            _ => Err(not_a_list(&path, place).into()),
+            _ => match range::integer_bounds(written) {
+                Some(bounds) => {
+                    range::expand_integers(bounds, place, self.max_steps).map_err(Diagnostics::from)
+                }
+                None => Err(not_a_list(&path, place).into()),
+            },
         };
 
         match values {
-            Ok(values) => self.axes.push(WrittenAxis {
+            Ok(values) => self.axes.push(Axis {
                 path,
+                place: key_place.clone(),
                 keys,
                 value_names: given_names.unwrap_or_else(|| default_names(&values)),
                 values,
-                has_combinations,
+                written: written.clone(),
             }),
             Err(errors) => self.errors.extend(errors),
         }
@@ -316,25 +383,22 @@ impl AxisReader {
     }
 
     /// Reads the list of keys that the axis `name`, which is written at `place`, changes together.
-    fn read_joint_keys(&mut self, name: &str, place: &SourceRange, list: &Node) -> Vec<SweptKey> {
-        const EXAMPLE: &str = "write ttl = { keys = [\"namespace.kv.cache.edge.ttl\", \
-                               \"namespace.kv.cache.upper.ttl\"], values = [\"30s\", \"60s\"] }";
+    fn read_joint_keys(&mut self, name: &str, place: &SourceRange, list: &Node) -> Vec<KeyPath> {
+        const EXAMPLE: &str =
+            "write ttl = { keys = [\"edge.ttl\", \"upper.ttl\"], values = [\"30s\", \"60s\"] }";
 
         let list = list.as_array().unwrap_or_default();
-        let mut keys = Vec::new();
-        for item in list {
-            if let Some(path) = item.as_str() {
-                keys.push(SweptKey {
-                    path: path.to_owned(),
-                    place: item.place.clone(),
-                });
-            }
-        }
-
-        if keys.is_empty() || keys.len() < list.len() {
+        if list.is_empty() || list.iter().any(|item| item.as_str().is_none()) {
             let message = format!("`{name}.keys` must be a list of dotted keys");
             let error = Diagnostic::new_with_help(message, place.clone(), EXAMPLE);
             self.errors.push(error);
+        }
+
+        let mut keys = Vec::new();
+        for item in list {
+            if let Some(path) = item.as_str() {
+                keys.extend(self.read_key(path, &item.place));
+            }
         }
         keys
     }
@@ -342,7 +406,7 @@ impl AxisReader {
 
 fn not_a_list(path: &str, place: &SourceRange) -> Diagnostic {
     let message = format!("`{path}` must be a list of values");
-    let help = "use a list, such as [1, 2, 3], or a range, such as { from = 1, to = 9, steps = 5 }";
+    let help = "use a list, such as [1, 2, 3], or a range, such as \"1..5\" or { from = 1, to = 9, steps = 5 }";
     Diagnostic::new_with_help(message, place.clone(), help)
 }
 
@@ -412,71 +476,16 @@ fn format_value(value: &Node) -> String {
     }
 }
 
-/// Moves each `replicas = { choose = …, from = … }` of a namespace into the table `sweep`, as its
-/// last axis. Like any other value, it has no effect if the sweep already varies these replicas.
-pub(super) fn add_combinations_of_replicas(document: &mut Document) -> Result<(), Diagnostics> {
-    for path in paths_of_chosen_replicas(document) {
-        if !is_swept(document, &path)
-            && let Some(combinations) = document.take(&path)
-        {
-            let place = combinations.place.clone();
-            let axis = format!("{SWEEP}.{}", quoted(&path));
-            document.set_value(&axis, &place, combinations, &[])?;
-        }
-    }
-    Ok(())
-}
-
-/// Whether the sweep of a document varies the key at `path`.
-pub(super) fn is_swept(document: &Document, path: &str) -> bool {
-    unquoted_keys(path).is_some_and(|keys| swept_paths(document).contains(&keys))
-}
-
-/// The keys of each path that the sweep of a document varies. No values are read, because the limit
-/// on their number may not be known yet.
-pub(super) fn swept_paths(document: &Document) -> Vec<Vec<String>> {
-    let mut swept = Vec::new();
-    for entry in document.entries(SWEEP) {
-        collect_swept_paths(entry.key.clone(), &entry.node, &mut swept);
-    }
-    swept
-        .iter()
-        .filter_map(|path| unquoted_keys(path))
-        .collect()
-}
-
-/// Adds the paths of the keys that the entry of a sweep at `path` varies.
-fn collect_swept_paths(path: String, node: &Node, swept: &mut Vec<String>) {
-    match EntryShape::of(node) {
-        EntryShape::Values => swept.push(path),
-        EntryShape::AxisTable { table, .. } => match table.get("keys").and_then(Node::as_array) {
-            Some(keys) => swept.extend(keys.iter().filter_map(Node::as_str).map(str::to_owned)),
-            None => swept.push(path),
-        },
-        EntryShape::Nested(table) => {
-            for inner in table {
-                collect_swept_paths(format!("{path}.{}", quoted(&inner.key)), &inner.node, swept);
-            }
-        }
-    }
-}
-
-/// Splits a path into its keys, so that `a.b` and `a."b"` compare as equal. `None` if the path is
-/// invalid.
-pub(super) fn unquoted_keys(path: &str) -> Option<Vec<String>> {
-    let segments = parse_path(path, 0).ok()?;
-    Some(segments.into_iter().map(|segment| segment.key).collect())
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::text::Document;
 
     /// The messages of the errors in a sweep with this entry.
     fn errors(entry: &str) -> Vec<String> {
         let text = format!("[sweep]\n{entry}");
         let document = Document::from_bytes("case.toml", text.as_bytes()).unwrap();
-        match read_axes(document.get(SWEEP).unwrap(), 100) {
+        match read_axes(document.get("sweep").unwrap(), 100) {
             Ok(_) => Vec::new(),
             Err(errors) => errors.into_iter().map(|error| error.message).collect(),
         }

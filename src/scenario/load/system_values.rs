@@ -5,9 +5,10 @@ use std::collections::BTreeMap;
 use itertools::Itertools;
 use serde::de::DeserializeOwned;
 
-use super::base::{PRESET_PREFIX, parse_with_bases};
+use super::SourceText;
+use super::drafts::Layers;
 use super::topics::Topic;
-use crate::presets::{Evidence, Preset};
+use crate::presets::{Evidence, PRESET_PREFIX, Preset};
 use crate::text::{Document, Node, quoted};
 
 /// Values that a preset has assumed: [`SystemValue::path`] and [`SystemValue::written`] of each.
@@ -72,16 +73,20 @@ fn share_a_part(one: &Node, other: &Node) -> bool {
     false
 }
 
-/// The values of a preset, with those that it inherits.
+/// The values of a preset, with those that it inherits, as the namespace `kv`.
 ///
 /// # Panics
 /// If the preset is invalid, which no built-in one is.
 pub fn values_of_preset(preset: &Preset) -> Vec<SystemValue> {
-    let name = format!("{PRESET_PREFIX}{}", preset.name);
+    let text = format!("namespace.kv.system = \"{}\"", preset.name);
     let no_files = |_: &str| Err("presets name no files".to_owned());
-    let document = parse_with_bases(&name, preset.text.as_bytes(), &no_files)
-        .expect("the tests load every preset");
-    system_values(&document)
+    let drafts = Layers::read(
+        &SourceText::new(preset.name, text.as_bytes(), &no_files),
+        &[],
+    )
+    .and_then(|layers| layers.drafts("", &no_files))
+    .expect("the tests load every preset");
+    system_values(&drafts[0].document)
 }
 
 /// The values of a case; none if it builds on no preset, because it then assumes nothing.

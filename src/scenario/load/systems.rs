@@ -1,202 +1,263 @@
-//! One workload on several systems: `[compare] systems = […]`. The scenario defines clients, keys,
-//! locations, network and faults. Each system defines replicas, replication, caches, service times,
-//! limits and prices.
+//! `system = "NAME"` in a namespace: a preset or a file that supplies the store.
+//!
+//! The system is the lowest layer of its namespace, but any layer can name it. So all patches are
+//! applied twice: first to learn the systems, then on top of them.
 
-use std::slice;
+use std::collections::BTreeMap;
 
-use serde::Deserialize;
+use edgelag_base::Problem;
+use edgelag_model::cache::Tier;
 
-use edgelag_base::{Problem, Spanned};
-use edgelag_model::replication::CustomPolicies;
-
-use super::base::{Chain, PRESET_PREFIX, is_scenario_file, read_base};
-use super::choices::keys_not_merged;
-use super::comparison::{VariantDraft, resolve_variants};
-use super::settings::{MissingKey, Setting, SettingKind, apply_settings_with};
-use super::sweep::Sweep;
-use super::system_parts::{extract_system, remove_system};
-use super::varied_variants::{apply_fixed_settings, vary_variants};
-use super::workloads::{any_namespace_has, quoted_keys};
-use super::{COMPARE, SWEEP, Scenario, VARIANTS, read_limits};
-use crate::spec::clients::TOTAL_RATE_KEYS;
+use super::extends::{Chain, is_scenario_file, read_scenario_file, take_key};
+use super::patch::{Edit, Patch, merge_namespace};
+use super::shape::Shape;
+use super::workloads::namespace_paths;
+use crate::check::size_limits::check_counts;
+use crate::presets::{PRESET_PREFIX, preset_named, suggest_preset};
 use crate::text::{
-    Diagnostic, Diagnostics, Document, Entry, Files, LoadError, Node, Value, check_name, quoted,
+    Diagnostic, Document, Entry, Files, LoadError, Node, Segment, SourceRange, Table, quoted,
 };
 
-/// The systems to compare.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
-struct CompareSpec {
-    /// Presets or scenario files.
-    systems: Spanned<Vec<Spanned<String>>>,
+const SYSTEM: &str = "system";
+
+/// The keys of a namespace that describe its data, not its store.
+const WORKLOAD_KEYS: [&str; 3] = ["keys", "source", "visibility"];
+
+/// The systems of the namespaces of a scenario.
+#[derive(Default)]
+pub(super) struct Systems {
+    /// All namespaces in their order, even those without a system; none if no namespace has one.
+    namespaces: Vec<NamespaceSystem>,
 }
 
-/// Loads the scenario once for each system in its table `compare`.
-pub(super) fn load_on_systems(
-    document: &Document,
-    settings: &[Setting],
-    files: &Files,
-    policies: &CustomPolicies,
-) -> Result<Scenario, LoadError> {
-    let mut notes = Vec::new();
-    let drafts = draft_each_system(document, settings, files, &mut notes)?;
-
-    let mut scenario = resolve_variants(drafts, policies)?;
-    scenario.copy_title_and_question(document);
-    notes.append(&mut scenario.notes);
-    scenario.notes = notes;
-    Ok(scenario)
+struct NamespaceSystem {
+    namespace: Segment,
+    /// The name of the system; empty if the namespace has none.
+    name: String,
+    /// The table of the namespace before any patch.
+    store: Node,
 }
 
-/// The workload of the scenario on the system in its table `compare`, if that lists only one. The
-/// result is an ordinary scenario, to which the settings are yet to be applied.
-pub(super) fn on_only_system(
-    document: &Document,
-    settings: &[Setting],
-    files: &Files,
-    notes: &mut Vec<String>,
-) -> Result<Option<Document>, LoadError> {
-    let systems = document.get(&format!("{COMPARE}.systems"));
-    if !matches!(systems.and_then(Node::as_array), Some([_])) {
-        return Ok(None);
+impl Systems {
+    /// Reads the systems that the namespaces have after `patch`. Their texts join the `document`.
+    pub(super) fn read(
+        patch: &Patch,
+        document: &mut Document,
+        files: &Files,
+    ) -> Result<Systems, LoadError> {
+        let preview = patch.preview(document);
+        check_counts(&preview).map_err(|errors| preview.failure(errors))?;
+
+        let mut systems = Systems::default();
+        let mut stores: BTreeMap<&str, Node> = BTreeMap::new();
+        for entry in preview
+            .entries("namespace")
+            .filter(|entry| !entry.node.is_off())
+        {
+            let mut name = "";
+            let mut store = Node::table(Table::default(), entry.node.place.clone());
+            if let Some(reference) = system_reference(&entry.node) {
+                name = reference.as_str().unwrap_or_default();
+                if !stores.contains_key(name) {
+                    let mut chain = Chain::default();
+                    stores.insert(name, read_store(reference, document, files, &mut chain)?);
+                }
+                store.value = stores[name].value.clone();
+            }
+
+            systems.namespaces.push(NamespaceSystem {
+                namespace: Segment {
+                    key: entry.key.clone(),
+                    place: entry.key_place.clone(),
+                },
+                name: name.to_owned(),
+                store,
+            });
+        }
+
+        if stores.is_empty() {
+            systems.namespaces.clear();
+        }
+        Ok(systems)
     }
-    let mut drafts = combine_with_each_system(document, settings, files, notes)?;
-    Ok(drafts.pop().map(|draft| draft.document))
-}
 
-/// Combines the workload of the scenario with each system in its table `compare`, and applies the
-/// settings. Adds `notes` that tell the user which parts of the scenario and of the systems are not
-/// used.
-pub(super) fn draft_each_system<'f>(
-    document: &Document,
-    settings: &[Setting],
-    files: &'f Files<'f>,
-    notes: &mut Vec<String>,
-) -> Result<Vec<VariantDraft<'f>>, LoadError> {
-    let mut drafts = combine_with_each_system(document, settings, files, notes)?;
-    apply_fixed_settings(&mut drafts, settings, notes)?;
-
-    let has_prices = drafts
-        .iter()
-        .any(|draft| any_namespace_has(&draft.document, "price"));
-    if has_prices {
-        notes.extend(changed_load_note(settings, &drafts[0].document));
-    }
-    vary_variants(drafts, settings, notes)
-}
-
-/// Layers the workload over each system, and checks that the settings will suit that system.
-fn combine_with_each_system<'f>(
-    document: &Document,
-    settings: &[Setting],
-    files: &'f Files<'f>,
-    notes: &mut Vec<String>,
-) -> Result<Vec<VariantDraft<'f>>, LoadError> {
-    let mut workload = document.clone();
-    let systems = take_systems(&mut workload).map_err(|errors| document.failure(errors))?;
-
-    let replaced = remove_system(&mut workload);
-    if !replaced.is_empty() {
-        let mut keys = Vec::new();
-        for key in replaced.iter().filter_map(|path| path.rsplit('.').next()) {
-            if !keys.contains(&key) {
-                keys.push(key);
+    /// Applies an edit to a scenario whose namespaces begin as their systems.
+    pub(super) fn apply(&self, edit: &Edit, root: &mut Node) -> Result<(), Diagnostic> {
+        // An earlier edit may have removed a namespace that this one defines anew.
+        for NamespaceSystem {
+            namespace, store, ..
+        } in &self.namespaces
+        {
+            let existing = root
+                .get("namespace")
+                .and_then(|all| all.get(&namespace.key));
+            if existing.is_none_or(Node::is_off) {
+                namespace_edit(namespace, store.clone()).apply(root)?;
             }
         }
-        notes.push(format!(
-            "each system replaces the store: {}",
-            keys.join(", ")
-        ));
+        edit.apply(root)
     }
 
-    let session_clients = clients_with_sessions(&workload, settings);
-    let mut drafts: Vec<VariantDraft> = Vec::new();
-    for (system, name) in systems.iter().zip(system_names(&systems)) {
-        let fail = |problem| document.failure(Diagnostic::from_problem(problem, system.span()));
-        check_system_name(&name, &drafts).map_err(fail)?;
-
-        let base = read_system(system, &workload, files)?;
-        let base = extract_system(base, &name, &workload, &session_clients, notes)?;
-        let document = Document::layer(base, workload.clone(), &keys_not_merged());
-
-        for setting in settings
-            .iter()
-            .flat_map(|setting| setting.with_full_paths(&document))
-        {
-            if let Some(problem) = policy_replacement_problem(&setting, &document, &name) {
-                return Err(fail(problem));
+    /// Checks that the finished `document` of a case keeps the replication policy of each system.
+    /// With another policy, the results would bear the name of a system that was not simulated.
+    pub(super) fn check_policies(&self, document: &Document) -> Result<(), Diagnostic> {
+        for system in &self.namespaces {
+            let path = format!("namespace.{}.replication", quoted(&system.namespace.key));
+            if let Some((own, _)) = system.store.get("replication").and_then(selected_choice)
+                && let Some((other, place)) = document.get(&path).and_then(selected_choice)
+                && other != own
+            {
+                let message = format!(
+                    "`{other}` would replace `{own}`, the policy of `{}`",
+                    system.name
+                );
+                let help = "a namespace has either a `system` or a `replication` policy of its own; \
+                            use variants to compare the two";
+                return Err(Diagnostic::new_with_help(message, place.clone(), help));
             }
-            for note in added_cache_notes(&setting, &document, &name) {
-                if !notes.contains(&note) {
-                    notes.push(note);
+        }
+        Ok(())
+    }
+
+    /// Checks that no edit that adjusts a cache of the `other` systems adds a cache to these.
+    pub(super) fn check_caches_fit(
+        &self,
+        other: &Systems,
+        document: &Document,
+    ) -> Result<(), Diagnostic> {
+        for (system, rival) in self.namespaces.iter().zip(&other.namespaces) {
+            for tier in Tier::ALL.map(Tier::name) {
+                let path = format!("namespace.{}.cache.{tier}", quoted(&system.namespace.key));
+                if let Some(added) = document.get(&path).filter(|cache| !cache.is_off())
+                    && !system.has_cache(tier)
+                    && rival.has_cache(tier)
+                {
+                    let message = format!(
+                        "`cache.{tier}` fits `{}`, but `{}` has no such cache",
+                        rival.name, system.name
+                    );
+                    let help = "remove it, or give each system its own settings in a variant: \
+                                [variant.NAME] system = …";
+                    return Err(Diagnostic::new_with_help(
+                        message,
+                        added.place.clone(),
+                        help,
+                    ));
                 }
             }
         }
-        drafts.push(VariantDraft {
-            name,
-            document,
-            files,
-        });
+        Ok(())
     }
-    Ok(drafts)
 }
 
-/// The clients of a workload that will have sessions once the settings are applied.
-pub(super) fn clients_with_sessions<'w>(
-    workload: &'w Document,
-    settings: &[Setting],
-) -> Vec<&'w Entry> {
-    let mut preview = workload.clone();
-    for setting in settings {
-        if setting.kind == SettingKind::Value {
-            // A setting may be meant for the systems. Its errors are reported when they get it.
-            let _ = apply_settings_with(&mut preview, slice::from_ref(setting), MissingKey::Skip);
-        }
+impl NamespaceSystem {
+    fn has_cache(&self, tier: &str) -> bool {
+        let cache = self.store.get("cache").and_then(|tiers| tiers.get(tier));
+        cache.is_some_and(|cache| !cache.is_off())
     }
-
-    let mut clients = Vec::new();
-    for client in workload.entries("client") {
-        let sessions = preview.get(&format!("client.{}.sessions", quoted(&client.key)));
-        if sessions.is_some() {
-            clients.push(client);
-        }
-    }
-    clients
 }
 
-/// Removes the table `compare`, and returns the presets and files that it lists.
-fn take_systems(document: &mut Document) -> Result<Vec<Spanned<String>>, Diagnostics> {
-    let compare = document
-        .take(COMPARE)
-        .expect("only called for scenarios with this table");
-    if let Some(variants) = document.get(VARIANTS) {
-        let message = "`variant` and `compare` cannot be combined";
-        return Err(Diagnostic::new_with_help(
-            message,
-            variants.place.clone(),
-            "remove one of them",
-        )
-        .into());
+/// Removes the key `system` from all namespaces, once their systems are merged into them.
+pub(super) fn remove_system_keys(document: &mut Document) {
+    for path in namespace_paths(document, &[SYSTEM]) {
+        document.take(&path);
     }
+}
 
-    let CompareSpec { systems } = compare.deserialize()?;
-    if systems.get_ref().is_empty() {
-        let message = "the list of systems is empty";
-        let help = "list them: systems = [\"workers-kv\", \"etcd\"]";
-        return Err(Diagnostic::new_with_help(message, systems.span(), help).into());
+/// Whether a path, full or short, leads to the system of a namespace.
+pub(super) fn is_system_path(path: &[Segment]) -> bool {
+    let keys: Vec<&str> = path.iter().map(|segment| segment.key.as_str()).collect();
+    match keys[..] {
+        [SYSTEM] | ["namespace", _, SYSTEM] => true,
+        [namespace, SYSTEM] => !Shape::scenario().has_field(namespace),
+        _ => false,
     }
-    Ok(systems.get_ref().clone())
+}
+
+fn system_reference(table: &Node) -> Option<&Node> {
+    table.get(SYSTEM).filter(|reference| !reference.is_off())
+}
+
+/// The alternative of `"quorum"` or `{ quorum = … }`, and where it is written.
+fn selected_choice(choice: &Node) -> Option<(&str, &SourceRange)> {
+    match choice.as_table() {
+        Some(table) => table
+            .iter()
+            .next()
+            .map(|Entry { key, key_place, .. }| (key.as_str(), key_place)),
+        None => choice.as_str().map(|name| (name, &choice.place)),
+    }
+}
+
+fn namespace_edit(namespace: &Segment, table: Node) -> Edit {
+    let section = Segment {
+        key: "namespace".to_owned(),
+        place: namespace.place.clone(),
+    };
+    Edit {
+        path: vec![section, namespace.clone()],
+        value: table,
+    }
+}
+
+/// Reads the system that `reference` names, as the table of a namespace. A system can itself have
+/// the key `system`, and then changes that one.
+fn read_store(
+    reference: &Node,
+    document: &mut Document,
+    files: &Files,
+    chain: &mut Chain,
+) -> Result<Node, LoadError> {
+    let fail =
+        |problem| document.failure(Diagnostic::from_problem(problem, reference.place.clone()));
+    let name = reference.as_str().ok_or_else(|| {
+        fail(Problem::new(
+            "expected the name of a preset, such as \"etcd\"",
+        ))
+    })?;
+
+    let text = if is_scenario_file(name) {
+        let path = chain.push(name).map_err(fail)?;
+        let bytes = read_scenario_file(&path, files).map_err(fail)?;
+        Document::from_private_bytes(name, &bytes)?
+    } else {
+        let preset = preset_named(name).ok_or_else(|| {
+            fail(Problem::new(format!("unknown system `{name}`")).help(suggest_preset(name)))
+        })?;
+        Document::parse(&format!("{PRESET_PREFIX}{name}"), preset.text)?
+    };
+    let mut store = document.include(text);
+
+    check_store_keys(&store, name).map_err(|error| document.failure(error))?;
+    let Some(parent) = take_key(&mut store, SYSTEM) else {
+        return Ok(store);
+    };
+    let mut merged = read_store(&parent, document, files, chain)?;
+    merge_namespace(&mut merged, store).map_err(|error| document.failure(error))?;
+    Ok(merged)
+}
+
+/// Checks that a system is a store and nothing else.
+fn check_store_keys(store: &Node, name: &str) -> Result<(), Diagnostic> {
+    let scenario = Shape::scenario();
+    let namespace = Shape::namespace();
+    for Entry { key, key_place, .. } in store.as_table().into_iter().flatten() {
+        let is_of_scenario = scenario.has_field(key) && !namespace.has_field(key);
+        if is_of_scenario || WORKLOAD_KEYS.contains(&key.as_str()) {
+            let message = format!("`{name}` is not a system: it sets `{key}`");
+            let help = "a system has only the store's keys of a namespace; for an example, run \
+                        `edgelag list presets etcd`";
+            return Err(Diagnostic::new_with_help(message, key_place.clone(), help));
+        }
+    }
+    Ok(())
 }
 
 /// Names each system after its preset, or after its file without the extension. Files with the same
 /// name keep as many folders as tell them apart: `a/kv.toml` and `b/kv.toml` become `a/kv` and
 /// `b/kv`.
-fn system_names(systems: &[Spanned<String>]) -> Vec<String> {
-    let paths: Vec<Vec<&str>> = systems
-        .iter()
-        .map(|system| path_components(system.get_ref()))
-        .collect();
-
+pub(super) fn system_names(systems: &[&str]) -> Vec<String> {
+    let paths: Vec<Vec<&str>> = systems.iter().copied().map(path_components).collect();
     paths
         .iter()
         .map(|path| shortest_unique_suffix(path, &paths).join("/"))
@@ -205,8 +266,7 @@ fn system_names(systems: &[Spanned<String>]) -> Vec<String> {
 
 /// The folders and the name of a system.
 fn path_components(system: &str) -> Vec<&str> {
-    let path = system.trim_start_matches(PRESET_PREFIX);
-    let path = path.strip_suffix(".toml").unwrap_or(path);
+    let path = system.strip_suffix(".toml").unwrap_or(system);
 
     let mut components = Vec::new();
     for component in path.split('/') {
@@ -230,119 +290,4 @@ fn shortest_unique_suffix<'a>(path: &'a [&'a str], all: &[Vec<&str>]) -> &'a [&'
         }
     }
     path
-}
-
-fn check_system_name(name: &str, earlier: &[VariantDraft]) -> Result<(), Problem> {
-    check_name(name)?;
-    if earlier.iter().any(|draft| draft.name == name) {
-        return Err(Problem::new(format!("`{name}` is listed twice")));
-    }
-    Ok(())
-}
-
-/// Reads a system of the list. Unlike in `extends`, the name of a preset needs no prefix.
-fn read_system(
-    system: &Spanned<String>,
-    workload: &Document,
-    files: &Files,
-) -> Result<Document, LoadError> {
-    let written = system.get_ref();
-    let is_bare_name = !is_scenario_file(written) && !written.starts_with(PRESET_PREFIX);
-    let prefix = if is_bare_name { PRESET_PREFIX } else { "" };
-    let reference = Node {
-        place: system.span(),
-        value: Value::String(format!("{prefix}{written}")),
-    };
-
-    let chain = Chain::starting_at_key(format!("{COMPARE}.systems"));
-    read_base(&reference, workload, files, chain).map_err(|mut failure| {
-        if is_bare_name {
-            let help = "to use a scenario file, add its extension .toml";
-            failure.diagnostics = failure.diagnostics.with_help(help);
-        }
-        failure
-    })
-}
-
-/// Detects a setting that would silently replace the replication policy of a system.
-///
-/// For example, `namespace.kv.replication.quorum.r=2` is meant to change one option. On a system
-/// with the policy `log`, it would replace that policy with a quorum. `name` is what the message
-/// calls the system.
-fn policy_replacement_problem(setting: &Setting, system: &Document, name: &str) -> Option<Problem> {
-    let (path, _) = setting.assignment.split_once('=')?;
-    let (namespace, below_replication) = path.split_once(".replication.")?;
-    let (policy, _) = below_replication.split_once('.')?;
-
-    let replication = system.table(&format!("{namespace}.replication"))?;
-    if replication.is_empty() || replication.get(policy).is_some() {
-        return None;
-    }
-
-    let message = format!(
-        "`{name}` has no `replication.{policy}`, so `{}` would replace its policy",
-        path.trim()
-    );
-    Some(Problem::new(message).help("to replace it, set the whole policy: replication={ … }"))
-}
-
-/// A note on each tier of caches that a setting adds to a system. The setting may be meant for
-/// another system only.
-fn added_cache_notes(setting: &Setting, system: &Document, name: &str) -> Vec<String> {
-    let mut notes = Vec::new();
-    for changed in preview_cases(setting, system).into_iter().flatten() {
-        for namespace in quoted_keys(system, "namespace") {
-            for tier in ["edge", "upper"] {
-                let path = format!("namespace.{namespace}.cache.{tier}");
-                if system.table(&path).is_none() && changed.table(&path).is_some() {
-                    notes.push(format!(
-                        "`{name}` has no {tier} cache; {} adds one, whose cost is not included",
-                        setting.origin
-                    ));
-                }
-            }
-        }
-    }
-    notes
-}
-
-/// The system with each value of a setting. Errors are reported when the setting is really applied.
-fn preview_cases(setting: &Setting, system: &Document) -> Option<impl Iterator<Item = Document>> {
-    let mut preview = system.clone();
-    // What the scenario's own sweep changes is not due to the setting.
-    preview.take(SWEEP);
-    apply_settings_with(&mut preview, slice::from_ref(setting), MissingKey::Skip).ok()?;
-
-    let sweep = match preview.take(SWEEP) {
-        Some(table) => Sweep::read(&table, read_limits(&preview).ok()?.cases).ok()?,
-        None => Sweep::single_point(),
-    };
-    let points = sweep.points.into_iter();
-    Some(points.filter_map(move |point| point.apply_to(&preview).ok()))
-}
-
-fn is_rate_of_client(path: &str) -> bool {
-    let is_rate = |key| key == "arrivals" || TOTAL_RATE_KEYS.contains(&key);
-    path.starts_with("client.") && path.split('.').skip(2).any(is_rate)
-}
-
-/// A note on how to scale the costs, if a setting changes the arrival rate of a client. Users often
-/// lower the rate only to shorten the run, and still want the costs of the original load.
-fn changed_load_note(settings: &[Setting], document: &Document) -> Option<String> {
-    let settings: Vec<Setting> = settings
-        .iter()
-        .filter(|setting| setting.kind == SettingKind::Value)
-        .flat_map(|setting| setting.with_full_paths(document))
-        .collect();
-    let path = settings
-        .iter()
-        .filter_map(|setting| setting.assignment.split_once('='))
-        .map(|(path, _)| path.trim())
-        .find(|path| is_rate_of_client(path))?;
-
-    Some(format!(
-        "costs are those of the load after `--set {path}=…`; for the original load, multiply those \
-         of requests and traffic by the same factor, but not those of storage, replicas and base. \
-         Hits and stale reads depend on the load, too"
-    ))
 }

@@ -127,9 +127,11 @@ impl Topic {
             ["locations", "own", _] => Topic::Zones,
             ["client", _, "access"] => Topic::AccessTime,
             ["site", _, "service", "hit" | "fill"] => Topic::CacheTime,
-            ["site", _, "service", "replica_read"]
+            ["site" | "namespace", _, "service", "read"]
+            | ["namespace", _, "service", "primary", "read"]
             | ["network", "legs", "read_request" | "read_response"] => Topic::ReadTime,
-            ["site", _, "service", "replica_write"]
+            ["site" | "namespace", _, "service", "write"]
+            | ["namespace", _, "service", "primary", "write"]
             | ["network", "legs", "write_request" | "write_ack"] => Topic::WriteTime,
             _ => return None,
         };
@@ -140,18 +142,26 @@ impl Topic {
     pub(super) fn of_other(keys: &[&str]) -> Option<Topic> {
         let topic = match keys {
             ["namespace", _, "limits", "source"] | ["site", _, "at"] => return None,
+            ["namespace", _, "servers" | "service" | "queue", ..]
+            | [
+                "namespace",
+                _,
+                "cache",
+                _,
+                "servers" | "service" | "queue" | "capacity",
+                ..,
+            ]
+            | ["site", ..] => Topic::Capacity,
             ["namespace", _, "cache", ..] => Topic::CacheRules,
             [
                 "namespace",
                 _,
-                "replication" | "catch_up" | "conflicts" | "updates",
+                "replication" | "catch_up" | "conflicts" | "updates" | "token",
                 ..,
-            ]
-            | ["client", _, "token", ..] => Topic::ReplicationRules,
+            ] => Topic::ReplicationRules,
             ["namespace", _, "quota", ..] => Topic::Quota,
             ["namespace", _, "limits", ..] => Topic::Limits,
             ["namespace", _, "price", ..] => Topic::Prices,
-            ["site", ..] => Topic::Capacity,
             _ => return None,
         };
         Some(topic)
@@ -170,6 +180,7 @@ impl Topic {
             [_, "purge", "loss"] => Topic::PurgeLoss,
             [_, "write_through"] => Topic::WriteThrough,
             [_, "at"] => Topic::CachePlaces,
+            [_, "service", "hit" | "fill"] => Topic::CacheTime,
             _ => return None,
         };
         Some(topic)

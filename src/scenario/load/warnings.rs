@@ -13,9 +13,7 @@ use crate::check::system_limits::beyond_limits;
 use crate::check::warnings::Warning;
 use crate::check::warnings::caches::{limiting_upper_ttls, unshared_fetches};
 use crate::check::warnings::faults::{harmless_faults, impatient_clients, missing_repairs};
-use crate::check::warnings::overload::{
-    billed_without_capacity, overloads, replaced_table_warnings,
-};
+use crate::check::warnings::overload::{billed_without_capacity, overloads};
 use crate::check::warnings::samples::sample_warnings;
 use crate::check::warnings::traces::trace_warnings;
 use crate::check::warnings::workload::{costs_of_partial_days, hot_writes, peak_warnings};
@@ -205,7 +203,6 @@ fn warnings_without_subject(case: &Case) -> Vec<String> {
         }
     }
 
-    texts.extend(replaced_table_warnings(case));
     texts.extend(missing_repairs(case));
     texts
 }

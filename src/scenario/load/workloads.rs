@@ -5,30 +5,21 @@ use indexmap::IndexSet;
 
 use crate::text::{Document, quoted};
 
-/// Keys of `[namespace.NAME]` that belong to the system. All other keys belong to the workload,
-/// except for [`TIMEOUT_KEYS`].
-pub(super) const SYSTEM_KEYS: [&str; 9] = [
-    "replicas",
-    "replication",
-    "catch_up",
-    "cache",
-    "conflicts",
-    "quota",
-    "limits",
-    "price",
-    "updates",
-];
 /// Keys of `[namespace.NAME]` by which workloads are compared.
-const WORKLOAD_KEYS: [&str; 2] = ["keys", "outages"];
+const WORKLOAD_KEYS: [&str; 1] = ["keys"];
 /// Keys of `[namespace.NAME]` that a system supplies, unless the workload has values of its own.
 /// Those in a preset always belong to its system.
 pub(super) const TIMEOUT_KEYS: [&str; 2] = ["timeout", "write_timeout"];
 /// Paths outside the namespaces by which workloads are compared. Clients are compared, too, but key
 /// by key.
-const WORKLOAD_TABLES: [&str; 5] = ["locations.edges", "network", "peak", "fault", "start"];
-
-/// The key of a client's session token. It belongs to the client library of the system.
-pub(super) const TOKEN_KEY: &str = "token";
+const WORKLOAD_TABLES: [&str; 6] = [
+    "locations.edges",
+    "network",
+    "traffic",
+    "peak",
+    "fault",
+    "start",
+];
 
 /// The paths `namespace.NAME.KEY` for all namespaces of a document and all `keys`, whether they
 /// have a value or not.
@@ -40,11 +31,6 @@ pub(super) fn namespace_paths(document: &Document, keys: &[&str]) -> Vec<String>
         }
     }
     paths
-}
-
-pub(super) fn any_namespace_has(document: &Document, key: &str) -> bool {
-    let paths = namespace_paths(document, &[key]);
-    paths.iter().any(|path| document.get(path).is_some())
 }
 
 /// The namespaces that two scenarios have in common, quoted for paths.
@@ -74,9 +60,7 @@ pub(super) fn workload_paths(document: &Document, namespaces: &[String]) -> Inde
     for name in quoted_keys(document, "client") {
         let client = format!("client.{name}");
         for key in quoted_keys(document, &client) {
-            if key != TOKEN_KEY {
-                paths.insert(format!("{client}.{key}"));
-            }
+            paths.insert(format!("{client}.{key}"));
         }
     }
     paths

@@ -2,6 +2,7 @@
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
+use std::iter::zip;
 use std::sync::Arc;
 
 use edgelag_base::limits::CLIENT_LOCATIONS;
@@ -14,8 +15,10 @@ use crate::check::names::find_namespace;
 use crate::check::steps::check_steps;
 use crate::resolve::flows::ClientDrafts;
 use crate::resolve::locations::LocationTable;
+use crate::resolve::split::Split;
 use crate::resolve::traces::CaseTraces;
 use crate::resolve::traffic::TrafficContext;
+use crate::resolve::weights::ClientLocations;
 use crate::spec::OptionalValue;
 use crate::spec::clients::{ClientKeysSpec, ClientSpec, SessionsSpec};
 use crate::spec::file::ScenarioFile;
@@ -82,8 +85,8 @@ fn resolve_population(
     traces: &mut CaseTraces,
     errors: &mut Vec<Diagnostic>,
 ) -> Option<Population> {
-    let at = locations.resolve(&spec.at, errors);
-    let Some(namespace) = &first.namespace else {
+    let ClientLocations { at, shares } = ClientLocations::resolve(&spec.at, locations, errors);
+    let Some(namespace) = file.namespace_of(first) else {
         errors.push(Diagnostic::new_with_help(
             "missing key `namespace`",
             name.span(),
@@ -93,9 +96,12 @@ fn resolve_population(
     };
     let namespace = find_namespace(namespace, file, errors)?;
 
+    let split = Split::new(spec, at.len(), shares, errors);
     let context = TrafficContext {
+        file,
         spec: first,
         at: &at,
+        split: &split,
         locations,
         namespace,
         keys: file.namespace_at(namespace).keys.get_ref(),
@@ -103,10 +109,15 @@ fn resolve_population(
     };
     let traffic = context.resolve(traces, errors);
 
-    let sessions = spec.sessions.as_ref().map(|sessions| UserSessions {
+    let sessions = match &spec.sessions {
+        Some(sessions) => Some(resolve_sessions(sessions, &at, &split, errors)),
+        None => sessions_of_flows(spec, file),
+    };
+    let sessions = sessions.map(|sessions| UserSessions {
         primary_after_write: spec.primary_after_write.value().copied(),
-        ..resolve_sessions(sessions, &at, errors)
+        ..sessions
     });
+    let token = sessions.as_ref().and(file.token_of(namespace));
 
     Some(Population {
         name: name.get_ref().clone(),
@@ -122,10 +133,27 @@ fn resolve_population(
         step: None,
         access_delay: spec.access.clone(),
         sessions,
-        token: spec.token.value().copied(),
+        token,
         retries: spec.retries.value().copied(),
         timeout: spec.timeout.value().copied(),
         hedge: spec.hedge.value().copied(),
+    })
+}
+
+/// Makes each flow the session of a new user, if its reads depend on what that user remembers.
+/// Other flows need no sessions, which would make them slower to simulate.
+fn sessions_of_flows(spec: &ClientSpec, file: &ScenarioFile) -> Option<UserSessions> {
+    spec.steps.as_ref()?;
+
+    let has_token = spec.operations_of_steps().iter().any(|operation| {
+        let namespace = file.namespace_named(operation.namespace.get_ref());
+        namespace.is_some_and(|namespace| file.token_of(namespace).is_some())
+    });
+    (has_token || spec.primary_after_write.is_some()).then_some(UserSessions {
+        users: None,
+        route_change: Probability::ZERO,
+        sticky: false,
+        primary_after_write: None,
     })
 }
 
@@ -133,14 +161,13 @@ fn resolve_population(
 fn resolve_sessions(
     spec: &SessionsSpec,
     at: &[LocationIx],
+    split: &Split,
     errors: &mut Vec<Diagnostic>,
 ) -> UserSessions {
-    let users = *spec.users.get_ref();
-    if !(1..=MAX_USERS).contains(&users) {
-        let message =
-            format!("`users` is {users}; it must be from 1 to {MAX_USERS} at each location");
-        errors.push(Diagnostic::unlabelled(message, spec.users.span()));
-    }
+    let counts = split_users(*spec.users.get_ref(), split).unwrap_or_else(|problem| {
+        errors.push(Diagnostic::from_problem(problem, spec.users.span()));
+        Vec::new()
+    });
 
     let route_change = *spec.route_change.get_ref();
     if route_change > Probability::ZERO && at.len() == 1 {
@@ -152,11 +179,25 @@ fn resolve_sessions(
     }
 
     UserSessions {
-        users,
+        users: Some(zip(at.iter().copied(), counts).collect()),
         route_change,
         sticky: spec.sticky,
         primary_after_write: None,
     }
+}
+
+/// The number of users whose home is at each location.
+fn split_users(users: u32, split: &Split) -> Result<Vec<u32>, Problem> {
+    let Some(counts) = split.nonzero_counts(users) else {
+        let message = format!("`users` is {users}, but each location needs at least one user");
+        let least = split.min_nonzero_count();
+        return Err(Problem::new(message).help(format!("set users = {least} or more")));
+    };
+    if counts.iter().any(|&count| count > MAX_USERS) {
+        let message = format!("`users` is {users}; the limit is {MAX_USERS} at each location");
+        return Err(Problem::new(message));
+    }
+    Ok(counts)
 }
 
 /// Resolves `keys` and `write_keys` of all clients. This is a separate step, because it needs the

@@ -1,5 +1,8 @@
 //! Resolves the `[fault.NAME]` tables.
 
+use indexmap::IndexSet;
+
+use edgelag_base::dist::Dist;
 use edgelag_base::{LocationIx, NamespaceIx, Problem, Rate, Span, Spanned, Time};
 use edgelag_model::faults::{
     ClientsOfSite, Disk, Fault, FaultEffect, FaultKind, LinkEnds, LinkImpairment, Schedule,
@@ -7,17 +10,18 @@ use edgelag_model::faults::{
 
 use crate::check::names::{check_table_names, find_namespace};
 use crate::resolve::locations::LocationTable;
+use crate::resolve::timing::resolve_start;
 use crate::spec::OptionalValue;
 use crate::spec::faults::{
-    ClockFaultSpec, FaultKindSpec, FaultSpec, PausedChangesSpec, SiteDownSpec, StoreErrorsSpec,
-    StoreSpec,
+    ClockFaultSpec, FaultKindSpec, FaultSpec, PausedChangesSpec, ReplicaDownSpec, SiteDownSpec,
+    StoreErrorsSpec,
 };
 use crate::spec::file::ScenarioFile;
 use crate::spec::locations::LocationNames;
-use crate::text::Diagnostic;
+use crate::text::{Diagnostic, SourceRange};
 
-/// How long other locations take to notice a fault, unless the scenario sets `noticed_after`.
-const DEFAULT_DETECTION_DELAY: Span = Span::from_nanos(1_000_000_000);
+/// How long other locations take to detect a fault, unless the scenario sets `detection_time`.
+const DEFAULT_DETECTION_TIME: Span = Span::from_nanos(1_000_000_000);
 
 /// Maximum factor by which a slow link or site multiplies its delays.
 const MAX_SLOWDOWN_FACTOR: f64 = 1e6;
@@ -43,7 +47,7 @@ struct FaultDraft {
     schedule: Schedule,
     /// Whether each location fails independently.
     each: bool,
-    detection_delay: Span,
+    detection_time: Span,
 }
 
 /// What a fault does, before the ends of links are expanded.
@@ -56,7 +60,7 @@ enum DraftEffect {
         impairment: LinkImpairment,
     },
     /// The links between these locations and all others are down.
-    CutOff(Vec<LocationIx>),
+    Partition(Vec<LocationIx>),
     /// An effect that needs no expansion, because it does not depend on the number of locations.
     Resolved(FaultEffect),
 }
@@ -71,9 +75,11 @@ enum DraftLinkEnd {
 
 impl FaultDrafts {
     /// Resolves all `[fault.NAME]` tables. A fault can only affect locations that are already in
-    /// `locations`, so the table must contain all locations of the case.
+    /// `locations`, so the table must contain all locations of the case. `replicas` lists those of
+    /// each namespace's replicas.
     pub(super) fn resolve(
         file: &ScenarioFile,
+        replicas: &[&[LocationIx]],
         locations: &mut LocationTable,
         errors: &mut Vec<Diagnostic>,
     ) -> FaultDrafts {
@@ -88,40 +94,52 @@ impl FaultDrafts {
             }
             let mut resolver = EffectResolver {
                 file,
+                replicas,
                 locations,
                 used_count,
                 errors,
             };
             let effect = resolver.resolve_effect(what);
-            let schedule = resolve_schedule(name, spec, file.horizon_time(), errors);
+            let schedule = resolve_schedule(spec, file).map_err(|error| errors.push(error));
             check_unused_options(spec, errors);
+            check_missing_times(spec, errors);
             check_failover_time(spec, errors);
 
-            if let Some(schedule) = schedule {
+            if let Ok(schedule) = schedule {
                 drafts.push(FaultDraft {
                     name: name.get_ref().clone(),
                     kind: what.kind(),
                     effect,
                     schedule,
                     each: spec.each.value() == Some(&true),
-                    detection_delay: detection_delay(spec),
+                    detection_time: detection_time(spec),
                 });
             }
         }
         FaultDrafts { drafts }
     }
 
-    pub(super) fn is_empty(&self) -> bool {
-        self.drafts.is_empty()
+    /// The faults that may affect a namespace. Those of other namespaces' replicas cannot.
+    fn affecting(&self, namespace: NamespaceIx) -> impl Iterator<Item = &FaultDraft> {
+        self.drafts.iter().filter(move |draft| match &draft.effect {
+            DraftEffect::Resolved(FaultEffect::Replicas { namespaces, .. }) => {
+                namespaces.contains(&namespace)
+            }
+            _ => true,
+        })
     }
 
-    /// Whether any of the faults can leave operations unanswered.
-    pub(super) fn can_withhold_answers(&self) -> bool {
-        self.drafts.iter().any(|draft| match &draft.effect {
+    pub(super) fn may_affect(&self, namespace: NamespaceIx) -> bool {
+        self.affecting(namespace).next().is_some()
+    }
+
+    /// Whether any of the faults can leave operations on a namespace unanswered.
+    pub(super) fn can_withhold_answers(&self, namespace: NamespaceIx) -> bool {
+        self.affecting(namespace).any(|draft| match &draft.effect {
             DraftEffect::Link { impairment, .. } => {
                 !matches!(impairment, LinkImpairment::Slow { .. })
             }
-            DraftEffect::CutOff(_) => true,
+            DraftEffect::Partition(_) => true,
             DraftEffect::Resolved(effect) => effect.can_withhold_answers(),
         })
     }
@@ -152,7 +170,7 @@ impl FaultDraft {
             kind: self.kind,
             effect,
             schedule: self.schedule.clone(),
-            detection_delay: self.detection_delay,
+            detection_time: self.detection_time,
         }
     }
 }
@@ -162,9 +180,10 @@ impl DraftEffect {
     /// of faults that do not support `each`.
     fn independent_locations(&self) -> &[LocationIx] {
         match self {
-            DraftEffect::CutOff(at)
+            DraftEffect::Partition(at)
             | DraftEffect::Resolved(
                 FaultEffect::Site { at, .. }
+                | FaultEffect::Replicas { at, .. }
                 | FaultEffect::Slow { at, .. }
                 | FaultEffect::Clock { at, .. },
             ) => at,
@@ -175,9 +194,10 @@ impl DraftEffect {
     /// The same effect, restricted to one of its independent locations.
     fn only_at(&self, location: LocationIx) -> DraftEffect {
         let mut effect = self.clone();
-        if let DraftEffect::CutOff(at)
+        if let DraftEffect::Partition(at)
         | DraftEffect::Resolved(
             FaultEffect::Site { at, .. }
+            | FaultEffect::Replicas { at, .. }
             | FaultEffect::Slow { at, .. }
             | FaultEffect::Clock { at, .. },
         ) = &mut effect
@@ -202,7 +222,7 @@ impl DraftEffect {
                     impairment,
                 }
             }
-            DraftEffect::CutOff(at) => {
+            DraftEffect::Partition(at) => {
                 let inside = DraftLinkEnd::At(at).membership_flags(location_count);
                 let outside = inside.iter().map(|is_inside| !is_inside).collect();
                 FaultEffect::Link {
@@ -237,6 +257,8 @@ impl DraftLinkEnd {
 /// Resolves the names in the effect of a fault.
 struct EffectResolver<'a, 'spec> {
     file: &'a ScenarioFile,
+    /// The locations of the replicas of each namespace.
+    replicas: &'a [&'a [LocationIx]],
     locations: &'a mut LocationTable<'spec>,
     /// The number of locations with clients, caches or replicas. They come first in the table.
     used_count: usize,
@@ -267,7 +289,9 @@ impl EffectResolver<'_, '_> {
                 one_way: link.one_way,
                 impairment: LinkImpairment::Lossy(link.share),
             },
-            FaultKindSpec::CutOff(cut) => DraftEffect::CutOff(self.resolve_locations(&cut.at)),
+            FaultKindSpec::Partition(cut) => {
+                DraftEffect::Partition(self.resolve_locations(&cut.at))
+            }
             FaultKindSpec::SiteDown(site) => DraftEffect::Resolved(FaultEffect::Site {
                 at: self.resolve_locations(&site.at),
                 disk: site.disk,
@@ -284,9 +308,7 @@ impl EffectResolver<'_, '_> {
                 ahead: nanos_or_zero(clock.ahead) - nanos_or_zero(clock.behind),
                 drift: clock.drift_ppm.unwrap_or(0.0) * 1e-6,
             }),
-            FaultKindSpec::StoreDown(store) => DraftEffect::Resolved(FaultEffect::Store(
-                self.resolve_namespaces(&store.namespaces),
-            )),
+            FaultKindSpec::ReplicaDown(down) => DraftEffect::Resolved(self.resolve_replicas(down)),
             FaultKindSpec::StoreErrors(errors) => DraftEffect::Resolved(FaultEffect::StoreErrors {
                 namespaces: self.resolve_namespaces(&errors.namespaces),
                 share: errors.share,
@@ -325,6 +347,44 @@ impl EffectResolver<'_, '_> {
         Vec::new()
     }
 
+    /// Selects the replicas that are at one of the locations, and belong to one of the namespaces.
+    fn resolve_replicas(&mut self, spec: &ReplicaDownSpec) -> FaultEffect {
+        let earlier_errors = self.errors.len();
+        let named = spec.at.as_ref().map(|names| self.resolve_locations(names));
+        let candidates = match &spec.namespaces {
+            Some(names) => self.resolve_namespaces(names),
+            None => self.file.namespace_indices().collect(),
+        };
+
+        let mut namespaces = IndexSet::new();
+        let mut at = IndexSet::new();
+        for &namespace in &candidates {
+            for replica in self.replicas[namespace.index()] {
+                if named.as_ref().is_none_or(|named| named.contains(replica)) {
+                    namespaces.insert(namespace);
+                    at.insert(*replica);
+                }
+            }
+        }
+
+        if let Some(names) = &spec.at
+            && at.is_empty()
+            && !candidates.is_empty()
+            && self.errors.len() == earlier_errors
+        {
+            self.errors.push(Diagnostic::new_with_help(
+                "the fault has no effect: there are no replicas at these locations",
+                names.span(),
+                "name locations in `replicas`, or use `site-down` to stop caches and clients",
+            ));
+        }
+        FaultEffect::Replicas {
+            namespaces: namespaces.into_iter().collect(),
+            at: at.into_iter().collect(),
+            disk: spec.disk,
+        }
+    }
+
     fn resolve_link_end(&mut self, names: Option<&Spanned<LocationNames>>) -> DraftLinkEnd {
         match names {
             Some(names) => DraftLinkEnd::At(self.resolve_locations(names)),
@@ -355,7 +415,10 @@ fn check_parameters(what: &FaultKindSpec) -> Result<(), Problem> {
             let message = "`disk` has no effect with `caches_only`: replicas keep their data";
             Err(Problem::new(message).help("remove `disk`"))
         }
-        FaultKindSpec::StoreDown(StoreSpec { namespaces })
+        FaultKindSpec::ReplicaDown(ReplicaDownSpec {
+            namespaces: Some(namespaces),
+            ..
+        })
         | FaultKindSpec::StoreErrors(StoreErrorsSpec { namespaces, .. })
         | FaultKindSpec::ChangesPaused(PausedChangesSpec { namespaces })
             if namespaces.is_empty() =>
@@ -399,96 +462,128 @@ fn check_clock(clock: &ClockFaultSpec) -> Result<(), Problem> {
     Ok(())
 }
 
-/// Resolves when a fault occurs: at a fixed time, or at random times. Returns `None` if an error
-/// leaves the schedule undefined.
-fn resolve_schedule(
-    name: &Spanned<String>,
-    spec: &FaultSpec,
-    horizon: Time,
-    errors: &mut Vec<Diagnostic>,
-) -> Option<Schedule> {
-    if spec.lasting.get_ref().as_constant() == Some(Span::ZERO) {
+/// Resolves when a fault occurs: always, at a fixed time, or at random times.
+fn resolve_schedule(spec: &FaultSpec, file: &ScenarioFile) -> Result<Schedule, Diagnostic> {
+    if let Some(lasting) = &spec.lasting
+        && lasting.get_ref().as_constant() == Some(Span::ZERO)
+    {
         let message = "`for` must be longer than 0s";
-        errors.push(Diagnostic::unlabelled(message, spec.lasting.span()));
+        return Err(Diagnostic::unlabelled(message, lasting.span()));
+    }
+    if let Some(rate) = &spec.rate {
+        return resolve_random_schedule(rate, spec, file.horizon_time());
     }
 
-    let help = "set `at` for a fixed time in all trials, or `rate` for random times";
-    match (&spec.at, &spec.rate) {
-        (Some(at), None) => resolve_fixed_schedule(at, spec, horizon, errors),
-        (None, Some(rate)) => {
-            check_rate(rate, horizon, errors);
-            Some(Schedule::Drawn {
-                rate: *rate.get_ref(),
-                duration: spec.lasting.get_ref().clone(),
-            })
-        }
-        (Some(_), Some(_)) => {
-            let message = "`at` and `rate` cannot be combined";
-            errors.push(Diagnostic::new_with_help(message, name.span(), help));
-            None
-        }
-        (None, None) => {
-            let message = "the fault has neither `at` nor `rate`";
-            errors.push(Diagnostic::new_with_help(message, name.span(), help));
-            None
-        }
-    }
-}
-
-fn resolve_fixed_schedule(
-    at: &Spanned<Span>,
-    spec: &FaultSpec,
-    horizon: Time,
-    errors: &mut Vec<Diagnostic>,
-) -> Option<Schedule> {
-    let from = Time::ZERO + *at.get_ref();
-    if from >= horizon {
-        let message = "the fault starts after the horizon";
-        errors.push(Diagnostic::new(
-            message,
-            at.span(),
-            "must be before the horizon",
-        ));
-    }
-
-    let Some(lasting) = spec.lasting.get_ref().as_constant() else {
-        errors.push(Diagnostic::new_with_help(
-            "a fault with `at` needs a fixed duration",
-            spec.lasting.span(),
-            "set one time, such as \"30s\"; or use `rate` instead of `at`",
-        ));
-        return None;
+    let place = match (&spec.start, &spec.lasting) {
+        (Some(start), _) => start.span(),
+        (None, Some(lasting)) => lasting.span(),
+        (None, None) => return Ok(Schedule::Always),
     };
-    Some(Schedule::At {
+    let length = match &spec.lasting {
+        Some(lasting) => lasting.get_ref().as_constant().ok_or_else(|| {
+            Diagnostic::new_with_help(
+                "a fault that occurs once needs a fixed duration",
+                lasting.span(),
+                "set one time, such as \"30s\", or let the fault recur with `rate`",
+            )
+        })?,
+        None => Span::MAX,
+    };
+
+    let start = resolve_start(spec.start.value().copied(), length, file)
+        .map_err(|problem| Diagnostic::from_problem(problem, place))?;
+    let from = Time::ZERO + start;
+    Ok(Schedule::At {
         from,
-        until: from + lasting,
+        until: from + length,
     })
 }
 
-fn check_rate(rate: &Spanned<Rate>, horizon: Time, errors: &mut Vec<Diagnostic>) {
+fn resolve_random_schedule(
+    rate: &Spanned<Rate>,
+    spec: &FaultSpec,
+    horizon: Time,
+) -> Result<Schedule, Diagnostic> {
+    if let Some(start) = &spec.start {
+        return Err(Diagnostic::new_with_help(
+            "`start` and `rate` cannot be combined",
+            start.span(),
+            "set `start` for a fixed time in all trials, or `rate` for random times",
+        ));
+    }
+    let Some(lasting) = spec.lasting.value() else {
+        return Err(Diagnostic::new_with_help(
+            "a fault with `rate` needs `for`",
+            rate.span(),
+            "set how long each occurrence lasts: for = \"30s\"",
+        ));
+    };
+
+    check_rate(rate, horizon)?;
+    Ok(Schedule::Drawn {
+        rate: *rate.get_ref(),
+        duration: lasting.clone(),
+    })
+}
+
+fn check_rate(rate: &Spanned<Rate>, horizon: Time) -> Result<(), Diagnostic> {
     let per_second = rate.get_ref().as_per_second();
     let expected_count = per_second * horizon.as_nanos() as f64 / 1e9;
     let limit = Fault::MAX_OCCURRENCES;
 
     if per_second == 0.0 {
-        errors.push(Diagnostic::unlabelled(
-            "`rate` must be greater than 0",
-            rate.span(),
-        ));
-    } else if expected_count > limit {
+        let message = "`rate` must be greater than 0";
+        return Err(Diagnostic::unlabelled(message, rate.span()));
+    }
+    if expected_count > limit {
         let message = format!(
             "the fault is expected {expected_count:.0} times in a trial; the limit is {limit}"
         );
-        errors.push(Diagnostic::unlabelled(message, rate.span()));
+        return Err(Diagnostic::unlabelled(message, rate.span()));
     }
+    Ok(())
 }
 
-/// How long other locations take to notice the fault. Scenarios call this `noticed_after`.
-fn detection_delay(spec: &FaultSpec) -> Span {
-    spec.noticed_after
+/// How long other locations take to detect the fault.
+fn detection_time(spec: &FaultSpec) -> Span {
+    spec.detection_time
         .value()
         .copied()
-        .unwrap_or(DEFAULT_DETECTION_DELAY)
+        .unwrap_or(DEFAULT_DETECTION_TIME)
+}
+
+/// Reports options that need the start or the end of a fault, if it lacks them.
+fn check_missing_times(spec: &FaultSpec, errors: &mut Vec<Diagnostic>) {
+    if !spec.is_steady_state() {
+        return;
+    }
+    let what = spec.what.get_ref();
+    let mut reject = |message: &str, place: SourceRange| {
+        let help = "set `start` or `for`, or remove it";
+        errors.push(Diagnostic::new_with_help(message, place, help));
+    };
+
+    if let Some(detection_time) = &spec.detection_time
+        && what.causes_failover()
+    {
+        let message =
+            "`detection_time` has no effect: a fault without timing was detected long ago";
+        reject(message, detection_time.span());
+    }
+    match what {
+        FaultKindSpec::SiteDown(SiteDownSpec { disk, .. })
+        | FaultKindSpec::ReplicaDown(ReplicaDownSpec { disk, .. })
+            if *disk == Disk::Lost =>
+        {
+            let message = "`disk` has no effect: without timing, the replicas never return";
+            reject(message, spec.what.span());
+        }
+        FaultKindSpec::Clock(clock) if clock.drift_ppm.is_some() => {
+            let message = "`drift_ppm` has no steady state: the error of the clocks keeps growing";
+            reject(message, spec.what.span());
+        }
+        _ => {}
+    }
 }
 
 /// Reports options that would have no effect.
@@ -496,15 +591,15 @@ fn check_unused_options(spec: &FaultSpec, errors: &mut Vec<Diagnostic>) {
     let what = spec.what.get_ref();
     let kind = what.name();
 
-    if let Some(noticed_after) = &spec.noticed_after
+    if let Some(detection_time) = &spec.detection_time
         && !what.causes_failover()
     {
         let message = format!(
-            "`noticed_after` has no effect: nothing switches to another location after a `{kind}`"
+            "`detection_time` has no effect: nothing switches to another location after a `{kind}`"
         );
         errors.push(Diagnostic::new_with_help(
             message,
-            noticed_after.span(),
+            detection_time.span(),
             "remove it",
         ));
     }
@@ -514,7 +609,7 @@ fn check_unused_options(spec: &FaultSpec, errors: &mut Vec<Diagnostic>) {
     {
         if spec.rate.is_none() {
             errors.push(Diagnostic::new_with_help(
-                "`each` needs `rate`: with `at`, all locations fail at the same time",
+                "`each` needs `rate`: otherwise all locations fail at the same time",
                 each.span(),
                 "set `rate`, or remove `each`",
             ));
@@ -526,7 +621,7 @@ fn check_unused_options(spec: &FaultSpec, errors: &mut Vec<Diagnostic>) {
     }
 }
 
-/// Reports `clients = "next-nearest"` if the fault ends before the clients notice it, because they
+/// Reports `clients = "next-nearest"` if the fault ends before the clients detect it, because they
 /// then never switch to another location.
 fn check_failover_time(spec: &FaultSpec, errors: &mut Vec<Diagnostic>) {
     let FaultKindSpec::SiteDown(SiteDownSpec {
@@ -536,29 +631,29 @@ fn check_failover_time(spec: &FaultSpec, errors: &mut Vec<Diagnostic>) {
     else {
         return;
     };
-    // A random duration may be long enough.
-    let Some(lasting) = spec.lasting.get_ref().as_constant() else {
+    // A random or unlimited duration may be long enough.
+    let Some(lasting) = spec.lasting.value().and_then(Dist::as_constant) else {
         return;
     };
-    let delay = detection_delay(spec);
+    let delay = detection_time(spec);
     // `resolve_schedule` already reports a duration of zero.
     if lasting == Span::ZERO || lasting > delay {
         return;
     }
 
     let message = format!(
-        "`next-nearest` has no effect: clients notice the fault after {delay}, but it ends after \
+        "`next-nearest` has no effect: clients detect the fault after {delay}, but it ends after \
          {lasting}"
     );
-    if let Some(noticed_after) = &spec.noticed_after {
-        let help = "make `noticed_after` shorter than `for`, or remove `clients`";
+    if let Some(detection_time) = &spec.detection_time {
+        let help = "make `detection_time` shorter than `for`, or remove `clients`";
         errors.push(Diagnostic::new_with_help(
             message,
-            noticed_after.span(),
+            detection_time.span(),
             help,
         ));
     } else {
-        let help = "set `noticed_after` to less than `for`, or remove `clients`";
+        let help = "set `detection_time` to less than `for`, or remove `clients`";
         errors.push(Diagnostic::new_with_help(message, spec.what.span(), help));
     }
 }

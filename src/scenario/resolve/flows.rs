@@ -1,5 +1,4 @@
-//! Resolves `steps` of clients, and the short form `read_back`, into flows
-//! with a population for each step.
+//! Resolves the `steps` of clients into flows with a population for each step.
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
@@ -54,12 +53,12 @@ impl ClientDrafts<'_> {
                 flow.steps[index].requirement =
                     resolve_requirement(&flow, index, step.get_ref(), &changes, errors);
             }
-            self.add_flow(flow, spec);
+            self.add_flow(flow, spec, file);
         }
     }
 
     /// Adds a flow, and a population for each of its later steps.
-    fn add_flow(&mut self, mut flow: Flow, spec: &ClientSpec) {
+    fn add_flow(&mut self, mut flow: Flow, spec: &ClientSpec, file: &ScenarioFile) {
         let flow_index = FlowIx::from_position(self.flows.len());
         let step_at = |index| StepRef {
             flow: flow_index,
@@ -70,7 +69,8 @@ impl ClientDrafts<'_> {
         for index in 1..flow.steps.len() {
             let population = Population {
                 step: Some(step_at(index)),
-                ..later_population(&self.populations[first], &flow, &flow.steps[index])
+                token: file.token_of(flow.steps[index].namespace),
+                ..later_population(&self.populations[first], &flow.steps[index])
             };
             flow.steps[index].population = PopulationIx::from_position(self.populations.len());
             self.populations.push(population);
@@ -128,34 +128,14 @@ impl FlowResolver<'_, '_> {
         index: PopulationIx,
         clients: &Population,
     ) -> Option<Flow> {
-        let read = FlowStep {
-            population: index,
-            namespace: clients.namespace,
-            kind: OpKind::Read,
-            at: Vec::new(),
-            after: None,
-            keys: 1,
-            key: ItemKey::only(origin(self.file, clients.namespace)),
-            key_name: None,
-            retries: None,
-            requirement: None,
-        };
-        let mut flow = Flow {
+        let steps = spec.steps.value()?.iter();
+        // Collected in two stages, so that every step reports its errors.
+        let steps: Vec<Option<FlowStep>> =
+            steps.map(|step| self.step(step.get_ref(), index)).collect();
+        Some(Flow {
             name: clients.name.clone(),
-            steps: Vec::new(),
-            follows_writes_only: false,
-        };
-
-        if let Some(steps) = spec.steps.value() {
-            let steps = steps.iter().map(|step| self.step(step.get_ref(), index));
-            // Collected in two stages, so that every step reports its errors.
-            let steps: Vec<Option<FlowStep>> = steps.collect();
-            flow.steps = steps.into_iter().collect::<Option<_>>()?;
-        } else {
-            flow.steps = self.read_back(spec, read, &clients.mix)?;
-            flow.follows_writes_only = true;
-        }
-        Some(flow)
+            steps: steps.into_iter().collect::<Option<_>>()?,
+        })
     }
 
     fn step(&mut self, spec: &StepSpec, population: PopulationIx) -> Option<FlowStep> {
@@ -170,7 +150,7 @@ impl FlowResolver<'_, '_> {
             of: names.len() as u16,
         };
         let at = match &spec.at {
-            Some(names) => self.locations.resolve(names, self.errors),
+            Some(names) => self.locations.resolve_unweighted(names, self.errors),
             None => Vec::new(),
         };
 
@@ -186,42 +166,6 @@ impl FlowResolver<'_, '_> {
             retries: spec.retries.value().copied(),
             requirement: None,
         })
-    }
-
-    /// `read_back` is a write, and a read that requires it.
-    fn read_back(&mut self, spec: &ClientSpec, read: FlowStep, mix: &Mix) -> Option<Vec<FlowStep>> {
-        let read_back = spec.sessions.as_ref()?.read_back.as_ref()?;
-        if mix.share_of_writes() == 0.0 {
-            self.errors.push(Diagnostic::new_with_help(
-                "`read_back` has no effect: these clients have no writes",
-                read_back.span(),
-                "add writes, such as writes = \"10/s\" or mix = { read = 0.9, write = 0.1 }",
-            ));
-        }
-
-        let mut at = Vec::new();
-        if let Some(name) = &read_back.get_ref().at {
-            match self.locations.resolve_single(name.get_ref(), name.span()) {
-                Ok(location) => at.push(location),
-                Err(error) => self.errors.push(error),
-            }
-        }
-
-        let write = FlowStep {
-            kind: OpKind::Write,
-            ..read.clone()
-        };
-        let read = FlowStep {
-            at,
-            after: Some(read_back.get_ref().after.clone()),
-            requirement: Some(Requirement {
-                step: 0,
-                keep: None,
-                by_version: false,
-            }),
-            ..read
-        };
-        Some(vec![write, read])
     }
 }
 
@@ -278,18 +222,14 @@ fn resolve_requirement(
 }
 
 /// The population of a step that follows the first one, as if no flow broke and none retried.
-fn later_population(first: &Population, flow: &Flow, step: &FlowStep) -> Population {
+fn later_population(first: &Population, step: &FlowStep) -> Population {
     let mix = Mix::only(step.kind);
 
     let mut streams = Vec::new();
     for stream in first.streams.iter().filter(|stream| stream.is_regular()) {
-        let mut factor = f64::from(step.keys);
-        if flow.follows_writes_only {
-            factor *= stream.mix.share_of_writes();
-        }
         streams.push(Stream {
             mix,
-            ..stream.scaled_by(factor)
+            ..stream.scaled_by(f64::from(step.keys))
         });
     }
 

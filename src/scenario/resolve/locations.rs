@@ -1,19 +1,21 @@
-//! Resolves the names of locations and of their groups.
+//! Resolves the names of locations, of their nodes and of their groups.
 
 use std::collections::BTreeSet;
 
 use indexmap::{IndexMap, IndexSet};
+use itertools::Itertools;
 
-use edgelag_base::geography::{Area, Coordinates};
+use edgelag_base::geography::Coordinates;
 use edgelag_base::limits::LOCATIONS;
 use edgelag_base::{LocationIx, Problem, Spanned};
-use edgelag_model::network::PathEnd;
-use edgelag_model::topology::{self, BuiltInLocation, Location};
+use edgelag_model::topology::{self, Location, Territory, split_node_name};
 
-use crate::spec::locations::{EdgesSpec, LargestSpec, LocationNames, LocationsSpec, OwnLocation};
+use crate::spec::locations::{
+    ClientLocationsSpec, EdgesSpec, LargestSpec, LocationNames, LocationsSpec, OwnLocation,
+};
 use crate::text::{Diagnostic, SimilarNames, SourceRange, check_name, nearest};
 
-/// The names of the groups of locations, apart from regions such as `"europe"`.
+/// The names of the groups of locations, apart from territories such as `"Europe"`.
 const GROUP_NAMES: [&str; 2] = ["edges", "replicas"];
 
 /// Only the first unknown names, up to this number, get a "did you mean" suggestion. A suggestion
@@ -31,25 +33,22 @@ enum LocationGroup {
     Replicas,
     /// All locations that the case uses. Only what adds no locations can name it.
     All,
-    Region(Area),
+    Territory(&'static Territory),
 }
 
-/// The set of locations from which a region selects. For example, `"europe"` means the European
-/// locations in this set.
+/// What names are resolved for.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum RegionScope {
-    /// All built-in edge cities. This scope applies inside the definition of the group `edges`.
-    BuiltIn,
-    /// The group `edges`. This scope applies to the locations of clients, replicas and caches.
-    Edges,
-    /// All locations that the case uses so far. This scope applies to sites, links, faults and
-    /// outages.
-    Used,
+enum Purpose {
+    /// Placing clients, replicas and caches. A territory means its weighted cities.
+    Place,
+    /// Selecting what sites, links and faults apply to. A territory means the used locations in it,
+    /// and a location includes its nodes.
+    Select,
 }
 
 /// The locations that a case uses. Resolving a name for the first time adds its location.
 ///
-/// Sites, faults and outages must not add locations. Their resolvers therefore note the [`count`]
+/// Sites and faults must not add locations. Their resolvers therefore note the [`count`]
 /// first, and [`truncate`] the table to that count once they have resolved their names without an
 /// error.
 ///
@@ -59,18 +58,19 @@ pub(super) struct LocationTable<'a> {
     spec: &'a LocationsSpec,
     /// The locations under `[locations.own]`, used or not.
     own: IndexMap<String, Location>,
-    /// The locations of the case, in the order in which the scenario first names them.
+    /// The locations and nodes of the case, in the order in which the scenario first names them.
     used: Vec<Location>,
     /// The names of `used`, in the same order.
     used_names: IndexSet<String>,
     /// The group `replicas`: the locations of the replicas of all namespaces.
     replicas: IndexSet<LocationIx>,
-    /// The names of the locations that clients list, each with the place of its first use. They
+    /// The locations and territories that clients name, each with the place of its first use. They
     /// form the group `edges` if the scenario does not define that group.
     default_edges: IndexMap<String, SourceRange>,
-    region_scope: RegionScope,
-    /// How many unknown names have been reported so far.
-    unknown_name_count: usize,
+    purpose: Purpose,
+    is_resolving_edges: bool,
+    /// The error for each unknown name. Later uses of the name repeat it, so it is shown once.
+    unknown_names: IndexMap<String, Diagnostic>,
 }
 
 impl<'a> LocationTable<'a> {
@@ -95,8 +95,9 @@ impl<'a> LocationTable<'a> {
             used_names: IndexSet::new(),
             replicas: IndexSet::new(),
             default_edges: IndexMap::new(),
-            region_scope: RegionScope::Edges,
-            unknown_name_count: 0,
+            purpose: Purpose::Place,
+            is_resolving_edges: false,
+            unknown_names: IndexMap::new(),
         }
     }
 
@@ -120,9 +121,9 @@ impl<'a> LocationTable<'a> {
     }
 
     /// Adds the locations that clients name to the default of the group `edges`.
-    pub(super) fn add_default_edges(&mut self, names: &Spanned<LocationNames>) {
-        for name in names.get_ref().list(names.span()) {
-            if !self.is_group(name.get_ref()) {
+    pub(super) fn add_default_edges(&mut self, at: &Spanned<ClientLocationsSpec>) {
+        for name in at.get_ref().names(at.span()) {
+            if !GROUP_NAMES.contains(&name.get_ref().as_str()) {
                 self.default_edges
                     .entry(name.get_ref().clone())
                     .or_insert(name.span());
@@ -130,64 +131,85 @@ impl<'a> LocationTable<'a> {
         }
     }
 
-    /// Adds locations to the group `replicas`.
-    pub(super) fn add_replicas(&mut self, replicas: &[LocationIx]) {
-        self.replicas.extend(replicas);
+    /// Places `count` replicas in a location, and returns where each of them is: in the location
+    /// itself if there is only one, otherwise on its first `count` nodes.
+    ///
+    /// # Errors
+    /// There are too many locations, or an own location has the name of a node.
+    pub(super) fn add_replicas(
+        &mut self,
+        location: LocationIx,
+        count: u32,
+        place: &SourceRange,
+    ) -> Result<Vec<LocationIx>, Diagnostic> {
+        self.replicas.insert(location);
+        if count == 1 {
+            return Ok(vec![location]);
+        }
+
+        let mut nodes = Vec::new();
+        for number in 1..=count {
+            let node = self.used[location].node(location, number);
+            if self.own.contains_key(&node.name) {
+                let message = format!("`{}` is both a node and an own location", node.name);
+                let help = "rename it under [locations.own]";
+                return Err(Diagnostic::new_with_help(message, place.clone(), help));
+            }
+            nodes.push(self.add(node, place)?);
+        }
+        Ok(nodes)
     }
 
-    /// From now on, regions select from all locations that the case uses.
-    pub(super) fn select_regions_from_used(&mut self) {
-        self.region_scope = RegionScope::Used;
+    /// From now on, names select from what the case uses; see [`Purpose::Select`].
+    pub(super) fn select_from_used(&mut self) {
+        self.purpose = Purpose::Select;
     }
 
     pub(super) fn is_group(&self, name: &str) -> bool {
         self.group_named(name).is_some()
     }
 
-    /// The name under which results show a location, such as `FRA` for `Frankfurt`. A name that is
-    /// not the name of exactly one built-in city is returned unchanged.
+    pub(super) fn is_territory(&self, name: &str) -> bool {
+        self.territory_named(name).is_some()
+    }
+
+    /// The name that identifies a location in results, such as `FRA` for `Frankfurt`. A name that
+    /// is not the name of exactly one built-in location is returned unchanged.
     pub(super) fn canonical_name<'n>(&self, name: &'n str) -> &'n str {
         match topology::locations_named(name)[..] {
-            [city] if !self.own.contains_key(name) => city.name,
+            [built_in] if !self.own.contains_key(name) => built_in.name,
             _ => name,
         }
     }
 
-    /// Resolves the name of a single location, and adds the location to the table if it is new. The
-    /// name of a group counts as unknown.
+    /// Resolves the name of a single location, and adds the location to the table if it is new.
     ///
     /// # Errors
-    /// The name is unknown or ambiguous, or there are too many locations.
+    /// The name is unknown or ambiguous, it names a group or a node, or there are too many
+    /// locations.
     pub(super) fn resolve_single(
         &mut self,
         name: &str,
         place: SourceRange,
     ) -> Result<LocationIx, Diagnostic> {
-        if let Some(position) = self.used_names.get_index_of(name) {
-            return Ok(LocationIx::from_position(position));
-        }
+        self.resolve_location(name, place, &[])
+    }
 
-        let location = if let Some(own) = self.own.get(name) {
-            own.clone()
-        } else if let Some(built_in) = topology::find(name) {
-            Location::from(built_in)
-        } else {
-            // The name is not a code such as `FRA`, but it may be a city such as `Frankfurt`.
-            return match topology::locations_named(name)[..] {
-                [] => Err(self.unknown_location_error(name, place)),
-                [city] => self.resolve_single(city.name, place),
-                ref cities => Err(ambiguous_city_error(name, cities, place)),
-            };
+    /// Like [`LocationTable::resolve_single`], but also accepts a node such as `Frankfurt.2`.
+    pub(super) fn resolve_location_or_node(
+        &mut self,
+        name: &str,
+        place: SourceRange,
+    ) -> Result<LocationIx, Diagnostic> {
+        let Some((location, number)) = self.split_node(name) else {
+            return self.resolve_single(name, place);
         };
 
-        if self.used.len() == LOCATIONS {
-            let message = format!("the scenario uses more than {LOCATIONS} locations");
-            return Err(Diagnostic::unlabelled(message, place));
+        let node = format!("{}.{number}", self.canonical_name(location));
+        match self.used_names.get_index_of(&node) {
+            Some(position) => Ok(LocationIx::from_position(position)),
+            None => Err(self.missing_node_error(location, number, place)),
         }
-        let index = LocationIx::from_position(self.used.len());
-        self.used.push(location);
-        self.used_names.insert(name.to_owned());
-        Ok(index)
     }
 
     /// Resolves a name that stands for either a single location or a group of locations.
@@ -197,19 +219,47 @@ impl<'a> LocationTable<'a> {
         errors: &mut Vec<Diagnostic>,
     ) -> Vec<LocationIx> {
         let place = name.span();
-        match self.group_named(name.get_ref()) {
-            None => self.resolve_each([name.get_ref()], &place, errors),
+        let members = match self.group_named(name.get_ref()) {
+            None => match self.resolve_member(name) {
+                Ok(location) => vec![location],
+                Err(error) => {
+                    errors.push(error);
+                    Vec::new()
+                }
+            },
             Some(LocationGroup::Edges) => self.resolve_edges(&place, errors),
             Some(LocationGroup::Replicas) => self.replicas.iter().copied().collect(),
-            Some(LocationGroup::All) => (0..self.count()).map(LocationIx::from_position).collect(),
-            Some(LocationGroup::Region(area)) => self.resolve_region(area, &place, errors),
+            Some(LocationGroup::All) => self.indices().collect(),
+            Some(LocationGroup::Territory(territory)) => {
+                self.resolve_territory(territory, &place, errors)
+            }
+        };
+
+        match self.purpose {
+            Purpose::Place => members,
+            Purpose::Select => self.with_nodes(members),
         }
+    }
+
+    /// Resolves a location or group, with the share of each member. The cities of a territory are
+    /// weighted by population; the members of other groups have equal shares.
+    pub(super) fn resolve_shares(
+        &mut self,
+        name: &Spanned<String>,
+        errors: &mut Vec<Diagnostic>,
+    ) -> Vec<(LocationIx, f64)> {
+        let members = self.resolve_name_or_group(name, errors);
+        let shares = match self.territory_named(name.get_ref()) {
+            Some(territory) => territory.cities().iter().map(|city| city.share).collect(),
+            None => vec![1.0 / members.len() as f64; members.len()],
+        };
+        members.into_iter().zip(shares).collect()
     }
 
     /// Resolves a list of locations and groups. The result has each location once, in the order of
     /// the list.
     ///
-    /// `["FRA", "europe"]` is valid although the group contains `FRA`, but `["FRA", "FRA"]` is an
+    /// `["FRA", "edges"]` is valid although the group contains `FRA`, but `["FRA", "FRA"]` is an
     /// error.
     pub(super) fn resolve_list(
         &mut self,
@@ -226,13 +276,11 @@ impl<'a> LocationTable<'a> {
         for name in names.get_ref() {
             let members = self.resolve_name_or_group(name, errors);
             if !self.is_group(name.get_ref())
-                && let [location] = members[..]
+                && let Some(&location) = members.first()
+                && !named_singly.insert(location)
             {
-                let is_new = named_singly.insert(location);
-                if !is_new {
-                    let message = format!("`{}` is listed twice", name.get_ref());
-                    errors.push(Diagnostic::unlabelled(message, name.span()));
-                }
+                let message = format!("`{}` is listed twice", name.get_ref());
+                errors.push(Diagnostic::unlabelled(message, name.span()));
             }
             locations.extend(members);
         }
@@ -249,15 +297,115 @@ impl<'a> LocationTable<'a> {
         self.resolve_list(&Spanned::new(names.span(), list), errors)
     }
 
-    /// The group with this name, if any. Own locations take precedence over regions.
+    /// Like [`LocationTable::resolve`], for locations that are all equally likely. A territory is
+    /// an error, because its weights would be lost.
+    pub(super) fn resolve_unweighted(
+        &mut self,
+        names: &Spanned<LocationNames>,
+        errors: &mut Vec<Diagnostic>,
+    ) -> Vec<LocationIx> {
+        for name in names.get_ref().list(names.span()) {
+            if let Some(territory) = self.territory_named(name.get_ref()) {
+                let cities = territory.cities().iter().take(2);
+                let mut cities = cities.map(|city| format!("{:?}", city.location.name));
+                errors.push(Diagnostic::new_with_help(
+                    format!(
+                        "`{}` stands for weighted cities, but these locations have no weights",
+                        name.get_ref()
+                    ),
+                    name.span(),
+                    format!("list the locations, such as [{}]", cities.join(", ")),
+                ));
+            }
+        }
+        self.resolve(names, errors)
+    }
+
+    /// The group with this name, if any. Own locations take precedence over territories.
     fn group_named(&self, name: &str) -> Option<LocationGroup> {
         match name {
             "edges" => Some(LocationGroup::Edges),
             "replicas" => Some(LocationGroup::Replicas),
             _ if self.own.contains_key(name) => None,
-            "all" if self.region_scope == RegionScope::Used => Some(LocationGroup::All),
-            _ => Area::from_name(name).map(LocationGroup::Region),
+            "all" if self.purpose == Purpose::Select => Some(LocationGroup::All),
+            _ => Territory::from_name(name).map(LocationGroup::Territory),
         }
+    }
+
+    fn territory_named(&self, name: &str) -> Option<&'static Territory> {
+        match self.group_named(name)? {
+            LocationGroup::Territory(territory) => Some(territory),
+            _ => None,
+        }
+    }
+
+    fn indices(&self) -> impl Iterator<Item = LocationIx> + use<> {
+        (0..self.count()).map(LocationIx::from_position)
+    }
+
+    /// The index of a location or node, which is added if it is new.
+    fn add(&mut self, location: Location, place: &SourceRange) -> Result<LocationIx, Diagnostic> {
+        if let Some(position) = self.used_names.get_index_of(&location.name) {
+            return Ok(LocationIx::from_position(position));
+        }
+        if self.used.len() == LOCATIONS {
+            let message = format!("the scenario uses more than {LOCATIONS} locations");
+            return Err(Diagnostic::unlabelled(message, place.clone()));
+        }
+
+        let index = LocationIx::from_position(self.used.len());
+        self.used_names.insert(location.name.clone());
+        self.used.push(location);
+        Ok(index)
+    }
+
+    /// Resolves a name that is not a group, where a group would be valid, too.
+    fn resolve_member(&mut self, name: &Spanned<String>) -> Result<LocationIx, Diagnostic> {
+        if self.purpose == Purpose::Select {
+            return self.resolve_location_or_node(name.get_ref(), name.span());
+        }
+        let territories: Vec<&str> = Territory::all_names().collect();
+        self.resolve_location(name.get_ref(), name.span(), &territories)
+    }
+
+    /// Resolves a single location. The error for an unknown name can also suggest `other_names`.
+    fn resolve_location(
+        &mut self,
+        name: &str,
+        place: SourceRange,
+        other_names: &[&str],
+    ) -> Result<LocationIx, Diagnostic> {
+        if let Some(own) = self.own.get(name) {
+            return self.add(own.clone(), &place);
+        }
+        if let [built_in] = topology::locations_named(name)[..] {
+            return self.add(Location::from_spelling(built_in, name), &place);
+        }
+
+        if !self.unknown_names.contains_key(name) {
+            let error = self.not_a_location_error(name, place, other_names);
+            self.unknown_names.insert(name.to_owned(), error);
+        }
+        Err(self.unknown_names[name].clone())
+    }
+
+    /// Splits the name of a node of a known location.
+    fn split_node<'n>(&self, name: &'n str) -> Option<(&'n str, u32)> {
+        let (location, number) = split_node_name(name)?;
+        let is_location =
+            self.own.contains_key(location) || topology::locations_named(location).len() == 1;
+        (is_location && !self.own.contains_key(name)).then_some((location, number))
+    }
+
+    /// The locations, followed by their nodes.
+    fn with_nodes(&self, locations: Vec<LocationIx>) -> Vec<LocationIx> {
+        let mut all: IndexSet<LocationIx> = locations.into_iter().collect();
+        for node in self.indices() {
+            if self.used[node].parent.is_some_and(|it| all.contains(&it)) {
+                all.insert(node);
+            }
+        }
+        all.into_iter().collect()
     }
 
     /// Resolves each name as a single location. All errors point at `place`.
@@ -287,8 +435,7 @@ impl<'a> LocationTable<'a> {
         let Some(edges) = &self.spec.edges else {
             return self.resolve_default_edges(place, errors);
         };
-        // This scope is set only while the definition of `edges` is being resolved.
-        if self.region_scope == RegionScope::BuiltIn {
+        if self.is_resolving_edges {
             let message = "the group `edges` cannot contain itself";
             errors.push(Diagnostic::unlabelled(message, place.clone()));
             return Vec::new();
@@ -300,9 +447,10 @@ impl<'a> LocationTable<'a> {
                 self.resolve_each(codes, place, errors)
             }
             EdgesSpec::Named(names) => {
-                let outer_scope = std::mem::replace(&mut self.region_scope, RegionScope::BuiltIn);
-                let locations = self.resolve(&Spanned::new(edges.span(), names.clone()), errors);
-                self.region_scope = outer_scope;
+                self.is_resolving_edges = true;
+                let names = Spanned::new(edges.span(), names.clone());
+                let locations = self.resolve_unweighted(&names, errors);
+                self.is_resolving_edges = false;
                 locations
             }
             EdgesSpec::Largest(LargestSpec { top }) => {
@@ -327,11 +475,14 @@ impl<'a> LocationTable<'a> {
             );
         }
 
-        let mut locations = Vec::new();
+        // Even for a fault, a territory of clients means only the cities that they are in.
+        let purpose = std::mem::replace(&mut self.purpose, Purpose::Place);
+        let mut locations = IndexSet::new();
         for (name, place) in self.default_edges.clone() {
-            locations.extend(self.resolve_each([name], &place, errors));
+            locations.extend(self.resolve_name_or_group(&Spanned::new(place, name), errors));
         }
-        locations
+        self.purpose = purpose;
+        locations.into_iter().collect()
     }
 
     /// Resolves the main location of each of the `count` largest metropolitan areas.
@@ -352,76 +503,128 @@ impl<'a> LocationTable<'a> {
         self.resolve_each(codes, place, errors)
     }
 
-    /// Resolves the locations of the current [`RegionScope`] that lie in `area`.
-    fn resolve_region(
+    fn resolve_territory(
         &mut self,
-        area: Area,
+        territory: &Territory,
         place: &SourceRange,
         errors: &mut Vec<Diagnostic>,
     ) -> Vec<LocationIx> {
-        let errors_before = errors.len();
-        let names: Vec<String> = match self.region_scope {
-            RegionScope::BuiltIn => topology::edge_cities()
-                .filter(|city| city.region == area)
-                .map(|city| city.name.to_owned())
-                .collect(),
-            RegionScope::Edges => {
-                let count_before = self.count();
-                let edges = self.resolve_edges(place, errors);
-                let names = names_in_region(edges.iter().map(|&edge| &self.used[edge]), area);
-                // Resolving the group has added all edges to the table, but the case may not use
-                // the edges outside the region. The last line of this function adds the edges
-                // inside the region again.
-                self.truncate(count_before);
-                names
-            }
-            RegionScope::Used => names_in_region(self.used.iter(), area),
-        };
+        if self.purpose == Purpose::Place {
+            let codes = territory.cities().iter().map(|city| city.location.name);
+            return self.resolve_each(codes, place, errors);
+        }
 
-        if names.is_empty() && errors.len() == errors_before {
+        let is_inside = |location: &Location| !location.is_node() && territory.contains(location);
+        let inside = self.indices().filter(|&at| is_inside(&self.used[at]));
+        let inside: Vec<LocationIx> = inside.collect();
+
+        // An unknown location may have been meant to lie there.
+        if inside.is_empty() && self.unknown_names.is_empty() {
             errors.push(Diagnostic::new_with_help(
-                format!("the scenario has no location in {}", area.name()),
+                format!("the scenario has no location in {}", territory.name()),
                 place.clone(),
-                "`edgelag list places` shows the region of each city",
+                "`edgelag list places` shows the country and continent of each location",
             ));
         }
-        self.resolve_each(names, place, errors)
+        inside
     }
 
-    fn unknown_location_error(&mut self, name: &str, place: SourceRange) -> Diagnostic {
-        self.unknown_name_count += 1;
-
-        let help = if self.is_group(name) {
-            "name a single location; this is a group".to_owned()
-        } else if self.unknown_name_count <= MAX_COMPARED_NAMES
-            && let Some(similar) = with_cloud_prefix(name).or(nearest(name, &self.known_names()))
-        {
-            format!("did you mean `{similar}`?")
+    /// The error for a name that does not mean exactly one location.
+    fn not_a_location_error(
+        &self,
+        name: &str,
+        place: SourceRange,
+        other_names: &[&str],
+    ) -> Diagnostic {
+        let meanings = topology::locations_named(name);
+        let (message, help) = if let Some(group) = self.group_named(name) {
+            let help = match group {
+                LocationGroup::Territory(territory) => {
+                    let city = busiest_city(territory);
+                    format!("name a city or cloud region, such as `{city}`")
+                }
+                _ => "name a city or cloud region".to_owned(),
+            };
+            (format!("`{name}` is a group, not a single location"), help)
+        } else if let Some((location, _)) = self.split_node(name) {
+            let message = format!("`{name}` is a node, not a location");
+            (message, format!("use `{location}`"))
+        } else if let Some([first, second]) = topology::meanings_of_ambiguous(name) {
+            let message = format!("`{name}` is ambiguous");
+            (message, format!("use `{first}` or `{second}`"))
+        } else if !meanings.is_empty() {
+            let choices = meanings.iter();
+            let mut choices = choices.map(|it| format!("`{}` ({})", it.name, it.country));
+            let message = format!("several locations are called `{name}`");
+            (message, format!("use {}", choices.join(" or ")))
         } else {
-            "use a city (Frankfurt), its IATA code (FRA) or a cloud region (aws:eu-central-1), or \
-             define it under [locations.own]; `edgelag list places` lists all built-in locations"
-                .to_owned()
+            let message = format!("unknown location `{}`", shorten_name(name));
+            (message, self.help_for_unknown(name, other_names))
+        };
+        Diagnostic::new_with_help(message, place, help)
+    }
+
+    fn help_for_unknown(&self, name: &str, other_names: &[&str]) -> String {
+        if self.unknown_names.len() < MAX_COMPARED_NAMES
+            && let Some(similar) = nearest(name, &self.suggestions(other_names))
+        {
+            return format!("did you mean `{similar}`?");
+        }
+        "pick one from `edgelag list places`, or define it under [locations.own]".to_owned()
+    }
+
+    /// The names that can be suggested for a misspelled name. If several are equally similar, the
+    /// earliest in this list is suggested.
+    fn suggestions<'s>(&'s self, other_names: &[&'s str]) -> Vec<&'s str> {
+        let mut names: Vec<&str> = self.own.keys().map(String::as_str).collect();
+        for location in &self.used {
+            if self.purpose == Purpose::Select || !location.is_node() {
+                names.extend([&*location.name, &*location.label]);
+                names.extend(topology::names_of(&location.name));
+            }
+        }
+        names.extend(GROUP_NAMES);
+        names.extend(other_names);
+
+        if self.purpose == Purpose::Place {
+            for code in topology::names() {
+                names.extend(topology::names_of(code));
+            }
+        }
+        names.retain(|&name| {
+            let is_ambiguous = topology::locations_named(name).len() > 1
+                || topology::meanings_of_ambiguous(name).is_some();
+            !is_ambiguous || self.own.contains_key(name)
+        });
+        names
+    }
+
+    fn missing_node_error(&self, location: &str, number: u32, place: SourceRange) -> Diagnostic {
+        let index = self.used_names.get_index_of(self.canonical_name(location));
+        let is_child = |node: &&Location| {
+            index.is_some_and(|index| node.parent == Some(LocationIx::from_position(index)))
+        };
+        let help = match self.used.iter().filter(is_child).count() {
+            0 => format!("only a location with several replicas has nodes; use `{location}`"),
+            count => format!("its nodes are `{location}.1` to `{location}.{count}`"),
         };
 
-        let message = format!("unknown location `{}`", shorten_name(name));
-        Diagnostic::new(message, place, "not a location").with_help(help)
-    }
-
-    /// The names that can be suggested for a misspelt name. If several are equally similar, the
-    /// earliest in this list is suggested.
-    fn known_names(&self) -> Vec<&str> {
-        let mut names: Vec<&str> = topology::names().collect();
-        names.extend(GROUP_NAMES);
-        names.extend(topology::edge_cities().map(|location| location.city));
-
-        self.own.keys().map(String::as_str).chain(names).collect()
+        let message = format!("`{location}` has no node {number}");
+        Diagnostic::new_with_help(message, place, help)
     }
 }
 
-/// The cloud region that its provider calls `name`: `aws:us-east-1` for `us-east-1`.
-fn with_cloud_prefix(name: &str) -> Option<&'static str> {
-    let suffix = format!(":{}", name.to_lowercase());
-    topology::names().find(|known| known.ends_with(&suffix))
+/// The city with the largest share of a territory, or its code if several cities have that name.
+fn busiest_city(territory: &Territory) -> &'static str {
+    let cities = territory.cities().iter();
+    let busiest = cities.max_by(|a, b| a.share.total_cmp(&b.share));
+    let location = busiest.expect("a territory has cities").location;
+
+    if topology::locations_named(location.label()) == [location] {
+        location.label()
+    } else {
+        location.name
+    }
 }
 
 /// Cuts a name from the scenario to a length that fits into a message.
@@ -443,35 +646,6 @@ pub(super) fn names_without_coordinates<'l>(
     } else {
         Some(names.join(", "))
     }
-}
-
-fn names_in_region<'l>(locations: impl Iterator<Item = &'l Location>, area: Area) -> Vec<String> {
-    locations
-        .filter(|location| region_of(location) == Some(area))
-        .map(|location| location.name.clone())
-        .collect()
-}
-
-/// The region of a location. A built-in location has a fixed region; for an own location, the
-/// coordinates determine it.
-fn region_of(location: &Location) -> Option<Area> {
-    match location.region {
-        Some(region) => Some(region),
-        None => Some(PathEnd::near(location.coordinates?).region),
-    }
-}
-
-/// An error for the name of a city that several built-in locations share.
-fn ambiguous_city_error(name: &str, cities: &[&BuiltInLocation], place: SourceRange) -> Diagnostic {
-    let choices: Vec<String> = cities
-        .iter()
-        .map(|city| format!("`{}` ({})", city.name, city.country))
-        .collect();
-    Diagnostic::new_with_help(
-        format!("several cities are called `{name}`"),
-        place,
-        format!("use {}", choices.join(" or ")),
-    )
 }
 
 /// Checks an entry of `[locations.own]` and converts it into a location. `similar_name` is the name
@@ -502,7 +676,9 @@ fn resolve_own_location(
     };
     Ok(Location {
         name: name.to_owned(),
+        label: name.to_owned(),
         coordinates,
         region: None,
+        parent: None,
     })
 }

@@ -19,11 +19,14 @@ mod key_origins;
 mod locations;
 mod namespaces;
 mod networks;
-mod outages;
 mod peaks;
 mod prices;
+mod replicas;
 mod sample;
 mod sites;
+mod split;
+mod stations;
+mod timing;
 pub(crate) mod traces;
 mod traffic;
 pub(crate) mod unknown_names;
@@ -44,7 +47,7 @@ use crate::check::faults::check_faults;
 use crate::check::names::check_required_tables;
 use crate::check::size_limits::check_location_pairs;
 use crate::check::steps::{check_flows, check_step_count};
-use crate::resolve::capacity::check_capacity;
+use crate::resolve::capacity::check_capacities;
 use crate::resolve::change_streams::{
     check_change_count, check_change_streams, check_receiver_count, rebuild_change_populations,
 };
@@ -56,9 +59,9 @@ use crate::resolve::goals::set_goals;
 use crate::resolve::locations::LocationTable;
 use crate::resolve::namespaces::{NamespaceContext, NamespaceLocations};
 use crate::resolve::networks::NetworkCache;
-use crate::resolve::outages::resolve_outages;
 use crate::resolve::peaks::resolve_peaks;
-use crate::resolve::sites::{Sites, check_services, record_dropped_services};
+use crate::resolve::sites::Sites;
+use crate::resolve::stations::{check_stations, set_stations};
 use crate::resolve::traces::CaseTraces;
 use crate::spec::file::ScenarioFile;
 use crate::start::set_start;
@@ -102,13 +105,10 @@ pub(crate) fn resolve(
 
     let mut case = draft.into_case(label, common.policies)?;
     set_start(&mut case, file.start);
-    record_dropped_services(&mut case, &file.site, &site_locations, document);
 
     let mut errors = Vec::new();
-    for (site, locations) in file.site.values().zip(&site_locations) {
-        check_services(site, locations, &case, document, &mut errors);
-        check_capacity(site, locations, &case, &mut errors);
-    }
+    check_stations(&case, file, &site_locations, &mut errors);
+    check_capacities(&case, file, &site_locations, &mut errors);
     check_faults(&case, file, &mut errors);
     check_change_streams(&case, file, &client_specs, &mut errors);
     check_flows(&case, file, &mut errors);
@@ -171,13 +171,17 @@ impl<'f> CaseDraft<'f> {
         check_change_count(file, &clients.populations)?;
         rebuild_change_populations(file, clients.specs.len(), &mut clients.populations);
 
-        locations.select_regions_from_used();
+        locations.select_from_used();
         let sites = Sites::resolve(&file.site, &mut locations, &mut errors);
         let network =
             common
                 .networks
                 .resolve(file, document, common.files, &mut locations, &mut errors);
-        let faults = FaultDrafts::resolve(file, &mut locations, &mut errors);
+        let replicas: Vec<&[_]> = namespace_locations
+            .iter()
+            .map(|namespace| &namespace.replicas[..])
+            .collect();
+        let faults = FaultDrafts::resolve(file, &replicas, &mut locations, &mut errors);
 
         Diagnostics::check(errors)?;
         let serving_count = namespace_locations
@@ -200,26 +204,16 @@ impl<'f> CaseDraft<'f> {
         })
     }
 
-    /// Runs the second stage: resolves the namespaces, their outages and the keys of clients. The
+    /// Runs the second stage: resolves the namespaces and the keys of clients. The
     /// returned case has no goals yet.
-    fn into_case(mut self, label: &str, policies: &CustomPolicies) -> Result<Case, Diagnostics> {
+    fn into_case(self, label: &str, policies: &CustomPolicies) -> Result<Case, Diagnostics> {
         let file = self.file;
         let mut errors = Vec::new();
 
         let mut namespaces = Vec::new();
-        let mut outages = Vec::new();
         let by_namespace = group_by_namespace(&self.clients.populations, file.namespace.len());
         for (position, namespace_locations) in self.namespace_locations.into_iter().enumerate() {
             let index = NamespaceIx::from_position(position);
-            let replicas = &namespace_locations.replicas;
-            outages.extend(resolve_outages(
-                file,
-                index,
-                replicas,
-                &mut self.locations,
-                &mut errors,
-            ));
-
             let context = NamespaceContext {
                 file,
                 document: self.document,
@@ -253,9 +247,6 @@ impl<'f> CaseDraft<'f> {
         rebuild_change_populations(file, specs.len(), &mut populations);
         link_namespaces(&mut namespaces, &populations);
 
-        let mut faults = self.faults.into_faults(self.locations.count());
-        faults.extend(outages);
-
         let mut case = Case {
             label: label.to_owned(),
             seed: file.seed,
@@ -267,18 +258,18 @@ impl<'f> CaseDraft<'f> {
             namespaces,
             populations,
             flows,
-            faults,
+            faults: self.faults.into_faults(self.locations.count()),
             peaks: self.peaks,
             sample: None,
             limits: file.limits.of_trial(*file.trials.get_ref()),
-            sites: self.sites.by_location,
+            stations: Vec::new(),
+            bandwidths: self.sites.bandwidths,
             capacities: self.sites.capacities,
-            limited_tiers: Vec::new(),
-            replaced_tables: self.sites.replaced_tables,
             goals: Vec::new(),
             objective: None,
         };
-        case.limited_tiers = case.divide_capacities();
+        set_stations(&mut case, file, &self.sites.servers);
+        case.divide_capacities();
         Ok(case)
     }
 }

@@ -2,13 +2,15 @@
 
 use std::borrow::Cow;
 
-use edgelag_base::{LocationIx, NamespaceIx, PopulationIx, ReplicaIx, Span, Time};
+use edgelag_base::{LocationIx, NamespaceIx, PopulationIx, ReplicaIx, Span, Spanned, Time};
 use edgelag_model::cache::TierSpec;
 use edgelag_model::case::{Namespace, Population, UpperTier};
 use edgelag_model::conflicts::UpdatesSpec;
 use edgelag_model::network::Network;
-use edgelag_model::replication::{ConfigError, CustomPolicies, Placement, Policy, PolicyNames};
-use edgelag_model::topology::{Location, locations_named};
+use edgelag_model::replication::{
+    ConfigError, CustomPolicies, Placement, Policy, PolicyNames, ReplicationSpec,
+};
+use edgelag_model::topology::{Location, enclosing_location, find_location};
 use edgelag_model::workload::{Keys, TraceKeys};
 
 use crate::check::caches::check_caches;
@@ -19,7 +21,9 @@ use crate::resolve::faults::FaultDrafts;
 use crate::resolve::key_origins::key_origins;
 use crate::resolve::locations::LocationTable;
 use crate::resolve::prices::resolve_price;
+use crate::resolve::replicas::resolve_replicas;
 use crate::resolve::sites::Sites;
+use crate::resolve::stations::check_server_values;
 use crate::resolve::visibility::VisibilityContext;
 use crate::spec::OptionalValue;
 use crate::spec::clients::ClientSpec;
@@ -47,13 +51,13 @@ impl NamespaceLocations {
         locations: &mut LocationTable,
         errors: &mut Vec<Diagnostic>,
     ) -> NamespaceLocations {
-        let replicas = locations.resolve_list(&spec.replicas, errors);
-        locations.add_replicas(&replicas);
+        let replicas = resolve_replicas(&spec.replicas, locations, errors);
 
         // A policy can name a location, such as a fixed coordinator. The policy is resolved only
         // after the network is built, so that location must be added to the table now.
-        if let Some(name) = spec.replication.get_ref().named_location()
-            && let Err(error) = locations.resolve_single(name, spec.replication.span())
+        if let Some(replication) = &spec.replication
+            && let Some(name) = replication.get_ref().named_location()
+            && let Err(error) = locations.resolve_location_or_node(name, replication.span())
         {
             errors.push(error);
         }
@@ -70,6 +74,7 @@ impl NamespaceLocations {
             }
         }
         check_caches(&spec.cache, errors);
+        check_server_values(spec, errors);
 
         let probes = spec
             .visibility
@@ -173,6 +178,9 @@ impl<'a> NamespaceContext<'a> {
             upper,
             list_ttl: spec.cache.lists.unwrap_or(list_ttl),
             change_stream,
+            // `set_stations` and `Case::divide_capacities` set these once the case is complete.
+            stations: Vec::new(),
+            limited_tiers: Vec::new(),
             // `link_namespaces` sets these once all namespaces and populations exist.
             receivers: Vec::new(),
             populations: Vec::new(),
@@ -235,9 +243,16 @@ impl<'a> NamespaceContext<'a> {
         let mut positions: Vec<usize> = (0..candidates.len()).collect();
         positions.sort_by_key(|&position| {
             let to = candidates[position];
-            (self.network.distance(from, to), &self.locations[to].name)
+            (self.distance(from, to), &self.locations[to].name)
         });
         positions
+    }
+
+    /// A key that sorts by round-trip time. On a tie, the nodes of `from`'s own location come first.
+    fn distance(&self, from: LocationIx, to: LocationIx) -> (Option<Span>, bool) {
+        let location_of = |at| enclosing_location(self.locations, at);
+        let is_remote = location_of(from) != location_of(to);
+        (self.network.distance(from, to), is_remote)
     }
 
     fn build_placement(&self, replicas: Vec<LocationIx>) -> Placement {
@@ -252,8 +267,9 @@ impl<'a> NamespaceContext<'a> {
             );
         }
         Placement::new(replicas, nearest, |from, a, b| {
-            self.network.distance(from, a) == self.network.distance(from, b)
+            self.distance(from, a) == self.distance(from, b)
         })
+        .with_nodes(|at| enclosing_location(self.locations, at))
     }
 
     /// Builds the upper tier, whose caches are at the locations `at`. Each location uses the
@@ -268,9 +284,23 @@ impl<'a> NamespaceContext<'a> {
     }
 
     fn resolve_policy(&self, placement: &Placement, keys: &Keys) -> Result<Policy, Diagnostic> {
-        let replication = &self.spec().replication;
+        let replicas = self.spec().replicas.span();
+        let single_copy = Spanned::new(replicas.clone(), ReplicationSpec::single_copy());
+        let replication = match (&self.spec().replication, placement.count()) {
+            (Some(replication), _) => replication,
+            (None, 1) => &single_copy,
+            (None, count) => {
+                return Err(Diagnostic::new_with_help(
+                    format!("missing key `replication`: the namespace has {count} replicas"),
+                    replicas,
+                    "add replication = \"primary-backup\", or \"multi-primary\", \"quorum\" or \
+                     \"consensus\"",
+                ));
+            }
+        };
+
         let names = PolicyNames {
-            location: &|name| self.find_location(name),
+            location: &|name| find_location(self.locations, name),
             policies: self.policies,
             key_origins: &|| key_origins(&self.clients(), keys),
         };
@@ -288,21 +318,6 @@ impl<'a> NamespaceContext<'a> {
                 Err(Diagnostic::unlabelled(problem, place))
             }
         }
-    }
-
-    /// A location of the case, by its code or by the name of its city.
-    fn find_location(&self, name: &str) -> Option<LocationIx> {
-        if let Some(location) = self.location_with_code(name) {
-            return Some(location);
-        }
-        locations_named(name)
-            .iter()
-            .find_map(|city| self.location_with_code(city.name))
-    }
-
-    fn location_with_code(&self, code: &str) -> Option<LocationIx> {
-        self.all_locations()
-            .find(|&at| self.locations[at].name == code)
     }
 
     /// Where the scenario sets a parameter such as `r` in `replication.quorum = { r = 2 }`, or
@@ -338,7 +353,7 @@ impl<'a> NamespaceContext<'a> {
     }
 
     fn has_faults(&self) -> bool {
-        !self.spec().outages.is_empty() || !self.faults.is_empty()
+        self.faults.may_affect(self.index)
     }
 
     /// Whether a request to the replicas can stay unanswered, even without `[fault.NAME]` tables.
@@ -350,7 +365,7 @@ impl<'a> NamespaceContext<'a> {
             .any(|clients| clients.token.is_some());
         let may_wait_for_delete = has_tokens && policy.forgets_deletes();
 
-        !self.spec().outages.is_empty()
+        self.spec().queue.is_some()
             || self.sites.any_bounded_queue(&placement.at)
             || may_wait_for_delete
     }
@@ -361,8 +376,8 @@ impl<'a> NamespaceContext<'a> {
         if let Some(&timeout) = self.spec().timeout.value() {
             return Some(timeout);
         }
-        let is_needed =
-            self.replicas_may_not_answer(placement, policy) || self.faults.can_withhold_answers();
+        let is_needed = self.replicas_may_not_answer(placement, policy)
+            || self.faults.can_withhold_answers(self.index);
         is_needed.then_some(DEFAULT_TIMEOUT)
     }
 
@@ -380,6 +395,10 @@ impl<'a> NamespaceContext<'a> {
             || matches!(spec.updates.value(), Some(UpdatesSpec::CompareAndSet(_)))
             || self.has_faults()
             || self.replicas_may_not_answer(placement, policy)
+            || spec
+                .cache
+                .tiers()
+                .any(|(_, tier)| tier.get_ref().queue.is_some())
             || upper_may_reject
             || may_fail_at_clients
     }

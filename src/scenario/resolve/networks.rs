@@ -5,12 +5,12 @@ use std::sync::Arc;
 use indexmap::IndexMap;
 
 use edgelag_base::dist::{Dist, DistSpec};
-use edgelag_base::limits::{LINKED_PAIRS, LINKS};
+use edgelag_base::limits::{LINKED_PAIRS, LINKS, LOCATIONS};
 use edgelag_base::{LocationIx, Problem, Span, Spanned};
 use edgelag_model::network::{
     GeoSpec, HubDistances, HubGraph, Leg, Network, PathEnd, Profile, RoundTrips, Route,
 };
-use edgelag_model::topology::Location;
+use edgelag_model::topology::{Location, enclosing_location};
 
 use crate::resolve::locations::{LocationTable, names_without_coordinates};
 use crate::spec::file::ScenarioFile;
@@ -22,6 +22,10 @@ use crate::text::{Diagnostic, Document, Files, Node, SourceRange};
 /// guide, page Network.
 const RTT_WITHIN_A_LOCATION: Span = Span::from_nanos(100_000);
 
+/// Round-trip time between two nodes of a location: the median between the availability zones of a
+/// region, from the same measurements.
+const RTT_BETWEEN_NODES: Span = Span::from_nanos(1_550_000);
+
 /// The network of a scenario that sets neither `rtt` nor `legs`.
 const DEFAULT_GEOGRAPHY: GeoSpec = GeoSpec {
     profile: Profile::Backbone,
@@ -32,8 +36,10 @@ const DEFAULT_GEOGRAPHY: GeoSpec = GeoSpec {
 const MAX_VARYING_PAIRS: usize = 9_000;
 
 // Each of these pairs becomes a route, as do each `network.link` and `network.legs`. A route has a
-// delay for each leg, and the network identifies each of these delays by a `u16`.
-const _: () = assert!((MAX_VARYING_PAIRS + LINKS + 1) * Leg::ALL.len() <= u16::MAX as usize);
+// delay for each leg, and the network identifies each of these delays by a `u16`. The routes to
+// nodes need four delays for each location that has two or more nodes.
+const _: () =
+    assert!((MAX_VARYING_PAIRS + LINKS + 1) * Leg::ALL.len() + 2 * LOCATIONS <= u16::MAX as usize);
 
 /// Keeps the last network, because in most sweeps the next case has the same one, and a network
 /// holds a delay for each pair of locations.
@@ -84,7 +90,8 @@ impl NetworkCache {
     ) -> Option<Arc<Network>> {
         let spec = &file.network;
         let routes = resolve_routes(spec, locations, errors);
-        let locations = locations.used();
+        let table = &*locations;
+        let locations = table.used();
 
         let node = document.get("network");
         let route_ends: Vec<RouteEnds> = routes.iter().map(RouteEnds::of).collect();
@@ -98,8 +105,9 @@ impl NetworkCache {
 
         let builder = NetworkBuilder {
             spec,
+            names: table,
             locations,
-            routes,
+            routes: [routes_to_nodes(locations), routes].concat(),
         };
         let network = match builder.build(files) {
             Ok(network) => Arc::new(network),
@@ -180,10 +188,39 @@ fn resolve_routes(
     routes
 }
 
+/// Routes on which requests between a location and its own nodes take no time.
+///
+/// A request reaches a coordinator in its own location at once, and only the coordinator's messages
+/// to the replicas cross the network. Without these routes, a second node would slow down reads.
+fn routes_to_nodes(locations: &[Location]) -> Vec<Route> {
+    let mut nodes_by_location: IndexMap<LocationIx, Vec<LocationIx>> = IndexMap::new();
+    for (position, node) in locations.iter().enumerate() {
+        if let Some(parent) = node.parent {
+            let nodes = nodes_by_location.entry(parent).or_default();
+            nodes.push(LocationIx::from_position(position));
+        }
+    }
+
+    let instant = |from, to| Route {
+        from: Some(from),
+        to: Some(to),
+        legs: Leg::ALL.map(|leg| {
+            matches!(leg, Leg::Request | Leg::Response).then(|| Dist::constant(Span::ZERO))
+        }),
+    };
+    let mut routes = Vec::new();
+    for (location, nodes) in nodes_by_location {
+        routes.push(instant(vec![location], nodes.clone()));
+        routes.push(instant(nodes, vec![location]));
+    }
+    routes
+}
+
 /// Builds the kind of network that `network.rtt` selects. The caller reports each problem at that
 /// key.
 struct NetworkBuilder<'a> {
     spec: &'a NetworkSpec,
+    names: &'a LocationTable<'a>,
     locations: &'a [Location],
     routes: Vec<Route>,
 }
@@ -196,15 +233,20 @@ impl NetworkBuilder<'_> {
             None => self.build_geographic(DEFAULT_GEOGRAPHY),
             Some(RttSpec::Constant(rtt)) => Ok(self.build_constant(*rtt)),
             Some(RttSpec::Geo(geography)) => self.build_geographic(*geography),
-            Some(RttSpec::Matrix(path)) => self.build_from_table(&read_matrix(path, files)?, path),
+            Some(RttSpec::Matrix(path)) => self.build_from_table(read_matrix(path, files)?, path),
             Some(RttSpec::Between(pairs)) => {
-                self.build_from_table(&table_of_pairs(pairs), "network.rtt.between")
+                self.build_from_table(table_of_pairs(pairs), "network.rtt.between")
             }
         }
     }
 
     fn build_constant(self, rtt: Span) -> Network {
-        let between = |a, b| if a == b { Span::ZERO } else { rtt };
+        let between = |a, b| match relation(self.locations, a, b) {
+            Relation::SamePlace => Span::ZERO,
+            // Nodes are never farther apart than locations.
+            Relation::Siblings => rtt.min(RTT_BETWEEN_NODES),
+            Relation::Remote => rtt,
+        };
         Network::new(
             self.locations.len(),
             between,
@@ -214,7 +256,7 @@ impl NetworkBuilder<'_> {
     }
 
     fn build_geographic(self, geography: GeoSpec) -> Result<Network, Problem> {
-        if let Some(names) = names_without_coordinates(self.locations.iter()) {
+        if let Some(names) = names_without_coordinates(self.locations_without_nodes()) {
             let message = format!("a geographic network needs the coordinates of {names}");
             let help = "set { latitude = …, longitude = … } under [locations.own], or set the \
                         delays with network.rtt.constant, network.rtt.matrix or network.legs";
@@ -229,8 +271,8 @@ impl NetworkBuilder<'_> {
             .map(|end| world.hub_distances(end))
             .collect();
         let between = |a: LocationIx, b: LocationIx| {
-            if a == b {
-                return RTT_WITHIN_A_LOCATION;
+            if let Some(rtt) = relation(self.locations, a, b).local_round_trip() {
+                return rtt;
             }
             let millis = world.round_trip_ms(geography.profile, &distances[a], &distances[b]);
             Span::from_millis_f64(millis)
@@ -243,7 +285,8 @@ impl NetworkBuilder<'_> {
 
     /// Builds a network from a table of round-trip times. `source` is the name of the table in
     /// messages.
-    fn build_from_table(self, table: &RoundTrips, source: &str) -> Result<Network, Problem> {
+    fn build_from_table(self, table: RoundTrips, source: &str) -> Result<Network, Problem> {
+        let table = &table.renamed(|name| self.names.canonical_name(name));
         self.check_all_pairs(table, source)?;
 
         // The scenario's own routes come last, so they override the table.
@@ -251,9 +294,9 @@ impl NetworkBuilder<'_> {
         routes.extend(self.routes);
 
         let between = |a: LocationIx, b: LocationIx| {
-            let Some(rtt) = table.between(&self.locations[a].name, &self.locations[b].name) else {
-                // The table has all pairs of different locations, so `a` and `b` are the same.
-                return RTT_WITHIN_A_LOCATION;
+            let Some(rtt) = look_up(table, self.locations, a, b) else {
+                let rtt = relation(self.locations, a, b).local_round_trip();
+                return rtt.expect("the table has all pairs of different locations");
             };
             rtt.as_constant().unwrap_or_else(|| rtt.median())
         };
@@ -265,11 +308,15 @@ impl NetworkBuilder<'_> {
         ))
     }
 
+    fn locations_without_nodes(&self) -> impl Iterator<Item = &Location> {
+        self.locations.iter().filter(|location| !location.is_node())
+    }
+
     /// Checks that the table has each pair of different locations.
     fn check_all_pairs(&self, table: &RoundTrips, source: &str) -> Result<(), Problem> {
         let mut missing = Vec::new();
-        for (position, later) in self.locations.iter().enumerate() {
-            for earlier in &self.locations[..position] {
+        for (position, later) in self.locations_without_nodes().enumerate() {
+            for earlier in self.locations_without_nodes().take(position) {
                 if table.between(&later.name, &earlier.name).is_none() {
                     missing.push((&earlier.name, &later.name));
                 }
@@ -292,9 +339,10 @@ impl NetworkBuilder<'_> {
         source: &str,
     ) -> Result<Vec<Route>, Problem> {
         let mut routes = Vec::new();
-        for (from, origin) in self.locations.iter().enumerate() {
-            for (to, destination) in self.locations.iter().enumerate() {
-                let Some(rtt) = table.between(&origin.name, &destination.name) else {
+        let all = (0..self.locations.len()).map(LocationIx::from_position);
+        for from in all.clone() {
+            for to in all.clone() {
+                let Some(rtt) = look_up(table, self.locations, from, to) else {
                     continue;
                 };
                 if rtt.as_constant().is_some() {
@@ -310,14 +358,57 @@ impl NetworkBuilder<'_> {
                 }
                 let one_way = rtt.halved();
                 routes.push(Route {
-                    from: Some(vec![LocationIx::from_position(from)]),
-                    to: Some(vec![LocationIx::from_position(to)]),
+                    from: Some(vec![from]),
+                    to: Some(vec![to]),
                     legs: std::array::from_fn(|_| Some(one_way.clone())),
                 });
             }
         }
         Ok(routes)
     }
+}
+
+/// How two locations or nodes are related.
+#[derive(Clone, Copy)]
+enum Relation {
+    /// They are the same, or one is a node of the other.
+    SamePlace,
+    /// They are different nodes of one location.
+    Siblings,
+    /// They are, or belong to, different locations.
+    Remote,
+}
+
+impl Relation {
+    /// The default round-trip time within a location; `None` between locations.
+    fn local_round_trip(self) -> Option<Span> {
+        match self {
+            Relation::SamePlace => Some(RTT_WITHIN_A_LOCATION),
+            Relation::Siblings => Some(RTT_BETWEEN_NODES),
+            Relation::Remote => None,
+        }
+    }
+}
+
+fn relation(locations: &[Location], a: LocationIx, b: LocationIx) -> Relation {
+    if enclosing_location(locations, a) != enclosing_location(locations, b) {
+        Relation::Remote
+    } else if a != b && locations[a].is_node() && locations[b].is_node() {
+        Relation::Siblings
+    } else {
+        Relation::SamePlace
+    }
+}
+
+/// The table's round-trip time for two locations or nodes. A node has the entries of its location.
+fn look_up<'t>(
+    table: &'t RoundTrips,
+    locations: &[Location],
+    from: LocationIx,
+    to: LocationIx,
+) -> Option<&'t Dist<Span>> {
+    let name = |at| &locations[enclosing_location(locations, at)].name;
+    table.between(name(from), name(to))
 }
 
 /// The jitter of one message: half of the jitter of a round trip.

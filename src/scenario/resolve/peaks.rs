@@ -8,6 +8,7 @@ use edgelag_model::case::{Population, Stream};
 use edgelag_model::workload::Peak;
 
 use crate::check::names::check_table_names;
+use crate::resolve::timing::resolve_start;
 use crate::spec::clients::PeakSpec;
 use crate::spec::file::ScenarioFile;
 use crate::text::{Diagnostic, SourceRange};
@@ -31,7 +32,7 @@ pub(super) fn resolve_peaks(
     let mut written = Vec::new();
     for (name, spec) in &file.peak {
         let place = name.span();
-        match resolve_peak(name.get_ref(), spec, horizon) {
+        match resolve_peak(name.get_ref(), spec, file) {
             Ok(peak) => written.push(WrittenPeak { peak, place }),
             Err(problem) => errors.push(Diagnostic::from_problem(problem, place)),
         }
@@ -57,19 +58,16 @@ pub(super) fn resolve_peaks(
     peaks
 }
 
-fn resolve_peak(name: &str, spec: &PeakSpec, horizon: Time) -> Result<Peak, Problem> {
+fn resolve_peak(name: &str, spec: &PeakSpec, file: &ScenarioFile) -> Result<Peak, Problem> {
     let PeakSpec {
-        at,
+        start,
         lasting,
         ramp,
         factor,
     } = *spec;
 
-    if Time::ZERO + at >= horizon {
-        let problem = Problem::new(format!("the peak at {at} starts after the horizon"));
-        return Err(problem.help("set an earlier `at`, or a longer horizon"));
-    }
-    Peak::new(name, at, lasting, ramp, factor)
+    let start = resolve_start(start, lasting, file)?;
+    Peak::new(name, start, lasting, ramp, factor)
 }
 
 /// Reports peaks that start before the previous one has ended. `peaks` are in order of time.

@@ -118,7 +118,7 @@ impl<'a> CaseTraces<'a> {
     ) {
         let keys = spec.keys.get_ref();
         let is_trace = |clients: &ClientSpec| {
-            clients.trace.is_some() && clients.namespace.value() == Some(name.get_ref())
+            clients.trace.is_some() && self.file.namespace_of(clients) == Some(name)
         };
 
         if !keys.has_explicit_count() && !self.file.client.values().any(is_trace) {

@@ -1,6 +1,8 @@
 //! Resolves the traffic of a population into streams of arrivals: one for each location, and one
 //! more for each location and flash crowd.
 
+use std::iter::zip;
+
 use edgelag_base::geography::Coordinates;
 use edgelag_base::{KeyId, LocationIx, NamespaceIx, Problem, Rate, Span, Spanned, Time};
 use edgelag_model::case::{FlashCrowd, LocationShare, Stream, Trace};
@@ -11,9 +13,12 @@ use edgelag_model::workload::{
 
 use crate::resolve::checked_traces::CheckedTrace;
 use crate::resolve::locations::{LocationTable, names_without_coordinates};
+use crate::resolve::split::Split;
+use crate::resolve::timing::resolve_start;
 use crate::resolve::traces::CaseTraces;
-use crate::resolve::weights::resolve_rate_factors;
 use crate::spec::clients::{ClientSpec, FlashSpec, TotalRate};
+use crate::spec::file::ScenarioFile;
+use crate::spec::locations::ClientLocationsSpec;
 use crate::spec::{NO_PLACE, OptionalValue};
 use crate::text::{Diagnostic, SourceRange, check_name};
 
@@ -35,9 +40,11 @@ pub(super) struct ClientTraffic {
 
 /// A `[client.NAME]` table, and what its traffic depends on.
 pub(super) struct TrafficContext<'a> {
+    pub(super) file: &'a ScenarioFile,
     pub(super) spec: &'a ClientSpec,
     /// The locations of these clients.
     pub(super) at: &'a [LocationIx],
+    pub(super) split: &'a Split,
     pub(super) locations: &'a LocationTable<'a>,
     pub(super) namespace: NamespaceIx,
     /// The keys of the namespace, as written.
@@ -68,17 +75,16 @@ impl TrafficContext<'_> {
         traces: &mut CaseTraces,
         errors: &mut Vec<Diagnostic>,
     ) -> ClientTraffic {
-        let factors = resolve_rate_factors(self.spec, self.at, self.locations, errors);
         if let Some(first) = self.spec.total_rates().next() {
-            return self.resolve_total_rates(&first, &factors, errors);
+            return self.resolve_total_rates(&first, errors);
         }
 
         let mix = self.spec.mix.value().copied().unwrap_or_default();
         let help = "set reads = \"100/s\" and writes = \"1/s\", or replay a file: \
                     trace.file = \"trace.csv\"";
         match (&self.spec.arrivals, &self.spec.trace) {
-            (Some(arrivals), None) => self.resolve_arrivals(arrivals, mix, &factors, errors),
-            (None, Some(trace)) => self.resolve_trace(trace, &factors, traces, errors),
+            (Some(arrivals), None) => self.resolve_arrivals(arrivals, mix, errors),
+            (None, Some(trace)) => self.resolve_trace(trace, traces, errors),
             (Some(arrivals), Some(_)) => {
                 let message = "`arrivals` and `trace` cannot be combined: a trace sets the times \
                                of operations";
@@ -90,7 +96,7 @@ impl TrafficContext<'_> {
                 errors.push(Diagnostic::new_with_help(
                     "these clients have `steps`, but no `arrivals`",
                     self.spec.at.span(),
-                    "say how many flows begin at each location: arrivals.poisson = \"10/s\"",
+                    "say how many flows begin: arrivals.poisson = \"10/s\"",
                 ));
                 ClientTraffic::default()
             }
@@ -115,7 +121,7 @@ impl TrafficContext<'_> {
         if mix.reads_latest() && !matches!(popularity, PopularitySpec::Latest { .. }) {
             errors.push(Diagnostic::new_with_help(
                 "YCSB workload D reads the newest keys, but the popularity of the keys is constant",
-                self.spec.namespace.as_ref().map_or(NO_PLACE, Spanned::span),
+                self.spec.mix.as_ref().map_or(NO_PLACE, Spanned::span),
                 "set keys.popularity.latest = { zipf = 0.99, every = \"1s\" } in the namespace, \
                  or use mix B",
             ));
@@ -127,7 +133,6 @@ impl TrafficContext<'_> {
     fn resolve_total_rates(
         &self,
         first: &TotalRate,
-        factors: &[f64],
         errors: &mut Vec<Diagnostic>,
     ) -> ClientTraffic {
         self.check_conflicts_with_total_rate(first, errors);
@@ -153,7 +158,7 @@ impl TrafficContext<'_> {
         // If all rates are 0, nothing arrives, and any mix will do.
         let mix = Mix::try_from(weights).unwrap_or_default();
         let arrivals = Spanned::new(first.place.clone(), ArrivalsSpec::Poisson(sum));
-        self.resolve_arrivals(&arrivals, mix, factors, errors)
+        self.resolve_arrivals(&arrivals, mix, errors)
     }
 
     /// Reports the keys that describe the traffic in another form than a total rate does.
@@ -167,36 +172,57 @@ impl TrafficContext<'_> {
             let Some(place) = place else { continue };
 
             let message = format!("`{key}` and `{}` cannot be combined", rate.key());
-            let help = "set either total rates (`reads`, `writes`), or `arrivals` and `mix` for \
-                        each location, or a `trace`";
+            let help = "set either rates (`reads`, `writes`), or `arrivals` and `mix`, \
+                        or a `trace`";
             let error = Diagnostic::new_with_help(message, place, help);
             errors.push(error.with_secondary(rate.place.clone(), "a total rate"));
         }
     }
 
-    /// Builds one stream for each location. The rate of a stream is the rate in `arrivals` times
-    /// the entry of `factors` for its location.
+    /// Builds one stream for each location.
     fn resolve_arrivals(
         &self,
         arrivals: &Spanned<ArrivalsSpec>,
         mix: Mix,
-        factors: &[f64],
         errors: &mut Vec<Diagnostic>,
     ) -> ClientTraffic {
         if let Err(problem) = self.check_arrivals(arrivals.get_ref()) {
             errors.push(Diagnostic::from_problem(problem, arrivals.span()));
         }
         let days = self.resolve_daily_variations(arrivals.get_ref(), errors);
-        let bursts = match arrivals.get_ref() {
-            ArrivalsSpec::Bursts(bursts) => self.resolve_bursts(bursts, arrivals.span(), errors),
-            _ => None,
+
+        let processes = match *arrivals.get_ref() {
+            ArrivalsSpec::Closed { clients, think } => {
+                self.closed_loops(clients, think).unwrap_or_else(|problem| {
+                    errors.push(Diagnostic::from_problem(problem, arrivals.span()));
+                    vec![ArrivalProcess::Steady(0.0); self.at.len()]
+                })
+            }
+            ArrivalsSpec::Poisson(rate) => zip(self.rates(rate), days)
+                .map(|(rate, day)| match day {
+                    Some(day) => ArrivalProcess::Daily { rate, day },
+                    None => ArrivalProcess::Steady(rate),
+                })
+                .collect(),
+            ArrivalsSpec::Bursts(ref spec) => {
+                let pulses = self.resolve_bursts(spec, arrivals.span(), errors);
+                self.rates(spec.rate)
+                    .map(|rate| match pulses.clone() {
+                        Some(pulses) => ArrivalProcess::Pulses { pulses, rate },
+                        // The bursts have an error, so this process is never simulated.
+                        None => ArrivalProcess::Steady(0.0),
+                    })
+                    .collect()
+            }
+            ArrivalsSpec::Every(period) => self
+                .rate_factors()
+                .map(|factor| periodic_arrivals(period, factor))
+                .collect(),
         };
 
-        let mut streams = Vec::new();
-        for ((&location, &factor), day) in self.at.iter().zip(factors).zip(days) {
-            let process = arrival_process(arrivals.get_ref(), factor, day, bursts.as_ref());
-            streams.push(Stream::new(location, process, mix, self.horizon));
-        }
+        let streams = zip(self.at, processes)
+            .map(|(&location, process)| Stream::new(location, process, mix, self.horizon))
+            .collect();
         ClientTraffic {
             streams,
             mix,
@@ -211,17 +237,51 @@ impl TrafficContext<'_> {
                 let help = "remove `sessions`, or use open arrivals: arrivals.poisson = \"10/s\"";
                 Err(Problem::new("closed-loop clients cannot have `sessions`").help(help))
             }
-            ArrivalsSpec::Closed { clients, think }
-                if !(1..=MAX_CLOSED_LOOP_CLIENTS).contains(&clients) || think == Span::ZERO =>
-            {
+            ArrivalsSpec::Closed { clients, think } if clients == 0 || think == Span::ZERO => {
                 Err(Problem::new(format!(
-                    "closed loop with {clients} clients and think time {think}: use 1 to \
-                     {MAX_CLOSED_LOOP_CLIENTS} clients at each location and a think time longer \
-                     than 0s"
+                    "closed loop with {clients} clients and think time {think}: use at least 1 \
+                     client and a think time longer than 0s"
                 )))
             }
             _ => Ok(()),
         }
+    }
+
+    /// For each location, the factor by which a rate of these clients is multiplied there.
+    fn rate_factors(&self) -> impl Iterator<Item = f64> {
+        let traffic = self.file.traffic_factor();
+        let factors = self.split.rate_factors().into_iter();
+        factors.map(move |factor| factor * traffic)
+    }
+
+    /// For each location, its part of a rate of these clients, per second.
+    fn rates(&self, rate: Rate) -> impl Iterator<Item = f64> {
+        // An infinite rate would turn into NaN, and pass the limit on operations.
+        self.rate_factors()
+            .map(move |factor| (rate.as_per_second() * factor).min(f64::MAX))
+    }
+
+    /// The closed loop of each location.
+    fn closed_loops(&self, clients: u32, think: Span) -> Result<Vec<ArrivalProcess>, Problem> {
+        /// Products such as 1.1 × 50 are whole numbers only up to rounding errors.
+        const TOLERANCE: f64 = 1e-9;
+
+        let scaled = f64::from(clients) * self.file.traffic_factor();
+        if (scaled - scaled.round()).abs() > TOLERANCE * scaled {
+            let message = format!("`traffic` turns {clients} closed-loop clients into {scaled}");
+            return Err(Problem::new(message).help("choose values that give a whole number"));
+        }
+
+        // The cast saturates, and its maximum exceeds the limit for any number of locations.
+        let counts = self.split.counts(scaled.round() as u32);
+        if counts.iter().any(|&count| count > MAX_CLOSED_LOOP_CLIENTS) {
+            return Err(Problem::new(format!(
+                "closed loop with {scaled:.0} clients: the limit is {MAX_CLOSED_LOOP_CLIENTS} at \
+                 each location"
+            )));
+        }
+        let closed_loop = |clients| ArrivalProcess::Closed { clients, think };
+        Ok(counts.into_iter().map(closed_loop).collect())
     }
 
     /// For each location, how its rate follows the local time of day. An entry is `None` if the
@@ -296,7 +356,6 @@ impl TrafficContext<'_> {
     fn resolve_trace(
         &self,
         spec: &Spanned<TraceSpec>,
-        weights: &[f64],
         traces: &mut CaseTraces,
         errors: &mut Vec<Diagnostic>,
     ) -> ClientTraffic {
@@ -315,6 +374,7 @@ impl TrafficContext<'_> {
         let seconds = self.horizon.since(Time::ZERO).as_secs_f64();
         let all_rows = checked.trace.counts.rows as f64;
         let overall_mix = checked.mix();
+        let weights = self.split.rate_factors();
         let total_weight: f64 = weights.iter().sum();
 
         let mut streams = Vec::new();
@@ -343,6 +403,26 @@ impl TrafficContext<'_> {
 
     /// Reports the options of the clients that cannot be combined with any trace.
     fn check_conflicts_with_trace(&self, errors: &mut Vec<Diagnostic>) {
+        if let Some(traffic) = &self.file.traffic
+            && traffic.get_ref().as_f64() != 1.0
+        {
+            errors.push(Diagnostic::new_with_help(
+                "`traffic` cannot scale clients that replay a trace",
+                traffic.span(),
+                "remove `traffic`, or give these clients rates instead of `trace`",
+            ));
+        }
+        if let Some(per_location) = &self.spec.per_location
+            && *per_location.get_ref()
+            && self.spec.sessions.is_none()
+            && self.spec.flash.is_empty()
+        {
+            errors.push(Diagnostic::new_with_help(
+                "`per_location` has no effect: each row of a trace is replayed once",
+                per_location.span(),
+                "remove it",
+            ));
+        }
         if let Some(mix) = &self.spec.mix {
             errors.push(Diagnostic::new_with_help(
                 "`mix` and `trace` cannot be combined: a trace sets the kinds of operations",
@@ -361,13 +441,13 @@ impl TrafficContext<'_> {
 
     /// Reports the options of the clients that cannot be combined with a column of this trace.
     fn check_conflicts_with_columns(&self, checked: &CheckedTrace, errors: &mut Vec<Diagnostic>) {
-        if let Some(weights) = &self.spec.weights
+        if let ClientLocationsSpec::Weights(_) = self.spec.at.get_ref()
             && checked.names_locations
         {
             errors.push(Diagnostic::new_with_help(
-                "`weights` has no effect: the rows of the trace name their locations",
-                weights.span(),
-                "remove `weights`, or the trace's column of locations",
+                "the weights in `at` have no effect: the rows of the trace name their locations",
+                self.spec.at.span(),
+                "list the locations without weights, or remove the trace's column of locations",
             ));
         }
         if let Some(hedge) = &self.spec.hedge
@@ -396,19 +476,22 @@ impl TrafficContext<'_> {
         self.check_flash_crowd(flash, &regular.mix, errors);
 
         let spec = flash.get_ref();
-        let pulses = match Pulses::new(vec![spec.at], spec.lasting, spec.ramp) {
+        let pulses = resolve_start(spec.start, spec.lasting, self.file).and_then(|start| {
+            Pulses::new(vec![start], spec.lasting, spec.ramp)
+                .map_err(|problem| problem.help("`for` must be long enough for both ramps"))
+        });
+        let pulses = match pulses {
             Ok(pulses) => pulses,
             Err(problem) => {
-                let problem = problem.help("`for` must be long enough for both ramps");
                 errors.push(Diagnostic::from_problem(problem, flash.span()));
                 return Vec::new();
             }
         };
 
         let mut streams = Vec::new();
-        for stream in &regular.streams {
+        for (stream, extra) in zip(&regular.streams, self.rates(spec.extra.unwrap_or_default())) {
             let rate = match spec.extra {
-                Some(extra) => extra.as_per_second(),
+                Some(_) => extra,
                 None => (spec.factor.unwrap_or(1.0) - 1.0) * stream.reads_per_second(),
             };
             let process = ArrivalProcess::Pulses {
@@ -434,11 +517,7 @@ impl TrafficContext<'_> {
         errors: &mut Vec<Diagnostic>,
     ) {
         let FlashSpec {
-            key,
-            at,
-            factor,
-            extra,
-            ..
+            key, factor, extra, ..
         } = *flash.get_ref();
         let mut report = |message: &str, help: &str| {
             errors.push(Diagnostic::new_with_help(message, flash.span(), help));
@@ -457,12 +536,6 @@ impl TrafficContext<'_> {
             report(
                 "a flash crowd reads, but these clients have no reads in their mix",
                 "define the crowd for clients that read",
-            );
-        }
-        if Time::ZERO + at >= self.horizon {
-            report(
-                &format!("the flash crowd at {at} starts after the horizon"),
-                "set an earlier `at`, or a longer horizon",
             );
         }
 
@@ -484,30 +557,11 @@ impl TrafficContext<'_> {
     }
 }
 
-/// The arrival process at one location. Its rate is the rate in `arrivals` times `factor`.
-fn arrival_process(
-    arrivals: &ArrivalsSpec,
-    factor: f64,
-    day: Option<DailyVariation>,
-    bursts: Option<&Pulses>,
-) -> ArrivalProcess {
-    match arrivals {
-        ArrivalsSpec::Poisson(rate) => {
-            let rate = rate.as_per_second() * factor;
-            match day {
-                Some(day) => ArrivalProcess::Daily { rate, day },
-                None => ArrivalProcess::Steady(rate),
-            }
-        }
-        ArrivalsSpec::Bursts(spec) => match bursts {
-            Some(pulses) => ArrivalProcess::Pulses {
-                pulses: pulses.clone(),
-                rate: spec.rate.as_per_second() * factor,
-            },
-            // The bursts have an error, so this process is never simulated.
-            None => ArrivalProcess::Steady(0.0),
-        },
-        &ArrivalsSpec::Every(period) => ArrivalProcess::Every(period),
-        &ArrivalsSpec::Closed { clients, think } => ArrivalProcess::Closed { clients, think },
+/// Periodic arrivals that are `factor` times as frequent as one per `period`.
+fn periodic_arrivals(period: Span, factor: f64) -> ArrivalProcess {
+    if factor == 0.0 {
+        return ArrivalProcess::Steady(0.0);
     }
+    let nanos = period.as_nanos() as f64 / factor;
+    ArrivalProcess::Every(Span::from_nanos_f64(nanos.max(1.0)))
 }

@@ -4,13 +4,15 @@
 //! second attempt. This module therefore works on the untyped document, and skips each value that
 //! has an unexpected type.
 
+use std::collections::BTreeSet;
+
 use edgelag_base::Spanned;
 
 use crate::check::names::unknown_namespace_error;
 use crate::resolve::goals::{GoalContext, parse_goals};
 use crate::resolve::locations::LocationTable;
 use crate::spec::locations::LocationsSpec;
-use crate::text::{Diagnostic, Diagnostics, Document, Node};
+use crate::text::{Diagnostic, Diagnostics, Document, Entry, Node};
 
 /// Adds the errors in names of locations, namespaces and metrics to other errors of the scenario.
 pub(crate) fn with_unknown_names(errors: Diagnostics, document: &Document) -> Diagnostics {
@@ -69,17 +71,36 @@ fn check_locations(document: &Document, errors: &mut Vec<Diagnostic>) {
     values.extend(values_in_steps(document, "at"));
     values.retain(|value| !value.is_off());
     values.extend(values_of(document, "namespace", "replicas"));
-    for value in values {
-        let items = value.as_array().unwrap_or(std::slice::from_ref(value));
-        for item in items {
-            if let Some(name) = item.as_str()
-                && !locations.is_group(name)
-                && let Err(error) = locations.resolve_single(name, item.place.clone())
-            {
-                errors.push(error);
-            }
+
+    let mut reported: BTreeSet<String> = errors.iter().map(|error| error.message.clone()).collect();
+    for name in values.into_iter().flat_map(location_names) {
+        if !locations.is_group(name.get_ref())
+            && let Err(error) = locations.resolve_single(name.get_ref(), name.span())
+            && reported.insert(error.message.clone())
+        {
+            errors.push(error);
         }
     }
+}
+
+/// The names in a value that is a name, a list of names, or a table with a number for each name.
+fn location_names(value: &Node) -> Vec<Spanned<String>> {
+    if let Some(table) = value.as_table() {
+        let has_numbers = |entry: &Entry| entry.node.deserialize::<f64>().is_ok();
+        if !table.iter().all(has_numbers) {
+            return Vec::new();
+        }
+        let keys = table.iter();
+        return keys
+            .map(|entry| Spanned::new(entry.key_place.clone(), entry.key.clone()))
+            .collect();
+    }
+
+    let items = value.as_array().unwrap_or(std::slice::from_ref(value));
+    items
+        .iter()
+        .filter_map(|item| Some(Spanned::new(item.place.clone(), item.as_str()?.to_owned())))
+        .collect()
 }
 
 fn check_namespaces(document: &Document, known: &[&str], errors: &mut Vec<Diagnostic>) {

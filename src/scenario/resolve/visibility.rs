@@ -208,7 +208,7 @@ impl VisibilityContext<'_> {
         if self.may_fail {
             report(
                 "isolated writes cannot fail, but requests of this namespace can",
-                "remove `isolated_writes`; they ignore outages, timeouts and quotas",
+                "remove `isolated_writes`; they ignore faults, timeouts and quotas",
             );
         }
 

@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 
 use edgelag_base::NamespaceIx;
 use edgelag_base::words::quoted;
+use edgelag_model::cache::Tier;
 use edgelag_model::case::{Case, Population, SamplingObstacle};
 
 use super::capacities::Capacities;
@@ -148,18 +149,13 @@ fn small_caches(case: &Case) -> Option<SamplingObstacle> {
         let widest = capacities.widest_stratum(NamespaceIx::from_position(position));
         let least_keys = namespace.catalogue.count() as f64 / f64::from(widest);
         if least_keys >= SHARE_OF_MANY_KEYS * case.simulated_operations() {
-            let key = if case.limits_caches() {
-                "site.*.cache"
-            } else {
-                "namespace.*.cache.local.entries"
-            };
             return Some(SamplingObstacle {
                 reason: format!(
                     "the caches of namespace `{}` are so small that one key can stand for at most \
                      {widest}",
                     namespace.name
                 ),
-                key: key.to_owned(),
+                key: "*.capacity".to_owned(),
                 remedy: "remove their limit; more reads then hit, and more are stale".to_owned(),
             });
         }
@@ -181,6 +177,9 @@ fn with_place_of(
 /// The longest beginning of the key of an obstacle that the scenario has. Short forms and defaults
 /// can stand for the rest.
 fn written_key(obstacle: &SamplingObstacle, document: &Document) -> Option<String> {
+    if let Some(key) = obstacle.key.strip_prefix("*.") {
+        return written_key_of_caches(key, document);
+    }
     let Some((table, rest)) = obstacle.key.split_once(".*") else {
         return written_prefix(obstacle.key.clone(), document);
     };
@@ -195,6 +194,19 @@ fn written_key(obstacle: &SamplingObstacle, document: &Document) -> Option<Strin
     let depth = |key: &String| key.matches('.').count();
     let deepest = keys.into_iter().min_by_key(|key| Reverse(depth(key)));
     deepest.or_else(|| written_prefix(table.to_owned(), document))
+}
+
+/// The first site or cache tier that sets a key, with that key.
+fn written_key_of_caches(key: &str, document: &Document) -> Option<String> {
+    let mut paths = Vec::new();
+    for site in document.entries("site") {
+        paths.push(format!("site.{}.{key}", quoted(&site.key)));
+    }
+    for namespace in document.entries("namespace") {
+        let name = quoted(&namespace.key);
+        paths.extend(Tier::ALL.map(|tier| format!("namespace.{name}.cache.{}.{key}", tier.name())));
+    }
+    paths.into_iter().find(|path| document.get(path).is_some())
 }
 
 fn written_prefix(mut key: String, document: &Document) -> Option<String> {

@@ -7,7 +7,7 @@
 
 use edgelag_base::{LocationIx, NamespaceIx, Span};
 use edgelag_model::cache::{Capacity, EvictionSpec, Limit, Tier};
-use edgelag_model::case::{CacheGroup, Case, KeyMix, LimitedCaches, Namespace};
+use edgelag_model::case::{CacheGroup, Case, KeyMix};
 
 use crate::start::{TURNOVERS, requests_to_fill};
 
@@ -42,7 +42,10 @@ impl<'a> Capacities<'a> {
             case,
             by_namespace: vec![Vec::new(); case.namespaces.len()],
         };
-        let limits_local_caches = case.namespaces.iter().any(|it| local_limit(it).is_some());
+        let limits_local_caches = case
+            .namespaces
+            .iter()
+            .any(|it| it.own_limited_caches(Tier::Local).is_some());
         if !case.limits_caches() && !limits_local_caches {
             return capacities;
         }
@@ -63,20 +66,16 @@ impl<'a> Capacities<'a> {
             .map(|position| loads.served_by(case, position, tier, at))
             .collect();
         let of_all: f64 = served.iter().map(|load| load.operations).sum();
-        let shared = match tier {
-            Tier::Local => None,
-            Tier::Edge => case.limited_edge(at),
-            Tier::Upper => case.limited_upper(at),
-        };
 
         for (position, own) in served.into_iter().enumerate() {
-            let (limited, operations) = match tier {
-                Tier::Local => (local_limit(&case.namespaces[position]), own.operations),
-                Tier::Edge | Tier::Upper => (shared, of_all),
-            };
             if own.operations > 0.0
-                && let Some(limited) = limited
+                && let Some(limited) = case.namespaces[position].limited_caches(tier, at)
             {
+                let operations = if limited.is_shared {
+                    of_all
+                } else {
+                    own.operations
+                };
                 self.by_namespace[position].push(LimitedCache {
                     tier,
                     capacity: limited.capacity,
@@ -213,17 +212,4 @@ impl Loads {
         }
         sum
     }
-}
-
-fn local_limit(namespace: &Namespace) -> Option<LimitedCaches> {
-    let rules = namespace.local.as_ref()?;
-    let entries = rules.entries?;
-    Some(LimitedCaches {
-        count: rules.sub_caches,
-        capacity: Capacity {
-            limit: Limit::Entries(u64::from(entries)),
-            eviction: EvictionSpec::Lru,
-        },
-        entries: f64::from(entries),
-    })
 }

@@ -73,12 +73,10 @@ pub(super) fn aftermath(case: &Case, fault: &Fault, length: Span) -> Span {
             }
             LinkImpairment::Down | LinkImpairment::Lossy(_) => time_to_catch_up(case, length),
         },
-        FaultEffect::Site { .. } | FaultEffect::Store(_) | FaultEffect::Replicas { .. } => {
-            time_to_catch_up(case, length)
-        }
+        FaultEffect::Site { .. } | FaultEffect::Replicas { .. } => time_to_catch_up(case, length),
         FaultEffect::StoreErrors { .. } | FaultEffect::ChangeStreams { .. } => Span::ZERO,
     };
-    of_effect + fault.detection_delay
+    of_effect + fault.detection_time
 }
 
 /// How long replicas can need for the writes that they have missed in this time.

@@ -4,7 +4,6 @@ use std::ops::Range;
 
 use edgelag_base::{Span, Time};
 use edgelag_model::case::{Case, SLICES, SampledPeriod, Timing, slice_width};
-use edgelag_model::faults;
 
 use super::margin::{aftermath, margin};
 use crate::spec::file::StartSpec;
@@ -162,8 +161,8 @@ fn eventful_times(case: &Case, start: StartSpec, margin: Span) -> Vec<Range<Time
     }
 
     for fault in &case.faults {
-        if let faults::Schedule::At { from, until } = fault.schedule {
-            eventful.push(from..until + aftermath(case, fault, until.since(from)) + recovery);
+        if let Some(Range { start, end }) = fault.schedule.fixed_period() {
+            eventful.push(start..end + aftermath(case, fault, end.since(start)) + recovery);
         }
     }
     eventful

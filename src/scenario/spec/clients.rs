@@ -9,13 +9,13 @@ use serde::Deserialize;
 
 use edgelag_base::dist::Dist;
 use edgelag_base::{Probability, Rate, Span, Spanned, defaults};
-use edgelag_model::case::{Token, WRITE_KINDS};
+use edgelag_model::case::WRITE_KINDS;
 use edgelag_model::conflicts::Retries;
 use edgelag_model::workload::{
     ArrivalsSpec, DaySpec, Hedge, Mix, OpKind, PopularitySpec, TraceSpec,
 };
 
-use crate::spec::locations::LocationNames;
+use crate::spec::locations::ClientLocationsSpec;
 use crate::spec::steps::{StepOperation, StepSpec};
 use crate::spec::{NO_PLACE, OptionalValue};
 use crate::text::SourceRange;
@@ -24,38 +24,50 @@ use crate::text::SourceRange;
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ClientSpec {
-    /// Their locations: one, a list, or a group: `"edges"`, `"replicas"`, or a region such as
-    /// `"europe"`, which selects the edges there.
-    pub(crate) at: Spanned<LocationNames>,
-    /// The namespace that they use. Required unless they have `steps`.
+    /// Their locations: one, a list with equal shares of the traffic, or weights such as
+    /// `{ US = 50, Europe = 35, Tokyo = 15 }`. A country, a continent or `"world"` stands for some
+    /// of its cities, weighted by population. `"edges"` and `"replicas"` are groups, too.
+    pub(crate) at: Spanned<ClientLocationsSpec>,
+    /// The namespace that they use. Required if there are several, unless they have `steps`.
+    #[schemars(extend("x-replaces" = ["steps"]))]
     pub(crate) namespace: Option<Spanned<String>>,
     /// Total rate of reads, such as `"3000/s"`. All total rates are split evenly over the
-    /// locations, or by `weights`, and arrive as a Poisson process. Set either total rates, or
+    /// locations, or by weight, and arrive as a Poisson process. Set either total rates, or
     /// `arrivals` and `mix`. In a scenario that extends another one, each form replaces the other.
+    #[schemars(extend("x-replaces" = ["arrivals", "trace"]))]
     pub(crate) reads: Option<Spanned<Rate>>,
     /// Total rate of writes, as for `reads`; 0 by default.
+    #[schemars(extend("x-replaces" = ["arrivals", "mix", "trace"]))]
     pub(crate) writes: Option<Spanned<Rate>>,
     /// Total rate of updates (read, change, write back), as for `reads`; 0 by default.
+    #[schemars(extend("x-replaces" = ["arrivals", "mix", "trace"]))]
     pub(crate) updates: Option<Spanned<Rate>>,
     /// Total rate of deletes, as for `reads`; 0 by default.
+    #[schemars(extend("x-replaces" = ["arrivals", "mix", "trace"]))]
     pub(crate) deletes: Option<Spanned<Rate>>,
-    /// When operations start, at each location; instead of total rates such as `reads`.
+    /// When operations start, over all locations; instead of rates such as `reads`.
+    #[schemars(extend("x-replaces" = ["reads", "trace"]))]
     pub(crate) arrivals: Option<Spanned<ArrivalsSpec>>,
     /// A recorded trace to replay, instead of total rates, `arrivals`, `mix` and `day`. If this
     /// scenario extends another scenario, the trace also replaces those that are set there.
+    #[schemars(extend("x-replaces" = ["reads", "writes", "updates", "deletes", "arrivals", "per_location", "mix", "day", "keys", "write_keys"]))]
     pub(crate) trace: Option<Spanned<TraceSpec>>,
-    /// Share of the traffic at each location; equal by default. If set, the rates in `arrivals` are
-    /// totals over all locations, too.
-    pub(crate) weights: Option<Spanned<WeightsSpec>>,
+    /// Whether every rate and count of these clients applies at each of their locations. By default
+    /// they are totals, which are split over the locations.
+    #[schemars(with = "bool")]
+    #[serde(default)]
+    pub(crate) per_location: Option<Spanned<bool>>,
     /// Daily rate pattern in the local solar time of each location; constant by default.
     pub(crate) day: Option<Spanned<DaySpec>>,
     /// Flash crowds, by name: additional reads of one key for a limited time.
     #[serde(default)]
     pub(crate) flash: IndexMap<Spanned<String>, Spanned<FlashSpec>>,
     /// Mix of the operations in `arrivals`, by weight; only reads by default.
+    #[schemars(extend("x-whole" = true, "x-replaces" = ["reads", "writes", "updates", "deletes"]))]
     pub(crate) mix: Option<Spanned<Mix>>,
     /// A flow: each arrival begins these steps, one after the other, all with the same key. Instead
-    /// of `namespace` and `mix`.
+    /// of `namespace` and `mix`. Without `sessions`, each flow is the session of a new user.
+    #[schemars(extend("x-replaces" = ["reads", "writes", "updates", "deletes", "namespace", "mix", "trace", "flash"]))]
     pub(crate) steps: Option<Spanned<Vec<Spanned<StepSpec>>>>,
     /// How these clients choose keys. By default they use the popularity that the namespace sets.
     pub(crate) keys: Option<Spanned<ClientKeysSpec>>,
@@ -75,11 +87,9 @@ pub(crate) struct ClientSpec {
     /// User sessions, for session guarantees, and how users move. By default operations are
     /// independent.
     pub(crate) sessions: Option<SessionsSpec>,
-    /// Session token: how far a user has seen or written the log, so that later reads are not
-    /// older. None by default.
-    pub(crate) token: Option<Spanned<Token>>,
     /// For this time after the answer to a user's write, all reads of that user go to the primary
-    /// or leader, past the caches, as in Rails. Needs `sessions`. Off by default, and with `"0s"`.
+    /// or leader, past the caches, as in Rails. Needs `sessions` or `steps`.
+    /// Off by default, and with `"0s"`.
     pub(crate) primary_after_write: Option<Spanned<Span>>,
     /// Retries of operations that were rejected or timed out; none by default.
     pub(crate) retries: Option<Spanned<Retries>>,
@@ -96,9 +106,13 @@ impl ClientSpec {
         matches!(self.arrivals.value(), Some(ArrivalsSpec::Closed { .. }))
     }
 
+    /// Whether rates and counts apply at each location, instead of being totals.
+    pub(crate) fn is_per_location(&self) -> bool {
+        self.per_location.value() == Some(&true)
+    }
+
     /// The table as clients without steps would write it, if they did only the step at `index`. So
-    /// each step passes the same checks as other clients. Without `steps`, step 1 is the read of
-    /// `read_back`.
+    /// each step passes the same checks as other clients.
     pub(crate) fn of_step(&self, index: usize) -> ClientSpec {
         let operations = self.operations_of_steps();
         let mut spec = ClientSpec {
@@ -136,7 +150,7 @@ impl ClientSpec {
         spec
     }
 
-    fn operations_of_steps(&self) -> Vec<StepOperation<'_>> {
+    pub(crate) fn operations_of_steps(&self) -> Vec<StepOperation<'_>> {
         self.steps
             .value()
             .into_iter()
@@ -181,8 +195,8 @@ impl TotalRate {
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct PeakSpec {
-    /// Start, from the beginning of a trial.
-    pub(crate) at: Span,
+    /// Start, from the beginning of a trial. By default it lies in the middle of the measured time.
+    pub(crate) start: Option<Span>,
     /// Duration, including both ramps.
     #[serde(rename = "for")]
     pub(crate) lasting: Span,
@@ -199,8 +213,8 @@ pub(crate) struct PeakSpec {
 pub(crate) struct FlashSpec {
     /// Number of the key that the crowd reads. Keys are numbered from 0, the most popular one.
     pub(crate) key: u32,
-    /// Start, from the beginning of a trial.
-    pub(crate) at: Span,
+    /// Start, from the beginning of a trial. By default it lies in the middle of the measured time.
+    pub(crate) start: Option<Span>,
     /// Duration, including both ramps.
     #[serde(rename = "for")]
     pub(crate) lasting: Span,
@@ -210,7 +224,7 @@ pub(crate) struct FlashSpec {
     /// Peak read rate as a multiple of the clients' mean read rate; 1 or more. Set either `factor`
     /// or `extra`.
     pub(crate) factor: Option<f64>,
-    /// Additional reads per second at the peak, at each location. Set either `factor` or `extra`.
+    /// Additional reads per second at the peak, in total. Set either `factor` or `extra`.
     pub(crate) extra: Option<Rate>,
 }
 
@@ -238,8 +252,9 @@ pub(crate) struct ClientKeysSpec {
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct SessionsSpec {
-    /// Number of users at each location of the population, 1 to 10,000,000. Each operation belongs
-    /// to a random one of them.
+    /// Total number of users, 1 to 10,000,000 for each location. Each location is home to one user,
+    /// and the others are split like the traffic. An operation belongs to a random user of its
+    /// location.
     pub(crate) users: Spanned<u32>,
     /// Probability that an operation enters at another location of the population than the user's
     /// current one, chosen at random; 0 by default.
@@ -249,33 +264,8 @@ pub(crate) struct SessionsSpec {
     /// operation enters there. True by default.
     #[serde(default = "defaults::yes")]
     pub(crate) sticky: bool,
-    /// An additional read after each write, to test whether users see their own writes; none by
-    /// default.
-    pub(crate) read_back: Option<Spanned<ReadBackSpec>>,
 }
 
 fn no_route_changes() -> Spanned<Probability> {
     Spanned::new(NO_PLACE, Probability::ZERO)
-}
-
-/// A read of the same key after each write of a user, as when the user reloads a page. It adds to
-/// the arrivals and does not move the user. A short form of two `steps`.
-#[derive(Clone, Debug, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub(crate) struct ReadBackSpec {
-    /// Location where the read enters, as from another device; by default the user's own location.
-    pub(crate) at: Option<Spanned<String>>,
-    /// Delay between the answer to the write and the read.
-    pub(crate) after: Dist<Span>,
-}
-
-/// How the traffic of a population is distributed over its locations.
-#[derive(Clone, Debug, Deserialize, JsonSchema)]
-#[serde(rename_all = "kebab-case", deny_unknown_fields)]
-pub(crate) enum WeightsSpec {
-    /// Weight of each location, by name. Weights need not add up to 1.
-    Each(IndexMap<Spanned<String>, f64>),
-    /// In proportion to the metropolitan population of each location, which must be a built-in edge
-    /// city. Locations in the same area share its population.
-    Population,
 }

@@ -9,29 +9,39 @@ use edgelag_model::faults::{ClientsOfSite, Disk, FaultKind};
 
 use crate::spec::locations::LocationNames;
 
-/// A fault that occurs once, or repeatedly at random times.
+/// A fault. It occurs once (`start`, `for`), or repeatedly at random times (`rate`). Without any of
+/// these keys it is the steady state: it began before all traffic, was detected long ago, and never
+/// ends.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct FaultSpec {
     /// Kind of the fault.
     pub(crate) what: Spanned<FaultKindSpec>,
-    /// Start, from the beginning of a trial, the same in all trials. Set either `at` or `rate`.
-    pub(crate) at: Option<Spanned<Span>>,
-    /// Rate of random occurrences while the fault is not active, such as `"2/h"`. The times between
-    /// them are exponential and drawn anew in each trial. Set either `at` or `rate`.
+    /// Start, from the beginning of a trial. With only `for`, the fault lies in the middle of the
+    /// measured time, with a baseline before it and equally long to recover.
+    pub(crate) start: Option<Spanned<Span>>,
+    /// Rate of random occurrences while the fault is not active, such as `"2/h"`, instead of `start`.
+    /// The times between them are exponential and drawn anew in each trial.
     pub(crate) rate: Option<Spanned<Rate>>,
-    /// Duration of the fault. With `rate`, it can be a distribution. Faults end at the horizon at
-    /// the latest.
+    /// Duration of the fault; until the end of the trial by default. With `rate`, it is required and
+    /// can be a distribution.
     #[serde(rename = "for")]
-    pub(crate) lasting: Spanned<Dist<Span>>,
+    pub(crate) lasting: Option<Spanned<Dist<Span>>>,
     /// Each location fails independently instead of all together; only with `rate`. False by
     /// default.
     #[schemars(with = "bool")]
     #[serde(default)]
     pub(crate) each: Option<Spanned<bool>>,
-    /// Delay until other locations notice the fault and switch to another location, if the policy
+    /// Time until other locations detect the fault and switch to another location, if the policy
     /// allows that; 1s by default.
-    pub(crate) noticed_after: Option<Spanned<Span>>,
+    pub(crate) detection_time: Option<Spanned<Span>>,
+}
+
+impl FaultSpec {
+    /// Whether the fault has no timing, and so is always active.
+    pub(crate) fn is_steady_state(&self) -> bool {
+        self.start.is_none() && self.rate.is_none() && self.lasting.is_none()
+    }
 }
 
 /// Kind of the fault.
@@ -46,7 +56,7 @@ pub(crate) enum FaultKindSpec {
     LinkLossy(LossyLinkSpec),
     /// Network partition: no messages pass between these locations and all others. Messages among
     /// them still pass.
-    CutOff(PlacesSpec),
+    Partition(PlacesSpec),
     /// These locations are down, with their caches, replicas and client endpoints. Caches restart
     /// empty.
     SiteDown(SiteDownSpec),
@@ -54,8 +64,8 @@ pub(crate) enum FaultKindSpec {
     SiteSlow(SlowSiteSpec),
     /// The clocks of the locations are wrong while the fault lasts.
     Clock(ClockFaultSpec),
-    /// All replicas of the namespaces are down; caches keep working.
-    StoreDown(StoreSpec),
+    /// Replicas are down. The caches and clients at their locations keep running.
+    ReplicaDown(ReplicaDownSpec),
     /// The replicas of the namespaces are up, but answer reads and writes with errors. Nobody avoids
     /// them.
     StoreErrors(StoreErrorsSpec),
@@ -75,25 +85,25 @@ impl FaultKindSpec {
             FaultKindSpec::LinkDown(_) => FaultKind::LinkDown,
             FaultKindSpec::LinkSlow(_) => FaultKind::LinkSlow,
             FaultKindSpec::LinkLossy(_) => FaultKind::LinkLossy,
-            FaultKindSpec::CutOff(_) => FaultKind::CutOff,
+            FaultKindSpec::Partition(_) => FaultKind::Partition,
             FaultKindSpec::SiteDown(_) => FaultKind::SiteDown,
             FaultKindSpec::SiteSlow(_) => FaultKind::SiteSlow,
             FaultKindSpec::Clock(_) => FaultKind::Clock,
-            FaultKindSpec::StoreDown(_) => FaultKind::StoreDown,
+            FaultKindSpec::ReplicaDown(_) => FaultKind::ReplicaDown,
             FaultKindSpec::StoreErrors(_) => FaultKind::StoreErrors,
             FaultKindSpec::ChangesPaused(_) => FaultKind::ChangesPaused,
         }
     }
 
-    /// Whether requests can switch to another location once this kind of fault is noticed
-    /// (`noticed_after`).
+    /// Whether requests can switch to another location once this kind of fault is detected
+    /// (`detection_time`).
     pub(crate) fn causes_failover(&self) -> bool {
         matches!(
             self,
             FaultKindSpec::LinkDown(_)
-                | FaultKindSpec::CutOff(_)
+                | FaultKindSpec::Partition(_)
                 | FaultKindSpec::SiteDown(_)
-                | FaultKindSpec::StoreDown(_)
+                | FaultKindSpec::ReplicaDown(_)
         )
     }
 
@@ -101,8 +111,9 @@ impl FaultKindSpec {
     pub(crate) fn supports_each(&self) -> bool {
         matches!(
             self,
-            FaultKindSpec::CutOff(_)
+            FaultKindSpec::Partition(_)
                 | FaultKindSpec::SiteDown(_)
+                | FaultKindSpec::ReplicaDown(_)
                 | FaultKindSpec::SiteSlow(_)
                 | FaultKindSpec::Clock(_)
         )
@@ -220,12 +231,18 @@ pub(crate) struct PausedChangesSpec {
     pub(crate) namespaces: Vec<Spanned<String>>,
 }
 
-/// A store whose replicas are all down.
+/// Replicas that are down. They do not store writes, answer reads or coordinate requests.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct StoreSpec {
-    /// The namespaces whose replicas are down.
-    pub(crate) namespaces: Vec<Spanned<String>>,
+pub(crate) struct ReplicaDownSpec {
+    /// The locations of the replicas: one, a list, or a group such as `"europe"`. All replicas by
+    /// default.
+    pub(crate) at: Option<Spanned<LocationNames>>,
+    /// The namespaces whose replicas are down; all by default.
+    pub(crate) namespaces: Option<Vec<Spanned<String>>>,
+    /// What happens to the data of the replicas; kept by default.
+    #[serde(default)]
+    pub(crate) disk: Disk,
 }
 
 /// A store that answers with errors.

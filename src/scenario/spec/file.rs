@@ -1,11 +1,12 @@
 //! The top level of a scenario file.
 
 use indexmap::IndexMap;
+use itertools::Itertools;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use edgelag_base::{Bytes, NamespaceIx, Span, Spanned, Time, defaults};
-use edgelag_model::case::TrialLimits;
+use edgelag_base::{Bytes, Multiplier, NamespaceIx, Span, Spanned, Time, defaults};
+use edgelag_model::case::{Token, TrialLimits};
 
 use crate::spec::NO_PLACE;
 use crate::spec::clients::{ClientSpec, PeakSpec};
@@ -52,6 +53,9 @@ pub(crate) struct ScenarioFile {
     pub(crate) namespace: IndexMap<Spanned<String>, NamespaceSpec>,
     /// Client populations, by name.
     pub(crate) client: IndexMap<Spanned<String>, ClientSpec>,
+    /// Scales the traffic of all clients, such as `"6x"`: their rates, flash crowds and closed-loop
+    /// clients, but not `sessions.users`. Traces cannot be scaled. `"1x"` by default.
+    pub(crate) traffic: Option<Spanned<Multiplier>>,
     /// Peaks of the traffic of all clients, by name.
     #[serde(default)]
     pub(crate) peak: IndexMap<Spanned<String>, PeakSpec>,
@@ -70,9 +74,11 @@ pub(crate) struct ScenarioFile {
     pub(crate) require: Vec<Spanned<String>>,
     /// The objective: of the cases that meet all goals, choose the one in which this figure is
     /// lowest, such as `"cost"` or `"read.p99"`.
+    #[schemars(extend("x-replaces" = ["maximise"]))]
     pub(crate) minimise: Option<Spanned<String>>,
     /// The objective, instead of `minimise`: choose the case in which this figure is highest, such
     /// as `"load"` or `"hits"`.
+    #[schemars(extend("x-replaces" = ["minimise"]))]
     pub(crate) maximise: Option<Spanned<String>>,
     /// Limits on the size of a run.
     #[serde(default)]
@@ -94,6 +100,12 @@ impl ScenarioFile {
         Time::ZERO + *self.horizon.get_ref()
     }
 
+    /// The factor by which `traffic` scales all clients.
+    pub(crate) fn traffic_factor(&self) -> f64 {
+        let traffic = self.traffic.as_ref();
+        traffic.map_or(1.0, |traffic| traffic.get_ref().as_f64())
+    }
+
     /// The indices of all namespaces. Namespaces are numbered in the order in which the file
     /// defines them.
     pub(crate) fn namespace_indices(&self) -> impl Iterator<Item = NamespaceIx> {
@@ -111,12 +123,27 @@ impl ScenarioFile {
         Some(NamespaceIx::from_position(position))
     }
 
+    /// The name of the namespace that clients without steps use: the one they name, or the only one.
+    pub(crate) fn namespace_of<'a>(
+        &'a self,
+        clients: &'a ClientSpec,
+    ) -> Option<&'a Spanned<String>> {
+        let only = self.namespace.keys().exactly_one().ok();
+        clients.namespace.as_ref().or(only)
+    }
+
     pub(crate) fn namespace_name(&self, index: NamespaceIx) -> &str {
         let (name, _) = self
             .namespace
             .get_index(index.index())
             .expect("indices come from this file");
         name.get_ref()
+    }
+
+    /// The session token that the client library of a namespace gives its users, if any.
+    pub(crate) fn token_of(&self, namespace: NamespaceIx) -> Option<Token> {
+        let token = self.namespace_at(namespace).token.as_ref();
+        token.map(|token| *token.get_ref())
     }
 
     pub(crate) fn namespace_at(&self, index: NamespaceIx) -> &NamespaceSpec {

@@ -21,8 +21,8 @@ use crate::text::SourceRange;
 #[serde(deny_unknown_fields)]
 pub(crate) struct LocationsSpec {
     /// Locations of the group `edges`, used as `at = "edges"`. `"all"` selects all built-in edge
-    /// cities, a region such as `"europe"` selects the built-in edge cities in that region, and `{
-    /// top = 40 }` selects the 40 largest cities. By default the locations that clients name.
+    /// cities, and `{ top = 40 }` selects the 40 largest cities. By default the locations that
+    /// clients name.
     pub(crate) edges: Option<Spanned<EdgesSpec>>,
     /// Your own locations, by name.
     #[serde(default)]
@@ -63,8 +63,9 @@ pub(crate) struct LargestSpec {
 pub(crate) struct CombinationsSpec {
     /// Number of locations that each case takes from `from`.
     pub(crate) choose: Spanned<usize>,
-    /// The locations to choose from.
-    pub(crate) from: Vec<Spanned<String>>,
+    /// The locations to choose from: a list, a cloud provider (`"aws"`, `"azure"`, `"gcp"` or
+    /// `"ibm"`) for all its regions, or a country, a continent or `"world"` for its cities.
+    pub(crate) from: Spanned<LocationNames>,
     /// Further locations that every case has, such as that of a primary; none by default.
     #[serde(default)]
     pub(crate) plus: Vec<Spanned<String>>,
@@ -167,6 +168,130 @@ impl JsonSchema for LocationNames {
         json_schema!({ "anyOf": [
             { "type": "string" },
             { "type": "array", "items": { "type": "string" }, "minItems": 1 }
+        ] })
+    }
+}
+
+/// The `at` of clients.
+#[derive(Clone, Debug)]
+pub(crate) enum ClientLocationsSpec {
+    Names(LocationNames),
+    /// The weight of each location or group.
+    Weights(IndexMap<Spanned<String>, f64>),
+}
+
+impl ClientLocationsSpec {
+    /// The names of the locations and groups. `place` is the place of the whole value.
+    pub(crate) fn names(&self, place: SourceRange) -> Vec<Spanned<String>> {
+        match self {
+            ClientLocationsSpec::Names(names) => names.list(place),
+            ClientLocationsSpec::Weights(weights) => weights.keys().cloned().collect(),
+        }
+    }
+}
+
+struct ClientLocationsVisitor;
+
+impl<'de> Visitor<'de> for ClientLocationsVisitor {
+    type Value = ClientLocationsSpec;
+
+    fn expecting(&self, formatter: &mut fmt::Formatter) -> fmt::Result {
+        formatter.write_str("a location, a list, or weights such as { US = 3, Europe = 2 }")
+    }
+
+    fn visit_str<E: Error>(self, name: &str) -> Result<Self::Value, E> {
+        NamesVisitor.visit_str(name).map(ClientLocationsSpec::Names)
+    }
+
+    fn visit_seq<A: SeqAccess<'de>>(self, names: A) -> Result<Self::Value, A::Error> {
+        NamesVisitor
+            .visit_seq(names)
+            .map(ClientLocationsSpec::Names)
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, table: A) -> Result<Self::Value, A::Error> {
+        IndexMap::deserialize(MapAccessDeserializer::new(table)).map(ClientLocationsSpec::Weights)
+    }
+}
+
+impl<'de> Deserialize<'de> for ClientLocationsSpec {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        deserializer.deserialize_any(ClientLocationsVisitor)
+    }
+}
+
+impl JsonSchema for ClientLocationsSpec {
+    fn schema_name() -> Cow<'static, str> {
+        "ClientLocations".into()
+    }
+
+    fn json_schema(generator: &mut SchemaGenerator) -> Schema {
+        let names = generator.subschema_for::<LocationNames>();
+        json_schema!({ "anyOf": [
+            names,
+            { "type": "object", "additionalProperties": { "type": "number", "minimum": 0 } }
+        ] })
+    }
+}
+
+/// The `replicas` of a namespace, in the order of the file. The loader has already turned
+/// combinations into a sweep of lists.
+#[derive(Clone, Debug)]
+pub(crate) struct ReplicasSpec {
+    pub(crate) entries: Vec<ReplicaCount>,
+}
+
+/// An entry of `replicas`. In a list, the count is 1.
+#[derive(Clone, Debug)]
+pub(crate) struct ReplicaCount {
+    /// A location, or a group such as `edges`.
+    pub(crate) name: Spanned<String>,
+    pub(crate) count: u32,
+}
+
+struct ReplicasVisitor;
+
+impl<'de> Visitor<'de> for ReplicasVisitor {
+    type Value = ReplicasSpec;
+
+    fn expecting(&self, formatter: &mut fmt::Formatter) -> fmt::Result {
+        formatter.write_str("a list of locations, or counts such as { Frankfurt = 3 }")
+    }
+
+    fn visit_seq<A: SeqAccess<'de>>(self, mut names: A) -> Result<ReplicasSpec, A::Error> {
+        let mut entries = Vec::new();
+        while let Some(name) = names.next_element()? {
+            entries.push(ReplicaCount { name, count: 1 });
+        }
+        Ok(ReplicasSpec { entries })
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, mut counts: A) -> Result<ReplicasSpec, A::Error> {
+        let mut entries = Vec::new();
+        while let Some((name, count)) = counts.next_entry()? {
+            entries.push(ReplicaCount { name, count });
+        }
+        Ok(ReplicasSpec { entries })
+    }
+}
+
+impl<'de> Deserialize<'de> for ReplicasSpec {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<ReplicasSpec, D::Error> {
+        deserializer.deserialize_any(ReplicasVisitor)
+    }
+}
+
+impl JsonSchema for ReplicasSpec {
+    fn schema_name() -> Cow<'static, str> {
+        "ReplicasSpec".into()
+    }
+
+    fn json_schema(generator: &mut SchemaGenerator) -> Schema {
+        let combinations = generator.subschema_for::<CombinationsSpec>();
+        json_schema!({ "anyOf": [
+            { "type": "array", "items": { "type": "string" } },
+            { "type": "object", "additionalProperties": { "type": "integer", "minimum": 1 } },
+            combinations
         ] })
     }
 }

@@ -4,33 +4,49 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use edgelag_base::dist::Dist;
-use edgelag_base::{Probability, Span, Spanned, defaults};
+use edgelag_base::{Probability, Span, Spanned};
 use edgelag_model::cache::{Tier, TierSpec};
-use edgelag_model::case::SystemLimits;
+use edgelag_model::case::{SystemLimits, Token};
 use edgelag_model::conflicts::{ConflictsSpec, UpdatesSpec};
-use edgelag_model::faults::Disk;
 use edgelag_model::price::PriceSpec;
 use edgelag_model::quota::QuotaSpec;
 use edgelag_model::replication::{CatchUp, ReplicationSpec};
+use edgelag_model::station::{ServiceKind, ServiceSpec, ServiceTable, ServiceTimes};
 use edgelag_model::workload::Keys;
 
-use crate::spec::locations::{CombinationsSpec, LocationNames};
+use crate::spec::locations::{LocationNames, ReplicasSpec};
 use crate::spec::{NO_PLACE, OptionalValue};
 
 /// A set of keys with the same placement, replication and caching.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct NamespaceSpec {
-    /// The keys. Can be omitted if clients replay traces, which name the keys.
+    /// The store that holds the keys: a preset such as `"workers-kv"` (see `edgelag list presets`),
+    /// or a `.toml` file in the format of a preset. It supplies replicas, replication, caches,
+    /// service times, limits and prices. The other keys of the namespace override it.
+    pub(crate) system: Option<Spanned<String>>,
+    /// The keys; `keys = 40` is short for `keys.count = 40`. Can be omitted if clients replay
+    /// traces, which name the keys.
     #[serde(default = "keys_of_traces")]
     #[schemars(with = "Option<Keys>")]
     pub(crate) keys: Spanned<Keys>,
-    /// Locations of the replicas. The list can contain groups: `["aws:us-east-1", "edges"]` places
-    /// one at each edge, too. With `{ choose = 3, from = […] }`, each combination is a case.
-    #[schemars(with = "ReplicasSpec")]
-    pub(crate) replicas: Spanned<Vec<Spanned<String>>>,
-    /// Replication policy: how writes reach the replicas, and how replicas answer reads.
-    pub(crate) replication: Spanned<ReplicationSpec>,
+    /// Locations of the replicas: a list, or counts such as `{ Frankfurt = 3, Amsterdam = 2 }`.
+    /// Several replicas in one location are its nodes, `Frankfurt.1` and so on, which are a
+    /// zone-to-zone round trip (1.55 ms) apart. `"edges"` places a replica at each edge. With
+    /// `{ choose = 3, from = […] }`, each combination is a case.
+    pub(crate) replicas: Spanned<ReplicasSpec>,
+    /// Replication policy: how writes reach the replicas, and how replicas answer reads. Required
+    /// with several replicas; `single` by default with one.
+    pub(crate) replication: Option<Spanned<ReplicationSpec>>,
+    /// Service time of reads and writes at a replica, such as `"4ms"`, or a table with a time for
+    /// each. None by default.
+    pub(crate) service: Option<Spanned<ServiceSpec<ReplicaService>>>,
+    /// Number of requests that each replica serves at the same time (threads or machines), 1 to
+    /// 1,000,000. Requires `service`. Unlimited by default, so that nothing queues.
+    pub(crate) servers: Option<Spanned<u32>>,
+    /// Maximum number of requests that wait for a server at each replica. Further requests are
+    /// rejected. Requires `servers`. Unlimited by default.
+    pub(crate) queue: Option<Spanned<u32>>,
     /// Another namespace whose writes are copied to this namespace by a stream of changes. Clients
     /// can then only read from this namespace.
     pub(crate) source: Option<Spanned<SourceSpec>>,
@@ -41,15 +57,15 @@ pub(crate) struct NamespaceSpec {
     #[serde(default)]
     pub(crate) visibility: VisibilitySpec,
     /// Timeout of requests to the replicas, the upper tier, or another location. The default is 5s
-    /// if a request can stay unanswered (outages, bounded queues, faults that lose messages or stop
-    /// sites or stores, or tokens with `tombstones`), otherwise none.
+    /// if a request can stay unanswered (bounded queues, faults that lose messages or stop
+    /// sites or replicas, or tokens with `tombstones`), otherwise none.
     pub(crate) timeout: Option<Spanned<Span>>,
     /// A shorter timeout for writes to the replicas, as in Cassandra; default `timeout`. The
     /// shorter of the two applies.
     pub(crate) write_timeout: Option<Spanned<Span>>,
-    /// Outages of replicas at fixed times.
-    #[serde(default)]
-    pub(crate) outages: Vec<OutageSpec>,
+    /// Session token of the store's client library: how far a user has read or written, so that
+    /// later reads are not older. All clients with `sessions` or `steps` carry it. None by default.
+    pub(crate) token: Option<Spanned<Token>>,
     /// How replicas that were down catch up.
     pub(crate) catch_up: Option<Spanned<CatchUp>>,
     /// Limit on accepted requests; none by default.
@@ -62,18 +78,6 @@ pub(crate) struct NamespaceSpec {
     pub(crate) updates: Option<Spanned<UpdatesSpec>>,
     /// Prices. If they are set, the metric `cost` reports the monthly cost.
     pub(crate) price: Option<Spanned<PriceSpec>>,
-}
-
-/// The locations of replicas: a list, or all combinations of some locations.
-#[derive(JsonSchema)]
-#[schemars(untagged)]
-#[expect(
-    dead_code,
-    reason = "only for the schema: the loader turns combinations into a sweep of lists"
-)]
-enum ReplicasSpec {
-    List(Vec<String>),
-    Combinations(CombinationsSpec),
 }
 
 /// Keys without a count, which the traces of the namespace then determine.
@@ -90,6 +94,53 @@ impl NamespaceSpec {
     /// Whether replicas merge concurrent writes, so that writes have no single order.
     pub(crate) fn merges_writes(&self) -> bool {
         self.conflict_rule().merges()
+    }
+}
+
+/// Service times of a replica. Work without a service time takes no time and does not queue.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct ReplicaService {
+    /// Time to read a value; none by default.
+    read: Option<Dist<Span>>,
+    /// Time to store a write; none by default.
+    write: Option<Dist<Span>>,
+    /// Different times at one replica: the initial primary or leader, or the first replica if the
+    /// policy has neither.
+    #[serde(default)]
+    primary: PrimaryService,
+}
+
+/// Service times of the primary.
+#[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct PrimaryService {
+    /// Time to read a value; by default as at the other replicas.
+    read: Option<Dist<Span>>,
+    /// Time to store a write; by default as at the other replicas.
+    write: Option<Dist<Span>>,
+}
+
+impl ReplicaService {
+    /// The times that differ at the primary.
+    pub(crate) fn primary_times(&self) -> ServiceTimes {
+        ServiceTimes::from_fn(|kind| match kind {
+            ServiceKind::ReplicaRead => self.primary.read.as_ref(),
+            ServiceKind::ReplicaWrite => self.primary.write.as_ref(),
+            ServiceKind::Hit | ServiceKind::Fill => None,
+        })
+    }
+}
+
+impl ServiceTable for ReplicaService {
+    const KINDS: &[ServiceKind] = &[ServiceKind::ReplicaRead, ServiceKind::ReplicaWrite];
+
+    fn get(&self, kind: ServiceKind) -> Option<&Dist<Span>> {
+        match kind {
+            ServiceKind::ReplicaRead => self.read.as_ref(),
+            ServiceKind::ReplicaWrite => self.write.as_ref(),
+            ServiceKind::Hit | ServiceKind::Fill => None,
+        }
     }
 }
 
@@ -162,25 +213,4 @@ pub(crate) struct VisibilitySpec {
     /// other traffic, with one read from a probing location. If set, `t_visibility` is estimated
     /// from the isolated writes alone.
     pub(crate) isolated_writes: Option<Spanned<u64>>,
-}
-
-/// An outage of replicas. While they are down, they do not store writes, answer reads or coordinate
-/// requests.
-#[derive(Clone, Debug, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub(crate) struct OutageSpec {
-    /// Locations of the replicas that are down, or groups such as `"europe"`.
-    pub(crate) replicas: Spanned<Vec<Spanned<String>>>,
-    /// Start, from the beginning of a trial.
-    pub(crate) at: Spanned<Span>,
-    /// Duration.
-    #[serde(rename = "for")]
-    pub(crate) lasting: Span,
-    /// Delay until other locations notice the outage and use another replica, if the policy allows
-    /// that; 1s by default.
-    #[serde(default = "defaults::seconds::<1>")]
-    pub(crate) noticed_after: Span,
-    /// What happens to their data; kept by default.
-    #[serde(default)]
-    pub(crate) disk: Disk,
 }

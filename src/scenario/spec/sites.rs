@@ -3,46 +3,61 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use edgelag_base::{Bandwidth, Bytes, Spanned};
-use edgelag_model::cache::EvictionSpec;
-use edgelag_model::site::ServiceTimes;
+use edgelag_base::dist::Dist;
+use edgelag_base::{Bandwidth, Span, Spanned};
+use edgelag_model::cache::Capacity;
+use edgelag_model::station::{ServiceKind, ServiceSpec, ServiceTable};
 
 use crate::spec::locations::LocationNames;
 
-/// Servers, link and cache capacity of locations. If several tables name a location, each of the
-/// three comes from the last table that sets it.
+/// Settings by location. Each key overrides the same key of the namespaces and of earlier tables at
+/// these locations. Where sites set both `servers` and `service`, all namespaces share those
+/// servers.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct SiteSpec {
     /// The locations: one, a list, or a group: `"all"`, `"edges"`, `"replicas"` or a region such
     /// as `"europe"`.
     pub(crate) at: Spanned<LocationNames>,
-    /// Number of requests served at the same time (threads or machines), 1 to 1,000,000; 1 by
-    /// default.
+    /// Number of requests served at the same time, 1 to 1,000,000. With `service`, these servers do
+    /// that work for all namespaces. Without it, this overrides `servers` of each replica here.
     pub(crate) servers: Option<Spanned<u32>>,
-    /// Service time of each kind of request. Kinds without a service time take no time and do not
-    /// wait.
-    pub(crate) service: Option<Spanned<ServiceTimes>>,
-    /// Maximum number of waiting requests, excluding the requests that are being served. Further
-    /// requests are rejected. Unlimited by default.
+    /// Service time of all kinds of work, or a table with times for some kinds. Other kinds keep
+    /// the times and the servers of their namespace.
+    pub(crate) service: Option<Spanned<ServiceSpec<SiteService>>>,
+    /// Maximum number of requests that wait for the shared servers, or else for each replica here.
+    /// Further requests are rejected.
     pub(crate) queue: Option<Spanned<u32>>,
     /// Bandwidth of the link for values sent to clients, such as `"1Gbit/s"`; unlimited by default.
     pub(crate) bandwidth: Option<Spanned<Bandwidth>>,
-    /// Capacity of the caches; unlimited by default.
-    pub(crate) cache: Option<Spanned<CapacitySpec>>,
+    /// Capacity of the edge cache and of the upper cache at each location, divided equally among
+    /// sub-caches. All namespaces cached there share it.
+    pub(crate) capacity: Option<Spanned<Capacity>>,
 }
 
-/// Capacity of each cache at a location, for edge and upper caches alike. All namespaces cached
-/// there share it, and it is divided equally among sub-caches. Set either `bytes` or `entries`.
+/// Service times by kind of work.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct CapacitySpec {
-    /// Maximum total size of the cached values, such as `"1GiB"`. Value sizes follow `keys.size`; a
-    /// cached "not found" counts as much as the value would.
-    pub(crate) bytes: Option<Spanned<Bytes>>,
-    /// Maximum number of entries. With 0, these locations store nothing; concurrent misses can
-    /// still share a fetch.
-    pub(crate) entries: Option<Spanned<u64>>,
-    /// Eviction policy of a full cache; least recently used by default.
-    pub(crate) eviction: Option<Spanned<EvictionSpec>>,
+pub(crate) struct SiteService {
+    /// Time to answer a read from an edge or upper cache.
+    hit: Option<Dist<Span>>,
+    /// Time to store a fetched value in an edge or upper cache.
+    fill: Option<Dist<Span>>,
+    /// Time to read from a replica.
+    read: Option<Dist<Span>>,
+    /// Time to store a write at a replica.
+    write: Option<Dist<Span>>,
+}
+
+impl ServiceTable for SiteService {
+    const KINDS: &[ServiceKind] = &ServiceKind::ALL;
+
+    fn get(&self, kind: ServiceKind) -> Option<&Dist<Span>> {
+        match kind {
+            ServiceKind::Hit => self.hit.as_ref(),
+            ServiceKind::Fill => self.fill.as_ref(),
+            ServiceKind::ReplicaRead => self.read.as_ref(),
+            ServiceKind::ReplicaWrite => self.write.as_ref(),
+        }
+    }
 }

@@ -353,6 +353,24 @@ impl<'de> EnumAccess<'de> for BareChoice<'_> {
     }
 }
 
+/// Reads the value that the choice lacks, which succeeds only if that value is optional.
+impl<'de> Deserializer<'de> for BareChoice<'_> {
+    type Error = ReadError;
+
+    fn deserialize_any<V: Visitor<'de>>(self, _visitor: V) -> Result<V::Value, ReadError> {
+        Err(self.missing_value())
+    }
+
+    fn deserialize_option<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, ReadError> {
+        visitor.visit_none()
+    }
+
+    forward_to_deserialize_any! {
+        bool i8 i16 i32 i64 i128 u8 u16 u32 u64 u128 f32 f64 char str string bytes byte_buf unit
+        unit_struct newtype_struct seq tuple tuple_struct map struct enum identifier ignored_any
+    }
+}
+
 impl<'de> VariantAccess<'de> for BareChoice<'_> {
     type Error = ReadError;
 
@@ -360,11 +378,8 @@ impl<'de> VariantAccess<'de> for BareChoice<'_> {
         Ok(())
     }
 
-    fn newtype_variant_seed<T: DeserializeSeed<'de>>(
-        self,
-        _seed: T,
-    ) -> Result<T::Value, ReadError> {
-        Err(self.missing_value())
+    fn newtype_variant_seed<T: DeserializeSeed<'de>>(self, seed: T) -> Result<T::Value, ReadError> {
+        seed.deserialize(self)
     }
 
     fn tuple_variant<V: Visitor<'de>>(

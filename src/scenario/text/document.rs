@@ -6,7 +6,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::diagnostic::{Diagnostic, Diagnostics, SourceRange, TEXT_START};
-use super::path::{self, find_unquoted, parse_path};
+use super::path::{self, Segment, find_unquoted, parse_path, parse_quoted_path};
 use super::question::question;
 use super::recovery;
 use super::source::{LoadError, SourceMap, check_text, decode};
@@ -14,11 +14,6 @@ use super::syntax::{parse_document, parse_value};
 use super::tree::{Entry, Node, Table, Value};
 
 /// One or more texts, and the tree that results from layering them.
-///
-/// Several methods take a list `choices`. It names the keys whose table holds exactly one of
-/// several alternatives. For example, if `replication` is in the list, then layering
-/// `replication.log = {}` over `replication.quorum = { r = 1 }` removes the quorum instead of
-/// keeping both.
 #[derive(Clone, Debug)]
 pub struct Document {
     sources: SourceMap,
@@ -56,14 +51,21 @@ impl Document {
     /// Parses a file that was named by another scenario, not by the user.
     ///
     /// That scenario may come from a stranger and name any file of the user, so error messages must
-    /// not reveal what the file contains. A file with a table `namespace` is evidently a scenario
-    /// and is shown as usual. The lines of any other file are shown as spaces.
+    /// not reveal what the file contains. A file with `namespace` or `replicas` is evidently a
+    /// scenario or a system, and is shown as usual. The lines of any other file are shown as spaces.
     ///
     /// # Errors
     /// As for [`Document::from_bytes`].
     pub(crate) fn from_private_bytes(name: &str, bytes: &[u8]) -> Result<Self, LoadError> {
         match Self::from_bytes(name, bytes) {
-            Ok(document) if document.table("namespace").is_some() => Ok(document),
+            Ok(document)
+                if document
+                    .get("namespace")
+                    .or(document.get("replicas"))
+                    .is_some() =>
+            {
+                Ok(document)
+            }
             Ok(document) => Ok(Self {
                 sources: redact(name, &document.sources),
                 ..document
@@ -88,20 +90,7 @@ impl Document {
         }
     }
 
-    /// Whether a place belongs to a preset on which this scenario builds.
-    pub(crate) fn is_from_preset(&self, place: &SourceRange) -> bool {
-        let Some(source) = self.sources.locate(place) else {
-            return false;
-        };
-
-        // The user may run a preset directly. That preset is then the first text, and it does not
-        // count as a base.
-        let top_layer = self.sources.locate(&TEXT_START);
-        let is_top_layer = top_layer.is_some_and(|top| top.name == source.name);
-        source.name.starts_with("preset:") && !is_top_layer
-    }
-
-    /// Whether a place is in the text of a preset, be it a base or the scenario itself.
+    /// Whether a place is in the text of a preset.
     pub(crate) fn is_in_preset(&self, place: &SourceRange) -> bool {
         let source = self.sources.locate(place);
         source.is_some_and(|source| source.name.starts_with("preset:"))
@@ -114,66 +103,37 @@ impl Document {
             .any(|(name, _)| name.starts_with("preset:"))
     }
 
-    /// The question in the comment at the top of the scenario. If there is none, the question is
-    /// inherited from an extended file, but not from a preset, which asks about another workload.
+    /// The question in the comment at the top of the scenario, or else of a file that it extends.
     pub fn question(&self) -> Option<String> {
-        let mut texts = self.sources.named_texts();
-        let (_, own) = texts.next()?;
-        let mut files = texts.filter(|(name, _)| !name.starts_with("preset:"));
-        question(own).or_else(|| files.find_map(|(_, text)| question(text)))
+        self.sources.texts().find_map(question)
     }
 
-    /// Layers `over` on `base`: tables are merged key by key, everything else is replaced. Places
-    /// in `over` stay valid.
-    pub(crate) fn layer(base: Document, over: Document, choices: &[&str]) -> Document {
-        let mut merged = Document {
-            sources: over.sources,
-            root: base.root,
-        };
-        let offset = merged.sources.append(base.sources);
-        merged.root.shift(offset);
-
-        merged.root.place = over.root.place;
-        if let Value::Table(table) = over.root.value {
-            merged.layer_table(table, choices);
-        }
-        merged
+    /// Adds the texts of another document, and returns its tree with places in this one.
+    pub(crate) fn include(&mut self, other: Document) -> Node {
+        let mut root = other.root;
+        root.shift(self.sources.append(other.sources));
+        root
     }
 
-    /// Layers the table `over` on this document, as [`Document::layer`] does. The places in `over`
-    /// must already refer to the texts of this document.
-    pub(crate) fn layer_table(&mut self, over: Table, choices: &[&str]) {
-        if let Value::Table(table) = &mut self.root.value {
-            table.merge(over, choices);
-        }
-    }
-
-    /// Applies an assignment from the command line. The value is parsed as TOML if possible,
-    /// otherwise as a bare string. The assignment becomes a source called `origin`.
-    ///
-    /// # Errors
-    /// The path or the value is invalid, or the path leads through something other than a table or
-    /// an existing element. After an error, the document may only be used to show that error.
-    pub(crate) fn apply_assignment(
+    /// Parses `path=value` from the command line, which becomes a source called `origin`. The value
+    /// is TOML if possible, otherwise a bare string.
+    pub(crate) fn parse_assignment(
         &mut self,
+        origin: &str,
         path: &str,
         value: &str,
-        origin: &str,
-        choices: &[&str],
-    ) -> Result<(), Diagnostics> {
+    ) -> Result<(Vec<Segment>, Node), Diagnostics> {
         let assignment = format!("{path}={value}");
         let path_start = self.sources.add(origin, assignment.as_str());
         let value_start = path_start + path.len() + "=".len();
 
         check_text(&assignment).map_err(|error| error.shifted(path_start))?;
         let segments = parse_path(path, path_start)?;
-        let value = parse_assigned_value(value, value_start)?;
-        path::put(&mut self.root, &segments, value, choices)?;
-        Ok(())
+        Ok((segments, parse_assigned_value(value, value_start)?))
     }
 
     /// Parses values from the command line that are separated by commas. Each is read as in
-    /// [`Document::apply_assignment`]. `prefix` and `list` become a source called `origin`.
+    /// [`Document::parse_assignment`]. `prefix` and `list` become a source called `origin`.
     pub(crate) fn parse_list(
         &mut self,
         origin: &str,
@@ -198,8 +158,8 @@ impl Document {
         })
     }
 
-    /// Sets a value that is written elsewhere in this document, such as in a sweep. Errors in the
-    /// path, and the keys that it creates, get the place `path_place`.
+    /// Replaces the value at a path, whatever it is. Errors in the path, and the keys that it
+    /// creates, get the place `path_place`.
     ///
     /// # Errors
     /// The path is invalid, or leads through something other than a table or an existing element.
@@ -208,21 +168,9 @@ impl Document {
         path: &str,
         path_place: &SourceRange,
         value: Node,
-        choices: &[&str],
     ) -> Result<(), Diagnostics> {
-        let mut segments = match parse_path(path, 0) {
-            Ok(segments) => segments,
-            Err(mut error) => {
-                error.primary.place = path_place.clone();
-                return Err(error.into());
-            }
-        };
-        for segment in &mut segments {
-            segment.place = path_place.clone();
-        }
-
-        path::put(&mut self.root, &segments, value, choices)?;
-        Ok(())
+        let segments = parse_quoted_path(path, path_place)?;
+        Ok(path::put(&mut self.root, &segments, value)?)
     }
 
     /// Narrows the place of a string to a part of that string.
@@ -248,9 +196,15 @@ impl Document {
         text_start + part.start..text_start + part.end
     }
 
-    /// Replaces all entries. Their places must lie in the texts of this document.
-    pub(crate) fn replace_root(&mut self, table: Table) {
-        self.root.value = Value::Table(table);
+    /// Removes and returns all entries. The texts stay.
+    pub(crate) fn take_root(&mut self) -> Node {
+        let empty = Node::table(Table::default(), self.root.place.clone());
+        std::mem::replace(&mut self.root, empty)
+    }
+
+    /// The table of the top-level keys, which must remain a table.
+    pub(crate) fn root_mut(&mut self) -> &mut Node {
+        &mut self.root
     }
 
     /// The table of the top-level keys.

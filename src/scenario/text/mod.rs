@@ -5,7 +5,7 @@
 //! ```text
 //! bytes ── source ──► text ── syntax ──► tree ── deserializer ──► your types
 //!                      │                  ▲           │
-//!                      ▼             layer, set       ▼
+//!                      ▼               patches        ▼
 //!                  SourceMap ◄────────────────── Diagnostics
 //! ```
 //!
@@ -36,8 +36,8 @@ pub use document::Document;
 pub(crate) use document::split_assignment;
 pub(crate) use name::SimilarNames;
 pub use name::{check_name, escape, is_hidden, quoted};
-pub(crate) use path::parse_path;
+pub(crate) use path::{KeyPath, Segment, dotted, missing_element, parse_quoted_path};
 pub(crate) use source::line_number;
 pub use source::{Files, LoadError, Located, SourceMap};
-pub(crate) use tree::element_key;
 pub use tree::{Entry, Node, Table, Value};
+pub(crate) use tree::{element_index, element_key};

@@ -1,11 +1,12 @@
 //! Dotted paths into the tree, such as `namespace."my keys".cache.edge.ttl` and
 //! `client.visitors.steps.2.keep`. The elements of an array count from 1.
 
-use edgelag_base::dist::PercentileKey;
+use itertools::Itertools;
 
 use super::diagnostic::{Diagnostic, SourceRange};
+use super::name::quoted;
 use super::syntax::parse_value;
-use super::tree::{Entry, Node, Table, Value, element_index, is_choice};
+use super::tree::{Entry, Node, Table, Value, element_index};
 
 /// The maximum number of keys in a path. No scenario needs as many, and the limit keeps recursive
 /// walks of the tree from overflowing the stack.
@@ -17,6 +18,14 @@ pub(crate) struct Segment {
     /// The key or number, without quotes and escapes.
     pub(crate) key: String,
     pub(crate) place: SourceRange,
+}
+
+/// The keys that lead to a value.
+pub(crate) type KeyPath = Vec<Segment>;
+
+/// A path as users write it: `namespace."my keys".cache`.
+pub(crate) fn dotted(path: &[Segment]) -> String {
+    path.iter().map(|segment| quoted(&segment.key)).join(".")
 }
 
 impl Segment {
@@ -54,6 +63,22 @@ pub(crate) fn parse_path(text: &str, offset: usize) -> Result<Vec<Segment>, Diag
         }
         start = end + 1;
     }
+}
+
+/// Splits a path that is a value or a quoted key of a document, such as a swept key. All keys, and
+/// any error, get the `place` of the whole path.
+pub(crate) fn parse_quoted_path(
+    text: &str,
+    place: &SourceRange,
+) -> Result<Vec<Segment>, Diagnostic> {
+    let mut segments = parse_path(text, 0).map_err(|mut error| {
+        error.primary.place = place.clone();
+        error
+    })?;
+    for segment in &mut segments {
+        segment.place = place.clone();
+    }
+    Ok(segments)
 }
 
 fn parse_segment(text: &str, offset: usize) -> Result<Segment, Diagnostic> {
@@ -130,15 +155,8 @@ pub(super) fn unquoted_characters(text: &str) -> impl Iterator<Item = (usize, ch
 
 /// The node at `path`.
 pub(super) fn get<'a>(root: &'a Node, path: &[Segment]) -> Option<&'a Node> {
-    let mut node = root;
-    for segment in path {
-        node = match &node.value {
-            Value::Table(table) => table.get(&segment.key)?,
-            Value::Array(items) => items.get(segment.index()?)?,
-            _ => return None,
-        };
-    }
-    Some(node)
+    path.iter()
+        .try_fold(root, |node, segment| node.child(&segment.key))
 }
 
 fn get_mut<'a>(root: &'a mut Node, path: &[Segment]) -> Option<&'a mut Node> {
@@ -167,36 +185,18 @@ pub(super) fn take(root: &mut Node, path: &[Segment]) -> Option<Node> {
 }
 
 /// Replaces the value at `path`, and creates missing tables on the way.
-///
-/// If the path leads through one of the `choices`, the alternatives that it does not select are
-/// removed. For example, setting `replication.log.lag` removes `replication.quorum`.
-pub(super) fn put(
-    root: &mut Node,
-    path: &[Segment],
-    value: Node,
-    choices: &[&str],
-) -> Result<(), Diagnostic> {
+pub(super) fn put(root: &mut Node, path: &[Segment], value: Node) -> Result<(), Diagnostic> {
     let Some((last, parents)) = path.split_last() else {
         return Ok(());
     };
 
-    // `key` is the key of `node`, and `parent_key` is the key of the table around `node`. Both
-    // start empty, because the root has neither a key nor a parent.
     let mut node = root;
     let mut key = "";
-    let mut parent_key = "";
     for segment in parents {
-        if is_choice(parent_key, key, choices) {
-            remove_other_alternatives(node, &segment.key);
-        }
         node = get_or_create_child(node, key, segment)?;
-        parent_key = key;
         key = &segment.key;
     }
 
-    if is_choice(parent_key, key, choices) {
-        remove_other_alternatives(node, &last.key);
-    }
     if let Value::Table(table) = &mut node.value {
         // The key is replaced, too, so that errors point to the assignment.
         table.put(last.to_entry(value));
@@ -204,23 +204,6 @@ pub(super) fn put(
         *get_or_create_child(node, key, last)? = value;
     }
     Ok(())
-}
-
-/// Removes all alternatives of a choice except `selected`.
-fn remove_other_alternatives(choice: &mut Node, selected: &str) {
-    match &mut choice.value {
-        // Keys such as `p50` and `p99` together form a single alternative, so setting one
-        // percentile keeps the other percentiles.
-        Value::Table(table) if is_percentile(selected) => table.retain(is_percentile),
-        Value::Table(table) => table.retain(|key| key == selected),
-        // The old alternative has no value, such as `"lru"`. The new one needs a table.
-        Value::String(_) => choice.value = Value::Table(Table::default()),
-        _ => {}
-    }
-}
-
-fn is_percentile(key: &str) -> bool {
-    PercentileKey::parse(key).is_some()
 }
 
 /// Returns the child of `node` that `segment` names. If `node` is a table without that key, the
@@ -239,7 +222,12 @@ fn get_or_create_child<'a>(
         }
         Value::Array(items) => match segment.index() {
             Some(index) if index < items.len() => Ok(&mut items[index]),
-            _ => Err(missing_element(key, segment, items.len())),
+            _ => Err(missing_element(
+                key,
+                &segment.key,
+                &segment.place,
+                items.len(),
+            )),
         },
         scalar => {
             let kind = scalar.kind();
@@ -251,12 +239,18 @@ fn get_or_create_child<'a>(
     }
 }
 
-fn missing_element(array_key: &str, segment: &Segment, length: usize) -> Diagnostic {
-    let message = format!("`{array_key}` has no element `{}`", segment.key);
+/// The error for a `key` that names no element of the array `array_key`, which has this length.
+pub(crate) fn missing_element(
+    array_key: &str,
+    key: &str,
+    place: &SourceRange,
+    length: usize,
+) -> Diagnostic {
+    let message = format!("`{array_key}` has no element `{key}`");
     let help = match length {
         0 => "the list is empty".to_owned(),
         1 => format!("the only element is `{array_key}.1`"),
         _ => format!("the elements are `{array_key}.1` to `{array_key}.{length}`"),
     };
-    Diagnostic::new_with_help(message, segment.place.clone(), help)
+    Diagnostic::new_with_help(message, place.clone(), help)
 }

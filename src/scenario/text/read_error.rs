@@ -200,7 +200,7 @@ fn missing_key_error(key: &str, node: &str, place: SourceRange) -> Diagnostic {
     let help = match key {
         "replication" => "for one replica, write replication.single = {}",
         "replicas" if is_namespace(node) => {
-            "write replicas = [\"Frankfurt\"], or take the store of a preset: --on NAME"
+            "write replicas = [\"Frankfurt\"], or use a preset: system = \"workers-kv\""
         }
         _ => return diagnostic,
     };

@@ -1,7 +1,5 @@
 //! The document as a tree. Every key and value has its place in the text.
 
-use std::collections::BTreeMap;
-
 use serde::ser::{Serialize, Serializer};
 use toml::value::Datetime;
 
@@ -31,6 +29,11 @@ impl Node {
     /// Whether this is the string `"off"`, which makes its key count as missing.
     pub(crate) fn is_off(&self) -> bool {
         self.as_str() == Some(OFF)
+    }
+
+    /// Whether this is `{}`.
+    pub(crate) fn is_empty_table(&self) -> bool {
+        self.as_table().is_some_and(Table::is_empty)
     }
 
     /// Whether this is a single value: neither an array nor a table.
@@ -67,13 +70,12 @@ impl Node {
         self.as_table()?.get(key)
     }
 
-    /// Whether any value in this subtree is the string `name`.
-    pub(crate) fn mentions(&self, name: &str) -> bool {
+    /// The value of a key of this table, or the element of this array that the key numbers.
+    pub(crate) fn child(&self, key: &str) -> Option<&Node> {
         match &self.value {
-            Value::String(text) => text == name,
-            Value::Array(items) => items.iter().any(|item| item.mentions(name)),
-            Value::Table(table) => table.iter().any(|entry| entry.node.mentions(name)),
-            _ => false,
+            Value::Table(table) => table.get(key),
+            Value::Array(items) => items.get(element_index(key)?),
+            _ => None,
         }
     }
 
@@ -199,7 +201,7 @@ impl Table {
         Some(&self.entries[index].node)
     }
 
-    pub(super) fn get_mut(&mut self, key: &str) -> Option<&mut Node> {
+    pub(crate) fn get_mut(&mut self, key: &str) -> Option<&mut Node> {
         let index = self.position(key)?;
         Some(&mut self.entries[index].node)
     }
@@ -212,6 +214,10 @@ impl Table {
 
     pub(super) fn entry_at(&self, index: usize) -> &Entry {
         &self.entries[index]
+    }
+
+    pub(crate) fn entry_at_mut(&mut self, index: usize) -> &mut Entry {
+        &mut self.entries[index]
     }
 
     fn position(&self, key: &str) -> Option<usize> {
@@ -230,34 +236,6 @@ impl Table {
             None => self.entries.push(entry),
         }
     }
-
-    /// Keeps only the entries whose key satisfies `keep`.
-    pub(crate) fn retain(&mut self, keep: impl Fn(&str) -> bool) {
-        self.entries.retain(|entry| keep(&entry.key));
-    }
-
-    /// Merges `over` into this top-level table. Tables are merged key by key, and other values are
-    /// replaced. The table of a key in `choices` keeps only the alternative that `over` selects.
-    pub(super) fn merge(&mut self, over: Table, choices: &[&str]) {
-        self.merge_below("", over, choices);
-    }
-
-    /// Like [`Table::merge`], for a nested table. `key` is the key of this table; it is empty for
-    /// the top-level table.
-    fn merge_below(&mut self, key: &str, over: Table, choices: &[&str]) {
-        // Searching the entries for each key would take quadratic time, and tables can be long.
-        let mut positions = BTreeMap::new();
-        for (index, entry) in self.entries.iter().enumerate() {
-            positions.insert(entry.key.clone(), index);
-        }
-
-        for entry in over.entries {
-            match positions.get(&entry.key) {
-                Some(&index) => self.entries[index].merge(key, entry, choices),
-                None => self.entries.push(entry),
-            }
-        }
-    }
 }
 
 impl FromIterator<Entry> for Table {
@@ -265,6 +243,15 @@ impl FromIterator<Entry> for Table {
         Table {
             entries: entries.into_iter().collect(),
         }
+    }
+}
+
+impl IntoIterator for Table {
+    type Item = Entry;
+    type IntoIter = std::vec::IntoIter<Entry>;
+
+    fn into_iter(self) -> Self::IntoIter {
+        self.entries.into_iter()
     }
 }
 
@@ -289,72 +276,22 @@ pub struct Entry {
 }
 
 impl Entry {
-    /// Merges `over`, which has the same key, into this entry. The entry takes the places of
-    /// `over`, so that errors point to the upper layer. `parent_key` is the key of the table that
-    /// holds the entry.
-    ///
-    /// A table whose keys are numbers of elements changes these elements of an array, as a path
-    /// does: `steps.2.keep = "1h"`.
-    fn merge(&mut self, parent_key: &str, over: Entry, choices: &[&str]) {
-        self.key_place = over.key_place;
-        self.node.place = over.node.place;
-
-        match (&mut self.node.value, over.node.value) {
-            (Value::Table(base), Value::Table(over)) => {
-                if is_choice(parent_key, &self.key, choices) && !over.is_empty() {
-                    base.retain(|key| over.get(key).is_some());
-                }
-                base.merge_below(&self.key, over, choices);
-            }
-            (Value::Array(items), Value::Table(over)) if names_elements(&over, items.len()) => {
-                for entry in over.entries {
-                    let index = element_index(&entry.key).expect("each key names an element");
-                    let mut element = Entry {
-                        key: entry.key.clone(),
-                        key_place: entry.key_place.clone(),
-                        node: items[index].clone(),
-                    };
-                    element.merge(&self.key, entry, choices);
-                    items[index] = element.node;
-                }
-            }
-            (base, over) => *base = over,
+    /// An entry whose key is not written anywhere, and so has the place of its value.
+    pub(crate) fn new(key: impl Into<String>, node: Node) -> Entry {
+        Entry {
+            key: key.into(),
+            key_place: node.place.clone(),
+            node,
         }
     }
 }
 
 /// The index of the array element that a key names. Keys count from 1.
-pub(super) fn element_index(key: &str) -> Option<usize> {
+pub(crate) fn element_index(key: &str) -> Option<usize> {
     key.parse::<usize>().ok()?.checked_sub(1)
 }
 
 /// The key that names the array element at `index`.
 pub(crate) fn element_key(index: usize) -> String {
     (index + 1).to_string()
-}
-
-/// Whether a table has keys, and each names an element of an array of this length.
-fn names_elements(table: &Table, length: usize) -> bool {
-    let is_element = |entry: &Entry| element_index(&entry.key).is_some_and(|index| index < length);
-    !table.is_empty() && table.iter().all(is_element)
-}
-
-/// Tables whose keys are names that the user chose.
-const TABLES_OF_NAMES: [&str; 8] = [
-    "client",
-    "peak",
-    "namespace",
-    "site",
-    "fault",
-    "variant",
-    "own",
-    "play",
-];
-
-/// Whether the table of `key` holds exactly one of several alternatives.
-///
-/// A name that the user chose never counts, even if it is in `choices`. For example, `size` is a
-/// choice, but `[namespace.size]` is just a namespace with that name.
-pub(super) fn is_choice(parent_key: &str, key: &str, choices: &[&str]) -> bool {
-    choices.contains(&key) && !TABLES_OF_NAMES.contains(&parent_key)
 }

@@ -48,7 +48,7 @@ fn check_namespaces(case: &Case) -> Result<(), CliError> {
 
 /// Describes the first simulated clients that do more than read single keys at random.
 fn unsupported_traffic(case: &Case) -> Option<String> {
-    if let Some((_, flow)) = case.reported_flows().next() {
+    if let Some(flow) = case.flows.first() {
         let name = &flow.name;
         return Some(format!(
             "clients `{name}` have `steps`, which `serve` does not simulate"

@@ -2,7 +2,7 @@
 
 use edgelag_base::{LocationIx, NamespaceIx};
 use edgelag_model::case::Case;
-use edgelag_model::topology::locations_named;
+use edgelag_model::topology;
 
 /// An error names at most this many locations.
 const LISTED_LOCATIONS: usize = 30;
@@ -36,18 +36,15 @@ pub(super) fn location_named(case: &Case, name: &str) -> Option<LocationIx> {
 
 /// The location with this name, or that of a city or another airport.
 pub(crate) fn find_location(case: &Case, name: &str) -> Result<LocationIx, UnknownName> {
-    if let Some(location) = location_named(case, name) {
+    let found = topology::find_location(&case.locations, name);
+    if let Some(location) = found.filter(|&at| !case.locations[at].is_node()) {
         return Ok(location);
     }
-    for airport in locations_named(name) {
-        if let Some(location) = location_named(case, airport.name) {
-            return Ok(location);
-        }
-    }
 
-    let listed = case.locations.iter().take(LISTED_LOCATIONS);
-    let mut known: Vec<String> = listed.map(|location| location.name.clone()).collect();
-    if case.locations.len() > LISTED_LOCATIONS {
+    let locations = case.locations.iter().filter(|location| !location.is_node());
+    let mut names = locations.map(|location| location.name.clone());
+    let mut known: Vec<String> = names.by_ref().take(LISTED_LOCATIONS).collect();
+    if names.next().is_some() {
         known.push("…".to_owned());
     }
     Err(UnknownName::Location {

@@ -28,9 +28,8 @@ pub(super) fn settings(scenario: &Scenario, args: &ServeArgs) -> Vec<String> {
     // An operation from outside can name any key at any time.
     settings.push("sample=off".to_owned());
     if case.objective.is_some() {
-        // Like a goal, it may name clients that the session does not have. This removes `maximise`,
-        // too.
-        settings.push("minimise=off".to_owned());
+        // Like a goal, it may name clients that the session does not have.
+        settings.extend(["minimise=off", "maximise=off"].map(str::to_owned));
     }
 
     for namespace in &case.namespaces {
@@ -48,6 +47,7 @@ pub(super) fn settings(scenario: &Scenario, args: &ServeArgs) -> Vec<String> {
         outside.push(format!("{name}={table}"));
     }
     if args.no_traffic {
+        settings.push("client={}".to_owned());
         settings.push(format!("client={{ {} }}", outside.join(", ")));
         return settings;
     }
@@ -55,13 +55,19 @@ pub(super) fn settings(scenario: &Scenario, args: &ServeArgs) -> Vec<String> {
     for clients in &case.populations {
         if !clients.follows_a_step() {
             let table = read_only_table(scenario, clients);
-            settings.push(format!("client.{}={table}", quoted(&clients.name)));
+            settings.extend(replace_clients(&clients.name, &table));
         }
     }
     for assignment in outside {
         settings.push(format!("client.{assignment}"));
     }
     settings
+}
+
+/// The assignments that replace the table of some clients, instead of merging into it.
+fn replace_clients(name: &str, table: &toml::Value) -> [String; 2] {
+    let path = format!("client.{}", quoted(name));
+    [format!("{path}={{}}"), format!("{path}={table}")]
 }
 
 /// Keys of `[client.NAME]` that concern writes.
@@ -84,10 +90,6 @@ fn read_only_table(scenario: &Scenario, clients: &Population) -> toml::Value {
         .any(|key| table.get(key).is_some());
     if !has_traffic {
         table = clients_with(scenario, clients, &WRITING, "reads = \"0/s\"");
-    }
-
-    if let Some(toml::Value::Table(sessions)) = table.get_mut("sessions") {
-        sessions.remove("read_back");
     }
     table
 }
@@ -113,6 +115,7 @@ fn outside_table(scenario: &Scenario, namespace: NamespaceIx) -> String {
     let locations: Vec<&str> = case
         .locations
         .iter()
+        .filter(|location| !location.is_node())
         .map(|location| location.name.as_str())
         .collect();
     let mut table = format!(

@@ -16,8 +16,8 @@ use super::resources::MemoryLimit;
 use crate::scenario::{Files, Place, ServedScenario, clients_with};
 
 /// Keys of `[client.NAME]` that a trace replaces.
-const TRAFFIC: [&str; 10] = [
-    "reads", "writes", "updates", "deletes", "arrivals", "day", "weights", "flash", "mix", "keys",
+const TRAFFIC: [&str; 9] = [
+    "reads", "writes", "updates", "deletes", "arrivals", "day", "flash", "mix", "keys",
 ];
 /// Maximum size of the traces of a session in memory, in bytes: about four million operations.
 const MAX_BYTES: usize = 128 << 20;
@@ -78,10 +78,14 @@ impl Recording {
                 let file = trace_name(position);
                 let trace =
                     format!("trace = {{ file = \"{file}\", unit = \"ns\", start = \"0\" }}");
-                clients_with(&scenario, clients, &TRAFFIC, &trace)
+                let mut replaced = TRAFFIC.to_vec();
+                if clients.sessions.is_none() {
+                    replaced.push("per_location");
+                }
+                without_weights(clients_with(&scenario, clients, &replaced, &trace))
             } else if is_closed_loop(clients) {
                 // The replay repeats closed loops by itself.
-                clients_with(&scenario, clients, &[], "")
+                closed_loop_table(&scenario, clients)
             } else {
                 clients_with(&scenario, clients, &TRAFFIC, "arrivals.poisson = \"0/s\"")
             };
@@ -90,10 +94,43 @@ impl Recording {
 
         let mut document: toml::Table = scenario.merged_toml.parse().map_err(CliError::user)?;
         document.insert("client".to_owned(), tables.into());
-        // The traces already contain the operations that peaks have added.
+        // The traces already contain the operations that peaks and `traffic` have added.
         document.remove("peak");
+        document.remove("traffic");
         Ok(document.to_string())
     }
+}
+
+/// The table of clients in a closed loop, with the number that `traffic` has made of them.
+fn closed_loop_table(scenario: &Scenario, clients: &Population) -> toml::Value {
+    let mut table = clients_with(scenario, clients, &[], "");
+    let counts = clients
+        .streams
+        .iter()
+        .filter_map(|stream| match stream.process {
+            ArrivalProcess::Closed { clients, .. } => Some(clients),
+            _ => None,
+        });
+
+    let count = if table.get("per_location") == Some(&true.into()) {
+        counts.max().unwrap_or_default()
+    } else {
+        counts.sum()
+    };
+    table["arrivals"]["closed"]["clients"] = count.into();
+    table
+}
+
+/// Turns weights in the `at` of a client into a list, because the rows of its trace name their
+/// locations.
+fn without_weights(mut client: toml::Value) -> toml::Value {
+    if let Some(at) = client.get_mut("at")
+        && let Some(weights) = at.as_table()
+    {
+        let names: Vec<String> = weights.keys().cloned().collect();
+        *at = names.into();
+    }
+    client
 }
 
 fn is_closed_loop(clients: &Population) -> bool {

@@ -1,11 +1,8 @@
-//! Caches of limited capacity: requests and eviction. All namespaces share the capacity
-//! of an edge cache or an upper cache, but each namespace stores its own entries. Local caches have
-//! a limit for each namespace.
+//! Caches of limited capacity: requests and eviction. A capacity belongs to one tier of one
+//! namespace, or to a site, where all namespaces share it. Each namespace stores its own entries.
 
 use edgelag_base::{KeyId, LocationIx, NamespaceIx};
-use edgelag_model::cache::{
-    BoundedCache, Capacity, EntryChange, EvictionSpec, Input, Limit, Object, Tier,
-};
+use edgelag_model::cache::{BoundedCache, EntryChange, Input, Object, Tier};
 use edgelag_model::case::{CacheGroup, Case, LimitedCaches, Namespace};
 
 use super::tiers::served_location;
@@ -17,15 +14,16 @@ use crate::meter::Meter;
 use crate::trace::StepKind;
 use crate::trial::Trial;
 
-/// The sub-caches of each location; empty for locations without a limit.
-type ByLocation = Vec<Vec<BoundedCache>>;
+/// The sub-caches of each location, by the number of the [`Tier`]. Locations without a limit have
+/// none, and so do those beyond the end of the list.
+type ByTier = [Vec<Vec<BoundedCache>>; Tier::ALL.len()];
 
 /// All caches whose capacity is limited.
 pub(super) struct BoundedCaches {
-    /// For the edge tier and the upper tier, by the number of the [`Tier`].
-    shared: [ByLocation; 2],
-    /// For the local caches of each namespace.
-    local: Vec<ByLocation>,
+    /// Those of sites.
+    shared: ByTier,
+    /// Those of each namespace.
+    own: Vec<ByTier>,
     /// A reusable buffer for evicted objects.
     evicted: Vec<Object>,
 }
@@ -40,34 +38,51 @@ impl BoundedCaches {
         let limits_local_caches = case
             .namespaces
             .iter()
-            .any(|spec| local_limit(spec).is_some());
+            .any(|spec| spec.own_limited_caches(Tier::Local).is_some());
         if !case.limits_caches() && !limits_local_caches {
             return None;
         }
 
-        let mut edge = Vec::new();
-        let mut upper = Vec::new();
-        for at in (0..case.locations.len()).map(LocationIx::from_position) {
-            edge.push(match case.limited_edge(at) {
-                Some(limited) if is_included(at) => new_caches(limited),
-                _ => Vec::new(),
-            });
-            upper.push(match case.limited_upper(at) {
-                Some(limited) if upper_serves_any(case, at, &is_included) => new_caches(limited),
-                _ => Vec::new(),
-            });
-        }
-
-        let local = case
-            .namespaces
-            .iter()
-            .map(|spec| new_local_caches(case, spec, &is_included))
-            .collect();
-        Some(Box::new(BoundedCaches {
-            shared: [edge, upper],
-            local,
+        let mut all = BoundedCaches {
+            shared: ByTier::default(),
+            own: case.namespaces.iter().map(|_| ByTier::default()).collect(),
             evicted: Vec::new(),
-        }))
+        };
+        let locations = (0..case.locations.len()).map(LocationIx::from_position);
+        for location in locations.filter(|&location| is_included(location)) {
+            for (index, spec) in case.namespace_indices().zip(&case.namespaces) {
+                all.add(index, spec, Tier::Local, location);
+                all.add(index, spec, Tier::Edge, location);
+                if let Some(upper) = &spec.upper {
+                    all.add(index, spec, Tier::Upper, upper.location_for(location));
+                }
+            }
+        }
+        Some(Box::new(all))
+    }
+
+    /// Creates the caches of a tier at a location, if they are limited and do not exist yet.
+    fn add(&mut self, index: NamespaceIx, spec: &Namespace, tier: Tier, at: LocationIx) {
+        let Some(LimitedCaches {
+            count,
+            capacity,
+            is_shared,
+            ..
+        }) = spec.limited_caches(tier, at)
+        else {
+            return;
+        };
+
+        let owner = if is_shared {
+            &mut self.shared
+        } else {
+            &mut self.own[index]
+        };
+        let by_location = &mut owner[tier as usize];
+        if by_location.len() <= at.index() {
+            by_location.resize_with(at.index() + 1, Vec::new);
+        }
+        by_location[at].resize_with(usize::from(count), || BoundedCache::new(capacity));
     }
 
     /// `None` if the capacity of this cache is not limited.
@@ -80,11 +95,11 @@ impl BoundedCaches {
     /// The limited caches of a tier at a location.
     #[inline]
     fn at(&mut self, namespace: NamespaceIx, tier: Tier, at: LocationIx) -> &mut [BoundedCache] {
-        let by_location = match tier {
-            Tier::Local => &mut self.local[namespace],
-            Tier::Edge | Tier::Upper => &mut self.shared[tier as usize],
-        };
-        &mut by_location[at]
+        [&mut self.shared, &mut self.own[namespace]]
+            .into_iter()
+            .filter_map(|owner| owner[tier as usize].get_mut(at.index()))
+            .find(|caches| !caches.is_empty())
+            .map_or(&mut [], Vec::as_mut_slice)
     }
 
     /// Empties the caches of a tier at a location.
@@ -93,58 +108,6 @@ impl BoundedCaches {
             cache.clear();
         }
     }
-}
-
-fn new_caches(limited: LimitedCaches) -> Vec<BoundedCache> {
-    (0..limited.count)
-        .map(|_| BoundedCache::new(limited.capacity))
-        .collect()
-}
-
-/// The maximum number of entries in each local cache of a namespace, if there is one.
-fn local_limit(namespace: &Namespace) -> Option<u32> {
-    namespace.local.as_ref()?.entries
-}
-
-/// The limits of the local caches of a namespace at the included locations.
-fn new_local_caches(
-    case: &Case,
-    namespace: &Namespace,
-    is_included: impl Fn(LocationIx) -> bool,
-) -> ByLocation {
-    let processes = namespace.local.as_ref().map_or(0, |rules| rules.sub_caches);
-
-    let mut by_location = Vec::new();
-    for at in (0..case.locations.len()).map(LocationIx::from_position) {
-        let mut caches = Vec::new();
-        if let Some(entries) = local_limit(namespace)
-            && is_included(at)
-        {
-            let capacity = Capacity {
-                limit: Limit::Entries(u64::from(entries)),
-                eviction: EvictionSpec::Lru,
-            };
-            caches.resize_with(usize::from(processes), || BoundedCache::new(capacity));
-        }
-        by_location.push(caches);
-    }
-    by_location
-}
-
-/// Whether the upper caches at `at` serve one of the included locations, in any namespace.
-fn upper_serves_any(case: &Case, at: LocationIx, is_included: impl Fn(LocationIx) -> bool) -> bool {
-    let mut included = (0..case.locations.len())
-        .map(LocationIx::from_position)
-        .filter(|&location| is_included(location));
-    let upper_tiers = case
-        .namespaces
-        .iter()
-        .filter_map(|namespace| namespace.upper.as_ref());
-    included.any(|location| {
-        upper_tiers
-            .clone()
-            .any(|upper| upper.location_for(location) == at)
-    })
 }
 
 impl CacheHandler<'_, '_> {
@@ -257,7 +220,9 @@ impl Caches<'_> {
             return;
         };
 
-        for (tier, locations) in bounded_caches.shared.iter().enumerate() {
+        let owners = std::iter::once(&bounded_caches.shared).chain(&bounded_caches.own);
+        let tiers = [Tier::Edge as usize, Tier::Upper as usize];
+        for (tier, locations) in owners.flat_map(|owner| tiers.map(|tier| (tier, &owner[tier]))) {
             for (position, caches) in locations.iter().enumerate() {
                 let at = LocationIx::from_position(position);
                 for object in caches.iter().flat_map(BoundedCache::objects) {

@@ -5,7 +5,7 @@
 
 use edgelag_base::{KeyId, Time};
 use edgelag_model::cache::{Action, Change, Demand, Fill, Input, Snapshot, Tier};
-use edgelag_model::site::ServiceKind;
+use edgelag_model::station::ServiceKind;
 
 use super::{CacheHandler, Fetch, FetchCause};
 use crate::effect::{Effect, FetchDelivery};

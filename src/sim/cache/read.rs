@@ -2,7 +2,7 @@
 
 use edgelag_base::{Failure, KeyId};
 use edgelag_model::cache::{Action, Demand, Hit, Input, Snapshot, Tier};
-use edgelag_model::site::ServiceKind;
+use edgelag_model::station::{ServerRole, ServiceKind};
 
 use super::{CacheHandler, FetchCause, Lookup};
 use crate::counters::TierOutcome;
@@ -235,8 +235,10 @@ impl CacheHandler<'_, '_> {
         snapshot: Snapshot,
         job: impl Fn(Snapshot) -> CacheJob,
     ) {
-        let host = cache.host(self.tiers.spec);
-        match self.stations.submit(self.context, host, task, || {
+        let spec = self.tiers.spec;
+        let station = ServerRole::from_tier(cache.tier)
+            .and_then(|role| spec.station(role, task.work, cache.host(spec)));
+        match self.stations.submit(self.context, station, task, || {
             Job::Cache(cache.namespace, job(snapshot))
         }) {
             Submission::Accepted => {}

@@ -236,14 +236,7 @@ pub(super) fn served_location(spec: &Namespace, caches: CacheGroup) -> Option<Lo
 /// Whether the capacity of a cache is limited.
 fn is_bounded(case: &Case, id: CacheId) -> bool {
     let spec = &case.namespaces[id.namespace];
-    match id.tier {
-        Tier::Local => spec
-            .local
-            .as_ref()
-            .is_some_and(|local| local.entries.is_some()),
-        Tier::Edge => case.limited_edge(id.location).is_some(),
-        Tier::Upper => case.limited_upper(id.host(spec)).is_some(),
-    }
+    spec.limited_caches(id.tier, id.host(spec)).is_some()
 }
 
 /// Whether the replicas of a namespace always answer with the latest committed write.

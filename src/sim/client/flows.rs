@@ -38,14 +38,7 @@ impl<'a> ClientHandler<'_, 'a> {
     #[inline]
     pub(super) fn flow_of(&self, next: &NextArrival) -> Option<FlowIx> {
         let case = self.context.trial.case;
-        let flow = case.populations[next.population].step?.flow;
-
-        let writes = next.arrival.kind != OpKind::Read;
-        if writes || !case.flows[flow].follows_writes_only {
-            Some(flow)
-        } else {
-            None
-        }
+        Some(case.populations[next.population].step?.flow)
     }
 
     /// Begins a flow at its arrival. `ttls` are those of its first operation, and `closed_loop` is
@@ -76,7 +69,7 @@ impl<'a> ClientHandler<'_, 'a> {
         }
         let entered_at = user.map_or(next.location, |user| user.location);
 
-        let is_measured = spec.is_reported() && arrival.at >= trial.case.warmup;
+        let is_measured = arrival.at >= trial.case.warmup;
         let weight = trial.weight(spec.steps[0].namespace, arrival.key, arrival.at);
 
         let request = StepRequest {

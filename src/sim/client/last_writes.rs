@@ -121,8 +121,8 @@ struct Writing {
 impl Writing {
     /// `None` if the clients never write.
     fn from_population(case: &Case, clients: &Population) -> Option<Writing> {
-        let flow = clients.step.map(|step| &case.flows[step.flow]);
-        if let Some(flow) = flow.filter(|flow| !flow.follows_writes_only) {
+        if let Some(step) = clients.step {
+            let flow = &case.flows[step.flow];
             return flow.writing_steps().next().map(|_| Writing {
                 share: 1.0,
                 kinds: clients.mix,

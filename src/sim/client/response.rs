@@ -76,7 +76,7 @@ impl ClientHandler<'_, '_> {
             Purpose::AccessDown,
             Leg::Response,
         )?;
-        if self.stations.exists_at(served_at) {
+        if self.stations.exist() {
             let thinning = self.operations().thinning(operation) as u32;
             delay = self.stations.transfer_to_client(
                 self.context,
@@ -255,7 +255,7 @@ impl ClientHandler<'_, '_> {
                 .current
                 .position
                 .max(of_version.unwrap_or(Position::START));
-            recorder.users.advance(user, position);
+            recorder.users.advance(user, operation.namespace, position);
         }
     }
 

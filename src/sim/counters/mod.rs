@@ -27,8 +27,8 @@ mod operation;
 mod phases;
 mod routing;
 mod sessions;
-mod site;
 mod spread;
+mod station;
 mod timeline;
 mod unanswered;
 mod visibility;
@@ -51,8 +51,8 @@ pub(crate) use operation::{CompletedRead, EndedOperation};
 pub use phases::{IncidentTally, PhaseOpTally, PhaseTally};
 pub use routing::RoutingTally;
 pub use sessions::{GuaranteeTally, SessionTally};
-pub use site::{SitePhase, SiteSlice, SiteTally};
 pub use spread::{SpreadSample, SpreadWrite};
+pub use station::{StationPhase, StationSlice, StationTally};
 pub use timeline::{LocationSlice, NamespaceSlice, TimedSlice, Timeline};
 pub use unanswered::{ThinTraffic, UnansweredTally, UnansweredTime};
 pub use visibility::{StaleTimes, Thresholds, WeightSums};
@@ -64,8 +64,11 @@ pub struct Observations {
     pub namespaces: Vec<NamespaceTally>,
     /// Per flow, in the order of the case. Nothing is counted for those that are not reported.
     pub flows: Vec<FlowTally>,
-    /// Per location: servers and link. Empty if no location has any.
-    pub sites: Vec<Option<Box<SiteTally>>>,
+    /// Per station, in the order of the case.
+    pub stations: Vec<StationTally>,
+    /// Per location: bytes of values sent to other locations and to clients in the measured time.
+    /// Empty without stations and links.
+    pub egress: Vec<u128>,
     /// The sum of one hash for each operation, over its answer and its completion time. It shows
     /// whether two runs gave the same answers at the same times, in whatever order they simulated
     /// them.
@@ -99,7 +102,9 @@ impl Observations {
     /// Whether these measurements have the same dimensions as `other`, so that both can be
     /// combined. `fault_count` is the number of faults in their case.
     pub fn is_compatible_with(&self, other: &Observations, fault_count: usize) -> bool {
-        if self.namespaces.len() != other.namespaces.len() || self.sites.len() != other.sites.len()
+        if self.namespaces.len() != other.namespaces.len()
+            || self.stations.len() != other.stations.len()
+            || self.egress.len() != other.egress.len()
         {
             return false;
         }
@@ -110,11 +115,8 @@ impl Observations {
             .zip(&other.namespaces)
             .all(|(tally, other)| tally.is_compatible_with(other));
 
-        let sites_are_valid = self.sites.iter().zip(&other.sites).all(|pair| match pair {
-            (Some(site), Some(other)) => site.is_compatible_with(other),
-            (None, None) => true,
-            _ => false,
-        });
+        let mut stations = self.stations.iter().zip(&other.stations);
+        let stations_are_valid = stations.all(|(tally, other)| tally.is_compatible_with(other));
 
         let mut flows = self.flows.iter().zip(&other.flows);
         let flows_are_valid = self.flows.len() == other.flows.len()
@@ -124,7 +126,7 @@ impl Observations {
             .faults
             .iter()
             .all(|period| period.is_valid_for(fault_count));
-        namespaces_are_valid && sites_are_valid && flows_are_valid && faults_are_valid
+        namespaces_are_valid && stations_are_valid && flows_are_valid && faults_are_valid
     }
 
     /// Adds the measurements of another part of the same trial. All parts have the same fault
@@ -133,7 +135,8 @@ impl Observations {
         let Observations {
             namespaces,
             flows,
-            sites,
+            stations,
+            egress,
             fingerprint,
             events,
             faults: _,
@@ -142,7 +145,8 @@ impl Observations {
         self.fingerprint = self.fingerprint.wrapping_add(*fingerprint);
         self.events += events;
         self.flows.merge(flows);
-        self.sites.merge(sites);
+        self.stations.merge(stations);
+        self.egress.merge(egress);
         self.namespaces.merge(namespaces);
     }
 
@@ -156,8 +160,8 @@ impl Observations {
         for namespace in &mut self.namespaces {
             namespace.even_out(slices, draw);
         }
-        for site in self.sites.iter_mut().flatten() {
-            site.even_out(slices, draw);
+        for station in &mut self.stations {
+            station.even_out(slices, draw);
         }
     }
 

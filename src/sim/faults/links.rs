@@ -60,7 +60,6 @@ impl Faults<'_> {
             }
             FaultEffect::Site { .. }
             | FaultEffect::Clock { .. }
-            | FaultEffect::Store(_)
             | FaultEffect::StoreErrors { .. }
             | FaultEffect::ChangeStreams { .. }
             | FaultEffect::Replicas { .. } => false,

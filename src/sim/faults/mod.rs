@@ -297,7 +297,7 @@ impl<'a> Faults<'a> {
         !self.is_partitioned(one, other) && !self.is_partitioned(other, one)
     }
 
-    /// Whether a location is at the first end of links that are down: a `cut-off` names it, or the
+    /// Whether a location is at the first end of links that are down: a `partition` names it, or the
     /// `from` of a `link-down`.
     pub(crate) fn is_cut_at(&self, location: LocationIx) -> bool {
         self.active

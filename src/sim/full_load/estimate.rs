@@ -3,8 +3,9 @@
 use std::ops::Range;
 
 use edgelag_base::LocationIx;
+use edgelag_model::case::Case;
 use edgelag_model::faults::FaultEffect;
-use edgelag_model::site::ServiceKind;
+use edgelag_model::station::ServiceKind;
 
 use crate::full_load::measured::{Measured, Work};
 use crate::full_load::queue::{Interval, Queue};
@@ -71,7 +72,9 @@ impl Estimator<'_> {
             return None;
         }
 
-        let shape = self.shapes.likeliest(&work, location_of(resource));
+        let shape = self
+            .shapes
+            .likeliest(&work, location_of(self.trial.case, resource));
         let evidence: Vec<Evidence> = (0..bins.len())
             .map(|bin| Evidence {
                 work: work[bin],
@@ -167,7 +170,7 @@ impl Estimator<'_> {
             loses: ByKind::default(),
         };
         let mut conditions = vec![normal; bins.len()];
-        let Some(location) = location_of(resource) else {
+        let Some(location) = location_of(self.trial.case, resource) else {
             return conditions;
         };
 
@@ -198,9 +201,10 @@ impl Estimator<'_> {
     }
 }
 
-fn location_of(resource: Resource) -> Option<LocationIx> {
+fn location_of(case: &Case, resource: Resource) -> Option<LocationIx> {
     match resource {
-        Resource::Servers(at) | Resource::Link(at) => Some(at),
+        Resource::Servers(station) => Some(case.stations[station].at),
+        Resource::Link(at) => Some(at),
         Resource::Quota { .. } => None,
     }
 }

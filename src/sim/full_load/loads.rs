@@ -2,22 +2,24 @@
 
 use std::collections::BTreeMap;
 
-use edgelag_base::{LocationIx, NamespaceIx};
+use edgelag_base::{LocationIx, NamespaceIx, StationIx};
 use edgelag_model::case::Case;
 use edgelag_model::quota::{PartitionLimit, QuotaRequest, QuotaSpec};
 
 use crate::full_load::measured::{Factor, Measured};
 use crate::full_load::partitions::Partitions;
 use crate::full_load::queue::Queue;
-use crate::server::station::SiteDemand;
+use crate::server::link::LinkDemand;
 use crate::trial::congestion::Resource;
+use crate::trial::demand::Requests;
 use crate::world::World;
 
 /// The measurements of one pass.
 #[derive(Default)]
 pub(super) struct Loads {
     bins: usize,
-    sites: BTreeMap<LocationIx, SiteDemand>,
+    stations: Vec<Requests>,
+    links: Vec<LinkDemand>,
     quotas: BTreeMap<NamespaceIx, Partitions>,
 }
 
@@ -41,17 +43,19 @@ impl Loads {
 
         Loads {
             bins,
-            sites: world.stations.take_demands().collect(),
+            stations: world.stations.take_demands(),
+            links: world.stations.take_link_demands(),
             quotas,
         }
     }
 
     /// All resources that need the full load. They are the same in all passes.
     pub(super) fn resources(&self) -> Vec<Resource> {
-        let mut resources = Vec::new();
-        for &at in self.sites.keys() {
-            resources.extend([Resource::Servers(at), Resource::Link(at)]);
-        }
+        let stations = (0..self.stations.len()).map(StationIx::from_position);
+        let links = (0..self.links.len()).map(LocationIx::from_position);
+
+        let mut resources: Vec<Resource> = stations.map(Resource::Servers).collect();
+        resources.extend(links.map(Resource::Link));
         for (&namespace, partitions) in &self.quotas {
             for partition in partitions.shared() {
                 resources.extend(PartitionLimit::ALL.map(|limit| Resource::Quota {
@@ -71,15 +75,16 @@ impl Loads {
         resource: Resource,
     ) -> Option<(Queue<'a>, Measured)> {
         match resource {
-            Resource::Servers(at) => {
-                let queue = Queue::for_servers(case.station(at)?);
+            Resource::Servers(index) => {
+                let station = &case.stations[index];
+                let queue = Queue::for_servers(station, station.servers?);
                 let mut measured = Measured::new(self.bins);
-                measured.add(&self.sites[&at].services, Factor::new(1.0));
+                measured.add(&self.stations[index], Factor::new(1.0));
                 Some((queue, measured))
             }
             Resource::Link(at) => {
-                let bandwidth = case.sites[at].as_ref()?.bandwidth?;
-                let SiteDemand { bits, sizes, .. } = &self.sites[&at];
+                let bandwidth = case.bandwidth(at)?;
+                let LinkDemand { bits, sizes } = &self.links[at];
                 let values_per_bit = sizes.count() as f64 / sizes.sum().max(1) as f64;
                 let mut measured = Measured::new(self.bins);
                 measured.add(bits, Factor::new(values_per_bit));

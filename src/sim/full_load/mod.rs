@@ -22,6 +22,7 @@ use std::collections::BTreeMap;
 use edgelag_base::{Freeing, RngStream, Time};
 use edgelag_model::case::Case;
 use edgelag_model::quota::PartitionLimit;
+use edgelag_model::station::{StationOwner, StationSpec};
 
 use crate::counters::Observations;
 use crate::full_load::estimate::{Estimator, LoadEstimate};
@@ -249,7 +250,17 @@ fn stream_of(trial: &Trial, resource: Resource) -> RngStream {
         trial.rng_stream.named(name).substream(label)
     };
     match resource {
-        Resource::Servers(at) => of_location("servers", at),
+        Resource::Servers(station) => {
+            let StationSpec { at, owner, .. } = trial.case.stations[station];
+            match owner {
+                StationOwner::Site => of_location("servers", at),
+                StationOwner::Namespace(namespace, role) => trial
+                    .stream(&trial.case.namespaces[namespace])
+                    .named("servers")
+                    .substream(trial.streams.location(at))
+                    .substream(role as u64),
+            }
+        }
         Resource::Link(at) => of_location("link", at),
         Resource::Quota {
             namespace,
@@ -266,13 +277,13 @@ fn stream_of(trial: &Trial, resource: Resource) -> RngStream {
 fn failure(trial: &Trial, resource: Resource, cause: fn(&'static str) -> Overload) -> TrialError {
     let case = trial.case;
     let (what, name) = match resource {
-        Resource::Servers(at) => ("the servers", &case.locations[at].name),
-        Resource::Link(at) => ("the link", &case.locations[at].name),
-        Resource::Quota { namespace, .. } => ("the quota", &case.namespaces[namespace].name),
+        Resource::Servers(station) => ("the servers", case.station_name(station)),
+        Resource::Link(at) => ("the link", case.locations[at].name.clone()),
+        Resource::Quota { namespace, .. } => ("the quota", case.namespaces[namespace].name.clone()),
     };
 
     trial.overrun(Excess::Load {
-        location: name.clone(),
+        location: name,
         cause: cause(what),
     })
 }

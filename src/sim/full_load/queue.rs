@@ -7,7 +7,7 @@ use rand::RngExt;
 use edgelag_base::dist::Dist;
 use edgelag_base::{Bandwidth, Rate, Rng, Span, Time};
 use edgelag_model::quota;
-use edgelag_model::site::{ServiceKind, StationSpec, ample_servers};
+use edgelag_model::station::{ServiceKind, StationSpec, ample_servers};
 use edgelag_stats::Histogram;
 
 use crate::trial::demand::{ByKind, KINDS};
@@ -80,13 +80,13 @@ impl Interval {
 }
 
 impl<'a> Queue<'a> {
-    pub(super) fn for_servers(station: &'a StationSpec) -> Queue<'a> {
+    pub(super) fn for_servers(station: &'a StationSpec, servers: u32) -> Queue<'a> {
         let times = ServiceKind::ALL.map(|kind| station.service.of(kind));
         let variability = |times: &Dist<Span>| {
             times.length_biased_mean(Span::MAX) / times.clamped_mean(Span::MAX)
         };
         Queue {
-            servers: station.servers,
+            servers,
             limit: station
                 .queue
                 .map_or(QueueLimit::Unlimited, QueueLimit::Requests),

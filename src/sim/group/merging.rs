@@ -146,7 +146,7 @@ mod tests {
         ][index as usize % 4];
         let keys = one_of(&["count = 1", "count = 5, existing = 0.5"]);
         // These policies resend the writes that a replica misses.
-        let outage = "outages = [{ replicas = [\"IAD\"], at = \"3s\", for = \"2s\" }]\n";
+        let outage = "[fault.outage]\nwhat.replica-down.at = 'IAD'\nstart = '3s'\nfor = '2s'\n";
         let resends = policy.starts_with("multi-primary") || policy.starts_with("gossip");
         let outages = if resends {
             one_of(&["", outage])
@@ -159,9 +159,9 @@ mod tests {
         let text = format!(
             "start = \"cold\"\nhorizon = \"8s\"\n{network}\n[namespace.kv]\nkeys = {{ {keys} }}\n\
              replicas = {replicas}\n\
-             replication.{policy}\nconflicts = \"{rule}\"\n{outages}{cache}[client.users]\nat = \
+             replication.{policy}\nconflicts = \"{rule}\"\n{cache}{outages}[client.users]\nat = \
              {replicas}\n\
-             namespace = \"kv\"\narrivals.poisson = \"8/s\"\n{access}mix = {mix}\n"
+             namespace = \"kv\"\nper_location = true\narrivals.poisson = \"8/s\"\n{access}mix = {mix}\n"
         );
         let no_files = |_: &str| Err("there are no files here".to_owned());
         load("case", text.as_bytes(), &[], &no_files)

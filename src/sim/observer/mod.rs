@@ -108,7 +108,7 @@ impl Observers {
             let plan = &namespace.visibility;
             plan.probed_share != Probability::ZERO || plan.followed_share != Probability::ZERO
         });
-        if !observes_writes && case.reported_flows().next().is_none() {
+        if !observes_writes && case.flows.is_empty() {
             return None;
         }
 

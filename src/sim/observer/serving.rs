@@ -486,11 +486,7 @@ impl<'w> Inspection<'w> {
         let context = self.view.context;
         let at = self.namespace.placement.at[replica];
 
-        let site = context.trial.case.sites.get(at.index());
-        let shares_link = at != coordinator
-            && site
-                .and_then(Option::as_ref)
-                .is_some_and(|site| site.bandwidth.is_some());
+        let shares_link = at != coordinator && context.trial.case.bandwidth(at).is_some();
         let is_impaired = context
             .active_faults()
             .is_some_and(|faults| faults.may_delay(coordinator, at));
@@ -498,7 +494,8 @@ impl<'w> Inspection<'w> {
             return Span::MAX;
         }
 
-        let service = context.trial.slowest_reads.get(at.index()).copied();
+        let station = self.namespace.spec.read_station(at);
+        let service = station.map(|station| context.trial.slowest_reads[station]);
         let travel = self.round_trip(replica, coordinator, |link| link.rare(RARE_DELAY));
         travel + service.unwrap_or_default()
     }

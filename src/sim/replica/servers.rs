@@ -5,7 +5,7 @@ use edgelag_model::cache::Snapshot;
 use edgelag_model::case::Namespace;
 use edgelag_model::network::Leg;
 use edgelag_model::replication::{Exchange, ExchangeKind, Message, Participant, ReadPath};
-use edgelag_model::site::ServiceKind;
+use edgelag_model::station::{ServerRole, ServiceKind};
 
 use super::ReplicaHandler;
 use crate::event::Event;
@@ -225,7 +225,8 @@ impl ReplicaHandler<'_, '_> {
         task: Task,
         job: impl FnOnce(Hold) -> ReplicaJob,
     ) -> Submission {
-        self.stations.submit(self.context, at, task, || {
+        let station = self.group.spec.station(ServerRole::Replicas, task.work, at);
+        self.stations.submit(self.context, station, task, || {
             Job::Replica(self.group.index, job(self.exchanges.hold(id)))
         })
     }

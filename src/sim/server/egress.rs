@@ -1,43 +1,33 @@
 //! Egress: the link of a location sends one value after another.
 
-use edgelag_base::{Bytes, Failure, LocationIx, Span, Time};
+use edgelag_base::{Failure, LocationIx, Span, Time};
 use edgelag_model::cache::Snapshot;
 
 use crate::context::Context;
+use crate::counters::weighted;
 use crate::faults::Dropped;
 use crate::message::Endpoints;
 use crate::requests::{Phase, Response, SentValue};
-use crate::server::station::{Station, Stations};
-use crate::trial::congestion::Resource;
+use crate::server::link::LinkDemand;
+use crate::server::station::Stations;
 
 /// The sender of a value goes down before its link has sent it.
 struct SenderDown {
     at: Time,
 }
 
-impl Station<'_> {
-    /// Adds this many copies of a value to the demand on the link of a sampled trial. Returns when
-    /// the link begins to send it.
-    fn take_sampled_value(&mut self, at: LocationIx, now: Time, size: Bytes, copies: u64) -> Time {
-        let trial = self.trial;
-        let bits = size.as_u64().saturating_mul(8);
-        self.demand
-            .sizes
-            .record_times(bits, self.weight(copies, now));
-        if let Some(full_load) = &trial.full_load {
-            let amount = bits.saturating_mul(copies);
-            self.demand.bits.count(&full_load.grid, now, 0, amount);
-        }
-
-        // Values have no random streams, but their times tell them apart.
-        let rng_stream = trial.rng_stream.substream(trial.streams.location(at));
-        let course = trial.course_of(Resource::Link(at));
-        let turn = course.and_then(|course| trial.draw_turn(course, now, rng_stream));
-        now + turn.map_or(Span::ZERO, |turn| turn.wait)
-    }
-}
-
 impl Stations<'_> {
+    /// The bytes that each location has sent in the measured time.
+    pub(crate) fn egress(&self) -> Vec<u128> {
+        self.links.iter().map(|link| link.egress).collect()
+    }
+
+    /// Removes and returns the demand that each link has measured.
+    pub(crate) fn take_link_demands(&mut self) -> Vec<LinkDemand> {
+        let links = self.links.iter_mut();
+        links.map(|it| std::mem::take(&mut it.demand)).collect()
+    }
+
     /// Sends a value from one location to another. Returns the time until the link has sent it,
     /// which adds to the network delay. The value is lost if its sender goes down before.
     #[inline]
@@ -47,7 +37,7 @@ impl Stations<'_> {
         Endpoints { from, to }: Endpoints,
         value: SentValue,
     ) -> Result<Span, Dropped> {
-        if from == to || !self.exists_at(from) {
+        if from == to || !self.exist() {
             return Ok(Span::ZERO);
         }
         self.transfer(context, from, value)
@@ -82,32 +72,34 @@ impl Stations<'_> {
         if value.is_absent {
             return Ok(Span::ZERO);
         }
-        let Some(station) = self.at(from) else {
+        let Some(link) = self.links.get_mut(from.index()) else {
             return Ok(Span::ZERO);
         };
 
+        let case = context.trial.case;
         let now = context.now();
         let bytes = context.trial.sizes[value.namespace].get(value.key);
         let copies =
             context.trial.key_weight(value.namespace, value.key) * u64::from(value.thinning);
-        if let Some(bandwidth) = station.spec.bandwidth {
+        if let Some(bandwidth) = case.bandwidth(from) {
             let begins = if context.trial.full_load.is_some() {
-                station.take_sampled_value(from, now, bytes, copies)
+                link.take_sampled_value(context.trial, from, now, bytes, copies)
             } else {
-                station.link_free.max(now)
+                link.free.max(now)
             };
-            station.link_free = begins + bandwidth.transmission_time(bytes);
+            link.free = begins + bandwidth.transmission_time(bytes);
             if let Some(faults) = &context.faults
                 && let Some(at) = faults.goes_down(from, now)
-                && at < station.link_free
+                && at < link.free
             {
                 return Err(SenderDown { at });
             }
         }
 
-        let weight = station.weight(copies, now);
-        station.tally.count_egress(bytes.as_u64(), now, weight);
-        Ok(station.link_free.max(now).since(now))
+        if (case.warmup..case.horizon).contains(&now) {
+            link.egress += weighted(bytes.as_u64(), copies * context.trial.time_weight(now));
+        }
+        Ok(link.free.max(now).since(now))
     }
 
     /// Sends the result of a read to the client. Returns the delay of the answer, increased by the

@@ -1,4 +1,5 @@
 //! Servers and links of locations: queues, service times, bandwidth.
 
-pub(crate) mod egress;
+mod egress;
+pub(crate) mod link;
 pub(crate) mod station;

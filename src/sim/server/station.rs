@@ -1,23 +1,22 @@
-//! The servers, queues and links of locations.
+//! Pools of servers and their queues.
 
 use std::collections::VecDeque;
 use std::ops::Range;
 
 use slab::Slab;
 
-use edgelag_base::{LocationIx, NamespaceIx, RngStream, Span, Time};
+use edgelag_base::{LocationIx, NamespaceIx, RngStream, Span, StationIx, Time};
 use edgelag_model::cache::Snapshot;
-use edgelag_model::case::Site;
 use edgelag_model::replication::{Message, Participant};
-use edgelag_model::site::ServiceKind;
-use edgelag_stats::Histogram;
+use edgelag_model::station::{ServiceKind, StationSpec};
 
 use crate::context::Context;
-use crate::counters::SiteTally;
+use crate::counters::StationTally;
 use crate::event::{Event, FetchId, JobId, Waiter};
 use crate::event_queue::Priority;
 use crate::hold::Hold;
 use crate::oracle::AnswerSource;
+use crate::server::link::Link;
 use crate::trial::Trial;
 use crate::trial::congestion::{Course, Resource};
 use crate::trial::demand::Requests;
@@ -80,21 +79,11 @@ pub(crate) enum Submission {
     Rejected,
 }
 
-/// The full load of a location, as a sampled trial measures it.
-#[derive(Default)]
-pub(crate) struct SiteDemand {
-    /// By [`ServiceKind`].
-    pub(crate) services: Requests,
-    /// The bits of the values for a limited link, all of the first kind.
-    pub(crate) bits: Requests,
-    /// The size of each of those values, in bits.
-    pub(crate) sizes: Histogram,
-}
-
-/// The servers, the queue and the link of one location.
-pub(crate) struct Station<'a> {
-    pub(super) trial: &'a Trial<'a>,
-    pub(super) spec: &'a Site,
+/// A pool of servers and their queue.
+struct Station<'a> {
+    trial: &'a Trial<'a>,
+    index: StationIx,
+    spec: &'a StationSpec,
     /// Waiting requests in order of arrival.
     waiting: VecDeque<Waiting>,
     /// Time of the last change of the queue.
@@ -102,12 +91,11 @@ pub(crate) struct Station<'a> {
     in_service: Slab<InService>,
     /// Number of aborted jobs in `in_service`. Their servers are free.
     aborted: usize,
-    /// Time at which the link has sent all values that it has accepted so far.
-    pub(super) link_free: Time,
-    pub(crate) tally: SiteTally,
+    tally: StationTally,
     /// What the full load does to the servers in a sampled trial, if it can congest them.
     course: Option<&'a Course>,
-    pub(super) demand: SiteDemand,
+    /// The full load by [`ServiceKind`], as a sampled trial measures it.
+    demand: Requests,
 }
 
 #[derive(Debug)]
@@ -127,31 +115,31 @@ struct InService {
 }
 
 impl<'a> Station<'a> {
-    fn new(trial: &'a Trial<'a>, at: LocationIx, spec: &'a Site) -> Station<'a> {
+    fn new(trial: &'a Trial<'a>, index: StationIx) -> Station<'a> {
         let case = trial.case;
-        let course = trial.course_of(Resource::Servers(at));
-        let mut tally = SiteTally::new(case.warmup, case.horizon, trial.phase_times.clone());
+        let course = trial.course_of(Resource::Servers(index));
+        let mut tally = StationTally::new(case.warmup, case.horizon, trial.phase_times.clone());
         for stage in course.into_iter().flat_map(Course::stages) {
             tally.count_means(&stage.time, stage.busy, stage.queued, stage.most_queued);
         }
 
         Station {
             trial,
-            spec,
+            index,
+            spec: &case.stations[index],
             waiting: VecDeque::new(),
             queue_changed: Time::MIN,
             in_service: Slab::new(),
             aborted: 0,
-            link_free: Time::MIN,
             tally,
             course,
-            demand: SiteDemand::default(),
+            demand: Requests::default(),
         }
     }
 
     /// The weight with which `copies` copies of a request count at this time.
     #[inline]
-    pub(crate) fn weight(&self, copies: u64, at: Time) -> u64 {
+    fn weight(&self, copies: u64, at: Time) -> u64 {
         copies * self.trial.time_weight(at)
     }
 
@@ -159,8 +147,8 @@ impl<'a> Station<'a> {
     #[inline]
     fn count_demand(&mut self, work: ServiceKind, at: Time, copies: u64) {
         if let Some(full_load) = &self.trial.full_load {
-            let services = &mut self.demand.services;
-            services.count(&full_load.grid, at, work as usize, copies);
+            self.demand
+                .count(&full_load.grid, at, work as usize, copies);
         }
     }
 
@@ -186,7 +174,6 @@ impl<'a> Station<'a> {
     fn take_sampled(
         &mut self,
         context: &mut Context,
-        at: LocationIx,
         task: Task,
         job: impl FnOnce() -> Job,
     ) -> Submission {
@@ -194,9 +181,7 @@ impl<'a> Station<'a> {
         self.count_demand(task.work, now, task.copies);
 
         let mut begins = now;
-        let mut duration = self
-            .service_time(task.work, task.rng_stream)
-            .unwrap_or_default();
+        let mut duration = self.service_time(task);
         if let Some(course) = self.course {
             let Some(turn) = self.trial.draw_turn(course, now, task.rng_stream) else {
                 let weight = self.weight(task.copies, now);
@@ -206,51 +191,52 @@ impl<'a> Station<'a> {
             begins = now + turn.wait;
             duration = Span::from_nanos_f64(duration.as_nanos() as f64 * turn.slowdown);
         } else if let Some(faults) = &context.faults {
-            duration = faults.slowed_service(at, duration);
+            duration = faults.slowed_service(self.spec.at, duration);
         }
 
         self.count_wait(now, begins, task.copies);
-        self.schedule_end(context, at, task, job(), begins..begins + duration);
+        self.schedule_end(context, task, job(), begins..begins + duration);
         Submission::Accepted
     }
 
-    fn schedule_end(
-        &mut self,
-        context: &mut Context,
-        at: LocationIx,
-        task: Task,
-        job: Job,
-        time: Range<Time>,
-    ) {
+    fn schedule_end(&mut self, context: &mut Context, task: Task, job: Job, time: Range<Time>) {
         let slot = self.in_service.insert(InService {
             job: Some(job),
             begun: time.start,
             copies: task.copies,
         });
-        let done = Event::ServiceDone(at, JobId(slot as u32));
+        let done = Event::ServiceDone(self.index, JobId(slot as u32));
         context.at(time.end, task.priority, done);
     }
 
-    /// The number of servers; `None` if this kind of work takes no time.
-    fn servers(&self, work: ServiceKind) -> Option<usize> {
-        let spec = self.spec.station.as_ref()?;
-        let takes_time = spec.service.of(work).is_some();
-        takes_time.then_some(spec.servers as usize)
+    /// Starts the service of a task and draws its duration. Faults that begin later do not change
+    /// the duration.
+    fn begin_service(&mut self, context: &mut Context, task: Task, job: Job) {
+        let mut duration = self.service_time(task);
+        if let Some(faults) = &context.faults {
+            duration = faults.slowed_service(self.spec.at, duration);
+        }
+
+        let now = context.now();
+        self.schedule_end(context, task, job, now..now + duration);
     }
 
-    fn busy_servers(&self) -> usize {
-        self.in_service.len() - self.aborted
+    fn has_free_server(&self) -> bool {
+        let busy = self.in_service.len() - self.aborted;
+        self.spec
+            .servers
+            .is_none_or(|servers| busy < servers as usize)
     }
 
     fn is_queue_full(&self) -> bool {
-        let limit = self.spec.station.as_ref().and_then(|spec| spec.queue);
+        let limit = self.spec.queue;
         limit.is_some_and(|limit| self.waiting.len() >= limit as usize)
     }
 
-    /// Draws a service time without faults; `None` if this kind of work takes no time.
-    fn service_time(&self, work: ServiceKind, rng_stream: RngStream) -> Option<Span> {
-        let distribution = self.spec.station.as_ref()?.service.of(work)?;
-        Some(distribution.first_of(rng_stream))
+    /// Draws a service time without faults.
+    fn service_time(&self, task: Task) -> Span {
+        let distribution = self.spec.service.of(task.work);
+        distribution.map_or(Span::ZERO, |time| time.first_of(task.rng_stream))
     }
 
     /// Records the length of the queue until now. Must be called before each change of the queue.
@@ -263,9 +249,7 @@ impl<'a> Station<'a> {
     /// Takes the first waiting task from the queue, if a server is free for it.
     fn dequeue(&mut self, now: Time) -> Option<Waiting> {
         let &Waiting { task, arrived, .. } = self.waiting.front()?;
-        if let Some(servers) = self.servers(task.work)
-            && self.busy_servers() >= servers
-        {
+        if !self.has_free_server() {
             return None;
         }
 
@@ -273,6 +257,16 @@ impl<'a> Station<'a> {
 
         self.count_wait(arrived, now, task.copies);
         self.waiting.pop_front()
+    }
+
+    /// Assigns waiting tasks to free servers, in order of arrival. Returns their number.
+    fn serve_waiting(&mut self, context: &mut Context) -> u64 {
+        let mut started = 0;
+        while let Some(Waiting { task, job, .. }) = self.dequeue(context.now()) {
+            self.begin_service(context, task, job);
+            started += 1;
+        }
+        started
     }
 
     /// Removes and returns the jobs that a crash destroys: first those in service, then those that
@@ -297,20 +291,18 @@ impl<'a> Station<'a> {
                 self.waiting.push_back(waiting);
             }
         }
-
-        if !caches_only {
-            self.link_free = now;
-        }
         lost
     }
 }
 
-/// The servers, queues and links of all locations.
+/// All stations, and the links of all locations.
 #[derive(Default)]
 pub(crate) struct Stations<'a> {
-    /// Empty if the scenario defines none.
-    by_location: Vec<Option<Box<Station<'a>>>>,
-    /// Number of waiting requests at all locations together.
+    /// By [`StationIx`].
+    all: Vec<Station<'a>>,
+    /// By location; empty if the case has neither stations nor limited links.
+    pub(super) links: Vec<Link>,
+    /// Number of waiting requests at all stations together.
     waiting: u64,
     /// Set as soon as more requests wait than the case allows.
     overflow: Option<TrialError>,
@@ -318,81 +310,56 @@ pub(crate) struct Stations<'a> {
 
 impl<'a> Stations<'a> {
     pub(crate) fn new(trial: &'a Trial<'a>) -> Stations<'a> {
-        let by_location = trial
-            .case
-            .sites
-            .iter()
-            .enumerate()
-            .map(|(position, site)| {
-                let at = LocationIx::from_position(position);
-                Some(Box::new(Station::new(trial, at, site.as_ref()?)))
-            })
-            .collect();
+        let case = trial.case;
+        if !case.has_stations_or_links() {
+            return Stations::default();
+        }
+
+        let indices = (0..case.stations.len()).map(StationIx::from_position);
         Stations {
-            by_location,
+            all: indices.map(|index| Station::new(trial, index)).collect(),
+            links: case.locations.iter().map(|_| Link::new()).collect(),
             ..Stations::default()
         }
     }
 
-    /// Whether any location has servers or a link.
+    /// Whether there are any stations or limited links.
     #[inline]
     pub(crate) fn exist(&self) -> bool {
-        !self.by_location.is_empty()
+        !self.links.is_empty()
     }
 
-    /// Whether this location has servers or a link.
-    #[inline]
-    pub(crate) fn exists_at(&self, at: LocationIx) -> bool {
-        self.get(at).is_some()
-    }
-
-    #[inline]
-    fn get(&self, at: LocationIx) -> Option<&Station<'a>> {
-        self.by_location.get(at.index())?.as_deref()
-    }
-
-    /// `None` if the location has neither servers nor a link.
-    pub(crate) fn at(&mut self, at: LocationIx) -> Option<&mut Station<'a>> {
-        self.by_location.get_mut(at.index())?.as_deref_mut()
-    }
-
-    /// Submits a task to the servers of a location.
+    /// Submits a task to a station; without one, the task takes no time.
     #[inline]
     pub(crate) fn submit(
         &mut self,
         context: &mut Context,
-        at: LocationIx,
+        station: Option<StationIx>,
         task: Task,
         job: impl FnOnce() -> Job,
     ) -> Submission {
-        if !self.exist() {
-            return Submission::Immediate;
+        match station {
+            Some(station) if self.exist() => self.serve_or_queue(context, station, task, job),
+            _ => Submission::Immediate,
         }
-        self.serve_or_queue(context, at, task, job)
     }
 
     fn serve_or_queue(
         &mut self,
         context: &mut Context,
-        at: LocationIx,
+        index: StationIx,
         task: Task,
         job: impl FnOnce() -> Job,
     ) -> Submission {
-        let Some(station) = self.at(at) else {
-            return Submission::Immediate;
-        };
-        let Some(servers) = station.servers(task.work) else {
-            return Submission::Immediate;
-        };
-
+        let station = &mut self.all[index];
         if context.trial.full_load.is_some() {
-            return station.take_sampled(context, at, task, job);
+            return station.take_sampled(context, task, job);
         }
 
         let now = context.now();
-        if station.busy_servers() < servers {
+        if station.has_free_server() {
             station.count_wait(now, now, task.copies);
-            self.begin_service(context, at, task, job());
+            station.begin_service(context, task, job());
             return Submission::Accepted;
         }
         if station.is_queue_full() {
@@ -413,30 +380,15 @@ impl<'a> Stations<'a> {
         Submission::Accepted
     }
 
-    /// Starts the service of a task and draws its duration. Faults that begin later do not change
-    /// the duration.
-    fn begin_service(&mut self, context: &mut Context, at: LocationIx, task: Task, job: Job) {
-        let Some(station) = self.at(at) else { return };
-        let Some(mut duration) = station.service_time(task.work, task.rng_stream) else {
-            return;
-        };
-        if let Some(faults) = &context.faults {
-            duration = faults.slowed_service(at, duration);
-        }
-
-        let now = context.now();
-        station.schedule_end(context, at, task, job, now..now + duration);
-    }
-
     /// Ends a service and starts the next one. Returns the job of the finished task; `None` if it
     /// was aborted.
     pub(crate) fn end_service(
         &mut self,
         context: &mut Context,
-        at: LocationIx,
+        index: StationIx,
         id: JobId,
     ) -> Option<Job> {
-        let station = self.at(at)?;
+        let station = &mut self.all[index];
         let service = station.in_service.remove(id.0 as usize);
         let Some(job) = service.job else {
             station.aborted -= 1;
@@ -444,30 +396,30 @@ impl<'a> Stations<'a> {
         };
 
         station.count_service(service.begun, context.now(), service.copies);
-        self.serve_waiting(context, at);
+        self.waiting -= station.serve_waiting(context);
         Some(job)
     }
 
-    /// Assigns waiting tasks to free servers, in order of arrival.
-    pub(crate) fn serve_waiting(&mut self, context: &mut Context, at: LocationIx) {
-        while let Some(station) = self.at(at)
-            && let Some(Waiting { task, job, .. }) = station.dequeue(context.now())
-        {
-            self.waiting -= 1;
-            self.begin_service(context, at, task, job);
+    /// Lets waiting tasks use the servers that a crash at a location has freed.
+    pub(crate) fn resume_at(&mut self, context: &mut Context, at: LocationIx) {
+        for station in self.all.iter_mut().filter(|it| it.spec.at == at) {
+            self.waiting -= station.serve_waiting(context);
         }
     }
 
     /// Removes and returns the jobs of a site that goes down; with `caches_only`, only those of its
     /// caches.
     pub(crate) fn abort_jobs(&mut self, at: LocationIx, now: Time, caches_only: bool) -> Vec<Job> {
-        let Some(station) = self.at(at) else {
-            return Vec::new();
-        };
+        if !caches_only && let Some(link) = self.links.get_mut(at.index()) {
+            link.free = now;
+        }
 
-        let waiting_before = station.waiting.len();
-        let aborted = station.crash(now, caches_only);
-        self.waiting -= (waiting_before - station.waiting.len()) as u64;
+        let mut aborted = Vec::new();
+        for station in self.all.iter_mut().filter(|it| it.spec.at == at) {
+            let waiting_before = station.waiting.len();
+            aborted.extend(station.crash(now, caches_only));
+            self.waiting -= (waiting_before - station.waiting.len()) as u64;
+        }
         aborted
     }
 
@@ -482,9 +434,9 @@ impl<'a> Stations<'a> {
     #[cold]
     fn describe_overflow(&self, context: &Context) -> Option<TrialError> {
         let trial = context.trial;
-        let location = self.longest_queue()?;
+        let longest = self.all.iter().max_by_key(|it| it.waiting.len())?;
         Some(trial.overrun(Excess::Load {
-            location: trial.case.locations[location].name.clone(),
+            location: trial.case.station_name(longest.index),
             cause: Overload::TooManyWaiting {
                 at: context.now(),
                 most: trial.case.limits.waiting,
@@ -492,28 +444,14 @@ impl<'a> Stations<'a> {
         }))
     }
 
-    fn longest_queue(&self) -> Option<LocationIx> {
-        (0..self.by_location.len())
-            .map(LocationIx::from_position)
-            .max_by_key(|&at| self.get(at).map(|station| station.waiting.len()))
+    /// Removes and returns the demand that each station has measured.
+    pub(crate) fn take_demands(&mut self) -> Vec<Requests> {
+        let stations = self.all.iter_mut();
+        stations.map(|it| std::mem::take(&mut it.demand)).collect()
     }
 
-    /// Removes and returns the demand that each location has measured.
-    pub(crate) fn take_demands(&mut self) -> impl Iterator<Item = (LocationIx, SiteDemand)> {
-        self.by_location
-            .iter_mut()
-            .enumerate()
-            .filter_map(|(position, station)| {
-                let demand = std::mem::take(&mut station.as_mut()?.demand);
-                Some((LocationIx::from_position(position), demand))
-            })
-    }
-
-    /// The measurements of each location.
-    pub(crate) fn into_tallies(self) -> Vec<Option<Box<SiteTally>>> {
-        self.by_location
-            .into_iter()
-            .map(|station| station.map(|station| Box::new(station.tally)))
-            .collect()
+    /// The measurements of each station.
+    pub(crate) fn into_tallies(self) -> Vec<StationTally> {
+        self.all.into_iter().map(|station| station.tally).collect()
     }
 }

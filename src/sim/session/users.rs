@@ -3,7 +3,7 @@
 use rand::RngExt;
 use rustc_hash::FxHashMap;
 
-use edgelag_base::{KeyId, LocationIx, PopulationIx, Rng, Span, Time, Version};
+use edgelag_base::{KeyId, LocationIx, NamespaceIx, PopulationIx, Rng, Span, Time, Version};
 use edgelag_model::case::{Case, Population, UserSessions};
 use edgelag_model::replication::Position;
 use edgelag_model::workload::OpKind;
@@ -28,14 +28,14 @@ pub(crate) struct Users {
     /// Whether any population has session tokens. If not, `seen` stays empty.
     keeps_tokens: bool,
     /// The newest version of each key that a user has read or written.
-    seen: FxHashMap<(ClientId, KeyId), Version>,
+    seen: FxHashMap<(ClientId, NamespaceIx, KeyId), Version>,
     /// For each population: for how long after a write its users read from the primary.
     primary_after_write: Vec<Option<Span>>,
     /// Until when each user who has written reads from the primary.
     primary_until: FxHashMap<ClientId, Time>,
-    /// The latest position in the log that a user with a token has seen or written.
-    positions: FxHashMap<ClientId, Position>,
-    /// The number of clients without a session so far. Each has a single operation.
+    /// The latest position in each namespace's log that a user with a token has seen or written.
+    positions: FxHashMap<(ClientId, NamespaceIx), Position>,
+    /// The number of clients without a session so far. Each has a single operation or flow.
     anonymous: FxHashMap<AnonymousGroup, u32>,
 }
 
@@ -78,11 +78,15 @@ impl Users {
         locations: &[LocationIx],
         arrival: &Arrival,
     ) -> UserAt {
+        let Some(users) = &sessions.users else {
+            return self.anonymous(population, home, arrival.at);
+        };
+
         let mut rng = Purpose::User.of(arrival.rng_stream).rng();
         let client = ClientId {
             population,
             home,
-            number: rng.random_range(0..sessions.users),
+            number: rng.random_range(0..users[&home]),
         };
 
         let mut location = self.location_of(client);
@@ -95,7 +99,7 @@ impl Users {
         UserAt { client, location }
     }
 
-    /// A new client without a session, for an operation that begins at `at`.
+    /// A new client without a session, for an operation or a flow that begins at `at`.
     pub(super) fn anonymous(
         &mut self,
         population: PopulationIx,
@@ -133,19 +137,27 @@ impl Users {
     }
 
     /// The newest version of a key that a user with a token has read or written.
-    pub(crate) fn seen(&self, client: ClientId, key: KeyId) -> Option<Version> {
-        self.seen.get(&(client, key)).copied()
+    pub(crate) fn seen(
+        &self,
+        client: ClientId,
+        namespace: NamespaceIx,
+        key: KeyId,
+    ) -> Option<Version> {
+        self.seen.get(&(client, namespace, key)).copied()
     }
 
     /// The position in the log that the token of a user names.
-    pub(crate) fn position(&self, client: ClientId) -> Position {
-        let position = self.positions.get(&client);
+    pub(crate) fn position(&self, client: ClientId, namespace: NamespaceIx) -> Position {
+        let position = self.positions.get(&(client, namespace));
         position.copied().unwrap_or(Position::START)
     }
 
     /// Moves the token of a user to a position, unless it is further already.
-    pub(crate) fn advance(&mut self, client: ClientId, position: Position) {
-        let known = self.positions.entry(client).or_insert(position);
+    pub(crate) fn advance(&mut self, client: ClientId, namespace: NamespaceIx, position: Position) {
+        let known = self
+            .positions
+            .entry((client, namespace))
+            .or_insert(position);
         *known = position.max(*known);
     }
 
@@ -166,7 +178,9 @@ impl Users {
         }
 
         if self.keeps_tokens {
-            let seen = self.seen.entry((answer.client, answer.key));
+            let seen = self
+                .seen
+                .entry((answer.client, answer.namespace, answer.key));
             let seen = seen.or_insert(answer.version());
             *seen = answer.version().max(*seen);
         }

@@ -6,13 +6,13 @@ use std::ops::Range;
 
 use rand::RngExt;
 
-use edgelag_base::{LocationIx, NamespaceIx, RngStream, Span, Time};
+use edgelag_base::{LocationIx, NamespaceIx, RngStream, Span, StationIx, Time};
 use edgelag_model::quota::PartitionLimit;
 
 /// Something for which the requests of all keys compete.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) enum Resource {
-    Servers(LocationIx),
+    Servers(StationIx),
     Link(LocationIx),
     Quota {
         namespace: NamespaceIx,

@@ -4,7 +4,7 @@
 use std::ops::Range;
 
 use edgelag_base::{Span, Time};
-use edgelag_model::site::ServiceKind;
+use edgelag_model::station::ServiceKind;
 
 use crate::trial::sample::DrawnSample;
 

@@ -25,7 +25,7 @@ impl FullLoad {
         phase_times: Option<&PhaseTimes>,
     ) -> Option<FullLoad> {
         let mut quotas = case.namespaces.iter().filter_map(|it| it.quota);
-        if case.sites.is_empty() && !quotas.any(|quota| quota.limits_partitions()) {
+        if !case.has_stations_or_links() && !quotas.any(|quota| quota.limits_partitions()) {
             return None;
         }
 

@@ -20,7 +20,7 @@ use std::sync::Arc;
 use rustc_hash::FxHashSet;
 
 use edgelag_base::{Freeing, KeyId, LocationIx, NamespaceIx, ReplicaIx, RngStream, Span, Time};
-use edgelag_model::case::{Case, Namespace, PhaseTimes, Stream};
+use edgelag_model::case::{Case, Namespace, PhaseTimes, Population, Stream};
 use edgelag_model::faults::{Fault, Occurrence};
 use edgelag_model::network::{Leg, Network};
 use edgelag_model::replication::{Message, Participant};
@@ -80,7 +80,7 @@ pub(crate) struct Trial<'a> {
     /// By namespace.
     pub(crate) sizes: Vec<ValueSizes<'a>>,
     pub(crate) detours: Detours,
-    /// By location, as far as there are sites; see [`read_times::slowest_reads`].
+    /// By station; see [`read_times::slowest_reads`].
     pub(crate) slowest_reads: Vec<Span>,
     /// The occurrences of all faults, sorted by fault, then by time.
     pub(crate) faults: Vec<Occurrence>,
@@ -292,12 +292,36 @@ pub(crate) fn fault_stream(case: &Case, root: RngStream, fault: &Fault) -> RngSt
 
 /// Draws when the faults occur in a trial, sorted by fault, then by time.
 fn draw_faults(case: &Case, root: RngStream) -> Vec<Occurrence> {
+    let waits = case
+        .populations
+        .iter()
+        .map(|clients| longest_wait(case, clients));
+    let busy = case.begins()..case.horizon + waits.max().unwrap_or_default();
+
     let mut occurrences = Vec::new();
     for (index, fault) in (0..=u16::MAX).zip(&case.faults) {
         let stream = fault_stream(case, root, fault);
-        occurrences.extend(fault.occurrences(index, stream, case.horizon));
+        occurrences.extend(fault.occurrences(index, stream, case.horizon, busy.clone()));
     }
     occurrences
+}
+
+/// How long clients keep trying an operation whose attempts all time out.
+fn longest_wait(case: &Case, clients: &Population) -> Span {
+    let timeout = clients
+        .timeout
+        .or(case.namespaces[clients.namespace].timeout);
+    // The timeout of a namespace starts only when the request has reached its location.
+    let attempt = timeout.map_or(Span::ZERO, |timeout| timeout + timeout);
+
+    let mut wait = attempt;
+    if let Some(retries) = clients.retries {
+        for earlier in 0..retries.retries {
+            // Jitter at most doubles a backoff.
+            wait += Span::from_nanos_f64(2.0 * retries.mean_backoff_nanos(earlier)) + attempt;
+        }
+    }
+    wait
 }
 
 /// A message between two participants of an exchange.

@@ -1,23 +1,22 @@
-//! How long the servers of a location can hold up a read at a replica.
+//! How long a station can hold up a read at a replica.
 
 use edgelag_base::Span;
 use edgelag_base::math::ln;
 use edgelag_model::case::Case;
-use edgelag_model::site::{ServiceKind, StationSpec, ample_servers};
+use edgelag_model::station::{ServiceKind, StationSpec, ample_servers};
 
 /// A delay that only one request in this many exceeds counts as impossible.
 pub(crate) const RARE_DELAY: f64 = 1e6;
 
-/// The longest time from the arrival of a read until its response, for each of [`Case::sites`].
+/// The longest time from the arrival of a read until its response, for each of [`Case::stations`].
 /// [`Span::MAX`] if the queue may grow without bound. Faults are not included.
 pub(super) fn slowest_reads(case: &Case) -> Vec<Span> {
     let streams = case.populations.iter().flat_map(|clients| &clients.streams);
     let max_rate: f64 = streams.map(|stream| stream.process.max_rate()).sum();
 
-    case.sites
+    case.stations
         .iter()
-        .map(|site| site.as_ref().and_then(|site| site.station.as_ref()))
-        .map(|station| station.map_or(Span::ZERO, |station| slowest_read(station, max_rate)))
+        .map(|station| slowest_read(station, max_rate))
         .collect()
 }
 
@@ -28,7 +27,9 @@ fn slowest_read(station: &StationSpec, max_rate: f64) -> Span {
         return Span::ZERO;
     };
     let slowest_service = read.rare(RARE_DELAY);
-    let servers = f64::from(station.servers);
+    let Some(servers) = station.servers.map(f64::from) else {
+        return slowest_service;
+    };
 
     let mean_work: f64 = station.mean_service.iter().flatten().sum();
     if ample_servers(max_rate * mean_work) <= servers {

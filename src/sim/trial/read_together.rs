@@ -21,7 +21,7 @@ pub(super) struct LeadingKey {
 
 /// The first key that is read whenever `key` is read through this cache, and never without it.
 pub(super) fn leading_key(case: &Case, cache: CacheId, key: KeyId) -> Option<LeadingKey> {
-    for (_, flow) in case.reported_flows() {
+    for flow in &case.flows {
         for (index, step) in flow.steps.iter().enumerate() {
             let item = step.key.item_of(key);
             if step.namespace != cache.namespace || step.key.of_item(item) != key {

@@ -86,7 +86,7 @@ impl World<'_> {
             }
         }
         self.route_effects();
-        self.stations.serve_waiting(&mut self.context, location);
+        self.stations.resume_at(&mut self.context, location);
     }
 
     pub(super) fn change_membership(&mut self, namespace: NamespaceIx, change: MembershipChange) {

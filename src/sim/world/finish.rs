@@ -73,7 +73,8 @@ impl World<'_> {
                 .map_or_else(Vec::new, Faults::periods),
             namespaces: self.meters.into_iter().map(Meter::into_tally).collect(),
             flows: self.clients.flows.tallies,
-            sites: self.stations.into_tallies(),
+            egress: self.stations.egress(),
+            stations: self.stations.into_tallies(),
         };
         if let Some(observers) = self.observers {
             observers.report(trial, &mut observations);

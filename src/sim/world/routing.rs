@@ -119,8 +119,8 @@ impl World<'_> {
                 self.replicas(request.namespace)
                     .write_change(id, request, version);
             }
-            Event::ServiceDone(location, id) => {
-                match self.stations.end_service(&mut self.context, location, id) {
+            Event::ServiceDone(station, id) => {
+                match self.stations.end_service(&mut self.context, station, id) {
                     Some(Job::Cache(namespace, job)) => self.caches(namespace).finish_job(job),
                     Some(Job::Replica(namespace, job)) => self.replicas(namespace).finish_job(job),
                     None => {}

@@ -3,8 +3,8 @@
 use serde::Serialize;
 
 use super::lessons::{Lesson, lessons};
-use edgelag_scenario::presets;
 use edgelag_scenario::text::Document;
+use edgelag_scenario::{presets, starter_scenario};
 
 /// All scenarios, by kind. No two have the same name, which is their address in the page.
 #[derive(Debug, Serialize)]
@@ -23,7 +23,7 @@ struct Entry {
     title: String,
     /// Its question, or what it models.
     about: String,
-    text: &'static str,
+    text: String,
 }
 
 /// Systems that work alike.
@@ -79,7 +79,7 @@ fn entries(files: &[(&'static str, &'static str)]) -> Vec<Entry> {
             name,
             title: title.unwrap_or(name).to_owned(),
             about: document.question().unwrap_or_default(),
-            text,
+            text: text.to_owned(),
         });
     }
     entries
@@ -100,7 +100,7 @@ fn families() -> Vec<Family> {
             name: preset.name,
             title: preset.title.to_owned(),
             about: preset.about.to_owned(),
-            text: preset.text,
+            text: starter_scenario(preset),
         });
     }
     families

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use edgelag_base::{KeyId, LocationIx, NamespaceIx, Time};
-use edgelag_model::case::{Case, FlowStep, Namespace, Population, UserSessions};
+use edgelag_model::case::{Case, Flow, FlowStep, Namespace, Population, UserSessions};
 use edgelag_model::conflicts::ConflictsSpec;
 use edgelag_model::workload::OpKind;
 
@@ -34,11 +34,11 @@ impl<'a> PoissonClients<'a> {
             return None;
         }
 
-        // The steps of flows depend on one another. Formulas know only those of `read_back`.
+        // The steps of flows depend on one another. Formulas know only a write that is read back.
         let mut read_backs = Vec::new();
         for step in populations.iter().filter_map(|population| population.step) {
             let flow = &case.flows[step.flow];
-            if !flow.follows_writes_only {
+            if !is_read_back(flow) {
                 return None;
             }
             if step.index > 0 {
@@ -102,6 +102,21 @@ impl<'a> PoissonClients<'a> {
     pub(super) fn read_backs(&self) -> &[&'a FlowStep] {
         &self.read_backs
     }
+}
+
+/// Whether a flow writes one key, and then reads it once.
+fn is_read_back(flow: &Flow) -> bool {
+    let [write, read] = &flow.steps[..] else {
+        return false;
+    };
+    write.kind == OpKind::Write
+        && write.namespace == read.namespace
+        && flow.requires_own_write(1)
+        && read
+            .requirement
+            .is_some_and(|required| !required.by_version)
+        && flow.most_keys() == 1
+        && !flow.has_retries()
 }
 
 fn is_undisturbed(namespace: &Namespace) -> bool {

@@ -131,7 +131,7 @@ impl<'a> EdgeCaches<'a> {
         let namespace = &case.namespaces[index];
         let tier = namespace.edge.as_ref().filter(|tier| is_plain(tier))?;
         let has_other_caches = namespace.local.is_some() || namespace.upper.is_some();
-        if has_other_caches || namespace.placement.count() != 1 || !case.sites.is_empty() {
+        if has_other_caches || namespace.placement.count() != 1 || case.has_stations_or_links() {
             return None;
         }
 
@@ -248,12 +248,16 @@ fn is_plain(tier: &TierSpec) -> bool {
         stale_while_revalidate,
         write_through,
         ref purge,
+        // The formulas are not used for cases with servers or limited caches.
+        capacity: _,
+        service: _,
+        servers: _,
+        queue: _,
         // The formulas account for this.
         sub_caches: _,
         // These only matter with other tiers or with failures.
         ttl_capped: _,
         cap: _,
-        entries: _,
         refresh_with_edge: _,
         at: _,
         stale_if_error: _,

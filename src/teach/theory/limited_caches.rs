@@ -5,8 +5,9 @@
 
 use edgelag_base::math::exp;
 use edgelag_base::{LocationIx, NamespaceIx};
-use edgelag_model::cache::{EvictionSpec, Limit};
+use edgelag_model::cache::{EvictionSpec, Limit, Tier};
 use edgelag_model::case::{Case, Measure};
+use edgelag_model::station::ServerRole;
 use edgelag_scenario::TURNOVERS;
 
 use super::cycles::{Cycle, EdgeCaches};
@@ -42,7 +43,7 @@ pub(super) fn expected(case: &Case, index: NamespaceIx) -> Option<Expected> {
     let mut reads = 0.0;
     let mut hits = 0.0;
     for readers in caches.clients.readers() {
-        let EntryLimit { eviction, entries } = capacity_at(case, readers.location)?;
+        let EntryLimit { eviction, entries } = capacity_at(case, index, readers.location)?;
         if common_eviction.is_some_and(|common| common != eviction) {
             return None;
         }
@@ -75,8 +76,8 @@ struct EntryLimit {
 }
 
 /// `None` unless the caches are large, serve one namespace and count entries.
-fn capacity_at(case: &Case, location: LocationIx) -> Option<EntryLimit> {
-    let caches = case.limited_edge(location)?;
+fn capacity_at(case: &Case, index: NamespaceIx, location: LocationIx) -> Option<EntryLimit> {
+    let caches = case.namespaces[index].limited_caches(Tier::Edge, location)?;
     let eviction = match caches.capacity.eviction {
         EvictionSpec::Lru => Eviction::Lru,
         EvictionSpec::Fifo => Eviction::Fifo,
@@ -84,7 +85,9 @@ fn capacity_at(case: &Case, location: LocationIx) -> Option<EntryLimit> {
     };
 
     let limits_entries = matches!(caches.capacity.limit, Limit::Entries(_));
-    if !limits_entries || case.edges_at(location).len() != 1 || caches.entries < MIN_ENTRIES {
+    let has_other_users =
+        caches.is_shared && case.namespaces_by_host(ServerRole::Edge)[location].len() > 1;
+    if !limits_entries || has_other_users || caches.entries < MIN_ENTRIES {
         return None;
     }
 

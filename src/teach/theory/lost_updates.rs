@@ -33,7 +33,7 @@ pub(super) fn expected(case: &Case, index: NamespaceIx) -> Option<Vec<Expected>>
         && matches!(namespace.updates, UpdatesSpec::ReadThenWrite)
         && namespace.edge.is_none()
         && namespace.local.is_none()
-        && case.sites.is_empty();
+        && !case.has_stations_or_links();
     if !is_plain {
         return None;
     }

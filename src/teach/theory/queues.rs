@@ -2,11 +2,11 @@
 
 use itertools::Itertools;
 
+use edgelag_base::NamespaceIx;
 use edgelag_base::math::ln;
-use edgelag_base::{LocationIx, NamespaceIx};
 use edgelag_experiment::Scope;
 use edgelag_model::case::{Case, Measure, MetricName, Stat};
-use edgelag_model::site::{ServiceKind, StationSpec};
+use edgelag_model::station::{ServiceKind, StationSpec};
 use edgelag_model::workload::OpKind;
 
 use super::clients::PoissonClients;
@@ -43,8 +43,8 @@ pub(super) fn expected(case: &Case) -> Option<Vec<Expected>> {
         return None;
     }
 
-    let replica = namespace.placement.at[0];
-    let station = only_station(case, replica)?;
+    let station = only_station(case)?;
+    let count = station.servers?;
     let clients = PoissonClients::of(case, NamespaceIx::from_position(0))?;
     let service_time = mean_service_time(station, &clients)?;
     let arrivals: f64 = clients
@@ -54,19 +54,19 @@ pub(super) fn expected(case: &Case) -> Option<Vec<Expected>> {
         .sum();
 
     let load = arrivals * service_time;
-    let servers = f64::from(station.servers);
+    let servers = f64::from(count);
     if load >= servers {
         return None;
     }
 
-    let waiting = probability_of_waiting(station.servers, load);
+    let waiting = probability_of_waiting(count, load);
     let spare_rate = servers / service_time - arrivals;
     let mean_wait = waiting / spare_rate;
     let p99_wait = (ln(waiting / 0.01) / spare_rate).max(0.0);
     let queue_length = arrivals * waiting / spare_rate;
 
     let at_replica = |metric, stat, value, formula| Expected {
-        scope: Scope::ALL.at(&case.locations[replica].name),
+        scope: Scope::from_station(case, station),
         measure: Measure::of_all_ops(metric, stat),
         value,
         formula,
@@ -80,23 +80,11 @@ pub(super) fn expected(case: &Case) -> Option<Vec<Expected>> {
 }
 
 /// The servers at the replica, if their queue is unlimited and requests wait nowhere else.
-fn only_station(case: &Case, replica: LocationIx) -> Option<&StationSpec> {
-    let mut found = None;
-    for (position, site) in case.sites.iter().enumerate() {
-        let Some(site) = site else {
-            continue;
-        };
-        if site.bandwidth.is_some() {
-            return None;
-        }
-
-        if position == replica.index() {
-            found = site.station.as_ref();
-        } else if site.station.is_some() {
-            return None;
-        }
-    }
-    found.filter(|station| station.queue.is_none())
+fn only_station(case: &Case) -> Option<&StationSpec> {
+    let [station] = &case.stations[..] else {
+        return None;
+    };
+    (station.queue.is_none() && case.bandwidths.is_empty()).then_some(station)
 }
 
 /// In seconds, if all operations of the clients have the same exponential service time.

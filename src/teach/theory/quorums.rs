@@ -94,7 +94,7 @@ impl Quorums {
 
         let clients = PoissonClients::of(case, index)?;
         let has_caches = namespace.edge.is_some() || namespace.local.is_some();
-        if has_caches || !case.sites.is_empty() || clients.issue(OpKind::Update) {
+        if has_caches || case.has_stations_or_links() || clients.issue(OpKind::Update) {
             return None;
         }
 

@@ -28,16 +28,17 @@ export function trialWithCut(city, policy) {
   // The random reads depend on the warm-up, which depends on the cache. A trace pins them.
   const replay = 'trace = { file = "reads.csv", unit = "ms", start = "0" }';
   const scenario = CITIES.replace('arrivals.poisson = "1/s"', replay)
+    .replace("per_location = true", "")
     .replace('{ ttl = "60s" }', POLICY_CACHES[policy])
     // In the game, a fetch fails instantly. Otherwise reads after the cut would join it and fail.
     .replace('timeout = "2s"', 'timeout = "1ms"');
 
   const fault = `
     [fault.cable]
-    what.cut-off.at = ["${city}"]
-    at = "${CHANGE_MS}ms"
+    what.partition.at = ["${city}"]
+    start = "${CHANGE_MS}ms"
     for = "${CUT_MS}ms"
-    noticed_after = "0s"
+    detection_time = "0s"
   `;
   return simulate({ "cities.toml": scenario + fault, "reads.csv": toTrace(TRIAL) });
 }

@@ -5,7 +5,9 @@ import { SMALL } from "../support/edgelag.js";
 const EDGES = 'edges = ["FRA", "SIN"]';
 const CACHE = 'cache.edge = { ttl = "2s" }';
 const OUTAGE = `timeout = "1s"
-outages = [{ replicas = ["FRA", "IAD", "SIN"], at = "0s", for = "1h" }]`;
+[fault.outage]
+what.replica-down = {}
+start = "0s"`;
 
 /** Markup, a spreadsheet formula, right-to-left and wide characters, and a long word. */
 const HOSTILE_NAMES = [
@@ -36,7 +38,12 @@ export const ODD_SCENARIOS = [
   { name: "many-namespaces", text: manyNamespaces() },
   {
     name: "forbidden-setting",
-    text: lines('extends = "preset:workers-kv"', 'warmup = "5s"', 'horizon = "40s"'),
+    text: lines(
+      'warmup = "5s"',
+      'horizon = "40s"',
+      'namespace.kv = { system = "workers-kv", keys = 500 }',
+      'client.users = { at = "world", reads = "320/s", writes = "1/s" }',
+    ),
     options: "--vary edge.ttl=5s,30s,60s --require stale<50%",
   },
   {

@@ -10,14 +10,19 @@ use crate::edgelag::Folder;
 
 /// A user reads a key, replaces it, and reads it again 3 s later.
 const READ_BACK: &str = r#"
-extends = "preset:fastly-kv"
+extends = "cards/fastly-kv.toml"
 trials = 2
 
 [client.users]
 at = ["IAD"]
-arrivals.poisson = "5/s"
-mix = { read = 0.8, write = 0, update = 0.2 }
-sessions = { users = 10, read_back = { at = "IAD", after.constant = "3s" } }
+reads = "4/s"
+writes = "0/s"
+
+[client.editors]
+at = ["IAD"]
+arrivals.poisson = "1/s"
+steps = [{ update = "kv" }, { read = "kv", after = "3s" }]
+sessions.users = 10
 
 [namespace.kv]
 keys = { count = 10_000, popularity = "uniform" }
@@ -33,7 +38,7 @@ fn warning(clause: &str) -> String {
 
 /// A scenario that only shortens a preset.
 fn preset(name: &str) -> String {
-    format!("extends = 'preset:{name}'\ntrials = 2\n")
+    format!("extends = 'cards/{name}.toml'\ntrials = 2\n")
 }
 
 /// The warnings that name assumptions behind a subject such as `staleness`.
@@ -121,7 +126,7 @@ fn a_variant_that_replaces_the_value_assumes_nothing() {
 #[ignore = "slow"]
 fn a_goal_on_latency_names_what_takes_most_of_the_time() {
     let options = "--require write.p50<1s";
-    let near = READ_BACK.replace("write = 0, update = 0.2", "write = 0.2");
+    let near = READ_BACK.replace("{ update =", "{ write =");
     assert_eq!(
         assumed("write latency", &near, options),
         [warning("write latency depends on the service times")]
@@ -165,7 +170,7 @@ fn why_in_one_line(folder: &Folder, arguments: &str) -> String {
 fn why_names_the_assumptions_and_advises_no_change_of_the_service() {
     let folder = Folder::empty().file("s.toml", READ_BACK);
     folder.edgelag("run s.toml -q -o out").run().exits(0);
-    for source in ["s.toml -o other", "out"] {
+    for source in ["s.toml -o other --namespace kv", "out --namespace kv"] {
         let text = why_in_one_line(&folder, source);
         let sentence = PURGE_DELAY.replace("staleness", "Staleness");
         assert!(text.contains(&sentence), "{text}");
@@ -173,9 +178,15 @@ fn why_names_the_assumptions_and_advises_no_change_of_the_service() {
     }
 
     let delay = "--set namespace.kv.cache.edge.purge.delay";
-    let text = why_in_one_line(&folder, &format!("out -o part {delay}.lognormal.sigma=0.6"));
+    let text = why_in_one_line(
+        &folder,
+        &format!("out --namespace kv -o part {delay}.lognormal.sigma=0.6"),
+    );
     assert!(text.contains("the preset assumes"), "{text}");
-    let text = why_in_one_line(&folder, &format!("out -o whole {delay}.constant=4s"));
+    let text = why_in_one_line(
+        &folder,
+        &format!("out --namespace kv -o whole {delay}.constant=4s"),
+    );
     assert!(!text.contains("assume"), "{text}");
 }
 
@@ -220,7 +231,7 @@ fn a_median_is_held_against_a_usual_lag() {
 #[test]
 #[ignore = "slow"]
 fn a_purge_that_is_on_its_way_at_the_end_does_not_blame_the_ttl() {
-    let answer = answer_to("extends = 'preset:fb-memcache'", "", 0);
+    let answer = answer_to("extends = 'cards/fb-memcache.toml'", "", 0);
     assert!(verdict(&answer)[0].contains("at least"));
     assert_eq!(answer.warnings, [PURGE_DELAY]);
 }
@@ -262,7 +273,7 @@ fn lost_purges_are_named_if_entries_outlast_the_others() {
 #[test]
 #[ignore = "slow"]
 fn lost_writes_name_the_skew_of_clocks() {
-    let scenario = "extends = 'preset:cassandra-local-quorum'";
+    let scenario = "extends = 'cards/cassandra-local-quorum.toml'";
     let warnings = assumed("lost writes", scenario, "").concat();
     assert!(warnings.contains("depend on the clock skew"), "{warnings}");
 }
@@ -307,10 +318,10 @@ fn a_price_is_named_only_if_its_item_is_large() {
 #[test]
 fn a_high_load_names_the_servers_before_they_are_saturated() {
     let scenario = formatdoc! {"
-        {}site.store.service.replica_read = '100ms'
+        {}namespace.kv.service.read = '100ms'
         [client.users]
         at = ['IAD']
-        arrivals.poisson = '112/s'
+        arrivals.poisson = '224/s'
         mix = {{ read = 1, write = 0 }}
     ",
     preset("mysql-replicas")};
@@ -320,7 +331,7 @@ fn a_high_load_names_the_servers_before_they_are_saturated() {
     assert_eq!(of_load(""), [expected.as_str()]);
     assert_eq!(of_load("--set poisson=20/s"), [""; 0]);
     assert!(
-        of_load("--vary poisson=20/s,112/s")
+        of_load("--vary poisson=20/s,224/s")
             .concat()
             .ends_with(&expected)
     );

@@ -15,13 +15,11 @@ const SHOP: &str = indoc! {r#"
     [namespace.flags]
     keys.count = 1
     replicas = ["FRA"]
-    replication.single = {}
     cache.edge.ttl = "60s"
 
     [namespace.settings]
     keys.count = 100
     replicas = ["FRA"]
-    replication.single = {}
 
     [client.storefront]
     at = "NRT"
@@ -118,7 +116,10 @@ fn a_namespace_without_a_write_does_not_leave_the_goal_to_the_others() {
 /// The followers of Spanner lag, but their reads wait.
 #[test]
 fn a_few_writes_suffice_for_a_store_that_is_never_stale() {
-    answer_to(SHOP, "--on spanner --require stale_for<=0s", 0);
+    let workload = SHOP
+        .replace("replicas = [\"FRA\"]", "")
+        .replace("cache.edge.ttl = \"60s\"", "");
+    answer_to(&workload, "--on spanner --require stale_for<=0s", 0);
 }
 
 #[test]

@@ -177,10 +177,7 @@ fn the_file_with_more_samples_gives_the_service_times() {
             .run()
             .exits(0);
         let text = folder.text("a/b/out.toml");
-        assert!(
-            text.contains(r#"service.replica_read = { p50 = "13ms""#),
-            "{text}"
-        );
+        assert!(text.contains(r#"service.read = { p50 = "13ms""#), "{text}");
         assert!(
             text.contains("# not used: access.log, reads, 100 samples: least 16ms"),
             "{text}"

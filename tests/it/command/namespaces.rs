@@ -34,7 +34,7 @@ fn an_exceeded_limit_names_its_namespace() {
 #[test]
 fn one_system_does_not_replace_the_results_of_a_comparison() {
     let folder = Folder::empty().file("shop.toml", SHOP);
-    for systems in ["etcd,riak", "preset:etcd"] {
+    for systems in ["etcd,riak", "etcd"] {
         folder
             .edgelag(&format!("run shop.toml --on {systems}"))
             .run()

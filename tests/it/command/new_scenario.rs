@@ -25,37 +25,18 @@ fn it_describes_only_the_workload() {
         .exits(0)
         .stdout_eq(str![[r##"
 #:schema scenario.schema.json
-extends = "preset:workers-kv"
-title = "My workload"
-horizon = "5min"  # simulated time of each trial
-trials = 5
+horizon = "5min"  # simulated time per trial
 # require = ["stale_for < 5s", "read.p99 < 300ms"]
 
-[locations]
-edges = ["San Francisco", "New York", "London", "Frankfurt", "Singapore", "Tokyo"]
-
 [namespace.kv]
-# The number of keys and their popularity decide the cache hits, and so the load of the store.
-keys = { count = 10000, size = "500B", popularity.zipf = 0.9 }
+keys = 1000  # equally popular; for hot keys: { count = 1000, popularity.zipf = 0.9 }
+system = "workers-kv"
+# Or describe your own store: replicas = ["Virginia", "Frankfurt"], replication = "quorum", cache.edge.ttl = "60s"
 
 [client.users]
-at = "edges"
-namespace = "kv"
-reads = "500/s"  # in all cities together
-writes = "1/s"
-write_keys.popularity = "uniform"  # all keys are written equally often
-# timeout = "1s"  # without one, users wait, and slow reads do not count as failed
-# sessions = { users = 1_000, read_back.after = "100ms" }  # do users see their own writes?
-
-# A flow: do users who save in London see it in Tokyo a second later?
-# [client.editors]
-# at = "London"
-# arrivals.poisson = "1/s"
-# keys.popularity = "uniform"
-# steps = [{ write = "kv" }, { read = "kv", at = "Tokyo", after = "1s" }]
-
-# In the guide (docs/src/how-to): find-capacity.md adds servers with [site] and a rush with [peak];
-# place-replicas.md finds the best regions with replicas = { choose = 3, from = [...] }.
+at = "world"  # or ["London", "us-east-1"], or { US = 60, Europe = 40 }
+reads = "500/s"  # all locations together
+writes = "0.1/s"
 
 "##]]);
 }
@@ -92,7 +73,7 @@ fn it_fits_every_preset() {
 #[test]
 #[ignore = "slow"]
 fn it_runs_on_other_systems() {
-    let systems = ["compare.systems=['etcd', 'dynamodb-mrec', 'workers-kv']".to_owned()];
+    let systems = ["sweep.system=['etcd', 'dynamodb-mrec', 'workers-kv']".to_owned()];
     assert_eq!(load_with(&new_scenario(""), &systems).cases.len(), 3);
 
     for preset in presets() {
@@ -107,6 +88,7 @@ fn it_runs_on_other_systems() {
 #[test]
 #[ignore = "slow"]
 fn no_write_fails_on_workers_kv() {
+    let mut writes = 0;
     for trial in trials(&new_scenario("--on workers-kv")) {
         let tally = &trial.namespaces[0];
         let failed: u64 = tally
@@ -115,42 +97,16 @@ fn no_write_fails_on_workers_kv() {
             .map(|slice| slice.counts.failed())
             .sum();
         assert_eq!(failed, 0);
-        assert!(tally.all.op(OpKind::Write).latency.count() > 200);
+        writes += tally.all.op(OpKind::Write).latency.count();
 
         let (_, stale) = count_stale(tally);
         assert!(stale > 0);
     }
+    assert!(writes > 200, "{writes}");
 }
 
 #[test]
-fn its_commented_sessions_work() {
-    let text = new_scenario("--on postgres-async").replace("# sessions", "sessions");
-    let case = &load(&text).cases[0];
-    assert!(case.reads_own_writes(case.populations[0].namespace));
-}
-
-#[test]
-fn its_commented_flow_works() {
-    let text = new_scenario("--on workers-kv");
-    let (before, rest) = text.split_once("# [client.editors]").unwrap();
-    let (flow, _) = rest.split_once("\n\n").unwrap();
-
-    let scenario = load(&format!(
-        "{before}[client.editors]{}",
-        flow.replace("\n# ", "\n")
-    ));
-    assert_eq!(scenario.cases[0].reported_flows().count(), 1);
-    assert_eq!(scenario.warnings(), [""; 0]);
-}
-
-#[test]
-fn its_commented_timeout_works() {
-    let text = new_scenario("").replace("# timeout", "timeout");
-    assert!(load(&text).cases[0].populations[0].timeout.is_some());
-}
-
-#[test]
-fn it_needs_one_system_that_runs_any_workload() {
+fn it_needs_one_system() {
     let folder = Folder::empty();
     folder
         .edgelag("new --on etcd,consul")
@@ -159,15 +115,6 @@ fn it_needs_one_system_that_runs_any_workload() {
         .stderr_eq(str![[r#"
 error: a new scenario starts on one system
   = help: name one, and compare them later: edgelag run my.toml --on etcd,consul
-
-"#]]);
-    folder
-        .edgelag("new --on object-feeds-kv")
-        .run()
-        .exits(2)
-        .stderr_eq(str![[r#"
-error: `object-feeds-kv` has several stores with clients of their own, so it cannot run another workload
-  = help: to change it, start a file with: extends = "preset:object-feeds-kv"
 
 "#]]);
 }

@@ -3,6 +3,7 @@
 use indoc::{formatdoc, indoc};
 use snapbox::str;
 
+use edgelag_test_support::fixtures::workloads::WORKLOAD;
 use edgelag_test_support::scenario_text::SMALL;
 
 use crate::edgelag::Folder;
@@ -49,7 +50,7 @@ error: 2 keys end with `ttl`
 1 | ttl=30s
   | ^^^
   |
-  = help: write more of the one that you mean: namespace.kv.cache.edge.ttl, namespace.kv.cache.upper.ttl
+  = help: write one of them: namespace.kv.cache.edge.ttl, namespace.kv.cache.upper.ttl
 
 "#]]);
 }
@@ -58,7 +59,7 @@ error: 2 keys end with `ttl`
 #[test]
 fn a_ttl_below_the_minimum_is_a_row_that_is_not_allowed() {
     let answer = Folder::empty()
-        .file("s.toml", SMALL)
+        .file("s.toml", WORKLOAD)
         .edgelag("run s.toml --on workers-kv --vary ttl=5s,30s,60s")
         .run()
         .exits(0)

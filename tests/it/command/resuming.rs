@@ -4,6 +4,7 @@ use std::time::{Duration, Instant};
 
 use indoc::formatdoc;
 
+use edgelag_test_support::fixtures::workloads::WORKLOAD;
 use edgelag_test_support::scenario_text::SMALL;
 
 use crate::edgelag::{Folder, Ran, interrupted, signal, until};
@@ -24,10 +25,16 @@ fn shards_of_every_kind_of_run_give_its_results() {
     for arguments in [
         "small.toml",
         "small.toml other.toml",
-        "small.toml --on etcd,other.toml --regions FRA,IAD,SIN --vary upper.ttl=1s,4s",
+        "app.toml --on etcd,store.toml --regions FRA,IAD,SIN --vary keys=5,9",
         "other.toml --vary upper.ttl=1ms,9s,20s --minimise stale --trials 8",
     ] {
-        let folder = Folder::with_small().file("other.toml", &cached);
+        let folder = Folder::with_small()
+            .file("other.toml", &cached)
+            .file("app.toml", WORKLOAD)
+            .file(
+                "store.toml",
+                "replicas = ['FRA', 'LHR', 'NRT']\nreplication = 'quorum'",
+            );
         let run = format!("run {arguments} --horizon 10s");
         let whole = folder.edgelag(&format!("{run} -o whole")).run();
         for shard in 1..=2 {
@@ -36,7 +43,9 @@ fn shards_of_every_kind_of_run_give_its_results() {
         }
 
         // The shards contain all that they need.
-        std::fs::remove_file(folder.at("other.toml")).unwrap();
+        for name in ["other.toml", "store.toml"] {
+            std::fs::remove_file(folder.at(name)).unwrap();
+        }
         folder
             .edgelag("report shards -o merged")
             .run()

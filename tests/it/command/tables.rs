@@ -5,7 +5,7 @@ use serde_json::Value;
 
 use edgelag_test_support::incidents::{TWO_SITES, site_down};
 use edgelag_test_support::repository::has_extension;
-use edgelag_test_support::scenario_text::three_cities;
+use edgelag_test_support::scenario_text::{three_cities, with_clients_at};
 
 use crate::edgelag::Folder;
 
@@ -51,11 +51,15 @@ struct Tables {
 impl Tables {
     /// Runs clients in two locations with this Poisson rate and a further setting.
     fn of(rate: &str, setting: &str) -> Tables {
+        Tables::with_clients_at("'edges'", rate, setting)
+    }
+
+    fn with_clients_at(at: &str, rate: &str, setting: &str) -> Tables {
         let clients = formatdoc! {r#"
             arrivals.poisson = "{rate}"
             {setting}
             mix = {{ read = 0.9, write = 0.1 }}"#};
-        let text = three_cities(&clients)
+        let text = with_clients_at(&three_cities(&clients), at)
             .replace("48h", "1000s")
             .replace(r#"["FRA", "SIN", "SJC"]"#, r#"["FRA", "SIN"]"#);
 
@@ -82,19 +86,19 @@ fn settings_without_effect_on_rates_do_not_change_results() {
     for (rate, setting) in [
         ("3/s", "day.sine = { peak = '20h', night = 1 }"),
         ("3/s", equal_hours),
-        ("6/s", "weights.each = { SIN = 5, FRA = 5 }"),
     ] {
         assert!(Tables::of(rate, setting) == plain, "{setting}");
     }
+    assert!(Tables::with_clients_at("{ FRA = 5, SIN = 5 }", "6/s", "") == plain);
 
-    let no_crowd = "flash.none = { key = 1, at = '5s', for = '90s', factor = 1 }";
+    let no_crowd = "flash.none = { key = 1, start = '5s', for = '90s', factor = 1 }";
     let of_incidents = [",before\n", ",during\n", ",after\n", ",unanswered_for,"];
     let mut tables = Tables::of("3/s", no_crowd);
     tables.summary = without_rows(&tables.summary, &of_incidents);
     tables.timeline = without_rows(&tables.timeline, &[",origin_requests,"]);
     assert!(tables == plain);
 
-    let crowd = "flash.some = { key = 1, at = '5s', for = '90s', factor = 2 }";
+    let crowd = "flash.some = { key = 1, start = '5s', for = '90s', factor = 2 }";
     assert!(Tables::of("3/s", crowd) != plain);
 }
 
@@ -137,6 +141,7 @@ fn sampling_all_writes_takes_seconds() {
         cache.edge.ttl = "10s"
         [client.users]
         at = "edges"
+        per_location = true
         namespace = "kv"
         arrivals.poisson = "400/s"
         mix = { read = 0.5, write = 0.5 }

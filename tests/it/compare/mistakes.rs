@@ -24,26 +24,6 @@ fn says(args: &str, variants: &str, expected: impl IntoData) {
 }
 
 #[test]
-fn no_variants() {
-    for command in ["check", "run"] {
-        says(
-            &format!("{command} s.toml"),
-            "[variant]\n",
-            str![[r#"
-error: the table `variant` is empty
-  --> s.toml:19:1
-   |
-19 | [variant]
-   | ^^^^^^^^^
-   |
-   = help: write the edits of a variant as dotted keys: [variant.NAME] "namespace.kv.cache.edge.ttl" = "30s"
-
-"#]],
-        );
-    }
-}
-
-#[test]
 fn one_variant() {
     says(
         "run s.toml",
@@ -78,7 +58,7 @@ error: unknown key `tll`
    | ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ not a key of `namespace.kv.cache.edge`
    |
    = help: did you mean `ttl`?
-   = help: this error is in the variant `b`
+   = help: this error is in the case `b`
 
 "#]],
     );
@@ -90,14 +70,14 @@ error: unknown key `tll`
             [variant.b]
         "#},
         str![[r#"
-error: unknown key `about`
+error: the scenario has no key `about`
   --> s.toml:20:1
    |
 20 | about = "as it is"
-   | ^^^^^ not a key of the scenario
+   | ^^^^^
    |
-   = help: available keys: title, seed, trials, start, warmup, horizon, sample, locations, network, namespace, client, peak, skip_bad_rows, fault, site, require, minimise, maximise, limits
-   = help: this error is in the variant `a`
+   = help: `edgelag check FILE --resolved` prints the keys that are set
+   = help: this error is in the case `a`
 
 "#]],
     );
@@ -119,7 +99,7 @@ error: `w` is 4; it must be from 1 to n, the number of replicas (3)
 21 | "namespace.kv.replication.quorum.w" = 4
    |                                       ^
    |
-   = help: this error is in the variant `b`
+   = help: this error is in the case `b`
 
 "#]],
     );
@@ -127,16 +107,13 @@ error: `w` is 4; it must be from 1 to n, the number of replicas (3)
         "check s.toml",
         "[variant.a]\n[variant.b]\n\"horizon.x\" = 3\n",
         str![[r#"
-error: cannot set `x` below a string
+error: expected a time with a unit, such as "250ms", "60s" or "1h30m", found a table
   --> s.toml:21:1
    |
- 4 | horizon = "22s"
-   |           ----- `horizon` is a string, not a table
-...
 21 | "horizon.x" = 3
-   | ^^^^^^^^^^^
+   | ^^^^^^^^^^^ the value of `horizon`
    |
-   = help: this error is in the variant `b`
+   = help: this error is in the case `b`
 
 "#]],
     );
@@ -156,7 +133,7 @@ fn invalid_variants() {
             d = 4
         "#},
         str![[r#"
-error: `seed` cannot differ between variants
+error: `seed` cannot differ between the cases of a comparison
   --> s.toml:20:1
    |
 20 | seed = 3
@@ -176,71 +153,13 @@ error: `b/../c` is a path and cannot be used as a name
 22 | [variant."b/../c"]
    |          ^^^^^^^^
 
-error: the variant `d` must be a table of edits
+error: the variant `d` must be a table
   --> s.toml:24:5
    |
 24 | d = 4
    |     ^
    |
-   = help: write the edits of a variant as dotted keys: [variant.NAME] "namespace.kv.cache.edge.ttl" = "30s"
-
-"#]],
-    );
-}
-
-#[test]
-fn a_sweep_within_a_comparison() {
-    says(
-        "run s.toml small.toml",
-        "[sweep]\n\"namespace.kv.cache.edge.ttl\" = [\"1s\", \"3s\"]\n",
-        str![[r#"
-error: `s` cannot be one side of a comparison: it has a `sweep` table
-  --> s.toml:19:1
-   |
-19 | [sweep]
-   | ^^^^^^^
-   |
-   = help: remove the sweep with --set sweep={}, and name its values with --vary KEY=A,B
-
-"#]],
-    );
-}
-
-#[test]
-fn several_files_one_of_which_has_variants() {
-    says(
-        "run small.toml s.toml",
-        "[variant.a]\n[variant.b]\n",
-        str![[r#"
-error: `s` cannot be one side of a comparison: it has a `variant` table
-  --> s.toml:19:2
-   |
-19 | [variant.a]
-   |  ^^^^^^^
-   |
-   = help: compare the variants of one scenario, or several scenarios without variants
-
-"#]],
-    );
-}
-
-#[test]
-fn a_variant_that_extends_a_missing_file() {
-    says(
-        "run s.toml",
-        indoc! {r#"
-            [variant.a]
-            [variant.b]
-            extends = "preset:worker-kv"
-        "#},
-        str![[r#"
-error: unknown preset `worker-kv`
-  --> s.toml:21:11
-   |
-21 | extends = "preset:worker-kv"
-   |           ^^^^^^^^^^^^^^^^^^
-   |
-   = help: did you mean `preset:workers-kv`?
+   = help: write the changes of each variant in its table: [variant.NAME] ttl = "30s"
 
 "#]],
     );
@@ -269,6 +188,7 @@ error: `small` and `log` have no namespace name in common
   |
   = help: only namespaces with the same name are compared: `small` has kv, `log` has log
   = help: to compare systems under one workload: edgelag run SCENARIO --on SYSTEM,SYSTEM
+  = help: this error is in the case `log`
 
 "#]],
     );

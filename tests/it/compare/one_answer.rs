@@ -21,8 +21,8 @@ fn comparisons() -> Scenarios {
         .replace("horizon", "4s")
         .with_in_context(|context| {
             let cut = all([
-                set("what.cut-off.at", context.replica()),
-                fields("at = '1s', for = '2s'"),
+                set("what.partition.at", context.replica()),
+                fields("start = '1s', for = '2s'"),
             ]);
             let system = system(context);
             all([

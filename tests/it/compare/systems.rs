@@ -4,18 +4,31 @@ use indoc::indoc;
 use snapbox::str;
 
 use edgelag_test_support::fixtures::workloads::WORKLOAD;
-use edgelag_test_support::scenario_text::SMALL;
 
 use crate::edgelag::Folder;
+
+/// A system of one's own.
+const STORE: &str = indoc! {r#"
+    replicas = ["FRA", "IAD", "SIN"]
+    replication.quorum = { r = 1, w = 2 }
+    cache.edge.ttl = "2s"
+"#};
+
+/// A folder with the workload `app.toml` and the system `small.toml`.
+fn workload_and_store() -> Folder {
+    Folder::empty()
+        .file("app.toml", WORKLOAD)
+        .file("small.toml", STORE)
+}
 
 /// The option, the key in the scenario, and a system of one's own give the same results.
 #[test]
 fn systems_can_be_named_on_the_command_line_and_in_the_scenario() {
-    let listed = format!("{WORKLOAD}[compare]\nsystems = [\"etcd\", \"mine.toml\"]\n");
+    let listed = format!("{WORKLOAD}[sweep]\nsystem = [\"etcd\", \"mine.toml\"]\n");
     let folder = Folder::empty()
         .file("app.toml", WORKLOAD)
         .file("listed.toml", listed)
-        .file("mine.toml", SMALL);
+        .file("mine.toml", STORE);
     folder
         .edgelag("run app.toml --on etcd,mine.toml -o a")
         .run()
@@ -42,7 +55,12 @@ fn systems_can_be_named_on_the_command_line_and_in_the_scenario() {
 
 #[test]
 fn results_of_systems_do_not_replace_those_of_the_scenario() {
-    let folder = Folder::with_small().file("other.toml", SMALL);
+    let folder = Folder::empty()
+        .file(
+            "small.toml",
+            WORKLOAD.replace("keys.count = 5", "keys = 5\nsystem = 'riak'"),
+        )
+        .file("other.toml", STORE);
     folder.edgelag("run small.toml -q").run().exits(0);
     let before = folder.text("results/small/summary.csv");
     folder
@@ -56,9 +74,9 @@ fn results_of_systems_do_not_replace_those_of_the_scenario() {
 /// `check --on` shows what `run --on` would complain about.
 #[test]
 fn check_refuses_the_systems_that_run_refuses() {
-    let folder = Folder::with_small().file(
+    let folder = workload_and_store().file(
         "app.toml",
-        format!("{WORKLOAD}[fault.cut]\nwhat.cut-off.at = \"SIN\"\n"),
+        format!("{WORKLOAD}[fault.cut]\nwhat.partition.at = \"SIN\"\nfor = \"0s\"\n"),
     );
     for systems in ["etcd", "etcd,small", "etcd,small.toml"] {
         let on = format!("app.toml --on {systems}");
@@ -76,7 +94,7 @@ fn check_refuses_the_systems_that_run_refuses() {
 /// `check --on` has the notes of `run --on`, and shows the merged scenario of each system.
 #[test]
 fn check_accepts_systems() {
-    let folder = Folder::with_small().file("app.toml", WORKLOAD);
+    let folder = workload_and_store();
     let on = "app.toml --on etcd,small.toml --set horizon=3s";
     let check = folder.edgelag(&format!("check {on}")).run().exits(0);
     let compare = folder.edgelag(&format!("run {on}")).run().exits(0);
@@ -121,11 +139,9 @@ fn case_names(folder: &Folder, systems: &str) -> Vec<String> {
 /// Files of the same name are called by their paths.
 #[test]
 fn systems_of_the_same_name_have_different_names() {
-    let folder = Folder::with_small()
-        .file("app.toml", WORKLOAD)
-        .file("etcd.toml", SMALL);
+    let folder = workload_and_store().file("etcd.toml", STORE);
     std::fs::create_dir(folder.at("old")).unwrap();
-    let folder = folder.file("old/small.toml", SMALL);
+    let folder = folder.file("old/small.toml", STORE);
     assert_eq!(
         case_names(&folder, "old/small.toml,small.toml"),
         ["old/small", "small"]
@@ -141,10 +157,10 @@ fn systems_of_the_same_name_have_different_names() {
         .exits(2)
         .stderr_eq(str![[r#"
 error: `small` is listed twice
- --> --on:1:32
+ --> --on:1:21
   |
-1 | compare.systems=["small.toml", "./small.toml"]
-  |                                ^^^^^^^^^^^^^^
+1 | system="small.toml","./small.toml"
+  |                     ^^^^^^^^^^^^^^
 
 "#]]);
 }
@@ -153,9 +169,9 @@ error: `small` is listed twice
 #[test]
 fn results_contain_the_files_of_the_workload() {
     let text = format!("{WORKLOAD}[network]\nrtt.matrix = \"rtt.csv\"\n");
-    let folder = Folder::with_small()
+    let folder = workload_and_store()
         .file("app.toml", text)
-        .file("other.toml", SMALL)
+        .file("other.toml", STORE)
         .file(
             "rtt.csv",
             indoc! {"
@@ -176,16 +192,16 @@ fn results_contain_the_files_of_the_workload() {
 
 #[test]
 fn unlike_scenarios_are_not_compared_unawares() {
-    let folder = Folder::with_small();
+    let folder = Folder::empty().with_cards();
     folder
-        .edgelag("run preset:workers-kv preset:dynamodb-mrec preset:etcd")
+        .edgelag("run cards/workers-kv.toml cards/dynamodb-mrec.toml cards/etcd.toml")
         .run()
         .exits(2)
         .stderr_eq(str![[r#"
 error: `dynamodb-mrec` and `workers-kv` have different workloads
-  --> preset:dynamodb-mrec:29:9
+  --> cards/dynamodb-mrec.toml:12:9
    |
-29 | edges = ["aws:us-east-1", "aws:eu-west-1", "aws:ap-northeast-1"]  # ASSUMPTION
+12 | edges = ["aws:us-east-1", "aws:eu-west-1", "aws:ap-northeast-1"]  # ASSUMPTION
    |         ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^
    |
    = help: locations.edges: `["aws:us-east-1", "aws:eu-west-1", "aws:ap-northeast-1"]` in `dynamodb-mrec`, `["SEA", "SJC", "DFW", "ORD", "IAD", "GRU", "LHR", "FRA", "MAD", "JNB", "DXB", "BOM", "SIN", "HKG", "NRT", "SYD"]` in `workers-kv`
@@ -211,7 +227,7 @@ fn source_of<'a>(start: &str, text: &'a str) -> &'a str {
 /// `check --resolved` names the file and line, or the option, behind each value.
 #[test]
 fn the_merged_scenario_names_its_sources() {
-    let folder = Folder::empty().file("app.toml", "extends = \"preset:etcd\"\nseed = 9\n");
+    let folder = Folder::empty().file("app.toml", "extends = \"cards/etcd.toml\"\nseed = 9\n");
     let ran = folder
         .edgelag("check app.toml --resolved --set trials=3")
         .run()

@@ -26,9 +26,9 @@ fn a_fault_that_does_nothing() {
         r#"what.site-slow = { at = "FRA", factor = 4 }"#,
         r#"what.link-down = { from = "FRA", to = "FRA" }"#,
         r#"what.clock = { at = "FRA", ahead = "1s" }"#,
-        r#"what.store-down.namespaces = ["kx"]"#,
+        r#"what.replica-down.namespaces = ["kx"]"#,
     ] {
-        let fault = format!("{what}\nat = \"5s\"\nfor = \"1s\"\n");
+        let fault = format!("{what}\nstart = \"5s\"\nfor = \"1s\"\n");
         messages.add(what, errors(&fault));
     }
 
@@ -43,15 +43,15 @@ fn clients_notice_after_the_end_of_the_fault() {
     let mut messages = Transcript::default();
     for when in [
         indoc! {r#"
-            at = "1s"
+            start = "1s"
             for = "2s"
-            noticed_after = "2s"
+            detection_time = "2s"
         "#},
-        "at = \"1s\"\nfor = \"500ms\"\n",
+        "start = \"1s\"\nfor = \"500ms\"\n",
         indoc! {r#"
             rate = "1/h"
             for = "2s"
-            noticed_after = "1h"
+            detection_time = "1h"
         "#},
     ] {
         messages.add(when, errors(&format!("{WHAT}{when}")));
@@ -63,18 +63,34 @@ fn clients_notice_after_the_end_of_the_fault() {
 }
 
 #[test]
+fn replicas_that_cannot_be_down() {
+    let mut messages = Transcript::default();
+    for fault in [
+        "what.replica-down.at = 'GRU'\n",
+        "what.replica-down.namespaces = []\n",
+        "what.replica-down.disk = 'lost'\n",
+        "what.replica-down = {}\n[fault.g]\nwhat.replica-down.at = 'FRA'\nfor = '1s'\n",
+    ] {
+        messages.add(fault, errors(fault));
+    }
+    messages.assert_eq(stored("diagnostics/faults/replicas_that_cannot_be_down"));
+}
+
+#[test]
 fn a_fault_that_never_occurs() {
-    const WHAT: &str = "what.cut-off.at = \"FRA\"\n";
+    const WHAT: &str = "what.partition.at = \"FRA\"\n";
 
     let mut messages = Transcript::default();
     for when in [
-        "for = \"1s\"\n",
-        "at = \"1s\"\nrate = \"1/s\"\nfor = \"1s\"\n",
-        "at = \"1h\"\nfor = \"1s\"\n",
-        "at = \"1s\"\nfor = \"0s\"\n",
+        "for = \"20s\"\n",
+        "rate = \"1/s\"\n",
+        "detection_time = \"1s\"\n",
+        "start = \"1s\"\nrate = \"1/s\"\nfor = \"1s\"\n",
+        "start = \"1h\"\nfor = \"1s\"\n",
+        "start = \"1s\"\nfor = \"0s\"\n",
         "rate = \"0/s\"\nfor = \"1s\"\n",
-        "at = \"1s\"\nfor.exponential.mean = \"1s\"\n",
-        "at = \"1s\"\nfor = \"1s\"\neach = true\n",
+        "start = \"1s\"\nfor.exponential.mean = \"1s\"\n",
+        "start = \"1s\"\nfor = \"1s\"\neach = true\n",
     ] {
         messages.add(when, errors(&format!("{WHAT}{when}")));
     }
@@ -84,16 +100,16 @@ fn a_fault_that_never_occurs() {
     assert_text(
         errors(indoc! {r#"
             what.link-lossy = { from = "FRA", share = 0.1 }
-            at = "1s"
+            start = "1s"
             for = "1s"
-            noticed_after = "2s"
+            detection_time = "2s"
         "#}),
         str![[r#"
-error: `noticed_after` has no effect: nothing switches to another location after a `link-lossy`
-  --> s.toml:24:17
+error: `detection_time` has no effect: nothing switches to another location after a `link-lossy`
+  --> s.toml:24:18
    |
-24 | noticed_after = "2s"
-   |                 ^^^^
+24 | detection_time = "2s"
+   |                  ^^^^
    |
    = help: remove it
 
@@ -103,11 +119,11 @@ error: `noticed_after` has no effect: nothing switches to another location after
     assert_text(
         errors(indoc! {r#"
             what.site-down.at = "FRA"
-            at = "5s"
+            start = "5s"
             for = "5s"
             [fault.g]
             what.site-down.at = "FRA"
-            at = "6s"
+            start = "6s"
             for = "1s"
         "#}),
         str![[r#"

@@ -17,7 +17,7 @@ fn files_that_extend_one_another_in_a_cycle() {
         .file("self.toml", "extends = \"./self.toml\"\nseed = 2\n")
         .file("lost.toml", "extends = \"c.toml\"\nseed = 2\n")
         .file("list.toml", "extends = [\"c.toml\"]\nseed = 2\n")
-        .file("preset.toml", "extends = \"preset:worker-kv\"\nseed = 2\n");
+        .file("preset.toml", "extends = \"preset:workers-kv\"\nseed = 2\n");
 
     let mut messages = Transcript::default();
     for name in ["a", "self", "lost", "list", "preset"] {

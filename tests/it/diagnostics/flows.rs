@@ -134,7 +134,7 @@ fn keys_of_clients_that_do_not_fit_steps() {
             "reads = '5/s'\nwrites = '1/s'",
             "think = '1s'",
             "expires = '1h'",
-            "sessions = { users = 5, read_back.after = '1s' }",
+            "primary_after_write = '1s'",
         ]
         .map(|keys| format!("{}\n{keys}", visit("after = '1s'"))),
     )

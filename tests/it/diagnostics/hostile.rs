@@ -21,7 +21,7 @@ const BAD: &[Bad] = &[
     ("wrong type", &[("seed = 7", "seed = [1]")]),
     ("lone CR", &[("seed = 7\n", "seed = 7\r")]),
     ("NUL", &[("namespace.kv", "namespace.\"k\\u0000v\"")]),
-    ("wrong type of table", &[("keys.count = 5", "keys = 5")]),
+    ("wrong type of table", &[("keys.count = 5", "keys = true")]),
     // Units and numbers
     ("ambiguous M", &[("\"80ms\"", "\"5M\"")]),
     (
@@ -32,10 +32,10 @@ const BAD: &[Bad] = &[
         "nothing to simulate",
         &[(r#"warmup = "2s""#, ""), ("\"22s\"", "\"0s\"")],
     ),
-    ("infinity", &[("\"20/s\"", "\"inf/s\"")]),
-    ("NaN", &[("\"20/s\"", "\"nan/s\"")]),
+    ("infinity", &[("\"40/s\"", "\"inf/s\"")]),
+    ("NaN", &[("\"40/s\"", "\"nan/s\"")]),
     ("overflow", &[("\"22s\"", "\"1000000y\"")]),
-    ("negative rate", &[("\"20/s\"", "\"-1/s\"")]),
+    ("negative rate", &[("\"40/s\"", "\"-1/s\"")]),
     ("negative time", &[("\"80ms\"", "\"-80ms\"")]),
     (
         "share beyond 1",
@@ -69,7 +69,7 @@ const BAD: &[Bad] = &[
             "keys = { count = 5, popularity.zipf = nan }",
         )],
     ),
-    ("comma", &[("\"20/s\"", "\"0,5/s\"")]),
+    ("comma", &[("\"40/s\"", "\"0,5/s\"")]),
     (
         "seed above i64",
         &[("seed = 7", "seed = 9223372036854775808")],
@@ -101,7 +101,7 @@ const BAD: &[Bad] = &[
         "no entries",
         &[(
             "cache.edge",
-            "cache.local = { ttl = \"1s\", entries = 0 }\ncache.edge",
+            "cache.local = { ttl = \"1s\", capacity.entries = 0 }\ncache.edge",
         )],
     ),
     (
@@ -137,7 +137,7 @@ const BAD: &[Bad] = &[
     ),
     (
         "period of 0 s",
-        &[(r#"arrivals.poisson = "20/s""#, r#"arrivals.every = "0s""#)],
+        &[(r#"arrivals.poisson = "40/s""#, r#"arrivals.every = "0s""#)],
     ),
     (
         "empty mix",
@@ -213,7 +213,6 @@ const BAD: &[Bad] = &[
         "name of the group",
         &[("[network]", "[locations.own]\nedges = {}\n[network]")],
     ),
-    ("replica twice", &[("\"IAD\"", "\"FRA\"")]),
     ("no replicas", &[(r#"["FRA", "IAD", "SIN"]"#, "[]")]),
     (
         "empty edges",
@@ -268,11 +267,11 @@ const BAD: &[Bad] = &[
     // Hostile size
     (
         "1e15 events",
-        &[("\"20/s\"", "\"1e9/s\""), ("\"22s\"", "\"30d\"")],
+        &[("\"40/s\"", "\"1e9/s\""), ("\"22s\"", "\"30d\"")],
     ),
     (
         "period of 1 ns",
-        &[(r#"arrivals.poisson = "20/s""#, r#"arrivals.every = "1ns""#)],
+        &[(r#"arrivals.poisson = "40/s""#, r#"arrivals.every = "1ns""#)],
     ),
     (
         "1e18 apart",
@@ -286,7 +285,7 @@ const BAD: &[Bad] = &[
                     arrivals.poisson = "1e9/s"
                     #"#},
             ),
-            ("\"20/s\"", "\"1e-9/s\""),
+            ("\"40/s\"", "\"1e-9/s\""),
             ("seed = 7", "seed = 7\nsample = \"off\""),
         ],
     ),
@@ -366,7 +365,7 @@ fn a_byte_order_mark_and_windows_line_ends_change_nothing() {
 
 #[test]
 fn the_least_rate_and_no_probes_are_accepted() {
-    summary_of(&small(&[("20/s", "5e-324/s")]), 0);
+    summary_of(&small(&[("40/s", "5e-324/s")]), 0);
     summary_of(&small(&[("[client", "visibility.delays = []\n[client")]), 0);
 }
 
@@ -480,11 +479,11 @@ fn a_sweep_of_a_million_points_is_refused() {
         "namespace.kv.keys.count" = [{list}]
     "#};
     refused(format!("{SMALL}{sweep}")).stderr_eq(str![[r#"
-error: the sweep has 1000000 points; the limit is 1000
-  --> s.toml:19:1
+error: the run has 1000000 cases; the limit is 1000
+  --> s.toml:22:29
    |
-19 | [sweep]
-   | ^^^^^^^
+22 | ... = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 1... 90, 91, 92, 93, 94, 95, 96, 97, 98, 99, 100]
+   |       ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^...^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^
    |
    = help: use fewer values, or raise the limit: [limits] cases = …
 

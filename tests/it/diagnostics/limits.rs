@@ -16,7 +16,7 @@ use super::small;
 use crate::edgelag::Folder;
 
 /// The arrivals and the mix of [`SMALL`], which a trace replaces.
-const ARRIVALS: &str = "arrivals.poisson = \"20/s\"\nmix = { read = 0.9, write = 0.1 }";
+const ARRIVALS: &str = "arrivals.poisson = \"40/s\"\nmix = { read = 0.9, write = 0.1 }";
 
 /// Joins the entries for the numbers below `count`.
 fn each(count: usize, entry: impl Fn(usize) -> String) -> String {
@@ -45,11 +45,11 @@ fn counts_beyond_their_limits_are_refused_at_once() {
         format!(r#""latency{{op=\"read\"}}.p99 < {}ms","#, number + 1)
     });
     let bad_goals = each(30_000, |number| format!("\"x{number} < 1ms\","));
-    let outages = each(4_000, |millis| {
+    let faults = each(4_000, |millis| {
         formatdoc! {r#"
-            [[namespace.kv.outages]]
-            replicas = ["FRA"]
-            at = "{millis}ms"
+            [fault.f{millis}]
+            what.replica-down.at = "FRA"
+            start = "{millis}ms"
             for = "1ms"
         "#}
     });
@@ -62,7 +62,7 @@ fn counts_beyond_their_limits_are_refused_at_once() {
         ("goals", format!("require = [{goals}]\n{SMALL}")),
         ("invalid goals", format!("require = [{bad_goals}]\n{SMALL}")),
         ("locations of clients", with_unknown_locations(16_000)),
-        ("outages", format!("{SMALL}{outages}")),
+        ("faults", format!("{SMALL}{faults}")),
         ("variants", format!("{SMALL}{variants}")),
         ("own locations", with_own_locations(14_000)),
         ("values of a sweep", with_own_locations(1_900) + &sweep),

@@ -153,48 +153,29 @@ fn updates_that_a_policy_cannot_order() {
 }
 
 #[test]
-fn invalid_limits_and_outages() {
-    let outage = |more: &str| and(&format!("outages = [{more}]"));
+fn invalid_limits() {
     let cases = [
         (and("quota = {}"), String::new()),
         (and(r#"quota.requests = "0/s""#), String::new()),
         (format!("{PRIMARY}\ncatch_up.rate = \"0/s\""), String::new()),
         (and("catch_up = {}"), String::new()),
         (and(r#"timeout = "0s""#), String::new()),
-        (
-            outage(
-                r#"{ replicas = ["FRA"], at = "3s", for = "3s" }, { replicas = ["FRA"], at = "4s", for = "1s" }"#,
-            ),
-            String::new(),
-        ),
-        (
-            outage(r#"{ replicas = ["GRU"], at = "3s", for = "3s" }"#),
-            String::new(),
-        ),
-        (
-            outage(r#"{ replicas = ["FRA"], at = "22s", for = "3s" }"#),
-            String::new(),
-        ),
-        (
-            outage(r#"{ replicas = ["FRA"], at = "3s", for = "0s" }"#),
-            String::new(),
-        ),
         (and(""), "retries.retries = 101".to_owned()),
     ];
-    errors_of(&cases).assert_eq(stored("diagnostics/policies/invalid_limits_and_outages"));
+    errors_of(&cases).assert_eq(stored("diagnostics/policies/invalid_limits"));
 }
 
 #[test]
 fn tokens_that_a_policy_cannot_honour() {
     let cases = [
+        (and(r#"token.when_behind = "wait""#), SESSIONS.to_owned()),
         (
-            PRIMARY.to_owned(),
-            r#"token.when_behind = "wait""#.to_owned(),
+            "replication.gossip.every = '1s'\ntoken.when_behind = 'primary'".to_owned(),
+            SESSIONS.to_owned(),
         ),
-        (and(""), format!(r#"{SESSIONS}token.when_behind = "wait""#)),
         (
-            r#"replication.gossip.every = "1s""#.to_owned(),
-            format!(r#"{SESSIONS}token.when_behind = "primary""#),
+            format!("{PRIMARY}\ntoken.when_behind = 'wait'"),
+            format!("{SESSIONS}hedge.after = '10ms'"),
         ),
     ];
     errors_of(&cases).assert_eq(stored(
@@ -287,7 +268,7 @@ error: `IAD` is listed twice
 #[test]
 fn a_closed_loop_of_users() {
     let closed = small(&[(
-        r#"arrivals.poisson = "20/s""#,
+        r#"arrivals.poisson = "40/s""#,
         "sessions = { users = 5 }\narrivals.closed = { clients = 2, think = \"1s\" }",
     )]);
     refused(closed).stderr_eq(str![[r#"

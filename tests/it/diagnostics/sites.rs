@@ -38,7 +38,7 @@ fn invalid_sites() {
         indoc! {r#"
             at = "IAD"
             service.fill = "1ms"
-            service.replica_read = "1ms""#},
+            service.read = "1ms""#},
     ] {
         messages.add(lines, errors(&format!("[site.them]\n{lines}")));
     }
@@ -96,7 +96,7 @@ help: add another, such as `p50`
         let site = formatdoc! {"
             [site.a]
             at = 'FRA'
-            service.replica_read = {{ {time} }}"};
+            service.read = {{ {time} }}"};
         messages.add(time, errors(&site));
     }
 

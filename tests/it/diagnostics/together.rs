@@ -44,7 +44,7 @@ fn invalid_choices_are_reported_together() {
         keys.popularity.zipf = "0.99"
         [namespace.d]
         replicas = ["FRA"]
-        replication = "quorum"
+        replication = "stores"
         keys.popularity = 3
     "#};
     let text = small(&[]) + namespaces;
@@ -66,21 +66,13 @@ fn a_misspelt_namespace_in_a_path() {
         .edgelag("check small.toml --set namespace.vk.cache.edge.ttl=30s --set client.user.at=FRA")
         .run();
     ran.exits(2).stderr_eq(str![[r#"
-error: the scenario has no namespace `vk`
+error: missing key `replicas`
  --> --set:1:11
   |
 1 | namespace.vk.cache.edge.ttl=30s
-  |           ^^
+  |           ^^ `replicas` is required in `namespace.vk`
   |
-  = help: did you mean `kv`?
-
-error: the scenario has no client `user`
- --> --set:1:8
-  |
-1 | client.user.at=FRA
-  |        ^^^^
-  |
-  = help: did you mean `users`?
+  = help: `vk` is a new namespace; did you mean `kv`?
 
 "#]]);
 

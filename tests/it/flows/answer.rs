@@ -27,6 +27,7 @@ arrivals.every = "1h"
 steps = [{ write = "assets" }, { write = "pages" }]
 [client.visitors]
 at = ["SJC", "FRA", "NRT"]
+per_location = true
 arrivals.poisson = "6/min"
 steps = [{ read = "pages" }, { read = "assets", keep = "1min" }]
 "#;
@@ -291,8 +292,8 @@ fn no_promise_goes_beyond_the_run() {
 
     let fault = indoc! {r#"
         [fault.down]
-        what.store-down.namespaces = ["db"]
-        at = "50s"
+        what.replica-down.namespaces = ["db"]
+        start = "50s"
         for = "20s"
     "#};
     let said = lines(&format!("{SIGNUP}{fault}"), "").join(" ");
@@ -437,6 +438,7 @@ arrivals.every = "1d"
 steps = [{ write = "jwks" }, { write = "signer" }]
 [client.users]
 at = ["IAD", "FRA"]
+per_location = true
 arrivals.poisson = "0.02/s"
 steps = [{ read = "signer" }, { read = "jwks", after.uniform = { min = "0s", max = "30min" } }]
 "#;
@@ -493,7 +495,7 @@ fn row_names(answer: &Answer) -> Vec<&str> {
 #[test]
 fn a_writer_that_only_fails_does_not_hide_the_readers() {
     let scenario = r#"
-extends = "preset:workers-kv"
+extends = "cards/workers-kv.toml"
 trials = 2
 [client.editor]
 at = "IAD"
@@ -501,6 +503,7 @@ arrivals.poisson = "3/s"
 steps = [{ write = "kv", key = "product" }, { write = "kv", key = "index" }]
 [client.users]
 at = "edges"
+per_location = true
 arrivals.poisson = "0.5/s"
 steps = [{ read = "kv", key = "index" }, { read = "kv", key = "product", by_version = true, keep = "1h" }]
 "#;
@@ -556,8 +559,8 @@ fn the_right_order_needs_no_wait_for_the_present_gap() {
 fn the_cause_of_the_whole_run_is_not_given_for_a_fault() {
     let fault = indoc! {r#"
         [fault.down]
-        what.store-down.namespaces = ["assets"]
-        at = "2h"
+        what.replica-down.namespaces = ["assets"]
+        start = "2h"
         for = "10min""#};
     let said = lines(&format!("{DEPLOYMENT}{fault}"), "").join(" ");
     assert!(said.contains("flows break. In the whole run, "), "{said}");

@@ -153,7 +153,7 @@ fn an_uncertain_tail_is_a_cost_and_costs_stay_in_their_column() {
     let folder = Folder::empty().file(
         "s.toml",
         indoc! {"
-            extends = 'preset:postgres-async'
+            extends = 'cards/postgres-async.toml'
             namespace.kv.replication.primary-backup.replay_lag = { p50 = '100ms', p99 = '2s' }
             [client.users]
             at = 'IAD'
@@ -185,13 +185,14 @@ fn a_partial_remedy_is_not_called_the_best_while_a_better_one_is_uncertain() {
     let folder = Folder::empty().file(
         "s.toml",
         indoc! {"
-            extends = 'preset:workers-kv'
+            extends = 'cards/workers-kv.toml'
             [client.editor]
             at = 'IAD'
             arrivals.poisson = '0.2/s'
             steps = [{ write = 'kv', key = 'product' }, { write = 'kv', key = 'index' }]
             [client.users]
             at = 'edges'
+            per_location = true
             arrivals.poisson = '2/s'
             steps = [{ read = 'kv', key = 'index' }, { read = 'kv', key = 'product' }]
         "},

@@ -72,7 +72,7 @@ fn ttl_without_purges(case: &Case) -> Option<f64> {
 
 /// The player's store at each TTL, with the users and the network of the comparison.
 fn your_stores(comparison: &str) -> Vec<Store> {
-    let (workload, _systems) = comparison.split_once("[compare]").unwrap();
+    let (workload, _systems) = comparison.split_once("[sweep]").unwrap();
     let scenario = workload.replace("[namespace.kv]", YOUR_NAMESPACE);
     let ttls = TTLS.map(|ttl| format!("{ttl}s"));
     let sweep = format!("[sweep]\n\"namespace.kv.cache.edge.ttl\" = {ttls:?}\n");

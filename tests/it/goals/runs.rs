@@ -13,7 +13,7 @@ fn with_rare_writes() -> String {
     let outage = indoc! {"
         [fault.outage]
         what.site-down.at = 'IAD'
-        at = '10s'
+        start = '10s'
         for = '0.1s'
     "};
     let mix = "mix = { read = 0.995, write = 0.005 }";
@@ -65,7 +65,7 @@ fn an_outage_does_not_hide_stale_reads() {
     let outage = indoc! {"
         [fault.outage]
         what.site-down.at = 'IAD'
-        at = '10s'
+        start = '10s'
         for = '100s'
     "};
     let cached = EXACT

@@ -2,9 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use edgelag_scenario::{
-    Evidence, Preset, SystemValue, Topic, compositions, presets, values_of_preset,
-};
+use edgelag_scenario::{Evidence, Preset, SystemValue, Topic, presets, values_of_preset};
 
 use super::pages::head;
 
@@ -49,7 +47,7 @@ pub(super) fn page() -> String {
              its sources.\n\n\
              | Preset | Published | Measured | Fitted | Assumed | Checked |\n\
              |---|---|---|---|---|---|\n";
-    for preset in presets().iter().chain(compositions()) {
+    for preset in presets() {
         page += &row(preset);
     }
     page

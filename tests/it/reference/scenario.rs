@@ -48,7 +48,7 @@ pub(super) fn page() -> String {
                  generate schema` prints.";
     let mut writer = Writer {
         definitions: schema["definitions"].as_object().unwrap(),
-        page: head("Scenario keys", about),
+        page: head("Scenario keys", about) + include_str!("common_keys.md"),
         open: Vec::new(),
         shared: BTreeMap::new(),
         anchors: BTreeSet::new(),

@@ -19,8 +19,8 @@ replication.single = {}
 [site.store]
 at = "FRA"
 servers = 1000
-service.replica_read.exponential.mean = "10ms"
-service.replica_write = "30ms"
+service.read.exponential.mean = "10ms"
+service.write = "30ms"
 [client.users]
 at = "FRA"
 namespace = "kv"
@@ -152,7 +152,7 @@ fn a_timeline_has_failed_reads_and_failed_writes_apart() {
     let fault = indoc! {"
         [fault.down]
         what.site-down.at = 'FRA'
-        at = '60s'
+        start = '60s'
         for = '60s'
     "};
     let scenario = EXPONENTIAL.replace(

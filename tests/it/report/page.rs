@@ -9,6 +9,7 @@ use snapbox::str;
 
 use edgelag_report::PageContent;
 use edgelag_scenario::{Topic, preset_named, values_of_preset};
+use edgelag_test_support::fixtures::workloads::WORKLOAD;
 use edgelag_test_support::repository::root;
 use edgelag_test_support::scenario_text::SMALL;
 use edgelag_test_support::snapshot::{Transcript, stored};
@@ -119,27 +120,27 @@ fn a_preset_lends_its_assumptions_but_not_its_question() {
         title = 'Mine'
         extends = 'bare.toml'
     "};
-    let store = SMALL.lines().filter(|line| !line.starts_with("replica"));
-    let variants = store.collect::<Vec<_>>().join("\n")
+    let variants = WORKLOAD.to_owned()
         + indoc! {"
 
             [variant.a]
-            extends = 'preset:etcd'
+            system = 'etcd'
             [variant.b]
-            extends = 'preset:consul'
+            system = 'consul'
         "};
 
     let folder = Folder::with_small()
-        .file("bare.toml", "extends = 'preset:etcd'\n")
+        .file("bare.toml", "extends = 'cards/etcd.toml'\n")
+        .file("app.toml", WORKLOAD)
         .file("own.toml", own)
         .file("variants.toml", variants);
 
     for (scenario, has_question) in [
-        ("preset:etcd", true),
-        ("bare.toml", false),
+        ("cards/etcd.toml", true),
+        ("bare.toml", true),
         ("own.toml", true),
         ("variants.toml", false),
-        ("small.toml --on etcd", false),
+        ("app.toml --on etcd", false),
     ] {
         let command = format!("run {scenario} -q -o out --trials 2");
         folder.edgelag(&command).run().exits(0);
@@ -238,7 +239,7 @@ fn a_forged_manifest_puts_no_markup_into_the_page() {
         "other.toml",
         "--vary ttl=1s,2s,4s",
         "--vary ttl=1s,8s --vary r=1,2,3 --require stale_for<3s",
-        "--set namespace.kv.outages=[{replicas=['FRA','SIN'],at='8s',for='5s'}]",
+        "--set fault.outage={what.replica-down.at=['FRA','SIN'],start='8s',for='5s'}",
     ] {
         let command = format!("run -q -o out small.toml {options}");
         folder.edgelag(command.trim_end()).run().exits(0);

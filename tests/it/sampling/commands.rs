@@ -28,7 +28,7 @@ const SERVERS: &str = r#"
     [site.store]
     at = "FRA"
     servers = 7
-    service.replica_read = "1ms"
+    service.read = "1ms"
 "#;
 
 #[track_caller]

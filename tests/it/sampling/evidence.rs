@@ -39,6 +39,7 @@ const CACHED: &str = r#"
     [client.users]
     namespace = "kv"
     at = ["FRA", "SIN"]
+    per_location = true
     arrivals.poisson = "5000/s"
     mix = { read = 0.999, write = 0.001 }
 "#;
@@ -144,11 +145,11 @@ fn the_page_explains_a_stale_read_although_keys_share_servers_or_caches() {
         [site.store]
         at = 'IAD'
         servers = 20
-        service.replica_read = '1ms'"};
+        service.read = '1ms'"};
     let caches = indoc! {"
         [site.edges]
         at = ['FRA', 'SIN']
-        cache.entries = 50_000"};
+        capacity.entries = 50_000"};
 
     for site in [servers, caches] {
         let folder = Folder::empty().file("s.toml", format!("{CACHED}{site}"));
@@ -165,7 +166,7 @@ fn the_page_explains_a_stale_read_although_keys_share_servers_or_caches() {
 #[ignore = "slow"]
 fn the_stale_read_on_the_page_has_the_main_cause() {
     let scenario = r#"
-        extends = "preset:workers-kv"
+        extends = "cards/workers-kv.toml"
         horizon = "6h"
         trials = 2
         sample = 100_000
@@ -237,7 +238,7 @@ fn a_sample_has_no_history() {
 #[test]
 #[ignore = "slow"]
 fn a_backlog_beyond_the_margin_makes_figures_rough() {
-    let site = "site.db = { at = 'IAD', servers = 1, service.replica_read = '1ms' }";
+    let site = "site.db = { at = 'IAD', servers = 1, service.read = '1ms' }";
     let folder = Folder::empty().file("s.toml", format!("{site}\n{CACHED}"));
 
     let overloaded = folder.edgelag("run s.toml -o out").run().stdout();

@@ -16,13 +16,14 @@ replication.quorum = { r = 1, w = 2 }
 cache.edge = { ttl = "5s" }
 [client.users]
 at = "edges"
+per_location = true
 namespace = "kv"
 arrivals.poisson = "1/s"
 mix = { read = 0.7, write = 0.3 }
 "#;
 
 const LOST_DISK: &str =
-    r#"fault.crash={ at = "3s", for = "2s", what.site-down = { at = "IAD", disk = "lost" } }"#;
+    r#"fault.crash={ start = "3s", for = "2s", what.site-down = { at = "IAD", disk = "lost" } }"#;
 
 fn assert_runs_within(limit: &str, settings: &[&str]) {
     for execution in ["direct", "general"] {

@@ -257,7 +257,7 @@ fn size_in_tokyo(server: &Server) -> usize {
 /// 1 MB in all (blog.cloudflare.com/workers-kv-instant, 2026-10-01).
 #[test]
 fn kv_instant_is_fresh_soon_and_has_its_own_limits() {
-    let server = Server::of("extends = 'preset:workers-kv-instant'", MANUAL);
+    let server = Server::of("extends = 'cards/workers-kv-instant.toml'", MANUAL);
     let put = |key: &str, bytes: usize| put_bytes(&server, "FRA", key, bytes);
     assert_eq!(put("a", 1), 200);
     assert_eq!(put("b", 1), 429);

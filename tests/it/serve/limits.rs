@@ -146,10 +146,6 @@ error: clients `users` have `steps`, which `serve` does not simulate
 
 "#]]);
     Server::of(&flow, MANUAL);
-
-    let read_back =
-        "mix = { read = 9, write = 1 }\nsessions = { users = 5, read_back.after = '1s' }";
-    Server::of(&format!("{SCENARIO}{read_back}"), "--clock manual");
 }
 
 /// The put needs 100 ms, and the session ends after 10 ms.

@@ -39,7 +39,7 @@ fn scenarios() -> Vec<String> {
             texts.push(fs::read_to_string(path).unwrap());
         }
     }
-    texts.extend(presets().iter().map(|preset| preset.text.to_owned()));
+    texts.extend(presets().iter().map(edgelag_scenario::starter_scenario));
     texts
 }
 
@@ -89,6 +89,7 @@ cache.edge.ttl = "1s"
 cache.upper = { ttl = "2s", at = ["SYD", "NRT"] }
 [client.users]
 at = "edges"
+per_location = true
 namespace = "kv"
 arrivals.poisson = "5/s"
 [sweep]

@@ -23,6 +23,7 @@ replication.quorum = { r = 1, w = 1 }
 cache.edge.ttl = "11500ms"
 [client.reader]
 at = ["FRA", "SIN"]
+per_location = true
 namespace = "kv"
 arrivals.every = "4s"
 [client.writer]
@@ -36,9 +37,9 @@ mix = { write = 1 }
 /// distance, the first in the list is used.
 const AWAY: &str = r#"[fault.outage]
 what.site-down = { at = "SIN", caches_only = true, clients = "next-nearest" }
-at = "12s"
+start = "12s"
 for = "5s"
-noticed_after = "0s"
+detection_time = "0s"
 "#;
 
 /// The way from SIN to the replica takes one second longer, so its clients hedge.
@@ -46,7 +47,7 @@ const HEDGED: &str = r#"[client.reader.hedge]
 after = "200ms"
 [fault.outage]
 what.link-slow = { from = "SIN", to = "IAD", added = "1s" }
-at = "12s"
+start = "12s"
 for = "5s"
 "#;
 
@@ -194,7 +195,7 @@ fn a_redirected_read_is_explained() {
          arrived at {back}."
     ));
     explanation.says(&format!("version 1 or newer began at {next}, 4 s after"));
-    explanation.says("(--set 'fault={}').");
+    explanation.says("(--set fault.outage=off).");
     explanation.shows("An outage redirects the read to Frankfurt.");
 
     let detour = &explanation.json["detours"][0];
@@ -231,7 +232,7 @@ fn a_hedged_read_is_explained() {
         "The read in SIN began at {begun} and was answered by the edge cache in FRA; the answer \
          arrived at {back}."
     ));
-    explanation.says("(--set 'client.reader={");
+    explanation.says("(--set client.reader.hedge=off).");
     explanation.shows("Its hedged read to Frankfurt is answered first.");
     assert_eq!(explanation.json["detours"][0]["why"], "hedged");
 }
@@ -245,8 +246,8 @@ fn redirected_reads_are_subject_to_link_faults() {
     let slow = "what.link-slow = { from = 'SIN', to = 'FRA', added = '30ms' }";
     let lossy = "what.link-lossy = { from = 'SIN', to = 'FRA', one_way = true, share = 1 }";
     let down = "what.link-down = { from = 'FRA', to = 'SIN', one_way = true }";
-    let unnoticed = format!("{down}\nnoticed_after = '5s'");
-    let noticed = format!("{down}\nnoticed_after = '1s'");
+    let unnoticed = format!("{down}\ndetection_time = '5s'");
+    let noticed = format!("{down}\ndetection_time = '1s'");
 
     for (fault, millis, version) in [
         (slow, 160, Some(0)),
@@ -257,7 +258,7 @@ fn redirected_reads_are_subject_to_link_faults() {
         let text = formatdoc! {r#"
             {BASE}{AWAY}[fault.link]
             {fault}
-            at = "10s"
+            start = "10s"
             for = "9s"
         "#};
         let folder = Folder::empty().file("hand.toml", text);

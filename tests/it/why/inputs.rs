@@ -100,7 +100,7 @@ fn large_files_are_found_again() {
 
     let text = SMALL
         .replace(
-            r#"arrivals.poisson = "20/s""#,
+            r#"arrivals.poisson = "40/s""#,
             r#"trace = { file = "t.csv", start = "0" }"#,
         )
         .replace("mix = { read = 0.9, write = 0.1 }\n", "");

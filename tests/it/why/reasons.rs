@@ -26,7 +26,10 @@ fn failed_reads_are_explained() {
         replicas = ['FRA']
         replication.single = {}
         timeout = '1s'
-        outages = [{ replicas = ['FRA'], at = '9.5s', for = '5s' }]
+        [fault.outage]
+        what.replica-down.at = 'FRA'
+        start = '9.5s'
+        for = '5s'
         [client.users]
         at = 'SIN'
         namespace = 'kv'
@@ -65,9 +68,14 @@ fn writes_lost_by_a_promotion_never_reach_the_replica() {
         replicas = ['IAD', 'FRA', 'SIN']
         timeout = '1s'
         replication.primary-backup = { primary = 'IAD', promote_after = '5s', lag.constant = '3s' }
-        outages = [{ replicas = ['IAD'], at = '20s', for = '15s', noticed_after = '1s' }]
+        [fault.outage]
+        what.replica-down.at = 'IAD'
+        start = '20s'
+        for = '15s'
+        detection_time = '1s'
         [client.users]
         at = ['IAD', 'FRA', 'SIN']
+        per_location = true
         namespace = 'kv'
         arrivals.poisson = '20/s'
         mix = { read = 0.97, write = 0.03 }

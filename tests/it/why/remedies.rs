@@ -233,10 +233,21 @@ fn backups(more: &str) -> String {
         replication.primary-backup = {{ primary = 'IAD', lag.constant = '2s' }}
         [client.users]
         at = ['IAD', 'FRA', 'SIN']
+        per_location = true
         namespace = 'kv'
         arrivals.poisson = '20/s'
         mix = {{ read = 0.97, write = 0.03 }}
         {more}"}
+}
+
+/// The same, but each write is read back at this location.
+fn backups_with_read_backs(at: &str) -> String {
+    let editors = formatdoc! {"
+        [client.editors]
+        at = ['IAD', 'FRA', 'SIN']
+        arrivals.poisson = '1.8/s'
+        steps = [{{ write = 'kv' }}, {{ read = 'kv', at = '{at}', after = '0.1s' }}]"};
+    backups(&editors).replace("write = 0.03", "write = 0")
 }
 
 /// Reads at the primary, and writes that wait for all backups, leave no read stale. Reads then take
@@ -244,8 +255,8 @@ fn backups(more: &str) -> String {
 #[test]
 #[ignore = "slow"]
 fn remedies_for_lagging_backups_have_their_costs() {
-    let sessions = "sessions = { users = 50, read_back = { at = 'SIN', after.constant = '0.1s' } }";
-    let remedies = Remedies::of(&backups(sessions));
+    let folder = Folder::empty().file("s.toml", backups_with_read_backs("SIN"));
+    let remedies = Remedies::with_options(&folder, "--namespace kv");
 
     assert!(remedies.remaining("read at the primary") == 0.0);
     assert!(remedies.costs("read at the primary").contains(&"read.p50"));
@@ -277,11 +288,10 @@ fn remedies_for_lagging_backups_have_their_costs() {
 #[test]
 #[ignore = "slow"]
 fn missed_own_writes_are_the_problem_and_the_cheapest_cure_is_the_best() {
-    let sessions = "sessions = { users = 50, read_back = { at = 'IAD', after.constant = '0.1s' } }";
-    let text = backups(sessions).replace("primary = 'IAD'", "primary = 'FRA'");
+    let text = backups_with_read_backs("IAD").replace("primary = 'IAD'", "primary = 'FRA'");
     let folder = Folder::empty().file("s.toml", text);
 
-    let remedies = Remedies::in_folder(&folder);
+    let remedies = Remedies::with_options(&folder, "--namespace kv");
     let verdict = remedies.verdict();
     assert!(
         verdict.contains("after a user's own write are stale. Best remedy: session token"),
@@ -289,7 +299,11 @@ fn missed_own_writes_are_the_problem_and_the_cheapest_cure_is_the_best() {
     );
     remedies.assert_helps("wait for all replicas");
 
-    let answer = folder.edgelag("why s.toml").run().exits(0).stdout();
+    let answer = folder
+        .edgelag("why s.toml --namespace kv")
+        .run()
+        .exits(0)
+        .stdout();
     assert!(
         answer.contains("stale after own write  side effects"),
         "{answer}"
@@ -298,7 +312,7 @@ fn missed_own_writes_are_the_problem_and_the_cheapest_cure_is_the_best() {
 
 fn remedies_for_goal(preset: &str, horizon: &str, goal: &str) -> Remedies {
     Remedies::of(&formatdoc! {"
-        extends = 'preset:{preset}'
+        extends = 'cards/{preset}.toml'
         horizon = '{horizon}'
         locations.edges = ['IAD', 'FRA']
         require = ['{goal}']
@@ -361,7 +375,10 @@ fn a_remedy_with_which_operations_fail_is_not_advised() {
     ] {
         let outage = formatdoc! {"
             timeout = '5s'
-            outages = [{{ replicas = ['{down}'], at = '20s', for = '30s' }}]
+            [fault.outage]
+            what.replica-down.at = '{down}'
+            start = '20s'
+            for = '30s'
             [client.users]"};
         let remedies = Remedies::of(&backups("").replace("[client.users]", &outage));
 
@@ -409,7 +426,7 @@ fn a_remedy_without_an_effect_is_not_advised() {
 
 fn remedies_of_preset(name: &str, more: &str) -> Remedies {
     Remedies::of(&formatdoc! {"
-        extends = 'preset:{name}'
+        extends = 'cards/{name}.toml'
         horizon = '2min'
         locations.edges = ['IAD', 'FRA']
         client.users.mix = {{ read = 0.95, update = 0.05 }}
@@ -465,7 +482,7 @@ fn one_ttl_governs_both_tiers_of_a_service() {
 #[ignore = "slow"]
 fn no_read_is_stale_if_it_bypasses_the_caches() {
     let remedies = Remedies::of(indoc! {"
-        extends = 'preset:vercel-blob'
+        extends = 'cards/vercel-blob.toml'
         horizon = '20s'
         namespace.kv.keys.count = 5
         client.users.mix = { read = 0.95, write = 0.05 }"});
@@ -583,7 +600,7 @@ fn each_weakness_of_a_stream_of_changes_has_its_remedy() {
     let paused = indoc! {"
         [fault.consumer]
         what.changes-paused.namespaces = ['kv']
-        at = '20s'
+        start = '20s'
         for = '25s'
     "};
     Remedies::of(&(fed("batch = '0s'") + paused)).assert_helps("no fault `consumer`");
@@ -603,10 +620,10 @@ fn turning_stale_if_error_off_does_not_help() {
     let if_error = "cache.edge = { ttl = '2s', stale_if_error = '1d' }";
     let outage = indoc! {"
         [fault.outage]
-        what.store-down.namespaces = ['kv']
-        at = '30s'
+        what.replica-down.namespaces = ['kv']
+        start = '30s'
         for = '20s'
-        noticed_after = '0s'
+        detection_time = '0s'
     "};
     let remedies = Remedies::of(&(without_delays(if_error) + WRITER + outage));
     assert_ne!(remedies.get("no stale-if-error")["effect"], "helps");
@@ -627,7 +644,10 @@ fn a_lasting_tombstone_keeps_deleted_values_away() {
         replication.quorum.w = 1
         replication.quorum.anti_entropy = { every = '100s', fan_out = 2, timing = 'in-step', \
         tombstones = '120s' }
-        outages = [{ replicas = ['c'], at = '50s', for = '60s' }]
+        [fault.outage]
+        what.replica-down.at = 'c'
+        start = '50s'
+        for = '60s'
         [client.users]
         at = ['a', 'b']
         namespace = 'kv'

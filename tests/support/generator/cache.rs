@@ -2,16 +2,17 @@
 
 use super::context::FOREVER;
 use super::part::{Part, all, instead, maybe, one_of, set};
-use super::{Context, Feature};
+use super::{Context, Feature, site};
 
 pub(super) fn caches(context: &Context) -> Part {
-    let edge = set("edge", front_tier(context));
+    let edge = set("edge", all([front_tier(context), site::own_cache(context)]));
     let local = set(
         "local",
-        all([front_tier(context), maybe(40, set("entries", 2))]),
+        all([front_tier(context), maybe(40, set("capacity.entries", 2))]),
     );
     let upper = all([
         tier(context),
+        site::own_cache(context),
         set("at", context.some_cities()),
         maybe(30, set("refresh_with_edge", true)),
     ]);

@@ -27,12 +27,23 @@ pub(super) fn clients(namespace: &str, scenarios: &Scenarios, context: &Context)
         &format!("{namespace}-bulk"),
         with_steps(steps, scenarios, context),
     );
+    let read_back = all([
+        set("read", namespace),
+        maybe(60, set("at", context.city())),
+        set("after", context.delay()),
+    ]);
+    let steps = array([set("write", namespace), read_back]);
+    let editors = set(
+        &format!("{namespace}-editors"),
+        with_steps(steps, scenarios, context).overridden_by(set("sessions.users", one_of([4, 20]))),
+    );
     set(
         "client",
         all([
             set(first, population),
             context.feature(Feature::MoreClients, more),
             context.feature(Feature::MultiKeyReads, bulk),
+            context.feature(Feature::ReadBacks, editors),
         ]),
     )
 }
@@ -47,8 +58,8 @@ fn population(scenarios: &Scenarios, context: &Context) -> Part {
     all([
         set("at", locations(context)),
         instead(context.percent(Feature::Traces), trace(context), invented),
-        behaviour(context),
     ])
+    .overridden_by(behaviour(context))
 }
 
 /// Clients who take these steps.
@@ -57,9 +68,13 @@ pub(super) fn with_steps(steps: Part, scenarios: &Scenarios, context: &Context) 
         set("at", locations(context)),
         arrivals(scenarios, context).without("flash"),
         set("steps", steps),
+        context.feature(
+            Feature::PrimaryAfterWrite,
+            maybe(30, set("primary_after_write", context.medium())),
+        ),
         context.rarity(15, own_keys(context)),
-        behaviour(context).without("sessions.read_back"),
     ])
+    .overridden_by(behaviour(context))
 }
 
 fn locations(context: &Context) -> Part {
@@ -91,7 +106,7 @@ fn behaviour(context: &Context) -> Part {
 fn arrivals(scenarios: &Scenarios, context: &Context) -> Part {
     if context.clock == Clock::Seconds {
         let rate = scenarios.rates.clone().prop_map(|rate| format!("{rate}/s"));
-        return set("arrivals.poisson", values(rate));
+        return all([set("arrivals.poisson", values(rate)), per_location()]);
     }
 
     let every = set("arrivals.every", context.ticks(&[20, 10, 10, 5, 4, 2, 1]));
@@ -117,11 +132,18 @@ fn arrivals(scenarios: &Scenarios, context: &Context) -> Part {
     ]);
 
     let closed = all([set("clients", 2), set("think", context.medium())]);
-    instead(
+    let arrivals = instead(
         context.percent(Feature::ClosedLoops),
         set("arrivals.closed", closed),
         open,
-    )
+    );
+
+    all([arrivals, per_location()])
+}
+
+/// It is optional, because the loader refuses it together with weights.
+fn per_location() -> Part {
+    maybe(100, set("per_location", true))
 }
 
 fn total_rates(context: &Context) -> Part {
@@ -137,7 +159,7 @@ fn total_rates(context: &Context) -> Part {
 /// A peak of the traffic of all clients, which the horizon may cut.
 pub(super) fn peak(context: &Context) -> Part {
     all([
-        set("at", context.ticks(&[0, 10, 20, 60, 90])),
+        set("start", context.ticks(&[0, 10, 20, 60, 90])),
         set("for", context.ticks(&[10, 40, 100])),
         set("ramp", context.ticks(&[0, 2, 5])),
         set("factor", one_of([1.0, 1.5, 3.0])),
@@ -153,13 +175,13 @@ fn poisson(context: &Context) -> Part {
              [8, 7, 6, 5, 4, 3, 2, 1, 2, 3, 4, 5, 6, 7, 8, 1, 2, 3, 4, 5, 6, 7, 8, 9]",
         ),
     ]);
-    let weight_of_each = all(context.edges.iter().map(|edge| set(edge, one_of([1, 3]))));
-    let weights = one_of(["population".into(), set("each", weight_of_each)]);
+    // The scenario always has the first edge.
+    let weights = all([set("edges", 4), set(context.edges[0], one_of([1, 3]))]);
 
     all([
         set("arrivals.poisson", rate),
         maybe(25, set("day", day)),
-        context.rarity(20, set("weights", weights)),
+        context.rarity(20, set("at", weights)),
     ])
 }
 
@@ -167,7 +189,7 @@ fn poisson(context: &Context) -> Part {
 fn flash_crowd(context: &Context) -> Part {
     all([
         set("key", 0),
-        set("at", context.ticks(&[0, 10, 20, 60])),
+        set("start", context.ticks(&[0, 10, 20, 60])),
         set("for", context.long()),
         set("ramp", context.ticks(&[0, 2, 5, 20])),
         one_of([set("extra", context.rate(&[400])), set("factor", 3)]),
@@ -202,25 +224,24 @@ fn sessions(context: &Context) -> Part {
         set("route_change", one_of([0.3, 0.3, 0.3, 0.01, 1.0])),
         maybe(50, set("sticky", flag())),
     ]);
-    let read_back = all([
-        maybe(60, set("at", context.city())),
-        set("after", context.delay()),
-    ]);
-    let token = all([
-        set("when_behind", one_of(["wait", "other-replica", "primary"])),
-        maybe(50, set("timeout", context.medium())),
-        maybe(25, set("covers", one_of(["key"]))),
-    ]);
 
     all([
         set("sessions.users", one_of([1, 2, 3, 5, 20])),
+        per_location(),
         maybe(75, set("sessions", moves)),
-        context.feature(Feature::ReadBacks, set("sessions.read_back", read_back)),
-        context.feature(Feature::Tokens, set("token", token)),
         context.feature(
             Feature::PrimaryAfterWrite,
             set("primary_after_write", context.medium()),
         ),
+    ])
+}
+
+/// The session token of a namespace.
+pub(super) fn token(context: &Context) -> Part {
+    all([
+        set("when_behind", one_of(["wait", "other-replica", "primary"])),
+        maybe(50, set("timeout", context.medium())),
+        maybe(25, set("covers", one_of(["key"]))),
     ])
 }
 

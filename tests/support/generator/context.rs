@@ -53,6 +53,7 @@ const COUPLING_AND_JOINING: &[Feature] = &[
     Feature::MultiKeyReads,
     Feature::ClosedLoops,
     Feature::Sessions,
+    Feature::ReadBacks,
     Feature::ClientTimeouts,
     Feature::HedgedRequests,
     Feature::Servers,

@@ -2,26 +2,27 @@
 
 use proptest::collection::vec;
 use proptest::sample::select;
-use proptest::strategy::Strategy;
 
 use super::context::FOREVER;
-use super::part::{Part, all, array, fields, flag, instead, maybe, one_of, set, values};
+use super::part::{Part, all, computed, fields, flag, instead, maybe, nothing, one_of, set};
 use super::{Context, Feature};
 
-const NOTICED_AFTER: &[u64] = &[0, 2, 10, 50, FOREVER];
+const DETECTION_TIMES: &[u64] = &[0, 2, 10, 50, FOREVER];
 
-/// The outages of a namespace, and how it deals with them.
-pub(super) fn outages(context: &Context) -> Part {
-    let together = all([
-        set(
-            "replicas",
-            one_of([array([context.replica()]), context.replicas.clone().into()]),
-        ),
-        set("at", context.long()),
-        set("for", context.long()),
-        set("noticed_after", context.short()),
+/// Replicas of a namespace that are down, and how it deals with that.
+pub(super) fn outages(namespace: &str, context: &Context) -> Part {
+    let down = all([
+        set("namespaces", vec![namespace]),
+        one_of([set("at", context.replica()), nothing()]),
         disk(context),
     ]);
+    let together = all([
+        set("what.replica-down", down),
+        set("start", context.long()),
+        set("for", context.long()),
+        set("detection_time", context.short()),
+    ]);
+    let together = set(&format!("fault.{namespace}-outage"), together);
 
     let catch_up = all([set("rate", context.rate(&[200])), set("serves", flag())]);
     let percent_together = if context.allows(Feature::Rarities) {
@@ -30,44 +31,47 @@ pub(super) fn outages(context: &Context) -> Part {
         10
     };
 
-    all([
-        set(
-            "outages",
-            instead(
-                percent_together,
-                array([together]),
-                separate_outages(context),
-            ),
-        ),
+    let settings = all([
         maybe(65, set("timeout", context.ticks(&[15, 100]))),
         context.rarity(50, set("catch_up", catch_up)),
+    ]);
+    all([
+        instead(
+            percent_together,
+            together,
+            separate_outages(namespace, context),
+        ),
+        set(&format!("namespace.{namespace}"), settings),
     ])
 }
 
 /// One or two outages for each of up to four replicas. Those of one replica do not overlap.
-fn separate_outages(context: &Context) -> Part {
+fn separate_outages(namespace: &str, context: &Context) -> Part {
     let ticks_down = select(&[5, 45, 125, 200]);
     let ticks_up_again = select(&[0, 2, 35]);
-    let periods = vec((ticks_down, ticks_up_again, select(NOTICED_AFTER)), 1..=2);
+    let periods = vec((ticks_down, ticks_up_again, select(DETECTION_TIMES)), 1..=2);
     let timelines = vec((50..=300_u64, periods), 1..=context.replicas.len().min(4));
 
     let context = context.clone();
-    values(timelines.prop_map(move |timelines| {
+    let namespace = namespace.to_owned();
+    computed(timelines, move |timelines| {
         let mut outages = Vec::new();
         for (&replica, (mut start, periods)) in context.replicas.iter().zip(timelines) {
-            for (down, up_again, noticed_after) in periods {
-                let mut outage = toml::Table::new();
-                outage.insert("replicas".into(), vec![replica].into());
-                outage.insert("at".into(), context.time(start).into());
-                outage.insert("for".into(), context.time(down).into());
-                outage.insert("noticed_after".into(), context.time(noticed_after).into());
-                outages.push(outage);
+            for (down, up_again, detection_time) in periods {
+                outages.push(format!(
+                    "fault.{namespace}-outage-{number} = {{ what.replica-down = {{ at = '{replica}', \
+                     namespaces = ['{namespace}'] }}, start = '{}', for = '{}', detection_time = '{}' }}",
+                    context.time(start),
+                    context.time(down),
+                    context.time(detection_time),
+                    number = outages.len(),
+                ));
                 start += down + up_again;
             }
         }
 
-        outages
-    }))
+        outages.join(", ")
+    })
 }
 
 fn disk(context: &Context) -> Part {
@@ -89,7 +93,7 @@ pub(super) fn faults(context: &Context) -> Part {
 fn fault(context: &Context) -> Part {
     let start = one_of([context.ticks(&[0, 20, 90, 150]), context.ticks_in(25..=250)]);
     let once = all([
-        set("at", start),
+        set("start", start),
         set("for", context.ticks(&[4, 10, 30, 60, 75, 200])),
     ]);
     let repeated = all([
@@ -97,10 +101,16 @@ fn fault(context: &Context) -> Part {
         set("for", context.lifetime()),
         context.rarity(20, set("each", true)),
     ]);
+    let mut timing = instead(30, repeated, once);
+    if context.allows(Feature::Rarities) {
+        // Without timing, the fault is the steady state.
+        timing = instead(10, nothing(), timing);
+    }
+
     all([
         set("what", harm(context)),
-        instead(30, repeated, once),
-        maybe(65, set("noticed_after", context.ticks(NOTICED_AFTER))),
+        timing,
+        maybe(65, set("detection_time", context.ticks(DETECTION_TIMES))),
     ])
 }
 
@@ -126,10 +136,10 @@ fn harm(context: &Context) -> Part {
     ]);
 
     let mut kinds = vec![
-        set("store-down.namespaces", vec!["kv"]),
+        set("replica-down.namespaces", vec!["kv"]),
         set("store-errors", store_errors),
-        set("cut-off.at", context.replica()),
-        set("cut-off.at", place),
+        set("partition.at", context.replica()),
+        set("partition.at", place),
         set("link-down", link.clone()),
         set("link-down", link.clone()),
         set("link-slow", all([link.clone(), slower.clone()])),
@@ -173,7 +183,7 @@ fn rare_harms(context: &Context) -> [Part; 2] {
 /// When a long fault begins, and how long it lasts.
 fn long_period(context: &Context) -> Part {
     all([
-        set("at", context.ticks_in(25..=300)),
+        set("start", context.ticks_in(25..=300)),
         set("for", context.ticks(&[75, 200])),
     ])
 }
@@ -184,7 +194,7 @@ pub fn site_failure(context: &Context) -> Part {
         set("what.site-down.at", context.replica()),
         maybe(50, set("what.site-down.clients", "next-nearest")),
         long_period(context),
-        maybe(50, set("noticed_after", context.ticks(NOTICED_AFTER))),
+        maybe(50, set("detection_time", context.ticks(DETECTION_TIMES))),
     ]);
     set("fault.site", fault)
 }
@@ -201,7 +211,7 @@ pub fn detours(context: &Context) -> Part {
             set("what.site-down.clients", "next-nearest"),
             maybe(50, set("what.site-down.caches_only", true)),
             long_period(context),
-            set("noticed_after", context.ticks(&[0, 2, 50])),
+            set("detection_time", context.ticks(&[0, 2, 50])),
         ]);
         settings.push(maybe(100, set(&format!("fault.site-{edge}"), fault)));
     }

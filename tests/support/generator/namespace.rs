@@ -45,8 +45,10 @@ fn with_clients(name: &str, scenarios: &Scenarios, context: &Context) -> Part {
         set("keys", keys(context)),
         set("replicas", context.replicas.clone()).overridden_by(policy),
         context.feature(Feature::Caches, set("cache", cache::caches(context))),
+        super::site::own_servers(context),
         conflicts(context),
         set("quota", quota(context)),
+        context.feature(Feature::Tokens, set("token", client::token(context))),
         context.feature(Feature::Timeouts, set("timeout", timeout.clone())),
         context.feature(
             Feature::Timeouts,
@@ -56,12 +58,9 @@ fn with_clients(name: &str, scenarios: &Scenarios, context: &Context) -> Part {
         context.rarity(40, set("price", fields(PRICE))),
     ]);
 
-    let outages = context.feature(Feature::Outages, fault::outages(context));
+    let outages = context.feature(Feature::Outages, fault::outages(name, context));
     all([
-        set(
-            &format!("namespace.{name}"),
-            settings.overridden_by(outages),
-        ),
+        set(&format!("namespace.{name}"), settings).overridden_by(outages),
         client::clients(name, scenarios, context),
     ])
 }

@@ -5,6 +5,7 @@ use std::fmt;
 
 use toml::Value;
 
+use edgelag_base::SourceFile;
 use edgelag_experiment::{self as experiment, CaseTrials, Row};
 use edgelag_model::case::Case;
 use edgelag_scenario::{self as scenario, Scenario};
@@ -65,12 +66,17 @@ impl Sample {
         }
     }
 
-    fn load(&self) -> Result<Scenario, Refusal> {
-        let text = self.text();
-        let read_file = |name: &str| match name {
+    /// Opens a file that the scenario names.
+    pub fn open(&self, name: &str) -> Result<SourceFile, String> {
+        match name {
             RTT_FILE => Ok(rtt_file().as_str().into()),
             _ => Ok(self.trace.as_str().into()),
-        };
+        }
+    }
+
+    fn load(&self) -> Result<Scenario, Refusal> {
+        let text = self.text();
+        let read_file = |name: &str| self.open(name);
         scenario::load(SCENARIO_FILE, text.as_bytes(), &[], &read_file).map_err(|failure| {
             let keys = failure
                 .diagnostics

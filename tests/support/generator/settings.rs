@@ -128,10 +128,11 @@ impl Settings {
         self
     }
 
-    /// Whether a setting only says that a table exists, which other settings imply.
-    fn is_implied(&self, setting: &Setting) -> bool {
+    /// Whether other settings fill a table with this key. They replace an empty table, or a default
+    /// such as `at = "edges"`.
+    fn is_replaced(&self, setting: &Setting) -> bool {
         let is_inside = |other: &Setting| other.key != setting.key && other.is_within(&setting.key);
-        setting.value.is_table() && self.0.iter().any(is_inside)
+        self.0.iter().any(is_inside)
     }
 }
 
@@ -145,7 +146,7 @@ impl FromIterator<Settings> for Settings {
 impl fmt::Display for Settings {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         for setting in &self.0 {
-            if !self.is_implied(setting) {
+            if !self.is_replaced(setting) {
                 writeln!(out, "{} = {}", setting.key, setting.value)?;
             }
         }

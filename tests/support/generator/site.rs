@@ -14,12 +14,30 @@ pub(super) fn sites(context: &Context) -> Part {
         edges = instead(33, context.some_cities(), edges);
     }
 
-    let stores = site(context, replicas, ["replica_read", "replica_write"]);
+    let stores = site(context, replicas, ["read", "write"]);
     let caches = site(context, edges, ["hit", "fill"]);
     all([
         set("site.replicas", stores),
         // Without caches, the loader may refuse it.
         maybe(100, set("site.edges", caches)),
+    ])
+}
+
+/// Settings for the servers of a namespace's own replicas.
+pub(super) fn own_servers(context: &Context) -> Part {
+    let own = servers(context, ["read", "write"]);
+    maybe(50, context.feature(Feature::Servers, own))
+}
+
+/// Settings for the servers and the capacity of a namespace's own edge or upper caches.
+pub(super) fn own_cache(context: &Context) -> Part {
+    let own = servers(context, ["hit", "fill"]);
+    all([
+        maybe(50, context.feature(Feature::Servers, own)),
+        maybe(
+            50,
+            context.feature(Feature::Capacity, set("capacity", capacity())),
+        ),
     ])
 }
 
@@ -32,7 +50,7 @@ fn site(context: &Context, at: Part, requests: [&str; 2]) -> Part {
     let settings = all([
         context.feature(Feature::Servers, servers(context, requests)),
         context.feature(Feature::Bandwidth, set("bandwidth", bandwidth)),
-        context.feature(Feature::Capacity, set("cache", capacity())),
+        context.feature(Feature::Capacity, set("capacity", capacity())),
     ]);
     settings.needing(set("at", at))
 }

@@ -9,7 +9,7 @@ import { createInterface } from "node:readline";
 export const FOR_TESTS = ["--clock", "manual", "--no-traffic"];
 
 /** The default store: Workers KV in all built-in cities. */
-const WORKERS_KV = ["preset:workers-kv", "--set", 'locations.edges="all"'];
+const WORKERS_KV = ["preset:workers-kv", "--set", "locations.edges=all", "--set", "users.at=edges"];
 
 /**
  * The path of the program: the variable EDGELAG_BINARY, or the file in the package for this

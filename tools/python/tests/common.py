@@ -26,11 +26,11 @@ rtt.constant = "80ms"
 [namespace.kv]
 keys.count = 5
 replicas = ["IAD"]
-replication.single = {{}}
 cache.edge = {{ ttl = "1s" }}
 visibility.writes = 0
 [client.users]
 at = ["SIN", "FRA"]
+per_location = true
 namespace = "kv"
 arrivals.poisson = "20/s"
 mix = {{ read = 0.9, write = 0.1 }}

@@ -99,10 +99,9 @@ class Commands(InFolder):
         self.assertEqual((results.exit_code, results.best[TTL]), (0, 0.1))
 
     def test_systems_run_in_the_regions(self):
-        with self.assertWarnsRegex(edgelag.ScenarioWarning, "each system replaces"):
-            results = edgelag.run(
-                "plan.toml", on=["etcd", "zookeeper"], regions=["FRA", "SIN", "SYD"], set=ONE | ALL
-            )
+        results = edgelag.run(
+            "plan.toml", on=["etcd", "zookeeper"], regions=["FRA", "SIN", "SYD"], set=ONE | ALL
+        )
         for variant in results.manifest["variants"]:
             namespace = tomllib.loads(variant["resolved"])["namespace"]["kv"]
             self.assertEqual(namespace["replicas"], ["FRA", "SIN", "SYD"])
@@ -115,7 +114,7 @@ class Commands(InFolder):
 
     def test_errors_have_the_diagnostics(self):
         with self.assertRaisesRegex(
-            edgelag.InputError, "(?s)^unknown key `trails`.*did you mean `trials`"
+            edgelag.InputError, "(?s)^the scenario has no key `trails`.*did you mean `trials`"
         ):
             edgelag.run("plan.toml", set={"trails": 2})
         with self.assertRaisesRegex(edgelag.Error, "plan.toml/results"):

@@ -77,7 +77,7 @@ class Executors(InFolder):
             self.assert_same_as_program(objective, "run", "plan.toml", setting)
 
     def test_systems_run_on_an_executor(self):
-        options = ["--on=cdn-purge,dns", "--set=sweep={}", "--vary=ttl=1s,2s", "--trials=2"]
+        options = ["--on=cdn-purge,dns", "--set=sweep={}", "--vary=edge.ttl=1s,2s", "--trials=2"]
         edgelag.run("plan.toml", options=options, executor=Unreliable(), tasks=2, out="results")
         self.assert_same_as_program("results", "run", "plan.toml", *options)
 

@@ -48,7 +48,7 @@ class Caffeine(EdgeCaches):
 
     def services(self):
         """Only the origin: in edgelag, a hit in a local cache takes no time."""
-        return {"site.origin.service.replica_read": lambda: self.origin.get("/0")}
+        return {"site.origin.service.read": lambda: self.origin.get("/0")}
 
 
 def whole_seconds(text):

@@ -90,6 +90,6 @@ class MariaDbReplicas(Arrangement):
 
     def services(self):
         return {
-            "site.servers.service.replica_read": lambda: self.read("replica-1", 0),
-            "site.servers.service.replica_write": lambda: self.write("primary", 0),
+            "site.servers.service.read": lambda: self.read("replica-1", 0),
+            "site.servers.service.write": lambda: self.write("primary", 0),
         }

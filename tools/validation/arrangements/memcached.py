@@ -91,6 +91,6 @@ class CacheAside(Arrangement):
         [cache, *_] = self.caches.values()
         return {
             "site.applications.service.hit": lambda: cache.command("mg 0 v"),
-            "site.database.service.replica_read": lambda: self.read_database(0),
-            "site.database.service.replica_write": lambda: self.database.command("INCR", 0),
+            "site.database.service.read": lambda: self.read_database(0),
+            "site.database.service.write": lambda: self.database.command("INCR", 0),
         }

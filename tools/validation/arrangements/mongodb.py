@@ -89,6 +89,6 @@ class ReplicaSet(Arrangement):
     def services(self):
         """The time of an idle write includes the work of the secondaries."""
         return {
-            "site.secondaries.service.replica_read": lambda: self.read("b", 0),
-            "site.primary.service.replica_write": lambda: self.increment(0, "majority"),
+            "site.secondaries.service.read": lambda: self.read("b", 0),
+            "site.primary.service.write": lambda: self.increment(0, "majority"),
         }

@@ -95,6 +95,6 @@ class NatsBucket(Arrangement):
     def services(self):
         """The time of an idle write includes the work of the followers."""
         return {
-            "site.leader.service.replica_read": lambda: self.read("a", 0),
-            "site.leader.service.replica_write": lambda: self.write("a", 0),
+            "site.leader.service.read": lambda: self.read("a", 0),
+            "site.leader.service.write": lambda: self.write("a", 0),
         }

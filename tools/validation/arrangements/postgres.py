@@ -133,6 +133,6 @@ class PostgresReplicas(Arrangement):
 
     def services(self):
         return {
-            "site.servers.service.replica_read": lambda: self.read("replica-1", 0),
-            "site.servers.service.replica_write": lambda: self.update(self.local, 0),
+            "site.servers.service.read": lambda: self.read("replica-1", 0),
+            "site.servers.service.write": lambda: self.update(self.local, 0),
         }

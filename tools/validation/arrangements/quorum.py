@@ -48,10 +48,8 @@ class Quorum(Arrangement):
     def services(self):
         [replica, *_] = self.replicas.values()
         return {
-            "site.servers.service.replica_read": lambda: replica.command("ZSCORE", 0, "version"),
-            "site.servers.service.replica_write": lambda: replica.command(
-                "ZADD", 0, "GT", 0, "version"
-            ),
+            "site.servers.service.read": lambda: replica.command("ZSCORE", 0, "version"),
+            "site.servers.service.write": lambda: replica.command("ZADD", 0, "GT", 0, "version"),
         }
 
 

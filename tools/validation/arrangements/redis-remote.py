@@ -23,6 +23,6 @@ class RemoteRedis(Arrangement):
 
     def services(self):
         return {
-            "site.server.service.replica_read": lambda: self.server.command("GET", 0),
-            "site.server.service.replica_write": lambda: self.server.command("INCR", 0),
+            "site.server.service.read": lambda: self.server.command("GET", 0),
+            "site.server.service.write": lambda: self.server.command("INCR", 0),
         }

@@ -51,6 +51,6 @@ class RedisReplicas(Arrangement):
     def services(self):
         primary = self.servers["primary"]
         return {
-            "site.servers.service.replica_read": lambda: self.read("replica-1", 0),
-            "site.servers.service.replica_write": lambda: primary.command("INCR", 0),
+            "site.servers.service.read": lambda: self.read("replica-1", 0),
+            "site.servers.service.write": lambda: primary.command("INCR", 0),
         }

@@ -128,6 +128,4 @@ class RedisWithSentinel(Arrangement):
 
     def services(self):
         """The time of a write includes the question to the Sentinel."""
-        return {
-            "site.servers.service.replica_write": lambda: self.write(self.options["primary"], 0)
-        }
+        return {"site.servers.service.write": lambda: self.write(self.options["primary"], 0)}

@@ -160,5 +160,5 @@ class EdgeCaches(Arrangement):
         [edge, *_] = self.edges
         return {
             "site.edges.service.hit": lambda: self.read(edge, 0),
-            "site.origin.service.replica_read": lambda: self.origin.get("/0"),
+            "site.origin.service.read": lambda: self.origin.get("/0"),
         }

@@ -11,11 +11,11 @@ import random
 
 from . import clock
 from .distributions import sampler
-from .scenarios import refuse_unsupported, warmup_of
+from .scenarios import refuse_totals, refuse_unsupported, warmup_of
 from .units import names
 from .workload import arrivals, chooser, waits
 
-CLIENT_KEYS = {"at", "namespace", "arrivals", "steps"}
+CLIENT_KEYS = {"at", "namespace", "arrivals", "per_location", "steps"}
 STEP_KEYS = {"read", "write", "at", "after", "retries", "keep", "by_version"}
 # After a flow has missed its own write, the testbed looks for the write this often, and for this
 # long, in seconds.
@@ -69,6 +69,7 @@ def plan(scenario, duration, seed):
         refuse_unsupported(client, CLIENT_KEYS, where)
         for step in steps_of(client):
             refuse_unsupported(step, STEP_KEYS, where)
+        refuse_totals(client, name)
 
         for at in names(client["at"]):
             flows += flows_at(scenario, name, at, duration, seed)

@@ -12,7 +12,7 @@ ANSWERS = {"response", "read_response", "write_ack"}
 
 
 # Faults that lose all messages that they affect.
-TOTAL_LOSS = {"link-down", "cut-off", "site-down"}
+TOTAL_LOSS = {"link-down", "partition", "site-down"}
 
 
 class Link(typing.NamedTuple):
@@ -85,7 +85,7 @@ class LinkFault:
             return False
 
         at = names(self.what.get("at", []))
-        if self.kind == "cut-off":
+        if self.kind == "partition":
             return (sender in at) != (receiver in at)
         if self.kind == "site-down":
             return sender in at or receiver in at

@@ -3,7 +3,7 @@
 import tomllib
 import typing
 
-from .units import seconds
+from .units import names, seconds
 
 
 class Period(typing.NamedTuple):
@@ -16,6 +16,12 @@ class Period(typing.NamedTuple):
 def load(path):
     with open(path, "rb") as file:
         return tomllib.load(file)
+
+
+def refuse_totals(client, name):
+    """The testbed applies rates and counts at each location."""
+    if len(names(client["at"])) > 1 and not client.get("per_location"):
+        raise ValueError(f"the testbed needs per_location = true (client.{name})")
 
 
 def warmup_of(scenario):
@@ -32,7 +38,7 @@ def faults_of(scenario):
 
 
 def period(fault):
-    start = seconds(fault["at"])
+    start = seconds(fault["start"])
     return Period(start, start + seconds(fault["for"]))
 
 

@@ -5,13 +5,14 @@ import itertools
 import random
 
 from .distributions import sampler
-from .scenarios import refuse_unsupported, warmup_of
+from .scenarios import refuse_totals, refuse_unsupported, warmup_of
 from .units import names, per_second, seconds, share
 
 CLIENT_KEYS = {
     "at",
     "namespace",
     "arrivals",
+    "per_location",
     "mix",
     "keys",
     "write_keys",
@@ -45,6 +46,7 @@ def plan(scenario, duration, seed):
     planned = []
     for name, client in scenario["client"].items():
         refuse_unsupported(client, CLIENT_KEYS, f"of client.{name}")
+        refuse_totals(client, name)
         if "retries" in client and "sessions" in client:
             raise ValueError(f"the testbed does not support retries with sessions (client.{name})")
 

@@ -13,7 +13,7 @@ LEGS = {"request": "10ms", "response": "5ms"}
 
 
 def network(fault=None, **options):
-    faults = {"fault": {"name": {"at": "10s", "for": "10s", "what": fault}}} if fault else {}
+    faults = {"fault": {"name": {"start": "10s", "for": "10s", "what": fault}}} if fault else {}
     return {"network": {"legs": LEGS, **options}, **faults}
 
 
@@ -36,7 +36,7 @@ class Delays(unittest.TestCase):
         self.assertEqual([net.delay("a", to, "request", 0) for to in "ab"], [0, 0.016])
 
     def test_cut_off_location(self):
-        net = Network(network({"cut-off": {"at": "a"}}), 1)
+        net = Network(network({"partition": {"at": "a"}}), 1)
         for sender, receiver, now, delay in [
             ("a", "b", 9.9, 0.01),
             ("a", "b", 10, None),

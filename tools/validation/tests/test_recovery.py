@@ -11,7 +11,7 @@ STEP = 0.1
 SCENARIO = {
     "horizon": "60s",
     "client": {},
-    "fault": {"cut": {"at": "10s", "for": "10s", "what": {"cut-off": {"at": "a"}}}},
+    "fault": {"cut": {"start": "10s", "for": "10s", "what": {"partition": {"at": "a"}}}},
 }
 
 

@@ -13,7 +13,7 @@ from testbed.report import cells
 from testbed.traffic import Figure, Traffic
 
 QUIET = {"warmup": "10s"}
-FAILING = {"warmup": "10s", "fault": {"errors": {"at": "20s", "for": "2s"}}}
+FAILING = {"warmup": "10s", "fault": {"errors": {"start": "20s", "for": "2s"}}}
 TRAFFIC = Traffic(
     lookups=[(5, False), (10, True), (15, False), (20, True), (29, True), (30, False)],
     origin_requests=[-1, 5, 15, 20, 20.5, 21, 22, 29, 30],

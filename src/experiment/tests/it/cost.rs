@@ -100,8 +100,9 @@ fn with_sizes(size: &str) -> Summary {
     let site = indoc! {"
         [site.all]
         at = 'here'
-        service.replica_read = '1ms'
-        cache.bytes = '1MB'
+        servers = 1
+        service.read = '1ms'
+        capacity.bytes = '1MB'
     "};
     let scenario = load(&in_step(&format!("{own}{site}")));
     summary(&scenario, Execution::General)

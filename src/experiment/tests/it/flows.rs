@@ -201,7 +201,7 @@ fn a_deployment_counts_only_if_it_is_named_or_breaks() {
     let fault = indoc! {"
         [fault.down]
         what.site-down.at = 'c'
-        at = '0s'
+        start = '0s'
         for = '600s'
     "};
     let broken = Run::of(&format!("{cut_off}{fault}"))
@@ -231,7 +231,7 @@ arrivals.every = "1s"
 steps = [{ write = "db" }, { read = "db" }]
 [fault.down]
 what.site-down.at = "b"
-at = "40s"
+start = "40s"
 for = "20s"
 "#;
     let run = Run::of(text);

@@ -125,6 +125,7 @@ const EIGHT_CITIES: &str = r#"
     visibility = { delays = [], writes = 0 }
     [client.users]
     at = "edges"
+    per_location = true
     namespace = "kv"
     arrivals.poisson = "16/s"
     mix = { read = 0.9, write = 0.1 }

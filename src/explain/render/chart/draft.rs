@@ -56,7 +56,7 @@ impl<'a> Draft<'a> {
     }
 
     pub(super) fn city(&self, location: LocationIx) -> String {
-        city(self.context.location_name(location))
+        city(&self.context.case.locations[location])
     }
 
     /// What the read returned, as the object of a sentence.

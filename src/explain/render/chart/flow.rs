@@ -142,7 +142,7 @@ fn commit_in_words(
         };
     }
 
-    let writer = city(context.location(&write.record));
+    let writer = city(&context.case.locations[write.record.location]);
     if context.has_two_keys() {
         format!("A change from {writer} gives {key} a new value.")
     } else {
@@ -289,7 +289,7 @@ fn first_attempt_in_words(context: &FlowContext, step: usize, attempt: &Record) 
         OpKind::Update => "updates",
         OpKind::Delete => "deletes",
     };
-    let place = city(context.location(attempt));
+    let place = city(&context.case.locations[attempt.location]);
     let mut text = format!("In {place}, the user {verb} {}", context.key(step));
 
     if let Some(previous) = step.checked_sub(1)

@@ -80,6 +80,7 @@ impl Replay<'_, '_> {
 
         let mut edits = self.edits.clone();
         edits.set.extend([
+            "client={}".to_owned(),
             self.client_setting(file),
             "warmup=0s".to_owned(),
             "sample=off".to_owned(),
@@ -128,6 +129,7 @@ impl Replay<'_, '_> {
         let locations: Vec<&str> = case
             .locations
             .iter()
+            .filter(|location| !location.is_node())
             .map(|location| location.name.as_str())
             .collect();
 

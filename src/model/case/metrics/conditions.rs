@@ -7,7 +7,7 @@ pub enum Prerequisite {
     Nothing,
     /// A price.
     Price,
-    /// Faults or outages that affect the namespace.
+    /// Faults that affect the namespace.
     Faults,
     /// Faults or traffic peaks anywhere in the case.
     Incidents,

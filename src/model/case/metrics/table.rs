@@ -118,7 +118,7 @@ const fn all_locations_only(
     }
 }
 
-/// A metric of servers and links, reported for all namespaces together.
+/// A metric of servers and links, reported for each pool of servers or each link.
 const fn of_sites(
     id: MetricName,
     name: &'static str,

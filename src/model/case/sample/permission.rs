@@ -155,7 +155,7 @@ impl Case {
             Dependence::MessageOrder => self.faults.iter().any(loses_messages),
             Dependence::GroupedMessages => self.depends_on_groups(index),
             Dependence::AbsentValues => self.last_writes_mislead(index),
-            Dependence::Stampedes => !self.sites.is_empty(),
+            Dependence::Stampedes => self.has_stations_or_links(),
             Dependence::HybridClocks => self.has_clocks_that_jump(namespace),
             // A copy can fill another cache, and a quantile counts thinned reads too little.
             Dependence::HedgedReads => first_rules.is_some() || latency_depends_on_key,
@@ -187,7 +187,7 @@ impl Case {
     /// Whether the last writes that a sample draws for a gap differ from the last ones that would
     /// have succeeded. It draws attempts, at the rate of all cities together.
     fn last_writes_mislead(&self, index: NamespaceIx) -> bool {
-        let mut stations = self.sites.iter().flatten().flat_map(|site| &site.station);
+        let mut stations = self.stations.iter().filter(|station| station.serves(index));
         if stations.any(|station| station.queue.is_some()) || self.may_throttle_writes(index) {
             return true;
         }

@@ -12,7 +12,7 @@ pub(super) mod spec;
 
 pub(crate) use hints::HintsSpec;
 use regions::Regions;
-pub use spec::{Coordinator, QuorumSpec, Scope};
+pub use spec::{Coordinator, QuorumSpec, Scope, majority};
 pub(crate) use spec::{ReadRepair, ReadsTo, WritesTo};
 
 use edgelag_base::{KeyId, LocationIx, ReplicaIx};
@@ -54,12 +54,19 @@ enum ResolvedCoordinator {
 }
 
 impl ResolvedCoordinator {
-    fn new(spec: &Coordinator, find_location: FindLocation) -> Result<Self, ConfigError> {
+    fn new(
+        spec: &Coordinator,
+        placement: &Placement,
+        find_location: FindLocation,
+    ) -> Result<Self, ConfigError> {
         match spec {
             Coordinator::Nearest => Ok(ResolvedCoordinator::Nearest),
             Coordinator::Local => Ok(ResolvedCoordinator::Local),
             Coordinator::At(name) => match find_location(name) {
-                Some(location) => Ok(ResolvedCoordinator::At(location)),
+                Some(location) => {
+                    let first_node = placement.replica_at(location).map(|it| placement.at[it]);
+                    Ok(ResolvedCoordinator::At(first_node.unwrap_or(location)))
+                }
                 None => Err(ConfigError::new(
                     "coordinator",
                     format!("unknown location `{name}`"),
@@ -104,8 +111,16 @@ impl Quorum {
         };
 
         spec.check_sizes(n, "n, the number of replicas")?;
-        spec.check_combinations()?;
-        spec.check_hedge(regions.as_ref().map_or(n, Regions::smallest_size))?;
+        let size_or_majority = |size: Option<u16>| match (size, &regions) {
+            (Some(size), _) => Ok(size),
+            (None, Some(regions)) => regions.majority(),
+            (None, None) => Ok(majority(n)),
+        };
+        let r = size_or_majority(spec.r)?;
+        let w = size_or_majority(spec.w)?;
+
+        spec.check_combinations(r)?;
+        spec.check_hedge(r, regions.as_ref().map_or(n, Regions::smallest_size))?;
         spec.check_repair(n, replica_count)?;
 
         Ok(Quorum {
@@ -115,9 +130,9 @@ impl Quorum {
                 sloppy: spec.sloppy,
                 has_ring: !spec.sloppy && n < replica_count,
             },
-            r: spec.r,
-            w: spec.w,
-            coordinator: ResolvedCoordinator::new(&spec.coordinator, find_location)?,
+            r,
+            w,
+            coordinator: ResolvedCoordinator::new(&spec.coordinator, placement, find_location)?,
             reads_to: spec.reads_to,
             writes_to: spec.writes_to,
             read_repair: spec.read_repair,
@@ -129,15 +144,16 @@ impl Quorum {
 
     /// N, R and W; `None` if responses count by region, so that no single number describes them.
     pub fn sizes(&self) -> Option<QuorumSizes> {
-        if self.pool.regions.is_some() {
-            return None;
-        }
+        self.pool.regions.is_none().then(|| self.sizes_in_scope())
+    }
 
-        Some(QuorumSizes {
+    /// N, R and W. With a `scope`, R and W count within a region, and N counts all replicas.
+    pub fn sizes_in_scope(&self) -> QuorumSizes {
+        QuorumSizes {
             n: self.pool.n,
             r: self.r,
             w: self.w,
-        })
+        }
     }
 
     /// N, R and W of a quorum in its textbook form, for which formulas are known: each operation is

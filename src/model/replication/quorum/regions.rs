@@ -3,10 +3,10 @@
 
 use rand::RngExt;
 
-use edgelag_base::{LocationIx, ReplicaIx};
+use edgelag_base::ReplicaIx;
 
-use super::spec::{QuorumSpec, Scope};
-use crate::replication::config::{ConfigError, FindLocation};
+use super::spec::{QuorumSpec, Scope, majority};
+use crate::replication::config::{ConfigError, FindLocation, replicas_named};
 use crate::replication::context::PolicyContext;
 use crate::replication::effect::{Message, Participant};
 use crate::replication::exchange::Exchange;
@@ -53,6 +53,20 @@ impl Regions {
             "the number of replicas in the smallest region",
         )?;
         Ok(regions)
+    }
+
+    /// A majority of the replicas in a region, which must be the same number in all regions.
+    pub(super) fn majority(&self) -> Result<u16, ConfigError> {
+        let smallest = majority(self.smallest_size());
+        let mut majorities = self.members.iter().map(|region| majority(region.count()));
+        let Some(other) = majorities.find(|&other| other != smallest) else {
+            return Ok(smallest);
+        };
+
+        let problem = format!(
+            "a majority is {smallest} in one region and {other} in another; set `r` and `w`"
+        );
+        Err(ConfigError::new("scope", problem))
     }
 
     /// The number of replicas in the smallest region.
@@ -139,8 +153,9 @@ impl Regions {
 fn one_region_per_location(placement: &Placement) -> Vec<ReplicaSet> {
     let mut regions = Vec::new();
 
-    for &location in &placement.at {
-        let region = replicas_at(location, placement);
+    for replica in placement.replicas() {
+        let location = placement.location_of(replica);
+        let region: ReplicaSet = placement.replicas_at(location).collect();
         if !regions.contains(&region) {
             regions.push(region);
         }
@@ -166,10 +181,7 @@ fn listed_regions(
 
         let mut region = ReplicaSet::EMPTY;
         for name in names {
-            let replicas = match find_location(name) {
-                Some(location) => replicas_at(location, placement),
-                None => ReplicaSet::EMPTY,
-            };
+            let replicas = ReplicaSet::from_iter(replicas_named(name, placement, find_location));
 
             if replicas.is_empty() {
                 let problem = format!(
@@ -189,11 +201,4 @@ fn listed_regions(
     }
 
     Ok(regions)
-}
-
-fn replicas_at(location: LocationIx, placement: &Placement) -> ReplicaSet {
-    placement
-        .replicas()
-        .filter(|&replica| placement.at[replica] == location)
-        .collect()
 }

@@ -18,10 +18,12 @@ pub struct QuorumSpec {
     /// second key at the second replica, and so on. With `sloppy`, the first N replicas store all
     /// keys, and the remaining replicas stand in for replicas that are down.
     pub n: Option<u16>,
-    /// R, the number of responses that a read waits for; 1 to N.
-    pub r: u16,
-    /// W, the number of acknowledgements that a write waits for; 1 to N.
-    pub w: u16,
+    /// R, the number of responses that a read waits for; 1 to N. By default a majority of N, or of
+    /// a region with `scope`.
+    pub(super) r: Option<u16>,
+    /// W, the number of acknowledgements that a write waits for; 1 to N. By default a majority, as
+    /// for `r`.
+    pub(super) w: Option<u16>,
     /// Which node coordinates an operation; default `nearest`.
     #[serde(default)]
     pub(crate) coordinator: Coordinator,
@@ -50,6 +52,11 @@ pub struct QuorumSpec {
     /// Hedged reads: a read without enough responses after this time contacts one more replica, as
     /// with `speculative_retry` in Cassandra; default off.
     pub(crate) hedge: Option<HedgeAfter>,
+}
+
+/// More than half of `count` replicas.
+pub fn majority(count: u16) -> u16 {
+    count / 2 + 1
 }
 
 /// Which node coordinates an operation.
@@ -179,7 +186,9 @@ impl QuorumSpec {
     /// Checks that R and W are from 1 to `max`. The message describes this limit as `max_name`.
     pub(super) fn check_sizes(&self, max: u16, max_name: &str) -> Result<(), ConfigError> {
         for (field, size) in [("r", self.r), ("w", self.w)] {
-            if !(1..=max).contains(&size) {
+            if let Some(size) = size
+                && !(1..=max).contains(&size)
+            {
                 let problem =
                     format!("`{field}` is {size}; it must be from 1 to {max_name} ({max})");
                 return Err(ConfigError::new(field, problem));
@@ -210,8 +219,8 @@ impl QuorumSpec {
     }
 
     /// Checks for options that contradict each other, or have no effect without another one.
-    pub(super) fn check_combinations(&self) -> Result<(), ConfigError> {
-        if self.read_repair == ReadRepair::Blocking && self.r == 1 {
+    pub(super) fn check_combinations(&self, r: u16) -> Result<(), ConfigError> {
+        if self.read_repair == ReadRepair::Blocking && r == 1 {
             let problem = "blocking read repair has no effect with R = 1; set `r` to 2 or more, \
                            or remove `read_repair`";
             return Err(ConfigError::new("read_repair", problem));
@@ -244,12 +253,12 @@ impl QuorumSpec {
 
     /// Checks hedged reads. `readable_count` is the smallest number of replicas that a read can
     /// ask.
-    pub(super) fn check_hedge(&self, readable_count: u16) -> Result<(), ConfigError> {
+    pub(super) fn check_hedge(&self, r: u16, readable_count: u16) -> Result<(), ConfigError> {
         let Some(hedge) = self.hedge else {
             return Ok(());
         };
 
-        if self.reads_to == ReadsTo::All || self.r >= readable_count {
+        if self.reads_to == ReadsTo::All || r >= readable_count {
             let problem = "`hedge` needs another replica to ask: set `reads_to` to \"nearest\" or \
                            \"random\", and `r` below the number of replicas";
             return Err(ConfigError::new("hedge", problem));

@@ -47,7 +47,7 @@ pub(crate) struct ColumnsSpec {
     /// Key, any text; default `key`.
     pub(crate) key: Option<ColumnRef>,
     /// Location of the client; default `location`. Without this column, locations are drawn by
-    /// `weights`.
+    /// the weights in `at`.
     pub(crate) location: Option<ColumnRef>,
     /// Operation type; default `operation`, then `op`. Without this column, all rows are reads.
     pub(crate) operation: Option<ColumnRef>,

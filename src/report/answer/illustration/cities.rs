@@ -2,6 +2,7 @@
 
 use edgelag_experiment::{FigureValue, Incidents, is_clearly_worse};
 use edgelag_model::case::{Better, Cities, Figure, Period, Selection};
+use edgelag_model::topology;
 
 use super::source::{Shown, Source};
 use crate::answer::names::replica_locations;
@@ -9,7 +10,6 @@ use crate::answer::wording::label;
 use crate::charts::bars::{Bar, Bars};
 use crate::charts::{Chart, Plot, Tone};
 use crate::text::format::capitalised;
-use crate::text::names::city;
 use crate::text::numbers::range;
 
 /// The chart of stale reads, and that of any other figure.
@@ -110,17 +110,22 @@ fn title(source: &Source, selection: &Selection, values: &[FigureValue]) -> Stri
     let text = |value| source.wording.value(selection, value);
     let is_alone = text(&values[0]) != text(&values[1]) && !values[0].overlaps(&values[1]);
     match &values[0].location {
-        Some(location) if is_alone => format!("{} in {}", capitalised(what), city(location)),
+        Some(location) if is_alone => {
+            let city = source.wording.names.city(location);
+            format!("{} in {city}", capitalised(what))
+        }
         _ => format!("Where {what}"),
     }
 }
 
 fn bar(source: &Source, case: usize, selection: &Selection, value: &FigureValue) -> Bar {
     let location = value.location.as_deref().unwrap_or_default();
-    let name = city(location);
+    let name = source.wording.names.city(location);
 
     // A region and an edge have different codes, even if they lie in one city.
-    let has_replica = replica_locations(source.case(case)).any(|replica| city(replica) == name);
+    let city = |name| topology::find(name).map_or(name, |built_in| built_in.city);
+    let has_replica =
+        replica_locations(source.case(case)).any(|replica| city(&replica.name) == city(location));
     Bar {
         name,
         value: source.value(selection, value),

@@ -225,7 +225,7 @@ fn line(source: &Source, case: usize, figure: Figure, metric: TimelineMetric) ->
             .summary(case)?
             .server_timelines
             .iter()
-            .find(|site| site.scope.location() == value.location.as_deref())?
+            .find(|station| value.is_at(&station.scope))?
             .points
     } else {
         &source.curves_behind(case, figure)?.timeline

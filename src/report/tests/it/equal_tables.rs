@@ -20,15 +20,14 @@ fn tables(sample: &Sample) -> Vec<(String, Vec<u8>)> {
     files
 }
 
-/// An outage of all replicas equals a `store-down` fault. An outage of a replica at a location
-/// without anything else equals a `site-down` fault.
+/// At a location that has nothing but a replica, `replica-down` equals `site-down`.
 #[test]
 #[ignore = "slow"]
-fn an_outage_equals_the_corresponding_fault() {
+fn a_lone_replica_fails_like_its_site() {
     let period = all([
-        set("at", part::millis(1_000..=8_000)),
+        set("start", part::millis(1_000..=8_000)),
         set("for", one_of(["300ms", "2s", "1h"])),
-        set("noticed_after", one_of(["0s", "50ms", "1s", "1h"])),
+        set("detection_time", one_of(["0s", "50ms", "1s", "1h"])),
     ]);
     let scenarios = Scenarios::any_policy()
         .mixes(&[READS_AND_WRITES])
@@ -36,11 +35,6 @@ fn an_outage_equals_the_corresponding_fault() {
         .with(set("fault.same", period))
         // A coordinator would fail with its site, but not with the replica there.
         .without("namespace.kv.replication.quorum.coordinator.at");
-
-    let store_down = set("fault.same.what.store-down.namespaces", vec!["kv"]);
-    scenarios.clone().with(store_down).check(60, |sample| {
-        assert_equals_outage(sample, &sample.locations("namespace.kv.replicas"));
-    });
 
     let site_down = scenarios.with_in_context(|context| {
         let replica = context.replicas[0];
@@ -52,26 +46,15 @@ fn an_outage_equals_the_corresponding_fault() {
         ])
     });
     site_down.check(60, |sample| {
-        assert_equals_outage(sample, &sample.locations("fault.same.what.site-down.at"));
+        let at = sample.locations("fault.same.what.site-down.at");
+        let replica_down = sample
+            .without("fault.same.what")
+            .with(&format!("fault.same.what.replica-down.at = {at:?}"));
+
+        for ((name, expected), (_, found)) in tables(sample).iter().zip(&tables(&replica_down)) {
+            assert!(expected == found, "{name} differs");
+        }
     });
-}
-
-/// Replaces the fault `same` by an outage of these replicas, and compares the tables.
-fn assert_equals_outage(with_fault: &Sample, replicas: &[&str]) {
-    let mut outage = format!("replicas = {replicas:?}");
-    for key in ["at", "for", "noticed_after"] {
-        let time = with_fault
-            .get(&format!("fault.same.{key}"))
-            .expect("it is set");
-        outage += &format!(", {key} = {time}");
-    }
-    let with_outage = with_fault
-        .without("fault")
-        .with(&format!("namespace.kv.outages = [{{ {outage} }}]"));
-
-    for ((name, expected), (_, found)) in tables(with_fault).iter().zip(&tables(&with_outage)) {
-        assert!(expected == found, "{name} differs");
-    }
 }
 
 /// All files of a run with this number of threads.

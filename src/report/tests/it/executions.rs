@@ -58,13 +58,13 @@ fn all_keys_share_the_servers() {
         trials = 1
         horizon = "100s"
         namespace.kv = { keys.count = 2, replicas = ["FRA"], replication.single = {} }
-        site.all = { at = "replicas", servers = 44, service.replica_read = "40ms" }
+        site.all = { at = "replicas", servers = 44, service.read = "40ms" }
         [client.users]
         at = "FRA"
         namespace = "kv"
         arrivals.poisson = "5/s"
-        flash.one = { key = 0, at = "10s", for = "500ms", ramp = "0s", extra = "600/s" }
-        flash.two = { key = 1, at = "10s", for = "500ms", ramp = "0s", extra = "600/s" }
+        flash.one = { key = 0, start = "10s", for = "500ms", ramp = "0s", extra = "600/s" }
+        flash.two = { key = 1, start = "10s", for = "500ms", ramp = "0s", extra = "600/s" }
     "#};
 
     let scenario = load(text);

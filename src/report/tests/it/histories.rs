@@ -72,9 +72,12 @@ fn with_caches_and_failures() -> Scenarios {
 /// that is down for a while.
 fn failure(context: &Context) -> Part {
     let replica = context.replicas[0];
-    let outage = format!("outages = [{{ replicas = ['{replica}'], at = '4s', for = '3s' }}]");
-    let failure = one_of([set("timeout", "200ms"), fields(&outage)]);
-    maybe(67, set("namespace.kv", failure))
+    let outage = format!("what.replica-down.at = '{replica}', start = '4s', for = '3s'");
+    let failure = one_of([
+        set("namespace.kv.timeout", "200ms"),
+        set("fault.outage", fields(&outage)),
+    ]);
+    maybe(67, failure)
 }
 
 /// Session guarantees depend on the completion of operations, staleness on commits. The program's
@@ -141,7 +144,7 @@ fn assert_naive_verdicts(cases: usize) {
         .with_in_context(|context| {
             let edge = context.edges[0];
             fields(&format!(
-                "fault.cut = {{ what.cut-off.at = '{edge}', at = '8s', for = '2s' }}"
+                "fault.cut = {{ what.partition.at = '{edge}', start = '8s', for = '2s' }}"
             ))
         });
 
@@ -307,6 +310,7 @@ fn users_move_with_the_configured_probability() {
             replication.quorum = {{ r = 1, w = 1 }}
             [client.users]
             at = ["FRA", "SIN", "IAD"]
+            per_location = true
             namespace = "kv"
             arrivals.poisson = "30/s"
             sessions = {{ users = 4, route_change = 0.2, sticky = {sticky} }}

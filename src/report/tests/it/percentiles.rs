@@ -36,7 +36,7 @@ fn all_trials_and_seeds_have_the_typical_round_trip() {
 fn the_summary_and_the_curve_agree_on_each_percentile() {
     let geographic = SMALL
         .replace(r#"rtt.constant = "80ms""#, GEOGRAPHIC)
-        .replace("20/s", "200/s");
+        .replace("40/s", "400/s");
     let tables = Tables::of(&geographic);
     let curve = tables.all("latency.csv");
 

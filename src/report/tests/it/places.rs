@@ -275,9 +275,13 @@ replication.primary-backup = { primary = "FRA" }
 cache.edge.ttl = "1s"
 cache.upper = { ttl = "1s", at = ["FRA", "SIN"] }
 timeout = "1s"
-outages = [{ replicas = ["nowhere"], at = "2s", for = "3500ms" }]
+[fault.outage]
+what.replica-down.at = "nowhere"
+start = "2s"
+for = "3500ms"
 [client.users]
 at = ["LHR", "NRT", "=cell()"]
+per_location = true
 namespace = "kv"
 arrivals.poisson = "1/s"
 [client.writers]
@@ -302,7 +306,9 @@ fn readers_use_the_nearest_upper_tier() {
 
 #[test]
 fn outages_are_listed_and_tables_without_rows_are_not_written() {
-    let without_outage = Tables::of(&TIERS.replace("outages", "# outages"));
+    let outage =
+        "[fault.outage]\nwhat.replica-down.at = \"nowhere\"\nstart = \"2s\"\nfor = \"3500ms\"\n";
+    let without_outage = Tables::of(&TIERS.replace(outage, ""));
     assert!(without_outage.has("summary.csv") && !without_outage.has("faults.csv"));
 
     let tables = Tables::of(TIERS);
@@ -311,7 +317,7 @@ fn outages_are_listed_and_tables_without_rows_are_not_written() {
     };
     assert_eq!(outage.text("trial"), "*");
     assert_eq!(outage.text("location"), "nowhere");
-    assert_eq!(outage.text("kind"), "outage");
+    assert_eq!(outage.text("kind"), "replica-down");
     assert_eq!(outage.text("from_s"), "2");
     assert_eq!(outage.text("to_s"), "5.5");
 }

@@ -95,13 +95,14 @@ fn shares_that_once_exceeded_1() {
         timeout = "500ms"
         [client.users]
         at = "edges"
+        per_location = true
         namespace = "kv"
         arrivals.poisson = "1/s"
         mix.update = 1
         retries.retries = 2
         [fault.y]
         what.site-down = { at = "IAD", disk = "lost" }
-        at = "20s"
+        start = "20s"
         for = "30s"
         "#;
 
@@ -117,6 +118,7 @@ fn shares_that_once_exceeded_1() {
         replication.stores.ack = "all"
         [client.users]
         at = "edges"
+        per_location = true
         namespace = "kv"
         arrivals.poisson = "1/s"
         mix.update = 1
@@ -135,6 +137,7 @@ fn shares_that_once_exceeded_1() {
         replication.single = {}
         [client.u]
         at = ["SIN", "IAD"]
+        per_location = true
         namespace = "kv"
         arrivals.poisson = "3/s"
         mix.update = 1
@@ -159,7 +162,7 @@ fn each_operation_is_either_answered_or_failed() {
         .policies(&[|_| fields("replication.multi-primary.lag.constant = '2s'")])
         .always(Feature::Sessions)
         .replace(
-            "client.users.token",
+            "namespace.kv.token",
             fields("when_behind = 'wait', timeout = '100ms'"),
         );
 

@@ -9,10 +9,9 @@ use edgelag_model::cache::{Rules, TierSpec};
 use edgelag_model::case::{Case, Namespace, Population, UpperTier};
 use edgelag_model::network::{Leg, MeanDelays};
 use edgelag_model::replication::{ExchangeKind, Route};
-use edgelag_model::site::ServiceKind;
 
 use crate::check::warnings::Warning;
-use crate::offered_load::{FULL_LOAD, mean_service_seconds, replicas_on_route};
+use crate::offered_load::{FULL_LOAD, mean_read_seconds, replicas_on_route};
 use crate::text::quoted;
 
 /// Warns if reads of a key wait for one another, because a cache coalesces them but cannot store
@@ -174,7 +173,7 @@ impl<'c> CachedReads<'c> {
         let first_answer = replicas_on_route(self.namespace, route)
             .iter()
             .map(|replica| {
-                let service = mean_service_seconds(self.case, replica.at, ServiceKind::ReplicaRead);
+                let service = mean_read_seconds(self.case, self.namespace, replica.at);
                 self.round_trip_seconds(coordinator, replica.at) + service.unwrap_or(0.0)
             })
             .reduce(f64::min);

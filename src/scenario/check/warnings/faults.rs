@@ -52,7 +52,7 @@ fn rare_faults(case: &Case) -> Vec<Warning> {
             subject: format!("rare {name}"),
             text: format!(
                 "fault `{name}` occurs {count} times in all trials together, so the results \
-                 hardly show it; set a longer horizon, more trials, or a fixed time with `at`"
+                 hardly show it; set a longer horizon, more trials, or a fixed time with `start`"
             ),
         });
     }
@@ -107,6 +107,9 @@ fn spared_cloud_regions(case: &Case) -> Vec<Warning> {
         let mut failed = Vec::new();
         let mut spared_regions = Vec::new();
         for (position, location) in case.locations.iter().enumerate() {
+            if location.is_node() {
+                continue;
+            }
             if at.contains(&LocationIx::from_position(position)) {
                 failed.push(location);
             } else if is_cloud_region(location) {
@@ -182,9 +185,11 @@ fn makes_replicas_diverge(effect: &FaultEffect, index: NamespaceIx, namespace: &
         FaultEffect::Site {
             at, caches_only, ..
         } => !caches_only && has_replica_at(namespace, at),
-        FaultEffect::Replicas { namespace, .. } => *namespace == index,
-        FaultEffect::Store(_)
-        | FaultEffect::StoreErrors { .. }
+        FaultEffect::Replicas { namespaces, at, .. } => {
+            let mut replicas = namespace.placement.at.iter();
+            namespaces.contains(&index) && replicas.any(|replica| !at.contains(replica))
+        }
+        FaultEffect::StoreErrors { .. }
         | FaultEffect::ChangeStreams { .. }
         | FaultEffect::Slow { .. }
         | FaultEffect::Clock { .. } => false,

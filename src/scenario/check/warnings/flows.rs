@@ -11,7 +11,7 @@ use crate::text::{element_key, quoted};
 /// The warnings about all flows; at most one about the reads of each.
 pub(crate) fn flow_warnings(file: &ScenarioFile, case: &Case) -> Vec<String> {
     let mut warnings = Vec::new();
-    for (_, flow) in case.reported_flows() {
+    for flow in &case.flows {
         let spec = &file.client[flow.steps[0].population.index()];
 
         let mut unconfirmed = spec
@@ -79,11 +79,10 @@ fn read_warning(case: &Case, flow: &Flow, index: usize) -> Option<String> {
 /// Whether any clients write this key of an item. Those without `steps` write all keys.
 fn is_written(case: &Case, key: ItemKey) -> bool {
     case.clients(key.origin).any(|clients| {
-        let step = clients
-            .step
-            .filter(|step| case.flows[step.flow].is_reported());
         clients.mix.share_of_writes() > 0.0
-            && step.is_none_or(|step| case.flows[step.flow].steps[step.index].key == key)
+            && clients
+                .step
+                .is_none_or(|step| case.flows[step.flow].steps[step.index].key == key)
     })
 }
 

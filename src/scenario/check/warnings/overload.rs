@@ -1,45 +1,45 @@
-//! Warns of servers and links whose offered load exceeds their capacity, of servers that are
-//! billed without a capacity, and of `[site]` tables without effect.
+//! Warns of servers and links whose offered load exceeds their capacity, and of servers that are
+//! billed without a capacity.
 
-use indexmap::{IndexMap, IndexSet};
-
-use edgelag_base::LocationIx;
-use edgelag_model::case::{Case, ReplacedTable, SitePart};
+use edgelag_base::{LocationIx, StationIx};
+use edgelag_model::case::Case;
 use edgelag_model::faults::FaultEffect;
-use edgelag_model::site::StationSpec;
 
 use super::Warning;
 use super::situations::{Situation, situations};
-use crate::offered_load::{FULL_LOAD, OfferedLoad, estimate_loads};
+use crate::offered_load::{FULL_LOAD, OfferedLoad, OfferedLoads, estimate_loads};
 
 /// Warns of servers and links with an offered load of 1 or more at any time.
 pub(crate) fn overloads(case: &Case) -> Vec<String> {
+    if case.limited_stations().next().is_none() && case.bandwidths.is_empty() {
+        return Vec::new();
+    }
     let mean_loads = estimate_loads(case);
-    let highest_loads = highest_loads(case, &mean_loads);
+    let highest = highest_loads(case, &mean_loads);
 
     let mut warnings = Vec::new();
-    for (position, site) in case.sites.iter().enumerate() {
-        let Some(site) = site else { continue };
+    for (station, servers) in case.limited_stations() {
+        let servers = f64::from(servers);
+        let warning = server_warning(case, station, servers, &highest.stations[station])
+            .or_else(|| slow_server_warning(case, station, servers, mean_loads.stations[station]));
+        warnings.extend(warning);
+    }
+
+    for (position, bits) in highest.bits.iter().enumerate() {
         let at = LocationIx::from_position(position);
-        let location = &case.locations[at].name;
-        let HighestLoads { servers, link } = &highest_loads[at];
+        let Some(bandwidth) = case.bandwidth(at) else {
+            continue;
+        };
 
-        if let Some(station) = &site.station {
-            let warning = server_warning(station, location, servers)
-                .or_else(|| slow_server_warning(case, at, station, mean_loads[at]));
-            warnings.extend(warning);
-        }
-
-        if let Some(bandwidth) = site.bandwidth {
-            let link_load = link.load.bits / bandwidth.as_bits_per_second();
-            if link_load >= FULL_LOAD {
-                warnings.push(format!(
-                    "offered load exceeds capacity: the load on the link of {location} is \
-                     {link_load:.2}{}; its queue grows {}",
-                    link.time(),
-                    link.duration()
-                ));
-            }
+        let link_load = bits.load / bandwidth.as_bits_per_second();
+        if link_load >= FULL_LOAD {
+            warnings.push(format!(
+                "offered load exceeds capacity: the load on the link of {} is {link_load:.2}{}; \
+                 its queue grows {}",
+                case.locations[at].name,
+                bits.time(),
+                bits.duration()
+            ));
         }
     }
     warnings
@@ -57,7 +57,7 @@ pub(crate) fn billed_without_capacity(case: &Case) -> Vec<Warning> {
             .placement
             .at
             .iter()
-            .find(|&&at| case.servers_of_replicas(at).is_none());
+            .find(|&&at| case.servers_of_replica(namespace, at).is_empty());
         let Some(&at) = without_servers else {
             continue;
         };
@@ -66,7 +66,7 @@ pub(crate) fn billed_without_capacity(case: &Case) -> Vec<Warning> {
             subject: format!("capacity of the billed servers of {}", namespace.name),
             text: format!(
                 "the replica of `{}` in {} is billed as one server, but answers any load; give it a \
-                 capacity: [site.NAME] at = \"replicas\", with `servers` and `service.replica_read`",
+                 capacity: set `servers` and `service` in the namespace",
                 namespace.name, case.locations[at].name
             ),
         });
@@ -74,15 +74,18 @@ pub(crate) fn billed_without_capacity(case: &Case) -> Vec<Warning> {
     warnings
 }
 
-/// The load of a location in some situation.
-#[derive(Clone)]
-struct TimedLoad {
-    load: OfferedLoad,
+/// The load of a station or a link in some situation.
+struct TimedLoad<L> {
+    load: L,
     /// See [`Situation::when`]; `None` for the mean over the run.
     when: Option<String>,
 }
 
-impl TimedLoad {
+impl<L> TimedLoad<L> {
+    fn mean(load: L) -> TimedLoad<L> {
+        TimedLoad { load, when: None }
+    }
+
     /// The words that follow the amount of the load.
     fn time(&self) -> String {
         match &self.when {
@@ -100,57 +103,58 @@ impl TimedLoad {
     }
 }
 
-/// The situations in which the servers and the link of a location have most to do.
+/// The situations in which each station and each link has most to do.
 struct HighestLoads {
-    servers: TimedLoad,
-    link: TimedLoad,
+    stations: Vec<TimedLoad<OfferedLoad>>,
+    /// By location, in bits per second.
+    bits: Vec<TimedLoad<f64>>,
 }
 
-/// The highest loads of each location, among the mean and all situations.
-fn highest_loads(case: &Case, mean_loads: &[OfferedLoad]) -> Vec<HighestLoads> {
+/// The highest loads, among the mean and all situations.
+fn highest_loads(case: &Case, mean: &OfferedLoads) -> HighestLoads {
     /// A situation must exceed the load by this factor, so that rounding errors name none.
     const HIGHER: f64 = 1.0 + 1e-9;
 
-    let mut highest = Vec::new();
-    for &load in mean_loads {
-        let mean = TimedLoad { load, when: None };
-        highest.push(HighestLoads {
-            servers: mean.clone(),
-            link: mean,
-        });
-    }
-    if highest.is_empty() {
-        return highest;
-    }
+    let mut highest = HighestLoads {
+        stations: mean.stations.iter().copied().map(TimedLoad::mean).collect(),
+        bits: mean.bits.iter().copied().map(TimedLoad::mean).collect(),
+    };
 
     for Situation { when, case, down } in situations(case) {
-        for (position, load) in estimate_loads(&case).into_iter().enumerate() {
-            if down.contains(&LocationIx::from_position(position)) {
-                continue;
-            }
+        let loads = estimate_loads(&case);
 
-            let HighestLoads { servers, link } = &mut highest[position];
-            let timed = TimedLoad {
-                load,
-                when: Some(when.clone()),
-            };
-            if load.least_work() > HIGHER * servers.load.least_work() {
-                servers.clone_from(&timed);
+        for (position, load) in loads.stations.into_iter().enumerate() {
+            let highest = &mut highest.stations[position];
+            if !down.contains(&case.stations[position].at)
+                && load.least_work() > HIGHER * highest.load.least_work()
+            {
+                let when = Some(when.clone());
+                *highest = TimedLoad { load, when };
             }
-            if load.bits > HIGHER * link.load.bits {
-                *link = timed;
+        }
+
+        for (position, load) in loads.bits.into_iter().enumerate() {
+            let highest = &mut highest.bits[position];
+            if !down.contains(&LocationIx::from_position(position)) && load > HIGHER * highest.load
+            {
+                let when = Some(when.clone());
+                *highest = TimedLoad { load, when };
             }
         }
     }
     highest
 }
 
-fn server_warning(station: &StationSpec, location: &str, timed: &TimedLoad) -> Option<String> {
+fn server_warning(
+    case: &Case,
+    station: StationIx,
+    servers: f64,
+    timed: &TimedLoad<OfferedLoad>,
+) -> Option<String> {
     let load = timed.load;
-    let servers = f64::from(station.servers);
-    let uncached = load.uncached_work / servers;
-    let with_misses = (load.uncached_work + load.miss_work) / servers;
-    let with_hits = (load.uncached_work + load.hit_work) / servers;
+    let uncached = load.uncached / servers;
+    let with_misses = (load.uncached + load.misses) / servers;
+    let with_hits = (load.uncached + load.hits) / servers;
 
     let time = timed.time();
     let amount = if uncached >= FULL_LOAD {
@@ -162,24 +166,25 @@ fn server_warning(station: &StationSpec, location: &str, timed: &TimedLoad) -> O
     } else {
         return None;
     };
-    let consequence = match station.queue {
+    let consequence = match case.stations[station].queue {
         None => format!("the queue grows {}", timed.duration()),
         Some(_) => "a full queue rejects requests".to_owned(),
     };
     Some(format!(
-        "offered load exceeds capacity: the load on the servers of {location} is {amount}; \
-         {consequence}"
+        "offered load exceeds capacity: the load on the servers of {} is {amount}; {consequence}",
+        case.station_name(station)
     ))
 }
 
 /// A warning if a fault slows servers down until the offered load exceeds their capacity.
 fn slow_server_warning(
     case: &Case,
-    location: LocationIx,
-    station: &StationSpec,
+    station: StationIx,
+    servers: f64,
     load: OfferedLoad,
 ) -> Option<String> {
-    let usual_load = load.uncached_work / f64::from(station.servers);
+    let location = case.stations[station].at;
+    let usual_load = load.uncached / servers;
     let loads_in_faults = case.faults.iter().filter_map(|fault| match &fault.effect {
         FaultEffect::Slow { at, factor, .. } if at.contains(&location) => {
             Some((&fault.name, usual_load * factor))
@@ -193,34 +198,6 @@ fn slow_server_warning(
     Some(format!(
         "offered load exceeds capacity: the load on the servers of {} is {highest_load:.2} during \
          `fault.{fault}`; the queue grows until the fault ends",
-        case.locations[location].name
+        case.station_name(station)
     ))
-}
-
-/// Warns of `[site]` tables of which a later table replaces a part.
-pub(crate) fn replaced_table_warnings(case: &Case) -> Vec<String> {
-    let mut locations_by_tables: IndexMap<_, IndexSet<&str>> = IndexMap::new();
-    for ReplacedTable { at, part, name, by } in &case.replaced_tables {
-        let locations = locations_by_tables.entry((name, by, part)).or_default();
-        locations.insert(&case.locations[*at].name);
-    }
-
-    let mut warnings = Vec::new();
-    for ((replaced, later, part), locations) in locations_by_tables {
-        let part = match part {
-            SitePart::Servers => "servers and service times",
-            SitePart::Bandwidth => "bandwidth",
-            SitePart::Cache => "cache capacity",
-        };
-        let first = locations[0];
-        let others = if locations.len() > 1 {
-            " and other locations"
-        } else {
-            ""
-        };
-        warnings.push(format!(
-            "[site.{later}] replaces the {part} of [site.{replaced}] at {first}{others}"
-        ));
-    }
-    warnings
 }

@@ -119,7 +119,7 @@ fn what_the_mean_decides(path: &str) -> Option<&'static str> {
             .any(|key| keys.contains(&key))
     };
 
-    if is_below("site", &["service"]) {
+    if is_below("site", &["service"]) || is_below("namespace", &["service"]) {
         Some("how busy servers are")
     } else if is_below("replication", &["lag", "replay_lag"]) || is_below("source", &["lag"]) {
         Some("the share of stale reads")

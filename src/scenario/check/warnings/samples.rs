@@ -56,7 +56,14 @@ fn fetches_in_step(case: &Case, index: NamespaceIx) -> Option<Warning> {
     let name = &namespace.name;
     let refill = refill_of(namespace);
 
-    let text = if case.sites.is_empty() {
+    let text = if case.has_stations_or_links() {
+        let is_purged = namespace.tiers().any(|tier| tier.purge.is_some());
+        format!(
+            "a sample spreads out the fetches of `{name}` that follow {}, so waits for servers and \
+             links can be far too short; {CHECK_IN_FULL}",
+            refill.or(is_purged.then_some("a purge"))?
+        )
+    } else {
         if !asks_for_usual_staleness(case) {
             return None;
         }
@@ -64,13 +71,6 @@ fn fetches_in_step(case: &Case, index: NamespaceIx) -> Option<Warning> {
             "after {}, the caches of `{name}` renew hot keys in step for longer than a sample \
              follows them, so `stale_for` can be too long; {CHECK_IN_FULL}",
             refill?
-        )
-    } else {
-        let is_purged = namespace.tiers().any(|tier| tier.purge.is_some());
-        format!(
-            "a sample spreads out the fetches of `{name}` that follow {}, so waits for servers and \
-             links can be far too short; {CHECK_IN_FULL}",
-            refill.or(is_purged.then_some("a purge"))?
         )
     };
     Some(Warning {

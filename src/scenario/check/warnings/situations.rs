@@ -120,10 +120,8 @@ fn busiest(case: &Case, instants: impl Iterator<Item = Time>) -> Option<Time> {
 
 /// The busiest instant while a fault is active; `None` if the fault is random.
 fn busiest_time_in(case: &Case, fault: &Fault, busy_times: &[BusyTime]) -> Option<Time> {
-    let Schedule::At { from, until } = fault.schedule else {
-        return None;
-    };
-    let period = from..until.min(case.horizon);
+    let active = fault.schedule.fixed_period()?;
+    let period = active.start..active.end.min(case.horizon);
 
     let times = busy_times.iter().map(|busy| busy.time);
     let within = times.filter(|time| period.contains(time));
@@ -152,6 +150,7 @@ fn at_time(case: &Case, time: Option<Time>) -> Case {
 /// Whether a fault takes sites or replicas down for long enough that others take over.
 fn moves_traffic(case: &Case, fault: &Fault) -> bool {
     let longest = match fault.schedule {
+        Schedule::Always => Span::MAX,
         Schedule::At { from, until } => until.min(case.horizon).since(from),
         Schedule::Drawn { .. } => case.horizon.since(Time::ZERO),
     };
@@ -160,7 +159,7 @@ fn moves_traffic(case: &Case, fault: &Fault) -> bool {
         FaultEffect::Site { .. } | FaultEffect::Replicas { .. }
     );
 
-    takes_down && fault.detection_delay < longest
+    takes_down && fault.detection_time < longest
 }
 
 /// The situation after everybody has detected a fault. It keeps the initial leader, because the

@@ -7,7 +7,6 @@ use edgelag_model::price::CostItem;
 use edgelag_model::workload::Popularity;
 
 use crate::check::warnings::Warning;
-use crate::spec::file::ScenarioFile;
 use crate::text::quoted;
 
 /// The share of the keys that count as the hottest.
@@ -149,26 +148,6 @@ pub(crate) fn peak_warnings(case: &Case) -> Vec<Warning> {
                  of a usual month, add --set peak=off"
             ),
         });
-    }
-    warnings
-}
-
-/// Warns of namespaces to which nobody writes because clients set `reads` alone. The writes of an
-/// extended scenario are then gone, which is easy to miss.
-pub(crate) fn omitted_writes(file: &ScenarioFile, case: &Case) -> Vec<String> {
-    let mut warnings = Vec::new();
-    for (spec, clients) in file.client.values().zip(&case.populations) {
-        let sets_only_reads = spec.reads.is_some() && spec.total_rates().count() == 1;
-        let mut all_clients = case.clients(clients.namespace);
-
-        if sets_only_reads && all_clients.all(|other| other.writes_per_second() == 0.0) {
-            warnings.push(format!(
-                "clients `{}` have `reads` but no `writes`, so no read can be stale; set \
-                 client.{}.writes to a rate, or to \"0/s\" to confirm",
-                clients.name,
-                quoted(&clients.name)
-            ));
-        }
     }
     warnings
 }

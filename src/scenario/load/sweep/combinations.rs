@@ -7,9 +7,10 @@ use itertools::Itertools;
 
 use edgelag_base::Spanned;
 use edgelag_base::limits::COMBINED_LOCATIONS;
+use edgelag_model::topology::{Territory, locations_named, regions_of_provider};
 
 use crate::load::workloads::namespace_paths;
-use crate::spec::locations::CombinationsSpec;
+use crate::spec::locations::{CombinationsSpec, LocationNames};
 use crate::text::{Diagnostic, Diagnostics, Document, Node, SourceRange, Table, Value};
 
 /// The parameters of replication policies that name one of the replicas.
@@ -42,14 +43,15 @@ pub(super) fn expand_combinations(
     budget: CaseBudget,
 ) -> Result<Vec<Node>, Diagnostics> {
     let spec: CombinationsSpec = node.deserialize()?;
-    check_choose(&spec)?;
-    check_distinct(&spec)?;
+    let from = candidates(&spec)?;
+    check_choose(&spec, from.len())?;
+    check_distinct(&spec.plus, &from)?;
 
     let choose = *spec.choose.get_ref();
-    check_count(spec.from.len(), choose, budget, &node.place)?;
+    check_count(from.len(), choose, budget, &node.place)?;
 
     let mut lists = Vec::new();
-    for chosen in spec.from.iter().combinations(choose) {
+    for chosen in from.iter().combinations(choose) {
         let locations = spec.plus.iter().chain(chosen).map(location_node);
         lists.push(Node {
             place: node.place.clone(),
@@ -59,6 +61,39 @@ pub(super) fn expand_combinations(
     Ok(lists)
 }
 
+/// The locations that `from` stands for. A provider or territory leaves out those of `plus`.
+fn candidates(spec: &CombinationsSpec) -> Result<Vec<Spanned<String>>, Diagnostic> {
+    let place = spec.from.span();
+    let group = match spec.from.get_ref() {
+        LocationNames::Several(names) => return Ok(names.clone()),
+        LocationNames::One(group) => group,
+    };
+
+    let members: Vec<_> = match Territory::from_name(group) {
+        Some(territory) => territory.cities().iter().map(|it| it.location).collect(),
+        None => regions_of_provider(group).collect(),
+    };
+    if members.is_empty() {
+        let message = "`from` must be a list, a cloud provider, a country or a continent";
+        let help = "write from = \"aws\", from = \"Europe\" or from = [\"FRA\", \"LHR\"]";
+        return Err(Diagnostic::new_with_help(message, place, help));
+    }
+
+    let fixed: BTreeSet<&str> = spec.plus.iter().map(canonical_name).collect();
+    let free = members.iter().filter(|member| !fixed.contains(member.name));
+    Ok(free
+        .map(|member| Spanned::new(place.clone(), member.name.to_owned()))
+        .collect())
+}
+
+/// The same for all names of a built-in location.
+fn canonical_name(name: &Spanned<String>) -> &str {
+    match locations_named(name.get_ref())[..] {
+        [built_in] => built_in.name,
+        _ => name.get_ref(),
+    }
+}
+
 fn location_node(name: &Spanned<String>) -> Node {
     Node {
         place: name.span(),
@@ -66,9 +101,8 @@ fn location_node(name: &Spanned<String>) -> Node {
     }
 }
 
-fn check_choose(spec: &CombinationsSpec) -> Result<(), Diagnostic> {
+fn check_choose(spec: &CombinationsSpec, available: usize) -> Result<(), Diagnostic> {
     let choose = *spec.choose.get_ref();
-    let available = spec.from.len();
     let place = spec.choose.span();
 
     if !(1..=available).contains(&choose) {
@@ -86,10 +120,10 @@ fn check_choose(spec: &CombinationsSpec) -> Result<(), Diagnostic> {
     Ok(())
 }
 
-fn check_distinct(spec: &CombinationsSpec) -> Result<(), Diagnostic> {
+fn check_distinct(plus: &[Spanned<String>], from: &[Spanned<String>]) -> Result<(), Diagnostic> {
     let mut seen = BTreeSet::new();
-    for name in spec.plus.iter().chain(&spec.from) {
-        if !seen.insert(name.get_ref()) {
+    for name in plus.iter().chain(from) {
+        if !seen.insert(canonical_name(name)) {
             let message = format!("`{}` is listed twice", name.get_ref());
             let help = "list each location once, either in `from` or in `plus`";
             return Err(Diagnostic::new_with_help(message, name.span(), help));

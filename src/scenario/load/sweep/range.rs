@@ -61,6 +61,40 @@ pub(super) fn expand_range(
     Ok(values)
 }
 
+/// The first and the last number of `"1..5"`.
+pub(super) fn integer_bounds(node: &Node) -> Option<RangeInclusive<i64>> {
+    let (first, last) = node.as_str()?.split_once("..")?;
+    Some(first.trim().parse().ok()?..=last.trim().parse().ok()?)
+}
+
+/// All integers of the range at `place`, including both ends.
+pub(super) fn expand_integers(
+    range: RangeInclusive<i64>,
+    place: &SourceRange,
+    max_steps: u64,
+) -> Result<Vec<Node>, Diagnostic> {
+    let (first, last) = (*range.start(), *range.end());
+    if range.is_empty() {
+        let help = format!("put the smaller number first: {last}..{first}");
+        return Err(Diagnostic::new_with_help(
+            "the range is empty",
+            place.clone(),
+            help,
+        ));
+    }
+    if last.abs_diff(first) >= max_steps {
+        let message = format!("the range has more than {max_steps} values, which is the limit");
+        let help = format!("use fewer: {{ from = {first}, to = {last}, steps = 10 }}");
+        return Err(Diagnostic::new_with_help(message, place.clone(), help));
+    }
+
+    let values = range.map(|number| Node {
+        place: place.clone(),
+        value: Value::Integer(number),
+    });
+    Ok(values.collect())
+}
+
 /// A range as it is written, before any check.
 struct RangeTable<'a> {
     /// The swept key.

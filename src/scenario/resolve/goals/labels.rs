@@ -1,9 +1,9 @@
 //! Resolves the labels in the braces of a goal: `{namespace="kv", location="Frankfurt"}`.
 
 use edgelag_model::case::{
-    Case, Cities, EACH_LOCATION, Figure, Period, Selection, Stage, UnknownPhase,
+    Case, Cities, EACH_LOCATION, Figure, MetricName, Period, Selection, Stage, UnknownPhase,
 };
-use edgelag_model::topology::locations_named;
+use edgelag_model::topology::find_location;
 
 use crate::resolve::goals::syntax::{GoalError, LabelMatcher, Lexeme};
 use crate::text::nearest;
@@ -93,7 +93,7 @@ impl<'t> GoalLabels<'t> {
         if let Some(label) = &self.namespace
             && label.value != STAR
         {
-            if figure.is_of_sites() {
+            if figure.main_measure().metric == MetricName::Egress {
                 return Err(needless_label_error(label, name, "all namespaces together"));
             }
             if figure.is_of_flows() {
@@ -141,7 +141,7 @@ fn check_has_steps(client: &LabelMatcher, context: &GoalContext) -> Result<(), G
         return Ok(());
     };
 
-    let flows = case.reported_flows();
+    let flows = case.indexed_flows();
     let names: Vec<&str> = flows.map(|(_, flow)| flow.name.as_str()).collect();
     if names.contains(&client.value.as_str()) {
         return Ok(());
@@ -228,27 +228,12 @@ fn find_cities(label: &LabelMatcher, context: &GoalContext) -> Result<Cities, Go
         return Ok(Cities::One(name.to_owned()));
     };
 
-    let codes: Vec<&str> = case
-        .locations
-        .iter()
-        .map(|location| location.name.as_str())
-        .collect();
-    match location_code(name, &codes) {
-        Some(code) => Ok(Cities::One(code.to_owned())),
-        None => Err(unknown_name_error(label, "location", &codes)),
+    if let Some(location) = find_location(&case.locations, name) {
+        return Ok(Cities::One(case.locations[location].name.clone()));
     }
-}
 
-/// Finds `name` among the `codes` that results use. For example, both `FRA` and `Frankfurt` give
-/// `FRA`.
-fn location_code<'n>(name: &'n str, codes: &[&str]) -> Option<&'n str> {
-    if codes.contains(&name) {
-        return Some(name);
-    }
-    locations_named(name)
-        .into_iter()
-        .map(|city| city.name)
-        .find(|code| codes.contains(code))
+    let codes: Vec<&str> = case.locations.iter().map(|it| it.name.as_str()).collect();
+    Err(unknown_name_error(label, "location", &codes))
 }
 
 fn find_period(label: &LabelMatcher, context: &GoalContext) -> Result<Period, GoalError> {

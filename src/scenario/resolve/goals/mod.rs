@@ -36,11 +36,7 @@ pub(crate) fn set_goals(
     let mut goals = parse_goals(&file.require, document, &context)?;
     let objective = resolve_objective(file, document, &context)?;
 
-    let has_servers = case
-        .sites
-        .iter()
-        .flatten()
-        .any(|site| site.station.is_some());
+    let has_servers = case.limited_stations().next().is_some();
     let has_question = !goals.is_empty() || objective.is_some();
     if has_servers && has_question && !goals.iter().any(limits_load_of_all_servers) {
         goals.push(Goal::against_saturation());
@@ -51,11 +47,12 @@ pub(crate) fn set_goals(
     Ok(())
 }
 
-/// Whether the goal takes the place of the default one. A goal for one site or one incident does
-/// not: the servers could saturate elsewhere.
+/// Whether the goal takes the place of the default one. A goal for one namespace, site or incident
+/// does not: the servers could saturate elsewhere.
 fn limits_load_of_all_servers(goal: &Goal) -> bool {
     let selection = &goal.selection;
     selection.figure == Figure::Busy
+        && selection.namespace.is_none()
         && selection.single_city().is_none()
         && matches!(selection.period, Period::Usual | Period::WholeRun)
 }

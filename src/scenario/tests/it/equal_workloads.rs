@@ -13,17 +13,19 @@ replicas = ["IAD"]
 replication.single = {}
 [client.users]
 at = ["FRA", "IAD"]
+per_location = true
 namespace = "kv"
 arrivals.poisson = "22/s"
 mix = { read = 0.9, write = 0.1 }
 [client.jobs]
 at = "edges"
+per_location = true
 namespace = "kv"
 arrivals.poisson = "7/min"
 mix = { read = 0.6, write = 0.3, delete = 0.1 }
 [fault.cut]
-what.cut-off.at = "SIN"
-at = "10s"
+what.partition.at = "SIN"
+start = "10s"
 for = "5s"
 "#;
 

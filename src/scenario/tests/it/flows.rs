@@ -5,6 +5,7 @@ use indoc::{formatdoc, indoc};
 use edgelag_base::Time;
 use edgelag_model::case::Case;
 use edgelag_scenario::presets;
+use edgelag_test_support::cards;
 use edgelag_test_support::fixtures::flows::UNCACHED_SITE;
 use edgelag_test_support::lab::{load, load_with, load_with_file, reads, run};
 
@@ -75,11 +76,11 @@ fn every_kind_of_path_reaches_a_step() {
 #[ignore = "slow"]
 fn steps_replace_the_operations_of_every_preset() {
     for preset in presets() {
-        let base = load(preset.text).cases.remove(0);
+        let base = load(&cards::workload(preset.name)).cases.remove(0);
         let namespace = &base.namespaces[base.populations[0].namespace].name;
         let name = preset.name;
         let text = formatdoc! {"
-            extends = 'preset:{name}'
+            extends = 'cards/{name}.toml'
             client.users.steps = [{{ write = '{namespace}' }}, {{ read = '{namespace}' }}]"};
         let case = &load(&text).cases[0];
 
@@ -113,8 +114,9 @@ fn steps_and_single_operations_replace_each_other() {
 
 #[test]
 fn flows_run_on_other_systems() {
-    let systems = ["compare.systems=['workers-kv', 'dynamodb', 'etcd']".to_owned()];
-    for case in load_with(UNCACHED_SITE, &systems).cases {
+    let systems = ["sweep.system=['workers-kv', 'dynamodb', 'etcd']".to_owned()];
+    let workload = UNCACHED_SITE.replace("replicas = [\"IAD\"]\nreplication.single = {}\n", "");
+    for case in load_with(&workload, &systems).cases {
         assert_eq!(case.namespaces.len(), 2);
         assert_eq!(case.flows.len(), 2);
     }
@@ -244,19 +246,4 @@ fn only_the_namespaces_of_a_flow_begin_together() {
         leads(&with_settings(&text, &[waiting, "start=cold"])),
         [0.0; 3]
     );
-}
-
-/// A trace has no operations before time zero, so neither have its read-backs.
-#[test]
-fn read_backs_do_not_warm_the_caches_of_a_trace() {
-    let text = indoc! {"
-        horizon = '60s'
-        namespace.kv = { replicas = ['IAD'], replication.single = {}, cache.edge.ttl = '5s' }
-        [client.users]
-        at = 'FRA'
-        namespace = 'kv'
-        trace.file = 'a.csv'
-        sessions = { users = 1, read_back.after = '1s' }"};
-    let case = &load_with_file(text, "time,key,operation\n1,a,write\n2,a,read\n").cases[0];
-    assert_eq!(leads(case), [0.0]);
 }

@@ -10,7 +10,7 @@ fn the_generator_produces_every_replication_policy() {
     let variants = schema.as_value()["oneOf"].as_array().unwrap();
     let mut missing: Vec<&str> = variants
         .iter()
-        .map(|variant| variant["required"][0].as_str().unwrap())
+        .filter_map(|variant| variant["required"][0].as_str())
         .collect();
 
     // A custom policy needs Rust code. `single` doesn't replicate, so tests opt in to it.

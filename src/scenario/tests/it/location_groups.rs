@@ -1,16 +1,14 @@
-//! Groups and regions wherever a scenario lists locations.
+//! Groups and territories wherever a scenario lists locations.
 
 use indoc::{formatdoc, indoc};
 use snapbox::str;
 
-use edgelag_base::geography::Area;
-use edgelag_base::{LocationIx, ReplicaIx};
+use edgelag_base::LocationIx;
 use edgelag_model::case::Case;
 use edgelag_model::faults::FaultEffect;
-use edgelag_model::topology;
-use edgelag_scenario as scenario;
+use edgelag_test_support::cards;
 use edgelag_test_support::lab::{load, try_load};
-use edgelag_test_support::snapshot::assert_text;
+use edgelag_test_support::snapshot::{Transcript, assert_text, stored};
 
 /// Four edges, two of them in Europe, and a European region of a cloud provider.
 const TEXT: &str = indoc! {"
@@ -19,7 +17,7 @@ const TEXT: &str = indoc! {"
     locations.edges = ['FRA', 'SIN', 'LHR', 'JFK']
     namespace.kv = { keys.count = 1, replicas = ['FRA', 'JFK', 'aws:eu-north-1'], \
     replication.multi-primary = {} }
-    client.c = { at = 'edges', namespace = 'kv', arrivals.poisson = '9/s' }
+    client.c = { at = 'edges', per_location = true, namespace = 'kv', arrivals.poisson = '9/s' }
 "};
 
 fn names(case: &Case, locations: &[LocationIx]) -> Vec<String> {
@@ -44,20 +42,6 @@ fn lists_can_contain_groups() {
         ["IAD", "FRA", "SIN", "LHR", "JFK"]
     );
     assert_eq!(with("['JFK', 'edges']"), ["JFK", "FRA", "SIN", "LHR"]);
-    assert_eq!(with("['SIN', 'europe']"), ["SIN", "FRA", "LHR"]);
-
-    let error = try_load(&TEXT.replace("'JFK', 'aws", "'FRA', 'aws"), "").unwrap_err();
-    assert_text(
-        &error,
-        str![[r#"
-error: `FRA` is listed twice
- --> case.toml:4:53
-  |
-4 | namespace.kv = { keys.count = 1, replicas = ['FRA', 'FRA', 'aws:eu-north-1'], replication.multi-primary = {} }
-  |                                                     ^^^^^
-
-"#]],
-    );
 
     let error = try_load(&TEXT.replace("'LHR', 'JFK'", "'edges'"), "").unwrap_err();
     assert_text(
@@ -73,18 +57,12 @@ error: the group `edges` cannot contain itself
     );
 }
 
-/// Clients are at the edges of a region. A fault there hits every location that the scenario uses,
-/// also replicas.
+/// A fault in a territory hits every location that the scenario uses there, also replicas.
 #[test]
-fn regions_name_the_locations_of_the_scenario_in_them() {
-    let text = TEXT.replace("at = 'edges'", "at = 'europe'");
-    let case = &load(&text).cases[0];
-    assert_eq!(names(case, &case.populations[0].at), ["FRA", "LHR"]);
-    assert_eq!(case.locations.len(), 4, "SIN is not used");
-
+fn territories_select_the_locations_of_the_scenario_in_them() {
     for region in ["europe", "Europe"] {
         let text = format!(
-            "{TEXT}fault.f = {{ what.site-down.at = '{region}', at = '1s', for = '1s' }}\n"
+            "{TEXT}fault.f = {{ what.site-down.at = '{region}', start = '1s', for = '1s' }}\n"
         );
         let case = &load(&text).cases[0];
         let FaultEffect::Site { at, .. } = &case.faults[0].effect else {
@@ -95,42 +73,66 @@ fn regions_name_the_locations_of_the_scenario_in_them() {
         assert_eq!(at, ["FRA", "LHR", "aws:eu-north-1"]);
     }
 
-    let outage = "replicas = ['europe'], at = '1s', for = '1s'";
-    let text = TEXT.replace(
-        "keys.count = 1",
-        &format!("keys.count = 1, outages = [{{ {outage} }}]"),
-    );
-    let FaultEffect::Replicas { replicas: down, .. } = &load(&text).cases[0].faults[0].effect
-    else {
+    let case = &load(&format!("{TEXT}fault.f.what.replica-down.at = 'europe'")).cases[0];
+    let FaultEffect::Replicas { at, .. } = &case.faults[0].effect else {
         panic!("replicas are down")
     };
-
-    assert_eq!(down[..], [ReplicaIx(0), ReplicaIx(2)]);
-    let error = try_load(&TEXT.replace("at = 'edges'", "at = 'south-america'"), "").unwrap_err();
-    assert_text(
-        &error,
-        str![[r#"
-error: the scenario has no location in South America
- --> case.toml:5:19
-  |
-5 | client.c = { at = 'south-america', namespace = 'kv', arrivals.poisson = '9/s' }
-  |                   ^^^^^^^^^^^^^^^
-  |
-  = help: `edgelag list places` shows the region of each city
-
-"#]],
-    );
+    assert_eq!(names(case, at), ["FRA", "aws:eu-north-1"]);
 }
 
-/// `edges` itself can be a region: all built-in edge cities there.
+/// Each entry of a list gets the same share of the 9 operations per second. A territory divides its
+/// share among its cities, which become the default edges.
 #[test]
-fn edges_can_be_a_region() {
-    let text = TEXT.replace("['FRA', 'SIN', 'LHR', 'JFK']", "'oceania'");
+fn clients_in_a_territory_are_at_its_cities() {
+    let text = TEXT
+        .replace("locations.edges = ['FRA', 'SIN', 'LHR', 'JFK']", "")
+        .replace(
+            "at = 'edges', per_location = true",
+            "at = ['JP', 'Oregon', 'Tokyo']",
+        )
+        .replace("['FRA', 'JFK', 'aws:eu-north-1']", "['edges']");
+    assert_eq!(
+        replicas(&text),
+        ["NRT", "KIX", "FUK", "OKA", "aws:us-west-2"]
+    );
+
     let case = &load(&text).cases[0];
-    let cities = topology::edge_cities().filter(|city| city.region == Area::Oceania);
-    let cities: Vec<String> = cities.map(|city| city.name.to_owned()).collect();
-    assert!(cities.contains(&"SYD".to_owned()));
-    assert_eq!(names(case, &case.populations[0].at), cities);
+    let streams = &case.populations[0].streams;
+    let in_japan: f64 = streams[..4].iter().map(|stream| stream.per_second).sum();
+    assert!((in_japan - 6.0).abs() < 1e-9);
+    assert!((streams[4].per_second - 3.0).abs() < 1e-9);
+}
+
+#[test]
+fn each_mistake_in_locations_gets_one_error() {
+    let at = |at: &str| TEXT.replace("at = 'edges'", &format!("at = {at}"));
+    let fault = |at: &str| {
+        format!("{TEXT}fault.f = {{ what.site-down.at = '{at}', start = '1s', for = '1s' }}")
+    };
+
+    let mut messages = Transcript::default();
+    for (title, text) in [
+        ("typo in a weight", at("{ US = 1, Europ = 1 }")),
+        ("ambiguous code", at("{ NA = 1, EU = 1 }")),
+        ("ambiguous city", at("'San Jose'")),
+        ("negative weight", at("{ FRA = 1, SIN = -1 }")),
+        ("no weight", at("{ FRA = 0 }")),
+        ("listed twice", at("['FRA', 'Frankfurt']")),
+        ("node", at("'FRA.1'")),
+        (
+            "territory as edges",
+            TEXT.replace("'SIN', 'LHR'", "'Oceania'"),
+        ),
+        ("empty territory", fault("south-america")),
+        ("typo in a fault", fault("Londen")),
+    ] {
+        let error = try_load(&text, "").unwrap_err();
+        assert_eq!(error.matches("error:").count(), 1, "{error}");
+        messages.add(title, error);
+    }
+    messages.assert_eq(stored(
+        "location_groups/each_mistake_in_locations_gets_one_error",
+    ));
 }
 
 /// Systems with a full copy at each edge follow the edges of the workload, also if only its clients
@@ -157,7 +159,7 @@ fn copies_at_each_edge_follow_the_workload() {
                 {edges}
                 namespace.kv = {{ keys.count = 1 }}
                 client.c = {{ at = {at}, namespace = 'kv', arrivals.poisson = '9/s' }}
-                compare.systems = ['{system}', 'etcd']
+                sweep.system = ['{system}', 'etcd']
             "};
 
             let case = &load(&text).cases[0];
@@ -172,10 +174,6 @@ fn copies_at_each_edge_follow_the_workload() {
 /// The default locations of the presets are those of their published results.
 #[test]
 fn presets_keep_their_own_edges() {
-    let preset = scenario::presets()
-        .iter()
-        .find(|preset| preset.name == "cloudfront-kvs")
-        .unwrap();
     let expected = [
         "aws:us-east-1",
         "SJC",
@@ -187,5 +185,5 @@ fn presets_keep_their_own_edges() {
         "GRU",
         "SYD",
     ];
-    assert_eq!(replicas(preset.text), expected);
+    assert_eq!(replicas(&cards::workload("cloudfront-kvs")), expected);
 }

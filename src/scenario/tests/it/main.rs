@@ -6,16 +6,19 @@
     reason = "snapbox writes its snapshots so"
 )]
 
+mod defaults;
 mod diagnostics;
 mod equal_workloads;
 mod flows;
 mod generator;
 mod goal_names;
 mod location_groups;
-mod namespaces;
+mod nodes;
 mod options;
+mod patches;
 mod planning;
 mod presets;
 mod replay;
 mod sweep_names;
 mod systems;
+mod totals;

@@ -2,16 +2,17 @@
 
 use indoc::{formatdoc, indoc};
 
+use edgelag_model::case::Case;
 use edgelag_scenario::{Scenario, Setting, load, presets};
-use edgelag_test_support::scenario_text::SMALL;
+use edgelag_test_support::cards;
+use edgelag_test_support::fixtures::workloads::WORKLOAD;
 
 pub(super) fn loaded(text: &str, settings: &[Setting]) -> Result<Scenario, String> {
-    let no_files = |_: &str| Err("there are no files".to_owned());
-    load("s.toml", text.as_bytes(), settings, &no_files).map_err(|error| error.to_string())
+    load("s.toml", text.as_bytes(), settings, &cards::open).map_err(|error| error.to_string())
 }
 
 fn on_preset(preset: &str, settings: &[Setting]) -> Scenario {
-    let text = format!(r#"extends = "preset:{preset}""#);
+    let text = format!(r#"extends = "cards/{preset}.toml""#);
     loaded(&text, settings).unwrap_or_else(|error| panic!("{preset}: {error}"))
 }
 
@@ -30,8 +31,8 @@ pub(super) fn regions(places: &str) -> Setting {
     Setting::regions(&[places.to_owned()])
 }
 
-fn on_workers_kv_and_etcd() -> Setting {
-    Setting::from_set(r#"compare.systems=["workers-kv", "etcd"]"#)
+fn on_two_systems() -> Setting {
+    Setting::on(&["workers-kv", "dns"])
 }
 
 #[test]
@@ -88,7 +89,7 @@ fn varied_values_replace_those_of_the_file() {
         r#"ttl = { keys = ["namespace.kv.cache.edge.ttl"], values = ["1s", "2s"] }"#,
     ] {
         let text = formatdoc! {r#"
-            extends = "preset:cdn-purge"
+            extends = "cards/cdn-purge.toml"
             [sweep]
             {axis}"#};
         let scenario = loaded(&text, &[Setting::vary("ttl=7s,8s,9s")]).unwrap();
@@ -98,14 +99,17 @@ fn varied_values_replace_those_of_the_file() {
 
 #[track_caller]
 fn assert_is_varied_twice(settings: &[Setting]) {
-    let error = loaded("extends = 'preset:workers-kv'", settings).unwrap_err();
+    let error = loaded("extends = 'cards/workers-kv.toml'", settings).unwrap_err();
     assert!(error.contains("is varied twice"), "{error}");
-    assert!(error.contains("=30s,60s` varies it already"), "{error}");
 }
 
 #[test]
 fn a_key_cannot_be_varied_twice_however_it_is_written() {
-    let spellings = ["ttl", "edge.ttl", r#"namespace."kv".cache.edge.ttl"#];
+    let spellings = [
+        "edge.ttl",
+        "cache.edge.ttl",
+        r#"namespace."kv".cache.edge.ttl"#,
+    ];
 
     for first in spellings {
         for second in spellings {
@@ -115,7 +119,7 @@ fn a_key_cannot_be_varied_twice_however_it_is_written() {
             ];
             assert_is_varied_twice(&settings);
 
-            settings.push(on_workers_kv_and_etcd());
+            settings.push(on_two_systems());
             assert_is_varied_twice(&settings);
         }
     }
@@ -138,71 +142,40 @@ fn a_bypass_is_no_ttl_below_the_minimum() {
 }
 
 #[test]
-fn a_system_without_the_varied_key_runs_once() {
-    let on = on_workers_kv_and_etcd();
-    let scenario = on_preset("cdn-purge", &[Setting::vary("ttl=30s,60s"), on]);
-    assert_eq!(
-        labels(&scenario),
-        ["workers-kv ttl=30s", "workers-kv ttl=60s", "etcd"]
-    );
-    let note = "--vary does not change what has no `ttl`: `etcd`".to_owned();
-    assert!(scenario.notes.contains(&note), "{:?}", scenario.notes);
-}
-
-#[test]
 fn a_key_that_no_system_has_is_an_error() {
-    let on = on_workers_kv_and_etcd();
+    let on = on_two_systems();
     for setting in [Setting::vary("tll=1s,2s"), Setting::from_set("tll=1s")] {
-        let error = loaded(r#"extends = "preset:etcd""#, &[setting, on.clone()]).unwrap_err();
+        let error = loaded(r#"extends = "cards/etcd.toml""#, &[setting, on.clone()]).unwrap_err();
         assert!(error.contains("`tll`"), "{error}");
     }
 }
 
 #[test]
 fn likely_mistakes_in_options_lead_to_the_right_form() {
-    let text = r#"extends = "preset:workers-kv""#;
+    let text = r#"extends = "cards/workers-kv.toml""#;
 
     let new_key = loaded(text, &[Setting::from_set("timeout=1s")]).unwrap_err();
-    assert!(new_key.contains("`client.users.timeout`"), "{new_key}");
+    assert!(new_key.contains("client.users.timeout"), "{new_key}");
 
     let settings = [Setting::vary("ttl=30s,60s"), Setting::minimise("ttl")];
     let varied_key = loaded(text, &settings).unwrap_err();
     assert!(varied_key.contains("`stale_for`"), "{varied_key}");
 }
 
-#[test]
-fn notes_name_what_the_user_wrote_and_what_a_vendor_decides() {
-    let on = on_workers_kv_and_etcd();
-    let scenario = on_preset("postgres-async", &[on.clone(), regions("SYD,GRU,JNB")]);
-    let notes = scenario.notes.join("\n");
-    assert!(!notes.contains("replaces"), "{notes}");
-    assert_eq!(notes.matches("hypothetical").count(), 1, "{notes}");
-
-    let text = indoc! {"
-        extends = 'preset:workers-kv'
-        namespace.kv.cache.edge.ttl = '90s'"};
-    let notes = loaded(text, &[on]).unwrap().notes;
-    let note = "each system replaces the store: cache".to_owned();
-    assert!(notes.contains(&note), "{notes:?}");
-}
-
-/// Whether each place has a replica, and each replica is in a place or in one of its zones.
-fn replicas_fit(replicas: &[String], places: &[&str]) -> bool {
-    for place in places {
-        if !replicas.iter().any(|replica| replica == place) {
-            return false;
-        }
-    }
-    for replica in replicas {
-        if !places.iter().any(|place| replica.starts_with(place)) {
-            return false;
-        }
-    }
-    true
+/// The locations of the replicas of the first case, each once.
+fn replica_locations(scenario: &Scenario) -> Vec<&str> {
+    let case = &scenario.cases[0];
+    let placement = &case.namespaces[0].placement;
+    let mut locations: Vec<&str> = placement
+        .replicas()
+        .map(|replica| case.locations[placement.location_of(replica)].name.as_str())
+        .collect();
+    locations.dedup();
+    locations
 }
 
 /// The law of `--regions`, for every preset and for one to five places: the result is valid, and
-/// either each place has a replica and all replicas are in the places' regions, or a note says what
+/// either each place has a replica and all replicas are in the places, or a note says what
 /// differs. The first place always has one.
 #[test]
 #[ignore = "slow"]
@@ -213,8 +186,11 @@ fn every_system_moves_to_the_regions_or_says_why_not() {
     for preset in presets() {
         for count in [1, 2, 3, 5] {
             let places = &PLACES[..count];
-            let on = Setting::from_set(format!(r#"compare.systems=["{}"]"#, preset.name));
-            let scenario = match loaded(SMALL, &[regions(&places.join(",")), on]) {
+            let on = Setting::on(&[preset.name]);
+            let scenario = match loaded(
+                &WORKLOAD.replace("preferences", "kv"),
+                &[regions(&places.join(",")), on],
+            ) {
                 Ok(scenario) => scenario,
                 Err(error) => {
                     let message = error.lines().next().unwrap_or_default();
@@ -223,11 +199,10 @@ fn every_system_moves_to_the_regions_or_says_why_not() {
                 }
             };
 
-            let case = scenario.single_case(0);
-            let replicas: Vec<String> = case.read("namespace.kv.replicas").unwrap();
+            let replicas = replica_locations(&scenario);
             assert_eq!(replicas[0], places[0], "{}", preset.name);
 
-            let fits = replicas_fit(&replicas, places);
+            let fits = replicas == places;
             let has_note = scenario.notes.iter().any(|note| note.starts_with("`kv`"));
             assert_eq!(fits, !has_note, "{}: {replicas:?}", preset.name);
         }
@@ -244,41 +219,57 @@ fn replication(scenario: &Scenario, key: &str) -> String {
 }
 
 #[test]
-fn leaders_zones_and_quorums_move_with_the_replicas() {
+fn leaders_nodes_and_quorums_move_with_the_replicas() {
     let five = regions("SYD,GRU,JNB,BOM,MAD");
 
-    let etcd = on_preset("etcd", std::slice::from_ref(&five));
+    let with_leader =
+        "extends = 'cards/etcd.toml'\nnamespace.kv.replication.consensus.leader = 'ORD'";
+    let etcd = loaded(with_leader, std::slice::from_ref(&five)).unwrap();
     assert_eq!(replication(&etcd, "consensus.leader"), "\"SYD\"");
 
     // Two of three is a majority, so it becomes three of five.
-    let dynamo = on_preset("dynamo-quorum", &[five]);
+    let with_w =
+        |preset| format!("extends = 'cards/{preset}.toml'\nnamespace.kv.replication.quorum.w = 2");
+    let dynamo = loaded(&with_w("dynamo-quorum"), &[five]).unwrap();
     assert_eq!(replication(&dynamo, "quorum.n"), "5");
     assert_eq!(replication(&dynamo, "quorum.w"), "3");
 
-    let cassandra = on_preset("cassandra-local-quorum", &[regions("Sydney,gru,JNB")]);
+    let cassandra = loaded(
+        &with_w("cassandra-local-quorum"),
+        &[regions("Sydney,gru,JNB")],
+    )
+    .unwrap();
     assert_eq!(replication(&cassandra, "quorum.w"), "2");
     assert_eq!(
-        replication(&cassandra, "quorum.regions"),
-        r#"[["SYD", "SYD-2", "SYD-3"], ["GRU", "GRU-2", "GRU-3"], ["JNB", "JNB-2", "JNB-3"]]"#
+        value(&cassandra, 0, "namespace.kv.replicas"),
+        "{ Sydney = 3, gru = 3, JNB = 3 }"
     );
+
+    // A node keeps its role, and a location of witnesses takes the last place.
+    let foundationdb = on_preset("foundationdb", &[regions("SYD,GRU")]);
+    assert_eq!(
+        replication(&foundationdb, "consensus.witnesses"),
+        r#"["SYD.2"]"#
+    );
+    let witness = on_preset("dynamodb-mrsc-witness", &[regions("SYD,GRU,JNB")]);
+    assert_eq!(replication(&witness, "consensus.witnesses"), r#"["JNB"]"#);
 
     // Service times that are given by place.
     let by_place = indoc! {"
-        extends = 'preset:postgres-async'
-        site.store.at = ['IAD', 'FRA', 'SIN']"};
+        extends = 'cards/postgres-async.toml'
+        site.store = { at = ['IAD', 'FRA', 'SIN'], service = '1ms' }"};
     let postgres = loaded(by_place, &[regions("SYD,GRU")]).unwrap();
     assert_eq!(value(&postgres, 0, "site.store.at"), r#"["SYD", "GRU"]"#);
 }
 
-/// A table of percentiles is one distribution.
-#[test]
-fn setting_one_percentile_keeps_the_others() {
-    let settings = [
-        "client.users.access={ p50 = '2ms', p90 = '6ms', p99 = '20ms' }",
-        "client.users.access.p50='3ms'",
-    ];
-    let scenario = loaded(SMALL, &settings.map(Setting::from_set)).unwrap();
-
-    assert_eq!(value(&scenario, 0, "client.users.access.p50"), r#""3ms""#);
-    assert_eq!(value(&scenario, 0, "client.users.access.p90"), r#""6ms""#);
+/// Everything about a case, except where in the text its values were written.
+pub(crate) fn described(case: &Case) -> String {
+    let text = format!("{case:?}");
+    let mut parts = text.split("span: ");
+    let first = parts.next().unwrap_or_default();
+    let is_of_range = |c: char| c.is_ascii_digit() || c == '.';
+    first.to_owned()
+        + &parts
+            .map(|part| part.trim_start_matches(is_of_range))
+            .collect::<String>()
 }

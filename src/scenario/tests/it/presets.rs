@@ -14,19 +14,17 @@ use std::collections::BTreeMap;
 
 use edgelag_model::workload::OpKind;
 use edgelag_scenario::{self as scenario, Preset, Scenario, Setting};
-use edgelag_test_support::fixtures::workloads::FEW_KEYS;
+use edgelag_test_support::cards;
 use edgelag_test_support::lab::{self, Finding};
-use edgelag_test_support::scenario_text::SMALL;
 
 fn load(preset: &Preset, settings: &[&str]) -> Scenario {
     let settings: Vec<_> = settings
         .iter()
         .map(|&setting| Setting::new("test", setting))
         .collect();
-    scenario::load(preset.name, preset.text.as_bytes(), &settings, &|_| {
-        panic!("a preset reads no file")
-    })
-    .unwrap_or_else(|failure| panic!("{}: {failure:?}", preset.name))
+    let text = cards::workload(preset.name);
+    scenario::load(preset.name, text.as_bytes(), &settings, &cards::open)
+        .unwrap_or_else(|failure| panic!("{}: {failure:?}", preset.name))
 }
 
 fn find(name: &str) -> &'static Preset {
@@ -43,29 +41,6 @@ fn show(name: &str, settings: &[&str]) -> Finding {
         .expect("a preset has a case")
 }
 
-/// Workloads that extend a preset refer to its namespace and clients by name.
-#[test]
-fn each_has_one_namespace_and_one_population() {
-    for preset in scenario::presets() {
-        for case in load(preset, &[]).cases {
-            let namespaces: Vec<&str> = case
-                .namespaces
-                .iter()
-                .map(|namespace| &*namespace.name)
-                .collect();
-            let populations: Vec<&str> = case
-                .populations
-                .iter()
-                .filter(|clients| !clients.follows_a_step())
-                .map(|clients| &*clients.name)
-                .collect();
-
-            assert_eq!(namespaces, ["kv"], "{}", preset.name);
-            assert_eq!(populations, ["users"], "{}", preset.name);
-        }
-    }
-}
-
 #[test]
 fn each_runs() {
     for preset in scenario::presets() {
@@ -75,9 +50,9 @@ fn each_runs() {
             "horizon=6s",
             "namespace.kv.visibility.writes=0.1",
         ];
-        if preset.text.contains("outages") {
+        if !load(preset, &[]).cases[0].faults.is_empty() {
             settings
-                .push(r#"namespace.kv.outages=[{ replicas = ["IAD"], at = "2s", for = "2s" }]"#);
+                .push(r#"fault.outage={ what.replica-down.at = "IAD", start = "2s", for = "2s" }"#);
         }
 
         let scenario = load(preset, &settings);
@@ -111,7 +86,6 @@ fn another_distribution_replaces_that_of_the_preset() {
 
 /// The systems in the table of published configurations, and their presets.
 const SYSTEMS: &[(&str, &[&str])] = &[
-    ("Workers KV", &["kv-outage-2025-06-12"]),
     ("Workers KV 2025", &["workers-kv"]),
     ("Workers KV Instant", &["workers-kv-instant"]),
     ("Durable Objects", &["durable-objects"]),
@@ -295,7 +269,9 @@ fn tao_lags_as_published() {
 #[test]
 #[ignore = "slow"]
 fn the_outage_reproduces_the_published_failure_rate() {
-    let found = show("kv-outage-2025-06-12", &[]);
+    let found = lab::run(include_str!(
+        "../../../../scenarios/kv-outage-2025-06-12.toml"
+    ));
     let failed = 1.0 - found.read("availability", "rate").value;
     assert!((failed - 0.9022).abs() < 0.01, "{failed}");
 }
@@ -395,47 +371,4 @@ fn updates_with_compare_and_set_succeed() {
     let found = show("dynamodb-mrsc", &["trials=2", "namespace.kv.keys.count=10"]);
     let taken = found.figure("update", "availability", "rate").value;
     assert!(taken > 0.5, "{taken}");
-}
-
-/// `rest` is a key with alternatives, but clients may have this name.
-#[test]
-fn names_are_not_taken_for_keys() {
-    let text = SMALL.replace("client.users", "client.rest");
-    lab::load_with(&text, &["client.rest.timeout=2s".to_owned()]);
-}
-
-/// Compositions have a workload of their own, and can be extended like any preset.
-#[test]
-fn compositions_can_be_run_and_extended() {
-    for preset in scenario::compositions() {
-        let cases = load(preset, &["trials=1"]).cases;
-        assert!(
-            !cases.is_empty() && cases.iter().all(|case| !case.populations.is_empty()),
-            "{}",
-            preset.name
-        );
-        let extended = format!("extends = \"preset:{}\"\n", preset.name);
-        lab::load(&extended);
-    }
-}
-
-/// `why` loads the merged text, in which nothing is known to come from a preset. A service time
-/// that a system loses under the user's cities would be an error there.
-#[test]
-#[ignore = "slow"]
-fn each_system_loads_again_from_its_merged_text() {
-    let workload = FEW_KEYS;
-    let no_files = |_: &str| Err("there are no files".to_owned());
-
-    for preset in scenario::presets() {
-        if load(preset, &[]).cases[0].namespaces.len() > 1 {
-            continue;
-        }
-        let on = Setting::from_set(format!(r#"compare.systems=["{}"]"#, preset.name));
-        let on_system = scenario::load("s.toml", workload.as_bytes(), &[on], &no_files).unwrap();
-
-        if let Err(error) = on_system.single_case(0).load_with(&[], &no_files) {
-            panic!("{}: {error}", preset.name);
-        }
-    }
 }

@@ -21,6 +21,7 @@ use edgelag_sim::{History, Record, record_trial};
 use edgelag_test_support::fixtures::traces::{TRACE, stale_reads, world};
 use edgelag_test_support::lab::{first_history, load, load_with_file, try_load};
 use edgelag_test_support::repository::root;
+use edgelag_test_support::scenario_text::with_clients_at;
 use edgelag_test_support::snapshot::{Transcript, assert_text, stored};
 
 const ONE_ROW: &str = "time,location,key\n1,FRA,a\n";
@@ -55,7 +56,7 @@ fn exported(scenario: &Scenario, history: &History) -> String {
 /// and location, and returns or writes the same version with the same staleness and cause.
 #[test]
 fn replaying_a_history_reproduces_the_run() {
-    let clients = "arrivals.poisson = \"30/s\"\nmix = { read = 0.9, write = 0.08, delete = 0.02 }";
+    let clients = "arrivals.poisson = \"90/s\"\nmix = { read = 0.9, write = 0.08, delete = 0.02 }";
     // A choice among equally near replicas would be random, too. So each city has its own.
     let with_replicas = |clients| world(clients).replace("\"IAD\"]", "\"SIN\", \"SJC\"]");
     let synthetic = load(&with_replicas(clients));
@@ -163,7 +164,10 @@ fn missing_columns_are_sampled() {
         trace += &format!("{},k{}\n", 5_000.0 + f64::from(row) / 100.0, row % 7);
     }
 
-    let text = world("trace.file = \"t.csv\"\nweights.each = { FRA = 3, SIN = 1, SJC = 0 }");
+    let text = with_clients_at(
+        &world("trace.file = \"t.csv\""),
+        "{ FRA = 3, SIN = 1, SJC = 0 }",
+    );
     let scenario = load_with_file(&text, &trace);
     let all = begun(&scenario);
     assert_eq!(all.len(), 8_000);
@@ -337,6 +341,16 @@ error: all 2 rows of `t.csv` cannot be replayed
 }
 
 #[test]
+fn weights_are_an_error_if_the_rows_name_their_locations() {
+    let text = with_clients_at(&world(TRACE), "{ FRA = 1, SIN = 1 }");
+    let error = try_load(&text, ONE_ROW).unwrap_err();
+    assert!(
+        error.contains("the weights in `at` have no effect"),
+        "{error}"
+    );
+}
+
+#[test]
 fn invalid_trace_settings_are_reported() {
     let mut messages = Transcript::default();
     let mut add = |clients: &str, trace: &str| {
@@ -348,7 +362,6 @@ fn invalid_trace_settings_are_reported() {
         r#"arrivals.poisson = "1/s""#,
         "mix = { read = 1 }",
         r#"day.sine = { peak = "9h", night = 0.1 }"#,
-        "weights.each = { FRA = 1, SIN = 1, SJC = 1 }",
     ] {
         add(&format!("{TRACE}\n{conflicting}"), ONE_ROW);
     }

@@ -1,222 +1,308 @@
-//! The cases of one workload on several systems.
+//! `system` in a namespace, and `--on`.
 
-use indoc::formatdoc;
-use snapbox::str;
+use indoc::indoc;
 
 use edgelag_model::case::Case;
-use edgelag_model::workload::OpKind;
-use edgelag_scenario as scenario;
-use edgelag_scenario::Setting;
-use edgelag_test_support::fixtures::workloads::WORKLOAD;
-use edgelag_test_support::scenario_text::SMALL;
-use edgelag_test_support::snapshot::{Transcript, assert_text, stored};
+use edgelag_scenario::{Setting, presets, starter_scenario};
+use edgelag_test_support::fixtures::workloads::{SHOP, WORKLOAD};
+use edgelag_test_support::lab::{self, load_with_file};
+use edgelag_test_support::snapshot::{Transcript, stored};
 
-fn load(text: &str, settings: &[&str]) -> Result<scenario::Scenario, scenario::text::LoadError> {
-    let settings: Vec<_> = settings
-        .iter()
-        .map(|&setting| Setting::new("test", setting))
-        .collect();
-    scenario::load("app.toml", text.as_bytes(), &settings, &|_| {
-        Err("there are no files here".to_owned())
-    })
+use super::options::{described, labels, loaded, regions, value};
+
+/// The workload, with these lines in its namespace.
+fn with_store(lines: &str) -> String {
+    WORKLOAD.replace(
+        "[namespace.preferences]",
+        &format!("[namespace.preferences]\n{lines}"),
+    )
 }
 
-/// The locations of the replicas of the only namespace.
-fn replica_names(case: &Case) -> Vec<&str> {
-    let replicas = &case.namespaces[0].placement.at;
-    replicas
-        .iter()
-        .map(|&at| case.locations[at].name.as_str())
-        .collect()
-}
-
-/// Each system brings its own storage. Everything else comes from the workload, so all systems get
-/// the same operations.
-#[test]
-fn systems_share_the_workload_and_keep_their_storage() {
-    let on = r#"compare.systems=["workers-kv", "dynamodb-mrec", "cosmos-session"]"#;
-    let loaded = load(WORKLOAD, &[on]).unwrap();
-    for case in &loaded.cases {
-        let system = &case.label;
-        let preset = scenario::presets()
-            .iter()
-            .find(|preset| preset.name == system.as_str());
-        let alone = load(preset.unwrap().text, &[]).unwrap().cases.remove(0);
-
-        let namespace = &case.namespaces[0];
-        let stored = &alone.namespaces[0];
-        assert_eq!(replica_names(case), replica_names(&alone), "{system}");
-        assert_eq!(
-            format!("{:?}", namespace.policy),
-            format!("{:?}", stored.policy),
-            "{system}"
-        );
-        assert_eq!(namespace.edge.is_some(), stored.edge.is_some(), "{system}");
-        assert_eq!(namespace.name, "preferences");
-        assert_eq!(namespace.catalogue.count(), 5);
-
-        let clients = &case.populations[0];
-        assert_eq!(clients.name.as_str(), "people");
-        assert_eq!(clients.at.len(), 2);
-        assert_eq!(clients.mix.share(OpKind::Read), 0.9);
-
-        // The session token belongs to the client library of the system.
-        assert_eq!(clients.token.is_some(), case.label == "cosmos-session");
-    }
-}
-
-/// Every preset with one namespace stores the keys of clients who are elsewhere.
-#[test]
-fn presets_take_workloads_of_other_places() {
-    let mut names = Vec::new();
-    for preset in scenario::presets() {
-        let namespaces = preset.text.matches("\n[namespace.").count();
-        if namespaces < 2 || !preset.text.contains("\n[change-stream") {
-            names.push(preset.name);
+/// Everything of a case that does not depend on its store. Locations are numbered in the order of
+/// their first use, so they are given by name.
+fn workload(case: &Case) -> String {
+    let mut text = format!(
+        "{:?}",
+        (
+            case.seed,
+            case.trials,
+            case.warmup,
+            case.horizon,
+            &case.faults
+        )
+    );
+    text += &format!("{:?}", case.namespaces[0].catalogue);
+    for clients in &case.populations {
+        text += &format!("{:?}", (&clients.name, clients.mix));
+        for stream in &clients.streams {
+            text += &format!(
+                "{:?}",
+                (&case.locations[stream.location].name, stream.per_second)
+            );
         }
     }
+    text
+}
 
-    let on = format!("compare.systems={names:?}");
-    match load(WORKLOAD, &[&on, "locations.edges=['AKL', 'LIM']"]) {
-        Ok(loaded) => assert_eq!(loaded.cases.len(), names.len()),
-        Err(error) => panic!("{error}"),
+#[test]
+fn a_system_in_the_file_equals_the_flag_and_brings_no_workload() {
+    let own = lab::load(&with_store("replicas = ['IAD']"));
+    for preset in presets() {
+        let name = preset.name;
+        let in_file = lab::load(&with_store(&format!("system = '{name}'")));
+        let by_flag = loaded(WORKLOAD, &[Setting::on(&[name])]).unwrap();
+
+        assert!(
+            described(&in_file.cases[0]) == described(&by_flag.cases[0]),
+            "{name}"
+        );
+        assert_eq!(
+            workload(&in_file.cases[0]),
+            workload(&own.cases[0]),
+            "{name}"
+        );
     }
+}
+
+#[test]
+fn variants_sweeps_and_flags_compare_the_same_systems() {
+    let texts = |text: &str, flags: &[Setting]| -> Vec<(String, String)> {
+        let variants = loaded(text, flags).unwrap().variants.into_iter();
+        variants
+            .map(|variant| (variant.name, variant.merged_toml))
+            .collect()
+    };
+    let expected = texts(WORKLOAD, &[Setting::on(&["etcd", "workers-kv"])]);
+
+    assert_eq!(
+        texts(WORKLOAD, &[Setting::vary("system=etcd,workers-kv")]),
+        expected
+    );
+    for lines in [
+        "[sweep]\nsystem = ['etcd', 'workers-kv']",
+        "[variant]\netcd.system = 'etcd'\nworkers-kv.system = 'workers-kv'",
+    ] {
+        assert_eq!(
+            texts(&format!("{WORKLOAD}{lines}"), &[]),
+            expected,
+            "{lines}"
+        );
+    }
+
+    let replaced = format!(
+        "{}[sweep]\nsystem = ['riak', 'dns']",
+        with_store("system = 'tao'")
+    );
+    assert_eq!(
+        texts(&replaced, &[Setting::on(&["etcd", "workers-kv"])]),
+        expected
+    );
+}
+
+/// By hand: a key is read 0.12 times per TTL, and the share of hits is 0.12 / 1.12. A hot spot in
+/// the preset once made that 36%.
+#[test]
+fn keys_are_equally_popular_on_a_preset() {
+    let found = lab::run(indoc! {"
+        trials = 20
+        horizon = '24h'
+        namespace.kv = { system = 'workers-kv', keys = 1000, cache.edge.refresh_ahead = '0s' }
+        client.users = { at = 'London', reads = '2/s' }
+    "});
+    found.assert_reads("hit_ratio", "rate", 0.12 / 1.12);
+}
+
+#[test]
+fn namespaces_can_have_different_systems() {
+    let text = SHOP
+        .replace(
+            "[namespace.flags]",
+            "[namespace.flags]\nsystem = 'workers-kv'\ncache.upper = 'off'",
+        )
+        .replace(
+            "[namespace.settings]",
+            "[namespace.settings]\nsystem = 'durable-objects'",
+        );
+    let namespaces = &lab::load(&text).cases[0].namespaces;
+    assert!(namespaces[0].edge.is_some() && namespaces[0].upper.is_none());
+    assert!(!namespaces[1].has_caches());
+
+    let error = loaded(&text, &[Setting::on(&["etcd"])]).unwrap_err();
+    assert!(
+        error.contains("namespace.flags.system, namespace.settings.system"),
+        "{error}"
+    );
+    let varied = loaded(&text, &[Setting::vary("settings.system=etcd,riak")]).unwrap();
+    assert_eq!(labels(&varied), ["etcd", "riak"]);
+}
+
+/// The system is the lowest layer, even if a later layer names it.
+#[test]
+fn a_removed_table_of_a_system_stays_removed() {
+    let flags = [
+        Setting::from_set("cache.edge.ttl=5s"),
+        Setting::on(&["workers-kv"]),
+    ];
+    let scenario = loaded(&with_store("cache = 'off'"), &flags).unwrap();
+    assert_eq!(
+        value(&scenario, 0, "namespace.preferences.cache"),
+        "{ edge = { ttl = \"5s\" } }"
+    );
+}
+
+#[test]
+fn a_file_can_be_a_system_and_change_a_preset() {
+    let scenario = load_with_file(
+        &with_store("system = 'mine.toml'"),
+        "system = 'workers-kv'\ncache.edge.ttl = '90s'",
+    );
+    let ttl = |tier| {
+        value(
+            &scenario,
+            0,
+            &format!("namespace.preferences.cache.{tier}.ttl"),
+        )
+    };
+    assert_eq!([ttl("edge"), ttl("upper")], ["\"90s\"", "\"60s\""]);
+
+    for (file, expected) in [
+        (WORKLOAD, "is not a system"),
+        ("system = 'mine.toml'", "cycle"),
+    ] {
+        let error = lab::try_load(&with_store("system = 'mine.toml'"), file).unwrap_err();
+        assert!(error.contains(expected), "{error}");
+    }
+}
+
+#[test]
+fn wrong_systems_are_reported() {
+    let mut messages = Transcript::default();
+    for (store, systems) in [
+        ("", &["etcd", "etcd"][..]),
+        ("", &["etcd", "dynamodb-mrecc"]),
+        ("replication = 'quorum'", &["etcd"]),
+        ("cache.edge.ttl = '90s'", &["workers-kv", "etcd"]),
+    ] {
+        let error = loaded(&with_store(store), &[Setting::on(systems)]).unwrap_err();
+        messages.add(format!("{store} --on {}", systems.join(",")).trim(), error);
+    }
+
+    let flags = [
+        Setting::vary("ttl=30s,60s"),
+        Setting::on(&["workers-kv", "etcd"]),
+    ];
+    messages.add("--vary ttl", loaded(WORKLOAD, &flags).unwrap_err());
+    let extended = format!("extends = 'preset:etcd'\n{WORKLOAD}");
+    messages.add("extends", loaded(&extended, &[]).unwrap_err());
+    messages.assert_eq(stored("systems/wrong_systems_are_reported"));
+}
+
+#[test]
+fn a_cache_can_be_put_in_front_of_systems_that_have_none() {
+    let text = with_store("cache.edge.ttl = '5s'");
+    let scenario = loaded(&text, &[Setting::on(&["etcd", "spanner"])]).unwrap();
+    assert!(
+        scenario
+            .cases
+            .iter()
+            .all(|case| case.namespaces[0].edge.is_some())
+    );
+}
+
+#[test]
+fn a_short_key_changes_all_namespaces_and_tiers_that_agree() {
+    let on = Setting::on(&["workers-kv"]);
+    let scenario = loaded(SHOP, &[Setting::from_set("ttl=30s"), on.clone()]).unwrap();
+    for path in [
+        "flags.cache.edge",
+        "flags.cache.upper",
+        "settings.cache.edge",
+    ] {
+        assert_eq!(
+            value(&scenario, 0, &format!("namespace.{path}.ttl")),
+            "\"30s\""
+        );
+    }
+
+    let flags = [
+        Setting::from_set("flags.cache.edge.ttl=30s"),
+        Setting::from_set("ttl=40s"),
+        on,
+    ];
+    let error = loaded(SHOP, &flags).unwrap_err();
+    assert!(error.contains("4 keys end with `ttl`"), "{error}");
+}
+
+#[test]
+fn the_advice_on_the_upper_ttl_removes_the_warning() {
+    const KEY: &str = "namespace.preferences.cache.upper.ttl";
+    let text = with_store("system = 'workers-kv'\ncache.edge.ttl = '30s'");
+
+    let before = loaded(&text, &[]).unwrap();
+    assert!(before.warnings().concat().contains(KEY));
+
+    let after = loaded(&text, &[Setting::from_set(format!("{KEY}=30s"))]).unwrap();
+    assert!(!after.warnings().concat().contains("upper tier's TTL"));
+}
+
+#[test]
+fn notes_on_regions_are_not_repeated() {
+    let systems = Setting::on(&["workers-kv", "dynamodb-mrec", "deno-kv-strong"]);
+    let notes = loaded(SHOP, &[regions("FRA,NRT,IAD"), systems])
+        .unwrap()
+        .notes;
+    assert_eq!(
+        notes[0],
+        "in `workers-kv`, `deno-kv-strong`, the vendor chooses the regions, so yours are hypothetical"
+    );
 }
 
 /// IAD and aws:us-east-1 are one place, but each system knows only one of them. A fault can name
 /// both.
 #[test]
 fn a_region_fails_under_all_its_names() {
-    let on = r#"compare.systems=["redis-replicas","dynamodb-mrec"]"#;
     for (at, expected) in [("'IAD'", 1), ("['IAD', 'aws:us-east-1']", 0)] {
-        let fault = format!("fault.region = {{ what.site-down.at = {at}, at = '5s', for = '5s' }}");
-        let scenario = load(WORKLOAD, &[on, "locations.edges = ['IAD']", &fault]);
-
-        let mut warnings = scenario.expect("both are known").warnings();
+        let flags = [
+            Setting::on(&["redis-replicas", "dynamodb-mrec"]),
+            Setting::from_set("people.at=IAD"),
+            Setting::from_set(format!(
+                "fault.region = {{ what.site-down.at = {at}, start = '5s', for = '5s' }}"
+            )),
+        ];
+        let mut warnings = loaded(WORKLOAD, &flags).unwrap().warnings();
         warnings.retain(|warning| warning.contains("same place"));
         assert_eq!(warnings.len(), expected, "{at}");
     }
 }
 
-/// A workload needs no namespace: each system defines those that the clients name.
-#[test]
-fn systems_define_the_namespaces_that_clients_name() {
-    let text = WORKLOAD.replace("[namespace.preferences]\nkeys.count = 5\n", "");
-    assert!(!text.contains("[namespace"));
-    let on = r#"compare.systems=["workers-kv", "dynamodb-mrec"]"#;
-    let loaded = load(&text, &[on, "namespace.preferences.keys.count=7"]).unwrap();
-
-    for case in &loaded.cases {
-        assert_eq!(case.namespaces[0].name, "preferences");
-        assert_eq!(case.namespaces[0].catalogue.count(), 7);
-    }
-}
-
-#[test]
-fn a_scenario_that_hides_the_system_of_a_variant_is_warned_of() {
-    let text = formatdoc! {r#"
-        {SMALL}[variant.current]
-        [variant.mrec]
-        extends = "preset:dynamodb-mrec"
-        [variant.same]
-    "#};
-    let warnings = load(&text, &[]).unwrap().warnings();
-    assert_text(
-        warnings.join("\n"),
-        str![[r#"
-the variant `mrec` keeps `namespace.kv.replication` of the scenario instead of that of preset:dynamodb-mrec; to compare systems under one workload, use `edgelag run SCENARIO --on SYSTEM,…`
-the variants `current` and `same` are equal
-"#]],
-    );
-}
-
-/// Mistakes in the list of systems.
-#[test]
-fn wrong_systems_are_reported() {
-    let mut messages = Transcript::default();
-    for systems in ["[]", r#"["etcd", "etcd"]"#, r#"["etcd", "dynamodb-mrecc"]"#] {
-        let error = load(WORKLOAD, &[&format!("compare.systems={systems}")]).unwrap_err();
-        messages.add(systems, error.to_string());
-    }
-    messages.assert_eq(stored("systems/wrong_systems_are_reported"));
-}
-
-/// The complete text of each variant.
-fn merged_variants(text: &str, settings: &[&str]) -> Vec<String> {
-    let variants = load(text, settings).unwrap().variants;
-    variants
-        .into_iter()
-        .map(|variant| variant.merged_toml)
-        .collect()
-}
-
-/// A law: a variant that extends a preset is the scenario on this system. The presets have clients
-/// `users` with writes and sessions, skewed keys in `kv`, a network and a warm-up; none of them may
-/// reach a scenario with the same names.
-#[test]
-fn a_variant_that_extends_a_preset_equals_the_scenario_on_it() {
-    let only_reads = &WORKLOAD[..WORKLOAD.find("mix =").unwrap()];
-    let with_names_of_presets = only_reads
-        .replace("preferences", "kv")
-        .replace("people", "users");
-
-    let systems = ["redis-replicas", "workers-kv", "cosmos-session"];
-    let mut variants = String::new();
-    for name in systems {
-        variants += &formatdoc! {r#"
-            [variant.{name}]
-            extends = "preset:{name}"
-        "#};
-    }
-
-    for workload in [with_names_of_presets.as_str(), WORKLOAD] {
-        let extended = merged_variants(&format!("{workload}{variants}"), &[]);
-        let on_systems = merged_variants(workload, &[&format!("compare.systems={systems:?}")]);
-        assert_eq!(extended, on_systems);
-
-        for text in extended {
-            assert_eq!(text.contains(".mix]"), workload.contains("mix"), "{text}");
-        }
-    }
-}
-
-#[test]
-fn costs_of_a_reduced_load_come_with_advice() {
-    let on = r#"compare.systems=["dynamodb-mrec", "redis-replicas"]"#;
-    for (setting, is_reduced) in [
-        ("client.people.arrivals.poisson='1/s'", true),
-        ("horizon='9s'", false),
-    ] {
-        let notes = load(WORKLOAD, &[on, setting]).unwrap().notes.join("\n");
-        let has_advice = notes.contains("multiply those of requests and traffic");
-        assert_eq!(has_advice, is_reduced, "{notes}");
-    }
-}
-
-/// It must not matter whether the file or a setting gives users their sessions.
-#[test]
-fn sessions_from_a_setting_get_the_token_of_the_system() {
-    let text = WORKLOAD.replace("sessions = { users = 5 }", "");
-    let settings = [
-        "compare.systems = ['etcd', 'cosmos-session']",
-        "client.people.sessions.users = 5",
-    ];
-    let scenario = load(&text, &settings).unwrap();
-
-    assert!(scenario.cases[0].populations[0].token.is_none());
-    assert!(scenario.cases[1].populations[0].token.is_some());
-}
-
-/// Spanner has the key `consensus.reads`.
+/// Spanner has the key `consensus.reads`, and DynamoDB a price for `writes`.
 #[test]
 fn the_short_key_reads_is_the_rate_of_the_only_client() {
-    let settings = [
-        "compare.systems = ['etcd', 'spanner']",
-        "reads = '100/s'",
-        "writes = '2/s'",
+    let flags = [
+        Setting::on(&["dynamodb-mrec", "spanner"]),
+        Setting::from_set("per_location=false"),
+        Setting::from_set("reads=100/s"),
+        Setting::from_set("writes=2/s"),
     ];
-    for case in load(WORKLOAD, &settings).unwrap().cases {
+    for case in loaded(WORKLOAD, &flags).unwrap().cases {
         let reads = case.populations[0].reads_per_second();
         assert!((reads - 100.0).abs() < 1e-9, "{reads}");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn every_starter_scenario_has_a_dozen_lines_and_loads_again_from_its_merged_text() {
+    for preset in presets() {
+        let text = starter_scenario(preset);
+        assert_eq!(text.lines().count(), 13);
+
+        let scenario = lab::load(&text);
+        let again = lab::load(&scenario.merged_toml);
+        assert!(
+            described(&again.cases[0]) == described(&scenario.cases[0]),
+            "{}",
+            preset.name
+        );
     }
 }

@@ -1,11 +1,9 @@
-//! Documents made of several texts.
+//! Assignments from the command line, and documents as text.
 
 use edgelag_base::{Bandwidth, Rate};
 
-use super::model::{ToyQuorum, ToyReplication, ToyScenario};
-use crate::text::{Document, Node, Value, split_assignment};
-
-const CHOICES: &[&str] = &["replication", "popularity"];
+use super::model::ToyScenario;
+use crate::text::{Document, Value, split_assignment};
 
 fn document(name: &str, text: &str) -> Document {
     Document::parse(name, text).unwrap_or_else(|failure| panic!("{failure}"))
@@ -33,149 +31,15 @@ reads = true
 }
 
 #[track_caller]
-fn set(document: &mut Document, assignment: &str) {
-    let (path, value) = split_assignment(assignment).unwrap();
-    document
-        .apply_assignment(path, value, "--set", CHOICES)
-        .unwrap_or_else(|errors| panic!("{}", document.failure(errors)));
-}
-
-#[track_caller]
 fn set_error(assignment: &str) -> String {
     let mut document = base();
     let (path, value) = split_assignment(assignment).unwrap();
-    let errors = document
-        .apply_assignment(path, value, "--set", CHOICES)
-        .unwrap_err();
+    let errors = document.parse_assignment("--set", path, value).unwrap_err();
     document.failure(errors).to_string()
 }
 
 #[test]
-fn tables_are_merged_and_other_values_replaced() {
-    let over = document(
-        "s.toml",
-        r#"seed = 7
-locations.edges = ["GRU"]
-[namespace.a]
-ttl = "9s"
-[namespace.b]
-replication = "gossip"
-"#,
-    );
-    let merged = Document::layer(base(), over, CHOICES);
-    let expected = document(
-        "expected.toml",
-        r#"horizon = "60s"
-locations.edges = ["GRU"]
-seed = 7
-[namespace.a]
-replication.quorum = { r = 1, w = 2 }
-ttl = "9s"
-[namespace.b]
-replication = "gossip"
-[[client]]
-at = "FRA"
-reads = true
-"#,
-    );
-    assert_eq!(read(&merged), read(&expected));
-}
-
-#[test]
-fn another_choice_replaces_the_first() {
-    let over = "namespace.a.replication.primary-backup.backups = 2";
-    let merged = Document::layer(base(), document("s.toml", over), CHOICES);
-    let replication = &read(&merged).namespace["a"].replication;
-    assert_eq!(replication, &ToyReplication::PrimaryBackup { backups: 2 });
-
-    let over = "namespace.a.replication.quorum.r = 2";
-    let merged = Document::layer(base(), document("s.toml", over), CHOICES);
-    let replication = &read(&merged).namespace["a"].replication;
-    assert_eq!(
-        replication,
-        &ToyReplication::Quorum(ToyQuorum { r: 2, w: 2 })
-    );
-
-    let over = "namespace.a.replication = 'gossip'";
-    let merged = Document::layer(base(), document("s.toml", over), CHOICES);
-    let replication = &read(&merged).namespace["a"].replication;
-    assert_eq!(replication, &ToyReplication::Gossip);
-}
-
-#[test]
-fn assignments_set_existing_and_new_keys() {
-    let mut document = base();
-    set(&mut document, "client.1.at = \"=SUM(A1)\"");
-    set(&mut document, "client.1.reads=false");
-    set(&mut document, "locations.edges=[\"FRA\"]");
-    set(
-        &mut document,
-        "namespace.\"b c\".replication.quorum={r=1,w=1}",
-    );
-    set(&mut document, "namespace.\"b c\".replication.quorum.r=3");
-    set(
-        &mut document,
-        "namespace.a.replication.primary-backup.backups=1",
-    );
-    set(&mut document, "namespace.c.replication=gossip");
-    set(&mut document, "namespace.c.replication.quorum={r=1,w=2}");
-    set(&mut document, "horizon=90s");
-
-    let scenario = read(&document);
-    assert_eq!(scenario.horizon.0, 90);
-    assert_eq!(scenario.client[0].at, "=SUM(A1)");
-    assert!(!scenario.client[0].reads);
-    assert_eq!(scenario.locations.unwrap().edges.len(), 1);
-    let replication = |name: &str| &scenario.namespace[name].replication;
-    assert_eq!(
-        replication("b c"),
-        &ToyReplication::Quorum(ToyQuorum { r: 3, w: 1 })
-    );
-    assert_eq!(
-        replication("a"),
-        &ToyReplication::PrimaryBackup { backups: 1 }
-    );
-}
-
-/// An inline table replaces the whole table, as in a text.
-#[test]
-fn an_assigned_table_replaces_the_whole_table() {
-    let mut document = base();
-    set(&mut document, "namespace.a={replication='gossip'}");
-    let namespace = &read(&document).namespace["a"];
-    assert_eq!(
-        (&namespace.replication, &namespace.ttl),
-        (&ToyReplication::Gossip, &None)
-    );
-}
-
-#[test]
 fn errors_in_assignments_are_explained() {
-    assert_eq!(
-        set_error("horizon.x=1"),
-        r#"error: cannot set `x` below a string
- --> --set:1:9
-  |
-1 | horizon.x=1
-  |         ^
-  |
- ::: base.toml:1:11
-  |
-1 | horizon = "60s"
-  |           ----- `horizon` is a string, not a table
-"#
-    );
-    assert_eq!(
-        set_error("client.0.at=x"),
-        r"error: `client` has no element `0`
- --> --set:1:8
-  |
-1 | client.0.at=x
-  |        ^
-  |
-  = help: the only element is `client.1`
-"
-    );
     assert_eq!(
         set_error("locations.edges=[\"FRA\""),
         r#"error: unclosed array
@@ -207,41 +71,6 @@ fn errors_in_assignments_are_explained() {
   = help: separate keys by dots, and quote keys with other characters than letters, digits, `-` \
 and `_`
 "
-    );
-}
-
-#[test]
-fn values_can_be_moved_to_another_key() {
-    let text = "horizon = \"60s\"\n[sweep]\n\"namespace.a.replication.quorum.r\" = [1, \"x\"]\n";
-    let base = document("base.toml", "namespace.a.replication.quorum.w = 1\n");
-    let mut document = Document::layer(base, document("s.toml", text), CHOICES);
-
-    let sweep = document.take("sweep").unwrap();
-    assert!(document.get("sweep").is_none() && document.take("sweep").is_none());
-
-    let entry = sweep.as_table().unwrap().iter().next().unwrap();
-    let points: &[Node] = entry.node.as_array().unwrap();
-    let case = |point: usize| {
-        let mut case = document.clone();
-        case.set_value(&entry.key, &entry.key_place, points[point].clone(), CHOICES)
-            .map(|()| case)
-    };
-
-    let quorum = ToyReplication::Quorum(ToyQuorum { r: 1, w: 1 });
-    assert_eq!(read(&case(0).unwrap()).namespace["a"].replication, quorum);
-
-    let invalid_case = case(1).unwrap();
-    let errors = invalid_case.deserialize::<ToyScenario>().unwrap_err();
-    let expected = r#"error: expected an integer, found a string
- --> s.toml:3:42
-  |
-3 | "namespace.a.replication.quorum.r" = [1, "x"]
-  |                                          ^^^ the value of `namespace.a.replication.quorum.r`
-"#;
-    assert_eq!(invalid_case.failure(errors).to_string(), expected);
-    assert_eq!(
-        document.deserialize_at::<u8>("namespace.a.replication.quorum.w"),
-        Ok(1)
     );
 }
 

@@ -48,6 +48,9 @@ impl Simulation<'_> {
 
         let mut entries = Vec::new();
         for (position, location) in self.scenario.case.locations.iter().enumerate() {
+            if location.is_node() {
+                continue;
+            }
             let (version, holder) = match key {
                 Some(key) => {
                     let at = LocationIx::from_position(position);

@@ -103,7 +103,8 @@ fn run_writes(
         events: world.context.events,
         namespaces: world.meters.into_iter().map(Meter::into_tally).collect(),
         flows: Vec::new(),
-        sites: Vec::new(),
+        stations: Vec::new(),
+        egress: Vec::new(),
         faults: Vec::new(),
     };
     let log = TrialLog {

@@ -19,25 +19,12 @@ impl ReplicaHandler<'_, '_> {
                 at, caches_only, ..
             } => {
                 if !caches_only {
-                    self.change_replicas_at(at, phase, loses_disk);
+                    self.change_sites(at, phase, loses_disk);
                 }
             }
-            FaultEffect::Store(namespaces) => {
+            FaultEffect::Replicas { namespaces, at, .. } => {
                 if namespaces.contains(&self.group.index) {
-                    for replica in self.replicas_by_name() {
-                        self.apply_membership_change(phase.change_of(replica));
-                    }
-                }
-            }
-            FaultEffect::Replicas {
-                namespace,
-                replicas,
-                ..
-            } => {
-                for replica in self.replicas_by_name() {
-                    if *namespace == self.group.index && replicas.contains(&replica) {
-                        self.change_replica(replica, phase, loses_disk);
-                    }
+                    self.change_replicas_at(at, phase, loses_disk);
                 }
             }
             FaultEffect::Clock { at, ahead, drift } => {
@@ -70,7 +57,7 @@ impl ReplicaHandler<'_, '_> {
     }
 
     /// Applies a fault of sites to the coordinators and replicas that a namespace has there.
-    fn change_replicas_at(&mut self, sites: &[LocationIx], phase: FaultPhase, loses_disk: bool) {
+    fn change_sites(&mut self, sites: &[LocationIx], phase: FaultPhase, loses_disk: bool) {
         match phase {
             FaultPhase::Begins => self.group.membership.begin_location_outage(sites),
             FaultPhase::Detected => {}
@@ -86,15 +73,20 @@ impl ReplicaHandler<'_, '_> {
             }
         }
 
-        let placement = &self.group.spec.placement;
-        for replica in self.replicas_by_name() {
-            if sites.contains(&placement.at[replica]) {
-                self.change_replica(replica, phase, loses_disk);
-            }
-        }
+        self.change_replicas_at(sites, phase, loses_disk);
 
         if phase != FaultPhase::Begins {
             self.group.update_known_links(self.context);
+        }
+    }
+
+    /// Applies a fault that takes the replicas at these locations down.
+    fn change_replicas_at(&mut self, at: &[LocationIx], phase: FaultPhase, loses_disk: bool) {
+        let placement = &self.group.spec.placement;
+        for replica in self.replicas_by_name() {
+            if at.contains(&placement.at[replica]) {
+                self.change_replica(replica, phase, loses_disk);
+            }
         }
     }
 

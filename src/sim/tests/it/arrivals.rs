@@ -9,7 +9,7 @@ use edgelag_model::case::{Case, Stream};
 use edgelag_model::workload::{ArrivalGenerator, ArrivalProcess, OpKind};
 use edgelag_scenario as scenario;
 use edgelag_test_support::lab::{first_history, load, try_load};
-use edgelag_test_support::scenario_text::three_cities;
+use edgelag_test_support::scenario_text::{three_cities, with_clients_at};
 use edgelag_test_support::snapshot::{Transcript, assert_text, stored};
 
 /// Asserts that a Poisson count is within four standard deviations of its mean, which fails once in
@@ -133,7 +133,7 @@ fn reads(case: &Case) -> Vec<Read> {
 fn a_flash_crowd_reads_only_its_key_during_its_time() {
     let clients = indoc! {r#"
         arrivals.poisson = "2/s"
-        flash.goal = { key = 49, at = "100s", for = "400s", ramp = "100s", factor = 21 }
+        flash.goal = { key = 49, start = "100s", for = "400s", ramp = "100s", factor = 21 }
     "#};
     let scenario = load(&three_cities(clients).replace("48h", "600s"));
     let mut of_key = reads(&scenario.cases[0]);
@@ -166,7 +166,7 @@ fn a_flash_crowd_reads_only_its_key_during_its_time() {
 fn a_flash_crowd_does_not_change_other_reads() {
     let [plain, crowded] = [
         "",
-        r#"flash.x = { key = 3, at = "100s", for = "50s", extra = "20/s" }"#,
+        r#"flash.x = { key = 3, start = "100s", for = "50s", extra = "20/s" }"#,
     ]
     .map(|crowd| {
         let text = three_cities(&format!("arrivals.poisson = \"2/s\"\n{crowd}"));
@@ -180,10 +180,8 @@ fn a_flash_crowd_does_not_change_other_reads() {
 /// Weights divide the rate: 3 to 1 to 0 of eight reads per second.
 #[test]
 fn weights_divide_the_rate() {
-    let weights = "weights.each = { FRA = 3, SIN = 1, SJC = 0 }";
-    let scenario = load(
-        &three_cities(&format!("arrivals.poisson = \"8/s\"\n{weights}")).replace("48h", "2000s"),
-    );
+    let text = three_cities(r#"arrivals.poisson = "8/s""#).replace("48h", "2000s");
+    let scenario = load(&with_clients_at(&text, "{ FRA = 3, SIN = 1, SJC = 0 }"));
     let case = &scenario.cases[0];
     let rates = ["FRA", "SIN", "SJC"].map(|name| stream_at(case, name).per_second);
     assert_eq!(rates, [6.0, 2.0, 0.0]);
@@ -259,7 +257,11 @@ fn invalid_arrivals_are_reported() {
     let mut messages = Transcript::default();
     let poisson = |more: &str| format!("arrivals.poisson = \"1/s\"\n{more}");
     let regular = |more: &str| format!("arrivals.every = \"1s\"\n{more}");
-    let flash = |more: &str| poisson(&format!(r#"flash.x = {{ at = "1s", for = "9s", {more} }}"#));
+    let flash = |more: &str| {
+        poisson(&format!(
+            r#"flash.x = {{ start = "1s", for = "9s", {more} }}"#
+        ))
+    };
 
     for clients in [
         poisson(r#"mix.ycsb = "E""#),
@@ -268,10 +270,6 @@ fn invalid_arrivals_are_reported() {
         regular(r#"day.sine = { peak = "20h", night = 0 }"#),
         poisson(r#"day.sine = { peak = "24h", night = 0 }"#),
         poisson("day.hourly.weights = [1, 2]"),
-        poisson("weights.each = { FRA = 1, SIN = 1 }"),
-        poisson("weights.each = { FRA = 1, SIN = 1, SJX = 1 }"),
-        poisson("weights.each = { FRA = 1, SIN = -1, SJC = 1 }"),
-        regular("weights.each = { FRA = 1, SIN = 1, SJC = 1 }"),
         flash("key = 50, factor = 2"),
         flash(r#"key = 1, factor = 2, extra = "5/s""#),
         flash("key = 1, factor = 0.5"),
@@ -297,9 +295,9 @@ fn daily_traffic_needs_a_longitude() {
         &failure,
         str![[r#"
 error: `day` needs the longitude of `moon`
-  --> case.toml:18:1
+  --> case.toml:19:1
    |
-18 | day.sine = { peak = "20h", night = 0 }
+19 | day.sine = { peak = "20h", night = 0 }
    | ^^^
    |
    = help: set { latitude = …, longitude = … } under [locations.own], or remove `day`
@@ -326,9 +324,8 @@ fn expected_operations_follow_the_mean_rate() {
         assert!((operations / plain - 1.0).abs() < 1e-9, "{clients}");
     }
 
-    let weighted = indoc! {r#"
-        arrivals.poisson = "33.6/s"
-        weights.each = { FRA = 2, SIN = 1, SJC = 7 }"#};
+    let weighted = three_cities(r#"arrivals.poisson = "33.6/s""#);
+    let weighted = with_clients_at(&weighted, "{ FRA = 2, SIN = 1, SJC = 7 }");
     let own = indoc! {r#"
         arrivals.poisson = "6.72/s"
         [client.b]
@@ -340,7 +337,7 @@ fn expected_operations_follow_the_mean_rate() {
         namespace = "kv"
         arrivals.poisson = "23.52/s""#};
 
-    let weighted = expected_operations(&three_cities(weighted));
+    let weighted = expected_operations(&weighted);
     let own = expected_operations(&three_cities(own).replace(r#"at = "edges""#, r#"at = "FRA""#));
     assert!(
         (weighted / own - 1.0).abs() < 1e-9,

@@ -118,7 +118,10 @@ fn a_hint_is_delivered_at_the_first_retry_after_recovery() {
         replication.quorum.w = 1
         replication.quorum.reads_to = 'nearest'
         replication.quorum.hints = { after = '1s', retry = '4s' }
-        outages = [{ replicas = ['b'], at = '5s', for = '12500ms' }]"};
+        [fault.outage]
+        what.replica-down.at = 'b'
+        start = '5s'
+        for = '12500ms'"};
     let operations = [
         set(10.0, "a", "x"),
         set(13.0, "a", "y"),
@@ -139,7 +142,10 @@ fn a_hint_is_delivered_at_the_first_retry_after_recovery() {
 fn a_late_outdated_answer_triggers_read_repair() {
     let repair = indoc! {"
         replication.quorum = { r = 1, w = 1, read_repair = 'asynchronous' }
-        outages = [{ replicas = ['b'], at = '5s', for = '10s' }]"};
+        [fault.outage]
+        what.replica-down.at = 'b'
+        start = '5s'
+        for = '10s'"};
     let operations = [
         set(10.0, "a", "x"),
         set(10.0, "a", "y"),
@@ -159,7 +165,7 @@ fn an_entry_of_a_log_waits_for_those_before_it() {
     let slow = indoc! {"
         [fault.slow]
         what.link-slow = { from = 'a', to = 'b', added = '5s' }
-        at = '10s'
+        start = '10s'
         for = '1s'"};
     let operations = [
         set(10.5, "a", "x"),
@@ -187,7 +193,7 @@ fn connections_resume_at_their_first_retry_after_a_link_failure() {
             replication.primary-backup = {{ primary = 'a', fan_out = 'log' }}
             [fault.cut]
             what.link-down = {{ from = 'a', to = 'b' }}
-            at = '10s'
+            start = '10s'
             for = '{seconds}s'"};
         let operations = [
             set(11.0, "a", "x"),
@@ -213,7 +219,7 @@ fn requests_during_a_short_link_failure_are_answered_late() {
         replication.single = {}
         [fault.cut]
         what.link-down = {}
-        at = '10s'
+        start = '10s'
         for = '1s'"};
     let operations = [
         get(9.98, "b", "x"),
@@ -245,7 +251,7 @@ fn writes_during_a_short_link_failure_are_acknowledged_late() {
             replication.{replication}
             [fault.cut]
             what.link-down = {{}}
-            at = '10s'
+            start = '10s'
             for = '1s'"};
         let operations = [set(10.3, "a", "x")];
 
@@ -264,7 +270,10 @@ fn a_restarted_replica_catches_up_over_a_new_connection() {
         let policy = formatdoc! {"
             replication.primary-backup = {{ primary = 'a', fan_out = 'log' }}
             catch_up.serves = {serves}
-            outages = [{{ replicas = ['b'], at = '10s', for = '10s' }}]"};
+            [fault.outage]
+            what.replica-down.at = 'b'
+            start = '10s'
+            for = '10s'"};
         let operations = [
             set(11.0, "a", "x"),
             get(20.49, "b", "x"),
@@ -286,8 +295,8 @@ fn members_of_a_consensus_group_catch_up_at_once() {
     let policy = indoc! {"
         replication.consensus = { leader = 'a', reads = 'local' }
         [fault.cut]
-        what.cut-off.at = 'b'
-        at = '10s'
+        what.partition.at = 'b'
+        start = '10s'
         for = '10s'"};
     let operations = [
         set(11.0, "a", "x"),
@@ -307,7 +316,7 @@ fn a_write_in_a_chain_of_replicas_waits_for_those_before_it() {
         replication.primary-backup = { primary = 'a', fan_out.tree = 1 }
         [fault.slow]
         what.link-slow = { from = 'b', to = 'c', added = '5s' }
-        at = '10s'
+        start = '10s'
         for = '1s'"};
     let text =
         world("0s", "['a', 'b', 'c']", chain).replace("at = ['a', 'b']", "at = ['a', 'b', 'c']");
@@ -332,7 +341,10 @@ fn stale_if_error_counts_from_the_expiry() {
         replication.single = {}
         timeout = '100ms'
         cache.edge = { ttl = '10s', stale_if_error = '20s' }
-        outages = [{ replicas = ['c'], at = '105s', for = '1h' }]"};
+        [fault.outage]
+        what.replica-down.at = 'c'
+        start = '105s'
+        for = '1h'"};
     let reads = [100.0, 109.0, 111.0, 121.0, 129.0, 131.0].map(|at| get(at, "a", "x"));
     let records = replay(&world("0s", "['c']", cache), &reads).records;
     let failed: Vec<bool> = records
@@ -352,7 +364,7 @@ fn a_fast_clock_gives_newer_timestamps() {
         conflicts.clock.skew.uniform = '0s'
         [fault.fast]
         what.clock = { at = 'a', drift_ppm = 100_000 }
-        at = '10s'
+        start = '10s'
         for = '100s'"};
 
     let operations = [
@@ -462,7 +474,7 @@ fn a_hedge_goes_to_another_location() {
         cache.edge.ttl = '1s'
         [fault.slow]
         what.link-slow = { from = 'a', to = 'c', added = '1s' }
-        at = '5s'
+        start = '5s'
         for = '100s'"};
 
     let text = world("100ms", "['c']", slow) + "hedge.after = '200ms'\n";
@@ -530,7 +542,10 @@ fn a_deleted_value_returns_if_its_tombstone_expires_before_the_repair() {
             replication.quorum.anti_entropy.fan_out = 2
             replication.quorum.anti_entropy.timing = 'in-step'
             replication.quorum.anti_entropy.tombstones = '{tombstones}'
-            outages = [{{ replicas = ['c'], at = '50s', for = '60s' }}]"};
+            [fault.outage]
+            what.replica-down.at = 'c'
+            start = '50s'
+            for = '60s'"};
         let operations = [
             set(10.0, "a", "x"),
             delete(60.0, "a", "x"),

@@ -26,6 +26,7 @@ fn with_probes(policy: &str) -> String {
         visibility.delays = ["0s"]
         [client.users]
         at = ["LHR", "NRT"]
+        per_location = true
         namespace = "kv"
         arrivals.poisson = "10/s"
         mix = {{ read = 0.5, write = 0.5 }}
@@ -59,13 +60,13 @@ fn tokens_of_forgotten_deletes_time_out() {
         keys.count = 200
         replicas = ["FRA", "SIN"]
         replication.gossip = { every = "100ms", tombstones = "0s" }
+        token.when_behind = "wait"
         [client.users]
         at = "FRA"
         namespace = "kv"
         arrivals.poisson = "20/s"
         mix = { read = 0.7, delete = 0.3 }
         sessions.users = 1
-        token.when_behind = "wait"
     "#};
 
     let trial = run_trial(&load(text).cases[0], 0, Execution::Direct, 1, &|_| true)
@@ -147,7 +148,7 @@ fn only_independent_keys_are_divided() {
         ("", "client.users.sessions.users = 2"),
         (
             "",
-            "site.all = { at = 'FRA', service.replica_read = '1ms' }",
+            "site.all = { at = 'FRA', servers = 1, service.read = '1ms' }",
         ),
     ] {
         assert_eq!(groups(quorum, more), 1, "{quorum}{more}");
@@ -168,6 +169,7 @@ fn threads_keep_the_order_of_a_log() {
         replication.multi-primary.fan_out = "log"
         [client.c]
         at = ["IAD", "FRA"]
+        per_location = true
         namespace = "kv"
         arrivals.poisson = "200/s"
         mix = { read = 0.5, update = 0.5 }
@@ -189,6 +191,7 @@ fn followed_deletes_are_forgotten() {
         cache.edge = { ttl = "30ms", purge = { delay = "0ms", lease = true } }
         [client.c]
         at = ["NRT", "SYD"]
+        per_location = true
         namespace = "kv"
         arrivals.every = "4ms"
         mix = { read = 0.7, write = 0.2, delete = 0.1 }
@@ -212,7 +215,10 @@ fn outages_concern_only_the_replicas_of_their_namespace() {
         replicas = ["IAD", "FRA", "NRT"]
         replication.quorum = { r = 1, w = 1 }
         keys.count = 1
-        outages = [{ replicas = ["NRT"], at = "500ms", for = "100ms" }]
+        [fault.outage]
+        what.replica-down = { at = "NRT", namespaces = ["b"] }
+        start = "500ms"
+        for = "100ms"
     "#};
     agree(text);
 }
@@ -231,6 +237,7 @@ fn executions_agree_on_who_may_retry() {
         replication.single = {}
         [client.users]
         at = ["FRA", "SIN", "SJC"]
+        per_location = true
         namespace = "kv"
         arrivals.poisson = "60/s"
         retries = { backoff = "100ms", budget = "10%" }
@@ -238,7 +245,7 @@ fn executions_agree_on_who_may_retry() {
         what.site-down = { at = "SJC", clients = "next-nearest" }
         rate = "600/h"
         for = "2s"
-        noticed_after = "0s"
+        detection_time = "0s"
     "#};
 
     assert_executions_agree(&load(text).cases[0]);

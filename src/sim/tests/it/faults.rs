@@ -5,3 +5,4 @@ mod catch_up;
 mod outages;
 mod phases;
 mod slow_and_down;
+mod timing;

@@ -21,6 +21,7 @@ cache.edge = { ttl = "1s" }
 visibility.writes = 0
 [client.users]
 at = ["FRA", "GRU"]
+per_location = true
 namespace = "kv"
 arrivals.poisson = "300/s"
 mix = { read = 1, write = 1, update = 4 }
@@ -67,7 +68,7 @@ fn old_commits_are_freed_after_a_fault() {
     let settings = [
         "namespace.kv.timeout=1s",
         "namespace.kv.replication.primary-backup.promote_after=2s",
-        "fault.cut={ what.cut-off.at = 'IAD', at = '100s', for = '5s' }",
+        "fault.cut={ what.partition.at = 'IAD', start = '100s', for = '5s' }",
     ];
     let scenario = load_with(MANY_WRITES, &settings.map(str::to_owned));
     let case = &scenario.cases[0];

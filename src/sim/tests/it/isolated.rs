@@ -36,6 +36,7 @@ fn store(replication: &str, isolated_writes: u64) -> String {
         isolated_writes = {isolated_writes}
         [client.writers]
         at = ["GRU", "SIN"]
+        per_location = true
         namespace = "kv"
         arrivals.every = "100s"
         mix = {{ read = 1, write = 2, delete = 1 }}

@@ -354,7 +354,7 @@ fn assert_same_rows(first: &Sample, second: &Sample, is_compared: fn(&Row) -> bo
 fn a_second_namespace_does_not_affect_the_first() {
     let other = "namespace.aaa = { keys.count = 3, replicas = ['NRT', 'JNB'], \
                  replication.quorum = { r = 1, w = 1 } }, \
-                 client.aaa = { at = ['SYD', 'FRA'], namespace = 'aaa', \
+                 client.aaa = { at = ['SYD', 'FRA'], per_location = true, namespace = 'aaa', \
                  arrivals.poisson = '30/s', mix = { read = 0.5, write = 0.5 } }";
 
     cached().mixes(&[ALL_OPERATIONS]).check(40, |alone| {
@@ -369,7 +369,7 @@ fn a_second_namespace_does_not_affect_the_first() {
 #[test]
 #[ignore = "slow"]
 fn an_additional_location_does_not_affect_others() {
-    let writers = "at = ['SIN', 'IAD'], namespace = 'kv', arrivals.poisson = '10/s', mix.write = 1";
+    let writers = "at = ['SIN', 'IAD'], per_location = true, namespace = 'kv', arrivals.poisson = '10/s', mix.write = 1";
     let scenarios = cached()
         .never(Feature::UpperTiers)
         .mixes(&["read = 1"])

@@ -89,10 +89,10 @@ fn outages_lose_no_update() {
         ])
         .with_in_context(|context| {
             let outage = format!(
-                "replicas = ['{}'], at = '3s', for = '4s'",
+                "what.replica-down.at = '{}', start = '3s', for = '4s'",
                 context.replicas[0]
             );
-            fields(&format!("namespace.kv.outages = [{{ {outage} }}]"))
+            fields(&format!("fault.outage = {{ {outage} }}"))
         });
 
     scenarios.check(30, |sample| {

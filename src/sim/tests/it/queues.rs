@@ -1,5 +1,6 @@
 //! Queues, timeouts and retries: invariants over many random scenarios, and worked examples.
 
+mod pools;
 mod refused;
 
 use edgelag_experiment::{self as experiment, RunError};
@@ -46,8 +47,17 @@ fn every_operation_ends_exactly_once() {
     let mut operations = 0;
     let mut failed = 0;
     scenarios.check(130, |sample| {
-        let plain = sample
-            .without("site")
+        let mut plain = sample.without("site");
+        for owner in [
+            "namespace.kv",
+            "namespace.kv.cache.edge",
+            "namespace.kv.cache.upper",
+        ] {
+            for key in ["service", "servers", "queue"] {
+                plain = plain.without(&format!("{owner}.{key}"));
+            }
+        }
+        let plain = plain
             .without("client.users.timeout")
             .without("client.users.hedge")
             .without("client.users.retries");
@@ -101,7 +111,7 @@ fn queues_follow_littles_law() {
 
     let mut waited = 0;
     scenarios.check(60, |sample| {
-        for tally in sample.trial().sites.iter().flatten() {
+        for tally in &sample.trial().stations {
             let integral = tally.queued;
             let sum = tally.waits.sum();
             assert!(integral <= sum, "{integral} of {sum}");
@@ -127,7 +137,7 @@ fn waits_grow_at_an_overloaded_server() {
         .clients("users", "here", "arrivals.every = '2ms'")
         .table(
             "site.store",
-            "at = 'here', service.replica_read = '4ms', bandwidth = '1MB/s'",
+            "at = 'here', servers = 1, service.read = '4ms', bandwidth = '1MB/s'",
         );
 
     let found = run(&text.text());
@@ -167,20 +177,18 @@ fn a_hint_is_not_sent_while_the_write_waits() {
             "quorum = { r = 1, w = 1, hints = { after = '300ms', retry = '200ms' } }",
         )
         .clients("users", "here", "arrivals.every = '2s', mix.write = 1")
-        .table("site.slow", "at = 'slow', service.replica_write = '1500ms'");
+        .table(
+            "site.slow",
+            "at = 'slow', servers = 1, service.write = '1500ms'",
+        );
 
     let found = trial(&text.text());
-    let served: u64 = found
-        .sites
-        .iter()
-        .flatten()
-        .map(|tally| tally.waits.count())
-        .sum();
+    let served: u64 = found.stations.iter().map(|tally| tally.waits.count()).sum();
     assert_eq!(served, ended(&found).iter().sum::<u64>());
 }
 
 fn availability_with_retries(budget: &str, is_down: bool) -> f64 {
-    const OUTAGE: &str = "outages = [{ replicas = ['here'], at = '10s', for = '3s' }]";
+    const OUTAGE: &str = "what.replica-down.at = 'here', start = '10s', for = '3s'";
     let retries = format!("retries = {{ retries = 4, backoff = '10ms'{budget} }}");
     let text = scenario()
         .trials(2)
@@ -192,8 +200,15 @@ fn availability_with_retries(budget: &str, is_down: bool) -> f64 {
             "here",
             &format!("arrivals.poisson = '600/s', timeout = '50ms', {retries}"),
         )
-        .table("site.store", "at = 'here', service.replica_read = '1ms'");
-    let text = if is_down { text.with(OUTAGE) } else { text };
+        .table(
+            "site.store",
+            "at = 'here', servers = 1, service.read = '1ms'",
+        );
+    let text = if is_down {
+        text.table("fault.outage", OUTAGE)
+    } else {
+        text
+    };
     let rows = rows(&text.text());
     let at_location = rows
         .iter()
@@ -225,7 +240,10 @@ fn a_run_away_queue_is_stopped() {
         .replicas("FRA", "single = {}")
         .visibility("")
         .clients("users", "SIN", "arrivals.poisson = '2000/s'")
-        .table("site.store", "at = 'FRA', service.replica_read = '1ms'")
+        .table(
+            "site.store",
+            "at = 'FRA', servers = 1, service.read = '1ms'",
+        )
         .table("limits", "waiting = 1000");
 
     let scenario = load(&text.text());
@@ -258,10 +276,13 @@ fn a_site_that_goes_down_loses_its_queue() {
             "FRA",
             "arrivals.bursts = { at = ['9s'], for = '1s', rate = '100/s' }",
         )
-        .table("site.store", "at = 'NRT', service.replica_read = '100ms'")
+        .table(
+            "site.store",
+            "at = 'NRT', servers = 1, service.read = '100ms'",
+        )
         .table(
             "fault.down",
-            "what.site-down.at = 'NRT', at = '10s', for = '2s'",
+            "what.site-down.at = 'NRT', start = '10s', for = '2s'",
         );
 
     let trial = trial(&text.text());
@@ -280,7 +301,7 @@ fn anti_entropy_ends_if_no_replica_has_a_write() {
         ),
         (
             "quorum = { r = 2, w = 2, coordinator = 'local', anti_entropy.every = '2s' }",
-            "cut-off.at = ['SIN']",
+            "partition.at = ['SIN']",
         ),
     ] {
         let clients = "arrivals.poisson = '20/s', mix = { read = 0.5, write = 0.5 }";
@@ -293,7 +314,7 @@ fn anti_entropy_ends_if_no_replica_has_a_write() {
             .clients("users", "FRA NRT IAD SIN", clients)
             .table(
                 "fault.harm",
-                &format!("what.{fault}, at = '5s', for = '1s'"),
+                &format!("what.{fault}, start = '5s', for = '1s'"),
             );
 
         let trial = trial(&text.text());

@@ -16,8 +16,8 @@ use edgelag_test_support::snapshot::assert_text;
 fn cut_off(time: &str) -> String {
     formatdoc! {"
         [fault.cut]
-        what.cut-off.at = 'SIN'
-        at = '0s'
+        what.partition.at = 'SIN'
+        start = '0s'
         for = '{time}'
     "}
 }
@@ -26,7 +26,7 @@ fn cut_off(time: &str) -> String {
 const LOST_DISK: &str = indoc! {"
     [fault.disk]
     what.site-down = { at = 'SIN', disk = 'lost' }
-    at = '1s'
+    start = '1s'
     for = '1s'
 "};
 

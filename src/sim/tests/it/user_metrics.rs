@@ -22,13 +22,23 @@ const USERS: &str = r#"
     replication.quorum = { r = 1, w = 2 }
     cache.edge = { ttl = "5s" }
     timeout = "200ms"
-    outages = [{ replicas = ["IAD", "SIN"], at = "50s", for = "20s" }]
+    [fault.outage]
+    what.replica-down.at = ["IAD", "SIN"]
+    start = "50s"
+    for = "20s"
     [client.users]
     at = "edges"
+    per_location = true
     namespace = "kv"
-    arrivals.poisson = "40/s"
-    mix = { read = 0.8, write = 0.15, delete = 0.05 }
-    sessions = { users = 5, route_change = 0.2, read_back = { at = "SIN", after.constant = "1s" } }
+    arrivals.poisson = "34/s"
+    mix = { read = 0.8, delete = 0.05 }
+    sessions = { users = 5, route_change = 0.2 }
+    [client.editors]
+    at = "edges"
+    per_location = true
+    arrivals.poisson = "6/s"
+    steps = [{ write = "kv" }, { read = "kv", at = "SIN", after = "1s" }]
+    sessions = { users = 5, route_change = 0.2 }
     "#;
 
 fn is_done(record: &Record) -> bool {
@@ -129,7 +139,7 @@ fn a_lost_disk_loses_committed_writes() {
         mix = { write = 1 }
         [fault.disk]
         what.site-down = { at = "here", disk = "lost" }
-        at = "50s"
+        start = "50s"
         for = "1s"
         "#);
     let lost = found.write("lost_writes", "rate");

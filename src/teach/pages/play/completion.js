@@ -85,8 +85,8 @@ function contextAt(text, position) {
 
 /** All keys or values that a context permits, each with its `text` and a description in `about`. */
 function candidates(schema, systems, { path, isValue }) {
-  if (isValue && path.at(-1) === "extends") {
-    return systems.map(({ name, about }) => ({ text: `preset:${name}`, about }));
+  if (isValue && path.at(-1) === "system") {
+    return systems.map(({ name, about }) => ({ text: name, about }));
   }
   return schemasAt(schema, path).flatMap(isValue ? valuesOfSchema : keysOfSchema);
 }

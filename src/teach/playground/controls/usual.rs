@@ -4,6 +4,7 @@ use itertools::Itertools;
 
 use edgelag_base::words::quoted;
 use edgelag_base::{Rate, Span};
+use edgelag_model::replication::{ReplicationSpec, Scope, majority};
 use edgelag_scenario::text::{Document, Node};
 
 use super::control::{Choice, Control, ControlKind, decimal};
@@ -121,14 +122,14 @@ impl<'a> NamedTable<'a> {
 
     fn client_sliders(&self) -> Vec<Control> {
         if self.get("steps").is_some() {
-            return Vec::from_iter(self.rate("arrivals.poisson", "Flows in each city"));
+            return Vec::from_iter(self.rate("arrivals.poisson", "Flows"));
         }
 
         let sliders = [
             self.share_of_writes(),
             self.rate("reads", "Reads"),
             self.rate("writes", "Writes"),
-            self.rate("arrivals.poisson", "Operations in each city"),
+            self.rate("arrivals.poisson", "Operations"),
         ];
         sliders.into_iter().flatten().collect()
     }
@@ -182,9 +183,27 @@ impl<'a> NamedTable<'a> {
 
     /// From one replica to all.
     fn quorum(&self, path: &str, label: &str) -> Option<Control> {
-        let replicas = self.get("replicas")?.as_array()?.len();
+        let replicas = self.get("replicas")?;
+        let replicas = match replicas.as_table() {
+            Some(counts) => {
+                let counts = counts.iter().map(|it| it.node.deserialize::<usize>().ok());
+                counts.sum::<Option<usize>>()?
+            }
+            None => replicas.as_array()?.len(),
+        };
         let counts: Vec<f64> = (1..=replicas).map(|count| count as f64).collect();
-        self.number(path, label, &counts)
+        if self.get(path).is_some() {
+            return self.number(path, label, &counts);
+        }
+
+        // The default is a majority of `n`. Within a `scope`, it depends on the regions.
+        let ReplicationSpec::Quorum(quorum) = self.get("replication")?.deserialize().ok()? else {
+            return None;
+        };
+        let n = quorum.n.or(u16::try_from(replicas).ok())?;
+        let present = Choice::number(f64::from(majority(n)));
+        let choices = counts.into_iter().map(Choice::number).collect();
+        (quorum.scope == Scope::All).then(|| self.slider(path, label, present, choices))
     }
 
     /// The first replicas, all, or more.

@@ -185,9 +185,9 @@ fn a_read_at_another_location_has_messages_there_and_back() {
     let outage = indoc! {"
         [fault.outage]
         what.site-down = { at = 'b', caches_only = true, clients = 'next-nearest' }
-        at = '12s'
+        start = '12s'
         for = '5s'
-        noticed_after = '0s'
+        detection_time = '0s'
     "};
 
     let trace = indoc! {"

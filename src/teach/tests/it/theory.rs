@@ -98,7 +98,7 @@ fn caches_of_limited_capacity() {
         ("fifo", 0.293_747_161_825_754_06),
     ] {
         let many = cached("ttl = '1000000s'").keys("count = 10_000, popularity.zipf = 0.8");
-        let site = format!("at = 'edge', cache = {{ entries = 500, eviction = '{eviction}' }}");
+        let site = format!("at = 'edge', capacity = {{ entries = 500, eviction = '{eviction}' }}");
         let rows = theory(&many.readers("edge", "20/s").table("site.edge", &site));
         assert_formula(&rows, "read hit_ratio rate", hits);
     }
@@ -110,7 +110,7 @@ fn caches_of_limited_capacity() {
 #[ignore = "slow"]
 fn slow_fetches_into_caches_of_limited_capacity() {
     for eviction in ["lru", "fifo"] {
-        let site = format!("at = 'edge', cache = {{ entries = 200, eviction = '{eviction}' }}");
+        let site = format!("at = 'edge', capacity = {{ entries = 200, eviction = '{eviction}' }}");
         let text = cached("ttl = '1000000s'")
             .network("legs = { request = '200ms', response = '100ms' }")
             .keys("count = 2_000, popularity.zipf = 1.0")
@@ -151,9 +151,9 @@ fn caches_with_purges() {
 /// λ = 0.5 including the users' own reads, T = 60, d = 10.
 #[test]
 fn own_writes_behind_a_ttl() {
-    let sessions = "sessions = { users = 10, read_back = { at = 'edge', after.constant = '10s' } }";
+    let steps = "steps = [{ write = 'store' }, { read = 'store', at = 'edge', after = '10s' }]";
     let text = cached("ttl = '60s'").readers("edge", "0.4/s");
-    let users = format!("arrivals.poisson = '0.1/s', mix.write = 1, {sessions}");
+    let users = format!("arrivals.poisson = '0.1/s', {steps}");
     let rows = theory(&text.clients("users", "origin", &users));
     assert_formula(&rows, "read stale_read_backs rate", 0.806_451_612_903_225_8);
 }
@@ -262,7 +262,7 @@ fn servers() {
         .times("0s", "100s")
         .replicas("origin", "single = {}")
         .readers("origin", "4/s");
-    let site = "at = 'origin', servers = 5, service.replica_read.exponential.mean = '1s'";
+    let site = "at = 'origin', servers = 5, service.read.exponential.mean = '1s'";
     let rows = theory(&text.table("site.store", site));
     assert_formula(&rows, "* queue_wait mean", 0.554_112_554_112_554_1);
     assert_formula(&rows, "* queue_wait p99", 4.014_782_739_385_915);
@@ -282,7 +282,7 @@ fn other_shapes_have_no_theory() {
 
     let with_others = |fields: &str| plain().clients("others", "edge", fields);
     let refreshing = cached("ttl = '5s', refresh_ahead = '1s'").readers("edge", "2/s");
-    let down = "what.site-down.at = ['origin'], at = '10s', for = '10s'";
+    let down = "what.site-down.at = ['origin'], start = '10s', for = '10s'";
     let changed = [
         ("periodic reads", with_others("arrivals.every = '1s'")),
         ("a timeout", plain().with("timeout = '1s'")),

@@ -7,6 +7,7 @@ use edgelag_model::price::price_lists;
 use edgelag_model::topology;
 use edgelag_scenario as scenario;
 use edgelag_sim::Execution;
+use edgelag_test_support::cards;
 use edgelag_test_support::lab::{load, load_with};
 
 use super::{cost, run};
@@ -47,11 +48,11 @@ const SITES: &str = indoc! {"
     [site.large]
     at = 'IAD'
     servers = 5
-    service.replica_read = '1ms'
+    service.read = '1ms'
     [site.small]
     at = 'FRA'
     servers = 2
-    service.replica_write = '1ms'
+    service.write = '1ms'
 "};
 
 /// By hand, from the hourly price of the machine in us-east-1 for 720 hours, and from the hourly
@@ -69,7 +70,7 @@ fn presets_cost_their_machines_in_their_regions() {
         // South Carolina is nearest to Ashburn or Ohio, and Belgium to Paris: 0.448 USD.
         ("cockroachdb", m5_2xlarge(&[0.384, 0.384, 0.448])),
     ] {
-        let found = summary(&format!("extends = 'preset:{preset}'"), &[]);
+        let found = summary(&format!("extends = 'cards/{preset}.toml'"), &[]);
         assert_dollars(cost(&found, "kv", "servers"), dollars);
     }
 }
@@ -80,7 +81,7 @@ fn presets_cost_their_machines_in_their_regions() {
 fn each_preset_bills_the_servers_that_it_simulates() {
     let mut billed = 0;
     for preset in scenario::presets() {
-        let case = &load(preset.text).cases[0];
+        let case = &load(&cards::workload(preset.name)).cases[0];
         if !case.namespaces[0].pays_for_servers() {
             continue;
         }
@@ -89,22 +90,18 @@ fn each_preset_bills_the_servers_that_it_simulates() {
         let mut twice = String::new();
         for (index, &at) in case.namespaces[0].placement.at.iter().enumerate() {
             let location = &case.locations[at].name;
-            let Some(servers) = case.servers_of_replicas(at) else {
+            let [(_, servers)] = case.servers_of_replica(&case.namespaces[0], at)[..] else {
                 panic!("{} bills {location}, which has no capacity", preset.name);
             };
             twice += &formatdoc! {"
                 [site.twice-{index}]
                 at = '{location}'
                 servers = {}
-                service.replica_read = '1ms'
             ",
             2 * servers};
         }
 
-        let base = format!(
-            "extends = 'preset:{}'\nnamespace.kv.outages = []\n",
-            preset.name
-        );
+        let base = format!("extends = 'cards/{}.toml'\nfault = 'off'\n", preset.name);
         let usual = cost(&summary(&base, &[]), "kv", "servers");
         let doubled = cost(&summary(&format!("{base}{twice}"), &[]), "kv", "servers");
         assert_dollars(doubled, 2.0 * usual);
@@ -122,8 +119,7 @@ fn a_replica_without_capacity_is_one_server_and_gets_a_warning() {
     assert_dollars(cost(&summary(&text, &[]), "kv", "servers"), 80.0);
 
     let warning = "the replica of `kv` in SIN is billed as one server, but answers any load; give it \
-                   a capacity: [site.NAME] at = \"replicas\", with `servers` and \
-                   `service.replica_read`";
+                   a capacity: set `servers` and `service` in the namespace";
     let warns = |text: &str| {
         let warnings = load(&format!("{BRIEFLY}{text}")).warnings_besides_answer();
         warnings.iter().any(|found| found == warning)
@@ -143,6 +139,24 @@ fn shared_servers_are_billed_once() {
     assert_dollars(cost(&found, "first", "servers"), 50.0);
     assert_dollars(cost(&found, "second", "servers"), 20.0);
     assert_dollars(cost(&found, "*", "servers"), 70.0);
+}
+
+/// Each namespace pays for its own servers, even at the same location and price.
+#[test]
+fn own_servers_are_billed_to_their_namespace() {
+    let with_servers = |name, servers| {
+        let own = format!("servers = {servers}\nservice = '1ms'\nprice =");
+        namespace(name, "['IAD', 'FRA']", "server_per_month = 10").replace("price =", &own)
+    };
+    let text = format!(
+        "{NETWORK}{}{}",
+        with_servers("first", 3),
+        with_servers("second", 4)
+    );
+    let found = summary(&text, &[]);
+
+    assert_dollars(cost(&found, "first", "servers"), 60.0);
+    assert_dollars(cost(&found, "second", "servers"), 80.0);
 }
 
 /// Servers with another price are other machines, so the second namespace pays for all seven.

@@ -13,7 +13,7 @@ use super::cost;
 #[track_caller]
 fn assert_costs(preset: &str, location: &str, keys: &str, expected: &[(&str, f64)]) {
     let text = formatdoc! {"
-        extends = 'preset:{preset}'
+        extends = 'cards/{preset}.toml'
         [client.writers]
         at = '{location}'
         namespace = 'kv'
@@ -83,7 +83,7 @@ fn reads_of_dynamodb_are_billed_where_they_happen() {
 #[test]
 fn a_table_of_dynamodb_has_the_prices_of_its_region() {
     let namespace = "namespace.kv={ keys = { count = 1000, size.constant = '1kB' }, \
-                     replicas = ['GRU'], replication.single = {}, price.list = 'dynamodb' }";
+                     replicas = ['GRU'], price.list = 'dynamodb' }";
     let expected = [("origin_requests", 2.43), ("writes", 2.43)];
     assert_costs("dynamodb-mrec", "GRU", namespace, &expected);
 }

@@ -60,7 +60,7 @@ fn intervals_of_availability_with_random_faults() {
             namespace = "{store}"
             arrivals.poisson = "0.2/s"
             [fault.{store}]
-            what.store-down.namespaces = ["{store}"]
+            what.replica-down.namespaces = ["{store}"]
             rate = "{}/s"
             for.exponential.mean = "{MEAN}s"
             "#,
@@ -108,11 +108,11 @@ fn intervals_of_failures_by_lost_messages() {
         arrivals.poisson = "0.2/s"
         [fault.rare]
         what.link-lossy = { from = "here", to = "there", share = 0.0001 }
-        at = "0s"
+        start = "0s"
         for = "1h"
         [fault.some]
         what.link-lossy = { from = "here", to = "beyond", share = 0.001 }
-        at = "0s"
+        start = "0s"
         for = "1h"
     "#;
 
@@ -156,7 +156,7 @@ fn intervals_of_rejections_by_a_rarely_full_queue() {
         .readers("here", "500/s")
         .table(
             "site.here",
-            "at = 'here', service.replica_read.exponential.mean = '1ms', queue = 8",
+            "at = 'here', servers = 1, service.read.exponential.mean = '1ms', queue = 8",
         );
 
     let truth = 0.5 * 0.5f64.powi(9) / (1.0 - 0.5f64.powi(10));

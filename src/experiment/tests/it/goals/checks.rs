@@ -203,6 +203,7 @@ replicas = ["Paris"]
 replication.single = {}
 [client.users]
 at = "edges"
+per_location = true
 namespace = "kv"
 arrivals.poisson = "30/s"
 [sweep]
@@ -248,7 +249,7 @@ replication.single = {}
 [site.origin]
 at = "IAD"
 servers = 1
-service.replica_read = "5ms"
+service.read = "5ms"
 [client.users]
 at = "IAD"
 namespace = "kv"
@@ -273,7 +274,7 @@ arrivals.poisson = "100/s"
 /// stale for 20 s, so only the limit of the system rules that case out.
 #[test]
 fn a_setting_that_the_system_does_not_allow_misses() {
-    let text = r#"extends = "preset:workers-kv"
+    let text = r#"extends = "cards/workers-kv.toml"
 trials = 2
 horizon = "100s"
 locations.edges = ["IAD", "FRA", "NRT"]
@@ -305,9 +306,10 @@ fn the_slowest_system_misses_even_in_a_short_run() {
 horizon = "70s"
 locations.edges = ["IAD", "FRA", "NRT"]
 namespace.kv.keys.count = 3000
-compare.systems = ["workers-kv", "dynamodb-mrec"]
+sweep.system = ["workers-kv", "dynamodb-mrec"]
 [client.users]
 at = "edges"
+per_location = true
 namespace = "kv"
 arrivals.poisson = "100/s"
 mix = { read = 0.9, write = 0.1 }
@@ -346,11 +348,12 @@ replicas = ["IAD", "SEA"]
 replication.primary-backup = { primary = "IAD", fan_out = "log", promote_after = "15s" }
 [client.east]
 at = ["IAD", "FRA"]
+per_location = true
 namespace = "db"
 arrivals.poisson = "20/s"
 mix = { write = 0.5, read = 0.5 }
 [fault.trouble]
-at = "30s"
+start = "30s"
 "#;
 
 /// Real systems lose writes if a primary is cut off and replaced: 56 % in Jepsen's test of Redis
@@ -358,7 +361,7 @@ at = "30s"
 #[test]
 fn a_goal_of_no_lost_writes_is_missed_if_a_primary_is_cut_off() {
     for (location, status) in [("IAD", Status::Misses), ("FRA", Status::Meets)] {
-        let text = format!("{PRIMARY}what.cut-off.at = ['{location}']\nfor = '43s'");
+        let text = format!("{PRIMARY}what.partition.at = ['{location}']\nfor = '43s'");
         assert_eq!(check("lost_writes == 0", &text).status, status);
     }
 }

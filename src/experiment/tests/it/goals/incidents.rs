@@ -49,7 +49,7 @@ fn the_worst_fault_counts_unless_a_goal_names_one() {
     let slow = indoc! {"
         [fault.slow]
         what.link-slow = { from = 'IAD', to = 'FRA', added = '1ms' }
-        at = '10min'
+        start = '10min'
         for = '10min'
     "};
     let text = format!("{OUTAGE}{slow}");
@@ -77,7 +77,7 @@ fn a_peak_does_not_hide_random_outages() {
         for = '20s'
         [peak.sale]
         factor = 2
-        at = '2s'
+        start = '2s'
         for = '2s'
     "};
     let text = format!("{}{incidents}", EXACT.replace("41s", "300s"));

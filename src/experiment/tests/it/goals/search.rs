@@ -92,14 +92,14 @@ at = "FRA"
 namespace = "kv"
 arrivals.poisson = "100/s"
 [variant.far]
-site.origin = { at = "IAD", servers = 8, service.replica_read = "1ms" }
+site.origin = { at = "IAD", servers = 8, service.read = "1ms" }
 [variant.near]
 network.rtt.constant = "10ms"
 "#;
 
 #[test]
 fn no_case_is_dropped_for_one_that_cannot_be_chosen() {
-    let servers = "site.origin = { at = 'IAD', servers = 8, service.replica_read = '1ms' }\n";
+    let servers = "site.origin = { at = 'IAD', servers = 8, service.read = '1ms' }\n";
     let far_trials =
         |goals: &[&str], near: &str| search(goals, &format!("{NEAR_AND_FAR}{near}"))[0].trials;
     assert_eq!(far_trials(&[], servers), 4, "`near` is a valid choice");
@@ -107,7 +107,7 @@ fn no_case_is_dropped_for_one_that_cannot_be_chosen() {
     assert_eq!(far_trials(&[], ""), 8, "its load is not simulated");
 
     // Without coalescing, 100 reads a second of 9.5 ms each load one server to 95 %.
-    let saturated = "site.origin = { at = 'IAD', servers = 1, service.replica_read = '9.5ms' }\n\
+    let saturated = "site.origin = { at = 'IAD', servers = 1, service.read = '9.5ms' }\n\
                      namespace.kv.cache.edge = 'off'\n";
     assert_eq!(far_trials(&[], saturated), 8, "it is saturated");
 
@@ -127,7 +127,7 @@ fn no_case_is_dropped_for_one_that_cannot_be_chosen() {
 /// with reads of 400 ms, and the search must return to `far`.
 #[test]
 fn a_case_that_was_set_aside_returns_if_the_better_one_misses() {
-    let servers = "site.origin = { at = 'IAD', servers = 8, service.replica_read = '1ms' }\n";
+    let servers = "site.origin = { at = 'IAD', servers = 8, service.read = '1ms' }\n";
     let text = requiring(&["read.max < 300ms"], &format!("{NEAR_AND_FAR}{servers}"));
     let cases = lab::load(&text).cases;
     let slow_cases = lab::load(&text.replace("10ms", "400ms")).cases;
@@ -202,8 +202,8 @@ fn the_worst_city_is_the_objective() {
 fn a_city_without_answers_leaves_the_objective_unknown() {
     let text = formatdoc! {"
         {HUB}[fault.cut]
-        what.cut-off.at = ['SIN']
-        at = '0s'
+        what.partition.at = ['SIN']
+        start = '0s'
         for = '10s'
     "}
     .replace("keys.count = 1", "keys.count = 1\ntimeout = '150ms'");
@@ -244,7 +244,7 @@ arrivals.bursts = { at = ["21s"], for = "1s", rate = "200/s" }
 mix = { write = 1 }
 [fault.slow]
 what.link-slow = { from = "IAD", to = "SIN", added = "1ms" }
-at = "20s"
+start = "20s"
 for = "5s"
 [sweep]
 "namespace.kv.cache.edge.ttl" = ["1h", "5s"]

@@ -90,7 +90,7 @@ fn an_incident_in_the_warm_up_tests_nothing() {
         "[fault.early]\nwhat.site-down.at = 'IAD'",
         "[peak.early]\nfactor = 4",
     ] {
-        let early = format!("{text}{incident}\nat = '1s'\nfor = '2s'\n");
+        let early = format!("{text}{incident}\nstart = '1s'\nfor = '2s'\n");
         assert_lacks(Lack::Incident, &goals, &early);
 
         let of_whole_run = check("failed{during=*} < 5%", &early);
@@ -103,11 +103,11 @@ fn a_measured_incident_does_not_vouch_for_another() {
     let incidents = indoc! {"
         [fault.early]
         what.site-down.at = 'IAD'
-        at = '0.1s'
+        start = '0.1s'
         for = '0.5s'
         [peak.sale]
         factor = 2
-        at = '20s'
+        start = '20s'
         for = '10s'
     "};
     let text = format!("{EXACT}{incidents}");
@@ -139,7 +139,7 @@ fn saturated_servers_without_a_timeout_do_not_prove_that_nothing_fails() {
         [site.origin]
         at = 'IAD'
         servers = 1
-        service.replica_read"};
+        service.read"};
 
     let saturated = format!("{EXACT}{site} = '50ms'\n");
     assert_lacks(Lack::Timeout, &["failed < 1%"], &saturated);
@@ -157,7 +157,7 @@ fn rare_operations_do_not_shorten_an_outage() {
     let outage = indoc! {"
         [fault.outage]
         what.site-down.at = 'SIN'
-        at = '20s'
+        start = '20s'
         for = '30s'
     "};
     let goals = ["unanswered_for < 30s", "unanswered_for < 70s"];

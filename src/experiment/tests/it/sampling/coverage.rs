@@ -80,6 +80,7 @@ fn intervals_contain_the_values_of_the_formula() {
         [client.readers]
         namespace = "kv"
         at = ["east", "west"]
+        per_location = true
         arrivals.poisson = "50/s"
         [client.writers]
         namespace = "kv"

@@ -26,6 +26,7 @@ visibility.delays = ["0s", "1s"]
 {store}
 [client.users]
 at = ["SJC", "IAD", "FRA", "NRT"]
+per_location = true
 namespace = "kv"
 arrivals.poisson = "25/s"
 mix = {{ read = 0.9, write = 0.1 }}

@@ -27,7 +27,7 @@ impl Remedies {
             trial: 0,
             files: &files,
         };
-        let mut flows = case.reported_flows();
+        let mut flows = case.indexed_flows();
         let (flow, _) = flows.find(|(_, flow)| flow.name == "users").unwrap();
 
         let (observations, history) = record_trial(case, 0).unwrap();
@@ -396,8 +396,8 @@ fn a_key_is_not_moved_away_from_its_fault() {
     for (names, is_offered) in [("'assets'", false), ("'assets', 'pages'", true)] {
         let fault = formatdoc! {"
             [fault.down]
-            what.store-down.namespaces = [{names}]
-            at = '2min'
+            what.replica-down.namespaces = [{names}]
+            start = '2min'
             for = '5s'"};
         let remedies = Remedies::of(&(site("", "", PAGE_FIRST, AT_LEAST) + &fault));
         assert_eq!(remedies.any_mentions("both keys"), is_offered);
@@ -415,7 +415,10 @@ fn steps_that_fail_get_retries_and_nothing_about_versions() {
         replicas = ['IAD']
         replication.single = {}
         timeout = '1s'
-        outages = [{ replicas = ['IAD'], at = '30s', for = '3s' }]
+        [fault.outage]
+        what.replica-down.at = 'IAD'
+        start = '30s'
+        for = '3s'
         [client.users]
         at = 'IAD'
         arrivals.poisson = '10/s'

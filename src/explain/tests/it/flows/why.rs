@@ -53,10 +53,12 @@ const ONE_NAMESPACE: &str = r#"
     steps = [{ write = "shop", key = "archive" }, { write = "shop", key = "index" }]
     [client.readers]
     at = ["FRA", "NRT"]
+    per_location = true
     arrivals.poisson = "2/s"
     steps = [{ read = "shop", key = "index" }, { read = "shop", key = "archive" }]
     [client.lists]
     at = ["FRA", "NRT"]
+    per_location = true
     arrivals.poisson = "2/s"
     steps = [{ read = "shop", key = "index" }]
 "#;
@@ -69,7 +71,7 @@ const WRONG_ORDER: [&str; 3] = [
 ];
 
 const OUTAGE: [&str; 2] = [
-    r#"fault.cut={ what.cut-off.at = ["FRA"], at = "100s", for = "900s" }"#,
+    r#"fault.cut={ what.partition.at = ["FRA"], start = "100s", for = "900s" }"#,
     "namespace.pages.cache={}",
 ];
 
@@ -346,7 +348,7 @@ fn each_counted_break_is_recorded() {
 fn the_decisive_write_separates_the_two_steps() {
     for Variant { text, settings } in variants() {
         let case = &load_with(text, &strings(&settings)).cases[0];
-        for (_, client) in case.reported_flows() {
+        for client in &case.flows {
             for at in [None, Some("40s"), Some("110s"), Some("400s"), Some("1100s")] {
                 let query = WhyQuery {
                     client: Some(client.name.clone()),
@@ -382,7 +384,7 @@ fn broken_flows_of_random_scenarios_are_explained() {
         if check_recordable(sample.scenario(), sample.case(), 0).is_err() {
             return;
         }
-        for (_, client) in sample.case().reported_flows() {
+        for client in &sample.case().flows {
             let query = WhyQuery {
                 client: Some(client.name.clone()),
                 each_cause: true,

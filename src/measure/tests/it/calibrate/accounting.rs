@@ -61,7 +61,7 @@ fn equal_times_stay_equal_and_hits_are_not_the_store() {
     );
     assert_says(
         &calibrated("log", &log("HIT 0.000", "MISS 0.080")),
-        &["20 samples", r#"replica_read = "80ms""#],
+        &["20 samples", r#"read = "80ms""#],
     );
 }
 
@@ -97,7 +97,7 @@ fn logs_of_cdns_have_their_locations() {
             "[client.SEA]",
             "\"2/s\"",
             "50.0 %",
-            r#"replica_read = "100ms""#,
+            r#"read = "100ms""#,
         ];
         assert_says(&calibrated("log", &text), &parts);
     }

@@ -163,13 +163,13 @@ fn summaries_give_what_they_have() {
     gives(
         "a.txt",
         CLOUDWATCH,
-        r#"replica_read = { p50 = "12.5ms", "p99.9" = "250ms" }"#,
+        r#"read = { p50 = "12.5ms", "p99.9" = "250ms" }"#,
     );
     gives("a.csv", DASHBOARD, r#"p50 = "12.5ms", p99 = "1.25s""#);
     gives(
         "a.csv",
         DASHBOARD_WITH_COMMAS,
-        r#"replica_read = { p50 = "13ms", p99 = "1.25s" }"#,
+        r#"read = { p50 = "13ms", p99 = "1.25s" }"#,
     );
     gives(
         "a.csv",
@@ -178,7 +178,7 @@ fn summaries_give_what_they_have() {
             read,12 ms,80 ms
             write,20 ms,90 ms
         "},
-        r#"replica_write = { p50 = "20ms", p99 = "90ms" }"#,
+        r#"write = { p50 = "20ms", p99 = "90ms" }"#,
     );
     gives(
         "a.csv",
@@ -188,7 +188,7 @@ fn summaries_give_what_they_have() {
     gives(
         "a.csv",
         REDIS_BENCHMARK,
-        r#"replica_read = { p50 = "2ms", p99 = "9ms", mean = "3ms" }"#,
+        r#"read = { p50 = "2ms", p99 = "9ms", mean = "3ms" }"#,
     );
     gives("a.txt", YCSB, r#"p95 = "900us", p99 = "1.9ms""#);
     gives(

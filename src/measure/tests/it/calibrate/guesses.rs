@@ -31,7 +31,7 @@ fn a_field_with_a_unit_is_the_time() {
         log(|at| format!("took=0.012s ttl=60s {}", 1000 + at)),
         log(|at| format!("0.012 {}", 1000 + at)),
     ] {
-        assert_says(&calibrated("a", &text), &[r#"replica_read = "12ms""#]);
+        assert_says(&calibrated("a", &text), &[r#"read = "12ms""#]);
         assert_eq!(warnings(&[&text]), "");
     }
 }
@@ -61,7 +61,7 @@ fn a_table_decides_what_its_commas_mean() {
         ("read;1,200 ms;2,400 ms;\nwrite;0.5 ms;3 ms;", "1.2s"),
     ] {
         let text = calibrated("a", &format!("operation;p50;p99;count\n{rows}\n"));
-        assert_says(&text, &[&format!(r#"replica_read = {{ p50 = "{median}""#)]);
+        assert_says(&text, &[&format!(r#"read = {{ p50 = "{median}""#)]);
     }
 
     for row in ["read;1,200 ms;2,400 ms;", "read;1 ms;2 ms;1,200 req/s"] {

@@ -214,7 +214,7 @@ cannot read file: no usable times or requests (format: Prometheus query)
 
     let most_above = calibrated("file", &two_buckets("", "0.01", "0.1", "2000"));
     assert!(most_above.contains("p50 above 100ms"), "{most_above}");
-    assert!(!most_above.contains("replica_read"), "{most_above}");
+    assert!(!most_above.contains("service.read"), "{most_above}");
 
     let few_above = calibrated("file", &two_buckets(name, "10", "100", "9900"));
     assert!(
@@ -234,7 +234,7 @@ fn the_status_tells_which_requests_of_k6_failed() {
     "};
     let text = calibrated("file", text);
     assert!(text.contains("2 of 3 requests failed"), "{text}");
-    assert!(text.contains(r#"replica_read = "221.9ms""#), "{text}");
+    assert!(text.contains(r#"read = "221.9ms""#), "{text}");
     assert_text(
         text,
         stored("calibrate/the_status_tells_which_requests_of_k6_failed"),
@@ -255,7 +255,7 @@ fn a_client_time_is_reduced_by_the_round_trip() {
 
     let text = calibrated("k6", &text);
     assert!(text.contains("p50 24ms"), "{text}");
-    assert!(text.contains(r#"service.replica_read = "20ms""#), "{text}");
+    assert!(text.contains(r#"service.read = "20ms""#), "{text}");
     assert!(text.contains("100 of 200 requests failed"), "{text}");
     assert_text(
         text,

@@ -15,8 +15,8 @@ use super::run;
 /// Adds to every second scenario the settings that only refine others. `None` if it stays as it is.
 fn with_refinements(sample: &Sample) -> Option<Sample> {
     let mut fields = Vec::new();
-    if sample.has("client.users.token") && !sample.has("client.users.token.covers") {
-        fields.push("client.users.token.covers = 'log'".to_owned());
+    if sample.has("namespace.kv.token") && !sample.has("namespace.kv.token.covers") {
+        fields.push("namespace.kv.token.covers = 'log'".to_owned());
     }
 
     let policy = "namespace.kv.replication.multi-primary";
@@ -68,7 +68,7 @@ fn assert_agreement_on_flows(cases: usize, mut on_compared: impl FnMut(&Sample))
 
     let mut compared = 0;
     let cases = scenarios.check(cases, |sample| {
-        if sample.case().reported_flows().next().is_none() {
+        if sample.case().flows.is_empty() {
             return;
         }
 
@@ -94,7 +94,8 @@ fn assert_agreement_on_flows(cases: usize, mut on_compared: impl FnMut(&Sample))
 /// reads depend on the state of caches, so any difference in that state would show.
 fn assert_agreement_on_samples(cases: usize, mut on_compared: impl FnMut(&Sample)) {
     let scenarios = Scenarios::read_heavy()
-        // Short trials are rarely worth sampling.
+        // Short trials with little traffic are rarely worth sampling.
+        .rates(800..=2_000)
         .replace("horizon", one_of(["40s"]))
         .sometimes(Feature::Servers, 15)
         .allow(&[Feature::BoundedQueues])
@@ -142,6 +143,48 @@ fn executions_agree_on_samples() {
 #[ignore = "slow"]
 fn executions_agree_on_flows() {
     assert_agreement_on_flows(60, |_| {});
+}
+
+/// As [`assert_agreement`], for the stores that the generator does not write: a preset, policies
+/// without settings, and a primary with service times of its own.
+fn assert_agreement_on_other_stores(mut on_compared: impl FnMut(&Sample)) {
+    let stores = [
+        "system = 'primary-backup'",
+        "replication = 'single', replicas = ['FRA']",
+        "replication = 'quorum'",
+        "replication = 'consensus'",
+        "replication = 'multi-primary'",
+        "replication = 'primary-backup', servers = 2, \
+         service = { read = '5ms', write = '5ms', primary = { read = '9ms', write = '20ms' } }",
+    ];
+
+    Scenarios::any_policy().check(20, |sample| {
+        let workload = sample.without("namespace.kv.replication");
+        for store in stores {
+            let varied = workload.with(&format!("namespace.kv = {{ {store} }}"));
+            if varied.is_valid() {
+                assert_executions_agree(varied.case());
+                on_compared(&varied);
+            }
+        }
+    });
+}
+
+#[test]
+fn executions_agree_on_other_stores() {
+    let mut coverage = Coverage::new();
+    let settings = [
+        "NamespaceSpec.system",
+        "ReplicaService.primary",
+        "PrimaryService",
+        "ReplicationSpec=",
+    ];
+    coverage
+        .missing
+        .retain(|setting| settings.iter().any(|name| setting.starts_with(name)));
+
+    assert_agreement_on_other_stores(|sample| coverage.add(sample));
+    coverage.assert_complete();
 }
 
 /// Tracks which settings of the schema no scenario has used yet.
@@ -217,6 +260,7 @@ fn executions_agree_on_all_settings() {
     assert_agreement(1_500, |sample| coverage.add(sample));
     assert_agreement_on_flows(200, |sample| coverage.add(sample));
     assert_agreement_on_samples(300, |sample| coverage.add(sample));
+    assert_agreement_on_other_stores(|sample| coverage.add(sample));
     coverage.assert_complete();
 }
 

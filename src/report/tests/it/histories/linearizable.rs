@@ -155,7 +155,7 @@ fn tokens_guarantee_read_your_writes_and_monotonic_reads() {
     let without_primary = scenarios
         .policies(&[policy::multi_primary, policy::gossip])
         .replace(
-            "client.users.token.when_behind",
+            "namespace.kv.token.when_behind",
             one_of(["wait", "other-replica"]),
         );
 

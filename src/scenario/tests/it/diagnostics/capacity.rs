@@ -23,6 +23,7 @@ namespace = "kv"
 arrivals.poisson = "20/s"
 [client.others]
 at = ["SIN", "GRU"]
+per_location = true
 namespace = "other"
 arrivals.poisson = "20/s"
 [site.edge]
@@ -37,7 +38,7 @@ fn errors(site: &str, other: &str) -> String {
 
 #[test]
 fn invalid_capacities_are_refused_with_a_valid_alternative() {
-    let at = |cache: &str| format!("at = \"SIN\"\ncache = {cache}");
+    let at = |cache: &str| format!("at = \"SIN\"\ncapacity = {cache}");
 
     let mut messages = Transcript::default();
     for cache in [
@@ -56,13 +57,13 @@ fn invalid_capacities_are_refused_with_a_valid_alternative() {
     ));
 
     assert_text(
-        errors("at = \"GRU\"\ncache.entries = 5", ""),
+        errors("at = \"GRU\"\ncapacity.entries = 5", ""),
         str![[r#"
 error: the capacity has no effect: no namespace is cached at these locations
-  --> case.toml:23:1
+  --> case.toml:24:1
    |
-23 | cache.entries = 5
-   | ^^^^^
+24 | capacity.entries = 5
+   | ^^^^^^^^
    |
    = help: add a cache to a namespace that is read there: cache.edge = { ttl = "60s" }
 
@@ -74,10 +75,10 @@ error: the capacity has no effect: no namespace is cached at these locations
         errors(&at("{ entries = 5 }"), other),
         str![[r#"
 error: `kv` and `other` share this cache, but have 2 and 1 sub-caches
-  --> case.toml:23:9
+  --> case.toml:24:12
    |
-23 | cache = { entries = 5 }
-   |         ^^^^^^^^^^^^^^^
+24 | capacity = { entries = 5 }
+   |            ^^^^^^^^^^^^^^^
    |
    = help: set the same `sub_caches` for both; a sub-cache is one machine, used by all namespaces
 

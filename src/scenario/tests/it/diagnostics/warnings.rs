@@ -26,7 +26,10 @@ fn slow_store_behind_ttl(ttl: &str) -> ScenarioText {
         .replicas("origin", "single = {}")
         .with(&format!("cache.edge.ttl = '{ttl}'"))
         .clients("users", "edge", "arrivals.poisson = '200/s'")
-        .table("site.store", "at = 'origin', service.replica_read = '30ms'")
+        .table(
+            "site.store",
+            "at = 'origin', servers = 1, service.read = '30ms'",
+        )
 }
 
 /// Each of 100 keys is read twice a second through a TTL of 1 s, so one in three reads misses:
@@ -61,11 +64,11 @@ fn tables_of_one_site_add_up() {
     let parts = [
         "service.hit = '1ms'",
         "bandwidth = '1Gbit/s'",
-        "cache.entries = 10",
+        "capacity.entries = 10",
     ];
     let sites_of = |text: &ScenarioText| {
         let case = load(&text.text()).cases.remove(0);
-        format!("{:?} {:?}", case.sites, case.capacities)
+        format!("{:?}", (case.stations, case.bandwidths, case.capacities))
     };
 
     for first in parts {
@@ -73,22 +76,8 @@ fn tables_of_one_site_add_up() {
             let apart = two_sites(first, &format!("at = 'edges', {second}"));
             let together = two_sites(first, &format!("at = 'edge', {first}, {second}"));
             assert_eq!(sites_of(&apart), sites_of(&together));
-            assert!(!warns(&apart, "replaces"));
         }
     }
-}
-
-/// A group may include the location unnoticed. The answer of a run would not show that.
-#[test]
-fn a_group_that_replaces_servers_is_reported_before_a_run() {
-    let by_group = two_sites("service.hit = '1ms'", "at = 'edges', service.hit = '2ms'");
-    assert_eq!(
-        load(&by_group.text()).warnings_besides_answer(),
-        ["[site.second] replaces the servers and service times of [site.first] at edge"]
-    );
-
-    let by_name = two_sites("service.hit = '1ms'", "at = 'edge', service.hit = '2ms'");
-    assert!(!warns(&by_name, "replaces"));
 }
 
 fn random_fault(rate: &str) -> ScenarioText {
@@ -104,29 +93,13 @@ fn random_fault(rate: &str) -> ScenarioText {
         )
 }
 
-/// The preset has caches at both locations, but a replica only at FRA.
-#[test]
-fn a_dropped_service_time_is_reported_where_it_occurs() {
-    for (at, expected) in [("FRA", true), ("NRT", false)] {
-        let site = format!("at = '{at}'\nservice = {{ hit = '1ms', fill = '1ms' }}");
-        let text = format!("extends = 'preset:workers-kv'\n[site.mine]\n{site}");
-
-        let warnings = load(&text).warnings().join("\n");
-        assert_eq!(
-            warnings.contains("[site.mine] replaces the servers"),
-            expected,
-            "{warnings}"
-        );
-    }
-}
-
 /// A trial of 10 minutes has 0.07 faults at a rate of ten a day, and four trials have 0.3.
 #[test]
 fn faults_that_hardly_occur_are_reported() {
     assert_text(
         warnings(&random_fault("10/d")),
         str![[r#"
-fault `rare` occurs about 0.3 times in all trials together, so the results hardly show it; set a longer horizon, more trials, or a fixed time with `at`
+fault `rare` occurs about 0.3 times in all trials together, so the results hardly show it; set a longer horizon, more trials, or a fixed time with `start`
 
 "#]],
     );
@@ -220,7 +193,7 @@ fn slow_fetches(caches: &str) -> ScenarioText {
         .clients("users", "edge", "arrivals.poisson = '20/s'")
         .table(
             "site.store",
-            "at = 'origin', servers = 100, service.replica_read = '40ms'",
+            "at = 'origin', servers = 100, service.read = '40ms'",
         )
 }
 
@@ -299,7 +272,7 @@ fn service_time(time: &str) -> ScenarioText {
         .readers("edge", "2/s")
         .table(
             "site.store",
-            &format!("at = 'origin', service.replica_read = {{ {time} }}"),
+            &format!("at = 'origin', servers = 1, service.read = {{ {time} }}"),
         )
 }
 
@@ -311,7 +284,7 @@ fn few_percentiles_say_little_about_the_mean() {
     assert_text(
         warnings(&service_time("p50 = '12ms', p99 = '80ms'")),
         str![[r#"
-`site.store.service.replica_read`: these percentiles allow any mean above 6.7ms; edgelag assumes 17ms. The mean decides how busy servers are: add `mean`, or else `p90`
+`site.store.service.read`: these percentiles allow any mean above 6.7ms; edgelag assumes 17ms. The mean decides how busy servers are: add `mean`, or else `p90`
 
 "#]],
     );
@@ -319,7 +292,7 @@ fn few_percentiles_say_little_about_the_mean() {
     assert_text(
         warnings(&service_time("p50 = '12ms', p90 = '500ms'")),
         str![[r#"
-`site.store.service.replica_read`: these percentiles allow any mean above 55ms; edgelag assumes 830ms. The mean decides how busy servers are: add `mean`, or else `p75`
+`site.store.service.read`: these percentiles allow any mean above 55ms; edgelag assumes 830ms. The mean decides how busy servers are: add `mean`, or else `p75`
 offered load exceeds capacity: the load on the servers of origin is 1.03; the queue grows without bound
 
 "#]],
@@ -328,13 +301,13 @@ offered load exceeds capacity: the load on the servers of origin is 1.03; the qu
     assert_text(
         warnings(&service_time("p50 = '12ms', p99 = '80ms', mean = '20ms'")),
         str![[r#"
-`site.store.service.replica_read`: p90 may be anything from 12ms to 80ms; add it if the shape matters
+`site.store.service.read`: p90 may be anything from 12ms to 80ms; add it if the shape matters
 
 "#]],
     );
 
     assert!(!warns(
         &service_time("p50 = '13ms', p90 = '20ms', p99 = '30ms'"),
-        "replica_read"
+        "read"
     ));
 }

@@ -1,7 +1,5 @@
 //! `{ choose = …, from = […] }`. Expected cases are listed by hand.
 
-use indoc::indoc;
-
 use edgelag_model::case::Case;
 use edgelag_test_support::lab::{load, load_with};
 use edgelag_test_support::snapshot::{Transcript, stored};
@@ -11,14 +9,27 @@ use super::errors_of;
 const TWO_OF_FOUR: &str = "{ choose = 2, from = ['SIN', 'FRA', 'GRU', 'NRT'] }";
 
 /// Its primary is in Washington (IAD).
-const POSTGRES: &str = "extends = 'preset:postgres-async'\n";
+const POSTGRES: &str = "extends = 'cards/postgres-async.toml'\n\
+                        namespace.kv.replication.primary-backup.primary = 'IAD'\n";
 /// Its policy names no replica.
-const DYNAMODB: &str = "extends = 'preset:dynamodb-mrec'\n";
+const DYNAMODB: &str = "extends = 'cards/dynamodb-mrec.toml'\n";
 
 fn replicas(case: &Case) -> String {
     let locations = case.namespaces[0].placement.at.iter();
     let names: Vec<&str> = locations.map(|&at| &*case.locations[at].name).collect();
     names.join(" ")
+}
+
+/// AWS has 20 built-in regions, and Japan has four cities.
+#[test]
+fn providers_and_territories_stand_for_their_locations() {
+    let cases =
+        |replicas: &str| load(&format!("{DYNAMODB}namespace.kv.replicas = {replicas}")).cases;
+
+    let regions = cases("{ choose = 1, from = 'aws', plus = ['Virginia'] }");
+    assert_eq!(regions.len(), 19);
+    assert_eq!(replicas(&regions[0]), "aws:us-east-1 aws:af-south-1");
+    assert_eq!(cases("{ choose = 2, from = 'Japan' }").len(), 6);
 }
 
 #[test]
@@ -88,11 +99,7 @@ fn mistakes_are_reported() {
         "{ choose = 0, from = ['IAD', 'FRA'] }",
         "{ choose = 1, from = ['IAD', 'FRA'], plus = ['IAD'] }",
         "{ choose = 1, from = ['Frankfort'], plus = ['IAD'] }",
-        "{ choose = 1, from = 'europe' }",
-        indoc! {"
-            { choose = 1, from = ['IAD'] }
-            [variant.a]
-            [variant.b]"},
+        "{ choose = 1, from = 'Paris' }",
     ] {
         let text = format!("{POSTGRES}namespace.kv.replicas = {value}");
         messages.add(value.replace('\n', " "), errors_of(&text));

@@ -18,26 +18,37 @@ use super::FOUR_CITIES;
 #[ignore = "slow"]
 fn a_sixth_of_the_users_miss_their_write_in_their_own_city() {
     let text = indoc! {"
-        extends = 'preset:postgres-async'
+        extends = 'cards/postgres-async.toml'
         horizon = '70s'
         [client.users]
-        sessions = { users = 1000, read_back.after = '20ms' }
+        per_location = false
+        reads = '285/s'
+        writes = '0/s'
+        [client.writers]
+        at = 'edges'
+        arrivals.poisson = '15/s'
+        steps = [{ write = 'kv' }, { read = 'kv', after = '20ms' }]
     "};
     let missed = run(text).read("stale_read_backs", "rate").value;
     assert!((0.125..0.185).contains(&missed), "{missed}");
 
-    let with_token = run(&format!("{text}token.when_behind = 'wait'"));
+    let with_token = run(&format!("{text}[namespace.kv]\ntoken.when_behind = 'wait'"));
     assert_eq!(with_token.read("stale_read_backs", "rate").value, 0.0);
+}
+
+/// Users who write, and then read the key with these settings.
+fn with_read_back(later: &str) -> String {
+    let steps = format!("steps = [{{ write = 'kv' }}, {{ read = 'kv', {later} }}]");
+    FOUR_CITIES.replace(r#"namespace = "kv""#, &steps) + "arrivals.poisson = '5/s'\n"
 }
 
 /// Messages take no time, so each write is followed at once by its read-back.
 #[test]
 fn a_read_back_enters_where_its_user_is() {
     for sticky in [true, false] {
-        let text = format!(
-            "{FOUR_CITIES}writes = '5/s'\n\
-             sessions = {{ users = 3, route_change = 0.5, sticky = {sticky}, read_back.after = '0s' }}"
-        );
+        let sessions =
+            format!("sessions = {{ users = 12, route_change = 0.5, sticky = {sticky} }}");
+        let text = with_read_back("after = '0s'") + &sessions;
         let scenario = load(&text.replace("20ms", "0s"));
         let history = first_history(&scenario.cases[0]);
 
@@ -56,11 +67,9 @@ fn a_read_back_enters_where_its_user_is() {
 #[test]
 fn caches_of_read_backs_are_purged() {
     let cache = "cache.edge = { ttl = '1h', purge = { by = 'key', delay = '10ms' } }\nkeys.count";
-    let text =
-        format!("{FOUR_CITIES}writes = '5/s'\nsessions.users = 3\n").replace("keys.count", cache);
 
-    for read_back in ["{ after = '1s' }", "{ after = '1s', at = 'GRU' }"] {
-        let counts = trial(&format!("{text}sessions.read_back = {read_back}"));
+    for later in ["after = '1s'", "after = '1s', at = 'GRU'"] {
+        let counts = trial(&with_read_back(later).replace("keys.count", cache));
         let read_backs = counts.namespaces[0].all.sessions.read_backs;
         assert!(read_backs.of > 200);
         assert_eq!(read_backs.hits, 0);
@@ -70,7 +79,7 @@ fn caches_of_read_backs_are_purged() {
 /// Nothing is written, so no operation can violate anything.
 #[test]
 fn a_guarantee_that_nothing_tests_has_no_row() {
-    let text = format!("{FOUR_CITIES}reads = '100/s'\nsessions.users = 3");
+    let text = format!("{FOUR_CITIES}reads = '100/s'\nsessions.users = 12");
     let metrics: Vec<&str> = rows(&text).iter().map(|row| row.metric().name()).collect();
     assert!(metrics.contains(&"stale_rate"));
     assert!(!metrics.iter().any(|name| name.ends_with("_violations")));

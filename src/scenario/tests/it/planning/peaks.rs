@@ -14,7 +14,7 @@ use super::{FOUR_CITIES, assert_close, errors_of};
 const SALE: &str = indoc! {"
 
     [peak.sale]
-    at = '10s'
+    start = '10s'
     for = '40s'
     ramp = '10s'
     factor = 5
@@ -61,7 +61,7 @@ fn a_peak_multiplies_steady_traffic() {
     let expected = FACTORS.map(|factor| 2_000.0 * factor);
     assert_counts("reads = '300/s'\nwrites = '100/s'", expected);
     assert_counts(
-        "arrivals.every = '10ms'\nmix = { read = 3, write = 1 }",
+        "arrivals.every = '2.5ms'\nmix = { read = 3, write = 1 }",
         expected,
     );
 }
@@ -70,7 +70,7 @@ fn a_peak_multiplies_steady_traffic() {
 #[test]
 fn a_peak_multiplies_bursts() {
     let bursts = "arrivals.bursts = { at = ['0s', '10s', '20s', '30s', '40s', '50s'], \
-                  for = '5s', rate = '100/s' }\n\
+                  for = '5s', rate = '400/s' }\n\
                   mix = { read = 3, write = 1 }";
     let mut expected = FACTORS.map(|factor| 2_000.0 * factor);
     for pause in expected.iter_mut().skip(1).step_by(2) {
@@ -97,9 +97,9 @@ fn a_peak_follows_the_time_of_day() {
 #[test]
 fn a_peak_can_start_within_a_burst() {
     let case = case_with(indoc! {"
-        arrivals.bursts = { at = ['0s', '20s', '40s'], for = '8s', rate = '100/s' }
+        arrivals.bursts = { at = ['0s', '20s', '40s'], for = '8s', rate = '400/s' }
         [peak.sale]
-        at = '25s'
+        start = '25s'
         for = '20s'
         factor = 3"});
     let expected = 400.0 * (24.0 + 2.0 * 8.0);
@@ -113,7 +113,7 @@ fn a_peak_can_start_within_a_burst() {
 fn the_horizon_cuts_a_peak() {
     let case = case_with(&format!(
         "reads = '100/s'{}",
-        SALE.replace("at = '10s'", "at = '55s'")
+        SALE.replace("start = '10s'", "start = '55s'")
     ));
     assert_close(case.operations(), 100.0 * (55.0 + 2.0 * 5.0));
 }
@@ -151,7 +151,7 @@ fn load_and_limits_are_checked_at_the_peak() {
         [site.store]
         at = 'FRA'
         servers = 1
-        service = { replica_read = '2ms', replica_write = '2ms' }"};
+        service = { read = '2ms', write = '2ms' }"};
     let limits = "limits = { writes = '90/s', source = 'the manual' }\nkeys.count";
     let text = format!("{FOUR_CITIES}reads = '100/s'\nwrites = '20/s'{SALE}{site}")
         .replace("keys.count", limits);
@@ -192,13 +192,13 @@ fn mistakes_are_reported() {
     for (old, new) in [
         ("factor = 5", "factor = 0.5"),
         ("ramp = '10s'", "ramp = '21s'"),
-        ("at = '10s'", "at = '60s'"),
+        ("start = '10s'", "start = '60s'"),
         (
             "factor = 5",
             indoc! {"
                 factor = 5
                 [peak.late]
-                at = '49s'
+                start = '49s'
                 for = '1s'
                 factor = 2"},
         ),

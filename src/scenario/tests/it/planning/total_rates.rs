@@ -4,7 +4,8 @@ use indoc::formatdoc;
 
 use edgelag_model::case::Case;
 use edgelag_model::workload::OpKind;
-use edgelag_test_support::lab::{load, load_with, load_with_file, trial};
+use edgelag_test_support::lab::{load, load_with, load_with_file, trial, try_load};
+use edgelag_test_support::scenario_text::with_clients_at;
 use edgelag_test_support::snapshot::{Transcript, stored};
 
 use super::{FOUR_CITIES, assert_close, errors_of};
@@ -42,9 +43,14 @@ fn each_kind_has_its_rate() {
 
 #[test]
 fn totals_are_split_evenly_or_by_weight() {
-    let weights = "weights.each = { FRA = 5, IAD = 2, SIN = 1, NRT = 0 }";
-    for (weights, expected) in [("", [100.0; 4]), (weights, [250.0, 100.0, 50.0, 0.0])] {
-        let scenario = load(&format!("{FOUR_CITIES}{TOTALS}{weights}"));
+    for (at, expected) in [
+        ("'edges'", [100.0; 4]),
+        (
+            "{ FRA = 5, IAD = 2, SIN = 1, NRT = 0 }",
+            [250.0, 100.0, 50.0, 0.0],
+        ),
+    ] {
+        let scenario = load(&with_clients_at(&format!("{FOUR_CITIES}{TOTALS}"), at));
         let streams = &scenario.cases[0].populations[0].streams;
         let rates: Vec<f64> = streams.iter().map(|stream| stream.per_second).collect();
         assert_eq!(rates, expected);
@@ -53,10 +59,10 @@ fn totals_are_split_evenly_or_by_weight() {
 
 #[test]
 fn both_forms_give_the_same_trial() {
-    let for_each_city = "arrivals.poisson = '100/s'\nmix = { read = 3, write = 1 }\n";
+    let arrivals = "arrivals.poisson = '400/s'\nmix = { read = 3, write = 1 }\n";
     for day in ["", "day.sine = { peak = '20h', night = 0.2 }"] {
         let by_totals = trial(&format!("{FOUR_CITIES}{TOTALS}{day}"));
-        let by_arrivals = trial(&format!("{FOUR_CITIES}{for_each_city}{day}"));
+        let by_arrivals = trial(&format!("{FOUR_CITIES}{arrivals}{day}"));
         assert!(by_totals.to_bytes() == by_arrivals.to_bytes());
     }
 }
@@ -109,31 +115,6 @@ fn a_total_keeps_the_other_totals() {
     }
 }
 
-/// A quarter of the operations are still writes.
-#[test]
-fn arrivals_replace_totals_but_keep_their_shares() {
-    let base = format!("{FOUR_CITIES}{TOTALS}");
-    for case in overridden(&base, &[("arrivals.poisson", "10/s")]) {
-        assert_rates(&case, &[(OpKind::Read, 30.0), (OpKind::Write, 10.0)]);
-    }
-}
-
-#[test]
-fn writes_do_not_vanish_silently() {
-    let base = format!("{FOUR_CITIES}{ARRIVALS}");
-    let mut settings = vec!["client.users.reads=70/s".to_owned()];
-    assert_eq!(
-        load_with(&base, &settings).warnings(),
-        [
-            "clients `users` have `reads` but no `writes`, so no read can be stale; set \
-          client.users.writes to a rate, or to \"0/s\" to confirm"
-        ]
-    );
-
-    settings.push("client.users.writes=0/s".to_owned());
-    assert!(load_with(&base, &settings).warnings().is_empty());
-}
-
 #[test]
 fn mistakes_are_reported() {
     let mut messages = Transcript::default();
@@ -149,4 +130,14 @@ fn mistakes_are_reported() {
     }
 
     messages.assert_eq(stored("planning/mistakes_in_total_rates"));
+}
+
+/// `reads` alone would drop the writes of an inherited `mix`, and `arrivals` inherited `writes`.
+#[test]
+fn writes_do_not_vanish_silently() {
+    for (inherited, own) in [(ARRIVALS, "reads"), (TOTALS, "arrivals.poisson")] {
+        let text = format!("extends = 'base.toml'\nclient.users.{own} = '70/s'");
+        let error = try_load(&text, &format!("{FOUR_CITIES}{inherited}")).unwrap_err();
+        assert!(error.contains("cannot be combined"), "{error}");
+    }
 }

@@ -10,7 +10,7 @@ fn outages_in_turn(preset: &str) -> String {
     for (&replica, second) in case.namespaces[0].placement.at.iter().zip([4, 11, 18, 25]) {
         let name = &case.locations[replica].name;
         outages.push(format!(
-            "{{ replicas = [{name:?}], at = '{second}s', for = '3s' }}"
+            "at-{second} = {{ what.replica-down.at = {name:?}, start = '{second}s', for = '3s' }}"
         ));
     }
     outages.join(", ")
@@ -43,7 +43,7 @@ fn strongly_consistent_presets_are_never_stale() {
             "riak" => String::new(),
             _ => outages_in_turn(name),
         };
-        let outages = format!("namespace.kv.outages=[{outages}]");
+        let outages = format!("fault={{ {outages} }}");
 
         let found = show(name, &["trials=2", "warmup=2s", "horizon=32s", &outages]);
         assert_eq!(found.read("stale_rate", "rate").value, 0.0, "{name}");

@@ -7,7 +7,7 @@ use edgelag_test_support::lab::{self, Finding};
 use super::show;
 
 /// Users who read each of their writes back at once.
-const READ_BACK: &str = "client.users.sessions={ users = 100, read_back.after = '0s' }";
+const READ_BACK: &str = "client.users.steps=[{ write = 'kv' }, { read = 'kv' }]";
 
 /// The results of a system under a workload with a network of its own, next to the first replica.
 fn under_other_workload(system: &str, location: &str) -> Finding {
@@ -18,7 +18,7 @@ fn under_other_workload(system: &str, location: &str) -> Finding {
         namespace.kv.keys.count = 10
         client.app = {{ at = '{location}', namespace = 'kv', reads = '50/s', writes = '5/s' }}
     "};
-    let on_system = format!("compare.systems=['{system}']");
+    let on_system = format!("sweep.system=['{system}']");
 
     lab::run_all(&lab::load_with(&workload, &[on_system]))
         .pop()
@@ -101,12 +101,13 @@ fn leaders_are_replaced_after_the_published_times() {
         ("zookeeper", "IAD", 7.0..12.0),
         ("zookeeper-sync", "IAD", 7.0..12.0),
         // The remote region takes over after "a few seconds".
-        ("foundationdb", "IAD", 1.0..4.0),
+        ("foundationdb", "IAD.1", 1.0..4.0),
     ];
 
     for (name, leader, expected) in systems {
-        let outage =
-            format!("namespace.kv.outages=[{{ replicas = ['{leader}'], at = '5s', for = '30s' }}]");
+        let outage = format!(
+            "fault.outage={{ what.replica-down.at = '{leader}', start = '5s', for = '30s' }}"
+        );
         let settings = [
             "trials=8",
             "warmup=5s",
@@ -129,7 +130,7 @@ fn a_member_of_zookeeper_that_is_cut_off_stops_serving() {
         "trials=2",
         "warmup=5s",
         "horizon=45s",
-        "fault.cut={ what.cut-off.at = 'SIN', at = '5s', for = '40s' }",
+        "fault.cut={ what.partition.at = 'SIN', start = '5s', for = '40s' }",
     ];
     let found = show("zookeeper", &settings);
 

@@ -4,7 +4,7 @@ use edgelag_test_support::lab::{self, Finding};
 
 /// Runs a preset with the keys of `changes`.
 fn run(preset: &str, changes: &str) -> Finding {
-    lab::run(&format!("extends = 'preset:{preset}'\n{changes}"))
+    lab::run(&format!("extends = 'cards/{preset}.toml'\n{changes}"))
 }
 
 /// Fastly's own tests wait up to 3 s for a write (fastly/go-fastly, pull request 634). The preset
@@ -19,9 +19,14 @@ fn fastly_kv_nearly_always_has_a_write_after_three_seconds() {
 
         [client.users]
         at = ["IAD"]
-        arrivals.poisson = "5/s"
-        mix = { read = 0.8, write = 0, update = 0.2 }
-        sessions = { users = 10, read_back = { at = "IAD", after.constant = "3s" } }
+        reads = "4/s"
+        writes = "0/s"
+
+        [client.editors]
+        at = ["IAD"]
+        arrivals.poisson = "1/s"
+        steps = [{ update = "kv" }, { read = "kv", after = "3s" }]
+        sessions.users = 10
         "#,
     );
 
@@ -95,8 +100,14 @@ fn writers_of_memcache_read_their_own_writes() {
         horizon = "1min"
 
         [client.users]
-        mix = { read = 0.95, write = 0.05 }
-        sessions = { users = 100, read_back = { after.constant = "1ms" } }
+        mix = { read = 1, write = 0 }
+
+        [client.editors]
+        at = "edges"
+        arrivals.poisson = "2/s"
+        steps = [{ write = "kv" }, { read = "kv", after = "1ms" }]
+        per_location = true
+        sessions.users = 100
         "#,
     );
 
@@ -134,7 +145,7 @@ fn dns_answers_nothing_after_the_ttl_while_the_zone_is_down() {
         trials = 2
         warmup = "310s"
         horizon = "330s"
-        namespace.kv.outages = [{ replicas = ["IAD"], at = "1s", for = "10min" }]
+        fault.outage = { what.replica-down.at = "IAD", start = "1s", for = "10min" }
         "#,
     );
 

@@ -3,6 +3,7 @@
 use indoc::{formatdoc, indoc};
 
 use edgelag_scenario as scenario;
+use edgelag_test_support::cards;
 use edgelag_test_support::fixtures::workloads::PREFERENCES;
 use edgelag_test_support::lab::{load, load_with, load_with_file};
 
@@ -11,7 +12,7 @@ fn exceeded_on(system: &str, keys: &str, traffic: &str) -> Vec<String> {
     let text = PREFERENCES
         .replace("count = 50_000", keys)
         .replace("'50/s'", traffic);
-    let settings = [format!("compare.systems = ['{system}', 'riak']")];
+    let settings = [format!("sweep.system = ['{system}', 'riak']")];
     load_with(&text, &settings)
         .warnings()
         .iter()
@@ -57,7 +58,7 @@ fn more_writes_than_a_system_takes_are_warned_of() {
 
 #[test]
 fn more_keys_than_a_system_holds_are_warned_of() {
-    let text = "extends = 'preset:fb-memcache'\n\
+    let text = "extends = 'cards/fb-memcache.toml'\n\
                 namespace.kv.limits = { keys = 999, source = 'its manual' }\n";
     let warnings = load(text).warnings().join("\n");
     assert!(
@@ -70,7 +71,7 @@ fn more_keys_than_a_system_holds_are_warned_of() {
 #[test]
 fn a_ttl_below_the_minimum_is_warned_of() {
     let text = indoc! {r#"
-        extends = "preset:workers-kv"
+        extends = "cards/workers-kv.toml"
         namespace.kv.cache.edge.refresh_ahead = '1s'
         sweep = { "namespace.kv.cache.edge.ttl" = ['5s', '30s', '60s'] }
     "#};
@@ -96,7 +97,7 @@ fn exceeded(scenario: &scenario::Scenario) -> Vec<String> {
 
 fn exceeded_by_expiry(expires: &str) -> Vec<String> {
     exceeded(&load(&formatdoc! {"
-        extends = 'preset:workers-kv'
+        extends = 'cards/workers-kv.toml'
         [client.users]
         mix = {{ read = 0.99, write = 0.01, update = 0, delete = 0 }}
         expires = {expires}
@@ -131,7 +132,7 @@ fn an_expiry_below_the_minimum_is_warned_of() {
 }
 
 fn exceeded_by_trace(ttl: u32, expires: u32) -> Vec<String> {
-    let text = "extends = 'preset:workers-kv'\nclient.users.trace.file = 'trace.csv'\n";
+    let text = "extends = 'cards/workers-kv.toml'\nclient.users.trace.file = 'trace.csv'\n";
     let rows = formatdoc! {"
         time,key,operation,ttl,expires
         1,a,write,,3600
@@ -161,7 +162,7 @@ fn the_rows_of_a_trace_are_held_against_the_minimums() {
 fn presets_respect_their_own_limits() {
     let mut limited = 0;
     for preset in scenario::presets() {
-        let loaded = load(preset.text);
+        let loaded = load(&cards::workload(preset.name));
         let warnings = loaded.warnings().join("\n");
         assert!(
             !warnings.contains("beyond a limit"),

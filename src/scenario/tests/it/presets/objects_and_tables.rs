@@ -29,7 +29,7 @@ fn share_answered_by_objects(count: u32) -> f64 {
         "trials=2",
         "warmup=2s",
         "horizon=7s",
-        "client.users={ at = 'IAD', namespace = 'kv', reads = '4000/s' }",
+        "client.users={ at = 'IAD', namespace = 'kv', reads = '4000/s', writes = '0/s' }",
         &format!("namespace.kv.keys={{ count = {count}, popularity = 'uniform' }}"),
     ];
     let found = show("durable-objects", &settings);
@@ -50,8 +50,8 @@ fn the_limit_of_durable_objects_holds_for_each_object() {
 #[test]
 fn a_durable_object_loses_no_write_with_its_disk() {
     for fault in [
-        "namespace.kv.outages=[{ replicas = ['IAD'], at = '20s', for = '5s', disk = 'lost' }]",
-        "fault.fire={ what.site-down = { at = 'IAD', disk = 'lost' }, at = '20s', for = '5s' }",
+        "fault.outage={ what.replica-down.at = 'IAD', what.replica-down.disk = 'lost', start = '20s', for = '5s' }",
+        "fault.fire={ what.site-down = { at = 'IAD', disk = 'lost' }, start = '20s', for = '5s' }",
     ] {
         let mut settings = vec!["trials=2", "horizon=40s", fault];
         let found = show("durable-objects", &settings);
@@ -80,14 +80,13 @@ fn cassandra_asks_only_the_replicas_that_it_needs() {
         let settings = [
             "trials=2",
             "horizon=40s",
-            "client.users={ at = 'IAD', namespace = 'kv', reads = '1000/s' }",
-            "site.nodes={ at = 'replicas', servers = 32, \
-             service.replica_read.lognormal = { median = '0.1ms', sigma = 1.35 } }",
+            "client.users={ at = 'IAD', namespace = 'kv', reads = '1000/s', writes = '0/s' }",
+            "namespace.kv.servers=32",
         ];
         let found = show(name, &settings);
 
         let mut busy_servers = 0.0;
-        for node in ["IAD", "us-2", "us-3"] {
+        for node in ["IAD.1", "IAD.2", "IAD.3"] {
             busy_servers += 32.0 * found.site(node, "utilisation", "rate").value;
         }
         let requests_per_read = busy_servers / seconds_per_request / 1000.0;
@@ -128,7 +127,7 @@ fn timeouts_follow_their_system() {
         client.app = { at = 'IAD', namespace = 'kv', reads = '50/s', writes = '5/s' }
     "};
     let patient = format!("{own}namespace.kv.timeout = '9s'");
-    let extended = "extends = 'preset:cassandra-one'";
+    let extended = "extends = 'cards/cassandra-one.toml'";
 
     for (workload, system, expected) in [
         (own, "cassandra-one", (seconds(5), seconds(2))),
@@ -136,7 +135,7 @@ fn timeouts_follow_their_system() {
         (&patient, "etcd", (seconds(9), seconds(9))),
         (extended, "etcd", (None, None)),
     ] {
-        let scenario = lab::load_with(workload, &[format!("compare.systems=['{system}']")]);
+        let scenario = lab::load_with(workload, &[format!("sweep.system=['{system}']")]);
 
         let namespace = &scenario.cases[0].namespaces[0];
         let timeouts = (namespace.timeout, namespace.write_timeout);
@@ -147,8 +146,8 @@ fn timeouts_follow_their_system() {
 /// The share of about 20,000 writes that a read in the same region misses after this time.
 fn stale_read_backs(name: &str, after: &str, further: &[&str]) -> f64 {
     let clients = format!(
-        "client.users={{ at = 'aws:us-east-1', namespace = 'kv', writes = '50/s', \
-         sessions = {{ users = 1000, read_back.after = '{after}' }} }}"
+        "client={{ users = {{ at = 'aws:us-east-1', arrivals.poisson = '50/s', \
+         steps = [{{ write = 'kv' }}, {{ read = 'kv', after = '{after}' }}] }} }}"
     );
     let settings = [
         "trials=2",
@@ -200,10 +199,7 @@ fn strongly_consistent_reads_of_dynamodb_are_fresh() {
 /// AWS, DAX.consistency: a miss is an eventually consistent read of the table.
 #[test]
 fn the_table_behind_dax_is_eventually_consistent() {
-    let without_cache = [
-        "namespace.kv.cache.edge='off'",
-        "site.region.service.hit='off'",
-    ];
+    let without_cache = ["namespace.kv.cache.edge='off'"];
     assert!(stale_read_backs("dynamodb-dax", "0s", &without_cache) > 0.0);
 }
 
@@ -215,7 +211,7 @@ fn under_other_workload(system: &str) -> Finding {
         network.rtt.geo.profile = 'backbone'
         namespace.kv.keys.count = 10
         client.app = { at = 'IAD', namespace = 'kv', reads = '50/s', writes = '5/s' }"};
-    let on_system = format!("compare.systems=['{system}']");
+    let on_system = format!("sweep.system=['{system}']");
 
     lab::run_all(&lab::load_with(workload, &[on_system]))
         .pop()

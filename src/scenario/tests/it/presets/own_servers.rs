@@ -47,8 +47,9 @@ fn a_machine_answers_no_more_than_its_processors_can() {
 /// trials.
 fn failover(preset: &str, leader: &str) -> f64 {
     let outage =
-        format!("namespace.kv.outages=[{{ replicas = ['{leader}'], at = '2s', for = '40s' }}]");
-    let at = format!("client.users.at=['{leader}']");
+        format!("fault.outage={{ what.replica-down.at = '{leader}', start = '2s', for = '40s' }}");
+    let location = leader.trim_end_matches(".1");
+    let at = format!("client.users.at=['{location}']");
     let settings = [
         &outage,
         &at,
@@ -72,7 +73,7 @@ fn failover(preset: &str, leader: &str) -> f64 {
 #[ignore = "slow"]
 fn failovers_take_as_long_as_published() {
     for (preset, leader, published) in [
-        ("mongodb-majority", "IAD", 10.0..12.0),
+        ("mongodb-majority", "IAD.1", 10.0..12.0),
         ("cockroachdb", "gcp:us-east1", 2.5..6.2),
         ("postgres-failover", "IAD", 25.0..33.0),
     ] {
@@ -84,7 +85,7 @@ fn failovers_take_as_long_as_published() {
 /// `mongodb-nearest` with three voting members that are 200 ms apart, and reads at a secondary.
 fn mongodb_secondary(setting: &str) -> Finding {
     lab::run(&formatdoc! {"
-        extends = 'preset:mongodb-nearest'
+        extends = 'cards/mongodb-nearest.toml'
         trials = 4
         network.rtt.constant = '200ms'
         [namespace.kv]

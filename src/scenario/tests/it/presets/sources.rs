@@ -1,14 +1,10 @@
 //! Each preset says when it was checked, and where each value of its system comes from.
 
-use edgelag_scenario::{Evidence, Preset, compositions, presets, values_of_preset};
-
-fn all_presets() -> impl Iterator<Item = &'static Preset> {
-    presets().iter().chain(compositions())
-}
+use edgelag_scenario::{Evidence, Preset, presets, values_of_preset};
 
 #[test]
 fn each_preset_has_a_date() {
-    let undated = all_presets().filter(|preset| preset.checked().is_none());
+    let undated = presets().iter().filter(|preset| preset.checked().is_none());
     let names: Vec<&str> = undated.map(|preset| preset.name).collect();
     assert!(names.is_empty(), "no `# Checked: DATE, …` in {names:?}");
 }
@@ -16,7 +12,7 @@ fn each_preset_has_a_date() {
 #[test]
 fn each_value_of_a_system_has_a_mark() {
     let mut unmarked = Vec::new();
-    for preset in all_presets() {
+    for preset in presets() {
         let values = values_of_preset(preset);
         assert!(!values.is_empty(), "{}", preset.name);
 
@@ -61,7 +57,7 @@ fn lists_source(preset: &Preset, source: &str) -> bool {
 #[test]
 fn each_cited_source_is_listed() {
     let mut unlisted = Vec::new();
-    for preset in all_presets() {
+    for preset in presets() {
         for source in citations(preset.text) {
             if !lists_source(preset, &source) {
                 unlisted.push(format!("{}: {source}", preset.name));

@@ -70,7 +70,7 @@ fn the_tail_also_applies_to_another_workload() {
     let text = indoc! {"
         trials = 2
         horizon = '5min'
-        compare.systems = ['workers-kv']
+        sweep.system = ['workers-kv']
         namespace.kv.keys.count = 1
         client.c = { at = ['CDG', 'IAD'], namespace = 'kv', reads = '300/s' }
     "};

@@ -16,6 +16,7 @@ use edgelag_test_support::snapshot::assert_text;
 const ARRIVALS: &str = indoc! {r#"
     [client.users]
     at = ["FRA", "SIN"]
+    per_location = true
     namespace = "kv"
     arrivals.poisson = "7/s"
     mix = { read = 0.9, write = 0.1 }

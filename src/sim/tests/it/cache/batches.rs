@@ -96,8 +96,8 @@ fn longest_stale(purge: &str, fault: &str) -> f64 {
 
 #[test]
 fn faults_act_on_a_purge_when_it_is_sent() {
-    let at_commit = "at = '19s'\nfor = '1000001us'";
-    let after_commit = "at = '20000001us'\nfor = '30s'";
+    let at_commit = "start = '19s'\nfor = '1000001us'";
+    let after_commit = "start = '20000001us'\nfor = '30s'";
 
     assert!(longest_stale("batch = '10s'", at_commit) <= 10.0);
     assert!(longest_stale("batch = '10s'", after_commit) > 70.0);

@@ -27,7 +27,7 @@ fn always_failing(share: f64, namespace: &str, clients: &str) -> String {
 
         [fault.errors]
         what.store-errors = {{ namespaces = ["kv"], share = {share:?} }}
-        at = "0s"
+        start = "0s"
         for = "60s"
         "#
     )
@@ -126,6 +126,6 @@ fn settings_without_effect_are_refused() {
     let error = refused(FAILING_ORIGIN.replace(r#"namespaces = ["kv"]"#, "namespaces = []"));
     assert!(error.contains("`namespaces` is empty"), "{error}");
 
-    let error = refused(format!("{FAILING_ORIGIN}noticed_after = '1s'"));
-    assert!(error.contains("`noticed_after` has no effect"), "{error}");
+    let error = refused(format!("{FAILING_ORIGIN}detection_time = '1s'"));
+    assert!(error.contains("`detection_time` has no effect"), "{error}");
 }

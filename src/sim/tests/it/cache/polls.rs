@@ -54,10 +54,13 @@ fn each_primary_polls_each_other_one() {
 #[test]
 fn a_backup_that_is_down_does_not_poll() {
     let faults = r#"
-        outages = [{ replicas = ["SIN"], at = "1000s", for = "1000s" }]
+        [fault.outage]
+        what.replica-down.at = "SIN"
+        start = "1000s"
+        for = "1000s"
         [fault.site]
         what.site-down.at = "SIN"
-        at = "1500s"
+        start = "1500s"
         for = "1000s"
         "#;
     assert_polls(&flags(&pulling("30s"), faults), 550.0 / 6000.0);

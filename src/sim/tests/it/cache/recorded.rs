@@ -36,12 +36,13 @@ fn recorded_trials_have_the_same_measurements() {
             visibility.writes = 0
             [client.users]
             at = "edges"
+            per_location = true
             namespace = "kv"
             arrivals.poisson = "100/s"
             mix = {{ read = 0.9, write = 0.07, delete = 0.03 }}
             [site.all]
             at = "edges"
-            cache = {{ {capacity} }}
+            capacity = {{ {capacity} }}
         "#};
 
         let case = &load(&text).cases[0];

@@ -419,7 +419,7 @@ fn timers_and_caps_bound_the_staleness() {
 fn a_cap_also_ends_values_that_bypass_the_next_tier() {
     let local = "cache.local = { ttl = 'never', ttl_capped = true, write_through = 1 }";
     let caches = format!("{local}, cache.upper = {{ ttl = '2s', at = ['middle'] }}");
-    let down = "what.site-down.at = 'middle', at = '10s', for = '10s', noticed_after = '0s'";
+    let down = "what.site-down.at = 'middle', start = '10s', for = '10s', detection_time = '0s'";
 
     let text = twenty_keys(&caches, 2.0, 0.1, 60)
         .clients("editors", "app", "arrivals.poisson = '1/s', mix.write = 1")
@@ -455,8 +455,8 @@ fn rules_without_sense_are_refused() {
             "`ttl_capped` has no effect",
         ),
         (
-            "cache.edge = { ttl = '1s', entries = 5 }",
-            "`entries` applies only to local caches",
+            "cache.local = { ttl = '1s', servers = 5 }",
+            "local caches have no servers",
         ),
         (
             "cache.local = { ttl = '1s', at = ['app'] }",

@@ -43,14 +43,15 @@ const OF_CAPACITY: [&str; 4] = [
 fn a_capacity_that_holds_everything_is_none() {
     let evictions = EvictionSpec::ALL
         .map(EvictionSpec::name)
-        .map(|policy| fields(&format!("cache.eviction = '{policy}'")));
+        .map(|policy| fields(&format!("capacity.eviction = '{policy}'")));
     let site = all([
-        fields("at = 'edges', cache.entries = 1_000_000"),
+        fields("at = 'edges', capacity.entries = 1_000_000"),
         one_of(evictions),
     ]);
     let scenarios = Scenarios::simultaneous_events()
         .always(Feature::Caches)
         .never(Feature::SecondNamespace)
+        .never(Feature::Capacity)
         .with(set("client.users.at", "edges"))
         .replace("site.all", site);
 
@@ -100,7 +101,7 @@ fn a_location_without_capacity_has_no_hits() {
 
     for limit in ["entries = 0", "bytes = '0B'"] {
         for policy in EvictionSpec::ALL.map(EvictionSpec::name) {
-            let cache = format!("cache = {{ {limit}, eviction = '{policy}' }}");
+            let cache = format!("capacity = {{ {limit}, eviction = '{policy}' }}");
             let rows = run(&format!("{text}{cache}")).rows;
             let hit_ratio = |city| {
                 let mut in_city = rows.iter().filter(|it| it.scope().location() == Some(city));
@@ -137,18 +138,20 @@ const SHARED: &str = r#"
     cache.upper = { ttl = "30s", at = ["FRA"] }
     [client.small]
     at = "edges"
+    per_location = true
     namespace = "small"
     arrivals.poisson = "50/s"
     mix = { read = 0.9, write = 0.05, update = 0.05 }
     sessions = { users = 20 }
     [client.large]
     at = "edges"
+    per_location = true
     namespace = "large"
     arrivals.poisson = "20/s"
     mix = { read = 0.98, write = 0.02 }
     [site.all]
     at = "edges"
-    cache = { bytes = "40kB", eviction = 'POLICY' }
+    capacity = { bytes = "40kB", eviction = 'POLICY' }
 "#;
 
 /// The bytes that all namespaces hold in one cache.
@@ -216,5 +219,5 @@ const TINY_CACHE: &str = r#"
     arrivals.poisson = "20/s"
     [site.edge]
     at = "SIN"
-    cache = { bytes = "500B" }
+    capacity = { bytes = "500B" }
 "#;

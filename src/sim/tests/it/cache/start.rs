@@ -147,7 +147,7 @@ fn bounded_caches_start_full() {
         .with("cache.edge.ttl = '30s'")
         .visibility("writes = 0")
         .clients("r", "FRA", "arrivals.poisson = '100/s'")
-        .table("site.edge", "at = 'FRA', cache.entries = 200");
+        .table("site.edge", "at = 'FRA', capacity.entries = 200");
 
     let hits = |text: ScenarioText| run(&text).read("hit_ratio", "rate");
     let first = hits(text.clone().times("0s", "60s"));
@@ -173,7 +173,7 @@ fn a_cold_start_has_empty_caches() {
 /// 10 s each of 100 keys, read 5 times on average, misses once.
 #[test]
 fn a_restart_by_a_fault_leaves_caches_empty() {
-    let restart = "what.site-down = { at = 'FRA', caches_only = true }, at = '10s', for = '1ms'";
+    let restart = "what.site-down = { at = 'FRA', caches_only = true }, start = '10s', for = '1ms'";
     let text = one_tier(3_600)
         .times("10s", "20s")
         .table("fault.restart", restart);
@@ -245,7 +245,7 @@ fn lead(clients: &str, cache: &str, more: &str) -> f64 {
         horizon = '100s'
         locations.edges = ['FRA', 'SIN']
         network.rtt.constant = '20ms'
-        site.edge = {{ at = 'edges', cache = {{ {cache} }} }}
+        site.edge = {{ at = 'edges', capacity = {{ {cache} }} }}
         [namespace.kv]
         keys = {{ count = 5_000, size = '100B' }}
         replicas = ['IAD']
@@ -253,6 +253,7 @@ fn lead(clients: &str, cache: &str, more: &str) -> f64 {
         cache.edge.ttl = '60s'
         [client.users]
         at = 'edges'
+        per_location = true
         namespace = 'kv'
         {clients}
         {more}
@@ -276,6 +277,7 @@ fn only_plain_reads_through_lru_caches_start_later() {
         cache.edge.ttl = '60s'
         [client.few]
         at = 'edges'
+        per_location = true
         namespace = 'large'
         arrivals.poisson = '0.05/s'"};
 

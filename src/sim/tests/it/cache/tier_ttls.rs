@@ -5,7 +5,7 @@ use edgelag_scenario::Scenario;
 use edgelag_test_support::lab::{load, try_load};
 use edgelag_test_support::snapshot::{Transcript, stored};
 
-const TEXT: &str = r#"extends = "preset:workers-kv"
+const TEXT: &str = r#"extends = "cards/workers-kv.toml"
 namespace.kv.cache.edge.refresh_ahead = '1s'
 "#;
 const BOTH: &str = r#"keys = ["namespace.kv.cache.edge.ttl", "namespace.kv.cache.upper.ttl"]"#;
@@ -93,7 +93,7 @@ fn joint_keys_must_be_names() {
 /// instead.
 #[test]
 fn a_short_ttl_is_reported_where_the_user_set_it() {
-    let extended = "extends = \"preset:workers-kv\"\nnamespace.kv.limits = 'off'\n";
+    let extended = "extends = \"cards/workers-kv.toml\"\nnamespace.kv.limits = 'off'\n";
     for (text, line) in [
         (
             format!("{extended}[namespace.kv.cache.edge]\nttl = \"5s\"\n"),

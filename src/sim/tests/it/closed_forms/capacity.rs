@@ -16,7 +16,7 @@ fn scenario(keys: u32, exponent: f64, entries: u32, eviction: &str) -> String {
         .writers("origin", "0/s")
         .table(
             "site.edge",
-            &format!("at = 'edge', cache = {{ entries = {entries}, eviction = '{eviction}' }}"),
+            &format!("at = 'edge', capacity = {{ entries = {entries}, eviction = '{eviction}' }}"),
         )
         .text()
 }

@@ -109,7 +109,7 @@ fn changes_wait_while_the_stream_is_paused() {
     let pause = indoc! {"
         [fault.consumer]
         what.changes-paused.namespaces = ['kv']
-        at = '200s'
+        start = '200s'
         for = '100s'
     "};
     let missed = 100.0 - (1.0 - (-WRITES * 100.0).exp()) / WRITES;
@@ -234,7 +234,7 @@ fn sources_must_fit() {
             indoc! {"
                 [fault.some]
                 what.changes-paused.namespaces = ['db']
-                at = '1s'
+                start = '1s'
                 for = '1s'"},
         ),
     ] {

@@ -27,7 +27,7 @@ fn a_quorum_is_available_as_often_as_enough_replicas_are_up() {
         .table(
             "fault.replica",
             "what.site-down.at = ['a', 'b', 'c', 'd', 'e'], each = true, rate = \
-             '0.111111111111/s', for.exponential.mean = '1s', noticed_after = '1h'",
+             '0.111111111111/s', for.exponential.mean = '1s', detection_time = '1h'",
         );
 
     let found = run(&text.text());
@@ -41,7 +41,12 @@ fn first_overlap(case: &Case, trial: u32) -> Time {
     let mut changes = Vec::new();
     for (number, fault) in (0u16..).zip(&case.faults) {
         let own_stream = rng_stream.substream(number.into());
-        for occurrence in fault.occurrences(number, own_stream, case.horizon) {
+        for occurrence in fault.occurrences(
+            number,
+            own_stream,
+            case.horizon,
+            case.begins()..case.horizon,
+        ) {
             changes.push((occurrence.from, 1));
             changes.push((occurrence.until, -1));
         }
@@ -109,7 +114,7 @@ fn remote_reads(seed: u32, horizon: &str) -> ScenarioText {
 #[test]
 fn a_lossy_link_loses_requests_and_answers() {
     let lossy =
-        "what.link-lossy = { from = 'here', to = 'there', share = 0.1 }, at = '0s', for = '1h'";
+        "what.link-lossy = { from = 'here', to = 'there', share = 0.1 }, start = '0s', for = '1h'";
     let found = run(&remote_reads(8, "501s").table("fault.cable", lossy).text());
     found.assert_reads("timed_out", "rate", 0.19);
 }
@@ -121,7 +126,7 @@ fn a_lossy_link_loses_requests_and_answers() {
 #[ignore = "slow"]
 fn connections_resend_lost_requests_and_answers() {
     let lossy =
-        "what.link-lossy = { from = 'here', to = 'there', share = 0.1 }, at = '0s', for = '1h'";
+        "what.link-lossy = { from = 'here', to = 'there', share = 0.1 }, start = '0s', for = '1h'";
     let text = remote_reads(8, "2001s").table("fault.cable", lossy).text();
     let found = run(&text.replace("timeout = '100ms'", "timeout = '30s'"));
     assert_eq!(found.read("availability", "rate").value, 1.0);
@@ -138,11 +143,11 @@ fn a_link_with_slow_requests_and_lossy_answers() {
     let text = remote_reads(9, "3501s")
         .table(
             "fault.there",
-            &format!("what.{slow}, at = '0s', for = '1h'"),
+            &format!("what.{slow}, start = '0s', for = '1h'"),
         )
         .table(
             "fault.back",
-            &format!("what.{lossy}, at = '0s', for = '1h'"),
+            &format!("what.{lossy}, start = '0s', for = '1h'"),
         );
 
     let found = run(&text.text());
@@ -171,7 +176,7 @@ fn cold_restart(horizon: &str) -> ScenarioText {
         .clients("users", "edge", "arrivals.poisson = '1000/s'")
         .table(
             "fault.restart",
-            "what.site-down.at = 'edge', at = '147s', for = '3s'",
+            "what.site-down.at = 'edge', start = '147s', for = '3s'",
         )
 }
 
@@ -200,7 +205,7 @@ fn a_cold_cache_causes_an_origin_surge() {
 fn the_largest_surge_counts() {
     let text = cold_restart("280s").table(
         "fault.nothing",
-        "what.site-slow = { at = 'edge', added = '1ms' }, at = '200s', for = '1s'",
+        "what.site-slow = { at = 'edge', added = '1ms' }, start = '200s', for = '1s'",
     );
     let surge = run(&text.text()).figure("*", "origin_surge", "mean");
     assert!(surge.value > 1.4, "{surge:?}");
@@ -219,7 +224,7 @@ fn a_fault_without_extra_requests_causes_no_surge() {
         .clients("users", "here", "arrivals.poisson = '20/s'")
         .table(
             "fault.nothing",
-            "what.site-slow = { at = 'here', added = '1ms' }, at = '20s', for = '1s'",
+            "what.site-slow = { at = 'here', added = '1ms' }, start = '20s', for = '1s'",
         );
 
     let found = run(&text.text());
@@ -249,7 +254,7 @@ fn a_goal_on_recovery_is_missed_without_recovery() {
         )
         .table(
             "fault.cut",
-            "what.link-slow = { from = 'here', to = 'there', added = '1ms' }, at = '20s', for = \
+            "what.link-slow = { from = 'here', to = 'there', added = '1ms' }, start = '20s', for = \
              '5s'",
         );
 
@@ -279,9 +284,9 @@ fn a_goal_on_recovery_is_missed_without_recovery() {
 #[test]
 fn expired_entries_are_served_at_once_while_the_origin_is_known_to_be_down() {
     for fault in [
-        "store-down.namespaces = ['store']",
+        "replica-down.namespaces = ['store']",
         "site-down.at = ['origin']",
-        "cut-off.at = ['origin']",
+        "partition.at = ['origin']",
         "link-down = { from = ['edge'], to = ['origin'], one_way = true }",
     ] {
         for upper in ["", ", upper = { ttl = '0s', at = ['edge'] }"] {
@@ -294,7 +299,7 @@ fn expired_entries_are_served_at_once_while_the_origin_is_known_to_be_down() {
                 .clients("readers", "edge", "arrivals.every = '1s'")
                 .table(
                     "fault.down",
-                    &format!("what.{fault}, at = '100s', for = '100s', noticed_after = '15s'"),
+                    &format!("what.{fault}, start = '100s', for = '100s', detection_time = '15s'"),
                 )
                 .text();
 
@@ -314,7 +319,7 @@ fn expired_entries_are_served_at_once_while_the_origin_is_known_to_be_down() {
 
 /// The stale share at an edge with these rules, whose links to two of three replicas fail.
 fn stale_share_with_links_down(rules: &str) -> f64 {
-    let cut = "what.link-down = { from = 'edge', to = ['b', 'c'] }, at = '10s', for = '40s'";
+    let cut = "what.link-down = { from = 'edge', to = ['b', 'c'] }, start = '10s', for = '40s'";
     let text = scenario()
         .seed(3)
         .times("0s", "60s")

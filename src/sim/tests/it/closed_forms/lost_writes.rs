@@ -16,8 +16,8 @@ fn primary_and_backup(lag: &str) -> ScenarioText {
 }
 
 /// The primary's disk is destroyed at 2 s.
-const SITE_DOWN: &str = "what.site-down = { at = 'a', disk = 'lost' }, at = '2s', for = '500ms'";
-const OUTAGE: &str = "outages = [{ replicas = ['a'], at = '2s', for = '500ms', disk = 'lost' }]";
+const SITE_DOWN: &str = "what.site-down = { at = 'a', disk = 'lost' }, start = '2s', for = '500ms'";
+const OUTAGE: &str = "what.replica-down = { at = 'a', disk = 'lost' }, start = '2s', for = '500ms'";
 
 fn at(millis: u64) -> Time {
     Time::ZERO + Span::from_nanos(millis * 1_000_000)
@@ -48,7 +48,7 @@ fn a_failover_loses_the_writes_of_the_lag() {
     assert_mean_lost_writes(&by_site, 2000.0);
 
     // The server alone may fail, too.
-    let by_outage = run(&text.with(OUTAGE).text());
+    let by_outage = run(&text.table("fault.outage", OUTAGE).text());
     let of_site: Vec<_> = by_site.each(|tally| tally.lost_writes).collect();
     let of_outage: Vec<_> = by_outage.each(|tally| tally.lost_writes).collect();
     assert_eq!(of_site, of_outage);
@@ -65,7 +65,11 @@ fn a_promoted_backup_lacks_the_writes_of_the_lag() {
         .times("0s", "4s")
         .keys("count = 10")
         .replicas("a b", policy)
-        .with("timeout = '100ms', outages = [{ replicas = ['a'], at = '2s', for = '2s' }]")
+        .with("timeout = '100ms'")
+        .table(
+            "fault.outage",
+            "what.replica-down.at = 'a', start = '2s', for = '2s'",
+        )
         .writers("w", "2000/s");
 
     let found = run(&text.text());
@@ -78,11 +82,11 @@ fn a_promoted_backup_lacks_the_writes_of_the_lag() {
 /// primary is up again at 5 s and sends the writes of the last second, which it has kept.
 #[test]
 fn writes_that_were_not_sent_wait_until_their_replica_is_up() {
-    let outage = "outages = [{ replicas = ['a'], at = '2s', for = '3s' }]";
+    let outage = "what.replica-down.at = 'a', start = '2s', for = '3s'";
     let text = primary_and_backup("1s")
         .times("0s", "8s")
         .keys("count = 1")
-        .with(outage)
+        .table("fault.outage", outage)
         .writers("w", "50/s")
         .readers("b", "100/s");
     let records = records(&text);
@@ -114,7 +118,7 @@ fn writes_that_were_not_sent_wait_until_their_replica_is_up() {
 fn reads_that_miss_a_lost_write_have_their_own_cause() {
     let text = primary_and_backup("1h")
         .times("0s", "4s")
-        .with(OUTAGE)
+        .table("fault.outage", OUTAGE)
         .writers("w", "20/s")
         .readers("b", "50/s");
 

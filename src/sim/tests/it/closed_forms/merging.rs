@@ -140,9 +140,10 @@ fn additions_win_over_concurrent_removals() {
 #[test]
 #[ignore = "slow"]
 fn users_miss_their_writes_at_another_replica() {
-    let mix = "{ write = 1 }, sessions = { users = 100, read_back = { at = 'right', \
-               after.exponential.mean = '1s' } }";
-    let text = two("counter", mix, "{ read = 1 }")
+    let users = "arrivals.poisson = '4/s', sessions.users = 100, steps = [{ write = 'store' }, \
+                 { read = 'store', at = 'right', after.exponential.mean = '1s' }]";
+    let text = two("counter", "{ read = 1 }", "{ read = 1 }")
+        .clients("users", "left", users)
         .keys("count = 1_000_000")
         .text();
     let missed = run(&text).read("ryw_violations", "rate");

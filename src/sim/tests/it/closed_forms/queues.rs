@@ -5,19 +5,19 @@ use edgelag_stats::Estimate;
 use edgelag_test_support::lab::{Finding, RESOLUTION, agrees_within, millis, run};
 use edgelag_test_support::scenario_text::scenario;
 
-/// Poisson reads with `rate` per second, served as in `site`.
-fn station(rate: f64, horizon: u32, site: &str) -> Finding {
+/// Poisson reads with `rate` per second, served by the namespace's `servers`.
+fn station(rate: f64, horizon: u32, servers: &str) -> Finding {
     let text = scenario()
         .seed(11)
         .times("2s", &format!("{horizon}s"))
         .keys("count = 10")
         .replicas("here", "quorum = { r = 1, w = 1 }")
-        .clients("users", "here", &format!("arrivals.poisson = '{rate}/s'"))
-        .table("site.store", &format!("at = 'here', {site}"));
+        .with(servers)
+        .clients("users", "here", &format!("arrivals.poisson = '{rate}/s'"));
     run(&text.text())
 }
 
-const EXPONENTIAL: &str = "service.replica_read.exponential.mean = '1ms'";
+const EXPONENTIAL: &str = "service.read.exponential.mean = '1ms'";
 
 /// Queues correlate successive requests, so trials vary more.
 #[track_caller]
@@ -53,7 +53,7 @@ fn utilisation(found: &Finding) -> Estimate {
 #[test]
 #[ignore = "slow"]
 fn one_server_matches_m_m_1() {
-    let found = station(800.0, 402, EXPONENTIAL);
+    let found = station(800.0, 402, &format!("servers = 1, {EXPONENTIAL}"));
 
     agrees("utilisation", utilisation(&found), 0.8);
     agrees("share that waits", found.waits("here"), 0.8);
@@ -131,7 +131,7 @@ fn mean_waits_match_pollaczek_khinchine() {
         (lognormal, 3.171_328_799_868_885_3),
         (&mixture, 5.833_333_333_333_332),
     ] {
-        let found = station(700.0, 252, &format!("service.replica_read = {{ {law} }}"));
+        let found = station(700.0, 252, &format!("servers = 1, service = {{ {law} }}"));
         agrees(law, wait(&found, "mean"), mean_wait);
         agrees("share that waits", found.waits("here"), 0.7);
         if law == constant {
@@ -145,7 +145,11 @@ fn mean_waits_match_pollaczek_khinchine() {
 #[test]
 #[ignore = "slow"]
 fn a_full_queue_rejects_requests() {
-    let found = station(900.0, 102, &format!("queue = 4, {EXPONENTIAL}"));
+    let found = station(
+        900.0,
+        102,
+        &format!("servers = 1, queue = 4, {EXPONENTIAL}"),
+    );
     let refused = found.read("overloaded", "rate");
     let answered = found.read("operations", "rate");
 
@@ -163,7 +167,7 @@ fn requests_do_not_wait_for_free_servers() {
         r#"constant = "2s""#,
         r#"lognormal = { median = "1213061319ns", sigma = 1 }"#,
     ] {
-        let servers = format!("servers = 1000, service.replica_read = {{ {law} }}");
+        let servers = format!("servers = 1000, service.read = {{ {law} }}");
         let found = station(3.0, 20_002, &servers);
 
         let share = utilisation(&found);

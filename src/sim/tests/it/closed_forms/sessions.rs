@@ -24,9 +24,10 @@ fn a_user_misses_its_own_write_behind_a_ttl() {
         ("constant = '10s'", 0.806_451_612_903_225_8),
         ("exponential.mean = '10s'", 0.806_851_411_641_397_7),
     ] {
-        let sessions = format!("users = 1_000_000, read_back = {{ at = 'edge', after.{after} }}");
-        let writers =
-            format!("arrivals.poisson = '0.1/s', mix.write = 1, sessions = {{ {sessions} }}");
+        let steps = format!(
+            "steps = [{{ write = 'store' }}, {{ read = 'store', at = 'edge', after.{after} }}]"
+        );
+        let writers = format!("arrivals.poisson = '0.1/s', sessions.users = 1_000_000, {steps}");
         let text = edge_and_origin("201000s", "ttl = '60s'")
             .visibility("delays = [], writes = 1")
             .readers("edge", "0.4/s")
@@ -79,14 +80,14 @@ fn a_user_misses_its_own_write_at_random_quorums() {
         expected,
     } in examples
     {
-        let sessions =
-            format!("users = 1, read_back = {{ at = 'hub', after.constant = '{further}s' }}");
+        let steps =
+            format!("steps = [{{ write = 'store' }}, {{ read = 'store', after = '{further}s' }}]");
         let text = random_quorums(n, r, w)
             .times("0s", "120000s")
             .clients(
                 "user",
                 "hub",
-                &format!("arrivals.every = '4s', mix.write = 1, sessions = {{ {sessions} }}"),
+                &format!("arrivals.every = '4s', sessions.users = 1, {steps}"),
             )
             .clients("others", "hub", "arrivals.every = '1s', mix.write = 1");
 
@@ -161,8 +162,9 @@ fn tokens_leave_caches_in_use() {
         .clients(
             "users",
             "edge",
-            "arrivals.poisson = '10/s', sessions.users = 5, token.when_behind = 'wait'",
-        );
+            "arrivals.poisson = '10/s', sessions.users = 5",
+        )
+        .with("token.when_behind = 'wait'");
     agrees(
         "hits",
         run(&text.text()).read("hit_ratio", "rate"),

@@ -136,7 +136,7 @@ fn percentiles_do_not_depend_on_the_horizon() {
 #[test]
 #[ignore = "slow"]
 fn entries_that_nobody_has_read_again_give_a_lower_bound() {
-    let found = StaleFor::of("extends = 'preset:cdn-shield-fastly'");
+    let found = StaleFor::of("extends = 'cards/cdn-shield-fastly.toml'");
 
     assert_at_least(found.overall(Stat::P99), 60.0, 3600.0);
     assert_at_least(found.overall(Stat::Max), 60.0, 3600.0);
@@ -232,10 +232,8 @@ fn the_place_of_a_read_back_counts() {
 
         [client.app]
         at = "p"
-        namespace = "kv"
         arrivals.poisson = "10/s"
-        mix.write = 1
-        sessions = { users = 10, read_back = { at = "r", after = "100ms" } }
+        steps = [{ write = "kv" }, { read = "kv", at = "r", after = "100ms" }]
     "#;
     assert_eq!(run(text).read("fresh_at_commit", "rate").value, 0.0);
 
@@ -250,7 +248,7 @@ fn the_place_of_a_read_back_counts() {
 fn a_trial_that_is_hardly_longer_than_the_ttl_has_a_result() {
     let found = StaleFor::of(
         r#"
-        extends = "preset:workers-kv"
+        extends = "cards/workers-kv.toml"
         trials = 3
         warmup = "0s"
         horizon = "70s"
@@ -272,7 +270,7 @@ fn a_trial_that_is_hardly_longer_than_the_ttl_has_a_result() {
 #[ignore = "slow"]
 fn the_maximum_includes_stale_reads_of_writes_that_are_not_followed() {
     let found = run(r#"
-        extends = "preset:workers-kv"
+        extends = "cards/workers-kv.toml"
         trials = 2
         horizon = "150s"
         locations.edges = ["JFK", "SFO", "ORD", "LHR", "FRA", "GRU", "BOM", "SIN", "NRT", "SYD"]
@@ -332,6 +330,7 @@ fn replicated(replication: &str, fault: &str) -> StaleFor {
 
         [client.users]
         at = ["IAD", "FRA", "NRT"]
+        per_location = true
         namespace = "kv"
         arrivals.poisson = "10/s"
         mix = {{ read = 1, write = 1 }}
@@ -339,7 +338,7 @@ fn replicated(replication: &str, fault: &str) -> StaleFor {
     ))
 }
 
-const TOKYO_IS_CUT_OFF: &str = "what.cut-off.at = 'NRT', at = '20s'";
+const TOKYO_IS_CUT_OFF: &str = "what.partition.at = 'NRT', start = '20s'";
 
 /// Tokyo lacks all writes for 20 s. Behind a majority quorum it refuses reads; as a backup it
 /// answers them.
@@ -371,8 +370,8 @@ fn a_fault_that_has_hardly_begun_gives_a_lower_bound() {
     let text = cached("100s", "ttl = '30s'", WRITES);
     let fault = indoc! {"
         [fault.late]
-        what.cut-off.at = 'FRA'
-        at = '97s'
+        what.partition.at = 'FRA'
+        start = '97s'
         for = '1h'"};
     let found = StaleFor::of(&format!("{text}{fault}"));
 
@@ -429,7 +428,11 @@ fn a_lost_write_is_stale_for_ever() {
         keys.count = 100_000
         replicas = ["IAD"]
         replication.single = {}
-        outages = [{ replicas = ["IAD"], at = "20s", for = "1s", disk = "lost" }]
+        [fault.outage]
+        what.replica-down.at = "IAD"
+        what.replica-down.disk = "lost"
+        start = "20s"
+        for = "1s"
         "#,
     );
 
@@ -531,20 +534,20 @@ fn only_a_replica_that_can_respond_first_keeps_a_window_open() {
         client.others = { at = "GRU", namespace = "other", reads = "1/s" }
     "#};
     let site = |keys| format!("site.s = {{ at = 'IAD', {keys} }}");
-    let fault = |what| format!("fault.f = {{ at = '1s', for = '90s', what.{what} }}");
+    let fault = |what| format!("fault.f = {{ start = '1s', for = '90s', what.{what} }}");
 
     for (addition, is_open) in [
         (String::new(), false),
-        (site("service.replica_write = '1ms'"), false),
+        (site("service.write = '1ms'"), false),
         (site("bandwidth = '1Gbit/s'"), false),
-        (site("servers = 100, service.replica_read = '1ms'"), false),
-        (site("servers = 100, service.replica_read = '1s'"), true),
-        (site("servers = 1, service.replica_read = '1ms'"), false),
-        (site("servers = 1, service.replica_read = '50ms'"), true),
+        (site("servers = 100, service.read = '1ms'"), false),
+        (site("servers = 100, service.read = '1s'"), true),
+        (site("servers = 1, service.read = '1ms'"), false),
+        (site("servers = 1, service.read = '50ms'"), true),
         (fault("site-down.at = 'GRU'"), false),
         (fault("site-slow = { at = 'IAD', added = '1s' }"), false),
         (
-            site("servers = 100, service.replica_read = '1ms'")
+            site("servers = 100, service.read = '1ms'")
                 + "\n"
                 + &fault("site-slow = { at = 'IAD', factor = 1000 }"),
             true,
@@ -563,13 +566,13 @@ fn with_token(namespace: &str, when_behind: &str) -> StaleFor {
         network.rtt.constant = '2ms'
         [namespace.kv]
         keys.count = 1
+        token.when_behind = '{when_behind}'
         {namespace}
         [client.reader]
         at = 'FRA'
         namespace = 'kv'
         reads = '0.1/s'
         sessions.users = 1
-        token.when_behind = '{when_behind}'
         [client.writer]
         at = 'IAD'
         namespace = 'kv'

@@ -147,7 +147,7 @@ fn each_process_has_its_own_cache() {
 #[ignore = "slow"]
 fn a_full_local_cache_evicts() {
     let text = edge_and_origin("3000s", "ttl = '0s'")
-        .with("cache.local = { ttl = '100s', entries = 1 }")
+        .with("cache.local = { ttl = '100s', capacity.entries = 1 }")
         .keys("count = 4, popularity = 'uniform'")
         .readers("edge", "10/s");
     let hits = run(&text.text()).read("hit_ratio", "rate");

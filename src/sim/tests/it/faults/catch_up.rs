@@ -3,6 +3,7 @@
 use indoc::formatdoc;
 
 use edgelag_scenario::{self as scenarios, Scenario};
+use edgelag_test_support::cards;
 use edgelag_test_support::lab::{first_history, load, load_with_file};
 use edgelag_test_support::scenario_text::scenario;
 
@@ -23,13 +24,13 @@ const TEXT: &str = r#"
     trace = { file = "trace.csv", start = "0" }
     [fault.f]
     what = FAULT
-    at = "5s"
+    start = "5s"
     for = "10s"
 "#;
 const TRACE: &str = "time,key,op,location\n10,x,set,a\n20,x,get,b\n";
 const FAULTS: [&str; 3] = [
     "{ site-down.at = 'b' }",
-    "{ cut-off.at = 'b' }",
+    "{ partition.at = 'b' }",
     "{ link-down = { to = 'b' } }",
 ];
 
@@ -70,7 +71,7 @@ fn warns_of_gap(quorum: &str, fault: &str) -> bool {
         namespace = 'kv'
         arrivals.poisson = '9/s'
         [fault.f]
-        at = '1s'
+        start = '1s'
         for = '1s'
         what.site-down = {{ {fault} }}
     "};
@@ -101,7 +102,10 @@ fn times_of_old_reads(policy: &str, serves: bool) -> Vec<u64> {
         .times("0s", "25s")
         .network("rtt.constant = '200ms'")
         .replicas("a b c", policy)
-        .with("outages = [{ replicas = ['c'], at = '10s', for = '10s', noticed_after = '0s' }]")
+        .table(
+            "fault.outage",
+            "what.replica-down.at = 'c', start = '10s', for = '10s', detection_time = '0s'",
+        )
         .with(&format!(
             "catch_up = {{ rate = '1000/s', serves = {serves} }}"
         ))
@@ -152,7 +156,7 @@ fn a_follower_that_returns_serves_old_data_until_it_has_caught_up() {
 #[test]
 fn every_preset_heals() {
     for preset in scenarios::presets() {
-        let policy = &load(preset.text).cases[0].namespaces[0].policy;
+        let policy = &load(&cards::workload(preset.name)).cases[0].namespaces[0].policy;
         assert!(!policy.keeps_gaps(), "{}", preset.name);
     }
 }

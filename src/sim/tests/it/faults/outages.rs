@@ -21,7 +21,10 @@ const HINTS: &str = r#"
     keys.count = 2
     replicas = ["n1", "n2", "n3"]
     replication.quorum = { r = 1, w = 1, reads_to = "nearest", hints = { after = "1s", retry = "1s", LIMIT } }
-    outages = [{ replicas = ["n3"], at = "5s", for = "40s" }]
+    [fault.outage]
+    what.replica-down.at = "n3"
+    start = "5s"
+    for = "40s"
     [client.c]
     at = ["n1", "n3"]
     namespace = "kv"
@@ -82,7 +85,11 @@ fn propagation_follows_the_replica_that_a_location_reads() {
             keys.count = 1
             visibility.writes = 1
             catch_up.serves = {serves}
-            outages = [{{ replicas = ["IAD"], at = "1s", for = "5s", noticed_after = "500ms" }}]
+            [fault.outage]
+            what.replica-down.at = "IAD"
+            start = "1s"
+            for = "5s"
+            detection_time = "500ms"
         "#};
 
         let trace = format!("time,key,op\n{written},k,set\n");
@@ -110,10 +117,16 @@ fn a_replica_without_its_disk_is_not_stale() {
         replication.primary-backup.primary = "FRA"
         keys.count = 1
         visibility.writes = 1
-        outages = [
-            { replicas = ["NRT"], at = "1s", for = "8s" },
-            { replicas = ["IAD"], at = "5s", for = "1s", noticed_after = "2s", disk = "lost" },
-        ]
+        [fault.tokyo]
+        what.replica-down.at = "NRT"
+        start = "1s"
+        for = "8s"
+        [fault.virginia]
+        what.replica-down.at = "IAD"
+        what.replica-down.disk = "lost"
+        start = "5s"
+        for = "1s"
+        detection_time = "2s"
     "#};
 
     let found = run_all(&load_with_file(text, "time,key,op\n2,k,set\n")).remove(0);
@@ -138,10 +151,12 @@ fn random_reads_avoid_replicas_that_are_known_to_be_down() {
         .visibility("")
         .clients("c", "dc", "arrivals.poisson = '50/s'");
 
-    let when = "at = '30s', for = '100s', noticed_after = '20s'";
+    let when = "start = '30s', for = '100s', detection_time = '20s'";
     for text in [
-        text.clone()
-            .with(&format!("outages = [{{ replicas = ['n3'], {when} }}]")),
+        text.clone().table(
+            "fault.outage",
+            &format!("what.replica-down.at = 'n3', {when}"),
+        ),
         text.table("fault.dead", &format!("what.site-down.at = 'n3', {when}")),
     ] {
         let found = run(&text.text());
@@ -163,14 +178,15 @@ fn a_part_of_the_keys_fails_if_there_are_more_nodes_than_copies() {
         ("n1 n2 n3 n4 n5", "'n2', 'n4'", 0.2),
     ] {
         let down =
-            format!("[{{ replicas = [{failed}], at = '0s', for = '100s', noticed_after = '0s' }}]");
+            format!("what.replica-down.at = [{failed}], start = '0s', detection_time = '0s'");
         let text = scenario()
             .seed(4)
             .times("0s", "100s")
             .network("rtt.constant = '1ms'")
             .keys("count = 100")
             .replicas(nodes, "quorum = { n = 3, r = 2, w = 2 }")
-            .with(&format!("timeout = '2s', outages = {down}"))
+            .with("timeout = '2s'")
+            .table("fault.outage", &down)
             .clients(
                 "app",
                 "n1",
@@ -204,7 +220,7 @@ fn hedged_reads_of_a_quorum_avoid_a_failed_replica() {
 #[track_caller]
 fn assert_mean_of_hedged_reads(replicas: &str, client: &str, settings: &str, expected: f64) {
     let unnoticed =
-        "outages = [{ replicas = ['n1'], at = '0s', for = '100s', noticed_after = '100s' }]";
+        "what.replica-down.at = 'n1', start = '0s', for = '100s', detection_time = '100s'";
     let text = scenario()
         .seed(3)
         .times("0s", "100s")
@@ -213,7 +229,7 @@ fn assert_mean_of_hedged_reads(replicas: &str, client: &str, settings: &str, exp
             replicas,
             &format!("quorum = {{ {settings}, hedge = '50ms' }}"),
         )
-        .with(unnoticed)
+        .table("fault.outage", unnoticed)
         .with("timeout = '1s'")
         .readers(client, "50/s");
 
@@ -237,7 +253,10 @@ fn writes_through_a_failed_node_are_lost_until_others_notice_it() {
         .network("rtt.constant = '0.5ms'")
         .keys("count = 10")
         .replicas("a1 a2 a3 b1 b2 b3", &policy)
-        .with("outages = [{ replicas = ['b1'], at = '30s', for = '100s', noticed_after = '20s' }]")
+        .table(
+            "fault.outage",
+            "what.replica-down.at = 'b1', start = '30s', for = '100s', detection_time = '20s'",
+        )
         .writers("a1", "50/s");
 
     let answered = run(&text.text()).write("availability", "rate");
@@ -255,7 +274,10 @@ fn entries_with_a_zero_ttl_are_served_while_the_store_is_down() {
         .namespace("kv")
         .replicas("IAD", "single = {}")
         .with("cache.edge = { ttl = '0s', stale_if_error = '60s' }")
-        .with("outages = [{ replicas = ['IAD'], at = '20s', for = '20s' }]")
+        .table(
+            "fault.outage",
+            "what.replica-down.at = 'IAD', start = '20s', for = '20s'",
+        )
         .visibility("")
         .clients("c", "FRA", "arrivals.every = '1s'");
     let found = run(&text.text());
@@ -276,7 +298,11 @@ fn a_leader_without_a_majority_answers_until_its_lease_ends() {
             "a b c",
             "consensus = { leader = 'a', reads = 'lease', election_timeout = '1s' }",
         )
-        .with("timeout = '500ms', outages = [{ replicas = ['b', 'c'], at = '10s', for = '20s' }]")
+        .with("timeout = '500ms'")
+        .table(
+            "fault.outage",
+            "what.replica-down.at = ['b', 'c'], start = '10s', for = '20s'",
+        )
         .visibility("")
         .clients("c", "a", "arrivals.every = '100ms'");
 
@@ -314,7 +340,10 @@ fn operations_without_enough_known_replicas_are_rejected_at_once() {
             .times("0s", "40s")
             .replicas("a b c", policy)
             .with("timeout = '500ms'")
-            .with("outages = [{ replicas = ['c'], at = '10s', for = '20s', noticed_after = '2s' }]")
+            .table(
+                "fault.outage",
+                "what.replica-down.at = 'c', start = '10s', for = '20s', detection_time = '2s'",
+            )
             .clients("reader", "a", "arrivals.every = '90ms'")
             .clients("writer", "a", "arrivals.every = '70ms', mix.write = 1");
 

@@ -27,7 +27,10 @@ locations.own = { n1 = {}, n2 = {}, n3 = {}, n4 = {}, n5 = {} }
 keys.count = 100
 replicas = ["n1", "n2", "n3", "n4", "n5"]
 replication.consensus = { leader = "n1", election_timeout = "1s" }
-outages = [{ replicas = ["n1"], at = "2s", for = "4s" }]
+[fault.outage]
+what.replica-down.at = "n1"
+start = "2s"
+for = "4s"
 [client.app]
 at = "n3"
 namespace = "kv"
@@ -105,7 +108,7 @@ fn a_peak_of_all_traffic_is_an_incident() {
     let steady = BURST.split("[client.sale]").next().unwrap();
     let text = formatdoc! {"
         {steady}[peak.sale]
-        at = '60s'
+        start = '60s'
         for = '60s'
         factor = 3
     "};
@@ -138,7 +141,7 @@ fn check_warns_of_the_load_that_a_fault_moves() {
         [site.all]
         at = ['a', 'b']
         servers = 1
-        service.replica_read = '60ms'
+        service.read = '60ms'
     "};
     let overloads = |fault: &str| {
         let mut warnings = load(&format!("{TWO_SITES}{servers}{fault}")).warnings();
@@ -202,7 +205,7 @@ fn the_height_of_a_peak_counts_at_any_horizon() {
     let steady = BURST.split("[client.sale]").next().unwrap();
     let text = formatdoc! {"
         {steady}[peak.sale]
-        at = '62s'
+        start = '62s'
         for = '20s'
         ramp = '10s'
         factor = 3"};
@@ -221,11 +224,11 @@ fn a_peak_of_few_requests_is_the_peak_load() {
     let steady = BURST.split("[client.sale]").next().unwrap();
     let text = formatdoc! {"
         {steady}[peak.sale]
-        at = '60s'
+        start = '60s'
         for = '1.2s'
         factor = 2"};
     let settings = [
-        "site.origin.service.replica_read=35ms",
+        "site.origin.service.read=35ms",
         "client.base.arrivals.poisson=20/s",
     ];
     let summary = summary(&text, &settings);
@@ -298,7 +301,7 @@ fn hundreds_of_incidents_have_phases_only_together() {
             formatdoc! {"
                 [fault.f{index}]
                 what.site-down.at = 'a'
-                at = '{from}ms'
+                start = '{from}ms'
                 for = '100ms'
             "}
         })
@@ -355,7 +358,7 @@ fn pauses_between_rare_arrivals_do_not_count() {
 
 #[test]
 fn an_outage_until_the_end_lasts_at_least_that_long() {
-    let summary = summary(OUTAGE, &["horizon=100s", "fault.outage.at=40s"]);
+    let summary = summary(OUTAGE, &["horizon=100s", "fault.outage.start=40s"]);
 
     for stat in [Stat::P50, Stat::Max] {
         let longest = unanswered_for(&summary, Read, stat);
@@ -407,7 +410,7 @@ fn assert_phases_add_up(trial: &Observations, measured: Span) -> u64 {
         }
     }
 
-    for site in trial.sites.iter().flatten() {
+    for site in &trial.stations {
         for stages in &site.phases {
             let busy: u128 = stages.iter().map(|phase| phase.busy).sum();
             assert_eq!(busy, site.busy);

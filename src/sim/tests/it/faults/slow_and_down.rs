@@ -17,10 +17,13 @@ fn slow_server(faults: &[(&str, f64)]) -> String {
         .times("0s", "10s")
         .replicas("here", "single = {}")
         .clients("users", "here", "arrivals.every = '10ms'")
-        .table("site.store", "at = 'here', service.replica_read = '4ms'");
+        .table(
+            "site.store",
+            "at = 'here', servers = 1, service.read = '4ms'",
+        );
     for (name, factor) in faults {
         let slow = format!("what.site-slow = {{ at = 'here', factor = {factor:?} }}");
-        let fields = format!("{slow}, at = '1s', for = '1004ms'");
+        let fields = format!("{slow}, start = '1s', for = '1004ms'");
         text = text.table(&format!("fault.{name}"), &fields);
     }
     text.text()
@@ -38,7 +41,7 @@ fn a_slow_server_delays_requests_started_during_the_fault() {
 
     for faults in [&[("one", 4.0)][..], &[("one", 2.0), ("two", 2.0)]] {
         let trial = trial(&slow_server(faults));
-        let site = trial.sites[0].as_deref().expect("it has a server");
+        let site = &trial.stations[0];
         assert_eq!(site.waits.count(), 1_000);
         assert_eq!(site.waits.sum() / 1_000_000, waited_during + waited_after);
         // The last service can end after the horizon, which cuts off less than 4 ms.
@@ -80,7 +83,7 @@ fn values_waiting_for_a_link_are_lost_when_the_site_fails() {
         .table("site.store", "at = 'here', bandwidth = '10kB/s'")
         .table(
             "fault.down",
-            "what.site-down.at = 'here', at = '10s', for = '2s'",
+            "what.site-down.at = 'here', start = '10s', for = '2s'",
         );
 
     let trial = trial(&text.text());
@@ -89,10 +92,7 @@ fn values_waiting_for_a_link_are_lost_when_the_site_fails() {
     assert_eq!(reads.latency.count(), 99 + 160);
     assert_eq!(reads.latency.sum() / 1_000_000, millis(99) + millis(160));
     assert_eq!(reads.failed.iter().sum::<u64>(), 101 + 40);
-    assert_eq!(
-        trial.sites[0].as_deref().map(|site| site.egress),
-        Some((99 + 160) * 1_000)
-    );
+    assert_eq!(trial.egress[0], (99 + 160) * 1_000);
 }
 
 /// The same for answers to clients elsewhere, which time out. In the second before the failure nine
@@ -113,7 +113,7 @@ fn remote_clients_get_no_value_from_a_failed_link() {
         .table("site.store", "at = 'NRT', bandwidth = '10kB/s'")
         .table(
             "fault.down",
-            "what.site-down.at = 'NRT', at = '10s', for = '2s'",
+            "what.site-down.at = 'NRT', start = '10s', for = '2s'",
         );
 
     let trial = trial(&text.text());
@@ -141,7 +141,7 @@ fn a_slow_link_may_have_no_added_delay() {
         .clients("users", "FRA", "arrivals.poisson = '1/s'")
         .table(
             "fault.slow",
-            "what.link-slow = { added = '10ms' }, at = '20s', for = '40s'",
+            "what.link-slow = { added = '10ms' }, start = '20s', for = '40s'",
         )
         .table(
             "sweep",

@@ -391,7 +391,7 @@ fn a_flow_ends_at_its_first_failed_step() {
             formatdoc! {"
                 [fault.errors]
                 what.store-errors = {{ namespaces = ['db'], share = {p} }}
-                at = '0s'
+                start = '0s'
                 for = '10s'
             "},
         ];
@@ -415,14 +415,14 @@ fn flows_are_followed_past_the_horizon() {
     let steps = "{ write = 'db' }, { read = 'db', after = '6s' }, { update = 'db', after = '6s' }";
     let peak = indoc! {"
         [peak.sale]
-        at = '15s'
+        start = '15s'
         for = '5s'
         factor = 3
     "};
     let fault = indoc! {"
         [fault.slow]
         what.site-slow = { at = 'IAD', added = '1s' }
-        at = '16s'
+        start = '16s'
         for = '3s'
     "};
 

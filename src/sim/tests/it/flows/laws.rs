@@ -16,7 +16,8 @@ fn with_clients(sample: &Sample, name: &str, settings: &str) -> Sample {
 
 /// Adds clients at all edges who begin ten flows a second.
 fn with_flow(sample: &Sample, steps: &str) -> Sample {
-    let settings = format!("at = 'edges', arrivals.every = '100ms', steps = [{steps}]");
+    let settings =
+        format!("at = 'edges', per_location = true, arrivals.every = '100ms', steps = [{steps}]");
     with_clients(sample, "visitors", &settings)
 }
 
@@ -76,7 +77,8 @@ fn in_one_log_a_later_write_never_appears_without_an_earlier_one() {
         let writer = "arrivals.closed = { clients = 1, think = '200ms' }, at = 'FRA', \
             steps = [{ write = 'kv', key = 'a' }, { write = 'kv', key = 'b' }]";
         let readers = format!(
-            "at = {:?}, arrivals.poisson = '30/s', steps = [{{ read = 'kv', key = 'b' }}, \
+            "at = {:?}, per_location = true, arrivals.poisson = '30/s', \
+             steps = [{{ read = 'kv', key = 'b' }}, \
              {{ read = 'kv', key = 'a', requires = 'at-least' }}]",
             sample.locations("namespace.kv.replicas")
         );
@@ -190,7 +192,7 @@ fn a_flow_of_one_step_is_a_single_operation() {
         let single = with_clients(
             &single,
             "others",
-            "at = 'edges', namespace = 'kv', \
+            "at = 'edges', per_location = true, namespace = 'kv', \
             arrivals.poisson = '5/s', mix = { read = 0.5, write = 0.5 }",
         );
         let flow = single
@@ -202,22 +204,6 @@ fn a_flow_of_one_step_is_a_single_operation() {
         if single.is_valid() {
             assert_same_operations(&single, &flow);
         }
-    });
-}
-
-#[test]
-#[ignore = "slow"]
-fn read_back_is_a_write_and_a_read() {
-    troubled().check(30, |sample| {
-        let later = sample.pick(&["after = '0s'", "after.exponential.mean = '1s', at = 'SIN'"]);
-        let users = "at = ['FRA', 'NRT'], arrivals.poisson = '5/s', \
-            sessions.users = 4, sessions.route_change = 0.3";
-        let short = format!("namespace = 'kv', mix.write = 1, sessions.read_back = {{ {later} }}");
-        let long = format!("steps = [{{ write = 'kv' }}, {{ read = 'kv', {later} }}]");
-
-        let short = with_clients(sample, "visitors", &format!("{users}, {short}"));
-        let long = with_clients(sample, "visitors", &format!("{users}, {long}"));
-        assert_same_operations(&short, &long);
     });
 }
 

@@ -204,8 +204,8 @@ fn cut_off_with_wait(nanos: u64) -> Observations {
     let text = own_write(&lagging("'0s'"), &format!("after = '{nanos}ns'"));
     let fault = indoc! {"
         [fault.cut]
-        what.cut-off.at = ['NRT']
-        at = '2s'
+        what.partition.at = ['NRT']
+        start = '2s'
         for = '4s'
     "};
     trial(&format!("{text}{fault}"))

@@ -269,8 +269,8 @@ fn probes_get_stale_entries_after_errors_as_readers_do() {
         arrivals.every = "100ms"
         mix = { read = 1 }
         [fault.store]
-        what.store-down.namespaces = ["kv"]
-        at = "10s"
+        what.replica-down.namespaces = ["kv"]
+        start = "10s"
         for = "20s"
     "#};
 

@@ -30,7 +30,7 @@ fn cut_off_leader() -> Scenario {
         .clients("writers", "b", "arrivals.every = '100ms', mix.write = 1")
         .table(
             "fault.cut",
-            "what.cut-off.at = 'a', at = '10s', for = '10s', noticed_after = '1h'",
+            "what.partition.at = 'a', start = '10s', for = '10s', detection_time = '1h'",
         );
     load(&text.text())
 }
@@ -124,9 +124,9 @@ fn lost_disk(context: &Context) -> Part {
     fields(&format!(
         "client.near = {{ at = '{replica}', namespace = 'kv', arrivals.poisson = '4/s', \
          mix.write = 1 }}, \
-         fault.cut = {{ what.cut-off.at = '{replica}', at = '4s', for = '3s', \
-         noticed_after = '1h' }}, \
-         fault.disk = {{ what.site-down = {{ at = '{replica}', disk = 'lost' }}, at = '6s', \
+         fault.cut = {{ what.partition.at = '{replica}', start = '4s', for = '3s', \
+         detection_time = '1h' }}, \
+         fault.disk = {{ what.site-down = {{ at = '{replica}', disk = 'lost' }}, start = '6s', \
          for = '2500ms' }}"
     ))
 }
@@ -153,7 +153,7 @@ fn the_leader_answers_reads_beyond_the_bounds_of_a_follower() {
             .clients("writers", "r1", "arrivals.every = '100ms', mix.write = 1")
             .table(
                 "fault.cut",
-                "what.link-down = { from = 'r2', to = ['r1', 'r3'] }, at = '10s', for = '1h'",
+                "what.link-down = { from = 'r2', to = ['r1', 'r3'] }, start = '10s', for = '1h'",
             );
 
         let scenario = load(&text.text());

@@ -99,7 +99,7 @@ at = ["AMS"]
 reads = "8000/s"
 [site.edge]
 at = ["AMS"]
-cache = {{ {cache} }}
+capacity = {{ {cache} }}
 "#
     )
 }
@@ -232,7 +232,9 @@ fn purges(by: &str) -> String {
 fn tokens(covers: &str) -> String {
     let clients = formatdoc! {"
         sessions.users = 9
-        token = {{ when_behind = 'wait', covers = '{covers}' }}"};
+        [namespace.kv.token]
+        when_behind = 'wait'
+        covers = '{covers}'"};
     large(SAMPLED_MINUTE, LEADER, &clients)
 }
 
@@ -290,7 +292,7 @@ fn a_sample_that_is_far_too_large_says_why() {
 
     let namespace = formatdoc! {"
         {QUORUM}
-        cache.local = {{ ttl = '1s', entries = 100 }}"};
+        cache.local = {{ ttl = '1s', capacity.entries = 100 }}"};
     let small_cache = warnings_of(&large(SAMPLED_HOUR, &namespace, ""));
     assert_has(
         &small_cache,

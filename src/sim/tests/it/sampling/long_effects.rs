@@ -107,8 +107,7 @@ fn the_margin_covers_repairs_and_wrong_clocks() {
         namespace.kv.visibility.writes = 0
         [client.users]
         namespace = 'kv'
-        at = ['IAD', 'SIN']
-        weights.each = { IAD = 30, SIN = 1 }
+        at = { IAD = 30, SIN = 1 }
         reads = '1/s'
         writes = '10/s'";
     Comparison::run(clocks, 2_000).assert_alike("stale", 0.0, |it| it.read("stale_rate", "rate"));
@@ -151,17 +150,17 @@ fn the_aftermath_of_a_fault_is_simulated_in_full() {
         namespace.kv.conflicts.clock.skew.normal = '1ms'
         [fault.ahead]
         what.clock = { at = 'FRA', ahead = '3min' }
-        at = '5min'
+        start = '5min'
         for = '30s'";
     let slow_catch_up = "namespace.kv.replication.primary-backup.primary = 'IAD'
         namespace.kv.replication.primary-backup.fan_out = 'log'
         namespace.kv.catch_up.rate = '2/s'
-        namespace.kv.outages = [{ replicas = ['FRA'], at = '10min', for = '1min' }]";
+        fault.outage = { what.replica-down.at = 'FRA', start = '10min', for = '1min' }";
     let slow_link = "namespace.kv.replication.primary-backup.primary = 'IAD'
         namespace.kv.replication.primary-backup.fan_out = 'log'
         [fault.slow]
         what.link-slow = { to = 'FRA', added = '2min' }
-        at = '10min'
+        start = '10min'
         for = '30s'";
 
     for rest in [wrong_clock, slow_catch_up, slow_link] {
@@ -202,7 +201,7 @@ fn stretches_are_no_shorter_than_saves_work() {
         namespace.kv.keys.count = 1_000_000
         client.users.reads = '10000/s'
         client.users.writes = '100/s'
-        fault.down = { what.store-down.namespaces = ['kv'], at = '200d', for = '10s' }";
+        fault.down = { what.replica-down.namespaces = ['kv'], start = '200d', for = '10s' }";
     let reads = run(&scenario("365d", rest)).read("operations", "rate");
 
     // There are about 10,000 simulated reads, so 5 % are five standard errors.
@@ -215,9 +214,9 @@ fn run_with_slowdown(site: &str, impatience: &str) -> Result<(), String> {
         sample = 20_000
         network.rtt.constant = '1ms'
         namespace.kv.keys.count = 1000
-        site.db = {{ at = 'IAD', service.replica_read = '20ms', {site} }}
+        site.db = {{ at = 'IAD', service.read = '20ms', {site} }}
         client.users.reads = '600/s'
-        fault.slow = {{ what.site-slow = {{ at = 'IAD', factor = 9 }}, at = '30s', for = '10s' }}
+        fault.slow = {{ what.site-slow = {{ at = 'IAD', factor = 9 }}, start = '30s', for = '10s' }}
         {impatience}"};
     let case = load(&scenario("10min", &rest)).cases.remove(0);
     match run_trial(&case, 0, Execution::Direct, 1, &|_| true) {
@@ -259,9 +258,9 @@ fn what_a_sample_would_smooth_is_refused_or_said() {
         namespace.kv.cache.edge.ttl = '5s'
         client.users.reads = '1000/s'
         client.users.writes = '10/s'\n";
-    let servers = "site.db = { at = 'IAD', servers = 40, service.replica_read = '5ms' }\n";
+    let servers = "site.db = { at = 'IAD', servers = 40, service.read = '5ms' }\n";
     let restart = "fault.restart = { what.site-down = { at = ['FRA'], caches_only = true }, \
-                   at = '2min', for = '5s' }\n";
+                   start = '2min', for = '5s' }\n";
     let warnings = |rest: String| load(&scenario("1h", &rest)).warnings().join("\n");
 
     assert_eq!(warnings(format!("{cached}{servers}")), "");

@@ -21,6 +21,7 @@ cache.edge = { ttl = "60s" }
 
 [client.users]
 at = "edges"
+per_location = true
 namespace = "kv"
 arrivals.poisson = "3333.333/s"
 mix = { read = 0.9999, write = 0.0001 }
@@ -158,7 +159,7 @@ fn strata_and_periods_cover_everything_once() {
 fn a_peak_and_the_time_after_it_are_simulated_in_full() {
     let peak = indoc! {r#"
         [peak.news]
-        at = "10h"
+        start = "10h"
         for = "30min"
         factor = 3
     "#};

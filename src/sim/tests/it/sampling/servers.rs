@@ -41,7 +41,7 @@ fn with_servers(servers: u32, mean: &str, rest: &str) -> String {
         [site.store]
         at = 'replicas'
         servers = {servers}
-        service.replica_read.exponential.mean = '{mean}'
+        service.read.exponential.mean = '{mean}'
         {rest}"})
 }
 
@@ -131,7 +131,7 @@ fn a_trial_ends_although_a_queue_is_full_at_the_horizon() {
         at = "FRA"
         servers = 1
         queue = 2
-        service = { replica_read = "100ms", replica_write = "5ms" }
+        service = { read = "100ms", write = "5ms" }
     "#});
     let case = &scenario.cases[0];
     assert!(case.sample.is_some());
@@ -186,7 +186,7 @@ fn a_full_queue_refuses_as_in_m_m_c_k() {
 fn a_backlog_grows_and_drains_as_a_fluid() {
     let peak = indoc! {"
         [peak.sale]
-        at = '2min'
+        start = '2min'
         for = '20s'
         factor = 3"};
     let found = run(&with_servers(1_000, "500us", peak));
@@ -203,7 +203,7 @@ fn a_backlog_grows_and_drains_as_a_fluid() {
     let fault = indoc! {"
         [fault.slow]
         what.site-slow = { at = 'FRA', factor = 3 }
-        at = '2min'
+        start = '2min'
         for = '20s'"};
     let found = run(&with_servers(1_000, "500us", fault));
     let area = 20e6 / 3.0 * (20.0 + 20.0 / 3.0) / 2.0;
@@ -321,6 +321,7 @@ fn what_a_sample_cannot_tell_is_refused() {
         network.rtt.geo.profile = 'backbone'
         [client.users]
         at = 'edges'
+        per_location = true
         namespace = 'kv'
         arrivals.poisson = '10000/s'
         mix = { read = 1 }
@@ -352,6 +353,7 @@ fn behind_caches(sample: &str, servers: u32, rest: &str) -> Finding {
 
         [client.users]
         at = ["LHR", "AMS"]
+        per_location = true
         namespace = "kv"
         arrivals.poisson = "2000/s"
         mix = {{ read = 1 }}
@@ -365,7 +367,7 @@ fn behind_caches(sample: &str, servers: u32, rest: &str) -> Finding {
         [site.origin]
         at = "replicas"
         servers = {servers}
-        service.replica_read.lognormal = {{ median = "10ms", sigma = 0.5 }}
+        service.read.lognormal = {{ median = "10ms", sigma = 0.5 }}
         {rest}
         "#
     ))
@@ -418,7 +420,7 @@ fn a_busy_origin_behind_caches_is_as_in_a_full_run() {
 fn a_restart_of_caches_floods_the_origin_as_in_a_full_run() {
     let restart = indoc! {"
         [fault.restart]
-        at = '60s'
+        start = '60s'
         for = '1s'
         what.site-down = { at = ['LHR', 'AMS'], caches_only = true }"};
     compare_with_full_run(16, restart);

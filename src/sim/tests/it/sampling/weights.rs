@@ -29,7 +29,8 @@ fn with_weight(case: &Case, weight: u64) -> Option<Observations> {
     found.fingerprint = 0;
 
     // Observers choose what they look at, and have laws of their own. So do servers and links.
-    found.sites.clear();
+    found.stations.clear();
+    found.egress.clear();
     for step in found.flows.iter_mut().flat_map(|flow| &mut flow.steps) {
         step.wait_needed = Histogram::default();
         step.wait_unknown = 0;
@@ -156,6 +157,7 @@ const ISOLATED_WRITES: &str = r#"
 
     [client.users]
     at = ["IAD", "FRA"]
+    per_location = true
     namespace = "kv"
     arrivals.poisson = "1/s"
     mix = { read = 0.5, write = 0.5 }
@@ -273,7 +275,7 @@ fn the_retries_of_a_thinned_read_have_its_weight() {
         {HOT_KEY}retries = {{ retries = 2, backoff = '10ms' }}
         [fault.errors]
         what.store-errors.namespaces = ['kv']
-        at = '0s'
+        start = '0s'
         for = '60s'
     "});
     let all = &found.namespaces[0].all;
@@ -301,6 +303,7 @@ const STEADY: &str = r#"
 
     [client.users]
     at = ["FRA", "SIN"]
+    per_location = true
     namespace = "kv"
     arrivals.poisson = "500/s"
     mix = { read = 0.95, write = 0.05 }
@@ -381,17 +384,17 @@ fn servers_get_the_whole_weight_of_the_heaviest_read() {
     let huge = huge_traffic("24h").replace("20_000", "1_000");
     let found = trial(&formatdoc! {"
         {huge}[peak.all]
-        at = '1s'
+        start = '1s'
         for = '23h'
         factor = 1.1
         [site.store]
         at = 'IAD'
         servers = 1_000
-        service.replica_read.constant = '1ns'
+        service.read.constant = '1ns'
     "});
 
     let reads = found.namespaces[0].all.op(OpKind::Read).started();
-    let busy: u128 = found.sites.iter().flatten().map(|site| site.busy).sum();
+    let busy: u128 = found.stations.iter().map(|site| site.busy).sum();
     assert_near("busy nanoseconds", busy as u64, reads as f64);
 }
 

@@ -34,7 +34,7 @@ fn cluster(replicas: &str, policy: &str, writers: &str) -> ScenarioText {
 }
 
 fn cut_off(text: ScenarioText, locations: &str, at: u32, seconds: u32) -> ScenarioText {
-    let fault = format!("what.cut-off.at = {locations}, at = '{at}s', for = '{seconds}s'");
+    let fault = format!("what.partition.at = {locations}, start = '{at}s', for = '{seconds}s'");
     text.table(&format!("fault.cut{at}"), &fault)
 }
 
@@ -128,7 +128,7 @@ fn failovers_can_overlap() {
 #[test]
 fn a_primary_stays_unless_it_is_cut_off_for_long_enough() {
     let three = cluster("a b c", "promote_after = '10s'", "a");
-    let link = "what.link-down = { from = 'a', to = 'b' }, at = '10s', for = '60s'";
+    let link = "what.link-down = { from = 'a', to = 'b' }, start = '10s', for = '60s'";
 
     for text in [
         cut_off(cut_off(three.clone(), "'a'", 10, 9), "'a'", 20, 9),
@@ -143,9 +143,12 @@ fn a_primary_stays_unless_it_is_cut_off_for_long_enough() {
 /// nothing is written for 1 s: 60/99 are lost.
 #[test]
 fn a_backup_behind_a_failed_link_is_promoted_without_its_writes() {
-    let link = "what.link-down = { from = 'a', to = 'b' }, at = '20s', for = '80s'";
+    let link = "what.link-down = { from = 'a', to = 'b' }, start = '20s', for = '80s'";
     let text = cluster("a b", "promote_after = '1s'", "app")
-        .with("outages = [{ replicas = ['a'], at = '80s', for = '20s' }]")
+        .table(
+            "fault.outage",
+            "what.replica-down.at = 'a', start = '80s', for = '20s'",
+        )
         .table("fault.link", link);
     agrees("lost", lost(&run(&text.text())), 60.0 / 99.0);
 }
@@ -155,14 +158,16 @@ fn a_backup_behind_a_failed_link_is_promoted_without_its_writes() {
 /// by then, or the primary copies it, only a write that is on its way could be.
 #[test]
 fn an_empty_primary_wipes_its_backups() {
-    let outage = "outages = [{ replicas = ['a'], at = '60s', for = '14s', disk = 'lost' }]";
+    let outage = "what.replica-down = { at = 'a', disk = 'lost' }, start = '60s', for = '14s'";
     for (policy, expected) in [
         ("promote_after = '20s', wipes_backups = true", 60.0 / 86.0),
         ("wipes_backups = true", 60.0 / 86.0),
         ("promote_after = '10s', wipes_backups = true", 0.0),
         ("promote_after = '20s'", 0.0),
     ] {
-        let found = run(&cluster("a b", policy, "app").with(outage).text());
+        let found = run(&cluster("a b", policy, "app")
+            .table("fault.outage", outage)
+            .text());
         agrees(policy, lost(&found), expected);
     }
 }
@@ -174,7 +179,7 @@ fn an_empty_primary_wipes_its_backups() {
 #[test]
 #[ignore = "slow"]
 fn a_primary_that_loses_its_disk_while_cut_off_is_replaced() {
-    let outage = "outages = [{ replicas = ['a'], at = '22s', for = '2s', disk = 'lost' }]";
+    let outage = "what.replica-down = { at = 'a', disk = 'lost' }, start = '22s', for = '2s'";
     for (replicas, policy, side) in [
         (
             "a b c",
@@ -184,7 +189,7 @@ fn a_primary_that_loses_its_disk_while_cut_off_is_replaced() {
         ("a b c d e", "promote_after = '10s'", "['a', 'e']"),
     ] {
         for (writers, answered, share) in [("b", 0.9, 0.0), ("a b", 0.94, 58.0 / 188.0)] {
-            let text = cluster(replicas, policy, writers).with(outage);
+            let text = cluster(replicas, policy, writers).table("fault.outage", outage);
             let text = cut_off(text, side, 20, 60).text();
             let found = run(&text);
             agrees(policy, found.write("availability", "rate"), answered);
@@ -202,11 +207,13 @@ fn a_primary_that_loses_its_disk_while_cut_off_is_replaced() {
 #[test]
 fn the_time_to_a_promotion_runs_without_a_backup() {
     for (seconds, answered) in [(30, 0.7), (41, 0.6)] {
-        let outages = format!(
-            "outages = [{{ replicas = ['a'], at = '10s', for = '90s' }}, \
-             {{ replicas = ['b'], at = '9s', for = '{seconds}s' }}]"
-        );
-        let text = cluster("a b", "promote_after = '30s'", "app").with(&outages);
+        let backup = format!("what.replica-down.at = 'b', start = '9s', for = '{seconds}s'");
+        let text = cluster("a b", "promote_after = '30s'", "app")
+            .table("fault.backup", &backup)
+            .table(
+                "fault.primary",
+                "what.replica-down.at = 'a', start = '10s', for = '90s'",
+            );
         let found = run(&text.text());
         agrees("answered", found.write("availability", "rate"), answered);
     }
@@ -216,7 +223,7 @@ fn the_time_to_a_promotion_runs_without_a_backup() {
 /// Nobody can send the writes of these 2 s again: 2/20.
 #[test]
 fn a_dead_primary_does_not_retransmit() {
-    let link = "what.link-down = { from = 'a', to = 'b' }, at = '18s', for = '2.2s'";
+    let link = "what.link-down = { from = 'a', to = 'b' }, start = '18s', for = '2.2s'";
     for policy in [
         "primary-backup = { primary = 'a', fan_out = 'log', promote_after = '5s' }",
         "primary-backup = { primary = 'a' }",
@@ -229,7 +236,7 @@ fn a_dead_primary_does_not_retransmit() {
             .network("rtt.constant = '1ms'")
             .keys("count = 1")
             .replicas("a b", policy)
-            .with("outages = [{ replicas = ['a'], at = '20s', for = '15s', disk = 'lost' }]")
+            .table("fault.outage", "what.replica-down.at = 'a', what.replica-down.disk = 'lost', start = '20s', for = '15s'")
             .clients("writers", "a", writes)
             .table("fault.link", link);
         agrees(policy, lost(&run(&text.text())), 0.1);
@@ -241,8 +248,9 @@ fn a_dead_primary_does_not_retransmit() {
 #[test]
 fn consensus_loses_no_write_with_one_disk() {
     for seconds in ["500ms", "5s"] {
-        let outage =
-            format!("[{{ replicas = ['a'], at = '3s', for = '{seconds}', disk = 'lost' }}]");
+        let outage = format!(
+            "what.replica-down = {{ at = 'a', disk = 'lost' }}, start = '3s', for = '{seconds}'"
+        );
         let text = scenario()
             .times("0s", "10s")
             .network("rtt.constant = '10ms'")
@@ -251,7 +259,7 @@ fn consensus_loses_no_write_with_one_disk() {
                 "a b c",
                 "consensus = { leader = 'a', commit_notice = '2s' }",
             )
-            .with(&format!("outages = {outage}"))
+            .table("fault.outage", &outage)
             .writers("b", "50/s")
             .text();
 
@@ -276,7 +284,11 @@ fn the_first_timer_starts_the_election() {
                 replicas,
                 "consensus = { leader = 'a', election_timeout = '1s' }",
             )
-            .with("timeout = '50ms', outages = [{ replicas = ['a'], at = '2s', for = '4s' }]")
+            .with("timeout = '50ms'")
+            .table(
+                "fault.outage",
+                "what.replica-down.at = 'a', start = '2s', for = '4s'",
+            )
             .clients("writers", "c", "arrivals.every = '20ms', mix.write = 1");
         let answered = run(&text.text()).write("availability", "rate").value;
         let seconds = (1.0 - answered) * 4.0 + 0.05;

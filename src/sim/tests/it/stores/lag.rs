@@ -139,8 +139,8 @@ fn read_back_at_standby(settings: &str) -> Finding {
         "primary-backup = {{ primary = 'p', mode.semi-synchronous = 1, replay_lag = '20ms', \
          {settings} }}"
     );
-    let users = "arrivals.poisson = '20/s', mix.write = 1, \
-                 sessions = { users = 100, read_back = { at = 's', after = '2ms' } }";
+    let users = "arrivals.poisson = '20/s', \
+                 steps = [{ write = 'store' }, { read = 'store', at = 's', after = '2ms' }]";
     let text = scenario()
         .times("1s", "11s")
         .network("rtt.constant = '1ms'")
@@ -243,7 +243,7 @@ fn a_follower_serves_what_it_has_replayed_and_may_wait_for_the_commit() {
 
 /// Writes at `a` until it fails with its disk at 2 s, and reads at `b` from `warmup` on.
 fn early_writes(policy: &str, warmup: &str) -> ScenarioText {
-    let failure = "what.site-down = { at = 'a', disk = 'lost' }, at = '2s', for = '1h'";
+    let failure = "what.site-down = { at = 'a', disk = 'lost' }, start = '2s', for = '1h'";
     scenario()
         .top_level("start = 'cold'")
         .times(warmup, "12s")
@@ -277,7 +277,7 @@ fn received_writes_survive_a_restart_but_not_the_loss_of_the_disk() {
     let policy = "primary-backup = { primary = 'a', fan_out = 'log', replay_lag = '3s' }";
     for (disk, stale) in [("kept", 0.0), ("lost", 1.0 - (-4.0_f64).exp())] {
         let outage = format!(
-            "what.site-down = {{ at = ['b', 'c'], disk = '{disk}' }}, at = '2500ms', for = '3500ms'"
+            "what.site-down = {{ at = ['b', 'c'], disk = '{disk}' }}, start = '2500ms', for = '3500ms'"
         );
         let text = early_writes(policy, "7s").table("fault.restart", &outage);
         agrees_within(
@@ -299,7 +299,11 @@ fn a_catch_up_does_not_skip_the_replay_lag() {
         .times("4s", "10s")
         .keys("count = 1000")
         .replicas("a c", policy)
-        .with("timeout = '100ms', outages = [{ replicas = ['c'], at = '2s', for = '1s' }]")
+        .with("timeout = '100ms'")
+        .table(
+            "fault.outage",
+            "what.replica-down.at = 'c', start = '2s', for = '1s'",
+        )
         .writers("a", "100/s")
         .readers("c", "200/s");
 
@@ -319,7 +323,10 @@ fn reads_ahead_with_cut_off_leader(warmup: &str, horizon: &str) -> f64 {
         .with("timeout = '100ms'")
         .writers("a", "100/s")
         .readers("a b", "100/s")
-        .table("fault.cut", "what.cut-off.at = 'a', at = '2s', for = '1h'");
+        .table(
+            "fault.cut",
+            "what.partition.at = 'a', start = '2s', for = '1h'",
+        );
     let found = run(&text.text());
     assert!(stale_reads(&found) <= 0.0);
     found.read("ahead_rate", "rate").value
@@ -459,7 +466,10 @@ fn a_catch_up_omits_what_waits_for_its_replay() {
             .keys(keys)
             .replicas("a b", policy)
             .with("timeout = '200ms', catch_up.rate = '100/s'")
-            .with("outages = [{ replicas = ['b'], at = '10s', for = '100ms' }]")
+            .table(
+                "fault.outage",
+                "what.replica-down.at = 'b', start = '10s', for = '100ms'",
+            )
             .clients("writers", "a", "arrivals.every = '20ms', mix.write = 1");
         let answered = run(&text.text()).write("availability", "rate").value;
         assert!(answered >= 1.0 - 0.15 / 20.0, "{answered}");

@@ -26,6 +26,7 @@ fn users(settings: &str) -> String {
     formatdoc! {"
         [client.users]
         at = ['a', 'b']
+        per_location = true
         namespace = 'kv'
         arrivals.poisson = '100/s'
         {settings}"}
@@ -86,8 +87,11 @@ fn the_owner_of_each_key_loses_no_update() {
 fn an_outage_fails_only_the_keys_of_its_replica() {
     let clients = users("keys.at_home = 0.5\nmix = { read = 1 }");
     let outage = indoc! {"
-        outages = [{ replicas = ['b'], at = '1s', for = '1h' }]
-        timeout = '200ms'"};
+        timeout = '200ms'
+        [fault.outage]
+        what.replica-down.at = 'b'
+        start = '1s'
+        for = '1h'"};
     let found = lab::run(&two_places(&clients, outage));
 
     agrees_within(

@@ -29,11 +29,13 @@ fn busy_store(policy: &str) -> ScenarioText {
         .clients("readers", "b", "arrivals.poisson = '20/s'")
 }
 
+const TOKEN: &str = "token.when_behind = 'wait'";
+
 /// Ten users at a follower, each of whom writes once a second and reads nine times.
 fn with_tokens(text: ScenarioText, at: &str) -> ScenarioText {
     let users = "arrivals.poisson = '100/s', mix = { read = 0.9, write = 0.1 }, \
-                 sessions.users = 10, token.when_behind = 'wait'";
-    text.clients("users", at, users)
+                 sessions.users = 10";
+    text.with(TOKEN).clients("users", at, users)
 }
 
 /// The operations of the first trial.
@@ -93,7 +95,7 @@ fn a_read_of_the_past_waits_for_contact_with_the_leader() {
         .clients("readers", "b", "arrivals.every = '100ms'")
         .table(
             "fault.cut",
-            "what.cut-off.at = 'b', at = '30s', for = '10s'",
+            "what.partition.at = 'b', start = '30s', for = '10s'",
         );
 
     for read in reads(&text) {
@@ -127,10 +129,10 @@ fn a_token_covers_all_keys() {
 /// before. The next read at the backup waits for this write for max(0, 40 ms − x), and no longer.
 #[test]
 fn a_token_takes_over_the_position_of_the_replica_that_answers() {
-    let user = "arrivals.every = '1s', token.when_behind = 'wait', \
-                sessions = { users = 1, route_change = 1, sticky = true }";
+    let user = "arrivals.every = '1s', sessions = { users = 1, route_change = 1, sticky = true }";
     let text = store(&format!("{LAGGING} }}"))
         .clients("writers", "a", "arrivals.poisson = '10/s', mix.write = 1")
+        .with(TOKEN)
         .clients("users", "a b", user);
 
     let longest = reads(&text).iter().map(latency).max().expect("users read");
@@ -155,7 +157,7 @@ fn a_replica_without_contact_stops_answering_for_all_keys() {
     ] {
         let idle = store(policy).clients("readers", "b", "arrivals.poisson = '20/s'");
         for text in [busy_store(policy), idle] {
-            let fault = "what.cut-off.at = 'b', at = '20s', for = '60s'";
+            let fault = "what.partition.at = 'b', start = '20s', for = '60s'";
             let reads = reads(&text.with("timeout = '100ms'").table("fault.cut", fault));
 
             let has_failed = |read: &&Record| read.failure().is_some();
@@ -213,7 +215,7 @@ fn nobody_waits_for_lost_writes() {
         ),
         (
             "promote_after = '2s',",
-            "what.cut-off.at = 'a', for = '20s'",
+            "what.partition.at = 'a', for = '20s'",
         ),
         ("", lost_disk),
         ("wipes_backups = true,", lost_disk),
@@ -223,7 +225,7 @@ fn nobody_waits_for_lost_writes() {
             .writers("a", "10/s")
             .trials(1)
             .with("timeout = '5s'")
-            .table("fault.f", &format!("at = '30s', {fault}"));
+            .table("fault.f", &format!("start = '30s', {fault}"));
 
         assert!(trial(&text.text()).namespaces[0].lost_writes > 0, "{fault}");
         for read in begun_in(&reads(&text), 32.5..120.0) {
@@ -239,7 +241,7 @@ fn a_replaced_primary_satisfies_its_own_tokens_and_bounds() {
     let policy = format!("{LAGGING}, promote_after = '2s', bounds.age = '5s' }}");
     let text = with_tokens(store(&policy), "a").writers("b", "10/s").table(
         "fault.cut",
-        "what.cut-off.at = 'a', at = '30s', for = '20s'",
+        "what.partition.at = 'a', start = '30s', for = '20s'",
     );
     let reads = reads(&text);
 
@@ -277,7 +279,7 @@ fn no_latency_grows_with_the_horizon() {
             Feature::Failover,
             Feature::ReplicaLags,
         ])
-        .without("client.users.token.timeout");
+        .without("namespace.kv.token.timeout");
 
     let mut with_long_waits = 0;
     let mut with_faults = 0;
@@ -302,7 +304,7 @@ fn no_latency_grows_with_the_horizon() {
         assert!(long <= 2.0 * short + 0.1, "{short} s grow to {long} s");
 
         with_long_waits += usize::from(long > 0.2);
-        with_faults += usize::from(sample.has("fault") || sample.has("namespace.kv.outages"));
+        with_faults += usize::from(sample.has("fault"));
     });
     assert!(with_long_waits > cases / 20, "{with_long_waits}");
     assert!(with_faults > cases / 3, "{with_faults}");

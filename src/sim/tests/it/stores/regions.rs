@@ -73,7 +73,11 @@ fn an_accepted_write_is_lost_with_its_disk_before_it_is_applied() {
         timeout = '100ms'
         replication.multi-primary.replay_lag = '5s'
         visibility = { delays = [], writes = 0 }
-        outages = [{ replicas = ['a'], at = '10s', for = '1s', disk = 'lost' }]"});
+        [fault.outage]
+        what.replica-down.at = 'a'
+        what.replica-down.disk = 'lost'
+        start = '10s'
+        for = '1s'"});
 
     let lost = found.write("lost_writes", "rate");
     assert_eq!((lost.value * lost.n as f64).round(), 2.0 * 20.0);

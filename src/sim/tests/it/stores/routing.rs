@@ -111,9 +111,7 @@ fn random_reads_avoid_replicas_that_are_down() {
         ("random-backup", "['r1', 'r2']", 1.0),
     ] {
         let text = application(ORDERS[0], &backups(read_from))
-            + &format!(
-                "outages = [{{ replicas = {down}, at = '1s', for = '1h', noticed_after = '1s' }}]"
-            );
+            + &format!("[fault.outage]\nwhat.replica-down.at = {down}\nstart = '1s'\nfor = '1h'");
         let found = lab::run(&text);
         agrees(down, found.read("primary_reads", "rate"), at_primary);
         agrees(down, found.read("availability", "rate"), 1.0);
@@ -156,10 +154,8 @@ fn read_backs(at: &str, lag: &str, after: &str, more: &str) -> String {
         replication.primary-backup = {{ primary = 'p', fan_out = 'log', lag = '{lag}' }}
         [client.web]
         at = '{at}'
-        namespace = 'db'
         arrivals.poisson = '20/s'
-        mix.write = 1
-        sessions = {{ users = 1_000_000, read_back = {{ at = 'r', after = {after} }} }}
+        steps = [{{ write = 'db' }}, {{ read = 'db', at = 'r', after = {after} }}]
         {more}
     "}
 }
@@ -178,7 +174,6 @@ fn the_place_of_a_read_back_counts_for_visibility() {
 /// Read-backs come evenly within 10 s. Those before the end of the window go to the primary, and
 /// those between it and the lag of 5 s are stale.
 #[test]
-#[ignore = "slow"]
 fn the_primary_answers_for_a_while_after_a_write() {
     for (window, at_primary, stale) in [("0s", 0.0, 0.5), ("2s", 0.2, 0.3), ("6s", 0.6, 0.0)] {
         let key = format!("primary_after_write = '{window}'");
@@ -218,8 +213,11 @@ fn reads_after_a_write_follow_a_promotion() {
         indoc! {"
             sessions.users = 1
             primary_after_write = '1h'
-            [namespace.db]
-            outages = [{ replicas = ['primary'], at = '1s', for = '1h' }]"},
+            [fault.outage]
+            what.replica-down.at = 'primary'
+            start = '1s'
+            for = '1h'
+            [namespace.db]"},
     );
     let found = lab::run(&text);
 
@@ -228,14 +226,42 @@ fn reads_after_a_write_follow_a_promotion() {
 }
 
 fn with_token(when_behind: &str) -> Finding {
-    let token = format!("token.when_behind = '{when_behind}'");
+    let token = format!("[namespace.db.token]\nwhen_behind = '{when_behind}'");
     lab::run(&read_backs("r", "5s", WITHIN_TEN_SECONDS, &token))
+}
+
+/// Only the second namespace of the flow has a token. Its read waits for the flow's write to that
+/// namespace, which takes 5 s to arrive, and the read of the other namespace misses the write.
+#[test]
+fn each_namespace_of_a_flow_has_its_own_token() {
+    let text = indoc! {"
+        horizon = '60s'
+        network.rtt.constant = '0s'
+        locations.own = { p = {}, r = {} }
+        [namespace.safe]
+        keys.count = 100_000
+        replicas = ['p', 'r']
+        replication.primary-backup = { primary = 'p', lag = '5s' }
+        token.when_behind = 'wait'
+        [namespace.plain]
+        keys.count = 100_000
+        replicas = ['p', 'r']
+        replication.primary-backup = { primary = 'p', lag = '20s' }
+        [client.web]
+        at = 'r'
+        arrivals.poisson = '5/s'
+        steps = [{ write = 'plain' }, { write = 'safe' }, { read = 'safe' }, { read = 'plain' }]
+    "};
+
+    let trial = lab::trial(text);
+    let [safe, plain] = [0, 1].map(|index| trial.namespaces[index].all.sessions.read_backs);
+    assert!(safe.of > 200 && plain.of > 200);
+    assert_eq!((safe.hits, plain.hits), (0, plain.of));
 }
 
 /// The backup has a write 5 s after its user has the answer. So half of the read-backs come too
 /// early, by 2.5 s on average.
 #[test]
-#[ignore = "slow"]
 fn the_price_of_a_token_is_a_figure() {
     let waiting = with_token("wait");
     agrees("waiting", waiting.read("waiting_reads", "rate"), 0.5);
@@ -283,7 +309,7 @@ fn the_primary_after_a_write_needs_users_who_write_and_a_primary() {
     assert_primary_after_write_is_refused(
         &backups("nearest"),
         "mix.write = 1",
-        "needs `sessions`, but these clients have none",
+        "needs `sessions` or `steps`, but these clients have neither",
     );
     assert_primary_after_write_is_refused(
         &backups("nearest"),

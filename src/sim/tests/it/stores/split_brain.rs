@@ -39,6 +39,7 @@ fn client(name: &str, at: &str, mix: &str) -> String {
     format!(
         "[client.{name}]
         at = {at}
+        per_location = true
         namespace = 'db'
         arrivals.poisson = '20/s'
         mix = {{ {mix} }}\n"
@@ -49,8 +50,8 @@ fn client(name: &str, at: &str, mix: &str) -> String {
 fn split(seconds: u32) -> String {
     formatdoc! {"
         [fault.split]
-        what.cut-off.at = ['a', 'b']
-        at = '10s'
+        what.partition.at = ['a', 'b']
+        start = '10s'
         for = '{seconds}s'
     "}
 }
@@ -60,11 +61,15 @@ fn split(seconds: u32) -> String {
 /// when the split ends with the trial lose theirs: those of the last 90 ms of 100 s.
 #[test]
 fn a_token_holds_on_the_old_side() {
-    let users = client("users", "'b'", "write = 0.5, read = 0.5")
-        + indoc! {"
-            sessions = { users = 10, read_back.after = '10ms' }
-            token.when_behind = 'wait'
-        "};
+    let users = indoc! {"
+        [namespace.db.token]
+        when_behind = 'wait'
+        [client.users]
+        at = 'b'
+        arrivals.poisson = '10/s'
+        steps = [{ write = 'db' }, { read = 'db', after = '10ms' }]
+        sessions.users = 10
+    "};
 
     for other_side in [String::new(), client("others", "'c'", "write = 1")] {
         let rest = format!("{users}{other_side}{}", split(1000));
@@ -84,10 +89,12 @@ fn no_token_waits_for_a_lost_write() {
         let rest = client("users", "'b'", "write = 0.02, read = 0.98")
             + &formatdoc! {"
                 sessions.users = 1
-                token = {{ when_behind = 'wait', covers = '{covers}' }}
+                [namespace.db.token]
+                when_behind = 'wait'
+                covers = '{covers}'
                 [fault.down]
                 what.site-down.at = ['a']
-                at = '30s'
+                start = '30s'
                 for = '1000s'
             "};
         let found = run(&cluster("lag = '10s'\nread_from = 'primary'", &rest));
@@ -121,7 +128,7 @@ fn throttled_writers_do_not_wait_for_the_former_primary() {
         + indoc! {"
             [fault.down]
             what.site-down.at = ['a']
-            at = '10s'
+            start = '10s'
             for = '1000s'
         "};
 
@@ -145,7 +152,7 @@ fn lost_writes_outrank_nothing() {
             clock = { skew.normal = '1ms' }
             [fault.clock]
             what.clock = { at = ['a'], ahead = '5s' }
-            at = '0s'
+            start = '0s'
             for = '1000s'
         "};
     let found = run(&cluster("", &rest));

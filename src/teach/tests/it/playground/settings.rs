@@ -65,7 +65,7 @@ fn settings_are_found_with_their_values() {
         ("namespace.preferences.replication.quorum.r", "1"),
         ("namespace.preferences.replication.quorum.w", "2"),
         ("namespace.preferences.replicas", "3 (IAD, FRA, SIN)"),
-        ("client.users.arrivals.poisson", "20/s"),
+        ("client.users.arrivals.poisson", "160/s"),
         ("client.users.mix", "1 %"),
     ] {
         assert_eq!(shown(QUICKSTART, path), label);
@@ -166,7 +166,7 @@ fn impossible_settings_are_errors() {
         (r#""trials" = 5"#, "5"),
         (
             r#"ttl = { keys = ["seed", "trials"], values = [3] }"#,
-            r#""seed""#,
+            "ttl",
         ),
     ] {
         let text = format!("{QUICKSTART}\n[play]\n{line}\n");

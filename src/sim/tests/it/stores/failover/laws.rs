@@ -35,14 +35,14 @@ fn cut_and_crash(context: &Context) -> Part {
         fields(&format!(
             "client.near = {{ at = '{replica}', namespace = 'kv', arrivals.poisson = '8/s', \
              mix.write = 1 }}, \
-             fault.cut = {{ what.cut-off.at = '{replica}', at = '2s', for = '1500ms' }}"
+             fault.cut = {{ what.partition.at = '{replica}', start = '2s', for = '1500ms' }}"
         )),
         set(
             "fault.crash.what.site-down.at",
             one_of(context.replicas.clone()),
         ),
         set("fault.crash.what.site-down.disk", one_of(["kept", "lost"])),
-        set("fault.crash.at", one_of(["3s", "3600ms", "5s"])),
+        set("fault.crash.start", one_of(["3s", "3600ms", "5s"])),
         set("fault.crash.for", one_of(["100ms", "2s"])),
     ])
 }
@@ -175,9 +175,9 @@ fn a_write_that_no_replica_has_is_lost() {
     let scenarios = failing().mixes(&["read = 1"]).with_in_context(|context| {
         let at = context.replicas[0];
         fields(&format!(
-            "fault.last_cut = {{ what.cut-off.at = '{at}', at = '11s', for = '1s' }}, \
+            "fault.last_cut = {{ what.partition.at = '{at}', start = '11s', for = '1s' }}, \
              fault.last_disk = {{ what.site-down = {{ at = '{at}', disk = 'lost' }}, \
-             at = '11900ms', for = '1s' }}"
+             start = '11900ms', for = '1s' }}"
         ))
     });
 

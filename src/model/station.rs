@@ -1,0 +1,228 @@
+//! Pools of servers. Queueing theory calls a pool and its queue together a *station*. A station
+//! serves requests in order of arrival.
+
+use std::borrow::Cow;
+use std::fmt;
+use std::marker::PhantomData;
+
+use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
+use serde::Deserialize;
+use serde::de::value::{I64Deserializer, MapAccessDeserializer, StrDeserializer};
+use serde::de::{Deserializer, Error, MapAccess, Visitor};
+
+use edgelag_base::dist::Dist;
+use edgelag_base::{LocationIx, NamespaceIx, Span};
+
+edgelag_base::named! {
+    /// The kinds of work that servers do.
+    #[derive(Clone, Copy, PartialEq, Eq, Debug)]
+    pub enum ServiceKind {
+        /// Answer a request from a cache.
+        Hit = "hit",
+        /// Store a fetched value in a cache and forward it.
+        Fill = "fill",
+        /// Read from a replica.
+        ReplicaRead = "read",
+        /// Store a write at a replica.
+        ReplicaWrite = "write",
+    }
+}
+
+/// The parts of a namespace that can have servers.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum ServerRole {
+    /// Its replicas.
+    Replicas,
+    /// Its edge caches.
+    Edge,
+    /// Its upper caches.
+    Upper,
+}
+
+impl ServerRole {
+    /// All roles.
+    pub const ALL: [ServerRole; 3] = [ServerRole::Replicas, ServerRole::Edge, ServerRole::Upper];
+
+    /// The kinds of work that its servers do.
+    pub fn kinds(self) -> [ServiceKind; 2] {
+        match self {
+            ServerRole::Replicas => [ServiceKind::ReplicaRead, ServiceKind::ReplicaWrite],
+            ServerRole::Edge | ServerRole::Upper => [ServiceKind::Hit, ServiceKind::Fill],
+        }
+    }
+}
+
+/// The value of a `service` key: one time for all kinds of work, or a table `T` of times by kind.
+#[derive(Clone, Debug)]
+pub enum ServiceSpec<T> {
+    /// The same time for each kind of work.
+    All(Dist<Span>),
+    /// A time for some kinds of work.
+    ByKind(T),
+}
+
+/// A table of service times by kind of work.
+pub trait ServiceTable {
+    /// The kinds of work for which it has keys.
+    const KINDS: &[ServiceKind];
+
+    /// The time that it sets for a kind of work, if any.
+    fn get(&self, kind: ServiceKind) -> Option<&Dist<Span>>;
+}
+
+impl<T: ServiceTable> ServiceSpec<T> {
+    /// The times that it sets.
+    pub fn times(&self) -> ServiceTimes {
+        ServiceTimes::from_fn(|kind| match self {
+            ServiceSpec::All(time) => T::KINDS.contains(&kind).then_some(time),
+            ServiceSpec::ByKind(table) => table.get(kind),
+        })
+    }
+}
+
+struct ServiceVisitor<T>(PhantomData<T>);
+
+impl<'de, T: Deserialize<'de>> Visitor<'de> for ServiceVisitor<T> {
+    type Value = ServiceSpec<T>;
+
+    fn expecting(&self, formatter: &mut fmt::Formatter) -> fmt::Result {
+        formatter.write_str("a time such as \"4ms\", a distribution, or a table of times by kind")
+    }
+
+    fn visit_str<E: Error>(self, text: &str) -> Result<ServiceSpec<T>, E> {
+        Dist::deserialize(StrDeserializer::new(text)).map(ServiceSpec::All)
+    }
+
+    fn visit_i64<E: Error>(self, number: i64) -> Result<ServiceSpec<T>, E> {
+        Dist::deserialize(I64Deserializer::new(number)).map(ServiceSpec::All)
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<ServiceSpec<T>, A::Error> {
+        // This only peeks: the reader of scenarios returns the same key until its value is read.
+        let first_key = map.next_key::<String>()?;
+
+        let table = MapAccessDeserializer::new(map);
+        if first_key.is_some_and(|key| Dist::<Span>::has_key(&key)) {
+            Dist::deserialize(table).map(ServiceSpec::All)
+        } else {
+            T::deserialize(table).map(ServiceSpec::ByKind)
+        }
+    }
+}
+
+impl<'de, T: Deserialize<'de>> Deserialize<'de> for ServiceSpec<T> {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<ServiceSpec<T>, D::Error> {
+        deserializer.deserialize_any(ServiceVisitor(PhantomData))
+    }
+}
+
+impl<T: JsonSchema + ServiceTable> JsonSchema for ServiceSpec<T> {
+    fn schema_name() -> Cow<'static, str> {
+        format!("TimeOr{}", T::schema_name()).into()
+    }
+
+    fn json_schema(generator: &mut SchemaGenerator) -> Schema {
+        let all = generator.subschema_for::<Dist<Span>>();
+        let by_kind = generator.subschema_for::<T>();
+        let keys: Vec<&str> = T::KINDS.iter().map(|kind| kind.name()).collect();
+        json_schema!({ "anyOf": [all, by_kind], "x-short-for": keys })
+    }
+}
+
+/// Service times of a cache. Work without a service time takes no time and does not queue.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct CacheService {
+    /// Time to answer a read from the cache; none by default.
+    hit: Option<Dist<Span>>,
+    /// Time to store a fetched value in the cache; none by default.
+    fill: Option<Dist<Span>>,
+}
+
+impl ServiceTable for CacheService {
+    const KINDS: &[ServiceKind] = &[ServiceKind::Hit, ServiceKind::Fill];
+
+    fn get(&self, kind: ServiceKind) -> Option<&Dist<Span>> {
+        match kind {
+            ServiceKind::Hit => self.hit.as_ref(),
+            ServiceKind::Fill => self.fill.as_ref(),
+            ServiceKind::ReplicaRead | ServiceKind::ReplicaWrite => None,
+        }
+    }
+}
+
+/// The service time of one request, by kind of work.
+#[derive(Clone, Debug, Default)]
+pub struct ServiceTimes([Option<Dist<Span>>; ServiceKind::ALL.len()]);
+
+impl ServiceTimes {
+    /// The times that a function returns for each kind of work.
+    pub fn from_fn<'a>(time: impl Fn(ServiceKind) -> Option<&'a Dist<Span>>) -> ServiceTimes {
+        ServiceTimes(ServiceKind::ALL.map(|kind| time(kind).cloned()))
+    }
+
+    /// The service time of one piece of work; `None` if it takes no time.
+    #[inline]
+    pub fn of(&self, kind: ServiceKind) -> Option<&Dist<Span>> {
+        self.0[kind as usize].as_ref()
+    }
+
+    /// Whether no kind of work takes time.
+    pub fn is_empty(&self) -> bool {
+        self.0.iter().all(Option::is_none)
+    }
+
+    /// These times, and those of `fallback` for the other kinds of work.
+    #[must_use]
+    pub fn or(&self, fallback: &ServiceTimes) -> ServiceTimes {
+        ServiceTimes::from_fn(|kind| self.of(kind).or(fallback.of(kind)))
+    }
+}
+
+/// Whose work a station does.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum StationOwner {
+    /// That of all namespaces at its location.
+    Site,
+    /// That of one part of one namespace.
+    Namespace(NamespaceIx, ServerRole),
+}
+
+/// The settings of a station: a pool of servers at one location, and their queue.
+#[derive(Clone, Debug)]
+pub struct StationSpec {
+    /// Its location.
+    pub at: LocationIx,
+    /// Whose work it does.
+    pub owner: StationOwner,
+    /// Number of requests served in parallel, at least 1; `None` if unlimited, so that none waits.
+    pub servers: Option<u32>,
+    /// How long a server is busy with a request.
+    pub service: ServiceTimes,
+    /// The mean service times in seconds, in the order of [`ServiceKind::ALL`].
+    pub mean_service: [Option<f64>; ServiceKind::ALL.len()],
+    /// Maximum number of waiting requests; unlimited if `None`.
+    pub queue: Option<u32>,
+}
+
+impl StationSpec {
+    /// Whether it can do work for a namespace.
+    pub fn serves(&self, namespace: NamespaceIx) -> bool {
+        match self.owner {
+            StationOwner::Site => true,
+            StationOwner::Namespace(owner, _) => owner == namespace,
+        }
+    }
+}
+
+/// The servers with which requests practically never wait, if this many are busy on average.
+///
+/// With unlimited servers, the number of busy servers has a Poisson distribution, so its standard
+/// deviation σ is the square root of its mean. The six spare servers cover small means, for which
+/// the tail reaches further than 6σ.
+pub fn ample_servers(mean_busy: f64) -> f64 {
+    const STANDARD_DEVIATIONS: f64 = 6.0;
+    const SPARE_SERVERS: f64 = 6.0;
+
+    mean_busy + STANDARD_DEVIATIONS * mean_busy.sqrt() + SPARE_SERVERS
+}

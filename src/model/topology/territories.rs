@@ -1,0 +1,302 @@
+//! Countries, continents and the world, each represented by a few weighted cities.
+//!
+//! `countries.csv` lists the countries that have a built-in location, with their ISO 3166-1 codes.
+//! The first region of a country is its continent. Continents follow the UN M49 standard, except
+//! that Cyprus is in Europe, and that North America includes Central America and the Caribbean.
+
+use std::collections::BTreeMap;
+use std::sync::LazyLock;
+
+use edgelag_base::geography::great_circle_km;
+
+use super::Location;
+use super::built_in::{BuiltInLocation, edge_cities, find};
+use super::metros::{MetropolitanArea, locations_named, metropolitan_areas};
+
+const WORLD: &str = "world";
+
+/// The number of cities that represent the world. Run time grows with it.
+const WORLD_CITIES: usize = 30;
+
+/// Maximum number of cities that represent any other territory.
+const MAX_CITIES: usize = 8;
+
+/// Names that people also use for something other than the country, with unambiguous alternatives.
+const AMBIGUOUS_NAMES: [(&str, [&str; 2]); 4] = [
+    ("Georgia", ["Atlanta", "GE"]),
+    ("LA", ["Los Angeles", "Laos"]),
+    ("NA", ["North America", "Namibia"]),
+    ("SA", ["South America", "Saudi Arabia"]),
+];
+
+/// A country, a group of countries such as a continent, or the world.
+#[derive(Debug)]
+pub struct Territory {
+    /// The usual name comes first.
+    names: Vec<&'static str>,
+    /// The ISO codes of its countries.
+    countries: Vec<&'static str>,
+}
+
+/// One of the cities that represent a territory.
+#[derive(Clone, Copy, Debug)]
+pub struct WeightedCity {
+    /// The main location of the city.
+    pub location: &'static BuiltInLocation,
+    /// Its share of the territory's traffic. The shares of a territory add up to 1.
+    pub share: f64,
+}
+
+/// A row of `countries.csv`.
+struct Country {
+    code: &'static str,
+    names: Vec<&'static str>,
+    regions: Vec<&'static str>,
+}
+
+static COUNTRIES: LazyLock<Vec<Country>> = LazyLock::new(|| {
+    let rows = include_str!("countries.csv").lines().skip(1);
+    rows.map(|row| Country::parse_row(row).unwrap_or_else(|| panic!("countries.csv: {row}")))
+        .collect()
+});
+
+static TERRITORIES: LazyLock<Vec<Territory>> = LazyLock::new(|| {
+    let mut regions: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+    for country in COUNTRIES.iter() {
+        for &region in country.regions.iter().chain(&[WORLD]) {
+            regions.entry(region).or_default().push(country.code);
+        }
+    }
+
+    let regions = regions.into_iter().map(|(name, countries)| Territory {
+        names: vec![name],
+        countries,
+    });
+    let countries = COUNTRIES.iter().map(|country| Territory {
+        names: [&country.names[..], &[country.code]].concat(),
+        countries: vec![country.code],
+    });
+    regions.chain(countries).collect()
+});
+
+/// The cities of each territory, by its name. They are separate from [`TERRITORIES`], so that
+/// looking up a name does not compute them.
+static CITIES: LazyLock<BTreeMap<&str, Vec<WeightedCity>>> = LazyLock::new(|| {
+    let territories = TERRITORIES.iter();
+    territories
+        .map(|territory| (territory.name(), territory.select_cities()))
+        .collect()
+});
+
+impl Country {
+    fn parse_row(row: &'static str) -> Option<Country> {
+        let fields: Vec<&str> = row.split(',').collect();
+        let [code, names, regions] = fields[..] else {
+            return None;
+        };
+
+        Some(Country {
+            code,
+            names: names.split(';').collect(),
+            regions: regions.split(';').collect(),
+        })
+    }
+}
+
+impl Territory {
+    /// The territory with this name or country code, in any case, with spaces or hyphens.
+    ///
+    /// Returns `None` for a name that also means a single location, such as `Singapore` or
+    /// `Ireland`, and for an [ambiguous](meanings_of_ambiguous) name.
+    pub fn from_name(name: &str) -> Option<&'static Territory> {
+        if !locations_named(name).is_empty() || meanings_of_ambiguous(name).is_some() {
+            return None;
+        }
+
+        let name = name.replace('-', " ");
+        TERRITORIES.iter().find(|territory| {
+            let mut names = territory.names.iter();
+            names.any(|known| known.eq_ignore_ascii_case(&name))
+        })
+    }
+
+    /// The names of all territories, without country codes.
+    pub fn all_names() -> impl Iterator<Item = &'static str> {
+        TERRITORIES.iter().map(Territory::name)
+    }
+
+    /// The usual name, such as `Europe` or `United States`.
+    pub fn name(&self) -> &'static str {
+        self.names[0]
+    }
+
+    /// The cities that represent this territory, the most populous first; at least one.
+    pub fn cities(&self) -> &'static [WeightedCity] {
+        &CITIES[self.name()]
+    }
+
+    /// Whether a location lies in this territory. One that is not built in counts as part of the
+    /// country of the nearest edge city.
+    pub fn contains(&self, location: &Location) -> bool {
+        let built_in = find(&location.name).or_else(|| nearest_edge_city(location));
+        self.name() == WORLD || built_in.is_some_and(|city| self.countries.contains(&city.country))
+    }
+
+    /// Selects cities that are both large and far apart.
+    ///
+    /// The largest metropolitan area comes first. Each further one maximizes population² × distance
+    /// to the nearest area selected so far. Every area then adds its population to the weight of
+    /// the nearest selected one.
+    fn select_cities(&self) -> Vec<WeightedCity> {
+        let mut candidates: Vec<Candidate> = metropolitan_areas()
+            .iter()
+            .filter(|area| self.countries.contains(&area.locations[0].country))
+            .map(Candidate::new)
+            .collect();
+        let count = if self.name() == WORLD {
+            WORLD_CITIES
+        } else {
+            MAX_CITIES.min(candidates.len())
+        };
+
+        let mut next = 0;
+        for _ in 0..count {
+            let selected = candidates[next].location;
+            for candidate in &mut candidates {
+                candidate.attach_if_nearer(next, selected);
+            }
+            next = (0..candidates.len())
+                .max_by(|&a, &b| candidates[a].score().total_cmp(&candidates[b].score()))
+                .expect("the loop runs only if there are candidates");
+        }
+
+        let total: f64 = candidates.iter().map(|area| area.population).sum();
+        let mut populations: BTreeMap<usize, f64> = BTreeMap::new();
+        for candidate in &candidates {
+            *populations.entry(candidate.nearest).or_default() += candidate.population;
+        }
+        populations
+            .into_iter()
+            .map(|(selected, population)| WeightedCity {
+                location: candidates[selected].location,
+                share: population / total,
+            })
+            .collect()
+    }
+}
+
+/// A metropolitan area during the selection of cities.
+struct Candidate {
+    location: &'static BuiltInLocation,
+    population: f64,
+    /// The index of the nearest selected candidate.
+    nearest: usize,
+    distance_km: f64,
+}
+
+impl Candidate {
+    fn new(area: &MetropolitanArea) -> Candidate {
+        Candidate {
+            location: area.locations[0],
+            population: f64::from(area.thousands),
+            nearest: 0,
+            distance_km: f64::INFINITY,
+        }
+    }
+
+    fn attach_if_nearer(&mut self, index: usize, selected: &BuiltInLocation) {
+        let distance_km = great_circle_km(self.location.coordinates, selected.coordinates);
+        if distance_km < self.distance_km {
+            self.nearest = index;
+            self.distance_km = distance_km;
+        }
+    }
+
+    fn score(&self) -> f64 {
+        self.population * self.population * self.distance_km
+    }
+}
+
+fn nearest_edge_city(location: &Location) -> Option<&'static BuiltInLocation> {
+    let here = location.coordinates?;
+    let distances = edge_cities().map(|city| (great_circle_km(here, city.coordinates), city));
+    let (_, city) = distances.min_by(|a, b| a.0.total_cmp(&b.0))?;
+    Some(city)
+}
+
+/// The continent of a built-in location.
+///
+/// # Panics
+/// Its country is missing from `countries.csv`, which a test rules out.
+pub fn continent_of(location: &BuiltInLocation) -> &'static str {
+    let mut countries = COUNTRIES.iter();
+    let country = countries.find(|country| country.code == location.country);
+    country.expect("each country is listed").regions[0]
+}
+
+/// What a name such as `NA` can mean, if it is too ambiguous to accept.
+pub fn meanings_of_ambiguous(name: &str) -> Option<[&'static str; 2]> {
+    let mut entries = AMBIGUOUS_NAMES.into_iter();
+    let (_, meanings) = entries.find(|(known, _)| known.eq_ignore_ascii_case(name))?;
+    Some(meanings)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::built_in::all;
+    use super::*;
+
+    fn codes(name: &str) -> Vec<&'static str> {
+        let cities = Territory::from_name(name).expect(name).cities();
+        cities.iter().map(|city| city.location.name).collect()
+    }
+
+    #[test]
+    fn each_territory_has_a_few_of_its_own_cities_whose_shares_add_up() {
+        for territory in TERRITORIES.iter() {
+            let name = territory.name();
+            let cities = territory.cities();
+            let total: f64 = cities.iter().map(|city| city.share).sum();
+
+            assert!((total - 1.0).abs() < 1e-12, "{name}");
+            assert!(name == WORLD || cities.len() <= 8, "{name}");
+            for city in cities {
+                assert!(territory.contains(&city.location.into()), "{name}");
+            }
+        }
+        assert_eq!(codes("World").len(), 30);
+    }
+
+    /// Japan has fewer than eight edge cities, so each keeps its own population: 37,393 thousand in
+    /// Tokyo and 19,165 thousand in Osaka.
+    #[test]
+    fn shares_are_proportional_to_population() {
+        let cities = Territory::from_name("jp").unwrap().cities();
+        assert_eq!(codes("Japan"), ["NRT", "KIX", "FUK", "OKA"]);
+        assert!((cities[0].share / cities[1].share - 37_393.0 / 19_165.0).abs() < 1e-12);
+    }
+
+    #[test]
+    fn continents_are_geographic() {
+        for location in all() {
+            assert!(Territory::from_name(continent_of(location)).is_some());
+        }
+
+        // The network model groups Cairo with Europe, because of its cables.
+        assert_eq!(continent_of(find("CAI").unwrap()), "Africa");
+        assert!(codes("Europe").contains(&"LHR"));
+        assert_eq!(codes("north-america"), codes("North America"));
+    }
+
+    #[test]
+    fn locations_and_ambiguous_names_are_not_territories() {
+        for name in ["Singapore", "ireland", "NA", "sa"] {
+            assert!(Territory::from_name(name).is_none(), "{name}");
+        }
+
+        for meaning in AMBIGUOUS_NAMES.iter().flat_map(|(_, meanings)| meanings) {
+            let is_location = locations_named(meaning).len() == 1;
+            assert!(is_location || Territory::from_name(meaning).is_some());
+        }
+    }
+}

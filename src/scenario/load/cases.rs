@@ -1,0 +1,365 @@
+//! Resolves the cases of drafts. Each case is deserialized from its own document, so it is checked
+//! like a scenario that was written by hand.
+
+use std::collections::BTreeMap;
+
+use indexmap::{IndexMap, IndexSet};
+use itertools::Itertools;
+
+use edgelag_base::limits::{COUNTED_IN_CASE, COUNTED_IN_TRIAL};
+use edgelag_model::case::Case;
+use edgelag_model::replication::CustomPolicies;
+
+use super::comparison::{
+    check_comparable, check_same_objective, different_times_note, equal_variant_warnings,
+    overridden_key_note, uncompared_namespaces_note,
+};
+use super::content::{ContentHash, FileHashes};
+use super::drafts::{Draft, add_case_help};
+use super::misspelt_tables::suggest_names;
+use super::patch::Edit;
+use super::step_errors::clarify_step_errors;
+use super::sweep::{Axis, SweepPoint, combinations, join_labels, points, short_name};
+use super::system_values::{SystemValue, values_of_case};
+use super::{SWEEP, Scenario, Variant};
+use crate::check::warnings::flows::flow_warnings;
+use crate::check::warnings::percentiles::unsure_percentiles;
+use crate::resolve::unknown_names::with_unknown_names;
+use crate::resolve::{CommonInputs, resolve, traces};
+use crate::sampling::advice::{explain_size, size_warning};
+use crate::spec::file::{LimitsSpec, ScenarioFile};
+use crate::text::{Diagnostic, Diagnostics, Document, LoadError, dotted};
+
+/// Resolves a case for each draft and each point of its sweep. With several drafts, the cases are
+/// the variants of a comparison. There must be at least one draft.
+pub(super) fn resolve_drafts(
+    drafts: &[Draft],
+    policies: &CustomPolicies,
+) -> Result<Scenario, LoadError> {
+    let mut resolved = ResolvedCases {
+        is_comparison: drafts.len() > 1,
+        ..ResolvedCases::default()
+    };
+
+    // `common` caches files by their relative name. For a scenario in another folder, the same name
+    // may mean another file, so that scenario needs a new cache.
+    let mut hashes = Vec::new();
+    for neighbors in drafts.chunk_by(|a, b| std::ptr::addr_eq(a.files, b.files)) {
+        let file_hashes = FileHashes::new(neighbors[0].files);
+        let open = |name: &str| file_hashes.open(name);
+        let mut common = CommonInputs::new(&open, policies);
+
+        for draft in neighbors {
+            let first_case = resolved.cases.len();
+            resolved.add_draft(draft, &mut common)?;
+            hashes.push(file_hashes.content_hash(&draft.to_toml(), &resolved.cases[first_case..]));
+        }
+    }
+    resolved.into_scenario(drafts, ContentHash::of_all(&hashes))
+}
+
+/// The cases so far, and what the scenario reports about them.
+#[derive(Default)]
+struct ResolvedCases {
+    is_comparison: bool,
+    cases: Vec<Case>,
+    system_values: Vec<Vec<SystemValue>>,
+    variants: Vec<Variant>,
+    case_settings: Vec<Vec<String>>,
+    titles: IndexSet<String>,
+    /// The limits of the first case.
+    limits: Option<LimitsSpec>,
+    /// The seeds and numbers of trials as written, before a comparison makes them equal.
+    seeds: Vec<u64>,
+    trials: Vec<u64>,
+    /// The document of the case with the most operations.
+    largest: Option<(f64, Document)>,
+    size_warning: Option<String>,
+    warnings: IndexSet<String>,
+}
+
+impl ResolvedCases {
+    fn add_draft(&mut self, draft: &Draft, common: &mut CommonInputs) -> Result<(), LoadError> {
+        let label = |axis: &Axis, index: usize| {
+            format!(
+                "{}={}",
+                short_name(axis, &draft.axes),
+                axis.value_names[index]
+            )
+        };
+        for point in points(&draft.axes, label) {
+            let label = join_labels(&draft.name, &point.label);
+            let mut document = draft
+                .at_point(&point)
+                .map_err(|error| draft.document.failure(add_case_help(error.into(), &label)))?;
+
+            self.add_case(&mut document, &label, common)
+                .map_err(|errors| {
+                    let mut errors = complete_errors(errors, &document);
+                    if draft.axes.iter().any(Axis::has_combinations) {
+                        errors = combinations::add_help_for_roles(errors, &document);
+                    }
+                    document.failure(add_case_help(errors, &label))
+                })?;
+
+            if self.is_comparison {
+                self.variants.push(Variant {
+                    is_in_table: label == draft.variant,
+                    name: label,
+                    merged_toml: document.to_toml(),
+                });
+            } else {
+                self.case_settings.push(settings_of_point(&point));
+            }
+        }
+
+        self.warnings
+            .extend(unsure_percentiles(draft.with_sweep().root(), ""));
+        Ok(())
+    }
+
+    fn add_case(
+        &mut self,
+        document: &mut Document,
+        label: &str,
+        common: &mut CommonInputs,
+    ) -> Result<(), Diagnostics> {
+        let mut file: ScenarioFile = document.deserialize()?;
+        check_systems_are_merged(&file)?;
+        self.seeds.push(file.seed);
+        self.trials.push(u64::from(*file.trials.get_ref()));
+        if self.is_comparison && self.share_seed_and_trials(document)? {
+            file = document.deserialize()?;
+        }
+
+        let case = resolve(&file, document, label, common)?;
+        if let Some(first) = self.cases.first() {
+            if self.is_comparison {
+                check_comparable(first, &case, document)?;
+            }
+            check_same_objective(first, &case, document)?;
+        }
+
+        self.warnings.extend(flow_warnings(&file, &case));
+        if self.size_warning.is_none() {
+            self.size_warning = size_warning(&case, &file, document);
+        }
+        let operations = case.simulated_operations();
+        if self
+            .largest
+            .as_ref()
+            .is_none_or(|(most, _)| operations > *most)
+        {
+            self.largest = Some((operations, document.clone()));
+        }
+        self.system_values.push(values_of_case(document));
+        self.limits.get_or_insert(file.limits);
+        self.titles.insert(file.title);
+        self.cases.push(case);
+
+        // Two cases may read a trace with different settings and still get the same rows. Share
+        // those rows now, so that the copies do not pile up in memory.
+        let last_two = self.cases.len().saturating_sub(2);
+        traces::share_content(&mut self.cases[last_two..]);
+        Ok(())
+    }
+
+    /// Gives the latest case the seed and the number of trials of the first one, so that their
+    /// trials form pairs. Returns whether that has changed its document.
+    fn share_seed_and_trials(&self, document: &mut Document) -> Result<bool, Diagnostics> {
+        let mut is_changed = false;
+        for (key, values) in [("seed", &self.seeds), ("trials", &self.trials)] {
+            if values.last() != values.first() {
+                let first = values[0].to_string();
+                let (path, value) = document.parse_assignment("the first variant", key, &first)?;
+                Edit { path, value }.apply(document.root_mut())?;
+                is_changed = true;
+            }
+        }
+        Ok(is_changed)
+    }
+
+    fn into_scenario(
+        mut self,
+        drafts: &[Draft],
+        content: ContentHash,
+    ) -> Result<Scenario, LoadError> {
+        let limits = self.limits.unwrap_or_default();
+        finish_cases(&mut self.cases);
+        if let Some((_, document)) = &self.largest {
+            check_operations(&self.cases, limits.operations, document)
+                .map_err(|error| document.failure(error))?;
+        }
+
+        let mut notes = notes_of_drafts(drafts);
+        let mut axes = Vec::new();
+        let mut merged_toml = String::new();
+        if let [draft] = drafts {
+            let to_axis = |axis: &Axis| axis.to_axis(short_name(axis, &draft.axes));
+            axes = draft.axes.iter().map(to_axis).collect();
+            merged_toml = draft.to_toml();
+        } else {
+            notes.extend(overridden_key_note("seed", &self.cases, &self.seeds));
+            notes.extend(overridden_key_note("trials", &self.cases, &self.trials));
+            notes.extend(different_times_note(&self.cases));
+            notes.extend(uncompared_namespaces_note(&self.cases));
+            self.warnings.extend(equal_variant_warnings(&self.variants));
+        }
+
+        let question = drafts.iter().map(|draft| &draft.question).all_equal_value();
+        Ok(Scenario {
+            title: self.titles.into_iter().exactly_one().unwrap_or_default(),
+            question: question.ok().cloned().flatten().unwrap_or_default(),
+            cases: self.cases,
+            system_values: self.system_values,
+            assumed_earlier: BTreeMap::new(),
+            axes,
+            variants: self.variants,
+            merged_toml,
+            case_settings: self.case_settings,
+            content,
+            play: Vec::new(),
+            notes,
+            setting_warnings: self.size_warning.into_iter().chain(self.warnings).collect(),
+            max_memory: limits.memory,
+            max_operations: limits.operations,
+        })
+    }
+}
+
+/// The assignments that turn the text of a sweep into the case at this point.
+fn settings_of_point(point: &SweepPoint) -> Vec<String> {
+    let mut settings = Vec::new();
+    if !point.patch.edits.is_empty() {
+        settings.push(format!("{SWEEP}={{}}"));
+    }
+    for Edit { path, value } in &point.patch.edits {
+        settings.push(format!("{}={}", dotted(path), value.to_inline()));
+    }
+    settings
+}
+
+/// Each note once, with the names of the drafts that have it.
+fn notes_of_drafts(drafts: &[Draft]) -> Vec<String> {
+    if let [only] = drafts {
+        return only.notes.clone();
+    }
+
+    let mut names_by_note: IndexMap<&str, Vec<String>> = IndexMap::new();
+    for draft in drafts {
+        for note in &draft.notes {
+            names_by_note
+                .entry(note)
+                .or_default()
+                .push(format!("`{}`", draft.name));
+        }
+    }
+
+    let mut notes = Vec::new();
+    for (note, names) in names_by_note {
+        notes.push(format!("in {}, {note}", names.join(", ")));
+    }
+    notes
+}
+
+/// Rejects a `system` that arrived inside a swept table, after the systems had been merged.
+fn check_systems_are_merged(file: &ScenarioFile) -> Result<(), Diagnostic> {
+    match file
+        .namespace
+        .values()
+        .find_map(|namespace| namespace.system.as_ref())
+    {
+        Some(system) => Err(Diagnostic::new_with_help(
+            "`system` cannot be varied together with other keys",
+            system.span(),
+            "give it an axis of its own, or use variants: [variant.NAME] system = …",
+        )),
+        None => Ok(()),
+    }
+}
+
+/// The errors of a case, with what its whole document adds to them.
+fn complete_errors(errors: Diagnostics, document: &Document) -> Diagnostics {
+    let errors = with_unknown_names(errors, document);
+    let errors = suggest_names(errors, document);
+    clarify_step_errors(errors, document)
+}
+
+/// Completes the cases of a scenario once all of them are resolved: equal traces are stored only
+/// once, and the cases share the limit of operations.
+fn finish_cases(cases: &mut [Case]) {
+    traces::share_content(cases);
+    divide_limit_of_operations(cases);
+}
+
+/// Gives each case an equal share of `limits.operations`, which holds for the whole run. Each case
+/// has already divided it among its trials.
+fn divide_limit_of_operations(cases: &mut [Case]) {
+    let count = cases.len() as u64;
+    for case in cases {
+        case.limits.operations /= count;
+    }
+}
+
+/// The position of the first case with the most work in a trial.
+fn position_of_largest(cases: &[Case]) -> usize {
+    let operations = cases.iter().map(Case::simulated_operations);
+    operations
+        .position_min_by(|a, b| b.total_cmp(a))
+        .unwrap_or_default()
+}
+
+/// Rejects runs with more than `limit` simulated operations, over all cases and trials. `document`
+/// is that of the largest case.
+fn check_operations(cases: &[Case], limit: u64, document: &Document) -> Result<(), Diagnostic> {
+    let limit = limit as f64;
+    let operations: f64 = cases
+        .iter()
+        .map(|case| case.simulated_operations() * f64::from(case.trials))
+        .sum();
+    if operations <= limit {
+        for case in cases {
+            check_countable(case, document)?;
+        }
+        return Ok(());
+    }
+
+    let message =
+        format!("the run would have {operations:.1e} operations; the limit is {limit:.1e}");
+    let error = Diagnostic::unlabelled(message, document.place_of("horizon"));
+    let largest = &cases[position_of_largest(cases)];
+    Err(explain_size(error, largest, document)
+        .with_help(
+            "shorten the horizon, or reduce trials or isolated writes; this widens the intervals, \
+             whereas lower rates would change hits and stale reads",
+        )
+        .with_help(
+            "or raise the limit, and spread the trials with --shard: [limits] operations = …",
+        ))
+}
+
+/// Rejects a case whose sample would stand for more operations than its counts can hold.
+fn check_countable(case: &Case, document: &Document) -> Result<(), Diagnostic> {
+    let refusal = |what: &str, operations: f64, most: f64, help: &str| {
+        let message = format!(
+            "{what} would stand for {operations:.1e} operations; at most {most:.0e} can be counted"
+        );
+        Err(Diagnostic::new_with_help(
+            message,
+            document.place_of("horizon"),
+            help,
+        ))
+    };
+
+    let in_trial = case.operations();
+    if in_trial > COUNTED_IN_TRIAL {
+        return refusal("a trial", in_trial, COUNTED_IN_TRIAL, "shorten the horizon");
+    }
+
+    let in_case = in_trial * f64::from(case.trials);
+    if in_case > COUNTED_IN_CASE {
+        let help = "run fewer trials, or shorten the horizon";
+        return refusal("the trials of a case", in_case, COUNTED_IN_CASE, help);
+    }
+    Ok(())
+}

@@ -1,0 +1,184 @@
+//! Reads the files that a scenario extends.
+
+use std::path::{Component, Path, PathBuf};
+
+use edgelag_base::Problem;
+use edgelag_base::limits::EXTENDS_DEPTH;
+
+use crate::presets::{PRESET_PREFIX, preset_named};
+use crate::text::{Diagnostic, Document, Files, LoadError, Node, Value};
+
+/// Takes the tree of the scenario `name` out of its document, and reads all files that it extends,
+/// directly or not. Returns their trees, the scenario's own one last.
+pub(super) fn take_layers(
+    document: &mut Document,
+    name: &str,
+    files: &Files,
+) -> Result<Vec<Node>, LoadError> {
+    let mut chain = Chain::from_file(name);
+    let mut layers = Vec::new();
+    let mut layer = document.take_root();
+
+    while let Some(extends) = take_key(&mut layer, "extends") {
+        layers.push(layer);
+
+        let fail =
+            |problem| document.failure(Diagnostic::from_problem(problem, extends.place.clone()));
+        let name = extends
+            .as_str()
+            .ok_or_else(|| fail(Problem::new("expected the path of a scenario file")))?;
+        let path = chain.push(name).map_err(fail)?;
+        let bytes = read_scenario_file(&path, files).map_err(fail)?;
+        layer = document.include(Document::from_private_bytes(name, &bytes)?);
+    }
+
+    layers.push(layer);
+    layers.reverse();
+    Ok(layers)
+}
+
+/// Removes and returns the value of `key`, if `node` is a table that has it.
+pub(super) fn take_key(node: &mut Node, key: &str) -> Option<Node> {
+    match &mut node.value {
+        Value::Table(table) => table.take(key),
+        _ => None,
+    }
+}
+
+/// A sequence of files in which each one builds on the next.
+#[derive(Default)]
+pub(super) struct Chain {
+    /// The names of the files as they are written, for messages.
+    names: Vec<String>,
+    /// The paths of the files, all relative to the folder of the scenario, so that they can be
+    /// compared.
+    paths: Vec<PathBuf>,
+}
+
+impl Chain {
+    fn from_file(name: &str) -> Chain {
+        let file_name = Path::new(name).file_name().unwrap_or_default();
+        Chain {
+            names: vec![name.to_owned()],
+            paths: vec![PathBuf::from(file_name)],
+        }
+    }
+
+    /// Adds the file that the last one calls `name`, and returns its path from the folder of the
+    /// scenario. Fails if that closes a cycle, or makes the chain too long.
+    pub(super) fn push(&mut self, name: &str) -> Result<String, Problem> {
+        let folder = self.paths.last().and_then(|last| last.parent());
+        let path = normalized(&folder.unwrap_or(Path::new("")).join(name));
+        self.names.push(name.to_owned());
+        let names = self.names.join(" -> ");
+
+        if self.paths.contains(&path) {
+            let message = format!("scenarios extend each other in a cycle: {names}");
+            return Err(Problem::new(message));
+        }
+        if self.names.len() > EXTENDS_DEPTH {
+            let message = format!("more than {EXTENDS_DEPTH} scenarios extend each other: {names}");
+            return Err(Problem::new(message).help("merge some of them"));
+        }
+
+        let text = path.to_string_lossy().into_owned();
+        self.paths.push(path);
+        Ok(text)
+    }
+}
+
+/// The path without `.` and `folder/..`. [`Files`] hides the file system, so symbolic links are
+/// taken for folders.
+fn normalized(path: &Path) -> PathBuf {
+    let mut components = Vec::new();
+    for component in path.components() {
+        match (components.last(), component) {
+            (_, Component::CurDir) => {}
+            (Some(Component::Normal(_)), Component::ParentDir) => {
+                components.pop();
+            }
+            _ => components.push(component),
+        }
+    }
+    components.into_iter().collect()
+}
+
+pub(super) fn read_scenario_file(path: &str, files: &Files) -> Result<Vec<u8>, Problem> {
+    if !is_scenario_file(path) {
+        let help = match preset_named(path.trim_start_matches(PRESET_PREFIX)) {
+            Some(preset) => format!(
+                "for a preset, write in the namespace: system = \"{}\"",
+                preset.name
+            ),
+            None => "use a file whose name ends in .toml".to_owned(),
+        };
+        return Err(Problem::new(format!("`{path}` is not a scenario file")).help(help));
+    }
+    files(path)
+        .and_then(|file| file.read_all().map_err(|error| error.to_string()))
+        .map_err(|reason| Problem::new(format!("cannot read `{path}`: {reason}")))
+}
+
+/// Whether a name refers to a scenario file, rather than to a preset, a trace or a table.
+#[expect(
+    clippy::case_sensitive_file_extension_comparisons,
+    reason = "a scenario means the same on every file system"
+)]
+pub fn is_scenario_file(path: &str) -> bool {
+    path.ends_with(".toml")
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::Cursor;
+
+    use edgelag_base::SourceFile;
+
+    use super::*;
+
+    /// Reads `first.toml`, which extends `base`. `text_of` gives the text of a file by its path.
+    /// Returns the message of the error, if any.
+    fn error_of_extending(base: &str, text_of: fn(&str) -> String) -> Option<String> {
+        let files = |path: &str| {
+            let text = text_of(&path.replace('\\', "/"));
+            Ok(SourceFile::new(move || {
+                Ok(Box::new(Cursor::new(text.clone())))
+            }))
+        };
+
+        let text = format!("extends = '{base}'");
+        let mut document = Document::parse("first.toml", &text).unwrap();
+        let failure = take_layers(&mut document, "first.toml", &files).err()?;
+        Some(failure.diagnostics.into_iter().next()?.message)
+    }
+
+    #[test]
+    fn equal_references_to_different_files_are_no_cycle() {
+        let error = error_of_extending("../base.toml", |path| match path {
+            "../base.toml" => "extends = '../base.toml'".to_owned(),
+            "../../base.toml" => "seed = 1".to_owned(),
+            _ => panic!("{path}"),
+        });
+        assert_eq!(error, None);
+    }
+
+    #[test]
+    fn different_references_to_one_file_are_a_cycle() {
+        let error = error_of_extending("sub/a.toml", |_| "extends = '../first.toml'".to_owned());
+        assert_eq!(
+            error.unwrap(),
+            "scenarios extend each other in a cycle: first.toml -> sub/a.toml -> ../first.toml"
+        );
+    }
+
+    #[test]
+    fn a_chain_that_is_too_long_is_no_cycle() {
+        let error = error_of_extending("a.toml", |path| format!("extends = 'a{path}'"));
+
+        let mut expected = "more than 16 scenarios extend each other: first.toml".to_owned();
+        for length in 1..=16 {
+            expected = format!("{expected} -> {}.toml", "a".repeat(length));
+        }
+        assert_eq!(error, Some(expected));
+    }
+}

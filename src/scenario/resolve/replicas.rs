@@ -1,0 +1,72 @@
+//! Resolves the `replicas` of a namespace into locations and nodes.
+
+use indexmap::IndexMap;
+
+use edgelag_base::{LocationIx, Spanned};
+
+use crate::resolve::locations::{LocationTable, shorten_name};
+use crate::spec::locations::{ReplicaCount, ReplicasSpec};
+use crate::text::Diagnostic;
+
+/// Returns the location or node of each replica. The nodes of a location are adjacent, and the
+/// locations are in the order in which the file first names them.
+///
+/// The counts of a repeated location add up. A group adds replicas only to the locations that are
+/// not named on their own, so `["IAD", "edges"]` has one replica in `IAD` even if that is an edge.
+pub(super) fn resolve_replicas(
+    spec: &Spanned<ReplicasSpec>,
+    locations: &mut LocationTable,
+    errors: &mut Vec<Diagnostic>,
+) -> Vec<LocationIx> {
+    let entries = &spec.get_ref().entries;
+    if entries.is_empty() {
+        let label = "list at least one location";
+        errors.push(Diagnostic::new("the list is empty", spec.span(), label));
+    }
+
+    let mut counts: IndexMap<LocationIx, Count> = IndexMap::new();
+    for &ReplicaCount { ref name, count } in entries {
+        let text = name.get_ref();
+        if count == 0 {
+            let message = format!("`{}` has 0 replicas", shorten_name(text));
+            let help = "set 1 or more, or remove it";
+            errors.push(Diagnostic::new_with_help(message, name.span(), help));
+        } else if locations.is_group(text) && !locations.is_territory(text) {
+            for location in locations.resolve_name_or_group(name, errors) {
+                counts.entry(location).or_default().of_group = count;
+            }
+        } else {
+            match locations.resolve_single(text, name.span()) {
+                Ok(location) => counts.entry(location).or_default().add_own(count),
+                Err(error) => errors.push(error),
+            }
+        }
+    }
+
+    let mut replicas = Vec::new();
+    for (location, count) in counts {
+        match locations.add_replicas(location, count.total(), &spec.span()) {
+            Ok(nodes) => replicas.extend(nodes),
+            Err(error) => errors.push(error),
+        }
+    }
+    replicas
+}
+
+/// The number of replicas in one location.
+#[derive(Default)]
+struct Count {
+    /// The sum of the entries that name the location itself.
+    own: Option<u32>,
+    of_group: u32,
+}
+
+impl Count {
+    fn add_own(&mut self, count: u32) {
+        self.own = Some(self.own.unwrap_or(0).saturating_add(count));
+    }
+
+    fn total(&self) -> u32 {
+        self.own.unwrap_or(self.of_group)
+    }
+}

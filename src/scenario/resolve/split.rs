@@ -1,0 +1,105 @@
+//! Splits the rates and counts of a client over its locations.
+
+use crate::spec::clients::ClientSpec;
+use crate::text::Diagnostic;
+
+/// How the rates and counts of a client apply to its locations. All lists have the order of `at`.
+pub(super) enum Split {
+    /// They apply at each of this many locations.
+    PerLocation(usize),
+    /// They are totals, of which the locations get these shares. The shares add up to 1.
+    Shares(Vec<f64>),
+}
+
+impl Split {
+    /// `shares` are those of the weights in `at`, if it has any.
+    pub(super) fn new(
+        spec: &ClientSpec,
+        location_count: usize,
+        shares: Option<Vec<f64>>,
+        errors: &mut Vec<Diagnostic>,
+    ) -> Split {
+        if !spec.is_per_location() {
+            let equal_shares = || vec![1.0 / location_count as f64; location_count];
+            return Split::Shares(shares.unwrap_or_else(equal_shares));
+        }
+
+        if let Some(per_location) = &spec.per_location
+            && shares.is_some()
+        {
+            errors.push(Diagnostic::new_with_help(
+                "`per_location` gives all locations the same traffic, but these have weights",
+                per_location.span(),
+                "remove `per_location`, and set totals",
+            ));
+        }
+        Split::PerLocation(location_count)
+    }
+
+    /// The factor by which a rate is multiplied at each location.
+    pub(super) fn rate_factors(&self) -> Vec<f64> {
+        match self {
+            Split::PerLocation(locations) => vec![1.0; *locations],
+            Split::Shares(shares) => shares.clone(),
+        }
+    }
+
+    /// The part of a count that each location gets. The parts of a total add up to it.
+    pub(super) fn counts(&self, count: u32) -> Vec<u32> {
+        match self {
+            Split::PerLocation(locations) => vec![count; *locations],
+            Split::Shares(shares) => apportion(count, shares),
+        }
+    }
+
+    /// As [`Split::counts`], but each location gets at least 1. `None` if the count is too small.
+    pub(super) fn nonzero_counts(&self, count: u32) -> Option<Vec<u32>> {
+        let rest = self.counts(count.checked_sub(self.min_nonzero_count())?);
+        Some(rest.into_iter().map(|part| part + 1).collect())
+    }
+
+    /// The smallest count of which each location can get at least 1.
+    pub(super) fn min_nonzero_count(&self) -> u32 {
+        match self {
+            Split::PerLocation(_) => 1,
+            Split::Shares(shares) => shares.len() as u32,
+        }
+    }
+}
+
+/// Divides `total` in proportion to `shares`, by the largest remainder method. Ties go to the first.
+fn apportion(total: u32, shares: &[f64]) -> Vec<u32> {
+    let quota = |index: usize| f64::from(total) * shares[index];
+    let mut parts: Vec<u32> = (0..shares.len()).map(|index| quota(index) as u32).collect();
+    let left_over = total - parts.iter().sum::<u32>();
+
+    let mut by_remainder: Vec<usize> = (0..shares.len()).collect();
+    by_remainder.sort_by(|&a, &b| quota(b).fract().total_cmp(&quota(a).fract()));
+    for index in by_remainder.into_iter().take(left_over as usize) {
+        parts[index] += 1;
+    }
+    parts
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_largest_remainders_get_what_is_left_over() {
+        assert_eq!(apportion(10, &[1.0 / 3.0; 3]), [4, 3, 3]);
+        assert_eq!(apportion(10, &[0.14, 0.0, 0.38, 0.48]), [1, 0, 4, 5]);
+    }
+
+    #[test]
+    fn the_parts_add_up_to_the_total() {
+        for locations in 1..60 {
+            let shares = vec![1.0 / f64::from(locations); locations as usize];
+            for total in (0..200).chain([u32::MAX]) {
+                let parts = apportion(total, &shares);
+                assert_eq!(parts.iter().sum::<u32>(), total);
+                assert!(parts.iter().all(|part| part - total / locations <= 1));
+            }
+        }
+    }
+}

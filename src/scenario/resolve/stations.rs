@@ -1,0 +1,377 @@
+//! Resolves `servers`, `service` and `queue` of namespaces, cache tiers and sites into stations.
+
+use edgelag_base::{LocationIx, NamespaceIx, ReplicaIx, Span, Spanned, StationIx};
+use edgelag_model::case::{Case, StationTable};
+use edgelag_model::station::{
+    ServerRole, ServiceKind, ServiceSpec, ServiceTimes, StationOwner, StationSpec,
+};
+
+use crate::spec::OptionalValue;
+use crate::spec::file::ScenarioFile;
+use crate::spec::namespaces::NamespaceSpec;
+use crate::spec::sites::SiteSpec;
+use crate::text::{Diagnostic, SourceRange};
+
+/// Maximum number of servers of a station.
+const MAX_SERVERS: u32 = 1_000_000;
+
+/// The values of `servers`, `service` and `queue`, as far as they are set.
+#[derive(Clone, Default)]
+pub(super) struct ServerSettings {
+    pub(super) servers: Option<u32>,
+    pub(super) queue: Option<u32>,
+    pub(super) service: ServiceTimes,
+}
+
+impl ServerSettings {
+    /// These settings, with the values of `fallback` for those that are not set.
+    pub(super) fn or(&self, fallback: &ServerSettings) -> ServerSettings {
+        ServerSettings {
+            servers: self.servers.or(fallback.servers),
+            queue: self.queue.or(fallback.queue),
+            service: self.service.or(&fallback.service),
+        }
+    }
+
+    /// Whether a site with these settings has servers of its own, which namespaces share.
+    fn is_shared(&self) -> bool {
+        self.servers.is_some() && !self.service.is_empty()
+    }
+
+    /// The settings of a namespace's own servers at a location whose sites set `site`.
+    fn at_site(&self, role: ServerRole, site: &ServerSettings) -> ServerSettings {
+        let service = ServiceTimes::from_fn(|kind| match site.service.of(kind) {
+            _ if !role.kinds().contains(&kind) => None,
+            Some(_) if site.is_shared() => None,
+            Some(time) => Some(time),
+            None => self.service.of(kind),
+        });
+
+        let counts = if role == ServerRole::Replicas && !site.is_shared() {
+            &site.or(self)
+        } else {
+            self
+        };
+        ServerSettings { service, ..*counts }
+    }
+
+    fn to_station(&self, at: LocationIx, owner: StationOwner) -> StationSpec {
+        StationSpec {
+            at,
+            owner,
+            servers: self.servers,
+            service: self.service.clone(),
+            mean_service: ServiceKind::ALL.map(|kind| {
+                let mean_nanos = self.service.of(kind)?.clamped_mean(Span::MAX);
+                Some(mean_nanos / 1e9)
+            }),
+            // Without a limit on the servers, nothing waits.
+            queue: self.servers.and(self.queue),
+        }
+    }
+}
+
+/// The server keys of a namespace's replicas or of one of its tiers, as written.
+#[derive(Default)]
+struct ServerKeys<'a> {
+    servers: Option<&'a Spanned<u32>>,
+    queue: Option<&'a Spanned<u32>>,
+    /// Where `service` is set.
+    service_place: Option<SourceRange>,
+    service: ServiceTimes,
+    /// The times that differ at the primary.
+    primary: ServiceTimes,
+}
+
+impl<'a> ServerKeys<'a> {
+    fn new(spec: &'a NamespaceSpec, role: ServerRole) -> ServerKeys<'a> {
+        let tier = match role {
+            ServerRole::Replicas => return ServerKeys::from_replicas(spec),
+            ServerRole::Edge => spec.cache.edge.value(),
+            ServerRole::Upper => spec.cache.upper.value(),
+        };
+        let Some(tier) = tier else {
+            return ServerKeys::default();
+        };
+
+        ServerKeys {
+            servers: tier.servers.as_ref(),
+            queue: tier.queue.as_ref(),
+            service_place: tier.service.as_ref().map(Spanned::span),
+            service: tier
+                .service
+                .value()
+                .map(ServiceSpec::times)
+                .unwrap_or_default(),
+            primary: ServiceTimes::default(),
+        }
+    }
+
+    fn from_replicas(spec: &'a NamespaceSpec) -> ServerKeys<'a> {
+        ServerKeys {
+            servers: spec.servers.as_ref(),
+            queue: spec.queue.as_ref(),
+            service_place: spec.service.as_ref().map(Spanned::span),
+            service: spec
+                .service
+                .value()
+                .map(ServiceSpec::times)
+                .unwrap_or_default(),
+            primary: match spec.service.value() {
+                Some(ServiceSpec::ByKind(table)) => table.primary_times(),
+                Some(ServiceSpec::All(_)) | None => ServiceTimes::default(),
+            },
+        }
+    }
+
+    fn settings(&self, is_primary: bool) -> ServerSettings {
+        ServerSettings {
+            servers: self.servers.map(|servers| *servers.get_ref()),
+            queue: self.queue.map(|queue| *queue.get_ref()),
+            service: if is_primary {
+                self.primary.or(&self.service)
+            } else {
+                self.service.clone()
+            },
+        }
+    }
+}
+
+/// Creates the stations of a case, and tells each namespace which of them do its work.
+pub(super) fn set_stations(case: &mut Case, file: &ScenarioFile, sites: &[ServerSettings]) {
+    let mut builder = StationBuilder {
+        sites,
+        stations: Vec::new(),
+        shared: vec![None; case.locations.len()],
+    };
+
+    for index in file.namespace_indices() {
+        let namespace = &case.namespaces[index];
+        let leader = namespace.policy.initial_leader();
+        let primary = namespace.placement.at[leader.unwrap_or(ReplicaIx(0))];
+
+        let mut tables = Vec::new();
+        for role in ServerRole::ALL {
+            let keys = ServerKeys::new(file.namespace_at(index), role);
+            for at in case.hosts(index, role) {
+                for (kind, station) in builder.add(index, role, at, &keys.settings(at == primary)) {
+                    tables.resize(case.locations.len(), StationTable::default());
+                    tables[at].assign(role, kind, station);
+                }
+            }
+        }
+        case.namespaces[index].stations = tables;
+    }
+    case.stations = builder.stations;
+}
+
+struct StationBuilder<'a> {
+    /// What the sites set at each location.
+    sites: &'a [ServerSettings],
+    stations: Vec<StationSpec>,
+    /// The shared station of each location, once a namespace uses it.
+    shared: Vec<Option<StationIx>>,
+}
+
+impl StationBuilder<'_> {
+    /// Adds what a replica or a cache needs at a location. Returns the station for each kind of its
+    /// work that takes time.
+    fn add(
+        &mut self,
+        namespace: NamespaceIx,
+        role: ServerRole,
+        at: LocationIx,
+        settings: &ServerSettings,
+    ) -> Vec<(ServiceKind, StationIx)> {
+        // Links and faults can add locations after the sites are resolved, but those host nothing.
+        let site = &self.sites[at];
+        let own = settings.at_site(role, site);
+        let mut own_station = None;
+
+        let mut assigned = Vec::new();
+        for kind in role.kinds() {
+            let (station, settings, owner) = if own.service.of(kind).is_some() {
+                (
+                    &mut own_station,
+                    &own,
+                    StationOwner::Namespace(namespace, role),
+                )
+            } else if site.service.of(kind).is_some() {
+                (&mut self.shared[at], site, StationOwner::Site)
+            } else {
+                continue;
+            };
+
+            let station = *station.get_or_insert_with(|| {
+                self.stations.push(settings.to_station(at, owner));
+                StationIx::from_position(self.stations.len() - 1)
+            });
+            assigned.push((kind, station));
+        }
+        assigned
+    }
+}
+
+/// Checks the values of the server keys of a namespace and its tiers.
+pub(super) fn check_server_values(spec: &NamespaceSpec, errors: &mut Vec<Diagnostic>) {
+    for role in ServerRole::ALL {
+        let keys = ServerKeys::new(spec, role);
+        check_server_count(keys.servers, errors);
+        if let Some(place) = keys.service_place {
+            check_service(!keys.primary.or(&keys.service).is_empty(), place, errors);
+        }
+    }
+}
+
+pub(super) fn check_server_count(servers: Option<&Spanned<u32>>, errors: &mut Vec<Diagnostic>) {
+    if let Some(servers) = servers
+        && !(1..=MAX_SERVERS).contains(servers.get_ref())
+    {
+        errors.push(Diagnostic::new_with_help(
+            format!(
+                "`servers` is {}; it must be from 1 to {MAX_SERVERS}",
+                servers.get_ref()
+            ),
+            servers.span(),
+            "remove it for unlimited servers",
+        ));
+    }
+}
+
+/// Reports a `service` table without any time.
+pub(super) fn check_service(has_time: bool, place: SourceRange, errors: &mut Vec<Diagnostic>) {
+    if !has_time {
+        let help = "set a time, such as service = \"4ms\"";
+        errors.push(Diagnostic::new_with_help(
+            "`service` sets no time",
+            place,
+            help,
+        ));
+    }
+}
+
+/// Reports each `servers`, `queue` and `service` that has no effect on the stations of the case.
+pub(super) fn check_stations(
+    case: &Case,
+    file: &ScenarioFile,
+    site_locations: &[Vec<LocationIx>],
+    errors: &mut Vec<Diagnostic>,
+) {
+    let mut own = vec![[Effect::None; ServerRole::ALL.len()]; case.namespaces.len()];
+    let mut of_sites = vec![Effect::None; case.locations.len()];
+    for station in &case.stations {
+        let effect = match station.servers {
+            Some(_) => Effect::Queues,
+            None => Effect::TakesTime,
+        };
+        if let StationOwner::Namespace(index, role) = station.owner {
+            let own = &mut own[index][role as usize];
+            *own = effect.max(*own);
+            if role != ServerRole::Replicas {
+                continue;
+            }
+        }
+        of_sites[station.at] = effect.max(of_sites[station.at]);
+    }
+
+    for index in file.namespace_indices() {
+        for role in ServerRole::ALL {
+            let keys = ServerKeys::new(file.namespace_at(index), role);
+            // Keys that fit together are valid even if sites override them everywhere.
+            let written = match (&keys.service_place, keys.servers) {
+                (Some(_), Some(_)) => Effect::Queues,
+                (Some(_), None) => Effect::TakesTime,
+                (None, _) => Effect::None,
+            };
+            let effect = written.max(own[index][role as usize]);
+            errors.extend(effect.error(keys.servers, keys.queue));
+        }
+    }
+
+    let hosted = ServerRole::ALL.map(|role| case.namespaces_by_host(role));
+    for (site, locations) in file.site.values().zip(site_locations) {
+        let occurs = |kind| {
+            ServerRole::ALL.into_iter().any(|role| {
+                let is_host = |&at: &LocationIx| !hosted[role as usize][at].is_empty();
+                role.kinds().contains(&kind) && locations.iter().any(is_host)
+            })
+        };
+        let unused = unused_service_errors(site, occurs);
+        if unused.is_empty() {
+            let effect = locations.iter().map(|&at| of_sites[at]).max();
+            let effect = effect.unwrap_or(Effect::None);
+            errors.extend(effect.error(site.servers.as_ref(), site.queue.as_ref()));
+        }
+        errors.extend(unused);
+    }
+}
+
+/// What happens to requests at the stations that a table applies to.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Effect {
+    None,
+    TakesTime,
+    Queues,
+}
+
+impl Effect {
+    /// The error for `servers` or `queue`, if it needs a key that is missing.
+    fn error(
+        self,
+        servers: Option<&Spanned<u32>>,
+        queue: Option<&Spanned<u32>>,
+    ) -> Option<Diagnostic> {
+        let (key, message, help) = match (self, servers, queue) {
+            (Effect::None, Some(servers), _) => (
+                servers,
+                "`servers` has no effect without `service`",
+                "add the time that a request takes, such as service = \"4ms\"",
+            ),
+            (Effect::None, None, Some(queue)) => (
+                queue,
+                "`queue` has no effect without `servers` and `service`",
+                "add both, such as servers = 100 and service = \"4ms\"",
+            ),
+            (Effect::TakesTime, None, Some(queue)) => (
+                queue,
+                "`queue` has no effect without `servers`",
+                "add the number of concurrent requests, such as servers = 100",
+            ),
+            _ => return None,
+        };
+        Some(Diagnostic::new_with_help(message, key.span(), help))
+    }
+}
+
+/// The errors for the service times of a site whose kinds of work never occur at its locations.
+fn unused_service_errors(site: &SiteSpec, occurs: impl Fn(ServiceKind) -> bool) -> Vec<Diagnostic> {
+    let Some(service) = &site.service else {
+        return Vec::new();
+    };
+
+    let mut messages = Vec::new();
+    if let ServiceSpec::All(_) = service.get_ref() {
+        if !ServiceKind::ALL.into_iter().any(occurs) {
+            messages.push(
+                "`service` has no effect: these locations have no replica or cache".to_owned(),
+            );
+        }
+    } else {
+        let times = service.get_ref().times();
+        for kind in ServiceKind::ALL {
+            let missing = match kind {
+                ServiceKind::Hit | ServiceKind::Fill => "cache",
+                ServiceKind::ReplicaRead | ServiceKind::ReplicaWrite => "replica",
+            };
+            if times.of(kind).is_some() && !occurs(kind) {
+                messages.push(format!(
+                    "`service.{}` has no effect: these locations have no {missing}",
+                    kind.name()
+                ));
+            }
+        }
+    }
+
+    let to_error = |message| Diagnostic::unlabelled(message, service.span());
+    messages.into_iter().map(to_error).collect()
+}

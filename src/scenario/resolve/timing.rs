@@ -1,0 +1,36 @@
+//! When a fault, a peak or a flash crowd starts.
+
+use edgelag_base::{Problem, Span, Time};
+
+use crate::spec::file::ScenarioFile;
+
+/// The time from the beginning of a trial until an incident that lasts for `length` starts.
+///
+/// Without a `start`, the incident lies in the middle of the measured time. The system has then
+/// settled, and there is as much time for a baseline as for the recovery.
+pub(super) fn resolve_start(
+    start: Option<Span>,
+    length: Span,
+    file: &ScenarioFile,
+) -> Result<Span, Problem> {
+    let horizon = file.horizon_time();
+    if let Some(start) = start {
+        if Time::ZERO + start >= horizon {
+            let problem = Problem::new(format!("`start` is {start}, which is after the horizon"));
+            return Err(problem.help("set an earlier `start`, or a longer `horizon`"));
+        }
+        return Ok(start);
+    }
+
+    let earliest_end = file.warmup_time() + length;
+    if earliest_end >= horizon {
+        let measured = horizon.since(file.warmup_time());
+        let message =
+            format!("`for` is {length}, which leaves no baseline: only {measured} are measured");
+        let enough = file.warmup + length + length + length;
+        return Err(
+            Problem::new(message).help(format!("set horizon = \"{enough}\", or set `start`"))
+        );
+    }
+    Ok(file.warmup + horizon.since(earliest_end).half())
+}

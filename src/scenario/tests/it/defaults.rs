@@ -1,0 +1,146 @@
+//! Defaults and short forms equal the long forms, and settings without an effect are errors.
+
+use indoc::formatdoc;
+
+use edgelag_test_support::lab::{trial, try_load};
+
+const THREE: &str = "replicas = ['SIN', 'FRA', 'IAD']";
+
+fn scenario(namespace: &str) -> String {
+    formatdoc! {"
+        horizon = '5s'
+        client.users = {{ at = 'FRA', reads = '50/s', writes = '10/s' }}
+        [namespace.kv]
+        {}", namespace.replace("; ", "\n")}
+}
+
+#[track_caller]
+fn assert_same_trial(short: &str, long: &str) {
+    let long = scenario(long).replace("{ at =", "{ namespace = 'kv', at =");
+    assert!(
+        trial(&scenario(short)).to_bytes() == trial(&long).to_bytes(),
+        "{short}"
+    );
+}
+
+#[track_caller]
+fn assert_one_error(namespace: &str, expected: &str) {
+    let Err(errors) = try_load(&scenario(&format!("keys = 5; {namespace}")), "") else {
+        panic!("`{namespace}` is accepted");
+    };
+    assert!(errors.contains(expected), "{errors}");
+    assert_eq!(errors.matches("error: ").count(), 1, "{errors}");
+}
+
+#[test]
+fn short_forms_equal_long_forms() {
+    assert_same_trial(
+        "keys = 40; replicas = ['SIN']; service = '4ms'",
+        "keys.count = 40; replicas = ['SIN']; replication.single = {}; \
+         service = { read = '4ms', write = '4ms' }",
+    );
+    assert_same_trial(
+        "keys = 4; replicas = ['SIN']; cache.edge = { ttl = '1s', service.exponential.mean = '1ms' }",
+        "keys = 4; replicas = ['SIN']; cache.edge.ttl = '1s'; \
+         cache.edge.service = { hit.exponential.mean = '1ms', fill.exponential.mean = '1ms' }",
+    );
+}
+
+#[test]
+fn a_bare_policy_has_its_defaults() {
+    for (name, parameters) in [
+        ("quorum", "r = 2, w = 2"),
+        ("primary-backup", "primary = 'SIN'"),
+        ("consensus", "leader = 'SIN'"),
+        ("multi-primary", ""),
+    ] {
+        assert_same_trial(
+            &format!("keys = 4; {THREE}; replication = '{name}'"),
+            &format!("keys = 4; {THREE}; replication.{name} = {{ {parameters} }}"),
+        );
+    }
+}
+
+#[test]
+fn majorities_follow_n_and_the_scope() {
+    let six = "keys = 4; replicas = ['SIN', 'NRT', 'HKG', 'FRA', 'AMS', 'LHR']";
+    let local = "scope = 'local', regions = [['SIN', 'NRT', 'HKG'], ['FRA', 'AMS', 'LHR']]";
+
+    for (parameters, majority) in [("n = 6", 4), ("n = 5", 3), ("n = 1", 1), (local, 2)] {
+        let sizes = format!("r = {majority}, w = {majority}");
+        assert_same_trial(
+            &format!("{six}; replication.quorum = {{ {parameters} }}"),
+            &format!("{six}; replication.quorum = {{ {parameters}, {sizes} }}"),
+        );
+    }
+}
+
+#[test]
+fn a_witness_does_not_lead_by_default() {
+    let consensus = format!("keys = 4; {THREE}; replication.consensus.witnesses = ['SIN']");
+    assert_same_trial(
+        &consensus,
+        &format!("{consensus}; replication.consensus.leader = 'FRA'"),
+    );
+}
+
+#[test]
+fn what_has_no_obvious_default_is_an_error() {
+    assert_one_error(THREE, "missing key `replication`");
+    assert_one_error(&format!("{THREE}; replication = 'gossip'"), "needs a value");
+    assert_one_error(
+        &format!(
+            "{THREE}; replication.quorum = {{ scope = 'local', regions = [['SIN'], ['FRA', 'IAD']] }}"
+        ),
+        "a majority is 1 in one region and 2 in another",
+    );
+    assert_one_error(
+        "replicas = ['SIN']; [namespace.other]; keys = 1; replicas = ['SIN']",
+        "missing key `namespace`",
+    );
+}
+
+#[test]
+fn server_keys_without_an_effect_are_errors() {
+    for (settings, expected) in [
+        ("servers = 2", "`servers` has no effect without `service`"),
+        (
+            "servers = 2; queue = 1",
+            "`servers` has no effect without `service`",
+        ),
+        (
+            "queue = 1",
+            "`queue` has no effect without `servers` and `service`",
+        ),
+        (
+            "service = '1ms'; queue = 1",
+            "`queue` has no effect without `servers`",
+        ),
+        ("service = '1ms'; servers = 0", "`servers` is 0"),
+        ("service = {}", "`service` sets no time"),
+        ("service.raed = '1ms'", "did you mean `read`"),
+        ("service.hit = '1ms'", "unknown key `hit`"),
+        (
+            "cache.edge = { ttl = '1s', servers = 2 }",
+            "`servers` has no effect without `service`",
+        ),
+        (
+            "cache.local = { ttl = '1s', service = '1ms' }",
+            "local caches have no servers",
+        ),
+        (
+            "cache.edge = { ttl = '1s', sub_caches = 3, capacity.entries = 2 }",
+            "too small for 3",
+        ),
+        (
+            "[site.x]; at = 'SIN'; servers = 2",
+            "`servers` has no effect without `service`",
+        ),
+        (
+            "[site.x]; at = 'FRA'; service = '1ms'",
+            "no replica or cache",
+        ),
+    ] {
+        assert_one_error(&format!("replicas = ['SIN']; {settings}"), expected);
+    }
+}

@@ -1,0 +1,166 @@
+//! Several replicas in one location.
+
+use indoc::formatdoc;
+
+use edgelag_base::{LocationIx, Span};
+use edgelag_model::case::Case;
+use edgelag_model::faults::FaultEffect;
+use edgelag_model::topology::find_location;
+use edgelag_test_support::lab::{load, millis, run, trial, try_load};
+use edgelag_test_support::snapshot::{Transcript, stored};
+
+const FIVE_NODES: &str = "{ Frankfurt = 3, Amsterdam = 2 }";
+const CONSTANT: &str = "network.rtt.constant = '20ms'";
+
+/// Writers in Frankfurt. `more` holds further top-level keys.
+fn scenario(replicas: &str, replication: &str, more: &str) -> String {
+    formatdoc! {"
+        trials = 2
+        horizon = '10s'
+        namespace.kv.keys.count = 1000
+        namespace.kv.replicas = {replicas}
+        namespace.kv.replication.{replication}
+        client.app = {{ at = 'Frankfurt', namespace = 'kv', writes = '20/s' }}
+        {more}
+    "}
+}
+
+fn case(replicas: &str, more: &str) -> Case {
+    let text = scenario(replicas, "multi-primary = {}", more);
+    load(&text).cases.remove(0)
+}
+
+fn names(case: &Case, locations: &[LocationIx]) -> String {
+    let names = locations.iter().map(|&at| case.locations[at].name.as_str());
+    names.collect::<Vec<_>>().join(" ")
+}
+
+#[track_caller]
+fn assert_write_millis(text: &str, expected: f64) {
+    let mean = millis(run(text).write("latency", "mean")).value;
+    assert!((mean - expected).abs() < 1e-6, "{mean} ms in\n{text}");
+}
+
+#[test]
+fn counts_and_repeated_locations_give_nodes() {
+    for (replicas, expected) in [
+        (FIVE_NODES, "FRA.1 FRA.2 FRA.3 AMS.1 AMS.2"),
+        ("['FRA', 'AMS', 'Frankfurt']", "FRA.1 FRA.2 AMS"),
+        ("{ AMS = 1, FRA = 1 }", "AMS FRA"),
+        ("{ IAD = 1, edges = 2 }", "IAD FRA.1 FRA.2"),
+    ] {
+        let case = case(replicas, "");
+        assert_eq!(names(&case, &case.namespaces[0].placement.at), expected);
+    }
+}
+
+#[test]
+fn a_count_of_one_is_a_plain_location() {
+    let policy = "consensus.leader = 'AMS'";
+    let listed = trial(&scenario("['FRA', 'AMS', 'LHR']", policy, ""));
+    let counted = trial(&scenario("{ FRA = 1, AMS = 1, LHR = 1 }", policy, ""));
+    assert!(listed.to_bytes() == counted.to_bytes());
+}
+
+#[test]
+fn nodes_are_a_zone_apart_and_equally_near_everything_else() {
+    for network in ["", CONSTANT, "network.rtt.between.Frankfurt.AMS = '8ms'"] {
+        let case = case(FIVE_NODES, network);
+        let at = |name| find_location(&case.locations, name).unwrap();
+        let round_trip = |from, to| case.network.base_round_trip(at(from), at(to));
+
+        assert_eq!(round_trip("FRA.1", "FRA.3"), Span::from_nanos(1_550_000));
+        for node in ["FRA.1", "FRA.2", "Frankfurt.3"] {
+            assert_eq!(round_trip("FRA", node), round_trip("FRA", "FRA"));
+            assert_eq!(round_trip("AMS.2", node), round_trip("AMS", "FRA"));
+        }
+    }
+}
+
+/// Each node coordinates its own writes, so they take the 0.1 ms within a location.
+#[test]
+fn further_nodes_do_not_move_the_store_away_from_its_clients() {
+    for replicas in ["['FRA']", "{ FRA = 3 }"] {
+        let text = scenario(
+            replicas,
+            "quorum = { r = 1, w = 1 }",
+            "network.jitter = '0s'",
+        );
+        assert_write_millis(&text, 0.1);
+    }
+}
+
+/// A write takes one round trip to the leader, and one from there to the third-nearest of the five
+/// members.
+#[test]
+fn a_majority_needs_the_other_location_only_if_the_smaller_one_leads() {
+    let led_by = |leader: &str| format!("consensus.leader = '{leader}'");
+    let own = "locations.own = { Frankfurt = {}, dc2 = {} }";
+    let repeated = "['Frankfurt', 'Frankfurt', 'Frankfurt', 'dc2', 'dc2']";
+
+    for network in [CONSTANT, "network.rtt.between.Frankfurt.dc2 = '20ms'"] {
+        let text = scenario(repeated, &led_by("dc2"), &format!("{own}\n{network}"));
+        assert_write_millis(&text, 40.0);
+    }
+    assert_write_millis(&scenario(FIVE_NODES, &led_by("AMS.2"), CONSTANT), 40.0);
+    assert_write_millis(&scenario(FIVE_NODES, &led_by("FRA"), CONSTANT), 1.55);
+}
+
+/// Without its learners, the group is the two nodes in Amsterdam.
+#[test]
+fn a_location_in_a_list_of_roles_means_all_its_nodes() {
+    let policy = "consensus = { leader = 'Amsterdam', learners = ['Frankfurt'] }";
+    assert_write_millis(&scenario(FIVE_NODES, policy, CONSTANT), 21.55);
+}
+
+/// The coordinator waits for one other node of its location, or also for two nodes in Amsterdam.
+#[test]
+fn each_location_is_a_region_of_a_quorum() {
+    let text = |scope| {
+        let policy = format!("quorum = {{ r = 2, w = 2, scope = '{scope}' }}");
+        scenario(FIVE_NODES, &policy, CONSTANT)
+    };
+    assert_write_millis(&text("local"), 1.55);
+
+    // The write reaches the second node through a relay, which adds half a round trip.
+    assert_write_millis(&text("each"), 20.0 + 1.55 / 2.0);
+}
+
+#[test]
+fn a_fault_in_a_location_hits_all_its_nodes() {
+    for (at, expected) in [
+        ("Amsterdam", "AMS AMS.1 AMS.2"),
+        ("Netherlands", "AMS AMS.1 AMS.2"),
+        ("Frankfurt.2", "FRA.2"),
+    ] {
+        let fault = format!("fault.f = {{ what.site-down.at = '{at}', start = '1s', for = '1s' }}");
+        let case = case(FIVE_NODES, &fault);
+        let FaultEffect::Site { at, .. } = &case.faults[0].effect else {
+            panic!("a site is down")
+        };
+        assert_eq!(names(&case, at), expected);
+    }
+}
+
+#[test]
+fn each_mistake_in_replicas_gets_one_error() {
+    let mut messages = Transcript::default();
+    for (replicas, leader) in [
+        (FIVE_NODES, "Frankfurt.4"),
+        (FIVE_NODES, "Frankfort"),
+        ("['FRA', 'AMS']", "FRA.1"),
+        ("['FRA', 'AMS.2']", "FRA"),
+        ("{ FRA = 3, AMS = 0 }", "FRA"),
+        ("{ FRA = 4_000_000_000 }", "FRA"),
+        ("['FRA', 'Europe']", "FRA"),
+        ("['FRA', 'Virgina']", "Virgina"),
+        ("{ FRA = 1, Atlantis = 2 }", "Atlantis"),
+    ] {
+        let text = scenario(replicas, &format!("consensus.leader = '{leader}'"), "");
+        let error = try_load(&text, "").unwrap_err();
+
+        assert_eq!(error.matches("error:").count(), 1, "{error}");
+        messages.add(format!("{replicas}, led by {leader}"), error);
+    }
+    messages.assert_eq(stored("nodes/each_mistake_in_replicas_gets_one_error"));
+}

@@ -1,0 +1,440 @@
+//! Parent files, variants, sweeps and flags are all patches, and mean the same.
+
+use std::collections::BTreeSet;
+
+use indoc::indoc;
+use toml::{Table, Value};
+
+use edgelag_scenario::{Files, Setting, load, merged_toml_with_sources};
+use edgelag_test_support::generator::{Sample, Scenarios};
+use edgelag_test_support::lab;
+
+use super::options::{described, labels, loaded, value};
+
+const BASE: &str = indoc! {"
+    horizon = '60s'
+    [namespace.kv]
+    keys = 10
+    replicas = ['FRA', 'IAD', 'SIN']
+    replication.quorum = { r = 1, w = 3 }
+    cache.edge = { ttl = '10s', negative = false }
+    service = '4ms'
+    [client.users]
+    at = { SIN = 1, FRA = 3 }
+    arrivals.poisson = '20/s'
+    mix = { read = 1, write = 1 }
+    access = { p50 = '2ms', p99 = '20ms' }
+    [fault.down]
+    what.site-down.at = 'FRA'
+    start = '20s'
+    for = '20s'
+"};
+
+/// A way to change the scenario `base.toml`: a file that extends it, and flags.
+struct Route {
+    name: &'static str,
+    text: String,
+    settings: Vec<Setting>,
+}
+
+/// Every way to give `key` this value.
+fn routes(key: &str, value: &str) -> Vec<Route> {
+    let quoted_key = Value::from(key);
+    let route = |name, lines: String, settings| Route {
+        name,
+        text: format!("extends = 'base.toml'\n{lines}"),
+        settings,
+    };
+    let variants = |line: String| format!("[variant.a]\n{line}\n[variant.b]\n{line}");
+
+    vec![
+        route("file", format!("{key} = {value}"), vec![]),
+        route("variant", variants(format!("{key} = {value}")), vec![]),
+        route(
+            "path in a variant",
+            variants(format!("{quoted_key} = {value}")),
+            vec![],
+        ),
+        route("sweep", format!("sweep.{quoted_key} = [{value}]"), vec![]),
+        route(
+            "--set",
+            String::new(),
+            vec![Setting::from_set(format!("{key}={value}"))],
+        ),
+        route(
+            "--vary",
+            String::new(),
+            vec![Setting::vary(format!("{key}={value}"))],
+        ),
+    ]
+}
+
+/// Asserts that all routes give the same case, or that all fail. Returns the merged scenario.
+#[track_caller]
+fn merged_by_every_route(base: &str, key: &str, value: &str, other_files: &Files) -> Option<Table> {
+    let files = |name: &str| match name {
+        "base.toml" => Ok(base.into()),
+        _ => other_files(name),
+    };
+
+    let mut first = None;
+    let mut merged = None;
+    for Route {
+        name,
+        text,
+        settings,
+    } in routes(key, value)
+    {
+        let result = load("s.toml", text.as_bytes(), &settings, &files);
+        let case = result.as_ref().ok().map(|scenario| {
+            let mut case = scenario.cases[0].clone();
+            case.label.clear();
+            // The cases of a run share its limit on operations.
+            case.limits.operations = 0;
+            described(&case)
+        });
+
+        let error = result.as_ref().err().map(ToString::to_string);
+        let expected = first.get_or_insert(case.clone());
+        assert!(
+            case == *expected,
+            "`{key} = {value}` differs by {name}: {error:?}"
+        );
+        merged = merged.or(result
+            .ok()
+            .map(|scenario| scenario.merged_toml.parse().unwrap()));
+    }
+    merged
+}
+
+fn at<'t>(table: &'t Table, path: &str) -> Option<&'t Value> {
+    let (first, rest) = path.split_once('.').unwrap_or((path, ""));
+    let inner = rest.split('.').filter(|key| !key.is_empty());
+    inner.fold(table.get(first), |value, key| value?.get(key))
+}
+
+/// The expected values follow from the rules in the guide.
+#[test]
+fn tables_merge_and_everything_else_replaces() {
+    let no_files = |_: &str| Err("there are no files".to_owned());
+    for (key, value, path, expected) in [
+        (
+            "namespace.kv.cache.edge",
+            "{ ttl = '5s' }",
+            "",
+            "{ ttl = '5s', negative = false }",
+        ),
+        (
+            "namespace.kv.replication.quorum",
+            "{ r = 2 }",
+            "",
+            "{ r = 2, w = 3 }",
+        ),
+        (
+            "client.users.access.p50",
+            "'3ms'",
+            "client.users.access",
+            "{ p50 = '3ms', p99 = '20ms' }",
+        ),
+        // A short form is a table, too.
+        (
+            "namespace.kv.keys.size",
+            "'1kB'",
+            "namespace.kv.keys",
+            "{ count = 10, size = '1kB' }",
+        ),
+        (
+            "namespace.kv.service.write",
+            "'9ms'",
+            "namespace.kv.service",
+            "{ read = '4ms', write = '9ms' }",
+        ),
+        // Other choices.
+        (
+            "namespace.kv.replication.multi-primary",
+            "{}",
+            "namespace.kv.replication",
+            "{ multi-primary = {} }",
+        ),
+        (
+            "client.users.access",
+            "{ constant = '1ms' }",
+            "",
+            "{ constant = '1ms' }",
+        ),
+        // Lists, weights and empty tables.
+        ("client.users.at", "['FRA']", "", "['FRA']"),
+        (
+            "client.users.at",
+            "{ FRA = 1, NRT = 1 }",
+            "",
+            "{ FRA = 1, NRT = 1 }",
+        ),
+        ("client.users.mix", "{ read = 1 }", "", "{ read = 1 }"),
+        ("fault", "{}", "", "{}"),
+    ] {
+        let merged = merged_by_every_route(BASE, key, value, &no_files).expect(key);
+        let expected: Table = format!("value = {expected}").parse().unwrap();
+        let path = if path.is_empty() { key } else { path };
+        assert_eq!(at(&merged, path), expected.get("value"), "{key} = {value}");
+    }
+}
+
+/// The settings of a generated scenario, without those that variants cannot change.
+fn assignments(sample: &Sample) -> Vec<(String, String)> {
+    let text = sample.text();
+    let pairs = text.lines().filter_map(|line| line.split_once(" = "));
+    pairs
+        .filter(|(key, _)| key.contains('.') && !key.starts_with("limits"))
+        // Weights can only be changed together, so their paths are errors.
+        .filter(|(key, _)| !key.contains(".mix.") && !key.contains(".at."))
+        .map(|(key, value)| (key.to_owned(), value.to_owned()))
+        .collect()
+}
+
+/// Each scenario is edited with settings of the one before it.
+#[test]
+fn an_edit_gives_the_same_case_by_every_route() {
+    let mut edits: Vec<(String, String)> = Vec::new();
+    let mut valid = 0;
+    Scenarios::all_settings().check(25, |sample| {
+        for (key, value) in edits.iter().skip(sample.text().len() % 7).step_by(7) {
+            let merged =
+                merged_by_every_route(&sample.text(), key, value, &|name| sample.open(name));
+            valid += usize::from(merged.is_some());
+        }
+        edits = assignments(sample);
+    });
+    assert!(valid > 30, "{valid}");
+}
+
+/// All keys that the format defines, at any depth.
+fn key_names() -> Vec<String> {
+    fn collect(schema: &serde_json::Value, names: &mut BTreeSet<String>) {
+        names.extend(
+            schema["properties"]
+                .as_object()
+                .into_iter()
+                .flatten()
+                .map(|(key, _)| key.clone()),
+        );
+        let of_object = schema
+            .as_object()
+            .into_iter()
+            .flat_map(serde_json::Map::values);
+        for part in of_object.chain(schema.as_array().into_iter().flatten()) {
+            collect(part, names);
+        }
+    }
+
+    let mut names = BTreeSet::new();
+    collect(
+        &serde_json::from_str(edgelag_scenario::SCHEMA).unwrap(),
+        &mut names,
+    );
+    names.into_iter().collect()
+}
+
+/// The scenario with its first table in `section` called `name`. References to it stay as they are.
+fn renamed(mut scenario: Table, section: &str, old: &str, name: &str) -> Table {
+    if let Some(Value::Table(tables)) = scenario.get_mut(section)
+        && let Some(table) = tables.remove(old)
+    {
+        tables.insert(name.to_owned(), table);
+    }
+    scenario
+}
+
+/// The `upper` scenario merged into the `lower` one, and then changed by a short key.
+fn merged(lower: &Table, upper: &Table) -> Option<Table> {
+    let text = format!("extends = 'base.toml'\n{upper}");
+    let lower = lower.to_string();
+    let settings = [Setting::from_set("existing=0.5")];
+    let merged = merged_toml_with_sources("s.toml", text.as_bytes(), &settings, &|_| {
+        Ok(lower.as_str().into())
+    });
+    Some(merged.ok()?.parse().unwrap())
+}
+
+/// Asserts that it does not matter whether a table is renamed before or after two scenarios merge.
+fn assert_renaming_commutes(lower: &Table, upper: &Table, name: &str) -> bool {
+    let before = merged(lower, upper);
+    for section in ["client", "namespace", "fault"] {
+        let tables = lower.get(section).and_then(Value::as_table);
+        let Some(old) = tables.and_then(|tables| tables.keys().next()) else {
+            continue;
+        };
+        let is_taken = |scenario: &Table| {
+            scenario
+                .get(section)
+                .is_some_and(|tables| tables.get(name).is_some())
+        };
+        if is_taken(lower) || is_taken(upper) {
+            continue;
+        }
+
+        let rename = |scenario: &Table| renamed(scenario.clone(), section, old, name);
+        let after = merged(&rename(lower), &rename(upper));
+        assert_eq!(after, before.as_ref().map(rename), "{section}.{name}");
+    }
+    before.is_some()
+}
+
+/// A client called `site` once made `mix` merge instead of replace.
+#[test]
+#[ignore = "slow"]
+fn no_key_is_special_as_a_name() {
+    let upper = indoc! {"
+        namespace.kv = { replication.gossip = {}, cache.edge.ttl = '1s' }
+        client.users = { mix = { read = 1 }, arrivals.every = '1s' }
+        fault.down.what.site-slow = { at = 'FRA', factor = 2 }
+    "};
+    for name in key_names() {
+        assert!(assert_renaming_commutes(
+            &BASE.parse().unwrap(),
+            &upper.parse().unwrap(),
+            &name
+        ));
+    }
+}
+
+#[test]
+fn names_do_not_change_how_random_scenarios_merge() {
+    let names = key_names();
+    let mut upper = Table::new();
+    let mut valid = 0;
+    Scenarios::all_settings().check(30, |sample| {
+        let text = sample.text();
+        let lower: Table = text.parse().unwrap();
+        valid += usize::from(assert_renaming_commutes(
+            &lower,
+            &upper,
+            &names[text.len() % names.len()],
+        ));
+        upper = lower;
+    });
+    assert!(valid > 10, "{valid}");
+}
+
+/// A key with one letter doubled gets a single error, and pasting its suggestion fixes the file.
+#[test]
+fn a_misspelled_key_gets_one_error_whose_suggestion_works() {
+    let mut corrected = 0;
+    Scenarios::all_settings().check(40, |sample| {
+        let text = sample.text();
+        let settings = assignments(sample);
+        let (key, _) = &settings[text.len() % settings.len()];
+        let (parent, last) = key.rsplit_once('.').unwrap();
+        let is_name = ["locations.own", "client", "fault", "site", "peak"].contains(&parent)
+            || parent.starts_with("network.rtt.between");
+        if is_name || last.len() < 3 {
+            return;
+        }
+
+        let typo = format!("{}{last}", &last[..1]);
+        let text = text.replace(&format!("{key} = "), &format!("{parent}.{typo} = "));
+        let Err(error) = load("s.toml", text.as_bytes(), &[], &|name| sample.open(name)) else {
+            // The key was a name.
+            return;
+        };
+        let error = error.to_string();
+        assert_eq!(error.matches("error:").count(), 1, "{error}");
+        assert!(
+            error.contains(&format!("did you mean `{last}`?")),
+            "{error}"
+        );
+        corrected += 1;
+    });
+    assert!(corrected > 20, "{corrected}");
+}
+
+#[test]
+fn later_layers_win() {
+    let parent = BASE.replace("keys = 10", "keys = 10\ntimeout = '1s'");
+    let mut text = "extends = 'base.toml'\n".to_owned();
+    for (lines, flags, expected) in [
+        ("", &[][..], "1s"),
+        ("namespace.kv.timeout = '2s'\n", &[], "2s"),
+        ("variant = { a.timeout = '3s', b = {} }\n", &[], "3s"),
+        ("sweep.timeout = ['4s', '9s']\n", &[], "4s"),
+        ("", &[Setting::from_set("timeout=5s")], "5s"),
+        ("", &[Setting::vary("timeout=6s,7s")], "6s"),
+    ] {
+        text += lines;
+        let scenario = load("s.toml", text.as_bytes(), flags, &|_| {
+            Ok(parent.as_str().into())
+        })
+        .unwrap();
+        assert_eq!(
+            value(&scenario, 0, "namespace.kv.timeout"),
+            format!("{expected:?}")
+        );
+    }
+}
+
+#[test]
+fn cases_are_the_product_of_variants_and_axes() {
+    let text = format!("{BASE}[variant.a]\n[variant.b]\nttl = '1s'\n[sweep]\nw = '2..3'");
+    let scenario = lab::load(&text);
+    assert_eq!(labels(&scenario), ["a w=2", "a w=3", "b w=2", "b w=3"]);
+    assert_eq!(
+        value(&scenario, 2, "namespace.kv.replication.quorum"),
+        "{ r = 1, w = 2 }"
+    );
+    assert_eq!(value(&scenario, 2, "namespace.kv.cache.edge.ttl"), "\"1s\"");
+}
+
+/// `why` loads a run again from the text that is stored with its results.
+#[test]
+fn the_merged_text_of_a_sweep_has_the_same_cases() {
+    let text = format!("{BASE}[sweep]\nttl = ['1s', '2s']\nnegative = [true, false]");
+    let flags = [Setting::vary("r=1..2"), Setting::from_set("negative=true")];
+    let scenario = loaded(&text, &flags).unwrap();
+
+    assert_eq!(
+        labels(&scenario),
+        ["ttl=1s r=1", "ttl=1s r=2", "ttl=2s r=1", "ttl=2s r=2"]
+    );
+    let again = lab::load(&scenario.merged_toml);
+    assert_eq!(
+        format!("{:?}", again.cases),
+        format!("{:?}", scenario.cases)
+    );
+}
+
+/// Each of these would silently mean something other than it seems to.
+#[test]
+fn misleading_edits_are_errors() {
+    let sweep = "[sweep]\n'cache.edge' = [{ ttl = '1s', coalesce = true }, { ttl = '2s', coalesce = false }]";
+    for (lines, flag, expected) in [
+        ("", "mix.write=0.1", "`mix` can only be changed as a whole"),
+        ("", "users.at.NRT=1", "`at` can only be changed as a whole"),
+        ("", "fault.dwn=off", "did you mean `down`?"),
+        ("", "namespace.kvv.timeout=1s", "did you mean `kv`?"),
+        (
+            "",
+            "timeout=1s",
+            "namespace.kv.timeout, client.users.timeout",
+        ),
+        ("", "reads=5/s", "`mix`"),
+        (sweep, "ttl=5s", "which the sweep varies"),
+    ] {
+        let error = loaded(&format!("{BASE}{lines}"), &[Setting::from_set(flag)]).unwrap_err();
+        assert!(error.contains(expected), "{flag}: {error}");
+    }
+}
+
+#[test]
+fn errors_point_to_the_layer_that_causes_them() {
+    let parent = BASE.replace("ttl = '10s'", "ttl = 10");
+    let text = "extends = 'base.toml'\n\nclient.users.timeout = true";
+    let flags = [Setting::from_set("w=many")];
+    let error = load("s.toml", text.as_bytes(), &flags, &|_| {
+        Ok(parent.as_str().into())
+    });
+
+    let error = error.unwrap_err().to_string();
+    for position in ["s.toml:3:24", "base.toml:6:22", "--set:1:3"] {
+        assert!(error.contains(position), "{error}");
+    }
+}

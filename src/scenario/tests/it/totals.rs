@@ -1,0 +1,101 @@
+//! Rates and counts are totals over a client's locations, and `traffic` scales them.
+
+use indoc::formatdoc;
+
+use edgelag_model::case::Population;
+use edgelag_model::workload::ArrivalProcess;
+use edgelag_test_support::lab::{assert_near, load, reads, trial, try_load};
+
+/// Clients in three locations.
+fn text(top_level: &str, client: &str) -> String {
+    formatdoc! {"
+        horizon = '60s'
+        {top_level}
+        namespace.kv = {{ keys.count = 1, replicas = ['FRA'], replication.single = {{}} }}
+        [client.users]
+        at = ['FRA', 'SIN', 'NRT']
+        namespace = 'kv'
+        {client}
+    "}
+}
+
+fn clients(top_level: &str, client: &str) -> Population {
+    load(&text(top_level, client)).cases[0].populations[0].clone()
+}
+
+fn error(top_level: &str, client: &str) -> String {
+    try_load(&text(top_level, client), "time,key\n1,a\n").unwrap_err()
+}
+
+/// Each form says 10 operations per second, on average over the minute.
+#[test]
+fn every_form_of_traffic_is_a_total() {
+    for form in [
+        "reads = '10rps'",
+        "arrivals.poisson = '10/s'",
+        "arrivals.every = '100ms'",
+        "arrivals.closed = { clients = 10, think = '1s' }",
+        "arrivals.bursts = { at = ['10s'], for = '6s', rate = '100/s' }",
+        "reads = '4/s'\nflash.news = { key = 0, for = '6s', extra = '60/s' }",
+        "reads = '5/s'\nflash.news = { key = 0, for = '6s', factor = 11 }",
+    ] {
+        let rate = |top_level, client: &str| clients(top_level, client).operations_per_second();
+        let per_location = format!("{form}\nper_location = true");
+
+        assert_near(rate("", form), 10.0);
+        assert_near(rate("", &per_location), 30.0);
+        assert_near(rate("traffic = '6x'", form), 60.0);
+        assert_near(rate("traffic = '0.5x'", &per_location), 15.0);
+    }
+}
+
+#[test]
+fn periodic_arrivals_start_one_operation_per_interval() {
+    let counts = trial(&text("", "arrivals.every = '1s'"));
+    assert_eq!(reads(&counts.namespaces[0]), 60);
+}
+
+#[test]
+fn counts_that_do_not_divide_evenly_keep_their_total() {
+    let closed = clients("", "arrivals.closed = { clients = 2, think = '1s' }");
+    let counts = closed.streams.iter().map(|stream| match stream.process {
+        ArrivalProcess::Closed { clients, .. } => clients,
+        _ => panic!("the loop is closed"),
+    });
+    assert_eq!(counts.collect::<Vec<_>>(), [1, 1, 0]);
+
+    let sessions = clients("", "reads = '1/s'\nsessions.users = 100").sessions;
+    let users = sessions.unwrap().users.unwrap();
+    assert_eq!(users.into_values().collect::<Vec<_>>(), [34, 33, 33]);
+}
+
+#[test]
+fn what_cannot_be_split_or_scaled_is_an_error() {
+    let closed = "arrivals.closed = { clients = 3, think = '1s' }";
+    let trace = "trace.file = 't.csv'";
+    for (top_level, client, expected) in [
+        (
+            "",
+            "reads = '1/s'\nsessions.users = 2",
+            "set users = 3 or more",
+        ),
+        ("traffic = '1.5x'", closed, "3 closed-loop clients into 4.5"),
+        ("traffic = '2x'", trace, "`traffic` cannot scale"),
+        ("traffic = 6", "reads = '1/s'", "write \"6x\""),
+        ("traffic = '1e300x'", "reads = '1e300/s'", "error"),
+    ] {
+        let error = error(top_level, client);
+        assert!(error.contains(expected), "{error}");
+    }
+}
+
+#[test]
+fn traffic_can_be_swept() {
+    let sweep = "sweep.traffic = { from = '1x', to = '3x', steps = 3, scale = 'linear' }";
+    let scenario = load(&text(sweep, "reads = '10/s'"));
+
+    assert_eq!(scenario.cases.len(), 3);
+    for (case, rate) in scenario.cases.iter().zip([10.0, 20.0, 30.0]) {
+        assert_near(case.populations[0].operations_per_second(), rate);
+    }
+}

@@ -1,0 +1,76 @@
+//! When faults happen if their tables do not say so.
+
+use edgelag_base::{Span, Time};
+use edgelag_test_support::lab::{load, run};
+use edgelag_test_support::scenario_text::{ScenarioText, scenario};
+
+/// Three replicas, and clients next to the first one. The time from 100 s to 200 s is measured.
+fn cluster(policy: &str) -> ScenarioText {
+    scenario()
+        .trials(2)
+        .times("100s", "200s")
+        .network("rtt.constant = '10ms'")
+        .replicas("a b c", policy)
+        .clients("app", "a", "reads = '9/s', writes = '1/s'")
+}
+
+#[test]
+fn with_only_a_duration_an_incident_is_in_the_middle_of_the_measured_time() {
+    let text = cluster("multi-primary = {}")
+        .table("fault.down", "what.replica-down.at = 'a', for = '20s'")
+        .table("peak.sale", "factor = 2, for = '50s'");
+    let case = &load(&text.text()).cases[0];
+
+    let second = |number: u64| Time::ZERO + Span::from_nanos(number * 1_000_000_000);
+    let period = case.faults[0].schedule.fixed_period();
+    assert_eq!(period, Some(second(140)..second(160)));
+    assert_eq!(case.peaks[0].from, second(125));
+}
+
+/// A fault that starts 99 s before the measurement has been detected by then, and a new leader has
+/// taken over. The steady state is the same from the first instant, so it needs no warm-up.
+#[test]
+fn without_timing_a_fault_is_the_steady_state() {
+    for policy in [
+        "multi-primary = {}",
+        "quorum = { r = 2, w = 2 }",
+        "consensus.leader = 'a'",
+        "primary-backup = { primary = 'a', promote_after = '30s' }",
+    ] {
+        let down = "what.replica-down.at = 'a'";
+        let steady = cluster(policy).table("fault.down", down).text();
+        let old = cluster(policy).table("fault.down", &format!("{down}, start = '1s'"));
+
+        let expected = run(&old.text());
+        let found = run(&steady);
+        let at_once = run(&steady.replace("warmup = '100s'", "warmup = '0s'"));
+
+        for stat in ["p50", "p99"] {
+            let latency = expected.write("latency", stat).value;
+            assert!(latency >= 0.01, "{policy}: writes leave their location");
+            assert_eq!(found.write("latency", stat).value, latency, "{policy}");
+        }
+        assert_eq!(
+            found.read("stale_rate", "rate").value,
+            expected.read("stale_rate", "rate").value,
+            "{policy}"
+        );
+        assert_eq!(at_once.write("availability", "rate").value, 1.0, "{policy}");
+        assert_eq!(at_once.read("availability", "rate").value, 1.0, "{policy}");
+    }
+}
+
+/// A fault that ended with the trial would let the writes of its last seconds through.
+#[test]
+fn a_steady_state_does_not_heal_at_the_horizon() {
+    for retries in ["", ", retries = { retries = 2, backoff = '1s' }"] {
+        let text = scenario()
+            .trials(2)
+            .times("0s", "20s")
+            .replicas("a b c", "consensus.leader = 'a'")
+            .clients("app", "a", &format!("writes = '20/s'{retries}"))
+            .table("fault.split", "what.partition.at = 'a'");
+
+        assert_eq!(run(&text.text()).write("availability", "rate").value, 0.0);
+    }
+}
