@@ -55,11 +55,11 @@ mix = {{ read = {1 - writes}, {kind} = {writes} }}
 """
 
 
-def head(cities=10, horizon=20, trials=1, sample='sample = "off"'):
+def head(cities=10, duration=20, trials=1, sample='sample = "off"'):
     """The keys of a scenario that come before its tables."""
     return f"""
 trials = {trials}
-horizon = "{horizon}s"
+duration = "{duration}s"
 {sample}
 locations.edges.top = {cities}
 network.rtt.geo.profile = "backbone"
@@ -72,18 +72,18 @@ def cases(count):
 [sweep]
 "namespace.kv.cache.edge.ttl" = {{ from = "1s", to = "4s", steps = {count} }}
 """
-    return head(cities=2, horizon=10, trials=2) + limit + store(cities=2, rate=10) + sweep
+    return head(cities=2, duration=10, trials=2) + limit + store(cities=2, rate=10) + sweep
 
 
 def namespaces(count):
     stores = (store(f"kv{number}", cities=2, keys=100, rate=10) for number in range(count))
-    return head(cities=2, horizon=10, trials=2) + "".join(stores)
+    return head(cities=2, duration=10, trials=2) + "".join(stores)
 
 
 def planet(rate, keys):
     """A day of a large service, which is sampled."""
     traffic = store(cities=300, keys=keys, rate=rate, writes=0.0001, ttl="60s")
-    return head(cities=300, horizon=86_400, trials=5, sample="") + traffic
+    return head(cities=300, duration=86_400, trials=5, sample="") + traffic
 
 
 def cities(count):
@@ -100,7 +100,7 @@ def write_rate(rate):
     """Half of the operations are writes, and without caches every read meets them."""
     traffic = store(keys=100_000, rate=2 * rate, writes=0.5, ttl=None)
     # A timeout couples reads and writes, so they are simulated in time order.
-    return head(horizon=2) + traffic.replace("\n[client", 'timeout = "2s"\n\n[client')
+    return head(duration=2) + traffic.replace("\n[client", 'timeout = "2s"\n\n[client')
 
 
 class Axis(NamedTuple):
@@ -115,9 +115,9 @@ AXES = {
     "cities": Axis(75, cities),
     "keys": Axis(25_000_000, lambda keys: head() + store(keys=keys, rate=100_000)),
     "users": Axis(5_000, users),
-    "horizon": Axis(500, lambda seconds: head(horizon=seconds) + store(kind="update"), CONSTANT),
+    "duration": Axis(500, lambda seconds: head(duration=seconds) + store(kind="update"), CONSTANT),
     # Without updates, writes run before reads. That is faster, but holds them all, up to a limit.
-    "horizon-by-location": Axis(500, lambda seconds: head(horizon=seconds) + store()),
+    "duration-by-location": Axis(500, lambda seconds: head(duration=seconds) + store()),
     "rate": Axis(200_000, lambda rate: head() + store(rate=rate)),
     "write-rate": Axis(25_000, write_rate),
 }

@@ -33,7 +33,7 @@ fn operations(case: &Case) -> u64 {
         .iter()
         .map(edgelag_model::case::Population::operations_per_second)
         .sum();
-    (rate * case.horizon.as_nanos() as f64 / 1e9) as u64
+    (rate * case.duration.as_nanos() as f64 / 1e9) as u64
 }
 
 /// Runs one trial of a scenario with a single case on one thread.
@@ -66,7 +66,7 @@ fn global_kv(bencher: Bencher, execution: Execution) {
                          \"MAD\", \"MEL\", \"NRT\", \"ORD\", \"SCL\", \"SEA\", \"SIN\", \"SYD\"]";
     trial(
         bencher,
-        &load(GLOBAL_KV, &[EDGES, "horizon=10s"]),
+        &load(GLOBAL_KV, &[EDGES, "duration=10s"]),
         execution,
     );
 }

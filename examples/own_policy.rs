@@ -29,7 +29,7 @@ impl ReplicationPolicy for Chain {
 }
 
 const SCENARIO: &str = r#"
-horizon = "120s"
+duration = "120s"
 
 [namespace.kv]
 keys.count = 100

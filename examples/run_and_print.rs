@@ -5,7 +5,7 @@
 use edgelag::{Error, Metric, Op, Options, Stat};
 
 const SCENARIO: &str = r#"
-horizon = "120s"
+duration = "120s"
 
 [namespace.settings]
 keys.count = 100

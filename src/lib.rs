@@ -55,7 +55,7 @@
 //! use edgelag::{Metric, Op, Options};
 //!
 //! let scenario = r#"
-//!     horizon = "5min"
+//!     duration = "5min"
 //!     namespace.settings.keys = 10
 //!     client.users = { at = ["Frankfurt", "Singapore"], reads = "20/s", writes = "2/s" }
 //! "#;

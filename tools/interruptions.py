@@ -27,7 +27,7 @@ WAYS = ["direct", "timeout", "python", "npm"]
 SIGNALS = [signal.SIGINT, signal.SIGTERM, signal.SIGHUP]
 
 SCENARIO = """\
-horizon = "200s"
+duration = "200s"
 trials = {trials}
 
 [namespace.kv]

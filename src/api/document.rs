@@ -18,7 +18,7 @@ const VERSION: u32 = 2;
 ///
 /// Times are in seconds, shares from 0 to 1, amounts of data in bytes, and money in US dollars.
 /// Ends of intervals are null if the trials do not allow an interval, and values are null if they
-/// are beyond the horizon.
+/// are beyond the end of the trial.
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct ResultsDocument<'a> {
     /// Version of this format: 2. New fields may appear in the same version.

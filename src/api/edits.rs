@@ -22,11 +22,11 @@ pub struct Edits {
     /// Goals, such as `stale < 1%`.
     pub require: Vec<String>,
     /// The figure whose lowest value is sought.
-    pub minimise: Option<String>,
+    pub minimize: Option<String>,
     /// The figure whose highest value is sought.
-    pub maximise: Option<String>,
+    pub maximize: Option<String>,
     /// The simulated time of a trial, with its unit.
-    pub horizon: Option<String>,
+    pub duration: Option<String>,
     /// Whether invalid rows of traces are skipped.
     pub skip_bad_rows: bool,
     /// The seed of all random draws.
@@ -43,8 +43,8 @@ impl Edits {
         if !self.regions.is_empty() {
             settings.push(Setting::regions(&self.regions));
         }
-        if let Some(horizon) = &self.horizon {
-            settings.push(Setting::new("--horizon", format!("horizon={horizon}")));
+        if let Some(duration) = &self.duration {
+            settings.push(Setting::new("--duration", format!("duration={duration}")));
         }
         settings.extend(self.set.iter().map(Setting::from_set));
 
@@ -61,8 +61,8 @@ impl Edits {
         if !self.require.is_empty() {
             settings.push(Setting::require(&self.require));
         }
-        settings.extend(self.minimise.as_deref().map(Setting::minimise));
-        settings.extend(self.maximise.as_deref().map(Setting::maximise));
+        settings.extend(self.minimize.as_deref().map(Setting::minimize));
+        settings.extend(self.maximize.as_deref().map(Setting::maximize));
 
         settings.extend(self.vary.iter().map(Setting::vary));
         if !self.on.is_empty() {
@@ -106,9 +106,9 @@ impl Edits {
         let repeated = [
             ("--vary", &self.vary[..]),
             ("--require", &self.require[..]),
-            ("--minimise", self.minimise.as_slice()),
-            ("--maximise", self.maximise.as_slice()),
-            ("--horizon", self.horizon.as_slice()),
+            ("--minimize", self.minimize.as_slice()),
+            ("--maximize", self.maximize.as_slice()),
+            ("--duration", self.duration.as_slice()),
             ("--set", &self.set[..]),
         ];
         for (option, values) in repeated {

@@ -30,7 +30,7 @@ pub enum Error {
         /// What is wrong with it.
         reason: String,
     },
-    /// No case has the figure that is to be minimised or maximised.
+    /// No case has the figure that is to be minimized or maximized.
     #[error("no case has a value of the objective `{objective}`: {reason}")]
     Objective {
         /// The objective as it is written.

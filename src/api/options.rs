@@ -83,18 +83,18 @@ impl<'a> Options<'a> {
     /// Searches the case that meets all goals with the lowest value of a figure, such as `cost`.
     /// Replaces any other objective.
     #[must_use]
-    pub fn minimise(mut self, figure: impl Into<String>) -> Self {
-        self.edits.minimise = Some(figure.into());
-        self.edits.maximise = None;
+    pub fn minimize(mut self, figure: impl Into<String>) -> Self {
+        self.edits.minimize = Some(figure.into());
+        self.edits.maximize = None;
         self
     }
 
     /// Searches the case that meets all goals with the highest value of a figure, such as `load`.
     /// Replaces any other objective.
     #[must_use]
-    pub fn maximise(mut self, figure: impl Into<String>) -> Self {
-        self.edits.maximise = Some(figure.into());
-        self.edits.minimise = None;
+    pub fn maximize(mut self, figure: impl Into<String>) -> Self {
+        self.edits.maximize = Some(figure.into());
+        self.edits.minimize = None;
         self
     }
 
@@ -108,8 +108,8 @@ impl<'a> Options<'a> {
 
     /// Sets the simulated time of each trial, such as `10min`.
     #[must_use]
-    pub fn horizon(mut self, time: impl Into<String>) -> Self {
-        self.edits.horizon = Some(time.into());
+    pub fn duration(mut self, time: impl Into<String>) -> Self {
+        self.edits.duration = Some(time.into());
         self
     }
 

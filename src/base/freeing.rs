@@ -1,4 +1,4 @@
-//! Freeing what a trial no longer needs, so that its memory does not grow with the horizon.
+//! Freeing what a trial no longer needs, so that its memory does not grow with the duration.
 
 use std::hash::Hash;
 

@@ -300,7 +300,7 @@ impl Signals {
         if !was_reported {
             print_message(&format!(
                 "error: the run needs more memory than its limit of {}\n  = help: use fewer \
-                 --threads, reduce trials, `sample` or the horizon, or raise the limit: [limits] \
+                 --threads, reduce trials, `sample` or the duration, or raise the limit: [limits] \
                  memory = \"…GiB\"",
                 format_memory(self.max_memory as f64)
             ));

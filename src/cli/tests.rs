@@ -16,7 +16,7 @@ use crate::failure::CliError;
 use crate::folder::{DiskFailure, FaultInjector, JOURNAL, Step};
 
 const SCENARIO: &str = r#"trials = 2
-horizon = "1s"
+duration = "1s"
 [network]
 rtt.constant = "80ms"
 [namespace.kv]
@@ -32,7 +32,7 @@ arrivals.poisson = "50/s"
 mix = { read = 0.8, write = 0.2 }
 "#;
 const SWEEP: &str = "[sweep]\n\"namespace.kv.cache.edge.ttl\" = [\"1s\", \"2s\"]\n";
-const OBJECTIVE: &str = "minimise = 'stale'\n";
+const OBJECTIVE: &str = "minimize = 'stale'\n";
 const VARIANTS: &str = "[variant.a]\n[variant.b]\nnamespace.kv.keys.count = 2\n";
 
 /// The steps fail with these errors in turn.

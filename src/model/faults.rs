@@ -92,8 +92,8 @@ pub struct Occurrence {
     pub fault: u16,
     /// When it begins.
     pub from: Time,
-    /// When it ends: at the horizon at the latest, so that operations in progress can complete. Only
-    /// a steady state outlasts them.
+    /// When it ends: at the end of the trial at the latest, so that operations in progress can
+    /// complete. Only a steady state outlasts them.
     pub until: Time,
     /// When other locations detect the fault; at or after `until` if they never do.
     pub detected: Time,
@@ -114,13 +114,13 @@ impl Fault {
         &self,
         index: u16,
         rng_stream: RngStream,
-        horizon: Time,
+        trial_end: Time,
         busy: Range<Time>,
     ) -> Vec<Occurrence> {
-        // If a steady state ended at the horizon, the last operations would see it heal.
+        // If a steady state ended at the end of the trial, the last operations would see it heal.
         let latest_end = match self.schedule {
             Schedule::Always => busy.end,
-            Schedule::At { .. } | Schedule::Drawn { .. } => horizon,
+            Schedule::At { .. } | Schedule::Drawn { .. } => trial_end,
         };
 
         let periods = match &self.schedule {
@@ -133,7 +133,7 @@ impl Fault {
                 end: *until,
             }],
             Schedule::Drawn { rate, duration } => {
-                draw_periods(*rate, duration, rng_stream, horizon)
+                draw_periods(*rate, duration, rng_stream, trial_end)
             }
         };
 
@@ -149,13 +149,13 @@ impl Fault {
     }
 }
 
-/// Draws the periods of a random fault that begin before the horizon. The gaps between periods are
-/// exponentially distributed.
+/// Draws the periods of a random fault that begin before the end of the trial. The gaps between
+/// periods are exponentially distributed.
 fn draw_periods(
     rate: Rate,
     duration: &Dist<Span>,
     rng_stream: RngStream,
-    horizon: Time,
+    trial_end: Time,
 ) -> Vec<Range<Time>> {
     /// A fault must end after it begins.
     const MIN_DURATION: Span = Span::from_nanos(1);
@@ -171,7 +171,7 @@ fn draw_periods(
     loop {
         let gap_seconds = standard_exponential(&mut rng) / per_second;
         let start = inactive_since + Span::from_nanos_f64(gap_seconds * 1e9);
-        if start >= horizon {
+        if start >= trial_end {
             return periods;
         }
 

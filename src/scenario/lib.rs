@@ -23,7 +23,7 @@ pub use load::{
 pub use presets::{Checked, Evidence, Preset, preset_named, presets, suggest_preset};
 pub use resolve::goals::precision;
 pub use schema::schema;
-pub use start::{TURNOVERS, horizon_to_fill_caches};
+pub use start::{TURNOVERS, duration_to_fill_caches};
 pub use starter::starter_scenario;
 pub use text::{Files, quoted};
 

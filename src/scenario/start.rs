@@ -25,7 +25,7 @@ const LAG_SETTLING_TIME: Span = Span::from_nanos(1_000_000_000);
 pub const TURNOVERS: f64 = 2.0;
 /// Maximum share of reads that may miss because their key was never requested before.
 const MAX_FIRST_READS: f64 = 0.01;
-/// The longest lead, as a multiple of the horizon.
+/// The longest lead, as a multiple of the duration.
 const MAX_LEAD_FACTOR: u64 = 2;
 /// After this many writes for each key, later purges have usually made up for a lost one.
 const WRITES_TO_CORRECT_LOSSES: f64 = 3.0;
@@ -72,7 +72,7 @@ fn begin_with_partners(case: &mut Case) -> bool {
 }
 
 /// The lead after which all namespaces are in their long-run state; at most [`MAX_LEAD_FACTOR`]
-/// horizons.
+/// durations.
 pub(crate) fn longest_stationary_lead(case: &Case) -> Span {
     let leads = namespace_indices(case).map(|index| lead_time(case, index, StartSpec::Stationary));
     leads.max().unwrap_or_default()
@@ -90,7 +90,7 @@ fn lead_time(case: &Case, index: NamespaceIx, start: StartSpec) -> Span {
         return Span::ZERO;
     }
 
-    let max_lead = Span::from_nanos(case.horizon.as_nanos().saturating_mul(MAX_LEAD_FACTOR));
+    let max_lead = Span::from_nanos(case.duration.as_nanos().saturating_mul(MAX_LEAD_FACTOR));
     (settling_time + longest_stale_if_error(case, index) + LAG_SETTLING_TIME).min(max_lead)
 }
 
@@ -104,7 +104,7 @@ fn lead_for_flows(case: &Case, index: NamespaceIx) -> Span {
 
     let complete_at = Time::ZERO + longest_wait_of_flows(case, index);
     let uncovered = complete_at.max(case.warmup).since(case.warmup);
-    let measured = case.horizon.since(case.warmup);
+    let measured = case.duration.since(case.warmup);
     if uncovered.as_secs_f64() <= NEGLIGIBLE_SHARE * measured.as_secs_f64() {
         return Span::ZERO;
     }
@@ -167,7 +167,7 @@ fn settling_time(case: &Case, index: NamespaceIx, lifetime: Span) -> Span {
     let namespace = &case.namespaces[index];
     let lag = namespace
         .policy
-        .typical_lag(namespace.placement.count(), case.horizon.since(Time::ZERO));
+        .typical_lag(namespace.placement.count(), case.duration.since(Time::ZERO));
 
     let turnover = cache_turnover_time(case, index);
     if turnover < lifetime && forgets_within_turnover(case, index) {
@@ -321,22 +321,22 @@ pub(crate) struct UnsettledWarning {
     pub(crate) warning: Warning,
     /// The time that the caches or replicas need to reach their long-run state.
     pub(crate) settling_time: Span,
-    /// The horizon that lets the caches fill; `None` if it is about replicas, or if no horizon
+    /// The duration that lets the caches fill; `None` if it is about replicas, or if no duration
     /// helps because the caches start empty.
-    pub(crate) horizon_to_fill: Option<Span>,
+    pub(crate) duration_to_fill: Option<Span>,
 }
 
-/// The horizon that the caches of a case need to reach their long-run state before the measurement;
-/// `None` if they reach it, or if no horizon helps because they start empty.
-pub fn horizon_to_fill_caches(case: &Case) -> Option<Span> {
+/// The duration that the caches of a case need to reach their long-run state before the
+/// measurement; `None` if they reach it, or if no duration helps because they start empty.
+pub fn duration_to_fill_caches(case: &Case) -> Option<Span> {
     steady_state_warnings(case)
         .into_iter()
-        .filter_map(|warning| warning.horizon_to_fill)
+        .filter_map(|warning| warning.duration_to_fill)
         .max()
 }
 
-/// The shortest horizon, in whole seconds, that allows a lead of `settling_time`.
-fn sufficient_horizon(settling_time: Span) -> Span {
+/// The shortest duration, in whole seconds, that allows a lead of `settling_time`.
+fn sufficient_duration(settling_time: Span) -> Span {
     let needed = settling_time.as_secs_f64().ceil();
     let seconds = (needed / MAX_LEAD_FACTOR as f64).ceil();
     Span::from_millis_f64(1e3 * seconds)
@@ -359,11 +359,11 @@ pub(crate) fn steady_state_warnings(case: &Case) -> Vec<UnsettledWarning> {
         };
         let is_filling =
             namespace.has_caches() && !starts_cold(namespace) && settling_time < Span::MAX;
-        let horizon = sufficient_horizon(settling_time);
+        let duration = sufficient_duration(settling_time);
         warnings.push(UnsettledWarning {
             warning,
             settling_time,
-            horizon_to_fill: is_filling.then_some(horizon),
+            duration_to_fill: is_filling.then_some(duration),
         });
     }
     warnings
@@ -422,15 +422,15 @@ fn unsettled_text(case: &Case, index: NamespaceIx, settling_time: Span) -> Strin
         let has_caches = namespace.tiers().next().is_some();
         let parts = if has_caches { "caches" } else { "replicas" };
         let simulated = case.warmup.since(namespace.begins).as_secs_f64().floor();
-        let horizon = sufficient_horizon(settling_time).as_secs_f64();
+        let duration = sufficient_duration(settling_time).as_secs_f64();
         return format!(
             "{parts} of `{name}` need {needed} s to reach their long-run state, but only \
              {simulated} s are simulated before the measurement; rarely read keys miss too often, \
-             and reads are less stale than in a long run; set horizon = \"{horizon}s\" or longer"
+             and reads are less stale than in a long run; set duration = \"{duration}s\" or longer"
         );
     }
 
-    if needed >= case.horizon.since(Time::ZERO).as_secs_f64() {
+    if needed >= case.duration.since(Time::ZERO).as_secs_f64() {
         return format!(
             "caches of `{name}` start empty and need {needed} s to reach their long-run state, at \
              least as long as the trial; reads miss more often than in a long run"
@@ -447,7 +447,7 @@ fn endless_text(case: &Case, index: NamespaceIx) -> String {
     let namespace = &case.namespaces[index];
     let name = &namespace.name;
     let from = case.warmup.since(namespace.begins);
-    let until = case.horizon.since(namespace.begins);
+    let until = case.duration.since(namespace.begins);
     let period = format!("the results hold for caches that have run for {from} to {until}");
 
     let is_written = namespace.change_stream.is_some()
@@ -457,7 +457,7 @@ fn endless_text(case: &Case, index: NamespaceIx) -> String {
     if !is_written || is_renewed(case, namespace, Span::MAX) {
         return format!(
             "caches of `{name}` keep their entries without end, and have not reached their \
-             long-run state: {period}; raise `horizon` to see later times"
+             long-run state: {period}; raise `duration` to see later times"
         );
     }
     format!(
@@ -564,7 +564,7 @@ fn expected_reads(case: &Case, clients: &Population) -> f64 {
     }
 
     let rate: f64 = clients.streams.iter().map(Stream::gets_per_second).sum();
-    rate * case.horizon.since(case.warmup).as_secs_f64()
+    rate * case.duration.since(case.warmup).as_secs_f64()
 }
 
 /// The number of separate caches of the first tier at each location.

@@ -103,7 +103,7 @@ fn scenario_text(system: &str, size: TrialSize, keys: u64, reads_per_write: f64)
 
     format!(
         r#"#:schema scenario.schema.json
-horizon = "{minutes}min"  # simulated time per trial
+duration = "{minutes}min"  # simulated time per trial
 # require = ["stale_for < 5s", "read.p99 < 300ms"]
 
 [namespace.kv]

@@ -26,7 +26,7 @@ pub struct ServeArgs {
     pub(crate) clock: Pace,
     /// Simulated time after which the session ends
     #[arg(long, value_name = "TIME", default_value = "1d", value_parser = edgelag_cli::time)]
-    pub(crate) horizon: Span,
+    pub(crate) duration: Span,
     /// Remove the clients of the scenario. By default they read the keys that you have put, which
     /// keeps caches warm
     #[arg(long)]

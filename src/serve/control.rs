@@ -15,7 +15,7 @@ use crate::http::response::{Response, json};
 use crate::http::server::{Server, session_name};
 use crate::store::{ClockState, LogEntry};
 
-/// The longest time that a request can ask for, in seconds. The horizon is usually much closer.
+/// The longest time that a request can ask for, in seconds. The duration is usually much closer.
 const MAX_ADVANCE: f64 = 1e9;
 
 /// Answers a request to the session itself.

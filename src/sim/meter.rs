@@ -269,7 +269,7 @@ fn empty_tally(trial: &Trial, index: NamespaceIx) -> NamespaceTally {
         .chain(&spec.visibility.readers)
         .copied();
 
-    let mut tally = NamespaceTally::new(case.locations.len(), measured_locations, case.horizon);
+    let mut tally = NamespaceTally::new(case.locations.len(), measured_locations, case.duration);
     if spec.has_faults {
         tally.enable_fine_timeline();
     }

@@ -216,7 +216,7 @@ impl Context<'_> {
         } = &case.faults[usize::from(fault)].effect
             && let Some(faults) = &mut self.faults
         {
-            let resume = faults.silence_connections(ends, ended, case.horizon);
+            let resume = faults.silence_connections(ends, ended, case.duration);
             self.at(resume, priority::WRITE, Event::ConnectionsResume { fault });
         }
     }

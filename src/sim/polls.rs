@@ -49,7 +49,7 @@ fn rounds(trial: &Trial, namespace: NamespaceIx, follower: ReplicaIx, timer: Pol
         }
         up_since = up_since.max(outage.until);
     }
-    count + timer.count(follower, stream, up_since.min(case.horizon)..case.horizon)
+    count + timer.count(follower, stream, up_since.min(case.duration)..case.duration)
 }
 
 /// The periods in which a replica is down, sorted by start. They can overlap.

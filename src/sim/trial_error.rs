@@ -107,7 +107,7 @@ impl fmt::Display for Excess {
             Excess::ClosedLoops { at, most } => write!(
                 f,
                 " at {} s of simulated time: closed loops began more than {most} operations, a \
-                 trial's share of the limit\n  = help: lengthen `think`, shorten the horizon, or \
+                 trial's share of the limit\n  = help: lengthen `think`, shorten the duration, or \
                  raise the limit: [limits] operations = …",
                 whole_seconds(*at)
             ),
@@ -134,7 +134,7 @@ impl Overload {
                 ": the load on {what} of {location} can feed itself, as in a storm of retries, \
                  hedges or fetches, which a sample cannot follow\n  = help: add capacity, retry \
                  and hedge less, or coalesce fetches; to see the storm, set sample = \"off\" and a \
-                 short `horizon`"
+                 short `duration`"
             ),
             Overload::InDoubt(what) => write!(
                 f,
@@ -146,7 +146,7 @@ impl Overload {
                 f,
                 ": {what} of {location} rejects requests both by `requests` and by `reads` or \
                  `writes`, which a sample cannot tell apart\n  = help: keep only the limit that is \
-                 reached first, or set sample = \"off\" and a short `horizon`"
+                 reached first, or set sample = \"off\" and a short `duration`"
             ),
         }
     }

@@ -103,7 +103,7 @@ fn of_four_namespaces_the_one_that_is_read_is_the_subject() {
 fn a_value_without_an_interval_does_not_tie_with_the_best() {
     let answer = answer_to(
         include_str!("answers/three-systems.toml"),
-        "--minimise stale_for --horizon 130s",
+        "--minimize stale_for --duration 130s",
         0,
     );
     let lines = verdict(&answer);
@@ -273,7 +273,7 @@ fn lost_writes_come_first() {
 #[test]
 #[ignore = "slow"]
 fn a_case_that_the_search_has_dropped_does_not_tie_with_the_winner() {
-    let options = "--vary ttl=5s,6s,7s --minimise stale --trials 16";
+    let options = "--vary ttl=5s,6s,7s --minimize stale --trials 16";
     let first = &verdict(&answer_to(FEW_KEYS, options, 0))[0];
     assert!(first.starts_with("Least stale: TTL 5 s, "), "{first}");
 }
@@ -281,7 +281,7 @@ fn a_case_that_the_search_has_dropped_does_not_tie_with_the_winner() {
 /// Two trials of a few seconds show the stale reads of neither TTL precisely.
 #[test]
 fn a_best_case_that_the_trials_cannot_find_is_undecided() {
-    let options = "--vary ttl=1s,2s --minimise stale --trials 2 --horizon 10s";
+    let options = "--vary ttl=1s,2s --minimize stale --trials 2 --duration 10s";
     let answer = answer_to(FEW_KEYS, options, 0);
 
     let lines = verdict(&answer);
@@ -306,7 +306,7 @@ fn the_values_that_meet_a_goal_are_named_even_if_they_are_many() {
 #[ignore = "slow"]
 fn the_numbers_of_servers_that_suffice_are_named() {
     let scenario = indoc! {"
-        horizon = '1min'
+        duration = '1min'
         trials = 3
         sample = 50_000
         [namespace.kv]
@@ -347,7 +347,7 @@ fn a_rate_that_follows_the_day_is_not_shown_as_constant() {
 #[test]
 #[ignore = "slow"]
 fn an_objective_with_only_lower_bounds_is_said_to_be_unknown() {
-    let options = "--vary ttl=30s,60s --horizon 3s --minimise stale_for";
+    let options = "--vary ttl=30s,60s --duration 3s --minimize stale_for";
     let answer = answer_to(FEW_KEYS, options, 0);
     assert!(!verdict(&answer)[0].contains("meet"), "{answer:#?}");
 
@@ -364,7 +364,7 @@ fn an_objective_with_only_lower_bounds_is_said_to_be_unknown() {
 #[ignore = "slow"]
 fn a_forbidden_case_is_not_said_to_equal_the_others() {
     let scenario = indoc! {"
-        horizon = '2min'
+        duration = '2min'
         namespace.kv.keys = 50
         client.users = { at = 'Europe', reads = '50/s', writes = '0.5/s' }
         variant.workers-kv = { system = 'workers-kv', ttl = '15s' }

@@ -84,7 +84,7 @@ fn the_answer_and_the_limits_see_the_ttl_that_was_set() {
 fn the_ttl_of_a_cache_without_capacity_leaves_no_goal_undecided() {
     let scenario = r#"
         trials = 2
-        horizon = "60s"
+        duration = "60s"
         require = ["stale_for < 2s"]
         [namespace.kv]
         keys.count = 10

@@ -54,7 +54,7 @@ fn stratified_samples(count: u32) -> Vec<u64> {
 const STORE: &str = r#"
 extends = "measured.toml"
 trials = 4
-horizon = "1000s"
+duration = "1000s"
 network.rtt.constant = "0s"
 [namespace.store]
 keys.count = 10

@@ -273,7 +273,7 @@ fn assert_complete(folder: &Folder, out: &str) -> Value {
 const BUSY: &str = r#"seed = 3
 trials = 3
 warmup = "1s"
-horizon = "11s"
+duration = "11s"
 [locations]
 edges = ["FRA", "SIN", "GRU"]
 [namespace.kv]
@@ -469,7 +469,7 @@ fn json_is_json_and_only_that() {
 
     let schema = folder.edgelag("generate schema").run().exits(0).stdout();
     let schema: Value = serde_json::from_str(&schema).expect("it is JSON");
-    assert!(schema["properties"]["horizon"].is_object());
+    assert!(schema["properties"]["duration"].is_object());
 }
 
 /// The first steps in the help text.

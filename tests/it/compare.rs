@@ -331,7 +331,7 @@ fn the_manifest_lists_each_variant() {
     .replace("[variant.own]", "[variant.own]\nreplicas = ['FRA']");
     let folder = Folder::empty().file("s.toml", text);
     folder
-        .edgelag("run s.toml --trials 3 --set horizon=12s --set network.rtt.geo.profile=backbone")
+        .edgelag("run s.toml --trials 3 --set duration=12s --set network.rtt.geo.profile=backbone")
         .run()
         .exits(0);
 
@@ -443,7 +443,7 @@ fn files_are_compared_at_their_common_locations() {
 fn small_differences_are_left_to_the_table() {
     let text = indoc! {r#"
         trials = 2
-        horizon = "20s"
+        duration = "20s"
         [namespace.kv]
         keys.count = 5
         replicas = ["IAD"]

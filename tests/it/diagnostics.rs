@@ -47,15 +47,21 @@ fn small(replacements: &[(&str, &str)]) -> String {
 #[test]
 fn a_mistyped_key() {
     says(
-        &small(&[("horizon", "horizn")]),
+        &small(&[("duration", "horizn")]),
         str![[r#"
+error: missing key `duration`
+ --> s.toml:1:1
+  |
+1 | seed = 7
+  | ^ `duration` is required in the scenario
+
 error: unknown key `horizn`
  --> s.toml:4:1
   |
 4 | horizn = "22s"
   | ^^^^^^ not a key of the scenario
   |
-  = help: did you mean `horizon`?
+  = help: available keys: title, seed, trials, start, warmup, duration, sample, locations, network, namespace, client, traffic, peak, skip_bad_rows, fault, site, require, minimize, maximize, limits
 
 "#]],
     );
@@ -211,7 +217,7 @@ fn syntax_errors_are_reported_together() {
     says(
         &small(&[
             ("seed = 7", r#"seed = "x""#),
-            (r#"horizon = "22s""#, r#"horizon = "22""#),
+            (r#"duration = "22s""#, r#"duration = "22""#),
             ("quorum", "quorm"),
             (r#"ttl = "2s""#, r#"ttl = "2s", tttl = "1s""#),
             ("\"40/s\"", "\"20\""),
@@ -224,10 +230,10 @@ error: expected an integer, found a string
   |        ^^^ the value of `seed`
 
 error: `22` has no unit
- --> s.toml:4:11
+ --> s.toml:4:12
   |
-4 | horizon = "22"
-  |           ^^^^ the value of `horizon`
+4 | duration = "22"
+  |            ^^^^ the value of `duration`
   |
   = help: write "22s", or a time with a unit, such as "250ms", "60s" or "1h30m"
 
@@ -270,13 +276,13 @@ fn semantic_errors_are_reported_together() {
             (r#"namespace = "kv""#, r#"namespace = "kw""#),
         ]),
         str![[r#"
-error: nothing is measured: `horizon` is not later than `warmup`
- --> s.toml:4:11
+error: nothing is measured: `duration` is not later than `warmup`
+ --> s.toml:4:12
   |
-4 | horizon = "22s"
-  |           ^^^^^
+4 | duration = "22s"
+  |            ^^^^^
   |
-  = help: only operations that start between `warmup` and `horizon` are measured
+  = help: only operations that start between `warmup` and `duration` are measured
 
 error: unknown location `IDA`
   --> s.toml:11:20
@@ -396,9 +402,9 @@ fn malformed_settings() {
 
     let mut messages = Transcript::default();
     for assignment in [
-        "horizon",
+        "duration",
         "=1",
-        "horizon=",
+        "duration=",
         "a..b=1",
         "seed.x=1",
         r#"namespace.kv.replicas=["FRA""#,
@@ -456,7 +462,7 @@ fn more_memory_than_is_allowed() {
         run.stderr(),
         str![[r#"
 error: the run needs more memory than its limit of 1 MiB
-  = help: use fewer --threads, reduce trials, `sample` or the horizon, or raise the limit: [limits] memory = "…GiB"
+  = help: use fewer --threads, reduce trials, `sample` or the duration, or raise the limit: [limits] memory = "…GiB"
 interrupted[..]
 ...
 "#]],

@@ -119,7 +119,7 @@ fn invalid_exports_are_refused() {
         refused.stderr(),
         str![[r#"
 error: the history would have about 1.0e6 operations and need [..] of memory; the limit is 200 MiB
-  = help: shorten the horizon, or raise the limit: [limits] memory = "…GiB"
+  = help: shorten the duration, or raise the limit: [limits] memory = "…GiB"
 
 "#]],
     );

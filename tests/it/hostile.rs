@@ -230,7 +230,7 @@ fn a_forged_manifest_removes_no_other_files() {
 fn error_messages_do_not_quote_extended_files() {
     let folder = Folder::empty()
         .file("secret", "token = \"mine, and secret\"\n")
-        .file("theirs.toml", "extends = \"secret\"\nhorizon = \"1s\"\n");
+        .file("theirs.toml", "extends = \"secret\"\nduration = \"1s\"\n");
     let ran = folder
         .edgelag("check theirs.toml")
         .run()
@@ -253,7 +253,7 @@ error: `secret` is not a scenario file
 #[test]
 fn error_messages_do_not_quote_other_files() {
     let replays = indoc! {r#"
-        horizon = "1s"
+        duration = "1s"
         locations.edges = ["FRA"]
         [namespace.kv]
         keys.count = 1

@@ -14,7 +14,7 @@ use crate::edgelag::Folder;
 
 const SCENARIO: &str = r#"
 title = "Two readers"
-horizon = "60s"
+duration = "60s"
 trials = 3
 require = ['stale_rate{op="read"} < 90%']
 
@@ -84,7 +84,7 @@ fn files_are_those_of_the_command() {
     "#};
     same_as_command(&format!("{SCENARIO}\n{variants}"));
     same_as_command(&formatdoc! {r#"
-        minimise = "stale"
+        minimize = "stale"
         {SCENARIO}
         [sweep]
         "namespace.settings.keys.count" = [1, 10]
@@ -155,8 +155,8 @@ fn a_query_selects_a_phase() {
     let one_fault = format!("{SCENARIO}{}", fault("first", "40s"));
     let two_faults = format!("{one_fault}{}", fault("second", "70s"));
 
-    // The second fault begins after the horizon of the scenario itself.
-    let options = Options::new().horizon("90s");
+    // The second fault begins after the duration of the scenario itself.
+    let options = Options::new().duration("90s");
     for (text, incident, column) in [
         (&one_fault, "first", "during"),
         (&two_faults, "second", "during:second"),
@@ -197,7 +197,7 @@ fn goals_have_checks() {
 
 #[test]
 fn errors_quote_the_scenario() {
-    let error = run("horizon = 5", &Options::new().name("mine")).unwrap_err();
+    let error = run("duration = 5", &Options::new().name("mine")).unwrap_err();
     let Error::Scenario(scenario_error) = &error else {
         panic!("{error}");
     };
@@ -208,10 +208,10 @@ fn errors_quote_the_scenario() {
         error.to_string(),
         str![[r#"
 error: `5` has no unit
- --> mine.toml:1:11
+ --> mine.toml:1:12
   |
-1 | horizon = 5
-  |           ^ the value of `horizon`
+1 | duration = 5
+  |            ^ the value of `duration`
   |
   = help: write "5s", or a time with a unit, such as "250ms", "60s" or "1h30m"
 
@@ -228,7 +228,7 @@ error: the scenario has no key `horizn`
 1 | horizn="1s"
   | ^^^^^^
   |
-  = help: did you mean `horizon`?
+  = help: `edgelag check FILE --resolved` prints the keys that are set
 
 "#]],
     );

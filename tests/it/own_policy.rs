@@ -65,7 +65,7 @@ impl ReplicationPolicy for AnyLiving {
 
 fn scenario(network: &str, namespace: &str) -> String {
     formatdoc! {r#"
-        horizon = "20s"
+        duration = "20s"
         trials = 2
         {network}
         [namespace.kv]

@@ -225,7 +225,7 @@ fn traces_accept_cities() {
 fn the_median_of_ten_cities_is_a_latency_of_one_of_them() {
     let text = r#"
         trials = 3
-        horizon = "30s"
+        duration = "30s"
         locations.edges = ["New York", "San Francisco", "Chicago", "London", "Frankfurt",
                            "Sao Paulo", "Mumbai", "Singapore", "Tokyo", "Sydney"]
         network.rtt.geo.profile = "backbone"

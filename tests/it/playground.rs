@@ -12,7 +12,7 @@ use edgelag_test_support::scenario_text::SMALL;
 use crate::edgelag::Folder;
 
 /// 200 million operations in a trial, whose record would take dozens of gigabytes.
-const LARGE: &str = r#"horizon = "20h"
+const LARGE: &str = r#"duration = "20h"
 trials = 2
 sample = "off"
 namespace.kv = { keys.count = 1, replicas = ["FRA"], replication.single = {}, cache.edge.ttl = "1s" }

@@ -213,7 +213,7 @@ error: cannot read t.csv: No such file or directory (os error 2)
 fn rows_of_a_second_are_spread() {
     let text = indoc! {r#"
         trials = 2
-        horizon = "200s"
+        duration = "200s"
         network.rtt.constant = "20ms"
         [namespace.kv]
         replicas = ["FRA", "SIN"]
@@ -255,12 +255,12 @@ fn rows_of_a_second_are_spread() {
 
         let longer = folder
             .edgelag("check case.toml")
-            .set("horizon=500s")
+            .set("duration=500s")
             .run()
             .exits(0)
             .stderr();
         assert!(
-            longer.contains("`t.csv` ends after 200 s, but the horizon is 500 s"),
+            longer.contains("`t.csv` ends after 200 s, but the duration is 500 s"),
             "{longer}"
         );
 

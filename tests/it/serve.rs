@@ -18,7 +18,7 @@ use server::{MANUAL, Server, json};
 /// One replica, in Paris. A message between the cities takes 50 ms, and edge caches keep values for
 /// a minute.
 pub(crate) const SCENARIO: &str = r#"
-horizon = "10min"
+duration = "10min"
 network.rtt.constant = "100ms"
 
 [namespace.kv]

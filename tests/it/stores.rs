@@ -76,7 +76,7 @@ fn with_cause(tally: &NamespaceTally, cause: Cause) -> u64 {
 fn wrong_clock(error: &str) -> String {
     formatdoc! {"
         trials = 20
-        horizon = '600s'
+        duration = '600s'
         network.rtt.constant = '1ms'
         locations.own = {{ n1 = {{}}, n2 = {{}}, n3 = {{}} }}
         [namespace.db]
@@ -233,7 +233,7 @@ fn reads_of_the_past(age: &str, rtt: &str) -> String {
     formatdoc! {"
         trials = 20
         warmup = '20s'
-        horizon = '120s'
+        duration = '120s'
         network.rtt.constant = '{rtt}'
         locations.own = {{ a = {{}}, b = {{}}, c = {{}} }}
         [namespace.db]
@@ -283,7 +283,7 @@ fn the_remedy_for_reads_of_the_past_is_the_present() {
 const OVERWRITING: &str = indoc! {"
     trials = 3
     warmup = '20s'
-    horizon = '320s'
+    duration = '320s'
     network.rtt.constant = '1ms'
     locations.own.a = {}
     [namespace.ledger]
@@ -337,7 +337,7 @@ fn an_older_change_that_overwrites_is_a_cause_of_its_own() {
 fn a_later_change_with_an_earlier_stamp_overwrites_nothing() {
     let text = indoc! {"
         trials = 1
-        horizon = '60s'
+        duration = '60s'
         network.rtt.constant = '1ms'
         locations.own = { a = {}, b = {} }
         [namespace.ledger]
@@ -393,7 +393,7 @@ fn the_remedy_for_overwriting_changes_is_to_compare_versions() {
 fn promotion(replicas: &str) -> String {
     formatdoc! {"
         trials = 2
-        horizon = '100s'
+        duration = '100s'
         network.rtt.constant = '2ms'
         locations.own = {{ p = {{}}, s = {{}}, t = {{}} }}
         [namespace.db]
@@ -461,7 +461,7 @@ fn the_remedy_for_lost_writes_is_to_wait_for_a_backup() {
 /// Users at a backup read their writes back after 100 ms.
 fn read_backs(policy: &str) -> String {
     formatdoc! {"
-        horizon = '60s'
+        duration = '60s'
         network.rtt.constant = '2ms'
         locations.own = {{ p = {{}}, s = {{}} }}
         [namespace.db]

@@ -11,7 +11,7 @@ use crate::edgelag::Folder;
 /// Optional tables of many kinds.
 const TABLES: &str = r#"
     seed = 7
-    horizon = "60s"
+    duration = "60s"
     locations.own = { here = { latitude = 5, longitude = 5 } }
     network = { jitter.constant = "1ms", link = [{ from = "FRA", legs.read_request.constant = "9ms" }] }
     limits.cases = 50
@@ -52,7 +52,7 @@ const TABLES: &str = r#"
 
 /// A scenario without optional tables.
 const PLAIN: &str = indoc! {"
-    horizon = '1s'
+    duration = '1s'
     namespace.kv = { keys.count = 1, replicas = ['FRA'], replication.single = {} }
     client.u = { at = 'SIN', namespace = 'kv', arrivals.poisson = '3/s' }
 "};
@@ -128,7 +128,7 @@ fn only_what_exists_can_be_switched_off() {
         "fault.ct=off",
         "site.stores=off",
         "namespace.kv.cache.egde=off",
-        "horizon=off",
+        "duration=off",
     ] {
         folder
             .edgelag(&format!("check s.toml --set {setting}"))

@@ -64,7 +64,7 @@ fn a_shard_has_the_same_trials_as_a_run() {
         formatdoc! {r#"
             {SMALL}
             [sweep]
-            horizon = ["20s", "30s"]
+            duration = ["20s", "30s"]
         "#},
     );
 

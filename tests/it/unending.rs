@@ -5,7 +5,7 @@ use indoc::formatdoc;
 use crate::edgelag::Folder;
 
 /// Ten writes, whose hints are retried each nanosecond.
-const ENDLESS_RETRIES: &str = r#"horizon = "10s"
+const ENDLESS_RETRIES: &str = r#"duration = "10s"
 locations.edges = ["FRA"]
 network.rtt.constant = "10ms"
 [namespace.kv]
@@ -47,7 +47,7 @@ fn endless_retries_are_an_error_that_names_their_key() {
 fn a_late_peak_counts_in_the_size_of_a_run() {
     let text = r#"trials = 4
 sample = "off"
-horizon = "1h"
+duration = "1h"
 [namespace.kv]
 keys.count = 100
 replicas = ["IAD"]
@@ -98,7 +98,7 @@ fn thousands_of_client_populations_are_checked_quickly() {
 
     let scenario = formatdoc! {r#"
         trials = 1
-        horizon = "20s"
+        duration = "20s"
         locations.edges = {edges:?}
         [namespace.kv]
         keys.count = 5
@@ -137,7 +137,7 @@ fn many_unknown_locations_are_reported_quickly() {
     }
 
     let scenario = formatdoc! {r#"
-        horizon = "1s"
+        duration = "1s"
         network.rtt.constant = "0s"
         [namespace.kv]
         keys.count = 5
@@ -167,7 +167,7 @@ fn time_grows_linearly_with_the_number_of_faults() {
     let scenario = formatdoc! {r#"
         trials = 1
         warmup = "30min"
-        horizon = "50h"
+        duration = "50h"
         network.rtt.constant = "0s"
         [locations.own]
         here = {{}}

@@ -18,7 +18,7 @@ const SCENARIO: &str = r#"
 seed = 3
 trials = 4
 warmup = "1s"
-horizon = "201s"
+duration = "201s"
 [locations]
 edges = ["FRA", "SIN"]
 [network]
@@ -463,13 +463,13 @@ fn repeated_operations_have_the_access_delay_of_the_clients() {
     assert!(delayed.contains(" 0 points ✓"), "{delayed}");
 }
 
-/// This holds for any seed, and for a horizon that is not that of the file.
+/// This holds for any seed, and for a duration that is not that of the file.
 #[test]
 #[ignore = "slow"]
 fn a_probe_is_repeated_exactly_if_delays_are_constant() {
     let expected = validate_probe("200ms", "").exits(0).stdout();
     for seed in 1..4 {
-        let ran = validate_probe("200ms", &format!("--seed {seed} --set horizon=20s")).exits(0);
+        let ran = validate_probe("200ms", &format!("--seed {seed} --set duration=20s")).exits(0);
         assert!(!ran.stderr().contains("replay"), "{}", ran.stderr());
         assert_eq!(ran.stdout(), expected);
     }
@@ -591,7 +591,7 @@ fn a_far_percentile_that_is_undecided_is_no_fit() {
     let row = "location,operation,count,p50_ms,p99.9_ms\nSIN,read,9000000,86.9,9000\n";
     let folder = Folder::empty().file("s.toml", SCENARIO).file("m.csv", row);
     let ran = folder
-        .edgelag("validate s.toml m.csv --set horizon=2s")
+        .edgelag("validate s.toml m.csv --set duration=2s")
         .run();
 
     let output = ran.exits(3).stdout();
@@ -711,7 +711,7 @@ fn the_first_signal_ends_every_kind_of_prediction() {
     ] {
         let validate = || {
             let command = folder.edgelag(&format!("validate s.toml {files} --threads 1"));
-            command.set("horizon=1000000s").cpu_limit(20)
+            command.set("duration=1000000s").cpu_limit(20)
         };
         // Jobs in the background of a shell would ignore an early `-INT`, instead of ending.
         interrupted(validate, "-TERM", "interrupted; nothing was compared")

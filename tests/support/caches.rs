@@ -5,7 +5,7 @@ use crate::scenario_text::{ScenarioText, scenario};
 
 /// The store answers with errors from 15 s to 45 s.
 pub const FAILING_ORIGIN: &str = r#"
-    horizon = "60s"
+    duration = "60s"
     warmup = "0s"
 
     [namespace.kv]
@@ -39,7 +39,7 @@ pub fn batched(keys: u32, purge: &str) -> String {
     format!(
         r#"
         trials = {TRIALS}
-        horizon = "20min"
+        duration = "20min"
         warmup = "2min"
         start = "cold"
 

@@ -19,7 +19,7 @@ pub enum Agreement {
 /// Asserts that all counts and the fingerprint are equal.
 pub fn assert_executions_agree(case: &Case) -> Agreement {
     // Progress is reported every 16,384 events.
-    let lasts_nanoseconds = case.horizon.as_nanos() < 1_000;
+    let lasts_nanoseconds = case.duration.as_nanos() < 1_000;
     let most_reports = if lasts_nanoseconds { 20 } else { 500 };
     // Threads share the locations or the keys of a trial.
     let is_divisible = !case.needs_time_order() || case.key_groups(3) > 1;

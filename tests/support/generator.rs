@@ -220,7 +220,7 @@ impl Scenarios {
                 "read = 0.99, write = 0.005, update = 0.003, delete = 0.002",
             ])
             .rates(300..=800)
-            .replace("horizon", one_of(["12s", "40s"]))
+            .replace("duration", one_of(["12s", "40s"]))
             .sometimes(Feature::Caches, 80)
             .allow(&[
                 Feature::UpperTiers,
@@ -463,10 +463,10 @@ impl Scenarios {
 
 fn duration(context: &Context) -> Part {
     match context.clock {
-        Clock::Seconds => all([set("warmup", "2s"), set("horizon", "12s")]),
+        Clock::Seconds => all([set("warmup", "2s"), set("duration", "12s")]),
         Clock::Coarse => all([
             maybe(30, set("warmup", context.ticks(&[20, 40]))),
-            set("horizon", context.ticks(&[100, 300, 300, 600, 600])),
+            set("duration", context.ticks(&[100, 300, 300, 600, 600])),
             context.rarity(50, set("start", one_of(["cold", "stationary"]))),
         ]),
     }

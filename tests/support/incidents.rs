@@ -5,7 +5,7 @@ use indoc::formatdoc;
 /// One server with 5 ms per read gets 50 reads per second, and 400 for a minute.
 pub const BURST: &str = r#"
 trials = 3
-horizon = "240s"
+duration = "240s"
 [namespace.kv]
 keys.count = 100
 replicas = ["IAD"]
@@ -28,7 +28,7 @@ arrivals.bursts = { at = ["60s"], for = "60s", rate = "350/s" }
 /// The only replica is down for one minute of two hours.
 pub const OUTAGE: &str = r#"
 trials = 3
-horizon = "2h"
+duration = "2h"
 [namespace.kv]
 keys.count = 100
 replicas = ["IAD"]
@@ -48,7 +48,7 @@ for = "60s"
 pub const TWO_SITES: &str = r#"
 trials = 3
 warmup = "10s"
-horizon = "100s"
+duration = "100s"
 network.rtt.constant = "0ms"
 locations.own = { a = {}, b = {} }
 [namespace.kv]

@@ -11,7 +11,7 @@ use crate::lab::TRIALS;
 pub const SMALL: &str = r#"seed = 7
 trials = 4
 warmup = "2s"
-horizon = "22s"
+duration = "22s"
 [locations]
 edges = ["FRA", "SIN"]
 [network]
@@ -78,8 +78,8 @@ impl ScenarioText {
     }
 
     /// Sets the end of the warm-up and the end of the trial.
-    pub fn times(self, warmup: &str, horizon: &str) -> ScenarioText {
-        self.top_level(&format!("warmup = '{warmup}'\nhorizon = '{horizon}'"))
+    pub fn times(self, warmup: &str, duration: &str) -> ScenarioText {
+        self.top_level(&format!("warmup = '{warmup}'\nduration = '{duration}'"))
     }
 
     pub fn network(mut self, fields: &str) -> ScenarioText {
@@ -208,7 +208,7 @@ pub fn three_cities(clients: &str) -> String {
         seed = 11
         trials = 1
         start = "cold"
-        horizon = "48h"
+        duration = "48h"
         locations.edges = ["FRA", "SIN", "SJC"]
         network.rtt.constant = "20ms"
         [namespace.kv]

@@ -124,8 +124,8 @@ impl<'c> Mutator<'c> {
 
 /// Shortens a trial enough to be run.
 fn shorten(tree: &mut Table, rng: &mut Rng) {
-    let horizon = *one_of(&["50ms", "1s", "5s", "20s", "2min"], rng);
-    tree.insert("horizon".to_owned(), Value::String(horizon.to_owned()));
+    let duration = *one_of(&["50ms", "1s", "5s", "20s", "2min"], rng);
+    tree.insert("duration".to_owned(), Value::String(duration.to_owned()));
     tree.insert("trials".to_owned(), Value::Integer(rng.random_range(1..=3)));
     if tree.contains_key("warmup") {
         tree.insert("warmup".to_owned(), Value::String("10ms".to_owned()));
@@ -145,7 +145,7 @@ fn add_goal(scenario: &mut Table, rng: &mut Rng) {
 fn any_path(scenario: &Table, rng: &mut Rng) -> Path {
     let paths = tree::paths(scenario);
     if paths.is_empty() {
-        return vec!["horizon".to_owned()];
+        return vec!["duration".to_owned()];
     }
     one_of(&paths, rng).clone()
 }

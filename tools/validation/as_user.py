@@ -59,7 +59,7 @@ at = ["SIN"]
 # The scenario that the user writes.
 USER_SCENARIO = """\
 extends = "measured.toml"
-horizon = "1min"
+duration = "1min"
 
 [namespace.store]
 keys.count = 1

@@ -65,7 +65,7 @@ def parse_options():
     parser.add_argument(
         "--seconds",
         type=float,
-        help="duration of the measurement [default: horizon of the scenario]",
+        help="duration of the measurement [default: that of the scenario]",
     )
     parser.add_argument(
         "--out", type=pathlib.Path, help="write tables to a folder per arrangement in OUT"
@@ -129,11 +129,11 @@ def agrees_briefly(name, options, duration):
 
 
 def validate(name, options, duration=None, confidence=0.99, seed=1):
-    """Measures and predicts one arrangement, by default until its horizon. Returns the report."""
+    """Measures and predicts one arrangement, by default for its duration. Returns the report."""
     scenario = load_scenario(name)
     if duration and "fault" in scenario:
-        raise Refused(f"{name} has faults at fixed times, so it needs its whole horizon")
-    duration = duration or scenarios.horizon_of(scenario)
+        raise Refused(f"{name} has faults at fixed times, so it needs its whole duration")
+    duration = duration or scenarios.duration_of(scenario)
     if duration <= scenarios.warmup_of(scenario):
         raise Refused(f"{name} needs more than its warm-up of {scenario['warmup']}")
 
@@ -159,7 +159,7 @@ def compare(name, measured, edgelag, confidence):
     """Predicts an arrangement with its measured service times, and returns the report."""
     scenario = load_scenario(name)
     path = scenario_path(name)
-    settings = {**measured.runs[0].services, "horizon": f"{measured.duration}s"}
+    settings = {**measured.runs[0].services, "duration": f"{measured.duration}s"}
     trials = max(GROUPS, len(measured.runs))
 
     if has_flows(scenario):

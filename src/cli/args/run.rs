@@ -11,13 +11,13 @@ use super::shard::ShardArg;
 pub(super) const RUN_HELP: &str = "\
 Examples:
   edgelag run my.toml --on workers-kv,dynamodb-mrec --regions FRA,IAD
-  edgelag run my.toml --vary ttl=30s,60s,5min --require 'stale < 1%' --minimise cost
+  edgelag run my.toml --vary ttl=30s,60s,5min --require 'stale < 1%' --minimize cost
 
 Exit codes:
   0    success; if there are goals, a case meets them
   1    no case meets the goals, or none is allowed by its system
   2    an error in the arguments or the scenario
-  3    undecided: more trials or a longer horizon are needed
+  3    undecided: more trials or a longer duration are needed
   4    an I/O error
   101  a bug in edgelag
   130  interrupted (143: terminated, 129: hangup); rerun the command to resume";

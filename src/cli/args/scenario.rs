@@ -91,17 +91,17 @@ pub(crate) struct CasesArgs {
     /// Cases that miss a goal, or are clearly worse than one that meets all, get fewer trials.
     #[arg(
         long,
-        alias = "minimize",
+        alias = "minimise",
         value_name = "FIGURE",
-        conflicts_with = "maximise"
+        conflicts_with = "maximize"
     )]
-    minimise: Option<String>,
+    minimize: Option<String>,
     /// Choose the highest: load, hits
-    #[arg(long, alias = "maximize", value_name = "FIGURE")]
-    maximise: Option<String>,
+    #[arg(long, alias = "maximise", value_name = "FIGURE")]
+    maximize: Option<String>,
     /// Simulated time of each trial: 10min
     #[arg(long, value_name = "TIME", help_heading = CHANGES)]
-    horizon: Option<String>,
+    duration: Option<String>,
     #[command(flatten)]
     overrides: OverrideArgs,
     /// Compare scenarios although their clients, keys, locations, networks or faults differ
@@ -116,9 +116,9 @@ impl CasesArgs {
             regions: self.regions.clone(),
             vary: self.vary.clone(),
             require: self.require.clone(),
-            minimise: self.minimise.clone(),
-            maximise: self.maximise.clone(),
-            horizon: self.horizon.clone(),
+            minimize: self.minimize.clone(),
+            maximize: self.maximize.clone(),
+            duration: self.duration.clone(),
             ..self.overrides.to_edits()
         }
     }

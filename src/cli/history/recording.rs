@@ -22,7 +22,7 @@ pub fn record<'a>(scenario: &'a Scenario, args: &TrialArgs) -> Result<(&'a Case,
              weighted sample",
         )
         .with_help(
-            "simulate all of them for a shorter time: --set sample=off --set horizon=TIME",
+            "simulate all of them for a shorter time: --set sample=off --set duration=TIME",
         ));
     }
     check_recordable(scenario, case, args.trial)?;

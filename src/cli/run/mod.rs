@@ -224,7 +224,7 @@ fn report_precision(allotment: &Allotment, is_quiet: bool) {
         ));
     }
     print_message(&format!(
-        "{warning}\n  = help: use a longer horizon, or more --trials"
+        "{warning}\n  = help: use a longer duration, or more --trials"
     ));
 }
 

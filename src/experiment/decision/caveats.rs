@@ -69,8 +69,8 @@ pub enum Caveat {
     },
     /// Caches had not reached their long-run state.
     StillFilling {
-        /// The horizon with which they would.
-        horizon: Span,
+        /// The duration with which they would.
+        duration: Span,
     },
     /// In these cases, users who wait during a fault start no further operations. Few operations
     /// then fail, although the users are not served.
@@ -331,12 +331,12 @@ fn still_filling(profiles: &[Profile], chosen: &[usize]) -> Option<Caveat> {
         relevant = (0..profiles.len()).collect();
     }
 
-    let horizon = relevant
+    let duration = relevant
         .iter()
-        .map(|&case| profiles[case].horizon_to_fill)
+        .map(|&case| profiles[case].duration_to_fill)
         .max()
         .flatten()?;
-    Some(Caveat::StillFilling { horizon })
+    Some(Caveat::StillFilling { duration })
 }
 
 /// The worst case in each kind of trouble that has no goal. A case gets at most one caveat.

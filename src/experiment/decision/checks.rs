@@ -13,8 +13,8 @@ use super::untested::{
     is_about_observations, lack, may_miss_stale_read, namespace_index, time_needed,
 };
 
-/// If a time outlasts the run, a horizon of this many times the length is suggested.
-const HORIZON_FACTOR: u64 = 4;
+/// If a time outlasts the run, a duration of this many times the length is suggested.
+const DURATION_FACTOR: u64 = 4;
 
 edgelag_base::named! {
     /// Whether a case meets a goal. The greatest of several is the worst.
@@ -41,13 +41,13 @@ pub enum Doubt {
     },
     /// The run ended before the measured time did, or before its operations could test the goal.
     OutlastsRun {
-        /// A horizon to try next.
-        horizon: Span,
+        /// A duration to try next.
+        duration: Span,
     },
     /// Further writes may well stay stale for longer than those of the trials.
     TooFewWrites {
-        /// A horizon to try next.
-        horizon: Span,
+        /// A duration to try next.
+        duration: Span,
     },
     /// The case has no such figure, or none that could have missed the goal.
     NoValue(Missing),
@@ -158,12 +158,12 @@ impl Check {
             return None;
         }
 
-        let horizon = writes.horizon_to_test(goal, None)?;
+        let duration = writes.duration_to_test(goal, None)?;
         Some(Check {
             goal: goal.clone(),
             value,
             status: Status::Undecided,
-            doubt: Some(Doubt::TooFewWrites { horizon }),
+            doubt: Some(Doubt::TooFewWrites { duration }),
             used: f64::INFINITY,
         })
     }
@@ -254,8 +254,8 @@ fn judge(goal: &Goal, value: &FigureValue, figures: &Figures) -> Result<Status, 
     if let Some(needed) = time_needed(goal, value, figures) {
         return Err(outlasts_run(figures.case(), needed));
     }
-    if let Some(horizon) = horizon_for_more_writes(goal, value, figures) {
-        return Err(Doubt::TooFewWrites { horizon });
+    if let Some(duration) = duration_for_more_writes(goal, value, figures) {
+        return Err(Doubt::TooFewWrites { duration });
     }
     if may_miss_stale_read(goal, value, figures) {
         return Err(Doubt::NoValue(Missing::Untested(Lack::RareWrites)));
@@ -279,15 +279,15 @@ fn judge(goal: &Goal, value: &FigureValue, figures: &Figures) -> Result<Status, 
     })
 }
 
-/// A longer horizon, if the goal limits the max staleness to less than further writes may reach.
-fn horizon_for_more_writes(goal: &Goal, value: &FigureValue, figures: &Figures) -> Option<Span> {
+/// A longer duration, if the goal limits the max staleness to less than further writes may reach.
+fn duration_for_more_writes(goal: &Goal, value: &FigureValue, figures: &Figures) -> Option<Span> {
     if goal.selection.figure != Figure::MAX_STALENESS {
         return None;
     }
 
     let index = namespace_index(value, figures)?;
     let writes = Writes::to(figures.case(), index, value.estimate.trials);
-    writes.horizon_to_test(goal, Some(value.value()))
+    writes.duration_to_test(goal, Some(value.value()))
 }
 
 /// Whether a value may be beyond its limit only because it is the worst of the cities of a sample.
@@ -303,14 +303,14 @@ fn may_be_luck_of_city(goal: &Goal, value: &FigureValue, figures: &Figures) -> b
 
 fn outlasts_run(case: &Case, needed: Span) -> Doubt {
     Doubt::OutlastsRun {
-        horizon: longer_horizon(case, needed),
+        duration: longer_duration(case, needed),
     }
 }
 
-/// A horizon that is well beyond the present one, and beyond the `needed` time.
-pub(super) fn longer_horizon(case: &Case, needed: Span) -> Span {
-    let too_short = case.horizon.since(Time::ZERO).max(needed);
-    Span::from_nanos(too_short.as_nanos().saturating_mul(HORIZON_FACTOR))
+/// A duration that is well beyond the present one, and beyond the `needed` time.
+pub(super) fn longer_duration(case: &Case, needed: Span) -> Span {
+    let too_short = case.duration.since(Time::ZERO).max(needed);
+    Span::from_nanos(too_short.as_nanos().saturating_mul(DURATION_FACTOR))
 }
 
 /// See [`Check::used`].

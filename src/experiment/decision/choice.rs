@@ -242,7 +242,7 @@ impl<'a> Standing<'a> {
 impl Choice {
     pub(super) fn among(profiles: &[Profile], objective: Option<&Objective>) -> Choice {
         let standing = Standing::of(profiles, objective);
-        if objective.is_some_and(maximises_load)
+        if objective.is_some_and(maximizes_load)
             && let Some(choice) = standing.highest_load()
         {
             return choice;
@@ -345,8 +345,8 @@ pub(super) fn covers_all(selection: &Selection) -> bool {
         && selection.period == Period::Usual
 }
 
-fn maximises_load(objective: &Objective) -> bool {
-    objective.selection.figure == Figure::Load && !objective.minimise
+fn maximizes_load(objective: &Objective) -> bool {
+    objective.selection.figure == Figure::Load && !objective.minimize
 }
 
 /// Of the allowed cases that have more traffic than `chosen` and do not meet the goals for sure,

@@ -158,7 +158,7 @@ impl<'a> SystemValues<'a> {
             Figure::LostWrites if profile.loses_to_clocks => self.assumed(&[Topic::ClockSkew]),
             Figure::LostWrites => {
                 // The lost writes are those of about this time.
-                let measured = case.horizon.since(case.warmup).as_secs_f64();
+                let measured = case.duration.since(case.warmup).as_secs_f64();
                 let topics = [
                     Topic::Lag,
                     Topic::SyncInterval,

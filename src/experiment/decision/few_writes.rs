@@ -40,9 +40,9 @@ impl<'a> Writes<'a> {
         self.expected > 0.0 && self.expected < WRITES_TO_SHOW_LAG
     }
 
-    /// A horizon that tests the goal, if further writes may well miss it. `longest` is the max
+    /// A duration that tests the goal, if further writes may well miss it. `longest` is the max
     /// staleness so far in seconds, or `None` if nothing was written.
-    pub(super) fn horizon_to_test(&self, goal: &Goal, longest: Option<f64>) -> Option<Span> {
+    pub(super) fn duration_to_test(&self, goal: &Goal, longest: Option<f64>) -> Option<Span> {
         if goal.operator.sets_minimum() || self.expected == 0.0 {
             return None;
         }
@@ -59,12 +59,12 @@ impl<'a> Writes<'a> {
         };
         let cities = &goal.selection.cities;
         if may_miss(lag + self.in_caches(cities, |ttl| ttl.of_one_tier)) {
-            return Some(self.horizon_for(WRITES_TO_SHOW_LAG));
+            return Some(self.duration_for(WRITES_TO_SHOW_LAG));
         }
 
         let in_all_tiers = self.in_caches(cities, |ttl| ttl.of_all_tiers);
         if self.expected < WRITES_TO_SHOW_TIERS && may_miss(in_all_tiers) {
-            return Some(self.horizon_for(WRITES_TO_SHOW_TIERS));
+            return Some(self.duration_for(WRITES_TO_SHOW_TIERS));
         }
         None
     }
@@ -95,10 +95,10 @@ impl<'a> Writes<'a> {
         Span::from_nanos(longest.as_nanos().saturating_sub(TIME_TO_COMMIT.as_nanos()))
     }
 
-    /// The horizon with which the trials have more than this many writes.
-    fn horizon_for(&self, writes: f64) -> Span {
+    /// The duration with which the trials have more than this many writes.
+    fn duration_for(&self, writes: f64) -> Span {
         let growth = ((writes + 1.0) / self.expected).max(LEAST_GROWTH).ceil();
-        let horizon = self.case.horizon.since(Time::ZERO);
-        Span::from_nanos(horizon.as_nanos().saturating_mul(growth as u64))
+        let duration = self.case.duration.since(Time::ZERO);
+        Span::from_nanos(duration.as_nanos().saturating_mul(growth as u64))
     }
 }

@@ -7,7 +7,7 @@ use edgelag_base::{FlowIx, Span};
 use edgelag_model::case::{Break, Figure, Period, Selection};
 use edgelag_stats::Estimate;
 
-use super::checks::longer_horizon;
+use super::checks::longer_duration;
 use super::figures::Figures;
 use super::flow_times::{
     GoalTime, TimeSetting, TimeToChoose, goals_of_curve, time_for_goals, times_to_choose,
@@ -87,12 +87,12 @@ pub enum Effect {
 pub enum FlowDoubt {
     /// None of its reads requires a version that anybody changes.
     NothingRequired,
-    /// No change happened between warm-up and horizon.
+    /// No change happened after the warm-up.
     NoChanges,
     /// Values that decide `keep` were still old when the trials ended.
     OutlastsRun {
-        /// A horizon to try next.
-        horizon: Span,
+        /// A duration to try next.
+        duration: Span,
     },
     /// Few changes happened, so the next may need a longer time.
     FewChanges {
@@ -310,8 +310,8 @@ impl FlowAdvice {
             .iter()
             .any(|time| time.setting == TimeSetting::Keep && time.is_at_least);
         if keep_outlasts_run {
-            let horizon = longer_horizon(case, Span::ZERO);
-            doubts.push(FlowDoubt::OutlastsRun { horizon });
+            let duration = longer_duration(case, Span::ZERO);
+            doubts.push(FlowDoubt::OutlastsRun { duration });
         } else if changes < ENOUGH_CHANGES && !self.has_limits() {
             let changes = changes.max(1);
             let trials = (ENOUGH_CHANGES * counts.broken.len() as u64).div_ceil(changes);

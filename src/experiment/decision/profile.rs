@@ -5,7 +5,7 @@ use edgelag_model::case::{
     Case, Cities, Figure, Measure, MetricName, OpLabel, Period, Selection, Stat, Timing,
 };
 use edgelag_model::workload::OpKind;
-use edgelag_scenario::{SystemValue, horizon_to_fill_caches};
+use edgelag_scenario::{SystemValue, duration_to_fill_caches};
 use edgelag_sim::oracle::Cause;
 
 use super::assessment::Assessment;
@@ -66,8 +66,8 @@ pub struct Profile {
     /// The operations per second that users start. [`Figure::Load`] has only those that are
     /// answered, which can be fewer than with less traffic.
     pub(super) offered_load: f64,
-    /// The horizon that its caches need to fill, if they did not.
-    pub(super) horizon_to_fill: Option<Span>,
+    /// The duration that its caches need to fill, if they did not.
+    pub(super) duration_to_fill: Option<Span>,
     pub(super) readings: Vec<Reading>,
 }
 
@@ -125,7 +125,7 @@ struct WholeCase<'a> {
     has_sessions: bool,
     has_closed_loop: bool,
     offered_load: f64,
-    horizon_to_fill: Option<Span>,
+    duration_to_fill: Option<Span>,
 }
 
 impl<'a> WholeCase<'a> {
@@ -140,7 +140,7 @@ impl<'a> WholeCase<'a> {
             has_sessions: case.session_clients().next().is_some(),
             has_closed_loop: case.closed_loop_clients().next().is_some(),
             offered_load: streams.map(|stream| stream.per_second).sum(),
-            horizon_to_fill: horizon_to_fill_caches(case),
+            duration_to_fill: duration_to_fill_caches(case),
         }
     }
 }
@@ -341,7 +341,7 @@ impl Profile {
             has_untested_sessions: false,
             has_closed_loop: whole.has_closed_loop,
             offered_load: whole.offered_load,
-            horizon_to_fill: whole.horizon_to_fill,
+            duration_to_fill: whole.duration_to_fill,
             readings,
         };
 

@@ -43,7 +43,7 @@ impl Ranking {
     pub(super) fn by_objective(objective: &Objective) -> Ranking {
         Ranking {
             selection: objective.selection.clone(),
-            is_lower_better: objective.minimise,
+            is_lower_better: objective.minimize,
         }
     }
 

@@ -72,7 +72,7 @@ fn case() -> Profile {
         has_untested_sessions: false,
         has_closed_loop: false,
         offered_load: 0.0,
-        horizon_to_fill: None,
+        duration_to_fill: None,
         readings: Vec::new(),
     };
     empty.with(Figure::READ_P50, 0.001)
@@ -138,7 +138,7 @@ fn optimising(profiles: Vec<Profile>, figure: Figure) -> Decision {
     let objective = Objective {
         text: figure.name(),
         selection: figure.into(),
-        minimise: figure != Figure::Load,
+        minimize: figure != Figure::Load,
     };
     Decision::about(profiles, Some(objective), false)
 }

@@ -48,7 +48,7 @@ pub(super) fn expected_writes(case: &Case, index: NamespaceIx, trials: u32) -> f
         .clients(origin)
         .map(Population::writes_per_second)
         .sum();
-    per_second * case.horizon.since(case.warmup).as_secs_f64() * f64::from(trials)
+    per_second * case.duration.since(case.warmup).as_secs_f64() * f64::from(trials)
 }
 
 /// A write meets a delay on its way to each replica and to each location that reads.

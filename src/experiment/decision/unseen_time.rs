@@ -107,7 +107,7 @@ fn share_of_arrivals(case: &Case, clients: &Population) -> f64 {
 /// The longest time for which an incident can be active at a stretch.
 fn longest_seconds(case: &Case, incident: &Incident) -> f64 {
     let Timing::Fixed(periods) = &incident.timing else {
-        return case.horizon.since(Time::ZERO).as_secs_f64();
+        return case.duration.since(Time::ZERO).as_secs_f64();
     };
 
     periods

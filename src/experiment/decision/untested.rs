@@ -55,7 +55,7 @@ pub(super) fn is_about_observations(goal: &Goal) -> bool {
 /// If the measured time was too short to test a goal, a time that it has to exceed.
 pub(super) fn time_needed(goal: &Goal, value: &FigureValue, figures: &Figures) -> Option<Span> {
     let case = figures.case();
-    let measured = case.horizon.since(case.warmup);
+    let measured = case.duration.since(case.warmup);
     if let Some(client) = &value.flow {
         return unreached_keep(goal.selection.figure, client, figures);
     }
@@ -63,7 +63,7 @@ pub(super) fn time_needed(goal: &Goal, value: &FigureValue, figures: &Figures) -
     let namespace = namespace_of(value, figures)?;
     let scope = Scope::of_namespace(&namespace.name);
 
-    // If most operations end after the horizon, none of them meets the effects of another.
+    // If most operations end after the end of the trial, none of them meets the effects of another.
     let latencies = OpKind::ALL
         .into_iter()
         .filter_map(|kind| figures.row(&scope, Measure::latency(kind, Stat::P50)));

@@ -12,7 +12,7 @@ use super::ranking::Ranking;
 /// What a run says first. Cases are positions in the list of profiles, in ascending order.
 #[derive(Clone, PartialEq, Debug)]
 pub enum Verdict {
-    /// No trial has finished, or no operation started between warm-up and horizon.
+    /// No trial has finished, or no operation started after the warm-up.
     NoResults,
     /// What happens in the only case.
     OneCase(CaseVerdict),

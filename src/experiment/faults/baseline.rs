@@ -2,7 +2,7 @@
 //! baseline.
 //!
 //! The baseline is the time before a fault, from the end of the warm-up or of the previous fault.
-//! The recovery period lasts until the next fault or the horizon. A fault is ignored if another
+//! The recovery period lasts until the next fault or the duration. A fault is ignored if another
 //! fault is active when it ends, or if no operation started in its baseline.
 
 use rustc_hash::FxHashSet;
@@ -97,7 +97,7 @@ fn recovery_from(
     let previous_end = adjacent.previous_end(period.from).unwrap_or(0);
     let next_start = adjacent.next_start(period.until).unwrap_or(u64::MAX);
     let baseline_start = previous_end.max(case.warmup.as_nanos());
-    let recovery_end = next_start.min(case.horizon.as_nanos());
+    let recovery_end = next_start.min(case.duration.as_nanos());
 
     let before = slices_within(slices, baseline_start, period.from);
     let after = slices_within(slices, period.until, recovery_end);

@@ -76,7 +76,7 @@ pub(crate) fn fault_intervals(outcome: &CaseTrials, namespace: NamespaceIx) -> V
                     location: location.clone(),
                     kind: fault.kind.name(),
                     from: Span::from_nanos(period.from).as_secs_f64(),
-                    to: Span::from_nanos(period.until.min(case.horizon.as_nanos())).as_secs_f64(),
+                    to: Span::from_nanos(period.until.min(case.duration.as_nanos())).as_secs_f64(),
                 });
             }
         }

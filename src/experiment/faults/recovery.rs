@@ -180,7 +180,7 @@ impl Occurrences {
     }
 
     /// The p50, the p90 and the maximum of the time until a complete recovery. The next fault and
-    /// the horizon censor the times.
+    /// the duration censor the times.
     fn times(&self) -> Vec<RecoveryEstimate> {
         let durations = self.durations(FaultRecovery::time);
         let mut statistics = sampled_censored(&durations, &[0.5, 0.9]);

@@ -115,7 +115,7 @@ impl<'a> FlowTrials<'a> {
 
     fn phase_rows(&self) -> Vec<Row> {
         let case = self.outcome.case;
-        let measured = case.horizon.since(case.warmup).as_secs_f64() * self.tallies.len() as f64;
+        let measured = case.duration.since(case.warmup).as_secs_f64() * self.tallies.len() as f64;
 
         let mut rows = Vec::new();
         for CountedPhase { phase, group } in phases(case) {

@@ -64,7 +64,7 @@ pub(super) fn phase_rows(
         return Vec::new();
     }
     let sample = EffectiveSample::of(outcome, namespace);
-    let measured_seconds = case.horizon.since(case.warmup).as_secs_f64() * tallies.len() as f64;
+    let measured_seconds = case.duration.since(case.warmup).as_secs_f64() * tallies.len() as f64;
 
     let mut rows = Vec::new();
     for CountedPhase { phase, group } in phases {

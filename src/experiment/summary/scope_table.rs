@@ -41,7 +41,7 @@ impl<'a> ScopeTable<'a> {
 
     /// The simulated time of one trial after the warm-up.
     pub(super) fn measured_seconds(&self) -> f64 {
-        self.case.horizon.since(self.case.warmup).as_secs_f64()
+        self.case.duration.since(self.case.warmup).as_secs_f64()
     }
 
     /// The weight of a typical operation of this kind; 1 without a sample.

@@ -7,8 +7,8 @@
 //! peak, and a shorter period wins only if it is busier beyond doubt. Incidents are few and known
 //! in advance, so they need less evidence.
 //!
-//! Slices widen with the horizon, and would dilute the burst with which an incident begins or ends.
-//! So the seconds after those times compete as well.
+//! Slices widen with the duration, and would dilute the burst with which an incident begins or
+//! ends. So the seconds after those times compete as well.
 
 use std::ops::Range;
 
@@ -86,7 +86,7 @@ impl BusyPeriod {
     };
 
     fn whole(case: &Case, trials: &[ServerTrial]) -> BusyPeriod {
-        let length = case.horizon.since(case.warmup).as_nanos();
+        let length = case.duration.since(case.warmup).as_nanos();
         BusyPeriod {
             trials: per_trial(trials, |trial| {
                 (trial.tally.busy as f64 / trial.servers, length)

@@ -317,7 +317,7 @@ fn idle_share(tallies: &[&StationTally]) -> Option<f64> {
 /// replicas lag, and what a lossy link delays. Faults at random times can also wipe everything.
 fn burst_windows(case: &Case, index: NamespaceIx) -> f64 {
     let namespace = &case.namespaces[index];
-    let measured = case.horizon.since(case.warmup);
+    let measured = case.duration.since(case.warmup);
 
     let replicas = namespace.placement.count();
     let mut burst = namespace.policy.typical_lag(replicas, measured);
@@ -370,7 +370,7 @@ fn lag_windows(case: &Case, flow: &Flow) -> f64 {
 
     match lags.into_iter().map(LagCycles::episode).max() {
         None | Some(Span::ZERO) => f64::INFINITY,
-        Some(episode) => case.horizon.since(case.warmup).as_secs_f64() / episode.as_secs_f64(),
+        Some(episode) => case.duration.since(case.warmup).as_secs_f64() / episode.as_secs_f64(),
     }
 }
 
@@ -386,12 +386,12 @@ fn fault_windows(case: &Case, namespace: NamespaceIx) -> Option<f64> {
         if let Schedule::Drawn { rate, duration } = &fault.schedule
             && rate.as_per_second() > 0.0
         {
-            mean_durations.push(duration.length_biased_mean(case.horizon.since(Time::ZERO)));
+            mean_durations.push(duration.length_biased_mean(case.duration.since(Time::ZERO)));
         }
     }
     let longest = mean_durations.into_iter().reduce(f64::max)?;
 
-    let measured = case.horizon.since(case.warmup).as_nanos() as f64;
+    let measured = case.duration.since(case.warmup).as_nanos() as f64;
     let timeout = case.namespaces[namespace].timeout.map_or(0, Span::as_nanos) as f64;
     Some(measured / (longest + timeout).max(1.0))
 }

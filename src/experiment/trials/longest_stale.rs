@@ -90,7 +90,7 @@ struct Evidence {
     read: u64,
     /// A time whose end was seen.
     ended: u64,
-    /// The age of an old value at the horizon.
+    /// The age of an old value at the end of the trial.
     outliving: u64,
     /// How long such a value would last without further traffic.
     projected: u64,
@@ -103,7 +103,7 @@ impl Evidence {
             let times = &tally.stale_times;
             evidence.read = evidence.read.max(oldest_read(namespace, tally));
             evidence.ended = evidence.ended.max(times.sample.ended.max());
-            evidence.outliving = evidence.outliving.max(times.oldest_at_horizon);
+            evidence.outliving = evidence.outliving.max(times.oldest_at_end);
             evidence.projected = evidence.projected.max(times.projected);
         }
         evidence
@@ -118,13 +118,13 @@ impl Evidence {
     /// Old values of the last writes nearly always outlive a trial. That matters only if they would
     /// not end like the earlier ones did.
     fn is_cut_short(&self, case: &Case) -> bool {
-        // Faults end at the horizon, so the projection of such a value says nothing.
+        // Faults end at the end of the trial, so the projection of such a value says nothing.
         let outlasts_all_others = self.outliving > self.ended;
         let would_last_longer = is_clearly_longer(self.projected, self.seen());
 
         // Nothing tells when the old value of a write that was not followed ends.
         let is_read_to_the_end = is_clearly_longer(self.read, self.ended)
-            && self.read as f64 / 1e9 > case.horizon.as_secs_f64() / 2.0;
+            && self.read as f64 / 1e9 > case.duration.as_secs_f64() / 2.0;
 
         outlasts_all_others || would_last_longer || is_read_to_the_end
     }

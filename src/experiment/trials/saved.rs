@@ -73,7 +73,8 @@ fn empty_trial(case: &Case) -> Observations {
 
     let mut namespaces = Vec::new();
     for namespace in &case.namespaces {
-        let mut tally = NamespaceTally::new(case.locations.len(), std::iter::empty(), case.horizon);
+        let mut tally =
+            NamespaceTally::new(case.locations.len(), std::iter::empty(), case.duration);
         if namespace.has_faults {
             tally.enable_fine_timeline();
         }
@@ -83,7 +84,7 @@ fn empty_trial(case: &Case) -> Observations {
         namespaces.push(tally);
     }
 
-    let station = StationTally::new(case.warmup, case.horizon, phase_times);
+    let station = StationTally::new(case.warmup, case.duration, phase_times);
     let links = if case.has_stations_or_links() {
         case.locations.len()
     } else {

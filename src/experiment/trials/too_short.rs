@@ -16,16 +16,16 @@ pub(super) fn is_clearly_longer(nanos: u64, other: u64) -> bool {
     nanos as f64 > CLEARLY_LONGER * other as f64
 }
 
-/// Whether a fault continues after the horizon, and began too late to cause a longer time than
-/// `longest`. The trials cannot tell whether it would.
+/// Whether a fault continues after the end of the trial, and began too late to cause a longer time
+/// than `longest`. The trials cannot tell whether it would.
 pub(crate) fn has_unfinished_fault(case: &Case, longest: Span) -> bool {
     case.faults.iter().any(|fault| {
         let Some(period) = fault.schedule.fixed_period() else {
             return false;
         };
 
-        let simulated = case.horizon.since(period.start);
-        period.contains(&case.horizon)
+        let simulated = case.duration.since(period.start);
+        period.contains(&case.duration)
             && !is_clearly_longer(simulated.as_nanos(), longest.as_nanos())
     })
 }

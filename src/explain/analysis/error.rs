@@ -150,13 +150,13 @@ impl WhyError {
             }
             WhyError::NotInSample { .. } => {
                 "select a more popular key, or simulate all operations for a shorter time: --set \
-                 sample=off --set horizon=TIME"
+                 sample=off --set duration=TIME"
             }
             WhyError::UnorderedVersions { .. } => {
                 "set `conflicts = \"arrival\"` or a clock for this namespace"
             }
             WhyError::TooLarge { .. } => {
-                "shorten the horizon, or raise the limit: [limits] memory = \"…GiB\""
+                "shorten the duration, or raise the limit: [limits] memory = \"…GiB\""
             }
             WhyError::UnknownTrial { .. }
             | WhyError::UnknownKey { .. }

@@ -44,7 +44,7 @@ pub struct TypicalRead {
 const MAX_SHARE: f64 = 0.03;
 /// It may always simulate this many operations, which take about a hundredth of a second.
 const MIN_OPERATIONS: f64 = 6_000.0;
-/// The trace ends when it has about this size, so that memory does not grow with the horizon.
+/// The trace ends when it has about this size, so that memory does not grow with the duration.
 const MAX_TRACE_BYTES: f64 = 16e6;
 /// The size of the steps of an operation on the traced key, which the explanation copies.
 const BYTES_OF_STEPS: f64 = 400.0;
@@ -188,7 +188,7 @@ impl StaleKey {
 
         let bytes_per_second = BYTES_OF_STEPS * of_key + size_of::<Record>() as f64 * recorded;
         let span = Span::from_nanos_f64(1e9 * MAX_TRACE_BYTES / bytes_per_second);
-        if span >= case.horizon.since(case.warmup) {
+        if span >= case.duration.since(case.warmup) {
             return Time::NEVER;
         }
         case.warmup + span

@@ -291,7 +291,7 @@ impl EntryTable {
         }
 
         // The table keeps its memory if it can. The allocator of glibc hardly reuses aligned blocks,
-        // so a new table each time would make the process grow with the horizon.
+        // so a new table each time would make the process grow with the duration.
         if line_count == self.lines.len() {
             self.lines.fill(SlotLine::EMPTY);
         } else {

@@ -186,7 +186,7 @@ impl Dependence {
             ),
             Dependence::Sessions => (
                 "has sessions, whose guarantees are judged by all reads since the start",
-                "remove `sessions`, and test the guarantees with a shorter horizon",
+                "remove `sessions`, and test the guarantees with a shorter duration",
             ),
             Dependence::Steps => (
                 "has flows, in which even a hit leads to a further step",
@@ -211,7 +211,7 @@ impl Dependence {
             ),
             Dependence::UnevenArrivals => (
                 "arrives in bursts or at fixed intervals",
-                "use `arrivals.poisson` with a `peak`, or let the horizon end after the first burst",
+                "use `arrivals.poisson` with a `peak`, or end the trial after the first burst",
             ),
             Dependence::Merging => (
                 "merges writes, so a value depends on all earlier ones",

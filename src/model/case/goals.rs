@@ -35,7 +35,7 @@ pub enum Period {
     /// During the worst incident, if the case has incidents and
     /// [`Figure::is_taken_during_incidents`]; otherwise the whole run.
     Usual,
-    /// From the end of the warm-up to the horizon.
+    /// From the end of the warm-up to that of the trial.
     WholeRun,
     /// Before the first incident.
     Before,
@@ -210,22 +210,22 @@ pub struct Objective {
     /// What is optimised.
     pub selection: Selection,
     /// Whether the lowest value is the best; otherwise the highest is.
-    pub minimise: bool,
+    pub minimize: bool,
 }
 
 impl Objective {
-    /// `minimise` or `maximise`.
+    /// `minimize` or `maximize`.
     pub fn sense(&self) -> &'static str {
-        if self.minimise {
-            "minimise"
+        if self.minimize {
+            "minimize"
         } else {
-            "maximise"
+            "maximize"
         }
     }
 
-    /// The value, negated if it is maximised, so that lower is always better.
+    /// The value, negated if it is maximized, so that lower is always better.
     pub fn cost(&self, value: f64) -> f64 {
-        if self.minimise { value } else { -value }
+        if self.minimize { value } else { -value }
     }
 }
 

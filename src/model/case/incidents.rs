@@ -51,7 +51,8 @@ impl IncidentKind {
 /// When an incident is active.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Timing {
-    /// In these periods, in every trial. They are in order of time, and cut at the horizon.
+    /// In these periods, in every trial. They are in order of time, and cut at the end of the
+    /// trial.
     Fixed(Vec<Range<Time>>),
     /// At other times in each trial.
     Random,
@@ -122,8 +123,8 @@ impl Case {
 
         for peak in &self.peaks {
             let mut periods = Vec::new();
-            if peak.from < self.horizon {
-                periods.push(peak.from..peak.until.min(self.horizon));
+            if peak.from < self.duration {
+                periods.push(peak.from..peak.until.min(self.duration));
             }
             incidents.push(Incident {
                 name: peak.name.clone(),
@@ -155,12 +156,12 @@ impl Case {
         let fault = &parts[0];
         let timing = match fault.schedule {
             Schedule::Always => {
-                let period = Time::ZERO..self.horizon;
+                let period = Time::ZERO..self.duration;
                 Timing::Fixed(vec![period])
             }
-            Schedule::At { from, .. } if from >= self.horizon => Timing::Fixed(Vec::new()),
+            Schedule::At { from, .. } if from >= self.duration => Timing::Fixed(Vec::new()),
             Schedule::At { from, until } => {
-                let period = from..until.min(self.horizon);
+                let period = from..until.min(self.duration);
                 Timing::Fixed(vec![period])
             }
             Schedule::Drawn { .. } => Timing::Random,
@@ -218,7 +219,7 @@ impl Case {
                     name: name.clone(),
                     kind,
                     places: vec![stream.location],
-                    timing: Timing::Fixed(pulses.periods(self.horizon)),
+                    timing: Timing::Fixed(pulses.periods(self.duration)),
                 }),
             }
         }
@@ -282,7 +283,7 @@ impl Case {
             let fault = &self.faults[usize::from(occurrence.fault)];
             add(
                 &fault.name,
-                occurrence.from..occurrence.until.min(self.horizon),
+                occurrence.from..occurrence.until.min(self.duration),
             );
         }
         for peak in incidents.iter().filter(|incident| incident.kind.is_peak()) {
@@ -294,7 +295,7 @@ impl Case {
         }
 
         let named = by_name.into_iter().map(ActiveTimes::new).collect();
-        Some(PhaseTimes::new(all, named, self.warmup..self.horizon))
+        Some(PhaseTimes::new(all, named, self.warmup..self.duration))
     }
 }
 

@@ -78,7 +78,7 @@ pub struct Case {
     /// End of the warm-up. Operations that start earlier are not measured.
     pub warmup: Time,
     /// End of the trial. Nothing arrives at this time or later; flows are followed to their end.
-    pub horizon: Time,
+    pub duration: Time,
     /// All locations that the scenario uses, indexed by [`LocationIx`].
     pub locations: Vec<Location>,
     /// Delays between the locations.
@@ -91,8 +91,8 @@ pub struct Case {
     pub flows: Vec<Flow>,
     /// The faults.
     pub faults: Vec<Fault>,
-    /// Peaks of traffic, in order of time. They do not overlap, and start before the horizon. The
-    /// populations already have streams for the operations that they add.
+    /// Peaks of traffic, in order of time. They do not overlap, and start before the end of the
+    /// trial. The populations already have streams for the operations that they add.
     pub peaks: Vec<Peak>,
     /// The part of the traffic that its trials simulate; all of it if `None`.
     pub sample: Option<Arc<Sample>>,
@@ -146,10 +146,10 @@ impl Case {
     }
 
     /// Whether an operation that begins at this time is measured. Only a later step of a flow can
-    /// begin after the horizon.
+    /// begin after the end of the trial.
     #[inline]
     pub fn measures(&self, begins: Time) -> bool {
-        (self.warmup..self.horizon).contains(&begins)
+        (self.warmup..self.duration).contains(&begins)
     }
 
     /// Start time of the first clients.
@@ -168,7 +168,7 @@ impl Case {
 
     /// How long clients start operations in a trial, including the unreported time before zero.
     pub fn simulated_span(&self) -> Span {
-        self.horizon.since(self.begins())
+        self.duration.since(self.begins())
     }
 
     /// The populations that use a namespace.
@@ -217,12 +217,12 @@ impl Case {
         let mut added_by_peaks = 0.0;
         for stream in &population.streams {
             if stream.peak.is_some() {
-                added_by_peaks += stream.per_second * self.horizon.as_secs_f64();
+                added_by_peaks += stream.per_second * self.duration.as_secs_f64();
             } else if !stream.is_closed_loop() {
                 usual_per_second += stream.per_second;
             }
         }
-        usual_per_second * self.horizon.since(begins).as_secs_f64() + added_by_peaks
+        usual_per_second * self.duration.since(begins).as_secs_f64() + added_by_peaks
     }
 
     /// Mean reads per second that start at a location, over all populations.

@@ -124,7 +124,7 @@ impl Needs {
             seed: _,
             trials: _,
             warmup: _,
-            horizon: _,
+            duration: _,
             // They are not simulated.
             label: _,
             goals: _,

@@ -20,7 +20,7 @@ impl Case {
     /// The operations per second of a stream at the full height of a peak.
     pub fn rate_at(&self, stream: &Stream, peak: &Peak) -> f64 {
         match &stream.peak {
-            Some(name) if *name == peak.name => stream.per_second / peak.mean_height(self.horizon),
+            Some(name) if *name == peak.name => stream.per_second / peak.mean_height(self.duration),
             Some(_) => 0.0,
             None => stream.per_second,
         }

@@ -106,12 +106,12 @@ pub struct PhaseTimes {
     /// When single incidents begin and end, in order of time.
     changes: Vec<Time>,
     warmup: Time,
-    horizon: Time,
+    duration: Time,
 }
 
 impl PhaseTimes {
-    /// `all` has the periods of all incidents, cut at the horizon. `named` has the groups of
-    /// incidents that get results of their own.
+    /// `all` has the periods of all incidents, cut at the end of the trial. `named` has the groups
+    /// of incidents that get results of their own.
     pub fn new(
         all: Vec<Range<Time>>,
         named: Vec<ActiveTimes>,
@@ -131,7 +131,7 @@ impl PhaseTimes {
             groups,
             changes,
             warmup: measured.start,
-            horizon: measured.end,
+            duration: measured.end,
         }
     }
 
@@ -144,15 +144,15 @@ impl PhaseTimes {
         &self.changes
     }
 
-    /// The time from the end of the warm-up to the horizon.
+    /// The time from the end of the warm-up to that of the trial.
     pub fn measured(&self) -> Range<Time> {
-        self.warmup..self.horizon
+        self.warmup..self.duration
     }
 
-    /// The instant before the horizon. What happens later belongs to its phases, because the
-    /// incidents are cut at the horizon only to let the last operations end.
+    /// The instant before the end of the trial. What happens later belongs to its phases, because
+    /// the incidents are cut at the end of the trial only to let the last operations end.
     pub fn last_instant(&self) -> Time {
-        self.horizon.earlier_by(Span::from_nanos(1))
+        self.duration.earlier_by(Span::from_nanos(1))
     }
 
     /// When the last incident ends; `None` if none occurs in this trial.

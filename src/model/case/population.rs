@@ -131,7 +131,7 @@ pub struct Stream {
     pub location: LocationIx,
     /// When they arrive.
     pub process: ArrivalProcess,
-    /// Their mean number per second until the horizon. Each key of a request counts.
+    /// Their mean number per second until the end of the trial. Each key of a request counts.
     pub per_second: f64,
     /// The shares of reads, writes and the other kinds among them.
     pub mix: Mix,
@@ -142,11 +142,11 @@ pub struct Stream {
 }
 
 impl Stream {
-    /// A stream that belongs to no flash crowd or peak, in a trial that ends at `horizon`.
-    pub fn new(location: LocationIx, process: ArrivalProcess, mix: Mix, horizon: Time) -> Stream {
+    /// A stream that belongs to no flash crowd or peak, in a trial that ends at `duration`.
+    pub fn new(location: LocationIx, process: ArrivalProcess, mix: Mix, duration: Time) -> Stream {
         Stream {
             location,
-            per_second: process.per_second(horizon),
+            per_second: process.per_second(duration),
             process,
             mix,
             crowd: None,

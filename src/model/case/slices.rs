@@ -5,7 +5,7 @@ use edgelag_base::{Span, Time};
 /// Number of slices per trial.
 pub const SLICES: usize = 60;
 
-/// The length of the slices of a trial, rounded up so that they reach the horizon.
-pub fn slice_width(horizon: Time) -> Span {
-    Span::from_nanos(horizon.as_nanos().div_ceil(SLICES as u64).max(1))
+/// The length of the slices of a trial, rounded up so that they reach the end of the trial.
+pub fn slice_width(duration: Time) -> Span {
+    Span::from_nanos(duration.as_nanos().div_ceil(SLICES as u64).max(1))
 }

@@ -142,7 +142,7 @@ fn keep_shortest(shortest: &mut Option<Span>, span: Option<Span>) {
 pub struct TraceCounts {
     /// Replayed rows.
     pub rows: u64,
-    /// Rows at or after the horizon.
+    /// Rows at or after the end of the trial.
     pub beyond: u64,
     /// Rows before the start of a trial.
     pub before: u64,
@@ -158,7 +158,7 @@ pub struct TraceCounts {
     pub shortest_expiry: Option<Span>,
     /// Start time of the last replayed row.
     pub last: Time,
-    /// Start time of the last row after the horizon.
+    /// Start time of the last row after the end of the trial.
     pub end: Time,
     /// A hash of all replayed rows, in their order.
     pub fingerprint: u64,

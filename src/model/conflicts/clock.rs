@@ -140,8 +140,8 @@ impl ClockError {
 ///
 /// A time stamp is a number of ticks. The length of a tick is chosen so that the stamps of a trial
 /// fit into 30 bits: it is one microsecond for short trials, and longer for long trials. Slow
-/// clients or messages can cause writes long after the horizon. For these writes, ticks grow longer
-/// with time.
+/// clients or messages can cause writes long after the end of the trial. For these writes, ticks
+/// grow longer with time.
 pub struct Clocks {
     stamp_clock: StampClock,
     is_hybrid: bool,
@@ -158,7 +158,7 @@ pub struct Clocks {
 }
 
 impl Clocks {
-    /// Draws the clocks of a trial from `begins` to `horizon`; `None` if the conflict rule uses no
+    /// Draws the clocks of a trial from `begins` to `duration`; `None` if the conflict rule uses no
     /// clocks.
     ///
     /// `rng_streams` has one stream for each location. `faults` lists all clock faults that can
@@ -167,7 +167,7 @@ impl Clocks {
         conflicts: &ConflictsSpec,
         rng_streams: impl Iterator<Item = RngStream>,
         begins: Time,
-        horizon: Time,
+        duration: Time,
         faults: impl Iterator<Item = ClockFault>,
     ) -> Option<Clocks> {
         let (ConflictsSpec::Clock(spec) | ConflictsSpec::HybridClock(spec)) = conflicts else {
@@ -175,8 +175,8 @@ impl Clocks {
         };
 
         // Allow for twice the length of the trial, because writes that are in progress at the
-        // horizon still finish.
-        let max_elapsed = 2.0 * nanos(horizon.since(begins));
+        // end of the trial still finish.
+        let max_elapsed = 2.0 * nanos(duration.since(begins));
         let bias_nanos = max_error_nanos(spec, faults, max_elapsed);
         let max_reading = max_elapsed + 2.0 * bias_nanos;
 
@@ -303,7 +303,7 @@ mod tests {
         Time::ZERO + Span::from_nanos(nanos)
     }
 
-    fn drifting_clock(horizon: Time) -> Clocks {
+    fn drifting_clock(duration: Time) -> Clocks {
         let spec = ConflictsSpec::Clock(ClockSpec {
             skew: Skew::Normal(Span::from_nanos(1_000_000)),
             drift_ppm: DriftPpm(1_000.0),
@@ -311,17 +311,17 @@ mod tests {
         });
         let rng_streams = iter::once(RngStream::of_trial(0, 0));
 
-        Clocks::new(&spec, rng_streams, Time::ZERO, horizon, iter::empty()).unwrap()
+        Clocks::new(&spec, rng_streams, Time::ZERO, duration, iter::empty()).unwrap()
     }
 
     /// Pairs of writes up to the end of simulated time, separated by a ten-millionth of the elapsed
     /// time or by one tick if that is longer. The later write must have the later time stamp, and
     /// the stamp must fit into the 31 bits of a version.
     #[test]
-    fn later_writes_have_later_stamps_long_after_the_horizon() {
-        for horizon in [1_000_000_000, 10_000_000_000, 3_600_000_000_000, 1 << 55] {
-            let mut clocks = drifting_clock(at(horizon));
-            let tick = (horizon / (1 << 28)).max(2_000);
+    fn later_writes_have_later_stamps_long_after_the_end() {
+        for duration in [1_000_000_000, 10_000_000_000, 3_600_000_000_000, 1 << 55] {
+            let mut clocks = drifting_clock(at(duration));
+            let tick = (duration / (1 << 28)).max(2_000);
 
             let mut elapsed = 1_000_000_000;
             let mut previous = 0;

@@ -95,25 +95,25 @@ pub enum ArrivalProcess {
 }
 
 impl ArrivalProcess {
-    /// Mean arrivals per second from the start of the trial to the horizon. For a closed loop, this
-    /// assumes that responses take no time, so it is an upper bound.
-    pub fn per_second(&self, horizon: Time) -> f64 {
+    /// Mean arrivals per second from the start to the end of the trial. For a closed
+    /// loop, this assumes that responses take no time, so it is an upper bound.
+    pub fn per_second(&self, duration: Time) -> f64 {
         match self {
             ArrivalProcess::Steady(rate) | ArrivalProcess::Replayed(rate) => *rate,
             ArrivalProcess::Every(period) => 1.0 / period.as_secs_f64(),
             ArrivalProcess::Closed { clients, think } => f64::from(*clients) / think.as_secs_f64(),
-            ArrivalProcess::Daily { rate, day } => rate * day.mean_factor(horizon),
+            ArrivalProcess::Daily { rate, day } => rate * day.mean_factor(duration),
             ArrivalProcess::Pulses { pulses, rate } => {
-                let seconds = horizon.since(Time::ZERO).as_secs_f64();
-                rate * pulses.area(horizon) / seconds
+                let seconds = duration.since(Time::ZERO).as_secs_f64();
+                rate * pulses.area(duration) / seconds
             }
             ArrivalProcess::Peak {
                 peak,
                 at_full_height,
             } => {
                 let arrivals =
-                    peak.weighted_arrivals(horizon, |time| at_full_height.arrivals_before(time));
-                arrivals / horizon.as_secs_f64()
+                    peak.weighted_arrivals(duration, |time| at_full_height.arrivals_before(time));
+                arrivals / duration.as_secs_f64()
             }
         }
     }
@@ -267,16 +267,16 @@ pub struct ArrivalGenerator {
 }
 
 impl ArrivalGenerator {
-    /// Generates the arrivals from `start` on. The sequence may end after `horizon`. It is empty
+    /// Generates the arrivals from `start` on. The sequence may end after `duration`. It is empty
     /// for closed loops and replayed traces, whose operations begin in other ways.
     pub fn new(
         process: &ArrivalProcess,
         rng_stream: RngStream,
         start: Time,
-        horizon: Time,
+        duration: Time,
     ) -> ArrivalGenerator {
         let mut generator = ArrivalGenerator {
-            spacing: Spacing::new(process, start, horizon),
+            spacing: Spacing::new(process, start, duration),
             next: start,
             next_is_arrival: true,
             rng: rng_stream.rng(),
@@ -356,7 +356,7 @@ enum Spacing {
 }
 
 impl Spacing {
-    fn new(process: &ArrivalProcess, start: Time, horizon: Time) -> Spacing {
+    fn new(process: &ArrivalProcess, start: Time, duration: Time) -> Spacing {
         match *process {
             ArrivalProcess::Steady(rate) if rate > 0.0 => Spacing::Poisson {
                 mean_gap_nanos: 1e9 / rate,
@@ -364,7 +364,11 @@ impl Spacing {
             ArrivalProcess::Every(period) if period > Span::ZERO => Spacing::Periodic(period),
             ArrivalProcess::Daily { rate, ref day } if rate > 0.0 => {
                 let day = day.clone();
-                Spacing::Daily(Box::new(DailyArrivals { rate, day, horizon }))
+                Spacing::Daily(Box::new(DailyArrivals {
+                    rate,
+                    day,
+                    duration,
+                }))
             }
             ArrivalProcess::Pulses { ref pulses, rate } if rate > 0.0 => {
                 Spacing::Pulsed(Box::new(PulsedArrivals::new(pulses.clone(), rate, start)))
@@ -373,7 +377,7 @@ impl Spacing {
                 ref peak,
                 ref at_full_height,
             } => Spacing::Peak(Box::new(PeakArrivals {
-                candidates: Spacing::new(at_full_height, start.max(peak.from), horizon),
+                candidates: Spacing::new(at_full_height, start.max(peak.from), duration),
                 peak: Arc::clone(peak),
             })),
             _ => Spacing::NoArrivals,

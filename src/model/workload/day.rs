@@ -176,9 +176,9 @@ impl DailyVariation {
         }
     }
 
-    /// The mean factor from the start of a trial to its horizon.
-    pub(super) fn mean_factor(&self, horizon: Time) -> f64 {
-        let seconds = horizon.since(Time::ZERO).as_secs_f64();
+    /// The mean factor from the start to the end of a trial.
+    pub(super) fn mean_factor(&self, duration: Time) -> f64 {
+        let seconds = duration.since(Time::ZERO).as_secs_f64();
         let local_end = self.local_start + seconds;
         (self.curve.integral(local_end) - self.curve.integral(self.local_start)) / seconds
     }
@@ -204,7 +204,7 @@ pub(super) struct DailyArrivals {
     pub(super) rate: f64,
     pub(super) day: DailyVariation,
     /// No arrivals are needed from here on.
-    pub(super) horizon: Time,
+    pub(super) duration: Time,
 }
 
 /// The result of a search for the next arrival.
@@ -214,7 +214,7 @@ pub(super) enum ArrivalSearch {
     Found(Time),
     /// No operation begins until this time. The search must continue from there.
     PausedAt(Time),
-    /// No more operations begin before the horizon.
+    /// No more operations begin before the end of the trial.
     Never,
 }
 
@@ -226,7 +226,7 @@ impl DailyArrivals {
 
         let mut candidate = now;
         for _ in 0..MAX_CANDIDATES {
-            if candidate >= self.horizon {
+            if candidate >= self.duration {
                 return ArrivalSearch::Never;
             }
 

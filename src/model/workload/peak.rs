@@ -18,7 +18,7 @@ pub struct Peak {
     pub name: String,
     /// When the traffic starts to rise.
     pub from: Time,
-    /// When the traffic is back at its usual rate. This can be after the horizon.
+    /// When the traffic is back at its usual rate. This can be after the end of the trial.
     pub until: Time,
     /// The rates between the two ramps, as a multiple of the usual rates; 1 or more.
     pub factor: f64,
@@ -59,18 +59,19 @@ impl Peak {
         self.shape.height(now.since(self.from))
     }
 
-    /// The mean height from the start of a trial to its horizon, from 0 to 1.
-    pub(crate) fn mean_height(&self, horizon: Time) -> f64 {
-        self.shape.area(horizon) / horizon.as_secs_f64()
+    /// The mean height from the start to the end of a trial, from 0 to 1.
+    pub(crate) fn mean_height(&self, trial_end: Time) -> f64 {
+        self.shape.area(trial_end) / trial_end.as_secs_f64()
     }
 
-    /// The expected arrivals of a process before the horizon, if each is weighted by the height of
-    /// the peak at its time. `arrivals_before` gives the expected number from time zero on.
+    /// The expected arrivals of a process before the end of the trial, if each is weighted by the
+    /// height of the peak at its time. `arrivals_before` gives the expected number from time zero
+    /// on.
     ///
     /// This is exact unless the rate of the process changes during a ramp.
     pub(super) fn weighted_arrivals(
         &self,
-        horizon: Time,
+        trial_end: Time,
         arrivals_before: impl Fn(Time) -> f64,
     ) -> f64 {
         let ramp = self.shape.ramp();
@@ -84,7 +85,7 @@ impl Peak {
 
         let mut sum = 0.0;
         for &[start, end] in cuts.array_windows() {
-            let end = end.min(horizon);
+            let end = end.min(trial_end);
             if start < end {
                 let mean_height = f64::midpoint(self.height(start), self.height(end));
                 sum += mean_height * (arrivals_before(end) - arrivals_before(start));

@@ -75,13 +75,13 @@ impl Pulses {
         self.ramp
     }
 
-    /// The pulses that begin before the horizon, cut there.
-    pub(crate) fn periods(&self, horizon: Time) -> Vec<Range<Time>> {
-        let start_of = |index| self.start(index).filter(|&start| start < horizon);
+    /// The pulses that begin before the end of the trial, cut there.
+    pub(crate) fn periods(&self, trial_end: Time) -> Vec<Range<Time>> {
+        let start_of = |index| self.start(index).filter(|&start| start < trial_end);
 
         (0..)
             .map_while(start_of)
-            .map(|start| start..horizon.min(start + self.duration))
+            .map(|start| start..trial_end.min(start + self.duration))
             .collect()
     }
 
@@ -103,12 +103,12 @@ impl Pulses {
         }
     }
 
-    /// The integral of the relative rate over all pulses before the horizon, in seconds.
-    pub(super) fn area(&self, horizon: Time) -> f64 {
-        let horizon = horizon.since(Time::ZERO).as_secs_f64();
+    /// The integral of the relative rate over all pulses before the end of the trial, in seconds.
+    pub(super) fn area(&self, trial_end: Time) -> f64 {
+        let trial_end = trial_end.since(Time::ZERO).as_secs_f64();
         self.starts
             .iter()
-            .map(|start| self.partial_area(horizon - start.as_secs_f64()))
+            .map(|start| self.partial_area(trial_end - start.as_secs_f64()))
             .sum()
     }
 

@@ -324,9 +324,9 @@ fn all_tied(wording: &Wording, meeting: &[usize], objective: &Objective) -> Stri
     format!("{share}, and tie with {value}.")
 }
 
-fn minimised_figure(wording: &Wording) -> Option<Figure> {
+fn minimized_figure(wording: &Wording) -> Option<Figure> {
     let objective = wording.decision.objective.as_ref()?;
-    objective.minimise.then_some(objective.selection.figure)
+    objective.minimize.then_some(objective.selection.figure)
 }
 
 fn best(wording: &Wording, pick: &Pick) -> String {
@@ -336,7 +336,7 @@ fn best(wording: &Wording, pick: &Pick) -> String {
 
 /// Such as `Cheapest that meets the goal`.
 fn title_of_best(wording: &Wording) -> String {
-    let superlative = match minimised_figure(wording) {
+    let superlative = match minimized_figure(wording) {
         Some(Figure::Cost) => "Cheapest",
         Some(Figure::Stale | Figure::StaleFor(_)) => "Least stale",
         Some(Figure::Read(_) | Figure::Write(_)) => "Fastest",

@@ -11,7 +11,7 @@ use edgelag_scenario::text::escape;
 use super::names::{key_of_step, place, quoted};
 use super::text::{counted, list};
 use super::wording::{Wording, spread_of_times};
-use crate::text::numbers::{exact_time, horizon_option, percent, with_separators};
+use crate::text::numbers::{duration_option, exact_time, percent, with_separators};
 
 /// The flows of one client in one case.
 #[derive(Clone, Copy)]
@@ -357,11 +357,11 @@ pub(super) fn warning(client: &str, doubt: FlowDoubt) -> String {
         FlowDoubt::NothingRequired => {
             format!("{untested}: no read requires a version that anybody changes.")
         }
-        FlowDoubt::NoChanges => format!("{untested}: none changes between warm-up and horizon."),
-        FlowDoubt::OutlastsRun { horizon } => format!(
+        FlowDoubt::NoChanges => format!("{untested}: none changes after the warm-up."),
+        FlowDoubt::OutlastsRun { duration } => format!(
             "old values outlast the run, so {name} flows may need old versions for much longer. \
              Rerun with {}.",
-            horizon_option(horizon)
+            duration_option(duration)
         ),
         FlowDoubt::FewChanges {
             changes: count,

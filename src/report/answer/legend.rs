@@ -43,7 +43,7 @@ pub(super) fn symbols(run: DecidedRun, tables: &[Table], remarks: &[String]) -> 
     symbols
 }
 
-/// Says why times of the run have no upper bound, because a longer horizon does not help a sample.
+/// Says why times of the run have no upper bound, because a longer duration does not help a sample.
 fn meaning_of_at_least(run: DecidedRun) -> &'static str {
     let shown = &run.decision.shown;
     let selections = [&shown.required, &shown.optional, &shown.further];

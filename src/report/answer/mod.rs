@@ -172,7 +172,7 @@ fn is_explainable(profile: &Profile) -> bool {
 fn verdict_in_words(wording: &Wording, cases: &[&Case]) -> Vec<Statement> {
     match &wording.decision.verdict {
         Verdict::NoResults => {
-            let text = "No results: no operation started between warm-up and horizon.";
+            let text = "No results: no operation started after the warm-up.";
             vec![Statement::Sentence(text.to_owned())]
         }
         Verdict::OneCase(findings) => one_case::verdict(wording, findings, cases[0]),

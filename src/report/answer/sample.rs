@@ -22,7 +22,7 @@ pub(super) fn sample_of_run(cases: &[&Case], noun: &str, trials: u32) -> Option<
     })
 }
 
-/// Whether the trials of a case measure only stretches of the horizon.
+/// Whether the trials of a case measure only stretches of the duration.
 pub(super) fn omits_time(case: &Case) -> bool {
     case.sample
         .iter()

@@ -606,7 +606,7 @@ fn when(case: &Case, timing: &Timing) -> String {
 fn period_in_words(case: &Case, Range { start, end }: &Range<Time>) -> String {
     let from = exact_time(start.as_secs_f64());
     let to = exact_time(end.as_secs_f64());
-    if *end >= case.horizon {
+    if *end >= case.duration {
         format!("from {from} to the end")
     } else if from == to {
         format!(
@@ -779,8 +779,8 @@ fn trials(wording: &Wording, cases: &[&Case]) -> String {
         _ => format!("{fewest} to {most} trials"),
     };
 
-    let horizons = cases.iter().map(|case| case.horizon).minmax();
-    let (shortest, longest) = horizons.into_option().unwrap_or((Time::ZERO, Time::ZERO));
+    let durations = cases.iter().map(|case| case.duration).minmax();
+    let (shortest, longest) = durations.into_option().unwrap_or((Time::ZERO, Time::ZERO));
     let shortest = exact_time(shortest.as_secs_f64());
     let length = range(&shortest, &exact_time(longest.as_secs_f64()));
 

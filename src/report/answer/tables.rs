@@ -299,7 +299,7 @@ fn column(wording: &Wording, selection: &Selection) -> TableColumn {
         && objective.selection == *selection
     {
         wishes.push(
-            if objective.minimise {
+            if objective.minimize {
                 "lowest"
             } else {
                 "highest"

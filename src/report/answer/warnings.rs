@@ -8,7 +8,7 @@ use super::names::CaseKind;
 use super::text::list;
 use super::wording::{Wording, exceeded_limit, label, more_trials};
 use super::{assumptions, flows};
-use crate::text::numbers::horizon_option;
+use crate::text::numbers::duration_option;
 
 /// The text that follows `Warning: `.
 pub(super) fn warning(wording: &Wording, caveat: &Caveat) -> String {
@@ -58,9 +58,9 @@ pub(super) fn warning(wording: &Wording, caveat: &Caveat) -> String {
             figure.label(),
             more_trials(*trials)
         ),
-        Caveat::StillFilling { horizon } => format!(
+        Caveat::StillFilling { duration } => format!(
             "caches were still filling. Rerun with {}.",
-            horizon_option(*horizon)
+            duration_option(*duration)
         ),
         Caveat::UsersWait(cases) => format!(
             "{}waiting users send less during {}, which hides failures.",

@@ -13,7 +13,7 @@ use edgelag_sim::oracle::Cause;
 use super::names::{Names, place_named, quoted};
 use super::text::list;
 use crate::text::numbers::{
-    UNKNOWN, amount, count, horizon_option, limit, missing_text, range, value_text,
+    UNKNOWN, amount, count, duration_option, limit, missing_text, range, value_text,
 };
 
 /// A decision with the names of its cases.
@@ -344,12 +344,12 @@ pub(super) fn advice_and_reason(check: &Check) -> Undecided {
             advice: undecided_until(None),
             reason: too_few,
         },
-        Some(Doubt::OutlastsRun { horizon }) => Undecided {
-            advice: format!("Undecided: rerun with {}.", horizon_option(*horizon)),
+        Some(Doubt::OutlastsRun { duration }) => Undecided {
+            advice: format!("Undecided: rerun with {}.", duration_option(*duration)),
             reason: format!("The run is too short to prove {goal}."),
         },
-        Some(Doubt::TooFewWrites { horizon }) => Undecided {
-            advice: format!("Undecided: rerun with {}.", horizon_option(*horizon)),
+        Some(Doubt::TooFewWrites { duration }) => Undecided {
+            advice: format!("Undecided: rerun with {}.", duration_option(*duration)),
             reason: format!("The run has too few writes to prove {goal}."),
         },
         Some(Doubt::NoValue(missing)) => Undecided {
@@ -490,9 +490,9 @@ fn failure_words(failure: Failure, may_be_fenced: bool) -> &'static str {
 
 fn lack_words(lack: Lack, figure: Figure) -> &'static str {
     match lack {
-        Lack::Writes => "nothing is written between warm-up and horizon",
+        Lack::Writes => "nothing is written after the warm-up",
         Lack::Reads => "nothing is read, so the caches stay empty",
-        Lack::Changes => "nothing that the flows read is changed between warm-up and horizon",
+        Lack::Changes => "nothing that the flows read is changed after the warm-up",
         Lack::Provocation => match figure {
             Figure::Broken => "no step can fail, and none requires a version that changes",
             Figure::OwnMissed => "no user reads a write back",

@@ -244,14 +244,14 @@ pub static TABLES: &[TableFile] = &[
         name: "goals.csv",
         about: "One row per goal and case, and one for the objective of each case. Of several \
                 namespaces or locations, a row has the worst. Written for scenarios with \
-                `require`, `minimise` or `maximise`.",
+                `require`, `minimize` or `maximize`.",
         groups: &[
             SCENARIO,
             CASE,
             &column("goal", "The goal or the objective as written"),
             &column(
                 "kind",
-                "`require`, `default` (a goal that edgelag adds), `minimise` or `maximise`",
+                "`require`, `default` (a goal that edgelag adds), `minimize` or `maximize`",
             ),
             &column("figure", "Name of the figure, see [Metrics](metrics.md)"),
             NAMESPACE,

@@ -63,7 +63,7 @@ pub fn seconds(value: f64) -> String {
 
     match value.abs() {
         0.0 => "0 s".to_owned(),
-        f64::INFINITY => "beyond the horizon".to_owned(),
+        f64::INFINITY => "beyond the trial".to_owned(),
         time if time < 1e-3 => format!("{} µs", short(value * 1e6)),
         time if time < 1.0 => format!("{} ms", three_digits(value * 1e3)),
         time if time < 2.0 * MINUTE => format!("{} s", three_digits(value)),

@@ -126,18 +126,18 @@ pub fn limit(goal: &Goal) -> String {
     }
 }
 
-/// The option that sets a horizon of at least this length, such as `--horizon 150s`.
-pub(crate) fn horizon_option(horizon: Span) -> String {
+/// The option that sets a duration of at least this length, such as `--duration 150s`.
+pub(crate) fn duration_option(duration: Span) -> String {
     const UNITS: [(&str, f64); 3] = [("d", 86_400.0), ("h", 3_600.0), ("min", 60.0)];
     /// A unit suits a time from this many of it on, so that rounding up adds little.
     const LEAST_COUNT: f64 = 10.0;
 
-    let seconds = horizon.as_secs_f64();
+    let seconds = duration.as_secs_f64();
     let suiting = UNITS
         .into_iter()
         .find(|(_, length)| seconds >= LEAST_COUNT * length);
     let (symbol, length) = suiting.unwrap_or(("s", 1.0));
-    format!("--horizon {}{symbol}", (seconds / length).ceil())
+    format!("--duration {}{symbol}", (seconds / length).ceil())
 }
 
 fn with_unit(rounded: Rounded, unit: Unit) -> String {
@@ -228,10 +228,10 @@ mod tests {
     }
 
     #[test]
-    fn an_advised_horizon_is_never_too_short() {
-        let option = |seconds: u64| horizon_option(Span::from_nanos(seconds * 1_000_000_000));
-        assert_eq!(option(150), "--horizon 150s");
-        assert_eq!(option(601), "--horizon 11min");
-        assert_eq!(option(86_400), "--horizon 24h");
+    fn an_advised_duration_is_never_too_short() {
+        let option = |seconds: u64| duration_option(Span::from_nanos(seconds * 1_000_000_000));
+        assert_eq!(option(150), "--duration 150s");
+        assert_eq!(option(601), "--duration 11min");
+        assert_eq!(option(86_400), "--duration 24h");
     }
 }

@@ -43,7 +43,7 @@ pub(crate) fn check_step_count(file: &ScenarioFile) -> Result<(), Diagnostic> {
 }
 
 /// Checks a flow, as far as its own `[client.NAME]` table allows.
-pub(crate) fn check_steps(spec: &ClientSpec, horizon: Span, errors: &mut Vec<Diagnostic>) {
+pub(crate) fn check_steps(spec: &ClientSpec, duration: Span, errors: &mut Vec<Diagnostic>) {
     let Some(list) = &spec.steps else {
         return;
     };
@@ -72,7 +72,7 @@ pub(crate) fn check_steps(spec: &ClientSpec, horizon: Span, errors: &mut Vec<Dia
     }
     // Sums of invalid values would only repeat their errors.
     if errors.len() == earlier_errors {
-        check_length(steps, horizon, errors);
+        check_length(steps, duration, errors);
         check_operations(spec, steps, errors);
     }
     check_primary_after_write(spec, errors);
@@ -216,7 +216,7 @@ fn check_requirement(step: &StepSpec, kind: OpKind, errors: &mut Vec<Diagnostic>
 }
 
 /// A flow that outlasts the trial would end after all other traffic has stopped.
-fn check_length(steps: &[Spanned<StepSpec>], horizon: Span, errors: &mut Vec<Diagnostic>) {
+fn check_length(steps: &[Spanned<StepSpec>], duration: Span, errors: &mut Vec<Diagnostic>) {
     let mut length = Span::ZERO;
     for step in steps {
         if let Some(after) = step.get_ref().after.value() {
@@ -228,11 +228,13 @@ fn check_length(steps: &[Spanned<StepSpec>], horizon: Span, errors: &mut Vec<Dia
             }
         }
 
-        if length >= horizon {
+        if length >= duration {
             errors.push(Diagnostic::new_with_help(
-                format!("the flow waits for {length} up to this step, but `horizon` is {horizon}"),
+                format!(
+                    "the flow waits for {length} up to this step, but `duration` is {duration}"
+                ),
                 step.span(),
-                "set a horizon that is several times as long as the flow",
+                "set a duration that is several times as long as the flow",
             ));
             return;
         }

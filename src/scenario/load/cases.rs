@@ -326,11 +326,11 @@ fn check_operations(cases: &[Case], limit: u64, document: &Document) -> Result<(
 
     let message =
         format!("the run would have {operations:.1e} operations; the limit is {limit:.1e}");
-    let error = Diagnostic::unlabelled(message, document.place_of("horizon"));
+    let error = Diagnostic::unlabelled(message, document.place_of("duration"));
     let largest = &cases[position_of_largest(cases)];
     Err(explain_size(error, largest, document)
         .with_help(
-            "shorten the horizon, or reduce trials or isolated writes; this widens the intervals, \
+            "shorten the duration, or reduce trials or isolated writes; this widens the intervals, \
              whereas lower rates would change hits and stale reads",
         )
         .with_help(
@@ -346,19 +346,24 @@ fn check_countable(case: &Case, document: &Document) -> Result<(), Diagnostic> {
         );
         Err(Diagnostic::new_with_help(
             message,
-            document.place_of("horizon"),
+            document.place_of("duration"),
             help,
         ))
     };
 
     let in_trial = case.operations();
     if in_trial > COUNTED_IN_TRIAL {
-        return refusal("a trial", in_trial, COUNTED_IN_TRIAL, "shorten the horizon");
+        return refusal(
+            "a trial",
+            in_trial,
+            COUNTED_IN_TRIAL,
+            "shorten the duration",
+        );
     }
 
     let in_case = in_trial * f64::from(case.trials);
     if in_case > COUNTED_IN_CASE {
-        let help = "run fewer trials, or shorten the horizon";
+        let help = "run fewer trials, or shorten the duration";
         return refusal("the trials of a case", in_case, COUNTED_IN_CASE, help);
     }
     Ok(())

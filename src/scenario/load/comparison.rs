@@ -20,7 +20,7 @@ pub(super) fn check_same_objective(
     document: &Document,
 ) -> Result<(), Diagnostic> {
     let is_same = match (&case.objective, &first.objective) {
-        (Some(a), Some(b)) => a.selection == b.selection && a.minimise == b.minimise,
+        (Some(a), Some(b)) => a.selection == b.selection && a.minimize == b.minimize,
         (None, None) => true,
         _ => false,
     };
@@ -28,16 +28,16 @@ pub(super) fn check_same_objective(
         return Ok(());
     }
 
-    let key = if document.get("maximise").is_some() {
-        "maximise"
+    let key = if document.get("maximize").is_some() {
+        "maximize"
     } else {
-        "minimise"
+        "minimize"
     };
     let message = format!(
         "`{}` and `{}` have different objectives",
         first.label, case.label
     );
-    let help = "set `minimise` or `maximise` once, for all cases";
+    let help = "set `minimize` or `maximize` once, for all cases";
     Err(Diagnostic::new_with_help(
         message,
         document.place_of(key),
@@ -122,7 +122,8 @@ pub(super) fn equal_variant_warnings(variants: &[Variant]) -> Vec<String> {
 /// A note that the variants are measured over different times, if they are.
 pub(super) fn different_times_note(cases: &[Case]) -> Option<String> {
     let first = cases.first()?;
-    let has_same_times = |case: &Case| case.warmup == first.warmup && case.horizon == first.horizon;
+    let has_same_times =
+        |case: &Case| case.warmup == first.warmup && case.duration == first.duration;
     if cases.iter().all(has_same_times) {
         return None;
     }
@@ -130,7 +131,7 @@ pub(super) fn different_times_note(cases: &[Case]) -> Option<String> {
     let mut intervals = Vec::new();
     for case in cases {
         let start = case.warmup.since(Time::ZERO).as_secs_f64();
-        let end = case.horizon.since(Time::ZERO).as_secs_f64();
+        let end = case.duration.since(Time::ZERO).as_secs_f64();
         intervals.push(format!("`{}` from {start} s to {end} s", case.label));
     }
     Some(format!(

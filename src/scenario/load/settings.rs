@@ -1,4 +1,4 @@
-//! Changes from outside the scenario text, such as `--set horizon=60s`.
+//! Changes from outside the scenario text, such as `--set duration=60s`.
 
 use itertools::Itertools;
 
@@ -48,14 +48,14 @@ impl Setting {
         Setting::of_option("require", &toml::Value::from(goals.to_vec()))
     }
 
-    /// The objective of the option `--minimise`. It replaces that of the scenario.
-    pub fn minimise(figure: &str) -> Setting {
-        Setting::of_option("minimise", &toml::Value::from(figure))
+    /// The objective of the option `--minimize`. It replaces that of the scenario.
+    pub fn minimize(figure: &str) -> Setting {
+        Setting::of_option("minimize", &toml::Value::from(figure))
     }
 
-    /// The objective of the option `--maximise`. It replaces that of the scenario.
-    pub fn maximise(figure: &str) -> Setting {
-        Setting::of_option("maximise", &toml::Value::from(figure))
+    /// The objective of the option `--maximize`. It replaces that of the scenario.
+    pub fn maximize(figure: &str) -> Setting {
+        Setting::of_option("maximize", &toml::Value::from(figure))
     }
 
     /// The assignment of an option that has the name of its key.

@@ -74,8 +74,8 @@ impl SingleCase {
     }
 
     /// Rewrites an assignment for this case so that the user can apply it to the whole scenario. If
-    /// this case is the variant `a`, then `horizon=60s` becomes `variant.a.horizon=60s`. For other
-    /// cases, the assignment is unchanged.
+    /// this case is the variant `a`, then `duration=60s` becomes `variant.a.duration=60s`. For
+    /// other cases, the assignment is unchanged.
     pub fn for_whole_scenario(&self, assignment: &str) -> String {
         if let Some(name) = &self.variant
             && let Some((path, value)) = split_assignment(assignment)

@@ -38,7 +38,7 @@ impl Scenario {
     }
 
     /// The warnings without what the answer of a run says better: overloaded servers, exceeded
-    /// limits of systems, and caches that a longer horizon would fill.
+    /// limits of systems, and caches that a longer duration would fill.
     pub fn warnings_besides_answer(&self) -> Vec<String> {
         self.warnings_for(Occasion::Run)
     }
@@ -55,7 +55,7 @@ impl Scenario {
                 }
             }
             for unsettled in steady_state_warnings(case) {
-                if occasion == Occasion::Check || unsettled.horizon_to_fill.is_none() {
+                if occasion == Occasion::Check || unsettled.duration_to_fill.is_none() {
                     groups.add(unsettled.warning, case, unsettled.settling_time);
                 }
             }
@@ -199,7 +199,7 @@ fn warnings_without_subject(case: &Case) -> Vec<String> {
 
     for population in &case.populations {
         if let Some(trace) = &population.trace {
-            texts.extend(trace_warnings(&population.name, trace, case.horizon));
+            texts.extend(trace_warnings(&population.name, trace, case.duration));
         }
     }
 

@@ -62,7 +62,7 @@ impl CheckedTrace {
 #[derive(Clone, PartialEq)]
 pub(super) struct TraceRequest {
     pub(super) reader: TraceReader,
-    pub(super) horizon: Time,
+    pub(super) duration: Time,
     pub(super) skip_bad_rows: bool,
 }
 
@@ -165,7 +165,7 @@ fn read_trace(
     keys: &mut TraceKeys,
 ) -> Result<CheckedTrace, TraceError> {
     let TraceRequest {
-        reader, horizon, ..
+        reader, duration, ..
     } = request;
     let file = reader.file();
     let source = files(file).map_err(|reason| cannot_read(file, reason))?;
@@ -177,7 +177,7 @@ fn read_trace(
     let mut tally = RowTally::default();
     while let Some(row) = rows.read().map_err(|error| cannot_read(file, error))? {
         match row {
-            Ok(row) => tally.add_row(&row, *horizon, keys),
+            Ok(row) => tally.add_row(&row, *duration, keys),
             Err(bad_row) => tally.add_bad_row(bad_row),
         }
     }
@@ -230,10 +230,10 @@ struct RowTally {
 }
 
 impl RowTally {
-    fn add_row(&mut self, row: &TraceRow, horizon: Time, keys: &mut TraceKeys) {
+    fn add_row(&mut self, row: &TraceRow, duration: Time, keys: &mut TraceKeys) {
         match row.at {
             None => self.counts.before += 1,
-            Some(at) if at >= horizon => {
+            Some(at) if at >= duration => {
                 self.counts.beyond += 1;
                 self.counts.end = at;
             }
@@ -359,8 +359,8 @@ fn check_rows(
     }
 
     if counts.rows == 0 {
-        let message = format!("`{file}` has no rows between the start of a trial and the horizon");
-        let help = "check the horizon and the trace's `start` and `unit`";
+        let message = format!("`{file}` has no rows between the start and the end of a trial");
+        let help = "check the duration and the trace's `start` and `unit`";
         return Err(Problem::new(message).help(help).into());
     }
     Ok(())
@@ -397,12 +397,13 @@ fn finish_rows(
         return Ok(replayed.finish(count, sha256));
     }
 
-    replayed.spread(resolution, request.horizon);
+    replayed.spread(resolution, request.duration);
     let Some(rows) = replayed.finish(count, sha256) else {
         let millions = COMPACT_TRACE_ROWS as f64 / 1e6;
-        let message =
-            format!("`resolution` needs at most {millions:.1} million rows before the horizon");
-        return Err(Problem::new(message).help("set a shorter horizon"));
+        let message = format!(
+            "`resolution` needs at most {millions:.1} million rows before the end of the trial"
+        );
+        return Err(Problem::new(message).help("set a shorter duration"));
     };
     Ok(Some(rows))
 }
@@ -420,7 +421,7 @@ fn spread_rounded_times(rows: &mut CompactRows, request: &TraceRequest) -> Optio
     for seconds in COMMON_RESOLUTIONS {
         let period = Span::from_nanos(seconds * 1_000_000_000);
         if rows.looks_rounded_to(period) {
-            rows.spread(period, request.horizon);
+            rows.spread(period, request.duration);
             return Some(seconds);
         }
     }

@@ -43,7 +43,7 @@ pub(super) fn resolve_clients<'f>(
     let mut location_count = 0;
     for (name, table) in &file.client {
         let earlier_errors = errors.len();
-        check_steps(table, *file.horizon.get_ref(), errors);
+        check_steps(table, *file.duration.get_ref(), errors);
         let spec = match table.steps {
             None => Cow::Borrowed(table),
             Some(_) if errors.len() == earlier_errors => Cow::Owned(table.of_step(0)),
@@ -105,7 +105,7 @@ fn resolve_population(
         locations,
         namespace,
         keys: file.namespace_at(namespace).keys.get_ref(),
-        horizon: file.horizon_time(),
+        duration: file.end_time(),
     };
     let traffic = context.resolve(traces, errors);
 

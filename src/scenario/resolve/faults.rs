@@ -471,7 +471,7 @@ fn resolve_schedule(spec: &FaultSpec, file: &ScenarioFile) -> Result<Schedule, D
         return Err(Diagnostic::unlabelled(message, lasting.span()));
     }
     if let Some(rate) = &spec.rate {
-        return resolve_random_schedule(rate, spec, file.horizon_time());
+        return resolve_random_schedule(rate, spec, file.end_time());
     }
 
     let place = match (&spec.start, &spec.lasting) {
@@ -502,7 +502,7 @@ fn resolve_schedule(spec: &FaultSpec, file: &ScenarioFile) -> Result<Schedule, D
 fn resolve_random_schedule(
     rate: &Spanned<Rate>,
     spec: &FaultSpec,
-    horizon: Time,
+    duration: Time,
 ) -> Result<Schedule, Diagnostic> {
     if let Some(start) = &spec.start {
         return Err(Diagnostic::new_with_help(
@@ -519,16 +519,16 @@ fn resolve_random_schedule(
         ));
     };
 
-    check_rate(rate, horizon)?;
+    check_rate(rate, duration)?;
     Ok(Schedule::Drawn {
         rate: *rate.get_ref(),
         duration: lasting.clone(),
     })
 }
 
-fn check_rate(rate: &Spanned<Rate>, horizon: Time) -> Result<(), Diagnostic> {
+fn check_rate(rate: &Spanned<Rate>, duration: Time) -> Result<(), Diagnostic> {
     let per_second = rate.get_ref().as_per_second();
-    let expected_count = per_second * horizon.as_nanos() as f64 / 1e9;
+    let expected_count = per_second * duration.as_nanos() as f64 / 1e9;
     let limit = Fault::MAX_OCCURRENCES;
 
     if per_second == 0.0 {

@@ -146,7 +146,7 @@ impl<'f> CaseDraft<'f> {
         common: &mut CommonInputs,
     ) -> Result<CaseDraft<'f>, Diagnostics> {
         let mut errors = Vec::new();
-        check_horizon_and_trials(file, &mut errors);
+        check_duration_and_trials(file, &mut errors);
         check_required_tables(file, &mut errors);
         check_ttls(file, document, &mut errors);
 
@@ -252,7 +252,7 @@ impl<'f> CaseDraft<'f> {
             seed: file.seed,
             trials: *file.trials.get_ref(),
             warmup: file.warmup_time(),
-            horizon: file.horizon_time(),
+            duration: file.end_time(),
             locations: self.locations.used().to_vec(),
             network: self.network,
             namespaces,
@@ -297,12 +297,12 @@ fn link_namespaces(namespaces: &mut [Namespace], populations: &[Population]) {
     }
 }
 
-fn check_horizon_and_trials(file: &ScenarioFile, errors: &mut Vec<Diagnostic>) {
-    if *file.horizon.get_ref() <= file.warmup {
+fn check_duration_and_trials(file: &ScenarioFile, errors: &mut Vec<Diagnostic>) {
+    if *file.duration.get_ref() <= file.warmup {
         errors.push(Diagnostic::new_with_help(
-            "nothing is measured: `horizon` is not later than `warmup`",
-            file.horizon.span(),
-            "only operations that start between `warmup` and `horizon` are measured",
+            "nothing is measured: `duration` is not later than `warmup`",
+            file.duration.span(),
+            "only operations that start between `warmup` and `duration` are measured",
         ));
     }
 

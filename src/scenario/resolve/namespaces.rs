@@ -154,7 +154,7 @@ impl<'a> NamespaceContext<'a> {
             policy: &policy,
             may_fail,
             warmup: self.file.warmup_time(),
-            horizon: self.file.horizon_time(),
+            duration: self.file.end_time(),
         };
         let visibility = visibility_context.resolve(&spec.visibility, locations.probes, errors);
 
@@ -432,7 +432,7 @@ mod tests {
         let names: Vec<String> = (0..replica_count).map(|i| format!("site{i}")).collect();
         let locations = names.join(" = {}, ") + " = {}";
         let text = format!(
-            "horizon = '10s'
+            "duration = '10s'
             locations.own = {{ {locations} }}
             network.rtt.constant = '10ms'
             client.app = {{ namespace = 'kv', at = 'site0', arrivals.poisson = '10/s' }}

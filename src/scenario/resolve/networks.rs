@@ -454,7 +454,7 @@ mod tests {
     use crate::load::load;
 
     const SCENARIO: &str = r#"
-        horizon = "10s"
+        duration = "10s"
         network.rtt.constant = "10ms"
         network.link = [{ to = "replicas", legs.request = "1s" }]
         client.app = { namespace = "kv", at = ["FRA", "IAD"], arrivals.poisson = "10/s" }

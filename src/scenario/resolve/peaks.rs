@@ -27,7 +27,7 @@ pub(super) fn resolve_peaks(
     errors: &mut Vec<Diagnostic>,
 ) -> Vec<Peak> {
     check_table_names(file.peak.keys(), errors);
-    let horizon = file.horizon_time();
+    let duration = file.end_time();
 
     let mut written = Vec::new();
     for (name, spec) in &file.peak {
@@ -52,7 +52,7 @@ pub(super) fn resolve_peaks(
     for peak in &peaks {
         let peak = Arc::new(peak.clone());
         for population in &mut *populations {
-            add_streams(population, &peak, horizon);
+            add_streams(population, &peak, duration);
         }
     }
     peaks
@@ -115,16 +115,16 @@ fn check_clients(
 }
 
 /// Adds a stream with the operations of the peak for each regular stream of a population.
-fn add_streams(population: &mut Population, peak: &Arc<Peak>, horizon: Time) {
+fn add_streams(population: &mut Population, peak: &Arc<Peak>, duration: Time) {
     let mut added = Vec::new();
     for regular in &population.streams {
         if regular.is_regular()
             && let Some(process) = regular.process.added_by(peak)
         {
-            let mut stream = Stream::new(regular.location, process, regular.mix, horizon);
+            let mut stream = Stream::new(regular.location, process, regular.mix, duration);
             stream.peak = Some(peak.name.clone());
             // An arrival can request several keys, each of which counts.
-            let arrivals = regular.process.per_second(horizon);
+            let arrivals = regular.process.per_second(duration);
             if arrivals > 0.0 {
                 stream.per_second *= regular.per_second / arrivals;
             }

@@ -13,24 +13,26 @@ pub(super) fn resolve_start(
     length: Span,
     file: &ScenarioFile,
 ) -> Result<Span, Problem> {
-    let horizon = file.horizon_time();
+    let duration = file.end_time();
     if let Some(start) = start {
-        if Time::ZERO + start >= horizon {
-            let problem = Problem::new(format!("`start` is {start}, which is after the horizon"));
-            return Err(problem.help("set an earlier `start`, or a longer `horizon`"));
+        if Time::ZERO + start >= duration {
+            let problem = Problem::new(format!(
+                "`start` is {start}, which is after the end of the trial"
+            ));
+            return Err(problem.help("set an earlier `start`, or a longer `duration`"));
         }
         return Ok(start);
     }
 
     let earliest_end = file.warmup_time() + length;
-    if earliest_end >= horizon {
-        let measured = horizon.since(file.warmup_time());
+    if earliest_end >= duration {
+        let measured = duration.since(file.warmup_time());
         let message =
             format!("`for` is {length}, which leaves no baseline: only {measured} are measured");
         let enough = file.warmup + length + length + length;
         return Err(
-            Problem::new(message).help(format!("set horizon = \"{enough}\", or set `start`"))
+            Problem::new(message).help(format!("set duration = \"{enough}\", or set `start`"))
         );
     }
-    Ok(file.warmup + horizon.since(earliest_end).half())
+    Ok(file.warmup + duration.since(earliest_end).half())
 }

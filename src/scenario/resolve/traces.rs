@@ -66,7 +66,7 @@ impl<'a> CaseTraces<'a> {
             .map_err(|problem| Diagnostic::from_problem(problem, spec.span()))?;
         let request = TraceRequest {
             reader,
-            horizon: self.file.horizon_time(),
+            duration: self.file.end_time(),
             skip_bad_rows: self.file.skip_bad_rows.value() == Some(&true),
         };
 

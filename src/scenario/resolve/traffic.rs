@@ -49,7 +49,7 @@ pub(super) struct TrafficContext<'a> {
     pub(super) namespace: NamespaceIx,
     /// The keys of the namespace, as written.
     pub(super) keys: &'a Keys,
-    pub(super) horizon: Time,
+    pub(super) duration: Time,
 }
 
 impl TrafficContext<'_> {
@@ -221,7 +221,7 @@ impl TrafficContext<'_> {
         };
 
         let streams = zip(self.at, processes)
-            .map(|(&location, process)| Stream::new(location, process, mix, self.horizon))
+            .map(|(&location, process)| Stream::new(location, process, mix, self.duration))
             .collect();
         ClientTraffic {
             streams,
@@ -334,12 +334,12 @@ impl TrafficContext<'_> {
         errors: &mut Vec<Diagnostic>,
     ) -> Option<Pulses> {
         if let Some(&first) = spec.at.first()
-            && Time::ZERO + first >= self.horizon
+            && Time::ZERO + first >= self.duration
         {
             errors.push(Diagnostic::new_with_help(
-                format!("the burst at {first} starts after the horizon"),
+                format!("the burst at {first} starts after the end of the trial"),
                 place.clone(),
-                "set an earlier `at`, or a longer horizon",
+                "set an earlier `at`, or a longer duration",
             ));
         }
 
@@ -371,7 +371,7 @@ impl TrafficContext<'_> {
         };
         self.check_conflicts_with_columns(&checked, errors);
 
-        let seconds = self.horizon.since(Time::ZERO).as_secs_f64();
+        let seconds = self.duration.since(Time::ZERO).as_secs_f64();
         let all_rows = checked.trace.counts.rows as f64;
         let overall_mix = checked.mix();
         let weights = self.split.rate_factors();
@@ -392,7 +392,7 @@ impl TrafficContext<'_> {
                 (overall_mix, all_rows * weight / total_weight)
             };
             let process = ArrivalProcess::Replayed(rows / seconds);
-            streams.push(Stream::new(location, process, mix, self.horizon));
+            streams.push(Stream::new(location, process, mix, self.duration));
         }
         ClientTraffic {
             streams,
@@ -504,7 +504,7 @@ impl TrafficContext<'_> {
             };
             streams.push(Stream {
                 crowd: Some(crowd),
-                ..Stream::new(stream.location, process, Mix::default(), self.horizon)
+                ..Stream::new(stream.location, process, Mix::default(), self.duration)
             });
         }
         streams

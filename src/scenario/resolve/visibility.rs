@@ -46,7 +46,7 @@ pub(super) struct VisibilityContext<'a> {
     /// Whether an operation may end without an answer.
     pub(super) may_fail: bool,
     pub(super) warmup: Time,
-    pub(super) horizon: Time,
+    pub(super) duration: Time,
 }
 
 impl VisibilityContext<'_> {
@@ -100,7 +100,7 @@ impl VisibilityContext<'_> {
             isolated_writes,
             readers,
             followed_share,
-            examples_until: self.horizon.earlier_by(lifetime).max(Time::ZERO),
+            examples_until: self.duration.earlier_by(lifetime).max(Time::ZERO),
         }
     }
 
@@ -131,7 +131,7 @@ impl VisibilityContext<'_> {
 
         // If nothing ends it, the second half of the trial shows as much as can be seen.
         if lifetime == Span::MAX {
-            return self.horizon.since(self.warmup).half();
+            return self.duration.since(self.warmup).half();
         }
         lifetime
     }
@@ -149,7 +149,7 @@ impl VisibilityContext<'_> {
 
     /// The share of the writes that can be observed within the default number of observations.
     fn affordable_share(&self, per_operation: f64, observations_per_write: usize) -> Probability {
-        let seconds = self.horizon.since(self.warmup).as_secs_f64();
+        let seconds = self.duration.since(self.warmup).as_secs_f64();
         let operations_per_second: f64 = self
             .populations
             .iter()

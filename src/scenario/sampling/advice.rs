@@ -23,7 +23,7 @@ const SHARE_OF_MANY_KEYS: f64 = 0.01;
 const SHARE_OF_BUSY_CLIENTS: f64 = 0.001;
 
 /// The remedies that change no rate, key or cache.
-const SHORTER_OR_SPLIT: &str = "a shorter `horizon` keeps hits and stale reads, but widens the \
+const SHORTER_OR_SPLIT: &str = "a shorter `duration` keeps hits and stale reads, but widens the \
                                 intervals; `--shard` spreads the trials over machines";
 
 /// Why a case simulates as much as it does.
@@ -124,7 +124,7 @@ fn excess_of(case: &Case) -> Option<Excess> {
         return excess("a sample needs many reads", obstacle);
     }
     if let Some(obstacle) = case.obstacle_to_stretches() {
-        return excess("a sample needs the whole horizon", obstacle);
+        return excess("a sample needs the whole duration", obstacle);
     }
     if let Some(obstacle) = case.obstacle_to_thinning(busiest) {
         return excess("a sample needs all reads of the hottest keys", obstacle);

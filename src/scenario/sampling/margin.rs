@@ -111,7 +111,7 @@ fn duration_of_operation(case: &Case, clients: &Population) -> Span {
         expires: _,
         // `duration_of_flow` adds the waits between steps.
         step: _,
-        // With these, a sample has the whole horizon, or there is none.
+        // With these, a sample has the whole duration, or there is none.
         sessions: _,
         token: _,
         trace: _,
@@ -175,7 +175,7 @@ fn spread_of_write(case: &Case, namespace: &Namespace) -> Span {
 
     if let ConflictsSpec::Clock(clocks) | ConflictsSpec::HybridClock(clocks) = &namespace.conflicts
     {
-        spread += clocks.usual_greatest_difference(case.horizon.since(Time::ZERO));
+        spread += clocks.usual_greatest_difference(case.duration.since(Time::ZERO));
     }
 
     let purges = namespace.tiers().filter_map(|tier| tier.purge.as_ref());

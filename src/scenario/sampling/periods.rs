@@ -1,4 +1,4 @@
-//! Cuts the horizon into periods. Only calm ones are represented by a stretch.
+//! Cuts the duration into periods. Only calm ones are represented by a stretch.
 
 use std::ops::Range;
 
@@ -14,7 +14,7 @@ const MARGINS_TO_RECOVER: u64 = 3;
 /// If the rate follows the day, no period is longer than two hours, or than one slice.
 const LONGEST_DAILY_PERIOD: Span = Span::from_nanos(2 * 3_600_000_000_000);
 
-/// Which parts of the horizon of a case are calm.
+/// Which parts of the duration of a case are calm.
 pub(super) struct Calendar {
     /// See [`Sample::margin`](edgelag_model::case::Sample::margin).
     pub(super) margin: Span,
@@ -43,10 +43,10 @@ impl Calendar {
     pub(super) fn of(case: &Case, start: StartSpec) -> Calendar {
         let margin = margin(case);
         let eventful = eventful_times(case, start, margin);
-        let width = slice_width(case.horizon);
+        let width = slice_width(case.duration);
         let start_of = |slice: usize| {
             let start = Time::ZERO + Span::from_nanos(width.as_nanos() * slice as u64);
-            start.min(case.horizon)
+            start.min(case.duration)
         };
 
         let follows_day = case
@@ -137,7 +137,7 @@ impl UnweightedPeriod {
 /// The times that no stretch can stand for: the warm-up, a cold start, and incidents until things
 /// have recovered.
 fn eventful_times(case: &Case, start: StartSpec, margin: Span) -> Vec<Range<Time>> {
-    let always = Time::ZERO..case.horizon;
+    let always = Time::ZERO..case.duration;
     if !case.may_sample_time() {
         return vec![always];
     }

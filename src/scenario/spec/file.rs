@@ -38,7 +38,7 @@ pub(crate) struct ScenarioFile {
     #[serde(default)]
     pub(crate) warmup: Span,
     /// End of each trial, such as `"10min"`. No operation starts at this time or later.
-    pub(crate) horizon: Spanned<Span>,
+    pub(crate) duration: Spanned<Span>,
     /// About how many operations each trial simulates, as a weighted sample of its traffic; at
     /// least 1,000. By default, a trial of more than 10 million operations is sampled with a
     /// million. `"off"` simulates all operations.
@@ -74,12 +74,12 @@ pub(crate) struct ScenarioFile {
     pub(crate) require: Vec<Spanned<String>>,
     /// The objective: of the cases that meet all goals, choose the one in which this figure is
     /// lowest, such as `"cost"` or `"read.p99"`.
-    #[schemars(extend("x-replaces" = ["maximise"]))]
-    pub(crate) minimise: Option<Spanned<String>>,
-    /// The objective, instead of `minimise`: choose the case in which this figure is highest, such
+    #[schemars(extend("x-replaces" = ["maximize"]))]
+    pub(crate) minimize: Option<Spanned<String>>,
+    /// The objective, instead of `minimize`: choose the case in which this figure is highest, such
     /// as `"load"` or `"hits"`.
-    #[schemars(extend("x-replaces" = ["minimise"]))]
-    pub(crate) maximise: Option<Spanned<String>>,
+    #[schemars(extend("x-replaces" = ["minimize"]))]
+    pub(crate) maximize: Option<Spanned<String>>,
     /// Limits on the size of a run.
     #[serde(default)]
     pub(crate) limits: LimitsSpec,
@@ -95,9 +95,9 @@ impl ScenarioFile {
         Time::ZERO + self.warmup
     }
 
-    /// The horizon, as a time of a trial.
-    pub(crate) fn horizon_time(&self) -> Time {
-        Time::ZERO + *self.horizon.get_ref()
+    /// The duration, as a time of a trial.
+    pub(crate) fn end_time(&self) -> Time {
+        Time::ZERO + *self.duration.get_ref()
     }
 
     /// The factor by which `traffic` scales all clients.

@@ -57,7 +57,7 @@ impl From<StoreError> for Rejection {
     /// Cloudflare has not published its errors for a full namespace, so these are our own.
     fn from(error: StoreError) -> Rejection {
         let status = match error {
-            StoreError::BeyondHorizon
+            StoreError::BeyondEnd
             | StoreError::Ended
             | StoreError::NoNewSession { .. }
             | StoreError::OutOfMemory { .. } => StatusCode::SERVICE_UNAVAILABLE,

@@ -77,7 +77,7 @@ fn check_reads(scenario: &Scenario, args: &ServeArgs) -> Result<(), CliError> {
         .iter()
         .map(Population::reads_per_second)
         .sum();
-    let reads = rate * args.horizon.as_secs_f64();
+    let reads = rate * args.duration.as_secs_f64();
     let limit = scenario.max_operations as f64;
     if reads <= limit {
         return Ok(());
@@ -91,5 +91,5 @@ fn check_reads(scenario: &Scenario, args: &ServeArgs) -> Result<(), CliError> {
         "remove all simulated clients, so that only your own reads fill the caches: \
          --no-traffic",
     )
-    .with_help("or end the session earlier: --horizon TIME"))
+    .with_help("or end the session earlier: --duration TIME"))
 }

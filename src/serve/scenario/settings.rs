@@ -24,12 +24,12 @@ pub(super) fn settings(scenario: &Scenario, args: &ServeArgs) -> Vec<String> {
     let mut settings: Vec<String> = ["start=cold", "warmup=0s", "trials=1", "require=[]"]
         .map(str::to_owned)
         .into();
-    settings.push(format!("horizon={}s", args.horizon.as_secs_f64()));
+    settings.push(format!("duration={}s", args.duration.as_secs_f64()));
     // An operation from outside can name any key at any time.
     settings.push("sample=off".to_owned());
     if case.objective.is_some() {
         // Like a goal, it may name clients that the session does not have.
-        settings.extend(["minimise=off", "maximise=off"].map(str::to_owned));
+        settings.extend(["minimize=off", "maximize=off"].map(str::to_owned));
     }
 
     for namespace in &case.namespaces {

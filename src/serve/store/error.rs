@@ -3,8 +3,8 @@
 /// Why the store refuses a request. A refused request has no effect.
 #[derive(Clone, Debug, thiserror::Error)]
 pub(crate) enum StoreError {
-    #[error("The session ends at its horizon; restart it with a longer --horizon")]
-    BeyondHorizon,
+    #[error("The session has reached its duration; restart it with a longer --duration")]
+    BeyondEnd,
     #[error("The simulation has ended")]
     Ended,
     #[error("No new session: {reason}")]

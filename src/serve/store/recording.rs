@@ -61,10 +61,10 @@ impl Recording {
 
     /// The scenario whose clients replay their traces.
     fn scenario_text(&self, served: &ServedScenario) -> Result<String, CliError> {
-        let horizon = format!("horizon={}s", self.end.as_secs_f64().ceil() + 1.0);
-        let scenario = match served.files.load(&served.text, &[horizon]) {
+        let duration = format!("duration={}s", self.end.as_secs_f64().ceil() + 1.0);
+        let scenario = match served.files.load(&served.text, &[duration]) {
             Ok(shortened) => shortened,
-            // Faults and bursts after the session are errors with a shorter horizon.
+            // Faults and bursts after the session are errors with a shorter duration.
             Err(_) => served.files.load(&served.text, &[])?,
         };
 

@@ -1,7 +1,7 @@
 //! Timers that refresh entries whether or not anybody reads them.
 //!
-//! Clients stop at the horizon. Timers keep running, unmeasured, for the entries that are stale, so
-//! that the last writes become visible like all others.
+//! Clients stop at the end of the trial. Timers keep running, unmeasured, for the entries that are
+//! stale, so that the last writes become visible like all others.
 
 use edgelag_base::{KeyId, Time};
 use edgelag_model::cache::{Demand, Input};
@@ -16,7 +16,7 @@ impl CacheHandler<'_, '_> {
     pub(super) fn schedule_timer(&mut self, cache: CacheId, key: KeyId, due: Time) {
         // A lost write never arrives, so there must be an end.
         let case = self.context.trial.case;
-        if due < case.horizon + case.simulated_span() {
+        if due < case.duration + case.simulated_span() {
             self.schedule(due, priority::READ_BEGINS, CacheEvent::Timer(cache, key));
         }
     }
@@ -25,7 +25,7 @@ impl CacheHandler<'_, '_> {
         let now = self.context.now();
         let trial = self.context.trial;
 
-        let keep_running = now < trial.case.horizon || self.holds_stale(cache, key);
+        let keep_running = now < trial.case.duration || self.holds_stale(cache, key);
         let change = self.apply(cache, key, Input::Timer { keep_running });
         if change.timer.is_some() {
             let timer = RepeatingTimer::refresh_of(cache.tier);

@@ -287,7 +287,7 @@ impl ArrivalStream {
                 let before = rng_stream.named("before");
                 periods.push(ArrivalTimes::new(process, before, begins..Time::ZERO));
             }
-            let times = Time::ZERO..case.horizon;
+            let times = Time::ZERO..case.duration;
             periods.push(ArrivalTimes::new(process, rng_stream, times));
         }
         periods.reverse();

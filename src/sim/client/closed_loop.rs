@@ -78,14 +78,14 @@ impl ClosedLoops {
         self.think_from(context, id, context.now());
     }
 
-    /// Draws a think time, and schedules its end unless that is beyond the horizon.
+    /// Draws a think time, and schedules its end unless that is beyond the end of the trial.
     fn think_from(&mut self, context: &mut Context, id: ClosedLoopId, start: Time) {
         let client = &mut self.clients[id.0 as usize];
         let mean_nanos = client.mean_think_time.as_nanos() as f64;
         let nanos = mean_nanos * standard_exponential(&mut client.think_times);
 
         let end = start + Span::from_nanos_f64(nanos);
-        if end < context.trial.case.horizon {
+        if end < context.trial.case.duration {
             context.at(end, priority::READ_BEGINS, ClientEvent::ThinkTimeOver(id));
         }
     }

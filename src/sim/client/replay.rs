@@ -109,7 +109,7 @@ impl Replay {
         let namespace = &trial.case.namespaces[population.namespace];
 
         while block.len() < count {
-            let Some(NumberedRow { number, row }) = rows.next(trace, trial.case.horizon) else {
+            let Some(NumberedRow { number, row }) = rows.next(trace, trial.case.duration) else {
                 self.rows = None;
                 return;
             };
@@ -163,9 +163,9 @@ impl RowSource {
         RowSource::Memory(CompactReader::new(rows).enumerate())
     }
 
-    /// The next row before the horizon.
+    /// The next row before the end of the trial.
     #[inline]
-    fn next(&mut self, trace: &Trace, horizon: Time) -> Option<NumberedRow> {
+    fn next(&mut self, trace: &Trace, duration: Time) -> Option<NumberedRow> {
         match self {
             RowSource::Memory(rows) => {
                 let (number, row) = rows.next()?;
@@ -188,7 +188,7 @@ impl RowSource {
             }
             RowSource::File(replay) => {
                 let number = replay.counts.rows;
-                let row = replay.next(trace, horizon)?;
+                let row = replay.next(trace, duration)?;
                 Some(NumberedRow { number, row })
             }
         }
@@ -196,9 +196,9 @@ impl RowSource {
 }
 
 impl FileReplay {
-    /// The next row before the horizon. At the end, marks the trace as broken if its rows have
-    /// changed since the scenario was loaded.
-    fn next(&mut self, trace: &Trace, horizon: Time) -> Option<ReplayedRow> {
+    /// The next row before the end of the trial. At the end, marks the trace as broken if its rows
+    /// have changed since the scenario was loaded.
+    fn next(&mut self, trace: &Trace, duration: Time) -> Option<ReplayedRow> {
         loop {
             let row = match self.rows.read() {
                 Ok(Some(Ok(row))) => row,
@@ -212,7 +212,7 @@ impl FileReplay {
             };
 
             let Some(at) = row.at else { continue };
-            if at >= horizon {
+            if at >= duration {
                 break;
             }
             let Some(key) = trace.keys.find(row.key) else {

@@ -46,7 +46,7 @@ impl FineTimeline {
         }
     }
 
-    /// The fine slice that contains `time`; the last one for times after the horizon.
+    /// The fine slice that contains `time`; the last one for times after the end of the trial.
     pub(super) fn slice_at_mut(&mut self, time: Time) -> &mut FineSlice {
         let slice = time.as_nanos() / self.slice_width.as_nanos();
         let nanos_in_slice = time.as_nanos() % self.slice_width.as_nanos();

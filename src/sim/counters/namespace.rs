@@ -126,12 +126,12 @@ merge_fields!(FurtherUnits {
 });
 
 impl NamespaceTally {
-    /// Creates empty counts for a trial up to `horizon`. The locations `used` get their counts now,
-    /// so that they are reported even if nothing happens there.
+    /// Creates empty counts for a trial up to `duration`. The locations `used` get their counts
+    /// now, so that they are reported even if nothing happens there.
     pub fn new(
         location_count: usize,
         used: impl Iterator<Item = LocationIx>,
-        horizon: Time,
+        duration: Time,
     ) -> NamespaceTally {
         let mut locations = vec![None; location_count];
         for location in used {
@@ -140,7 +140,7 @@ impl NamespaceTally {
 
         NamespaceTally {
             locations,
-            timeline: Timeline::new(horizon),
+            timeline: Timeline::new(duration),
             ..NamespaceTally::default()
         }
     }
@@ -177,7 +177,7 @@ impl NamespaceTally {
 
     /// Whether an operation is a step of a flow that began too late to appear in timelines.
     #[inline]
-    fn is_after_horizon(&self, began: Time, measured: bool) -> bool {
+    fn is_after_end(&self, began: Time, measured: bool) -> bool {
         !measured && began >= self.timeline.end()
     }
 
@@ -185,7 +185,7 @@ impl NamespaceTally {
     fn ignores(&self, operation: EndedOperation) -> bool {
         operation.weight == 0
             || operation.invoked < Time::ZERO
-            || self.is_after_horizon(operation.invoked, operation.measured)
+            || self.is_after_end(operation.invoked, operation.measured)
     }
 
     /// Counts a completed read or the completed get of an update.
@@ -193,7 +193,7 @@ impl NamespaceTally {
     pub(crate) fn count_read(&mut self, location: LocationIx, read: &CompletedRead) {
         if read.weight == 0
             || read.invoked < Time::ZERO
-            || self.is_after_horizon(read.began, read.measured)
+            || self.is_after_end(read.began, read.measured)
         {
             return;
         }
@@ -238,8 +238,8 @@ impl NamespaceTally {
             return;
         }
 
-        // Retries and late operations continue after the horizon, which the last slice must not
-        // contain.
+        // Retries and late operations continue after the end of the trial, which the last slice
+        // must not contain.
         if now < self.timeline.end() {
             self.timeline.slice_at_mut(now).origin += weight;
         }
@@ -359,13 +359,13 @@ impl NamespaceTally {
         }
     }
 
-    /// Counts a followed write that commits before the `horizon`. `write.since` has the same order
+    /// Counts a followed write that commits before the `duration`. `write.since` has the same order
     /// as `readers`.
     pub(crate) fn count_followed(
         &mut self,
         readers: &[LocationIx],
         write: &SpreadWrite,
-        horizon: Time,
+        duration: Time,
         weight: u64,
     ) {
         self.followed_weights.count(weight);
@@ -373,16 +373,16 @@ impl NamespaceTally {
         let mut everywhere = write.committed;
         for (&reader, &since) in readers.iter().zip(&write.since) {
             let times = &mut self.location(reader).stale_times;
-            times.count(write.committed, since, horizon, weight);
+            times.count(write.committed, since, duration, weight);
             everywhere = everywhere.max(since);
         }
 
         let times = &mut self.all.stale_times;
-        times.count(write.committed, everywhere, horizon, weight);
+        times.count(write.committed, everywhere, duration, weight);
     }
 
-    /// Notes a lost write that nothing has replaced, with its `age` at the horizon. All `readers`
-    /// would return an older value for ever.
+    /// Notes a lost write that nothing has replaced, with its `age` at the end of the trial. All
+    /// `readers` would return an older value for ever.
     pub(crate) fn note_lasting_loss(&mut self, readers: &[LocationIx], age: Span) {
         for &reader in readers {
             let times = &mut self.location(reader).stale_times;

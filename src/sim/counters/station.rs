@@ -21,7 +21,7 @@ const NANOS_PER_SECOND: u64 = 1_000_000_000;
 
 /// All measurements of the servers and the queue of one station.
 ///
-/// The totals cover the *measured* time, from the end of the warm-up to the horizon.
+/// The totals cover the *measured* time, from the end of the warm-up to that of the trial.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct StationTally {
     /// Busy time in nanoseconds, summed over the servers.
@@ -48,7 +48,7 @@ pub struct StationTally {
     #[serde(with = "nanos")]
     slice_width: Span,
     warmup: Time,
-    horizon: Time,
+    duration: Time,
     #[serde(skip)]
     phase_times: Option<Arc<PhaseTimes>>,
 }
@@ -67,7 +67,7 @@ impl Merge for StationTally {
             slices,
             slice_width: _,
             warmup: _,
-            horizon: _,
+            duration: _,
             phase_times: _,
         } = other;
 
@@ -118,15 +118,15 @@ merge_fields!(StationPhase { busy }, keep { length });
 impl StationTally {
     /// Creates empty counts for a trial whose warm-up ends at `warmup`. `phase_times` is `None`
     /// without incidents.
-    pub fn new(warmup: Time, horizon: Time, phase_times: Option<Arc<PhaseTimes>>) -> StationTally {
+    pub fn new(warmup: Time, duration: Time, phase_times: Option<Arc<PhaseTimes>>) -> StationTally {
         let mut phases = Vec::new();
         for active in phase_times.iter().flat_map(|times| times.groups()) {
-            let lengths = active.split(&(warmup..horizon));
+            let lengths = active.split(&(warmup..duration));
             phases.push(lengths.map(|length| StationPhase { length, busy: 0 }));
         }
 
         let seconds = match &phase_times {
-            Some(times) => idle_seconds(times.changes(), &(warmup..horizon)),
+            Some(times) => idle_seconds(times.changes(), &(warmup..duration)),
             None => Vec::new(),
         };
 
@@ -140,9 +140,9 @@ impl StationTally {
             waits: Histogram::new(Resolution::Fine),
             refused: 0,
             slices: vec![StationSlice::default(); SLICES],
-            slice_width: slice_width(horizon),
+            slice_width: slice_width(duration),
             warmup,
-            horizon,
+            duration,
             phase_times,
         }
     }
@@ -158,7 +158,7 @@ impl StationTally {
     }
 
     /// For each of the first 8 times at which an incident begins or ends, the load in each of the
-    /// next 30 seconds. Unlike the slices of the timeline, these do not widen with the horizon.
+    /// next 30 seconds. Unlike the slices of the timeline, these do not widen with the duration.
     ///
     /// A second has the length 0 unless all of it is measured. Nothing without incidents.
     pub fn seconds_after_changes(&self) -> impl Iterator<Item = &[StationPhase]> {
@@ -198,7 +198,7 @@ impl StationTally {
     fn add_busy(&mut self, from: Time, to: Time, busy_in: impl Fn(u128) -> u128) {
         self.add_to_slices(from, to, |slice, overlap| slice.busy += busy_in(overlap));
 
-        let measured = from.max(self.warmup)..to.min(self.horizon);
+        let measured = from.max(self.warmup)..to.min(self.duration);
         let nanos = measured.end.since(measured.start).as_nanos();
         self.busy += busy_in(nanos.into());
 
@@ -255,12 +255,12 @@ impl StationTally {
     }
 
     fn is_measured(&self, at: Time) -> bool {
-        (self.warmup..self.horizon).contains(&at)
+        (self.warmup..self.duration).contains(&at)
     }
 
     /// The length of the measured part of an interval.
     fn measured_nanos(&self, from: Time, to: Time) -> u128 {
-        let measured = to.min(self.horizon).since(from.max(self.warmup));
+        let measured = to.min(self.duration).since(from.max(self.warmup));
         u128::from(measured.as_nanos())
     }
 
@@ -273,7 +273,7 @@ impl StationTally {
         mut add: impl FnMut(&mut StationSlice, u128),
     ) {
         let width = self.slice_width.as_nanos();
-        let end = to.min(self.horizon).as_nanos();
+        let end = to.min(self.duration).as_nanos();
 
         let mut overlap_start = from.as_nanos();
         while overlap_start < end {
@@ -294,7 +294,7 @@ impl StationTally {
             && self.phases.len() == other.phases.len()
             && self.seconds.len() == other.seconds.len()
             && self.warmup == other.warmup
-            && self.horizon == other.horizon
+            && self.duration == other.duration
             && self.waits.is_valid_for(Resolution::Fine)
     }
 }

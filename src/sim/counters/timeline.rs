@@ -36,7 +36,7 @@ pub(super) fn with_times<T>(slices: &[T], width: Span) -> impl Iterator<Item = T
         })
 }
 
-/// Equal slices of the time from the start of a trial to its horizon, for one namespace.
+/// Equal slices of the time from the start to the end of a trial, for one namespace.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Timeline {
     #[serde(with = "nanos")]
@@ -55,9 +55,9 @@ merge_fields!(
 );
 
 impl Timeline {
-    /// Creates an empty timeline up to `horizon`.
-    pub(crate) fn new(horizon: Time) -> Timeline {
-        let width = slice_width(horizon);
+    /// Creates an empty timeline up to `duration`.
+    pub(crate) fn new(duration: Time) -> Timeline {
+        let width = slice_width(duration);
         let empty = NamespaceSlice {
             latency: Histogram::new(Resolution::Coarse),
             writes: 0,
@@ -88,7 +88,7 @@ impl Timeline {
         with_times(&self.slices, self.width)
     }
 
-    /// The slice that contains `time`; the last one for times after the horizon.
+    /// The slice that contains `time`; the last one for times after the end of the trial.
     #[inline]
     pub(crate) fn slice_at_mut(&mut self, time: Time) -> &mut NamespaceSlice {
         self.slice_mut(self.index(time))
@@ -99,7 +99,8 @@ impl Timeline {
         &mut self.slices[index]
     }
 
-    /// Index of the slice that contains `time`; of the last one for times after the horizon.
+    /// Index of the slice that contains `time`; of the last one for times after the end of the
+    /// trial.
     #[inline]
     pub(super) fn index(&self, time: Time) -> usize {
         (self.whole_slices_before(time) as usize).min(SLICES - 1)

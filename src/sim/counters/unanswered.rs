@@ -83,7 +83,7 @@ pub struct UnansweredTally {
     pub longest: Option<UnansweredTime>,
     #[serde(skip)]
     checkpoints: Arc<[Time]>,
-    /// The horizon, if an incident lasts until then. Later answers do not count, because they come
+    /// The duration, if an incident lasts until then. Later answers do not count, because they come
     /// only from cutting the incident short.
     #[serde(skip)]
     cutoff: Option<Time>,
@@ -108,12 +108,12 @@ impl Merge for UnansweredTally {
 
 impl UnansweredTally {
     pub(super) fn new(times: &PhaseTimes) -> UnansweredTally {
-        let horizon = times.measured().end;
+        let duration = times.measured().end;
 
         UnansweredTally {
             longest: None,
             checkpoints: checkpoints(times).into(),
-            cutoff: times.last_end().filter(|&end| end >= horizon),
+            cutoff: times.last_end().filter(|&end| end >= duration),
             windows: Vec::new(),
         }
     }

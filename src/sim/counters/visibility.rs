@@ -59,37 +59,44 @@ impl Thresholds {
 /// How long reads could still return an older value after the commits of followed writes, at one
 /// location or anywhere. All times are in nanoseconds from the commit.
 ///
-/// Traffic and faults end at the horizon. What happens later is not typical: no read renews a cache
-/// entry, and no write repeats a lost purge. So of later times only a lower bound counts.
-/// In a sampled trial, each pause of the traffic acts as such a horizon.
+/// Traffic and faults stop at the end of the trial. What happens later is not typical: no read
+/// renews a cache entry, and no write repeats a lost purge. So of later times only a lower bound
+/// counts. In a sampled trial, each pause of the traffic acts as such an end.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct StaleTimes {
     /// One time for each followed write.
     pub sample: CensoredSample,
-    /// Among the old values that outlived the trial, the greatest age at the horizon.
-    pub oldest_at_horizon: u64,
+    /// Among the old values that outlived the trial, the greatest age at the end of the trial.
+    pub oldest_at_end: u64,
     /// The longest time for which one of them could be read if no traffic followed.
     pub projected: u64,
 }
 
 impl StaleTimes {
-    /// Counts a write that commits before the `horizon`. No read returns an older value from
+    /// Counts a write that commits before `trial_end`. No read returns an older value from
     /// `fresh_from` on, which may be [`Time::NEVER`].
-    pub(super) fn count(&mut self, committed: Time, fresh_from: Time, horizon: Time, weight: u64) {
+    pub(super) fn count(
+        &mut self,
+        committed: Time,
+        fresh_from: Time,
+        trial_end: Time,
+        weight: u64,
+    ) {
         let duration = fresh_from.since(committed);
-        if fresh_from <= horizon {
+        if fresh_from <= trial_end {
             self.sample.ended.record_times(duration.as_nanos(), weight);
             return;
         }
 
-        let age = horizon.since(committed);
+        let age = trial_end.since(committed);
         self.sample.censored.record_times(age.as_nanos(), weight);
         self.note_outliving(age, duration);
     }
 
-    /// Notes an old value that has this `age` at the horizon, whether its write is followed or not.
+    /// Notes an old value that has this `age` at the end of the trial, whether its write is
+    /// followed or not.
     pub(super) fn note_outliving(&mut self, age: Span, projected: Span) {
-        self.oldest_at_horizon = self.oldest_at_horizon.max(age.as_nanos());
+        self.oldest_at_end = self.oldest_at_end.max(age.as_nanos());
         self.projected = self.projected.max(projected.as_nanos());
     }
 
@@ -102,13 +109,13 @@ impl Merge for StaleTimes {
     fn merge(&mut self, other: &StaleTimes) {
         let StaleTimes {
             sample,
-            oldest_at_horizon,
+            oldest_at_end,
             projected,
         } = other;
 
         self.sample.ended.merge(&sample.ended);
         self.sample.censored.merge(&sample.censored);
-        self.oldest_at_horizon = self.oldest_at_horizon.max(*oldest_at_horizon);
+        self.oldest_at_end = self.oldest_at_end.max(*oldest_at_end);
         self.projected = self.projected.max(*projected);
     }
 }

@@ -60,7 +60,7 @@ fn run_key_groups(
         }
     }
 
-    spent.check(trial, trial.case.horizon)?;
+    spent.check(trial, trial.case.duration)?;
     Ok(total)
 }
 

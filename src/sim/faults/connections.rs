@@ -56,14 +56,14 @@ fn resumes_after(failure: Occurrence) -> Time {
 
 impl<'a> Faults<'a> {
     /// Keeps connections silent after a link failure that ends now. Returns the time at which they
-    /// resume, at most the horizon.
+    /// resume, at most the duration.
     pub(crate) fn silence_connections(
         &mut self,
         ends: &'a LinkEnds,
         failure: Occurrence,
-        horizon: Time,
+        duration: Time,
     ) -> Time {
-        let until = resumes_after(failure).min(horizon);
+        let until = resumes_after(failure).min(duration);
         self.silent.retain(|silent| silent.until > failure.until);
         self.silent.push(SilentConnections { ends, until });
         until

@@ -21,7 +21,7 @@ const SAME_RATE: f64 = 0.01;
 const CLEARLY_QUIET: f64 = 4.0;
 /// A load is in doubt if the capacity lies within this many standard errors of it.
 const DOUBTFUL_ERRORS: f64 = 2.5;
-/// Doubt matters only for a load that lasts for at least this share of the horizon. Each burst
+/// Doubt matters only for a load that lasts for at least this share of the duration. Each burst
 /// passes the capacity as it rises and falls.
 const LASTING_SHARE: f64 = 0.05;
 
@@ -29,7 +29,7 @@ const LASTING_SHARE: f64 = 0.05;
 pub(super) struct LoadEstimate {
     /// The runs of bins that share their measurements.
     pub(super) segments: Vec<Range<usize>>,
-    /// They cover the time from zero to the horizon, in order.
+    /// They cover the time from zero to the end of the trial, in order.
     pub(super) intervals: Vec<Interval>,
     /// The relative standard error of a lasting load that may be above or below the capacity; 0 if
     /// there is none.
@@ -158,7 +158,7 @@ impl Estimator<'_> {
             }
         }
 
-        let lasts = seconds >= LASTING_SHARE * self.trial.case.horizon.as_secs_f64();
+        let lasts = seconds >= LASTING_SHARE * self.trial.case.duration.as_secs_f64();
         if lasts { error } else { 0.0 }
     }
 

@@ -18,7 +18,7 @@ const LEAST_RATE: f64 = 1e-6;
 
 /// The shapes that the load of a resource may follow.
 pub(super) struct Shapes {
-    /// They cover the time from zero to the horizon, in order.
+    /// They cover the time from zero to the end of the trial, in order.
     pub(super) steps: Vec<Step>,
     constant: Shape,
     of_all_clients: Shape,

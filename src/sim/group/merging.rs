@@ -157,7 +157,7 @@ mod tests {
         let access = one_of(&["", "access.exponential.mean = \"30ms\"\n"]);
         // A cold start: writes before time zero would be part of the state, but are not counted.
         let text = format!(
-            "start = \"cold\"\nhorizon = \"8s\"\n{network}\n[namespace.kv]\nkeys = {{ {keys} }}\n\
+            "start = \"cold\"\nduration = \"8s\"\n{network}\n[namespace.kv]\nkeys = {{ {keys} }}\n\
              replicas = {replicas}\n\
              replication.{policy}\nconflicts = \"{rule}\"\n{cache}{outages}[client.users]\nat = \
              {replicas}\n\

@@ -277,7 +277,7 @@ fn clocks(trial: &Trial, spec: &Namespace) -> Option<Clocks> {
         &spec.conflicts,
         streams,
         trial.begins,
-        case.horizon,
+        case.duration,
         wrong_clocks(case),
     )
 }

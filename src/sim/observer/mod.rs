@@ -135,7 +135,7 @@ impl Observers {
             ..Observers::default()
         };
         for _ in &case.namespaces {
-            let tally = NamespaceTally::new(case.locations.len(), [].into_iter(), case.horizon);
+            let tally = NamespaceTally::new(case.locations.len(), [].into_iter(), case.duration);
             observers.tallies.push(tally);
             observers.followed_writes.push(FollowedWrites::default());
         }

@@ -9,7 +9,7 @@ use crate::trial::Trial;
 pub(super) struct Observed {
     /// How often it is counted; at least 1.
     pub(super) weight: u64,
-    /// The end of the traffic in which it happens: the horizon, or a pause of a sample.
+    /// The end of the traffic in which it happens: the duration, or a pause of a sample.
     pub(super) until: Time,
 }
 

@@ -96,7 +96,7 @@ impl Stations<'_> {
             }
         }
 
-        if (case.warmup..case.horizon).contains(&now) {
+        if (case.warmup..case.duration).contains(&now) {
             link.egress += weighted(bytes.as_u64(), copies * context.trial.time_weight(now));
         }
         Ok(link.free.max(now).since(now))

@@ -118,7 +118,7 @@ impl<'a> Station<'a> {
     fn new(trial: &'a Trial<'a>, index: StationIx) -> Station<'a> {
         let case = trial.case;
         let course = trial.course_of(Resource::Servers(index));
-        let mut tally = StationTally::new(case.warmup, case.horizon, trial.phase_times.clone());
+        let mut tally = StationTally::new(case.warmup, case.duration, trial.phase_times.clone());
         for stage in course.into_iter().flat_map(Course::stages) {
             tally.count_means(&stage.time, stage.busy, stage.queued, stage.most_queued);
         }

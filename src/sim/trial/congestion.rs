@@ -24,7 +24,7 @@ pub(crate) enum Resource {
 /// The resources whose load comes near their capacity. No request waits for any other.
 pub(crate) type Congestion = BTreeMap<Resource, Course>;
 
-/// The queue of one resource from time zero to the horizon.
+/// The queue of one resource from time zero to the end of the trial.
 #[derive(Debug, Default)]
 pub(crate) struct Course {
     /// In order of time, without gaps.

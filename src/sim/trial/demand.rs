@@ -21,7 +21,7 @@ const FOLLOWED_CHANGES: usize = 16;
 /// The length of the first of them. Each further one ends half as much later again.
 const FIRST_BIN: Span = Span::from_nanos(10_000_000);
 
-/// The bins of a trial. They cover the time from zero to the horizon, in order.
+/// The bins of a trial. They cover the time from zero to the end of the trial, in order.
 pub(crate) struct Grid {
     pub(crate) bins: Vec<Bin>,
 }

@@ -62,6 +62,6 @@ impl Trial<'_> {
     /// Whether clients have stopped, and their last operations have had the time to end.
     fn has_load_ended(&self, now: Time) -> bool {
         let sample = self.sample.as_ref();
-        sample.is_some_and(|sample| now > self.case.horizon + sample.plan.margin)
+        sample.is_some_and(|sample| now > self.case.duration + sample.plan.margin)
     }
 }

@@ -296,12 +296,12 @@ fn draw_faults(case: &Case, root: RngStream) -> Vec<Occurrence> {
         .populations
         .iter()
         .map(|clients| longest_wait(case, clients));
-    let busy = case.begins()..case.horizon + waits.max().unwrap_or_default();
+    let busy = case.begins()..case.duration + waits.max().unwrap_or_default();
 
     let mut occurrences = Vec::new();
     for (index, fault) in (0..=u16::MAX).zip(&case.faults) {
         let stream = fault_stream(case, root, fault);
-        occurrences.extend(fault.occurrences(index, stream, case.horizon, busy.clone()));
+        occurrences.extend(fault.occurrences(index, stream, case.duration, busy.clone()));
     }
     occurrences
 }

@@ -72,7 +72,7 @@ impl<'a> DrawnSample<'a> {
         Some(DrawnSample {
             plan,
             items,
-            traffic: with_margins(&stretches, plan.margin, case.horizon),
+            traffic: with_margins(&stretches, plan.margin, case.duration),
             stretches,
         })
     }
@@ -216,7 +216,7 @@ impl Trial<'_> {
     pub(crate) fn traffic_until(&self, at: Time) -> Time {
         match &self.sample {
             Some(sample) => sample.traffic_at(at).times.end,
-            None => self.case.horizon,
+            None => self.case.duration,
         }
     }
 
@@ -309,11 +309,11 @@ fn draw_stretches(plan: &Sample, rng_stream: RngStream) -> Vec<Stretch> {
 
 /// The traffic that the stretches need. It has no gap that is shorter than the margin, because old
 /// entries would survive it.
-fn with_margins(stretches: &[Stretch], margin: Span, horizon: Time) -> Vec<Traffic> {
+fn with_margins(stretches: &[Stretch], margin: Span, duration: Time) -> Vec<Traffic> {
     let mut traffic: Vec<Traffic> = Vec::new();
     for stretch in stretches {
         let start = stretch.times.start.earlier_by(margin);
-        let end = (stretch.times.end + margin).min(horizon);
+        let end = (stretch.times.end + margin).min(duration);
         match traffic.last_mut() {
             Some(last) if start <= last.times.end + margin => last.times.end = end,
             _ => traffic.push(Traffic {

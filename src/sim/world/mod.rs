@@ -198,7 +198,7 @@ impl World<'_> {
         }
 
         let seconds_until = |time: Time| time.since(trial.begins).as_secs_f64();
-        (seconds_until(self.context.now()) / seconds_until(trial.case.horizon)).min(1.0)
+        (seconds_until(self.context.now()) / seconds_until(trial.case.duration)).min(1.0)
     }
 
     /// Handles the next event or arrival, whichever comes first. Returns `false` if neither

@@ -213,11 +213,11 @@ impl Recording {
     }
 }
 
-/// The horizon, or the instant after the last step if operations end later.
+/// The duration, or the instant after the last step if operations end later.
 fn end_of_trial(case: &Case, steps: &[Step]) -> Time {
     match steps.last() {
-        Some(last) => case.horizon.max(last.at + Span::from_nanos(1)),
-        None => case.horizon,
+        Some(last) => case.duration.max(last.at + Span::from_nanos(1)),
+        None => case.duration,
     }
 }
 

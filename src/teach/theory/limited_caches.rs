@@ -33,7 +33,7 @@ const MIN_ENTRIES: f64 = 100.0;
 pub(super) fn expected(case: &Case, index: NamespaceIx) -> Option<Expected> {
     let caches = EdgeCaches::of(case, index)?;
     let begins = caches.namespace.begins;
-    let entries_expire = caches.tier.ttl.mean < case.horizon.since(begins);
+    let entries_expire = caches.tier.ttl.mean < case.duration.since(begins);
     if entries_expire || caches.tier.purge.is_some() || !caches.clients.read_backs().is_empty() {
         return None;
     }

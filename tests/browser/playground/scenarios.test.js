@@ -47,7 +47,7 @@ test("an error replaces the summary, links to its line, and clears when fixed", 
       element.dispatchEvent(new Event("input"));
     }, text);
 
-  await edit(valid.replace("horizon", "horizn"));
+  await edit(valid.replace("duration", "horizn"));
   await playground.waitForText("#errors button", "Line 11");
   assert.equal(await playground.text("#answer"), "");
 

@@ -40,7 +40,7 @@ export const ODD_SCENARIOS = [
     name: "forbidden-setting",
     text: lines(
       'warmup = "5s"',
-      'horizon = "40s"',
+      'duration = "40s"',
       'namespace.kv = { system = "workers-kv", keys = 500 }',
       'client.users = { at = "world", reads = "320/s", writes = "1/s" }',
     ),

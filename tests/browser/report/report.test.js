@@ -16,13 +16,13 @@ const REPORT = "out/report.html";
 
 /** Shortens runs that take several seconds. Those with faults or peaks need their full duration. */
 const SHORTER = {
-  "capacity-plan": "--set warmup=10s --set horizon=30s",
-  "capacity-plan-cheapest": "--set warmup=30s --set horizon=2min",
-  "edge-cache-ttl": "--set horizon=20min",
-  "global-kv": "--set warmup=10s --set horizon=30s",
-  "large-service": "--set horizon=2h",
-  pbs: "--set horizon=20min",
-  "policies-side-by-side": "--set warmup=30s --set horizon=2min",
+  "capacity-plan": "--set warmup=10s --set duration=30s",
+  "capacity-plan-cheapest": "--set warmup=30s --set duration=2min",
+  "edge-cache-ttl": "--set duration=20min",
+  "global-kv": "--set warmup=10s --set duration=30s",
+  "large-service": "--set duration=2h",
+  pbs: "--set duration=20min",
+  "policies-side-by-side": "--set warmup=30s --set duration=2min",
 };
 
 /** With only two trials, thresholds may fail or be inconclusive. */

@@ -253,7 +253,7 @@ fn a_shape_below_a_published_bound_is_assumed() {
 #[ignore = "slow"]
 fn lost_purges_are_named_if_entries_outlast_the_others() {
     let scenario = formatdoc! {"
-        {}horizon = '20min'
+        {}duration = '20min'
         [client.users]
         arrivals.poisson = '5/s'
         mix = {{ read = 0.9, write = 0.1 }}
@@ -304,7 +304,7 @@ fn a_price_is_named_only_if_its_item_is_large() {
     assert_eq!(assumed("cost", &scenario, "--require cost<200USD"), [""; 0]);
 
     let large = formatdoc! {"
-        {scenario}horizon = '20s'
+        {scenario}duration = '20s'
         client.users.arrivals.poisson = '1/s'
         namespace.kv.keys = {{ count = 10_000_000, size.constant = '100kB' }}
     "};

@@ -34,7 +34,7 @@ const EXAMPLES: &[(&str, &str, &str, i32)] = &[
     (
         "one_run_with_a_goal",
         MODELS,
-        "logout.toml --horizon 150s --trials 2 --require stale_for<5s",
+        "logout.toml --duration 150s --trials 2 --require stale_for<5s",
         1,
     ),
     (
@@ -53,9 +53,9 @@ const EXAMPLES: &[(&str, &str, &str, i32)] = &[
     (
         "the_cheapest_system",
         MODELS,
-        "logout.toml --horizon 70s --trials 2 --on \
+        "logout.toml --duration 70s --trials 2 --on \
          workers-kv,durable-objects,dynamodb-mrec,d1-replicas,elasticache-global,cdn-purge \
-         --require stale_for<5s --minimise cost",
+         --require stale_for<5s --minimize cost",
         0,
     ),
     (

@@ -9,7 +9,7 @@ use crate::edgelag::Folder;
 /// from Frankfurt, which takes 200 ms.
 const SHOP: &str = indoc! {r#"
     trials = 4
-    horizon = "5min"
+    duration = "5min"
     network.rtt.constant = "200ms"
 
     [namespace.flags]
@@ -68,7 +68,7 @@ fn a_goal_below_the_ttl_is_never_met() {
 fn a_few_writes_do_not_prove_a_limit_on_the_lag() {
     let lagging = indoc! {r#"
         trials = 4
-        horizon = "5min"
+        duration = "5min"
 
         [namespace.flags]
         keys.count = 1

@@ -25,7 +25,7 @@ fn it_describes_only_the_workload() {
         .exits(0)
         .stdout_eq(str![[r##"
 #:schema scenario.schema.json
-horizon = "5min"  # simulated time per trial
+duration = "5min"  # simulated time per trial
 # require = ["stale_for < 5s", "read.p99 < 300ms"]
 
 [namespace.kv]

@@ -18,7 +18,7 @@ use crate::edgelag::{Edgelag, Folder, Ran, signal, until};
 const MINE: &str = "a week of work\n";
 
 /// Settings with which a command would take many minutes.
-const LONG: &str = "--set horizon=100000s --set sample=off --trials 1000";
+const LONG: &str = "--set duration=100000s --set sample=off --trials 1000";
 
 /// The files that `s.toml` reads.
 const SCENARIO_FILES: &[&str] = &["s.toml", "base.toml", "rtt.csv", "trace.csv"];

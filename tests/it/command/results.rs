@@ -15,7 +15,7 @@ fn an_invalid_output_folder_is_an_io_error_before_the_run() {
     let folder = Folder::with_small();
     // The simulation would take minutes, so the error must come first.
     let run = folder
-        .edgelag("run small.toml -o small.toml/out --set horizon=100000s")
+        .edgelag("run small.toml -o small.toml/out --set duration=100000s")
         .cpu_limit(5);
     run.run().exits(4).prints_nothing().stderr_eq(str![[r#"
 error: opening small.toml/out: Not a directory (os error 20)
@@ -119,7 +119,7 @@ fn a_forged_manifest_removes_nothing_elsewhere() {
 
 /// 4,000 trials that would take minutes.
 fn long_run(folder: &Folder) -> Edgelag {
-    folder.edgelag("run small.toml -o out --threads 2 --trials 4000 --set horizon=2000s")
+    folder.edgelag("run small.toml -o out --threads 2 --trials 4000 --set duration=2000s")
 }
 
 /// A second run into the same folder is refused and does not affect the first.
@@ -176,7 +176,7 @@ fn an_interrupted_trial_leaves_nothing() {
             );
             let run = || {
                 let run = folder.edgelag(&run).set("namespace.kv.visibility.writes=0");
-                run.set("horizon=1000000s").cpu_limit(20)
+                run.set("duration=1000000s").cpu_limit(20)
             };
             interrupted(run, "-INT", "no results written").exits(130);
 
@@ -198,7 +198,7 @@ fn an_early_interrupt_leaves_the_last_results() {
     folder.edgelag("run small.toml -o out").run().exits(0);
     let before = folder.results("out");
     let run =
-        || folder.edgelag("run small.toml -o out --trials 2 --set horizon=1000000s --threads 1");
+        || folder.edgelag("run small.toml -o out --trials 2 --set duration=1000000s --threads 1");
     interrupted(run, "-INT", "no results written").exits(130);
     assert_eq!(folder.results("out"), before);
 }

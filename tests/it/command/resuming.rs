@@ -26,7 +26,7 @@ fn shards_of_every_kind_of_run_give_its_results() {
         "small.toml",
         "small.toml other.toml",
         "app.toml --on etcd,store.toml --regions FRA,IAD,SIN --vary keys=5,9",
-        "other.toml --vary upper.ttl=1ms,9s,20s --minimise stale --trials 8",
+        "other.toml --vary upper.ttl=1ms,9s,20s --minimize stale --trials 8",
     ] {
         let folder = Folder::with_small()
             .file("other.toml", &cached)
@@ -35,7 +35,7 @@ fn shards_of_every_kind_of_run_give_its_results() {
                 "store.toml",
                 "replicas = ['FRA', 'LHR', 'NRT']\nreplication = 'quorum'",
             );
-        let run = format!("run {arguments} --horizon 10s");
+        let run = format!("run {arguments} --duration 10s");
         let whole = folder.edgelag(&format!("{run} -o whole")).run();
         for shard in 1..=2 {
             let command = format!("{run} --shard {shard}/2 -o shards/{shard}");
@@ -60,7 +60,8 @@ fn shards_of_every_kind_of_run_give_its_results() {
 #[test]
 fn another_scenario_sets_saved_trials_aside_until_they_are_resumed() {
     let folder = Folder::with_small();
-    let long = || folder.edgelag("run small.toml -o out --trials 4000 --horizon 1000s --threads 1");
+    let long =
+        || folder.edgelag("run small.toml -o out --trials 4000 --duration 1000s --threads 1");
     interrupted(long, "-INT", RESUME).exits(130);
 
     let short = folder
@@ -69,7 +70,7 @@ fn another_scenario_sets_saved_trials_aside_until_they_are_resumed() {
         .exits(0)
         .stderr();
     assert!(short.contains("an interrupted run has left"), "{short}");
-    assert!(short.contains("--horizon 1000s"), "{short}");
+    assert!(short.contains("--duration 1000s"), "{short}");
 
     let resumed = interrupted(long, "-INT", RESUME).exits(130).stderr();
     assert!(resumed.contains("resuming: "), "{resumed}");
@@ -78,7 +79,7 @@ fn another_scenario_sets_saved_trials_aside_until_they_are_resumed() {
 /// Starts a long run, interrupts it, and returns its messages.
 fn interrupt_run(folder: &Folder, seed: u32) -> String {
     let run =
-        format!("run small.toml -o out --trials 4000 --horizon 1000s --threads 1 --seed {seed}");
+        format!("run small.toml -o out --trials 4000 --duration 1000s --threads 1 --seed {seed}");
     interrupted(|| folder.edgelag(&run), "-INT", RESUME)
         .exits(130)
         .stderr()
@@ -122,7 +123,7 @@ fn a_crash_while_saved_trials_change_places_loses_none() {
 #[test]
 fn a_search_doubles_the_trials_of_its_finalists_until_they_are_precise() {
     let folder = Folder::with_small();
-    let run = "run small.toml -o out --vary ttl=500ms,20s --minimise stale --until 0.001%";
+    let run = "run small.toml -o out --vary ttl=500ms,20s --minimize stale --until 0.001%";
     let message = folder.edgelag(run).run().stderr();
     assert!(
         message.contains("did not give the requested precision"),
@@ -140,7 +141,7 @@ fn a_search_doubles_the_trials_of_its_finalists_until_they_are_precise() {
 #[ignore = "slow"]
 fn a_signal_stops_the_work_after_the_trials_within_a_second() {
     let folder = Folder::with_small();
-    let run = "run small.toml --trials 1 --horizon 2s --set warmup=0s --threads 1 \
+    let run = "run small.toml --trials 1 --duration 2s --set warmup=0s --threads 1 \
                --vary seed={from=1,to=1000,steps=1000}";
     folder
         .edgelag(&format!("{run} -o out --shard 1/1"))

@@ -11,7 +11,7 @@ use super::assert_complete;
 use crate::edgelag::{Edgelag, Folder, Ran, signal, until};
 
 /// It takes many minutes.
-const LONG_RUN: &str = "run small.toml -o out --threads 1 --trials 20000 --horizon 200s";
+const LONG_RUN: &str = "run small.toml -o out --threads 1 --trials 20000 --duration 200s";
 
 fn long_run(folder: &Folder) -> Edgelag {
     folder.edgelag(LONG_RUN).cpu_limit(60)
@@ -152,7 +152,7 @@ fn a_signal_stops_an_export_and_leaves_no_half_written_file() {
     let folder = Folder::with_small();
     let export = |out: &str| {
         let export = folder.edgelag(&format!("history export small.toml -o {out}"));
-        export.set("horizon=2000s")
+        export.set("duration=2000s")
     };
     export("whole.csv").run().exits(0);
     let whole = folder.bytes("whole.csv");
@@ -187,7 +187,7 @@ fn an_interrupted_explanation_leaves_nothing() {
     for (name, code) in [("-HUP", 129), ("-INT", 130), ("-TERM", 143)] {
         let folder = Folder::with_small();
         let why = folder
-            .edgelag("why small.toml -o out --trials 20000 --set horizon=2000s --all-remedies")
+            .edgelag("why small.toml -o out --trials 20000 --set duration=2000s --all-remedies")
             .start();
         until("the lock", || folder.at("out/.edgelag.lock").exists());
 

@@ -130,7 +130,7 @@ fn sampling_all_writes_takes_seconds() {
         seed = 7
         trials = 1
         warmup = "2s"
-        horizon = "62s"
+        duration = "62s"
         locations.edges = ["FRA", "SIN", "GRU", "NRT", "SYD", "JNB", "LHR", "SJC"]
         network.rtt.constant = "80ms"
         [namespace.kv]

@@ -105,13 +105,13 @@ error: `w` is 4; it must be from 1 to n, the number of replicas (3)
     );
     says(
         "check s.toml",
-        "[variant.a]\n[variant.b]\n\"horizon.x\" = 3\n",
+        "[variant.a]\n[variant.b]\n\"duration.x\" = 3\n",
         str![[r#"
 error: expected a time with a unit, such as "250ms", "60s" or "1h30m", found a table
   --> s.toml:21:1
    |
-21 | "horizon.x" = 3
-   | ^^^^^^^^^^^ the value of `horizon`
+21 | "duration.x" = 3
+   | ^^^^^^^^^^^^ the value of `duration`
    |
    = help: this error is in the case `b`
 
@@ -225,7 +225,7 @@ fn an_interrupted_comparison_pairs_completed_trials() {
     let folder = Folder::empty().file("s.toml", with("[variant.a]\n[variant.b]\n[variant.c]\n"));
     // This would take a minute.
     let compare =
-        || folder.edgelag("run s.toml -o out --threads 2 --trials 1000 --set horizon=1000s");
+        || folder.edgelag("run s.toml -o out --threads 2 --trials 1000 --set duration=1000s");
 
     // The first interruption may come before each variant has a trial.
     until("a trial of each variant", || {

@@ -18,7 +18,7 @@ fn comparisons() -> Scenarios {
         .mixes(&["read = 0.8, write = 0.2"])
         .never(Feature::HeavyTails)
         .without("warmup")
-        .replace("horizon", "4s")
+        .replace("duration", "4s")
         .with_in_context(|context| {
             let cut = all([
                 set("what.partition.at", context.replica()),

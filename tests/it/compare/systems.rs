@@ -95,7 +95,7 @@ fn check_refuses_the_systems_that_run_refuses() {
 #[test]
 fn check_accepts_systems() {
     let folder = workload_and_store();
-    let on = "app.toml --on etcd,small.toml --set horizon=3s";
+    let on = "app.toml --on etcd,small.toml --set duration=3s";
     let check = folder.edgelag(&format!("check {on}")).run().exits(0);
     let compare = folder.edgelag(&format!("run {on}")).run().exits(0);
     assert_eq!(check.stderr(), compare.stderr());

@@ -8,7 +8,7 @@ use super::refused;
 use crate::edgelag::Folder;
 
 /// A deployment, and visitors whose table ends the text and lacks `steps`.
-const SITE: &str = r#"horizon = "60s"
+const SITE: &str = r#"duration = "60s"
 namespace.pages = { keys.count = 10, replicas = ["IAD"], replication.single = {} }
 namespace.assets = { keys.count = 10, replicas = ["IAD"], replication.single = {} }
 [client.deploy]

@@ -21,7 +21,7 @@ fn errors_of_all_kinds_are_reported_at_once() {
             r#"replicas = ["FRA", "IDA", "SIN"]"#,
         ),
         (r#"namespace = "kv""#, r#"namespace = "vk""#),
-        (r#"horizon = "22s""#, "horizon = 22"),
+        (r#"duration = "22s""#, "duration = 22"),
         ("seed = 7", "require = ['stale_rat < 1%']\nseed = 7"),
     ]);
 

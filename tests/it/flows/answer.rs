@@ -11,7 +11,7 @@ use crate::edgelag::Folder;
 /// visits of an hour at an edge: a share of 2.277e-7 (600 − R)². There are over 100 deployments.
 const DEPLOYMENT: &str = r#"
 trials = 10
-horizon = "13h"
+duration = "13h"
 [namespace.pages]
 keys.count = 1
 replicas = ["IAD"]
@@ -35,7 +35,7 @@ steps = [{ read = "pages" }, { read = "assets", keep = "1min" }]
 /// A write reaches Frankfurt after 4.01 s and less than 80 ms on the way, and is answered at once.
 const SIGNUP: &str = r#"
 trials = 4
-horizon = "200s"
+duration = "200s"
 [namespace.db]
 keys.count = 10_000
 replicas = ["IAD", "FRA"]
@@ -54,7 +54,7 @@ steps = [{ write = "db" }, { read = "db", at = "FRA", after = "200ms" }]
 /// it names, which are read in Frankfurt.
 const INDEX: &str = r#"
 trials = 4
-horizon = "1000s"
+duration = "1000s"
 [namespace.index]
 keys.count = 1
 replicas = ["FRA"]
@@ -267,7 +267,7 @@ fn a_longer_wait_comes_with_the_keep_that_it_needs() {
 #[ignore = "slow"]
 fn no_promise_goes_beyond_the_run() {
     // The trials end 30 min after the deployment, and pages are cached for 10 h.
-    let options = "--horizon 90min --set namespace.pages.cache.edge.ttl=10h";
+    let options = "--duration 90min --set namespace.pages.cache.edge.ttl=10h";
     let answer = answer_to(DEPLOYMENT, options, 0);
     let remedy = &verdict(&answer)[1];
     assert!(
@@ -371,7 +371,7 @@ const LOG: &str = r#"
 require = ["broken < 0.1%"]
 trials = 5
 warmup = "10s"
-horizon = "130s"
+duration = "130s"
 [namespace.db]
 keys.count = 10_000
 replicas = ["IAD", "FRA"]
@@ -422,7 +422,7 @@ fn a_time_that_is_promised_for_a_goal_meets_it() {
 /// published 60 min before it signs, and the old one is needed until 90 min after that.
 const ROTATION: &str = r#"
 trials = 4
-horizon = "10d"
+duration = "10d"
 [namespace.signer]
 keys.count = 1
 replicas = ["IAD"]
@@ -587,7 +587,7 @@ fn several_times_name_their_steps_and_several_clients_are_not_lost() {
 #[ignore = "slow"]
 fn a_run_that_ends_before_keep_ranks_nothing() {
     let folder = Folder::empty().file("s.toml", DEPLOYMENT);
-    let options = "--set ttl=never --set keep=50h --horizon 3h --minimise broken";
+    let options = "--set ttl=never --set keep=50h --duration 3h --minimize broken";
     let command = format!("run s.toml -o out {options} --vary client.deploy.arrivals.every=1h,2h");
     let ran = folder.edgelag(&command).run();
 

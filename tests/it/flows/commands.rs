@@ -30,7 +30,7 @@ fn varied_steps_have_short_names() {
 fn the_search_and_the_files_have_flows() {
     let text = formatdoc! {"
         require = ['broken < 5%']
-        minimise = 'flow.p99'
+        minimize = 'flow.p99'
         {SIGNUP}[sweep]
         'client.signup.steps.2.retries.retries' = [2, 3]
     "};
@@ -61,7 +61,7 @@ fn why_tells_that_a_value_was_removed() {
     let steps = "{ write = 'a' }, { read = 'a', after = '3s', requires = 'same' }";
     let folder = Folder::empty();
     let scenario = format!(
-        "horizon = '1min'
+        "duration = '1min'
         namespace.a = {{ keys.count = 1, replicas = ['IAD'], replication.single = {{}} }}
         {}expires.constant = '1s'",
         client("users", "every = '5s'", steps)

@@ -32,7 +32,7 @@ fn the_exit_code_is_that_of_the_worst_status() {
 
 #[test]
 fn the_objective_has_a_row_with_the_status_of_the_case() {
-    let text = format!("minimise = 'write.mean'\n{EXACT}");
+    let text = format!("minimize = 'write.mean'\n{EXACT}");
     let rows = run(requiring(&["read.max < 79ms"], &text), 1).table(GOALS);
 
     let cells = ["kind", "figure", "value", "unit", "limit", "status"];
@@ -42,7 +42,7 @@ fn the_objective_has_a_row_with_the_status_of_the_case() {
     );
     assert_eq!(
         cells.map(|name| &rows[1][name]),
-        ["minimise", "write.mean", "0.08", "s", "", "misses"]
+        ["minimize", "write.mean", "0.08", "s", "", "misses"]
     );
 }
 

@@ -20,7 +20,7 @@ const MOST_TIME: u32 = 10;
 const OUTSIDE: &str = "outside, and secret";
 
 const SCENARIO: &str = r#"trials = 2
-horizon = "1s"
+duration = "1s"
 [network]
 rtt.constant = "80ms"
 [namespace.kv]

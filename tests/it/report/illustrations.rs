@@ -11,7 +11,7 @@ use crate::edgelag::Folder;
 /// One store whose reads take an exponential time of 10 ms on average, and whose writes take 30 ms.
 const EXPONENTIAL: &str = r#"
 trials = 4
-horizon = "200s"
+duration = "200s"
 [namespace.kv]
 keys.count = 5
 replicas = ["FRA"]
@@ -91,7 +91,7 @@ fn the_classes_of_latency_have_the_shares_of_its_distribution() {
 /// One copy is never stale, so a curve would only be a line at 100 %.
 #[test]
 fn a_chart_whose_values_do_not_differ_is_a_sentence() {
-    let all = illustrations(&run(EXPONENTIAL, "--horizon 30s"));
+    let all = illustrations(&run(EXPONENTIAL, "--duration 30s"));
 
     assert_eq!(names(&all), ["latency"]);
     assert_eq!(
@@ -215,7 +215,7 @@ fn a_trade_off_shows_the_goal_that_rejects_cases() {
         'namespace.kv.replicas' = ['SYD']
     "};
     let scenario = include_str!("illustrations/cache-looks-slow.toml").to_owned() + further;
-    let goals = "--require stale_for<1h --require read.p99<50ms --minimise write.p99";
+    let goals = "--require stale_for<1h --require read.p99<50ms --minimize write.p99";
     let all = illustrations(&run(&scenario, goals));
 
     assert_eq!(

@@ -96,7 +96,7 @@ fn a_comparison_has_a_page() {
 fn two_settings_have_a_grid_and_a_fold_with_all_cases() {
     let folder = Folder::with_small();
     let command = "run small.toml -q -o out --vary ttl=1s,2s,4s,8s --vary r=1,2,3 --require \
-                   stale_for<3s --minimise origin";
+                   stale_for<3s --minimize origin";
     folder.edgelag(command).run().exits(0);
     let page = folder.text("out/report.html");
 
@@ -182,7 +182,7 @@ fn the_page_joins_the_blocks_of_the_terminal_and_has_no_blue_failures() {
     let folder = Folder::empty();
     let run = folder.edgelag("run -q -o out --trials 2");
     let run = run.arg(root().join("scenarios/capacity-plan.toml"));
-    run.set("warmup=10s").set("horizon=30s").run();
+    run.set("warmup=10s").set("duration=30s").run();
     let manifest = folder.json("out/run.json");
     assert_eq!(manifest["answer"]["tables"].as_array().unwrap().len(), 2);
 
@@ -347,7 +347,7 @@ fn the_page_stays_below_its_size_limit() {
     let run = folder
         .edgelag("run --quiet --trials 2 --out out")
         .arg(root().join("scenarios/global-kv.toml"));
-    run.set("warmup=10s").set("horizon=40s").run().exits(0);
+    run.set("warmup=10s").set("duration=40s").run().exits(0);
     assert!(folder.text("out/run.json").contains("\"locations\": 344"));
     assert!(words(&folder.text("out/report.html")).contains("In 344 cities"));
     let size = folder.bytes("out/report.html").len();

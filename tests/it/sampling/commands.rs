@@ -7,7 +7,7 @@ use crate::sweep::{finish_after_kills, undisturbed};
 
 /// Keys, time and the reads of hot keys are all sampled.
 const CACHED: &str = r#"
-    horizon = "1h"
+    duration = "1h"
     trials = 4
     sample = 20_000
     [namespace.kv]

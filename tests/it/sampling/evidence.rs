@@ -11,7 +11,7 @@ use crate::report::page;
 
 /// Each key is read once in 10 s, so no read is thinned, and all have about the same weight.
 const UNIFORM: &str = r#"
-    horizon = "1h"
+    duration = "1h"
     trials = 4
     sample = 10_000
     [namespace.kv]
@@ -28,7 +28,7 @@ const UNIFORM: &str = r#"
 "#;
 
 const CACHED: &str = r#"
-    horizon = "24h"
+    duration = "24h"
     trials = 4
     sample = 20_000
     [namespace.kv]
@@ -167,7 +167,7 @@ fn the_page_explains_a_stale_read_although_keys_share_servers_or_caches() {
 fn the_stale_read_on_the_page_has_the_main_cause() {
     let scenario = r#"
         extends = "cards/workers-kv.toml"
-        horizon = "6h"
+        duration = "6h"
         trials = 2
         sample = 100_000
         namespace.kv.keys = { count = 10_000_000, popularity.zipf = 0.99 }
@@ -230,7 +230,7 @@ fn a_sample_has_no_history() {
     let refused = folder.edgelag("history export s.toml").run().exits(2);
     assert!(refused.stderr().contains("a history needs all operations"));
 
-    let advised = "history export s.toml --set sample=off --set horizon=1s";
+    let advised = "history export s.toml --set sample=off --set duration=1s";
     folder.edgelag(advised).run().exits(0);
 }
 

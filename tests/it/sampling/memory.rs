@@ -1,11 +1,11 @@
-//! Memory follows the keys that are touched, and does not grow with the horizon. `limits.memory`
+//! Memory follows the keys that are touched, and does not grow with the duration. `limits.memory`
 //! stops a run by the count of its allocated bytes, so it serves as the measure.
 
 use crate::edgelag::Folder;
 
 const MANY_KEYS: &str = r#"
 trials = 1
-horizon = "10s"
+duration = "10s"
 start = "cold"
 locations.edges = { top = 10 }
 network.rtt.geo = { profile = "backbone" }
@@ -63,7 +63,7 @@ fn a_hundred_operations_on_a_hundred_million_keys_need_little_memory() {
 #[ignore = "slow"]
 fn expired_entries_are_freed() {
     let traffic = [
-        "horizon=100s",
+        "duration=100s",
         "namespace.kv.keys.popularity=uniform",
         "namespace.kv.cache.edge.ttl=1s",
         "client.users.arrivals.poisson=400/s",
@@ -80,7 +80,7 @@ fn the_read_that_a_run_explains_needs_little_memory() {
     let folder = Folder::empty().file("keys.toml", MANY_KEYS);
     let mut command = folder.edgelag("run keys.toml -o out --threads 1");
     for setting in [
-        "horizon=1000s",
+        "duration=1000s",
         "namespace.kv.keys.count=1",
         "namespace.kv.cache.edge.ttl=1s",
         "client.users.arrivals.poisson=600/s",
@@ -100,7 +100,7 @@ fn the_read_that_a_run_explains_needs_little_memory() {
 fn clients_with_the_same_popularity_share_their_tables_of_keys() {
     let mut text = r#"
 trials = 1
-horizon = "1h"
+duration = "1h"
 sample = 100_000
 limits.memory = "100MB"
 [namespace.kv]

@@ -124,7 +124,7 @@ fn an_advance_by_years_is_refused_or_costs_nothing() {
     assert_eq!(one_day.call("POST", decades).status_code, 503);
     assert_eq!(now(&one_day), 0.0);
 
-    let idle = Server::start(&format!("{MANUAL} --horizon 20000d"));
+    let idle = Server::start(&format!("{MANUAL} --duration 20000d"));
     idle.put("CDG", "k", "value");
     assert_eq!(idle.call("POST", decades).status_code, 200);
     assert_eq!(idle.get("NRT", "k").as_str().unwrap(), "value");

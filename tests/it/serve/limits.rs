@@ -18,8 +18,8 @@ fn connect(server: &Server) -> TcpStream {
 #[test]
 #[ignore = "slow"]
 fn concurrent_requests_get_their_own_answers() {
-    // At this pace, the default horizon of a day would end the session after 86 s.
-    let server = Server::start("--clock 1000x --horizon 100d --no-traffic");
+    // At this pace, the default duration of a day would end the session after 86 s.
+    let server = Server::start("--clock 1000x --duration 100d --no-traffic");
     thread::scope(|scope| {
         for client in 0..8 {
             let server = &server;
@@ -137,7 +137,7 @@ fn flows_are_no_background_traffic() {
         r#"namespace = "kv""#,
         r#"steps = [{ write = "kv" }, { read = "kv" }]"#,
     );
-    let flow = format!("minimise = 'flow.p99{{client=\"users\"}}'\n{flow}");
+    let flow = format!("minimize = 'flow.p99{{client=\"users\"}}'\n{flow}");
     let folder = Folder::empty().file("s.toml", &flow);
     let refused = folder.edgelag("serve s.toml").run().exits(2);
     refused.stderr_eq(str![[r#"
@@ -151,8 +151,8 @@ error: clients `users` have `steps`, which `serve` does not simulate
 /// The put needs 100 ms, and the session ends after 10 ms.
 #[test]
 #[ignore = "slow"]
-fn an_operation_across_the_horizon_is_answered() {
-    let server = Server::start("--clock manual --no-traffic --horizon 100s");
+fn an_operation_across_the_end_is_answered() {
+    let server = Server::start("--clock manual --no-traffic --duration 100s");
     server.advance(99.99);
     server.call("POST", "/edgelag/clock?pace=0.01x");
     let status = server.at("NRT", "PUT", "k").send().unwrap().status_code;

@@ -76,7 +76,7 @@ fn formatting_does_not_change_the_content_of_a_scenario() {
 /// The position of an upper tier in the text must not be part of the content.
 const UPPER: &str = r#"seed = 1
 trials = 2
-horizon = "10s"
+duration = "10s"
 [locations]
 edges = ["GRU", "LHR"]
 [network]

@@ -13,7 +13,7 @@ const TASKS: &str = "4";
 /// A hundred points with ten trials of a few milliseconds each.
 const HUNDRED: &str = r#"seed = 3
 trials = 10
-horizon = "4s"
+duration = "4s"
 require = ['latency{op="read"}.p99 < 70ms', 'stale_rate < 20%']
 [network]
 rtt.constant = "80ms"

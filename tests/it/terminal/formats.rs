@@ -140,7 +140,7 @@ fn mismatches(value: &Value, schema: &Value, root: &Value, place: &str) -> Vec<S
 fn json_results_match_the_published_schema() {
     let folder = with_goals();
     let sweep = "[sweep]\n\"namespace.kv.cache.edge.ttl\" = [\"1s\", \"2s\"]\n";
-    let folder = folder.file("solve.toml", format!("minimise = 'stale'\n{SMALL}{sweep}"));
+    let folder = folder.file("solve.toml", format!("minimize = 'stale'\n{SMALL}{sweep}"));
     let schema = folder
         .edgelag("generate schema results")
         .run()

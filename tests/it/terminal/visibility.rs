@@ -11,7 +11,7 @@ fn a_write_can_become_invisible_again() {
     let text = r#"seed = 3
 trials = 4
 warmup = "100s"
-horizon = "5000s"
+duration = "5000s"
 [network]
 rtt.constant = "0s"
 [namespace.kv]

@@ -166,7 +166,7 @@ fn only_the_acknowledgements_that_a_write_needs_are_named() {
 fn keys_of_a_trace_are_named() {
     let text = indoc! {r#"
         trials = 1
-        horizon = "9s"
+        duration = "9s"
         [namespace.kv]
         replicas = ["FRA"]
         replication.single = {}
@@ -220,7 +220,7 @@ No stale reads: all 1 measured reads of key 8 in trial 0 returned the newest
 fn a_read_of_a_trace_is_selected_by_its_time_there() {
     let text = indoc! {r#"
         trials = 1
-        horizon = "9s"
+        duration = "9s"
         [namespace.kv]
         replicas = ["FRA"]
         replication.single = {}
@@ -335,7 +335,7 @@ fn trace_with_key(own_key: &str) -> String {
 fn the_name_of_a_key_selects_its_namespace() {
     let text = formatdoc! {r#"
         trials = 1
-        horizon = "9s"
+        duration = "9s"
         {a}{b}"#,
         a = namespace_with_trace("a"),
         b = namespace_with_trace("b"),

@@ -13,7 +13,7 @@ use crate::edgelag::Folder;
 /// none within a location. A fault lasts from 12 s to 17 s.
 const BASE: &str = r#"seed = 12
 start = "cold"
-horizon = "20s"
+duration = "20s"
 trials = 2
 network.rtt.constant = "100ms"
 [namespace.kv]

@@ -6,7 +6,7 @@ use crate::edgelag::Folder;
 
 /// One key and one replica in IAD, where a client writes every 20 s. A client in SIN reads every
 /// 4 s through a cache with a TTL of 10 s. A round trip between the locations takes 100 ms.
-const BY_HAND: &str = r#"horizon = "20s"
+const BY_HAND: &str = r#"duration = "20s"
 start = "cold"
 trials = 2
 network.rtt.constant = "100ms"

@@ -19,7 +19,7 @@ fn explained(text: &str, args: &str) -> String {
 #[test]
 fn failed_reads_are_explained() {
     let text = indoc! {"
-        horizon = '20s'
+        duration = '20s'
         network.rtt.constant = '20ms'
         [namespace.kv]
         keys.count = 1
@@ -61,7 +61,7 @@ fn failed_reads_are_explained() {
 fn writes_lost_by_a_promotion_never_reach_the_replica() {
     let text = indoc! {"
         seed = 3
-        horizon = '60s'
+        duration = '60s'
         network.rtt.constant = '80ms'
         [namespace.kv]
         keys.count = 3
@@ -96,7 +96,7 @@ fn writes_lost_by_a_promotion_never_reach_the_replica() {
 fn older_changes_replace_newer_ones() {
     let text = indoc! {"
         seed = 3
-        horizon = '60s'
+        duration = '60s'
         network.rtt.constant = '40ms'
         [namespace.db]
         keys.count = 3

@@ -90,7 +90,7 @@ fn assert_agrees(estimate: &Value, expected: f64) {
 
 /// One replica, readers and writers in one city.
 struct OneCity<'a> {
-    horizon: &'a str,
+    duration: &'a str,
     keys: u32,
     caches: &'a str,
     reads: &'a str,
@@ -98,7 +98,7 @@ struct OneCity<'a> {
 }
 
 const FIVE_HOT_KEYS: OneCity = OneCity {
-    horizon: "60s",
+    duration: "60s",
     keys: 5,
     caches: "cache.edge.ttl = '5s'",
     reads: "50/s",
@@ -107,14 +107,14 @@ const FIVE_HOT_KEYS: OneCity = OneCity {
 
 fn scenario(city: &OneCity) -> String {
     let OneCity {
-        horizon,
+        duration,
         keys,
         caches,
         reads,
         writes,
     } = city;
     formatdoc! {"
-        horizon = '{horizon}'
+        duration = '{duration}'
         [namespace.kv]
         replicas = ['IAD']
         replication.single = {{}}
@@ -138,7 +138,7 @@ fn scenario(city: &OneCity) -> String {
 #[ignore = "slow"]
 fn the_effect_of_a_ttl_on_all_reads_matches_the_formula() {
     let text = scenario(&OneCity {
-        horizon: "2h",
+        duration: "2h",
         keys: 10,
         caches: "cache.edge.ttl = '300s'",
         reads: "5/s",
@@ -177,7 +177,7 @@ fn the_effect_of_a_ttl_on_all_reads_matches_the_formula() {
 #[ignore = "slow"]
 fn a_ttl_is_shortened_with_its_refresh() {
     let text = scenario(&OneCity {
-        horizon: "12h",
+        duration: "12h",
         keys: 500,
         caches: "cache.edge = { ttl = '1h', refresh_ahead = '55min' }",
         reads: "0.5/s",
@@ -210,7 +210,7 @@ fn a_second_purge_comes_after_the_upper_cache_has_expired() {
         cache.upper = { ttl = '60s', at = ['IAD'] }
         cache.edge = { ttl = '1h', purge.by = 'key' }"};
     let remedies = Remedies::of(&scenario(&OneCity {
-        horizon: "6h",
+        duration: "6h",
         keys: 20,
         caches,
         reads: "2/s",
@@ -225,7 +225,7 @@ fn a_second_purge_comes_after_the_upper_cache_has_expired() {
 /// A primary with backups that lag by 2 s, and users in all three cities.
 fn backups(more: &str) -> String {
     formatdoc! {"
-        horizon = '60s'
+        duration = '60s'
         network.rtt.constant = '80ms'
         [namespace.kv]
         keys.count = 20
@@ -310,10 +310,10 @@ fn missed_own_writes_are_the_problem_and_the_cheapest_cure_is_the_best() {
     );
 }
 
-fn remedies_for_goal(preset: &str, horizon: &str, goal: &str) -> Remedies {
+fn remedies_for_goal(preset: &str, duration: &str, goal: &str) -> Remedies {
     Remedies::of(&formatdoc! {"
         extends = 'cards/{preset}.toml'
-        horizon = '{horizon}'
+        duration = '{duration}'
         locations.edges = ['IAD', 'FRA']
         require = ['{goal}']
         namespace.kv.keys.count = 20
@@ -347,7 +347,7 @@ fn the_verdict_says_first_that_no_setting_meets_the_goal() {
 #[ignore = "slow"]
 fn remedies_get_no_more_trials_than_the_run_had_or_the_user_allows() {
     let text = scenario(&OneCity {
-        horizon: "20s",
+        duration: "20s",
         ..FIVE_HOT_KEYS
     });
     let folder = Folder::empty().file("s.toml", text);
@@ -397,7 +397,7 @@ fn a_remedy_with_which_operations_fail_is_not_advised() {
 #[test]
 fn a_large_effect_in_few_trials_is_not_called_none() {
     let text = scenario(&OneCity {
-        horizon: "60s",
+        duration: "60s",
         keys: 1,
         caches: "cache.local.sliding_ttl = '10s'",
         reads: "5/s",
@@ -427,7 +427,7 @@ fn a_remedy_without_an_effect_is_not_advised() {
 fn remedies_of_preset(name: &str, more: &str) -> Remedies {
     Remedies::of(&formatdoc! {"
         extends = 'cards/{name}.toml'
-        horizon = '2min'
+        duration = '2min'
         locations.edges = ['IAD', 'FRA']
         client.users.mix = {{ read = 0.95, update = 0.05 }}
         {more}"})
@@ -483,7 +483,7 @@ fn one_ttl_governs_both_tiers_of_a_service() {
 fn no_read_is_stale_if_it_bypasses_the_caches() {
     let remedies = Remedies::of(indoc! {"
         extends = 'cards/vercel-blob.toml'
-        horizon = '20s'
+        duration = '20s'
         namespace.kv.keys.count = 5
         client.users.mix = { read = 0.95, write = 0.05 }"});
     assert_eq!(remedies.names()[0], "reads bypass the caches");
@@ -494,7 +494,7 @@ fn no_read_is_stale_if_it_bypasses_the_caches() {
 #[ignore = "slow"]
 fn the_verdict_begins_with_its_case() {
     let text = scenario(&OneCity {
-        horizon: "20s",
+        duration: "20s",
         ..FIVE_HOT_KEYS
     });
     let sweep = "[sweep]\n'namespace.kv.cache.edge.ttl' = ['2s', '5s']";
@@ -543,7 +543,7 @@ fn without_delays(more: &str) -> String {
     formatdoc! {"
         trials = 1
         warmup = '5s'
-        horizon = '60s'
+        duration = '60s'
         locations.own = {{ app = {{}}, db = {{}} }}
         network.rtt.constant = '0s'
         [namespace.kv]
@@ -634,7 +634,7 @@ fn turning_stale_if_error_off_does_not_help() {
 fn a_lasting_tombstone_keeps_deleted_values_away() {
     let text = indoc! {"
         trials = 1
-        horizon = '400s'
+        duration = '400s'
         locations.own = { a = {}, b = {}, c = {} }
         network.rtt.constant = '10ms'
         [namespace.kv]

@@ -156,7 +156,7 @@ fn total_rates(context: &Context) -> Part {
     ])
 }
 
-/// A peak of the traffic of all clients, which the horizon may cut.
+/// A peak of the traffic of all clients, which the duration may cut.
 pub(super) fn peak(context: &Context) -> Part {
     all([
         set("start", context.ticks(&[0, 10, 20, 60, 90])),

@@ -20,7 +20,7 @@ libfuzzer_sys::fuzz_target!(|input: &[u8]| {
 
     let settings = SETTINGS[usize::from(selector) % SETTINGS.len()];
     let scenario = format!(
-        "horizon = '1h'\n\
+        "duration = '1h'\n\
          skip_bad_rows = true\n\
          [namespace.kv]\n\
          replicas = ['IAD', 'FRA']\n\

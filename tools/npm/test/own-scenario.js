@@ -20,8 +20,8 @@ test("a single replica is never stale", async () => {
 });
 
 test("arguments reach the server", async () => {
-  const { advance } = await staleKV({ args: ["--horizon", "10min"] });
-  await expect(advance(601)).rejects.toThrow(/horizon/);
+  const { advance } = await staleKV({ args: ["--duration", "10min"] });
+  await expect(advance(601)).rejects.toThrow(/duration/);
 });
 
 test("a missing scenario is an error", async () => {

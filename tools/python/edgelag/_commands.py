@@ -25,8 +25,8 @@ def run(
     regions: str | Iterable[str] = (),
     vary: Settings | None = None,
     require: str | Iterable[str] = (),
-    minimise: str | None = None,
-    maximise: str | None = None,
+    minimize: str | None = None,
+    maximize: str | None = None,
     set: Settings | None = None,
     until: str | None = None,
     each_trial: bool = False,
@@ -48,9 +48,9 @@ def run(
             key becomes a column of the tables, under its full path, with numbers in seconds, bytes
             or 1/s.
         require: Goals, such as `["stale_for < 5s"]`. They replace those of the scenario.
-        minimise: Searches the case that meets the goals with the lowest value of this figure, such
+        minimize: Searches the case that meets the goals with the lowest value of this figure, such
             as "cost".
-        maximise: The same for the highest value, such as that of "load".
+        maximize: The same for the highest value, such as that of "load".
         set: Changes by key: `{"trials": 20, "ttl": "30s"}`. The end of a key is enough if only one
             key has it. Quantities are texts with a unit, durations also `timedelta`. A dict
             replaces a whole table. `None` removes an optional key.
@@ -84,8 +84,8 @@ def run(
     flags += [f"--set={key}={to_toml(value)}" for key, value in (set or {}).items()]
 
     optional = {
-        "minimise": minimise,
-        "maximise": maximise,
+        "minimize": minimize,
+        "maximize": maximize,
         "until": until,
         "threads": None if workers else threads,
     }

@@ -17,7 +17,7 @@ class InputError(Error, ValueError):
 
 
 class ScenarioWarning(UserWarning):
-    """The results may be misleading, for example because the horizon is too short."""
+    """The results may be misleading, for example because the duration is too short."""
 
 
 def error_of(exit_code: int, message: str) -> Error:

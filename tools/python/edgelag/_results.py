@@ -13,7 +13,7 @@ from ._table import Table, as_html, as_text, printable, read_table, swept_keys
 # How to get the tables that not all results have.
 HINTS = {
     "trials": "pass each_trial=True",
-    "goals": "pass require=[…], minimise=… or maximise=…",
+    "goals": "pass require=[…], minimize=… or maximize=…",
     "comparison": "pass on=[…] or several scenarios",
     "sweep": 'use summary.where(location="*"), which has a column for each varied key',
 }
@@ -67,7 +67,7 @@ class Results:
         It is None unless exactly one case is chosen.
         """
         for row in self.goals.rows():
-            is_objective = row["kind"] in ("minimise", "maximise")
+            is_objective = row["kind"] in ("minimize", "maximize")
             if is_objective and self.chosen == [row["case"]]:
                 return row
         return None

@@ -17,10 +17,10 @@ TTL = "namespace.kv.cache.edge.ttl"
 PLAN = f"""
 seed = 3
 trials = 12
-horizon = "20s"
+duration = "20s"
 warmup = "2s"
 require = ['stale_rate{{op="read"}} < 25%']
-maximise = 'hit_ratio'
+maximize = 'hit_ratio'
 [network]
 rtt.constant = "80ms"
 [namespace.kv]

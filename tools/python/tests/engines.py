@@ -48,7 +48,7 @@ class Engines(InFolder):
     def check(self, objective, executor, kill_3_add_2):
         """Three workers die while all eight hold a task. The two new ones get tasks, too."""
         gated = Gated(executor, f"{objective}-workers")
-        setting = f'--set=maximise="{objective}"'
+        setting = f'--set=maximize="{objective}"'
 
         # Ray starts nodes only from the main thread.
         with ThreadPoolExecutor() as thread:

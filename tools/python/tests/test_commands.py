@@ -24,8 +24,8 @@ from edgelag._toml import to_toml
 
 ONE = {"sweep": {}, "trials": 2}
 # Without an objective, all cases get all trials.
-ALL = {"maximise": None}
-ENDLESS = {"horizon": "10h", "trials": 1000}
+ALL = {"maximize": None}
+ENDLESS = {"duration": "10h", "trials": 1000}
 
 
 class Commands(InFolder):
@@ -95,7 +95,7 @@ class Commands(InFolder):
         self.assertEqual((results.exit_code, results.goals["status"]), (1, ["misses"]))
 
     def test_the_search_finds_the_ttl_with_the_fewest_stale_reads(self):
-        results = edgelag.run("plan.toml", vary={"ttl": ["4s", "100ms"]}, minimise="stale")
+        results = edgelag.run("plan.toml", vary={"ttl": ["4s", "100ms"]}, minimize="stale")
         self.assertEqual((results.exit_code, results.best[TTL]), (0, 0.1))
 
     def test_systems_run_in_the_regions(self):

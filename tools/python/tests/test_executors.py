@@ -9,7 +9,7 @@ import edgelag
 from common import PROGRAM, ROOT, InFolder
 
 # Without an objective, all cases get all trials in one round.
-ALL = "--set=maximise=off"
+ALL = "--set=maximize=off"
 
 
 class Unreliable:
@@ -64,7 +64,7 @@ class Executors(InFolder):
     def test_workers_die_repeat_damage_and_hang(self):
         for objective in ("off", "hit_ratio"):
             executor = Unreliable(misbehave)
-            setting = f'--set=maximise="{objective}"'
+            setting = f'--set=maximize="{objective}"'
             edgelag.run(
                 "plan.toml",
                 options=[setting],

@@ -20,10 +20,10 @@ def policies(scenario):
     return [namespace.get("replication", {}) for namespace in namespaces]
 
 
-def time_without_writes(operations, population, fault, horizon):
+def time_without_writes(operations, population, fault, duration):
     """The longest time between two answers to writes of a population that overlaps a fault.
 
-    `fault` is its start and its end. If no answer follows, the time ends at the horizon.
+    `fault` is its start and its end. If no answer follows, the time ends at the end of the trial.
     """
     answers = []
     for operation in operations:
@@ -34,7 +34,7 @@ def time_without_writes(operations, population, fault, horizon):
 
     fault_start, fault_end = fault
     pauses = []
-    for start, end in itertools.pairwise([*answers, horizon]):
+    for start, end in itertools.pairwise([*answers, duration]):
         if end > fault_start and start < fault_end:
             pauses.append(end - start)
     return max(pauses, default=None)

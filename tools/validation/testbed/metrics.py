@@ -7,7 +7,7 @@ from .estimates import joint_interval, mean, quantile
 from .failover import has_failover, time_without_writes
 from .operations import is_stale
 from .recovery import recovery
-from .scenarios import horizon_of, period, warmup_of
+from .scenarios import duration_of, period, warmup_of
 
 SHARE_TOLERANCE = 0.005
 
@@ -59,16 +59,18 @@ def metrics(scenario):
 
 def fault_metrics(scenario, name, fault):
     """The metrics of one fault, which is a `Period`."""
-    horizon = horizon_of(scenario)
-    if fault.end < horizon:
-        time = partial(recovery, fault=fault, warmup=warmup_of(scenario), horizon=horizon)
+    duration = duration_of(scenario)
+    if fault.end < duration:
+        time = partial(recovery, fault=fault, warmup=warmup_of(scenario), duration=duration)
         yield Metric(
             f"recovery from {name}", "ms", time, tolerance=0.5, relative=0.1, is_pooled=False
         )
 
     if has_failover(scenario):
         for population in scenario["client"]:
-            time = partial(time_without_writes, population=population, fault=fault, horizon=horizon)
+            time = partial(
+                time_without_writes, population=population, fault=fault, duration=duration
+            )
             title = f"time without answered writes in {name}: {population}"
             yield time_metric(title, time, is_pooled=False)
 

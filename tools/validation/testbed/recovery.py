@@ -19,14 +19,14 @@ def has_failed(operation):
     return not operation.answered
 
 
-def recovery(operations, fault, warmup, horizon):
+def recovery(operations, fault, warmup, duration):
     """The seconds from the end of a fault to the recovery; the rest of the trial if there is none.
 
     `fault` is a `Period`.
     """
     failures = Events(operations, has_failed)
     stale_reads = Events(operations, is_stale)
-    return max(time_to_level(events, fault, warmup, horizon) for events in (failures, stale_reads))
+    return max(time_to_level(events, fault, warmup, duration) for events in (failures, stale_reads))
 
 
 class Events:
@@ -45,13 +45,13 @@ class Events:
         return sum(self.happened[first:last]) / count, count
 
 
-def time_to_level(events, fault, warmup, horizon):
+def time_to_level(events, fault, warmup, duration):
     """The time until one kind of event is as frequent as it was before the fault."""
     level, _ = events.share(warmup, fault.start)
-    window = horizon / SLICES
+    window = duration / SLICES
 
     start = fault.end
-    while start + window < horizon:
+    while start + window < duration:
         found, count = events.share(start, start + window)
         standard_error = math.sqrt(level * (1 - level) / count)
         if found <= level + 2 * standard_error:

@@ -28,8 +28,8 @@ def warmup_of(scenario):
     return seconds(scenario.get("warmup", "0s"))
 
 
-def horizon_of(scenario):
-    return seconds(scenario["horizon"])
+def duration_of(scenario):
+    return seconds(scenario["duration"])
 
 
 def faults_of(scenario):

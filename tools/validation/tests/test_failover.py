@@ -18,7 +18,7 @@ def trials(*shares):
 
 class TimeWithoutWrites(unittest.TestCase):
     def time(self, operations):
-        return time_without_writes(operations, "writers", fault=(10, 20), horizon=40)
+        return time_without_writes(operations, "writers", fault=(10, 20), duration=40)
 
     def test_only_pauses_during_the_fault_count(self):
         self.assertEqual(self.time(writes(1, 9, 13, 16, 19, 21, 39)), 4)
@@ -26,7 +26,7 @@ class TimeWithoutWrites(unittest.TestCase):
     def test_a_pause_can_outlast_the_fault(self):
         self.assertEqual(self.time(writes(9, 12, 25, 39)), 13)
 
-    def test_without_another_answer_it_lasts_until_the_horizon(self):
+    def test_without_another_answer_it_lasts_until_the_end(self):
         self.assertEqual(self.time(writes(8, 9)), 31)
 
     def test_failures_reads_and_other_clients_do_not_end_it(self):

@@ -16,7 +16,7 @@ class Prediction(unittest.TestCase):
     def assert_judged_as_by_edgelag(self, name, settings):
         """`settings` make some reads violate a session guarantee."""
         scenario = ARRANGEMENTS / f"{name}.toml"
-        settings = {"horizon": "20s", "client.readers.sessions.users": "5", **settings}
+        settings = {"duration": "20s", "client.readers.sessions.users": "5", **settings}
 
         log = prediction.trial(EDGELAG, scenario, settings, 3)
         reads = [operation for operation in log.operations if operation.kind == "read"]

@@ -6,10 +6,10 @@ from testbed.comparison import compare
 from testbed.curves import Sample
 from testbed.operations import Log, Operation
 
-# The window in which failures are counted moves by a tenth of a sixtieth of the horizon.
+# The window in which failures are counted moves by a tenth of a sixtieth of the duration.
 STEP = 0.1
 SCENARIO = {
-    "horizon": "60s",
+    "duration": "60s",
     "client": {},
     "fault": {"cut": {"start": "10s", "for": "10s", "what": {"partition": {"at": "a"}}}},
 }

@@ -160,7 +160,7 @@ fn rejected_writes_cost_nothing() {
         + "quota.writes_per_key = '1/s'\n";
 
     let settings = [
-        "horizon='1210s'",
+        "duration='1210s'",
         "client.own-writers.arrivals.every='400ms'",
     ]
     .map(str::to_owned);
@@ -169,14 +169,14 @@ fn rejected_writes_cost_nothing() {
     assert!((found - 1_000.0 * 2_160.0).abs() < 1e-6, "{found}");
 }
 
-/// With operations at regular intervals, half the horizon gives the same monthly cost.
+/// With operations at regular intervals, half the duration gives the same monthly cost.
 #[test]
-fn monthly_cost_does_not_depend_on_the_horizon() {
+fn monthly_cost_does_not_depend_on_the_duration() {
     let text = in_step(LISTED);
-    for horizon in ["510s", "1010s", "2010s"] {
-        let scenario = load_with(&text, &[format!("horizon='{horizon}'")]);
+    for duration in ["510s", "1010s", "2010s"] {
+        let scenario = load_with(&text, &[format!("duration='{duration}'")]);
         let found = cost(&summary(&scenario, Execution::Direct), "listed", "*");
-        assert!((found - 16.92).abs() < 1e-9, "{horizon}: {found}");
+        assert!((found - 16.92).abs() < 1e-9, "{duration}: {found}");
     }
 }
 

@@ -59,7 +59,7 @@ fn intervals_of_rates_contain_the_true_value() {
 const TWO_VARIANTS: &str = r#"
 trials = 10
 warmup = "600s"
-horizon = "3600s"
+duration = "3600s"
 locations.own = { edge = {}, origin = {} }
 network.rtt.constant = "0ms"
 network.legs.request = "0ms"

@@ -218,7 +218,7 @@ fn with_a_fault_the_figure_is_that_during_it() {
     let text = r#"
 trials = 3
 warmup = "0s"
-horizon = "100s"
+duration = "100s"
 network.rtt.constant = "0ms"
 locations.own = { a = {}, b = {} }
 [namespace.db]

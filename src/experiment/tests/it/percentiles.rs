@@ -49,10 +49,10 @@ fn a_case_knows_whether_it_uses_the_formula() {
 /// 44.7 s. In the long run, a trial has the 1,000 values that such a mean needed.
 #[test]
 #[ignore = "slow"]
-fn a_percentile_does_not_depend_on_the_horizon() {
+fn a_percentile_does_not_depend_on_the_duration() {
     let text = r#"
         trials = 200
-        horizon = "20min"
+        duration = "20min"
         [namespace.last]
         keys.count = 10
         replicas = ["IAD"]
@@ -78,12 +78,12 @@ fn a_percentile_does_not_depend_on_the_horizon() {
         mix.write = 1
     "#;
 
-    for horizon in ["20min", "200min"] {
-        let summary = summarise(text, &[format!("horizon={horizon}")]);
+    for duration in ["20min", "200min"] {
+        let summary = summarise(text, &[format!("duration={duration}")]);
         let p99 = summary.find("last", "read", "stale_for", "p99").unwrap();
         assert!(
             (p99.value - 55.76).abs() < 1.5 && contains(p99, 55.76),
-            "{horizon}: {p99:?}"
+            "{duration}: {p99:?}"
         );
     }
 }
@@ -114,7 +114,7 @@ fn a_median_between_two_groups_is_that_of_one_group() {
 const EIGHT_CITIES: &str = r#"
     trials = 5
     warmup = "4s"
-    horizon = "34s"
+    duration = "34s"
     locations.edges = ["SJC", "IAD", "LHR", "FRA", "NRT", "SYD", "GRU", "JNB"]
     network.rtt.geo.profile = "backbone"
     [namespace.kv]
@@ -147,7 +147,7 @@ fn intervals_of_reads_and_writes_contain_the_true_percentiles() {
         ("write", "p90"),
         ("write", "p99"),
     ];
-    let long_run = summarise(EIGHT_CITIES, &["seed=0".into(), "horizon=9004s".into()]);
+    let long_run = summarise(EIGHT_CITIES, &["seed=0".into(), "duration=9004s".into()]);
 
     let mut covered: BTreeMap<(&str, &str), u32> = BTreeMap::new();
     for seed in 1..=RUNS {

@@ -84,7 +84,7 @@ impl Replay<'_, '_> {
             self.client_setting(file),
             "warmup=0s".to_owned(),
             "sample=off".to_owned(),
-            format!("horizon={}s", self.horizon_in_seconds(history)),
+            format!("duration={}s", self.duration_in_seconds(history)),
         ]);
         edits.trials = Some(1);
         let scenario = self.source.load_changed(&edits)?;
@@ -113,10 +113,10 @@ impl Replay<'_, '_> {
         Ok(trace)
     }
 
-    /// After the start of the last operation, and not before the horizon of the scenario, which may
-    /// have faults until then.
-    fn horizon_in_seconds(&self, history: &History) -> u64 {
-        let mut end = self.scenario.cases[0].horizon.as_nanos();
+    /// After the start of the last operation, and not before the duration of the scenario, which
+    /// may have faults until then.
+    fn duration_in_seconds(&self, history: &History) -> u64 {
+        let mut end = self.scenario.cases[0].duration.as_nanos();
         for operation in &history.operations {
             end = end.max(operation.start.try_into().unwrap_or(0));
         }

@@ -38,7 +38,7 @@ fn calibrated(name: &str, text: &str) -> String {
 
     let scenario = formatdoc! {"
         extends = 'measured.toml'
-        horizon = '20s'
+        duration = '20s'
         locations.edges = ['FRA']
         network.rtt.constant = '10ms'
         [namespace.store]

@@ -1,10 +1,10 @@
 //! The plan by which each trial of a large case simulates only a weighted sample of its traffic.
 //!
-//! The case keeps its true rates, keys and horizon. A sample leaves out operations in three ways,
+//! The case keeps its true rates, keys and duration. A sample leaves out operations in three ways,
 //! none of which changes what happens to a simulated key:
 //!
 //! - **Keys.** The ranks are cut into *strata*. One key is drawn from each, and counts for all.
-//! - **Time.** The horizon is cut into periods. One *stretch* of each is measured, and counts for
+//! - **Time.** The duration is cut into periods. One *stretch* of each is measured, and counts for
 //!   the whole period.
 //! - **Hot reads.** Reads of popular keys that would change nothing are *thinned*: they arrive n
 //!   times less often, and count n times.
@@ -33,7 +33,7 @@ pub struct Sample {
     pub items: Vec<ItemStrata>,
     /// In the order of the namespaces of the case.
     pub namespaces: Vec<SampledNamespace>,
-    /// They cover the time from zero to the horizon, in order.
+    /// They cover the time from zero to the end of the trial, in order.
     pub periods: Vec<SampledPeriod>,
     /// How long traffic runs before and after each stretch without being counted, so that caches,
     /// replicas and flows are as in a long run.
@@ -151,7 +151,7 @@ impl Band {
 pub struct SampledPeriod {
     /// The numbers of its slices, from 0.
     pub slices: Range<usize>,
-    /// Its time. The last period ends at the horizon.
+    /// Its time. The last period ends at the end of the trial.
     pub times: Range<Time>,
     /// The number of equal stretches, of which a trial measures one; at least 1.
     pub weight: u64,

@@ -343,7 +343,7 @@ impl Case {
             return true;
         }
 
-        let difference = clocks.usual_greatest_difference(self.horizon.since(Time::ZERO));
+        let difference = clocks.usual_greatest_difference(self.duration.since(Time::ZERO));
         self.trips_between_replicas(namespace)
             .any(|trip| trip < difference)
     }

@@ -119,10 +119,10 @@ impl CompactRows {
 
     /// Spreads each group of rows with the same time evenly over `period`, keeping their order.
     /// With a period of 1 s, four rows at 5 s move to 5, 5.25, 5.5 and 5.75 s. The period is
-    /// shortened if the next group or the horizon comes earlier.
-    pub fn spread(&mut self, period: Span, horizon: Time) {
+    /// shortened if the next group or the duration comes earlier.
+    pub fn spread(&mut self, period: Span, duration: Time) {
         // Backwards, so that the original time of the next group is known.
-        let mut next_time = horizon;
+        let mut next_time = duration;
         for group in self.rows.chunk_by_mut(|a, b| a.at == b.at).rev() {
             let time = group[0].at;
             let available = period.min(next_time.since(time));
@@ -255,7 +255,7 @@ mod tests {
     }
 
     /// The times of reads after they were spread. All times are in milliseconds.
-    fn spread(times: &[u64], period: u64, horizon: u64) -> Vec<Time> {
+    fn spread(times: &[u64], period: u64, duration: u64) -> Vec<Time> {
         let mut compact = CompactRows::default();
         for &time in times {
             compact.push(ReplayedRow {
@@ -268,7 +268,7 @@ mod tests {
             });
         }
 
-        compact.spread(millis(period), at(horizon));
+        compact.spread(millis(period), at(duration));
         compact.rows.iter().map(|row| row.at).collect()
     }
 

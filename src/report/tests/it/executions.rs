@@ -56,7 +56,7 @@ fn assert_same(first: &Output, second: &Output, what: &str) {
 fn all_keys_share_the_servers() {
     let text = indoc! {r#"
         trials = 1
-        horizon = "100s"
+        duration = "100s"
         namespace.kv = { keys.count = 2, replicas = ["FRA"], replication.single = {} }
         site.all = { at = "replicas", servers = 44, service.read = "40ms" }
         [client.users]
@@ -85,7 +85,7 @@ fn executions_agree_on_operations_of_one_instant() {
             trials = 1
             seed = {seed}
             start = "cold"
-            horizon = "500ms"
+            duration = "500ms"
             network.rtt.constant = "10ms"
             [namespace.kv]
             keys.count = 1

@@ -302,7 +302,7 @@ fn users_move_with_the_configured_probability() {
     for sticky in [true, false] {
         let case = case(&formatdoc! {r#"
             trials = 1
-            horizon = "1000s"
+            duration = "1000s"
             network.rtt.constant = "0s"
             [namespace.kv]
             keys.count = 1

@@ -264,7 +264,7 @@ fn a_write_is_served_when_the_old_entry_has_expired() {
 const TIERS: &str = r#"
 seed = 1
 trials = 1
-horizon = "10s"
+duration = "10s"
 locations.own."=cell()" = { latitude = 10, longitude = 20 }
 locations.own.nowhere = { latitude = -1.5, longitude = 0 }
 network.rtt.geo = { profile = "backbone" }
@@ -374,7 +374,7 @@ fn mean_latency(text: &str, matrix: &str) -> f64 {
 fn links_of_an_asymmetric_matrix_match_read_latencies() {
     let text = r#"
         trials = 1
-        horizon = "20s"
+        duration = "20s"
         network.rtt.matrix = "rtt.csv"
         [namespace.kv]
         keys.count = 1
@@ -409,7 +409,7 @@ fn links_of_an_asymmetric_matrix_match_read_latencies() {
 fn published_matrices_are_read() {
     let text = r#"
         trials = 1
-        horizon = "20s"
+        duration = "20s"
         network.rtt.matrix = "rtt.csv"
         locations.own = { "East US" = {}, "West Europe" = {} }
         [namespace.kv]

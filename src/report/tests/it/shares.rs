@@ -82,7 +82,7 @@ fn shares_lie_between_0_and_1_and_within_their_intervals() {
 fn shares_that_once_exceeded_1() {
     let uncommitted = r#"
         trials = 3
-        horizon = "60s"
+        duration = "60s"
         warmup = "10s"
         [locations]
         edges = ["FRA", "SIN"]
@@ -109,7 +109,7 @@ fn shares_that_once_exceeded_1() {
     let slow_clients = r#"
         trials = 3
         warmup = "10s"
-        horizon = "7min"
+        duration = "7min"
         [locations]
         edges = ["DFW", "GRU", "HKG"]
         [namespace.kv]
@@ -129,7 +129,7 @@ fn shares_that_once_exceeded_1() {
         seed = 4
         trials = 2
         warmup = "2s"
-        horizon = "4s"
+        duration = "4s"
         network.rtt.constant = "1s"
         [namespace.kv]
         keys.count = 1

@@ -28,7 +28,7 @@ pub(crate) fn harmless_faults(case: &Case) -> Vec<Warning> {
 
 /// Warns of random faults that are unlikely to occur in any of the trials.
 fn rare_faults(case: &Case) -> Vec<Warning> {
-    let seconds = case.horizon.since(case.warmup).as_secs_f64() * f64::from(case.trials);
+    let seconds = case.duration.since(case.warmup).as_secs_f64() * f64::from(case.trials);
 
     // With `each`, there is one fault of the same name for each location.
     let mut occurrences: IndexMap<&str, f64> = IndexMap::new();
@@ -52,7 +52,7 @@ fn rare_faults(case: &Case) -> Vec<Warning> {
             subject: format!("rare {name}"),
             text: format!(
                 "fault `{name}` occurs {count} times in all trials together, so the results \
-                 hardly show it; set a longer horizon, more trials, or a fixed time with `start`"
+                 hardly show it; set a longer duration, more trials, or a fixed time with `start`"
             ),
         });
     }

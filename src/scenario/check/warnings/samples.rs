@@ -8,7 +8,7 @@ use super::Warning;
 /// With fewer operations of a kind in all trials, their figures are left to chance.
 const FEW_OPERATIONS: f64 = 10.0;
 
-const CHECK_IN_FULL: &str = "to check, set sample = \"off\" and a short `horizon`";
+const CHECK_IN_FULL: &str = "to check, set sample = \"off\" and a short `duration`";
 
 /// The warnings of a case; none without a sample.
 pub(crate) fn sample_warnings(case: &Case) -> Vec<Warning> {
@@ -27,7 +27,7 @@ pub(crate) fn sample_warnings(case: &Case) -> Vec<Warning> {
 /// Warns if the writes of a namespace are so rare beside its reads that the sample may have none.
 fn few_writes(case: &Case, index: NamespaceIx) -> Option<Warning> {
     let per_second: f64 = case.clients(index).map(Population::writes_per_second).sum();
-    let seconds = case.horizon.since(case.warmup).as_secs_f64();
+    let seconds = case.duration.since(case.warmup).as_secs_f64();
     let all = per_second * seconds * f64::from(case.trials);
 
     let simulated = case.typical_weights(index).simulated_writes(all);

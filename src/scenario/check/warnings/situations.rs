@@ -63,7 +63,7 @@ fn busy_times(case: &Case) -> Vec<BusyTime> {
     let mut busy_times = Vec::new();
 
     if streams(case).any(|stream| stream.process.follows_day()) {
-        let step = case.horizon.since(Time::ZERO).min(DAY).as_nanos() / u64::from(TIMES_OF_DAY);
+        let step = case.duration.since(Time::ZERO).min(DAY).as_nanos() / u64::from(TIMES_OF_DAY);
         for index in 0..=u64::from(TIMES_OF_DAY) {
             busy_times.push(BusyTime {
                 when: "at the busiest time of day".to_owned(),
@@ -121,7 +121,7 @@ fn busiest(case: &Case, instants: impl Iterator<Item = Time>) -> Option<Time> {
 /// The busiest instant while a fault is active; `None` if the fault is random.
 fn busiest_time_in(case: &Case, fault: &Fault, busy_times: &[BusyTime]) -> Option<Time> {
     let active = fault.schedule.fixed_period()?;
-    let period = active.start..active.end.min(case.horizon);
+    let period = active.start..active.end.min(case.duration);
 
     let times = busy_times.iter().map(|busy| busy.time);
     let within = times.filter(|time| period.contains(time));
@@ -138,7 +138,7 @@ fn at_time(case: &Case, time: Option<Time>) -> Case {
     for clients in &mut case.populations {
         for stream in &mut clients.streams {
             // An arrival may count as several operations, if it reads several keys.
-            let mean_arrivals = stream.process.per_second(case.horizon);
+            let mean_arrivals = stream.process.per_second(case.duration);
             if mean_arrivals > 0.0 {
                 stream.per_second *= stream.process.rate_at(time) / mean_arrivals;
             }
@@ -151,8 +151,8 @@ fn at_time(case: &Case, time: Option<Time>) -> Case {
 fn moves_traffic(case: &Case, fault: &Fault) -> bool {
     let longest = match fault.schedule {
         Schedule::Always => Span::MAX,
-        Schedule::At { from, until } => until.min(case.horizon).since(from),
-        Schedule::Drawn { .. } => case.horizon.since(Time::ZERO),
+        Schedule::At { from, until } => until.min(case.duration).since(from),
+        Schedule::Drawn { .. } => case.duration.since(Time::ZERO),
     };
     let takes_down = matches!(
         fault.effect,

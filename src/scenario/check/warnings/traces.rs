@@ -13,7 +13,7 @@ const MAX_LISTED_COLUMNS: usize = 20;
 const MAX_COLUMN_LENGTH: usize = 40;
 
 /// The warnings about a trace. `clients` is the name of the population that replays it.
-pub(crate) fn trace_warnings(clients: &str, trace: &Trace, horizon: Time) -> Vec<String> {
+pub(crate) fn trace_warnings(clients: &str, trace: &Trace, duration: Time) -> Vec<String> {
     let file = escape(&trace.file);
     let mut warnings = Vec::new();
 
@@ -32,7 +32,7 @@ pub(crate) fn trace_warnings(clients: &str, trace: &Trace, horizon: Time) -> Vec
             "so rows with the same time are spread evenly; if the times are exact, set \
              resolution = \"0s\" in `trace`"
         } else {
-            "which distorts short staleness; set a shorter horizon, so that the rows fit into \
+            "which distorts short staleness; set a shorter duration, so that the rows fit into \
              memory and can be spread"
         };
         warnings.push(format!(
@@ -46,7 +46,7 @@ pub(crate) fn trace_warnings(clients: &str, trace: &Trace, horizon: Time) -> Vec
         warnings.extend(row_ttls_warning(&trace.counts, &file));
         // A wrong unit would explain an early end.
         if probable_unit.is_none() {
-            warnings.extend(early_end_warning(&trace.counts, horizon, &file));
+            warnings.extend(early_end_warning(&trace.counts, duration, &file));
         }
     }
 
@@ -78,7 +78,10 @@ fn omitted_rows_warning(clients: &str, trace: &Trace, file: &str) -> Option<Stri
         ));
     }
     if beyond > 0 {
-        reasons.push(format!("{beyond} {} after the horizon", is_or_are(beyond)));
+        reasons.push(format!(
+            "{beyond} {} after the end of the trial",
+            is_or_are(beyond)
+        ));
     }
     if reasons.is_empty() {
         return None;
@@ -92,12 +95,12 @@ fn omitted_rows_warning(clients: &str, trace: &Trace, file: &str) -> Option<Stri
     if let Some(first_bad) = &trace.first_bad {
         warning.push_str(&format!("; the first: {}", escape(first_bad)));
     }
-    // If most rows are after the horizon, the horizon probably comes from a preset and was not
-    // chosen for this trace.
+    // If most rows are after the end of the trial, the duration probably comes from a preset and
+    // was not chosen for this trace.
     if beyond > rows {
-        let seconds = horizon_after(end);
+        let seconds = duration_after(end);
         warning.push_str(&format!(
-            "; to replay all rows, set horizon = \"{seconds}s\""
+            "; to replay all rows, set duration = \"{seconds}s\""
         ));
     }
     Some(warning)
@@ -120,20 +123,20 @@ fn row_ttls_warning(counts: &TraceCounts, file: &str) -> Option<String> {
 }
 
 /// Warns if the trace covers less than half of a trial.
-fn early_end_warning(counts: &TraceCounts, horizon: Time, file: &str) -> Option<String> {
-    let end = horizon_after(counts.last);
-    let horizon = whole_seconds(horizon);
-    if end >= horizon / 2 {
+fn early_end_warning(counts: &TraceCounts, duration: Time, file: &str) -> Option<String> {
+    let end = duration_after(counts.last);
+    let duration = whole_seconds(duration);
+    if end >= duration / 2 {
         return None;
     }
     Some(format!(
-        "`{file}` ends after {end} s, but the horizon is {horizon} s: rates and costs are \
-         averages over this period; set horizon = \"{end}s\""
+        "`{file}` ends after {end} s, but the duration is {duration} s: rates and costs are \
+         averages over this period; set duration = \"{end}s\""
     ))
 }
 
-/// The shortest horizon, in whole seconds, that still includes a row at `time`.
-fn horizon_after(time: Time) -> u64 {
+/// The shortest duration, in whole seconds, that still includes a row at `time`.
+fn duration_after(time: Time) -> u64 {
     whole_seconds(time) + 1
 }
 

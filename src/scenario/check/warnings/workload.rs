@@ -79,7 +79,7 @@ fn shared_popularity<'c>(case: &'c Case, clients: &'c Population) -> Option<&'c 
 /// Warns of monthly costs that are extrapolated from a part of a day, although the traffic follows
 /// the time of day.
 pub(crate) fn costs_of_partial_days(case: &Case) -> Vec<Warning> {
-    let measured = case.horizon.since(case.warmup);
+    let measured = case.duration.since(case.warmup);
     let days = measured.as_secs_f64() / SECONDS_PER_DAY;
     if (days - days.round()).abs() <= WHOLE_DAYS_TOLERANCE * days {
         return Vec::new();
@@ -140,7 +140,7 @@ pub(crate) fn peak_warnings(case: &Case) -> Vec<Warning> {
     }
 
     if case.namespaces.iter().any(is_billed_by_use) {
-        let measured = case.horizon.since(case.warmup);
+        let measured = case.duration.since(case.warmup);
         warnings.push(Warning {
             subject: "costs of peaks".to_owned(),
             text: format!(

@@ -128,7 +128,7 @@ fn complement(share: f64) -> f64 {
     ((1.0 - share) * STEPS).round() / STEPS
 }
 
-/// Refuses a key of the scenario as the objective, as in `--vary ttl=1s,9s --minimise ttl`.
+/// Refuses a key of the scenario as the objective, as in `--vary ttl=1s,9s --minimize ttl`.
 fn check_is_no_setting(text: &Spanned<String>, document: &Document) -> Result<(), Diagnostic> {
     let name = text.get_ref().trim();
     let last_key = name.rsplit('.').next().unwrap_or(name);
@@ -155,11 +155,11 @@ fn resolve_objective(
     document: &Document,
     context: &GoalContext,
 ) -> Result<Option<Objective>, Diagnostic> {
-    let text = match (&file.minimise, &file.maximise) {
+    let text = match (&file.minimize, &file.maximize) {
         (None, None) => return Ok(None),
         (Some(text), None) | (None, Some(text)) => text,
         (Some(first), Some(second)) => {
-            let message = "`minimise` and `maximise` cannot be combined";
+            let message = "`minimize` and `maximize` cannot be combined";
             return Err(
                 Diagnostic::new(message, second.span(), "a second objective")
                     .with_secondary(first.span(), "the first objective")
@@ -169,16 +169,16 @@ fn resolve_objective(
     };
     check_is_no_setting(text, document)?;
 
-    let mut objective = parse_minimised(text.get_ref(), context)
+    let mut objective = parse_minimized(text.get_ref(), context)
         .map_err(|error| error.into_diagnostic(text, document))?;
-    if file.maximise.is_some() {
-        objective.minimise = !objective.minimise;
+    if file.maximize.is_some() {
+        objective.minimize = !objective.minimize;
     }
     Ok(Some(objective))
 }
 
-/// Parses the figure of an objective, as if it is to be minimised.
-fn parse_minimised(text: &str, context: &GoalContext) -> Result<Objective, GoalError> {
+/// Parses the figure of an objective, as if it is to be minimized.
+fn parse_minimized(text: &str, context: &GoalContext) -> Result<Objective, GoalError> {
     let subject = parse_whole_subject(text, context)?;
 
     let [selection] = subject.selections.as_slice() else {
@@ -195,7 +195,7 @@ fn parse_minimised(text: &str, context: &GoalContext) -> Result<Objective, GoalE
     Ok(Objective {
         text: collapse_spaces(text),
         selection: selection.clone(),
-        minimise: !subject.is_complement(selection.figure),
+        minimize: !subject.is_complement(selection.figure),
     })
 }
 

@@ -8,7 +8,7 @@ const THREE: &str = "replicas = ['SIN', 'FRA', 'IAD']";
 
 fn scenario(namespace: &str) -> String {
     formatdoc! {"
-        horizon = '5s'
+        duration = '5s'
         client.users = {{ at = 'FRA', reads = '50/s', writes = '10/s' }}
         [namespace.kv]
         {}", namespace.replace("; ", "\n")}

@@ -5,7 +5,7 @@ use snapbox::str;
 use edgelag_scenario::{self as scenario, SourceText, Workloads};
 use edgelag_test_support::snapshot::assert_text;
 
-const WORKLOAD: &str = r#"horizon = "60s"
+const WORKLOAD: &str = r#"duration = "60s"
 locations.edges = ["FRA", "SIN"]
 [namespace.kv]
 keys.count = 50

@@ -208,8 +208,9 @@ fn the_bursts_of_a_flow_are_one_incident() {
     assert_eq!(incidents[0].places.len(), 1);
 }
 
-/// A flow that waits for half the horizon sends its second step at the full rate from time zero on:
-/// 5 a second. Without an early start it would be 2.5. The standard error is √(600) / 120 = 0.2.
+/// A flow that waits for half the duration sends its second step at the full rate from time zero
+/// on: 5 a second. Without an early start it would be 2.5. The standard error is √(600) / 120 =
+/// 0.2.
 #[test]
 fn flows_are_under_way_at_time_zero() {
     // The counts are those of the first namespace.

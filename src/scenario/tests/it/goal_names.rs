@@ -122,8 +122,8 @@ fn an_availability_limits_the_failures() {
     assert_eq!(goal.operator, Operator::LessOrEqual);
     assert_eq!(goal.limit, 0.001);
 
-    let scenario = lab::load(&format!("maximise = 'availability{{op=read}}'\n{EXACT}"));
-    assert!(scenario.cases[0].objective.as_ref().unwrap().minimise);
+    let scenario = lab::load(&format!("maximize = 'availability{{op=read}}'\n{EXACT}"));
+    assert!(scenario.cases[0].objective.as_ref().unwrap().minimize);
 }
 
 #[test]
@@ -140,16 +140,16 @@ fn labels_stand_before_or_after_the_statistic() {
 
 #[test]
 fn options_replace_the_goals_and_the_objective() {
-    let text = requiring(&["stale < 1%"], &format!("maximise = 'load'\n{EXACT}"));
+    let text = requiring(&["stale < 1%"], &format!("maximize = 'load'\n{EXACT}"));
 
     let required = Setting::require(&["read.p99 < 1s".to_owned()]);
     let goals = load_with(&text, required).unwrap().cases.remove(0).goals;
     assert_eq!(goals.len(), 1);
     assert_eq!(goals[0].text, "read.p99 < 1s");
 
-    let scenario = load_with(&text, Setting::minimise("stale")).unwrap();
+    let scenario = load_with(&text, Setting::minimize("stale")).unwrap();
     let objective = scenario.cases[0].objective.as_ref().unwrap();
-    assert!(objective.minimise);
+    assert!(objective.minimize);
     assert_eq!(objective.selection.figure, Figure::Stale);
 
     // The marker is below the name, although the goal has quotes.
@@ -163,23 +163,23 @@ fn options_replace_the_goals_and_the_objective() {
 fn a_scenario_has_one_objective_with_one_figure() {
     for (top, tables, expected) in [
         (
-            "minimise = 'stale'\nmaximise = 'load'",
+            "minimize = 'stale'\nmaximize = 'load'",
             "",
             "cannot be combined",
         ),
         (
-            "minimise = 'latency.p99'",
+            "minimize = 'latency.p99'",
             "",
             "select one: `read.p99` or `write.p99`",
         ),
         (
-            "minimise = 'stale < 1%'",
+            "minimize = 'stale < 1%'",
             "",
             "unexpected text after the figure",
         ),
         (
-            "minimise = 'stale'",
-            "[variant.a]\n[variant.b]\nminimise = 'cost'",
+            "minimize = 'stale'",
+            "[variant.a]\n[variant.b]\nminimize = 'cost'",
             "`a` and `b` have different objectives",
         ),
     ] {

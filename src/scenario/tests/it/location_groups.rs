@@ -13,7 +13,7 @@ use edgelag_test_support::snapshot::{Transcript, assert_text, stored};
 /// Four edges, two of them in Europe, and a European region of a cloud provider.
 const TEXT: &str = indoc! {"
     trials = 2
-    horizon = '9s'
+    duration = '9s'
     locations.edges = ['FRA', 'SIN', 'LHR', 'JFK']
     namespace.kv = { keys.count = 1, replicas = ['FRA', 'JFK', 'aws:eu-north-1'], \
     replication.multi-primary = {} }
@@ -155,7 +155,7 @@ fn copies_at_each_edge_follow_the_workload() {
         ] {
             let text = formatdoc! {"
                 trials = 2
-                horizon = '9s'
+                duration = '9s'
                 {edges}
                 namespace.kv = {{ keys.count = 1 }}
                 client.c = {{ at = {at}, namespace = 'kv', arrivals.poisson = '9/s' }}

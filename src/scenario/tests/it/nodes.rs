@@ -16,7 +16,7 @@ const CONSTANT: &str = "network.rtt.constant = '20ms'";
 fn scenario(replicas: &str, replication: &str, more: &str) -> String {
     formatdoc! {"
         trials = 2
-        horizon = '10s'
+        duration = '10s'
         namespace.kv.keys.count = 1000
         namespace.kv.replicas = {replicas}
         namespace.kv.replication.{replication}

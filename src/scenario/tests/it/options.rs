@@ -157,7 +157,7 @@ fn likely_mistakes_in_options_lead_to_the_right_form() {
     let new_key = loaded(text, &[Setting::from_set("timeout=1s")]).unwrap_err();
     assert!(new_key.contains("client.users.timeout"), "{new_key}");
 
-    let settings = [Setting::vary("ttl=30s,60s"), Setting::minimise("ttl")];
+    let settings = [Setting::vary("ttl=30s,60s"), Setting::minimize("ttl")];
     let varied_key = loaded(text, &settings).unwrap_err();
     assert!(varied_key.contains("`stale_for`"), "{varied_key}");
 }

@@ -12,7 +12,7 @@ use edgelag_test_support::lab;
 use super::options::{described, labels, loaded, value};
 
 const BASE: &str = indoc! {"
-    horizon = '60s'
+    duration = '60s'
     [namespace.kv]
     keys = 10
     replicas = ['FRA', 'IAD', 'SIN']

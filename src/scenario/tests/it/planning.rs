@@ -12,7 +12,7 @@ use edgelag_test_support::lab::try_load;
 /// no traffic yet.
 const FOUR_CITIES: &str = r#"
 trials = 2
-horizon = "60s"
+duration = "60s"
 locations.edges = ["FRA", "IAD", "SIN", "NRT"]
 network.rtt.constant = "20ms"
 [namespace.kv]

@@ -47,7 +47,7 @@ fn each_runs() {
         let mut settings = vec![
             "trials=2",
             "warmup=1s",
-            "horizon=6s",
+            "duration=6s",
             "namespace.kv.visibility.writes=0.1",
         ];
         if !load(preset, &[]).cases[0].faults.is_empty() {
@@ -75,7 +75,7 @@ fn each_runs() {
 fn another_distribution_replaces_that_of_the_preset() {
     let settings = [
         "trials=1",
-        "horizon=40s",
+        "duration=40s",
         "namespace.kv.replication.primary-backup.lag.constant='1s'",
     ];
     let last = show("redis-replicas", &settings)

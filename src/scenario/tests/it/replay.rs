@@ -144,12 +144,15 @@ fn rows_follow_the_configured_format() {
         warnings.contains("clients `users` replay 4 of the 6 rows of `t.csv`: 1 is before"),
         "{warnings}"
     );
-    assert!(warnings.contains("1 is after the horizon"), "{warnings}");
+    assert!(
+        warnings.contains("1 is after the end of the trial"),
+        "{warnings}"
+    );
     assert_text(
         &warnings,
         str![[r#"
 one trial gives no confidence intervals; set `trials` to 2 or more
-clients `users` replay 4 of the 6 rows of `t.csv`: 1 is before the start of a trial, 1 is after the horizon
+clients `users` replay 4 of the 6 rows of `t.csv`: 1 is before the start of a trial, 1 is after the end of the trial
 the column `rest` of `t.csv` is ignored
 "#]],
     );
@@ -450,7 +453,8 @@ fn without_rows(mut scenario: Scenario) -> Scenario {
     scenario
 }
 
-/// With and without locations and TTLs, and with rows before the start and after the horizon.
+/// With and without locations and TTLs, and with rows before the start and after the end of the
+/// trial.
 #[test]
 fn long_traces_are_replayed_from_their_file() {
     for columns in ["time,key,op", "time,key,op,ttl", "time,key,op,ttl,location"] {

@@ -27,7 +27,7 @@ fn values_can_have_names() {
     assert_eq!(labels(&scenario), ["replicas=two", "replicas=all of them"]);
     assert_eq!(scenario.cases[1].namespaces[0].placement.at.len(), 3);
     assert_eq!(labels(&load(&scenario.merged_toml)), labels(&scenario));
-    let joint = "time = { keys = ['horizon', 'namespace.kv.timeout'], values = { short = '2s', \
+    let joint = "time = { keys = ['duration', 'namespace.kv.timeout'], values = { short = '2s', \
                  long = '9s' } }";
     let scenario = load(&swept(joint));
     assert_eq!(labels(&scenario), ["time=short", "time=long"]);

@@ -27,7 +27,7 @@ fn workload(case: &Case) -> String {
             case.seed,
             case.trials,
             case.warmup,
-            case.horizon,
+            case.duration,
             &case.faults
         )
     );
@@ -105,7 +105,7 @@ fn variants_sweeps_and_flags_compare_the_same_systems() {
 fn keys_are_equally_popular_on_a_preset() {
     let found = lab::run(indoc! {"
         trials = 20
-        horizon = '24h'
+        duration = '24h'
         namespace.kv = { system = 'workers-kv', keys = 1000, cache.edge.refresh_ahead = '0s' }
         client.users = { at = 'London', reads = '2/s' }
     "});

@@ -9,7 +9,7 @@ use edgelag_test_support::lab::{assert_near, load, reads, trial, try_load};
 /// Clients in three locations.
 fn text(top_level: &str, client: &str) -> String {
     formatdoc! {"
-        horizon = '60s'
+        duration = '60s'
         {top_level}
         namespace.kv = {{ keys.count = 1, replicas = ['FRA'], replication.single = {{}} }}
         [client.users]

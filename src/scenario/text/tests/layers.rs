@@ -18,7 +18,7 @@ fn read(document: &Document) -> ToyScenario {
 fn base() -> Document {
     document(
         "base.toml",
-        r#"horizon = "60s"
+        r#"duration = "60s"
 locations.edges = ["FRA", "SIN"]
 [namespace.a]
 replication.quorum = { r = 1, w = 2 }

@@ -27,7 +27,7 @@ fn assert_message(text: &str, expected: &str) {
 #[test]
 fn an_unknown_key_without_similar_keys_lists_all_keys() {
     assert_message(
-        "horizon = \"60s\"\ncolour = 1\n",
+        "duration = \"60s\"\ncolour = 1\n",
         r"
 error: unknown key `colour`
  --> s.toml:2:1
@@ -35,7 +35,7 @@ error: unknown key `colour`
 2 | colour = 1
   | ^^^^^^ not a key of the scenario
   |
-  = help: available keys: seed, horizon, locations, namespace, client
+  = help: available keys: seed, duration, locations, namespace, client
 ",
     );
 }
@@ -43,7 +43,7 @@ error: unknown key `colour`
 #[test]
 fn an_integer_out_of_range_is_reported_with_the_range() {
     assert_message(
-        "horizon = \"60s\"\nnamespace.a.replication.primary-backup.backups = 256\n",
+        "duration = \"60s\"\nnamespace.a.replication.primary-backup.backups = 256\n",
         "
 error: expected an integer from 0 to 255, found 256
  --> s.toml:2:50
@@ -58,7 +58,7 @@ error: expected an integer from 0 to 255, found 256
 #[test]
 fn a_missing_key_points_at_the_table() {
     assert_message(
-        r#"horizon = "60s"
+        r#"duration = "60s"
 [[client]]
 at = "FRA"
 reads = true
@@ -88,13 +88,13 @@ error: syntax error in line 1: unclosed string
 "#,
     );
     assert_message(
-        "horizon = 60s\nseed = \n",
+        "duration = 60s\nseed = \n",
         r#"
 error: syntax error in line 1: the value `60s` needs quotes
- --> s.toml:1:11
+ --> s.toml:1:12
   |
-1 | horizon = 60s
-  |           ^^^ expected a number, `true`, `false` or a quoted string
+1 | duration = 60s
+  |            ^^^ expected a number, `true`, `false` or a quoted string
   |
   = help: write "60s"
 
@@ -119,7 +119,7 @@ error: syntax error in line 2: `a` is already set to a value of type integer
 
 #[test]
 fn byte_order_marks_and_crlf_do_not_change_messages() {
-    let plain = "horizon = \"60\"\r\n";
+    let plain = "duration = \"60\"\r\n";
     let marked = format!("\u{feff}{plain}");
     assert_eq!(
         error_message(marked.as_bytes()),

@@ -11,7 +11,7 @@ use edgelag_base::Problem;
 #[derive(Debug, Deserialize, PartialEq)]
 pub(super) struct ToyScenario {
     pub(super) seed: Option<u32>,
-    pub(super) horizon: Seconds,
+    pub(super) duration: Seconds,
     pub(super) locations: Option<ToyLocations>,
     #[serde(default)]
     pub(super) namespace: BTreeMap<String, ToyNamespace>,

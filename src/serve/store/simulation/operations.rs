@@ -74,8 +74,8 @@ impl Simulation<'_> {
         place: &Place,
         operations: Vec<Operation>,
     ) -> Result<Vec<Admitted>, StoreError> {
-        if self.live.now() >= self.horizon() {
-            return Err(StoreError::BeyondHorizon);
+        if self.live.now() >= self.duration() {
+            return Err(StoreError::BeyondEnd);
         }
         self.memory.check()?;
         self.check_capacity(place, &operations)?;

@@ -19,8 +19,8 @@ const STEP: Span = Span::from_nanos(10_000_000);
 const STEPS_BETWEEN_REQUESTS: u32 = 100;
 
 impl Simulation<'_> {
-    pub(super) fn horizon(&self) -> Time {
-        self.scenario.case.horizon
+    pub(super) fn duration(&self) -> Time {
+        self.scenario.case.duration
     }
 
     pub(super) fn clock_state(&self) -> ClockState {
@@ -42,8 +42,8 @@ impl Simulation<'_> {
             return MAX_IDLE;
         };
 
-        let is_behind = next <= self.horizon() && next < present;
-        let is_awaited = !self.in_progress.is_empty() && self.live.now() < self.horizon();
+        let is_behind = next <= self.duration() && next < present;
+        let is_awaited = !self.in_progress.is_empty() && self.live.now() < self.duration();
         if is_behind || is_awaited {
             return self.clock.until(next).unwrap_or(MAX_IDLE).min(MAX_IDLE);
         }
@@ -62,8 +62,8 @@ impl Simulation<'_> {
             .last()
             .map_or(self.live.now(), |last| last.until);
         let until = from + span;
-        if until > self.horizon() {
-            reply.send(Err(StoreError::BeyondHorizon));
+        if until > self.duration() {
+            reply.send(Err(StoreError::BeyondEnd));
         } else {
             self.advances.push(Advance { until, reply });
         }
@@ -77,7 +77,7 @@ impl Simulation<'_> {
             return Ok(());
         };
 
-        let goal = goal.min(self.horizon());
+        let goal = goal.min(self.duration());
         for _ in 0..STEPS_BETWEEN_REQUESTS {
             let end_of_step = self.live.next_event().map_or(goal, |next| next + STEP);
             self.advance(end_of_step.min(goal))?;
@@ -85,7 +85,7 @@ impl Simulation<'_> {
                 break;
             }
         }
-        if self.live.now() >= self.horizon() {
+        if self.live.now() >= self.duration() {
             // Time stops here, so operations in progress would never end.
             for batch in std::mem::take(&mut self.in_progress) {
                 self.finish(&batch)?;
@@ -155,7 +155,7 @@ impl Simulation<'_> {
 
     fn advance(&mut self, to: Time) -> Result<(), CliError> {
         self.live
-            .advance(to.min(self.horizon()))
+            .advance(to.min(self.duration()))
             .map_err(CliError::user)
     }
 }

@@ -1,5 +1,5 @@
 //! If nothing couples reads and writes: first simulates all writes, and logs their effects. Then it
-//! simulates the reads of one group of locations after another, each over the whole horizon. The
+//! simulates the reads of one group of locations after another, each over the whole duration. The
 //! state of a group fits into the processor's caches, and groups are independent.
 
 mod by_key;
@@ -60,7 +60,7 @@ pub(crate) fn run(
     for reads in &workers {
         spent.add_part(&reads.world.context.budget);
     }
-    spent.check(trial, trial.case.horizon)?;
+    spent.check(trial, trial.case.duration)?;
 
     let mut observations = writes.observations;
     let mut served = vec![Vec::new(); log.namespaces.len()];

@@ -284,7 +284,7 @@ impl ReplicaGroup<'_> {
             return;
         };
         let Case {
-            warmup, horizon, ..
+            warmup, duration, ..
         } = *trial.case;
         let weight = |key, at| {
             if at >= warmup {
@@ -296,7 +296,7 @@ impl ReplicaGroup<'_> {
         tally.lost_writes += self.commits.lost_writes.count(ledger, weight);
 
         // After the last stretch of a sample, no write could have replaced them.
-        let end = trial.traffic_until(horizon);
+        let end = trial.traffic_until(duration);
         for &key in self.commits.lost_writes.by_key.keys() {
             let newest = self.replicas.join_of_all(key);
             let verdict = ledger.judge(key, newest, end, end);

@@ -55,8 +55,8 @@ impl ReplicaGroup<'_> {
             is_data_left = true;
         }
 
-        // Retries stop at the horizon, so that the trial ends.
-        if is_data_left && context.now() < context.trial.case.horizon {
+        // Retries stop at the end of the trial, so that the trial ends.
+        if is_data_left && context.now() < context.trial.case.duration {
             None
         } else {
             Some(Span::ZERO)

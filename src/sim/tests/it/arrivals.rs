@@ -22,13 +22,13 @@ fn assert_poisson(what: &str, count: f64, mean: f64) {
     );
 }
 
-/// All arrival times before the horizon.
-fn instants(process: &ArrivalProcess, rng_stream: RngStream, horizon: Time) -> Vec<Time> {
-    let mut arrivals = ArrivalGenerator::new(process, rng_stream, Time::ZERO, horizon);
+/// All arrival times before the end of the trial.
+fn instants(process: &ArrivalProcess, rng_stream: RngStream, duration: Time) -> Vec<Time> {
+    let mut arrivals = ArrivalGenerator::new(process, rng_stream, Time::ZERO, duration);
     let mut times = Vec::new();
-    while arrivals.next_time() < horizon {
+    while arrivals.next_time() < duration {
         let mut next = Vec::new();
-        arrivals.take_until(100, horizon, &mut next);
+        arrivals.take_until(100, duration, &mut next);
         times.append(&mut next);
     }
     times
@@ -57,12 +57,16 @@ fn daily_traffic_follows_local_solar_time() {
         let case = &scenario.cases[0];
         let process = &stream_at(case, name).process;
         assert!(
-            (process.per_second(case.horizon) - 3.0).abs() < 1e-9,
+            (process.per_second(case.duration) - 3.0).abs() < 1e-9,
             "two whole days have the mean rate"
         );
 
         let mut hours = [0.0f64; 24];
-        for at in instants(process, RngStream::of_trial(7, 0).named(name), case.horizon) {
+        for at in instants(
+            process,
+            RngStream::of_trial(7, 0).named(name),
+            case.duration,
+        ) {
             let hour = at.as_nanos() as f64 / 3.6e12 + longitude / 15.0;
             hours[hour.rem_euclid(24.0) as usize] += 1.0;
         }
@@ -91,14 +95,14 @@ fn arrivals_follow_hourly_weights() {
     let scenario = load(&three_cities(&clients));
     let case = &scenario.cases[0];
     let process = &stream_at(case, "FRA").process;
-    let all = instants(process, RngStream::of_trial(8, 0), case.horizon);
+    let all = instants(process, RngStream::of_trial(8, 0), case.duration);
     let hour = |at: &Time| (at.as_nanos() as f64 / 3.6e12 + 8.5431 / 15.0).rem_euclid(24.0);
 
     assert!(all.iter().all(|at| (9.0..11.0).contains(&hour(at))));
     let first = all.iter().filter(|at| hour(at) < 10.0).count() as f64;
     assert_poisson("the first hour", first, 0.75 * 2.0 * 86_400.0);
 
-    // The first arrivals come eight and a half hours after the start at 0:34, so a horizon of one
+    // The first arrivals come eight and a half hours after the start at 0:34, so a duration of one
     // hour has none.
     let one_hour = Time::ZERO + Span::from_nanos(3_600 * 1_000_000_000);
     assert_eq!(process.per_second(one_hour), 0.0);
@@ -310,7 +314,7 @@ fn expected_operations(text: &str) -> f64 {
     load(text).cases[0].operations()
 }
 
-/// The expected number of operations follows the mean rate over the horizon.
+/// The expected number of operations follows the mean rate over the duration.
 #[test]
 fn expected_operations_follow_the_mean_rate() {
     let plain = expected_operations(&three_cities(r#"arrivals.poisson = "11.2/s""#));

@@ -12,7 +12,7 @@ use edgelag_test_support::lab::load_with_file;
 fn world(rtt: &str, replicas: &str, more: &str) -> String {
     formatdoc! {"
         trials = 1
-        horizon = '400s'
+        duration = '400s'
         locations.own = {{ a = {{}}, b = {{}}, c = {{}} }}
         network.rtt.constant = '{rtt}'
         [namespace.kv]

@@ -18,7 +18,7 @@ fn agree(text: &str) {
 fn with_probes(policy: &str) -> String {
     formatdoc! {r#"
         trials = 1
-        horizon = "10s"
+        duration = "10s"
         [namespace.kv]
         keys.count = 5
         replicas = ["FRA", "SIN", "SJC"]
@@ -55,7 +55,7 @@ fn executions_agree_on_probes() {
 fn tokens_of_forgotten_deletes_time_out() {
     let text = indoc! {r#"
         trials = 1
-        horizon = "20s"
+        duration = "20s"
         [namespace.kv]
         keys.count = 200
         replicas = ["FRA", "SIN"]
@@ -79,7 +79,7 @@ fn tokens_of_forgotten_deletes_time_out() {
 fn reads_of_a_trace_set_their_ttl() {
     let text = indoc! {r#"
         trials = 1
-        horizon = "20s"
+        duration = "20s"
         client.c = { at = "FRA", namespace = "kv", trace.file = "t.csv" }
         namespace.kv = { replicas = ["IAD"], replication.single = {}, cache.edge.ttl = "2s" }
     "#};
@@ -106,7 +106,7 @@ fn a_read_does_not_miss_the_write_in_the_next_row() {
     for policy in ["single = {}", "quorum = { r = 1, w = 1 }"] {
         let text = formatdoc! {r#"
             trials = 1
-            horizon = "1s"
+            duration = "1s"
             network.rtt.constant = "40ms"
             client.c = {{ at = "FRA", namespace = "kv", trace.file = "t.csv" }}
             namespace.kv = {{ replicas = ["FRA"], replication.{policy} }}
@@ -128,7 +128,7 @@ fn a_read_does_not_miss_the_write_in_the_next_row() {
 fn only_independent_keys_are_divided() {
     let groups = |quorum: &str, more: &str| {
         let text = formatdoc! {r#"
-            horizon = "10s"
+            duration = "10s"
             namespace.kv.keys.count = 2_000_000
             namespace.kv.replicas = ["FRA", "IAD", "SIN"]
             namespace.kv.replication.quorum = {{ r = 1, w = 1{quorum} }}
@@ -161,7 +161,7 @@ fn only_independent_keys_are_divided() {
 fn threads_keep_the_order_of_a_log() {
     let text = indoc! {r#"
         trials = 1
-        horizon = "2s"
+        duration = "2s"
         network = { rtt.constant = "10ms", jitter.exponential.mean = "50ms" }
         [namespace.kv]
         replicas = ["IAD", "FRA"]
@@ -182,7 +182,7 @@ fn threads_keep_the_order_of_a_log() {
 fn followed_deletes_are_forgotten() {
     let text = indoc! {r#"
         trials = 20
-        horizon = "500ms"
+        duration = "500ms"
         network.rtt.constant = "10ms"
         [namespace.kv]
         replicas = ["LHR", "IAD", "NRT"]
@@ -204,7 +204,7 @@ fn followed_deletes_are_forgotten() {
 fn outages_concern_only_the_replicas_of_their_namespace() {
     let text = indoc! {r#"
         trials = 1
-        horizon = "1s"
+        duration = "1s"
         client.a = { at = "IAD", namespace = "a", arrivals.poisson = "50/s", mix.write = 1 }
         client.b = { at = "IAD", namespace = "b", arrivals.poisson = "50/s" }
         [namespace.a]
@@ -230,7 +230,7 @@ fn executions_agree_on_who_may_retry() {
     let text = indoc! {r#"
         trials = 10
         seed = 1
-        horizon = "20s"
+        duration = "20s"
         [namespace.kv]
         keys.count = 15
         replicas = ["FRA"]

@@ -13,7 +13,7 @@ use edgelag_test_support::snapshot::assert_text;
 const WORLD: &str = r#"
 seed = 5
 trials = 1
-horizon = "100s"
+duration = "100s"
 network.rtt.constant = "100ms"
 namespace.kv = { keys.count = 1, replicas = ["IAD"], replication.quorum = { r = 1, w = 1 }, cache.edge.ttl = "10s" }
 client.users = { at = ["FRA", "SIN", "GRU"], namespace = "kv", expires = "30s", trace = { file = "t.csv", start = "0" } }
@@ -135,7 +135,7 @@ fn no_policy_returns_an_expired_value() {
 /// The error for these further fields of the clients and of the namespace.
 fn error_with(clients: &str, more: &str) -> String {
     let text = formatdoc! {"
-        horizon = '10s'
+        duration = '10s'
         namespace.kv = {{ keys.count = 1, replicas = ['FRA'], \
         replication.multi-primary = {{}}{more} }}
         client.users = {{ at = 'FRA', namespace = 'kv', arrivals.poisson = '1/s', {clients} }}

@@ -10,7 +10,7 @@ use edgelag_test_support::lab::{load, load_with};
 
 /// Ten keys get 500 writes per second for 300 s.
 const MANY_WRITES: &str = r#"
-horizon = "300s"
+duration = "300s"
 start = "cold"
 network.rtt.constant = "80ms"
 [namespace.kv]
@@ -102,7 +102,7 @@ fn assert_freeing_changes_nothing(scenarios: &Scenarios, cases: usize, least_of_
     scenarios.check(cases, |sample| {
         // Some of these send hints again every few nanoseconds, until a timeout of seconds.
         let case = sample.case();
-        if case.horizon.as_nanos() < 1_000 {
+        if case.duration.as_nanos() < 1_000 {
             return;
         }
 

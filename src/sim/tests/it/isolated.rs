@@ -15,7 +15,7 @@ fn store(replication: &str, isolated_writes: u64) -> String {
         r#"
         seed = 33
         trials = {TRIALS}
-        horizon = "50000s"
+        duration = "50000s"
         [network]
         rtt.geo = {{ profile = "backbone" }}
         jitter.exponential.mean = "30ms"
@@ -147,7 +147,7 @@ fn sampling_can_be_interrupted() {
 fn counts_are_exact_at_the_configured_delays() {
     let found = run(r#"
         trials = 2
-        horizon = "10s"
+        duration = "10s"
         locations.own = { here = {}, slow = {}, late = {} }
         [network]
         rtt.constant = "0s"
@@ -208,7 +208,7 @@ fn isolated_writes_take_measured_round_trips() {
     let found = run(&formatdoc! {"
         seed = 3
         trials = {TRIALS}
-        horizon = '1s'
+        duration = '1s'
         locations.own = {{ hub = {{}}, a = {{}}, b = {{}} }}
         network.rtt.between = {{ hub = {{ a = {round_trip}, b = {round_trip} }}, a.b = '1ms' }}
         [namespace.kv]

@@ -151,12 +151,12 @@ fn run_point(places: &str, quorum: Quorum, writes: f64, more: &[&str]) -> Findin
     let Quorum { n, r, w } = quorum;
     let replicas: Vec<String> = (1..=n).map(|replica| format!("\"r{replica}\"")).collect();
     let begin_at = places.split(',').count() as f64;
-    let horizon = (writes * 10.0 / f64::from(TRIALS) / begin_at) as u64;
+    let duration = (writes * 10.0 / f64::from(TRIALS) / begin_at) as u64;
     let writes_per_trial = (writes / f64::from(TRIALS)) as u64;
 
     let mut settings = vec![
         format!(r#"sweep."client.pbs.at"=[[{places}]]"#),
-        format!(r#"horizon="{horizon}s""#),
+        format!(r#"duration="{duration}s""#),
         format!("namespace.pbs.visibility.isolated_writes={writes_per_trial}"),
         format!("namespace.pbs.replicas=[{}]", replicas.join(",")),
         format!(r#"sweep."namespace.pbs.replication.quorum.r"=[{r}]"#),

@@ -100,7 +100,8 @@ fn a_strict_quorum_is_never_stale_under_load() {
 }
 
 /// Little's law: the time integral of the queue length equals the sum of waiting times. Waits are
-/// cut at the horizon. The difference is at most the longest wait times the maximum queue length.
+/// cut at the end of the trial. The difference is at most the longest wait times the maximum queue
+/// length.
 #[test]
 #[ignore = "slow"]
 fn queues_follow_littles_law() {

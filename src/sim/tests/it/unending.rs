@@ -34,7 +34,7 @@ const LOST_DISK: &str = indoc! {"
 fn writes(policy: &str, clients: &str) -> String {
     formatdoc! {r#"
         trials = 1
-        horizon = "6s"
+        duration = "6s"
         locations.edges = ["FRA"]
         network.rtt.constant = "20ms"
         [namespace.kv]
@@ -54,7 +54,7 @@ fn writes(policy: &str, clients: &str) -> String {
 /// Some of 120 clients have messages that travel for a century. Their writes are ordered and
 /// propagated like others, and the trial ends.
 #[test]
-fn writes_may_come_a_century_after_the_horizon() {
+fn writes_may_come_a_century_after_the_end() {
     let late = r#"access.lognormal = { median = "3s", sigma = 10 }"#;
     for policy in [
         r#"replication.gossip.every = "200ms""#,
@@ -76,7 +76,7 @@ fn writes_may_come_a_century_after_the_horizon() {
 #[track_caller]
 fn assert_stopped_with(remedy: &str, system: &str, faults: &str) {
     let scenario = load(&formatdoc! {"
-        horizon = '1000h'
+        duration = '1000h'
         limits.timers = 50000
         network.rtt.constant = '20ms'
         [namespace.kv]
@@ -148,7 +148,7 @@ fn the_limit_of_timers_holds_for_a_trial_on_any_number_of_threads() {
         format!("replication.quorum = {{ r = 1, w = 2, hints.retry = '1s' }}\n{cut_off}"),
     ] {
         let scenario = load(&formatdoc! {"
-            horizon = '20s'
+            duration = '20s'
             network.rtt.constant = '20ms'
             [client.users]
             at = ['FRA', 'IAD', 'NRT', 'LHR']
@@ -179,7 +179,7 @@ fn the_limit_of_timers_holds_for_a_trial_on_any_number_of_threads() {
 #[test]
 fn a_recording_can_be_cancelled() {
     let scenario = load(indoc! {"
-        horizon = '1000h'
+        duration = '1000h'
         trials = 1
         namespace.kv = { keys.count = 1, replicas = ['FRA'], replication.single = {} }
         [client.users]
@@ -201,7 +201,7 @@ fn all_cases_share_the_limit_of_operations() {
         "variant = { a = {}, b.namespace.kv.keys.count = 2 }",
     ] {
         let scenario = load(&formatdoc! {"
-            horizon = '1h'
+            duration = '1h'
             trials = 10
             limits.operations = 100000
             {cases}
@@ -223,7 +223,7 @@ fn all_cases_share_the_limit_of_operations() {
 #[test]
 fn closed_loops_count_in_the_limit_of_operations() {
     let scenario = load(indoc! {"
-        horizon = '1h'
+        duration = '1h'
         limits.operations = 100000
         namespace.kv = { keys.count = 1, replicas = ['FRA'], replication.single = {} }
         [client.users]
@@ -238,7 +238,7 @@ fn closed_loops_count_in_the_limit_of_operations() {
         error.to_string(),
         str![[r#"
 trial 0 was stopped at 0 s of simulated time: closed loops began more than 10000 operations, a trial's share of the limit
-  = help: lengthen `think`, shorten the horizon, or raise the limit: [limits] operations = …
+  = help: lengthen `think`, shorten the duration, or raise the limit: [limits] operations = …
 "#]],
     );
 }
@@ -254,7 +254,7 @@ fn long_random_generation_can_be_interrupted() {
     ] {
         let scenario = load(&formatdoc! {r#"
             trials = 1
-            horizon = "1000000s"
+            duration = "1000000s"
             locations.edges = ["FRA"]
             [namespace.kv]
             keys.count = 1

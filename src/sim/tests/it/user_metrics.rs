@@ -11,7 +11,7 @@ const USERS: &str = r#"
     seed = 3
     trials = 1
     warmup = "2s"
-    horizon = "202s"
+    duration = "202s"
     [locations]
     edges = ["FRA", "SIN"]
     [network]
@@ -123,7 +123,7 @@ fn a_lost_disk_loses_committed_writes() {
         trials = 2
         start = "cold"
         warmup = "0s"
-        horizon = "100s"
+        duration = "100s"
         locations.own = { here = {} }
         network.rtt.constant = "0s"
         [namespace.store]

@@ -56,7 +56,7 @@ fn errors_have_places_in_the_text() {
 #[test]
 fn an_invalid_request_fails() {
     assert!(ask(&json!({ "request": "dance" }))["failure"].is_string());
-    let broken = json!({ "request": "run", "name": "mine", "text": "horizon" });
+    let broken = json!({ "request": "run", "name": "mine", "text": "duration" });
     assert!(ask(&broken)["failure"].is_string());
 }
 

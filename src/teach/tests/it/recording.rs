@@ -34,7 +34,7 @@ fn record_between(case: &Case, from: Time, until: Time) -> Recording {
 /// round trip takes 100 ms, so a message takes 50 ms.
 const BY_HAND: &str = indoc! {"
     trials = 1
-    horizon = '400s'
+    duration = '400s'
     start = 'cold'
     locations.own = { a = {}, b = {}, c = {} }
     network.rtt.constant = '100ms'
@@ -306,7 +306,7 @@ fn the_default_recording_has_an_instructive_stale_read() {
 #[test]
 fn merging_replicas_have_no_newest_version() {
     let text = indoc! {"
-        horizon = '10s'
+        duration = '10s'
         [namespace.kv]
         keys.count = 1
         replicas = ['FRA', 'IAD']

@@ -12,7 +12,7 @@ use edgelag_test_support::lab::{load, load_with};
 
 use super::{cost, run};
 
-const BRIEFLY: &str = "trials = 2\nwarmup = '0s'\nhorizon = '100ms'\n";
+const BRIEFLY: &str = "trials = 2\nwarmup = '0s'\nduration = '100ms'\n";
 
 fn summary(text: &str, settings: &[String]) -> Summary {
     let scenario = load_with(&format!("{BRIEFLY}{text}"), settings);

@@ -28,7 +28,7 @@ fn assert_costs(preset: &str, location: &str, keys: &str, expected: &[(&str, f64
     let settings = [
         "trials=1",
         "warmup=10s",
-        "horizon=1010s",
+        "duration=1010s",
         &format!("client.users.at='{location}'"),
         "client.users.arrivals={ every = '100ms' }",
         "client.users.mix={ read = 1 }",

@@ -40,7 +40,7 @@ fn intervals_of_availability_with_random_faults() {
     let mut text = r#"
         trials = 10
         warmup = "200s"
-        horizon = "1200s"
+        duration = "1200s"
         locations.own = { here = {} }
         network.rtt.constant = "0ms"
     "#
@@ -83,7 +83,7 @@ fn intervals_of_availability_with_random_faults() {
 fn intervals_of_failures_by_lost_messages() {
     let text = r#"
         trials = 10
-        horizon = "1000s"
+        duration = "1000s"
         locations.own = { here = {}, there = {}, beyond = {} }
         network.rtt.constant = "0ms"
         [namespace.rare]

@@ -194,7 +194,7 @@ fn writes_and_updates_together_are_the_writes() {
 #[test]
 fn the_worst_city_counts() {
     let text = r#"trials = 3
-horizon = "60s"
+duration = "60s"
 locations.edges = ["London", "Sao Paulo", "Sydney"]
 network.rtt.geo = { profile = "backbone" }
 [namespace.kv]
@@ -241,7 +241,7 @@ fn a_city_without_answers_does_not_meet_a_goal() {
 #[ignore = "slow"]
 fn servers_must_not_saturate_unless_a_goal_allows_it() {
     let text = r#"trials = 3
-horizon = "300s"
+duration = "300s"
 [namespace.kv]
 keys.count = 10
 replicas = ["IAD"]
@@ -276,7 +276,7 @@ arrivals.poisson = "100/s"
 fn a_setting_that_the_system_does_not_allow_misses() {
     let text = r#"extends = "cards/workers-kv.toml"
 trials = 2
-horizon = "100s"
+duration = "100s"
 locations.edges = ["IAD", "FRA", "NRT"]
 namespace.kv.cache.edge.refresh_ahead = "0s"
 [client.users]
@@ -303,7 +303,7 @@ values = ["4s", "30s"]
 #[ignore = "slow"]
 fn the_slowest_system_misses_even_in_a_short_run() {
     let text = r#"trials = 3
-horizon = "70s"
+duration = "70s"
 locations.edges = ["IAD", "FRA", "NRT"]
 namespace.kv.keys.count = 3000
 sweep.system = ["workers-kv", "dynamodb-mrec"]
@@ -331,16 +331,16 @@ fn old_values_that_outlast_the_run_leave_a_goal_undecided() {
     .checks;
 
     assert!(value_of(&checks[0]).is_at_least);
-    let Some(Doubt::OutlastsRun { horizon }) = checks[0].doubt else {
+    let Some(Doubt::OutlastsRun { duration }) = checks[0].doubt else {
         panic!("{:?}", checks[0]);
     };
-    assert!(horizon.as_secs_f64() > 41.0);
+    assert!(duration.as_secs_f64() > 41.0);
     assert_eq!(checks[1].status, Status::Misses);
 }
 
 /// A primary in IAD that is replaced after 15 s.
 const PRIMARY: &str = r#"trials = 2
-horizon = "100s"
+duration = "100s"
 network.rtt.constant = "60ms"
 [namespace.db]
 keys.count = 1000

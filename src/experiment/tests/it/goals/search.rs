@@ -79,8 +79,8 @@ fn only_the_best_case_gets_all_trials() {
 
 /// Each operation of these variants takes one round trip, so `near` is surely the faster one.
 const NEAR_AND_FAR: &str = r#"trials = 8
-horizon = "20s"
-minimise = "read.mean"
+duration = "20s"
+minimize = "read.mean"
 network.rtt.constant = "200ms"
 [namespace.kv]
 keys.count = 1
@@ -143,8 +143,8 @@ fn a_case_that_was_set_aside_returns_if_the_better_one_misses() {
 
 /// Two cities, and a hub without users between them. Nine of ten reads come from FRA.
 const HUB: &str = r#"trials = 8
-horizon = "10s"
-minimise = 'read{location="each"}.mean'
+duration = "10s"
+minimize = 'read{location="each"}.mean'
 network.rtt.constant = "100ms"
 [[network.link]]
 from = "FRA"
@@ -189,7 +189,7 @@ fn the_worst_city_is_the_objective() {
     assert_eq!(milliseconds(&lowest), [100.0, 60.0, 100.0]);
     assert_eq!(trials(&lowest), [4, 8, 4]);
 
-    let highest = search(&[], &HUB.replace("minimise", "maximise"));
+    let highest = search(&[], &HUB.replace("minimize", "maximize"));
     assert_eq!(milliseconds(&highest), [0.0, 50.0, 0.0]);
     assert_eq!(trials(&highest), [4, 8, 4]);
 
@@ -219,14 +219,14 @@ fn a_city_without_answers_leaves_the_objective_unknown() {
 }
 
 /// All keys are overwritten while a link is slow. With a TTL of an hour no read is fresh again
-/// before the horizon, so this is worse than a TTL of 5 s. Eight trials are enough to show it (1 −
-/// 2 · 0.5^8 exceeds the 98.3 % required at each of three interim analyses).
+/// before the end of the trial, so this is worse than a TTL of 5 s. Eight trials are enough to show
+/// it (1 − 2 · 0.5^8 exceeds the 98.3 % required at each of three interim analyses).
 #[test]
 fn a_case_that_never_recovers_is_worse() {
     let text = r#"seed = 5
 trials = 16
-horizon = "60s"
-minimise = "recovery"
+duration = "60s"
+minimize = "recovery"
 network.rtt.constant = "20ms"
 [namespace.kv]
 keys.count = 10

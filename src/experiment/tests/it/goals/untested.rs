@@ -69,10 +69,10 @@ fn a_run_that_is_shorter_than_its_operations_meets_no_goal() {
     ];
 
     for check in assess(&goals, &text).checks {
-        let Some(Doubt::OutlastsRun { horizon }) = check.doubt else {
+        let Some(Doubt::OutlastsRun { duration }) = check.doubt else {
             panic!("{check:?}");
         };
-        assert!(horizon.as_secs_f64() > 0.08);
+        assert!(duration.as_secs_f64() > 0.08);
     }
 }
 

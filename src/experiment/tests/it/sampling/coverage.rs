@@ -66,7 +66,7 @@ fn intervals_contain_the_values_of_the_formula() {
     const READS_OF_A_CITY: f64 = 50.0;
     const WRITES: f64 = 2.0;
     let text = r#"
-        horizon = "24h"
+        duration = "24h"
         locations.own = { east = {}, west = {}, origin = {} }
         network.rtt.constant = "0ms"
         network.legs.request = "0ms"
@@ -113,7 +113,7 @@ fn intervals_contain_the_values_of_the_formula() {
 #[ignore = "slow: 2,500 trials"]
 fn intervals_contain_the_values_of_full_trials() {
     let text = r#"
-        horizon = "30min"
+        duration = "30min"
         network.jitter.exponential.mean = "10ms"
         [namespace.kv]
         keys = { count = 10_000, popularity.zipf = 1.1 }
@@ -144,7 +144,7 @@ fn the_interval_of_a_rare_event_allows_for_the_keys_that_are_absent() {
     const WRITES: f64 = 300.0;
     const RUNS: u32 = 25;
     let text = r#"
-        horizon = "24h"
+        duration = "24h"
         trials = 5
         sample = 100_000
         [namespace.kv]

@@ -17,7 +17,7 @@ fn scenario(store: &str) -> String {
     format!(
         r#"
 trials = 20
-horizon = "1000s"
+duration = "1000s"
 network = {{ rtt.constant = "100ms", jitter.exponential.mean = "20ms" }}
 [namespace.kv]
 keys = {{ count = 2000, popularity.zipf = 0.9 }}
@@ -74,7 +74,7 @@ fn times_of_a_quorum_are_those_of_the_full_traffic() {
 fn each_broken_flow_has_a_wait_with_its_weight() {
     let text = r#"
 trials = 1
-horizon = "1000s"
+duration = "1000s"
 sample = 10_000
 network.rtt.constant = "0ms"
 locations.own = { a = {}, b = {} }

@@ -284,7 +284,7 @@ fn lagging(name: &str, keys: u32, lag: &str) -> String {
 fn job(cache: &str) -> String {
     let db = lagging("db", 20_000, "2s");
     formatdoc! {"
-        horizon = '5min'
+        duration = '5min'
         network.rtt.constant = '80ms'
         {db}
         {cache}
@@ -367,7 +367,7 @@ fn one_log_keeps_the_order_of_two_keys() {
     let index = lagging("index", 1, "1s");
     let archive = lagging("archive", 1, "3s");
     let remedies = Remedies::of(&formatdoc! {"
-        horizon = '10min'
+        duration = '10min'
         network.rtt.constant = '80ms'
         {index}
         {archive}
@@ -409,7 +409,7 @@ fn a_key_is_not_moved_away_from_its_fault() {
 #[ignore = "slow"]
 fn steps_that_fail_get_retries_and_nothing_about_versions() {
     let remedies = Remedies::of(indoc! {"
-        horizon = '1min'
+        duration = '1min'
         [namespace.db]
         keys.count = 100
         replicas = ['IAD']

@@ -16,7 +16,7 @@ use edgelag_test_support::pictures::{assert_clear_texts, words};
 
 /// The backup lags by 10 s, and the last retry comes 3 s after the first attempt.
 const SIGNUP: &str = r#"
-    horizon = "2min"
+    duration = "2min"
     trials = 4
     [namespace.db]
     keys.count = 10
@@ -40,7 +40,7 @@ const SIGNUP: &str = r#"
 
 /// Two keys in one namespace, whose entries in the cache expire at different times.
 const ONE_NAMESPACE: &str = r#"
-    horizon = "10min"
+    duration = "10min"
     trials = 4
     [namespace.shop]
     keys.count = 8

@@ -308,7 +308,7 @@ fn assert_explanations_hold(text: &str, settings: &[&str], cases: usize) {
 #[test]
 #[ignore = "slow"]
 fn user_preferences() {
-    let settings = ["horizon=9min"];
+    let settings = ["duration=9min"];
     assert_explanations_hold(&text("user-preferences"), &settings, 1);
 }
 
@@ -325,7 +325,7 @@ fn quorum_n_r_w() {
 #[test]
 #[ignore = "slow"]
 fn policies_side_by_side() {
-    let settings = ["warmup=190s", "horizon=255s"];
+    let settings = ["warmup=190s", "duration=255s"];
     assert_explanations_hold(&text("policies-side-by-side"), &settings, 10);
 }
 

@@ -96,7 +96,7 @@ fn assert_agreement_on_samples(cases: usize, mut on_compared: impl FnMut(&Sample
     let scenarios = Scenarios::read_heavy()
         // Short trials with little traffic are rarely worth sampling.
         .rates(800..=2_000)
-        .replace("horizon", one_of(["40s"]))
+        .replace("duration", one_of(["40s"]))
         .sometimes(Feature::Servers, 15)
         .allow(&[Feature::BoundedQueues])
         .sometimes(Feature::Bandwidth, 5)
@@ -350,8 +350,8 @@ fn visit(
 const NOT_COMPARED: &[&str] = &[
     ".title",
     ".require",
-    ".minimise",
-    ".maximise",
+    ".minimize",
+    ".maximize",
     ".limits",
     ".extends",
     ".sweep",

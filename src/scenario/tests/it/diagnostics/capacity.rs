@@ -5,7 +5,7 @@ use snapbox::str;
 use edgelag_test_support::lab::try_load;
 use edgelag_test_support::snapshot::{Transcript, assert_text, stored};
 
-const BASE: &str = r#"horizon = "100s"
+const BASE: &str = r#"duration = "100s"
 locations.edges = ["SIN", "FRA"]
 [namespace.kv]
 keys = { count = 10, size = "1kB" }

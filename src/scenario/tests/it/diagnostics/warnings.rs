@@ -99,7 +99,7 @@ fn faults_that_hardly_occur_are_reported() {
     assert_text(
         warnings(&random_fault("10/d")),
         str![[r#"
-fault `rare` occurs about 0.3 times in all trials together, so the results hardly show it; set a longer horizon, more trials, or a fixed time with `start`
+fault `rare` occurs about 0.3 times in all trials together, so the results hardly show it; set a longer duration, more trials, or a fixed time with `start`
 
 "#]],
     );
@@ -132,9 +132,9 @@ clients `users` give up after 500ms, before caches serve expired entries (`stale
     assert!(!warns(&clients_with_timeout("2s"), "give up"));
 }
 
-fn daily_traffic(horizon: &str) -> ScenarioText {
+fn daily_traffic(duration: &str) -> ScenarioText {
     scenario()
-        .times("0s", horizon)
+        .times("0s", duration)
         .keys("count = 100")
         .network("")
         .replicas("FRA", "single = {}")

@@ -19,7 +19,7 @@ use super::FOUR_CITIES;
 fn a_sixth_of_the_users_miss_their_write_in_their_own_city() {
     let text = indoc! {"
         extends = 'cards/postgres-async.toml'
-        horizon = '70s'
+        duration = '70s'
         [client.users]
         per_location = false
         reads = '285/s'

@@ -108,9 +108,9 @@ fn a_peak_can_start_within_a_burst() {
     assert_poisson(history.records.len(), expected);
 }
 
-/// The horizon cuts the peak halfway up its ramp, where the factor is 3.
+/// The duration cuts the peak halfway up its ramp, where the factor is 3.
 #[test]
-fn the_horizon_cuts_a_peak() {
+fn the_end_of_the_trial_cuts_a_peak() {
     let case = case_with(&format!(
         "reads = '100/s'{}",
         SALE.replace("start = '10s'", "start = '55s'")

@@ -45,7 +45,7 @@ fn strongly_consistent_presets_are_never_stale() {
         };
         let outages = format!("fault={{ {outages} }}");
 
-        let found = show(name, &["trials=2", "warmup=2s", "horizon=32s", &outages]);
+        let found = show(name, &["trials=2", "warmup=2s", "duration=32s", &outages]);
         assert_eq!(found.read("stale_rate", "rate").value, 0.0, "{name}");
     }
 }
@@ -66,7 +66,7 @@ fn weakly_consistent_presets_are_stale() {
         "aurora-global",
         "elasticache-global",
     ] {
-        let found = show(name, &["trials=2", "warmup=20s", "horizon=50s"]);
+        let found = show(name, &["trials=2", "warmup=20s", "duration=50s"]);
         assert!(found.read("stale_rate", "rate").value > 0.001, "{name}");
     }
 }

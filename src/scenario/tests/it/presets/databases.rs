@@ -13,7 +13,7 @@ const READ_BACK: &str = "client.users.steps=[{ write = 'kv' }, { read = 'kv' }]"
 fn under_other_workload(system: &str, location: &str) -> Finding {
     let workload = formatdoc! {"
         trials = 2
-        horizon = '60s'
+        duration = '60s'
         network.rtt.geo.profile = 'backbone'
         namespace.kv.keys.count = 10
         client.app = {{ at = '{location}', namespace = 'kv', reads = '50/s', writes = '5/s' }}
@@ -111,7 +111,7 @@ fn leaders_are_replaced_after_the_published_times() {
         let settings = [
             "trials=8",
             "warmup=5s",
-            "horizon=35s",
+            "duration=35s",
             "namespace.kv.timeout=1s",
             &outage,
         ];
@@ -129,7 +129,7 @@ fn a_member_of_zookeeper_that_is_cut_off_stops_serving() {
     let settings = [
         "trials=2",
         "warmup=5s",
-        "horizon=45s",
+        "duration=45s",
         "fault.cut={ what.partition.at = 'SIN', start = '5s', for = '40s' }",
     ];
     let found = show("zookeeper", &settings);

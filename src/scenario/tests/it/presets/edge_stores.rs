@@ -60,7 +60,7 @@ fn reads_of_a_missing_blob_form_no_queue() {
             preset,
             r#"
             trials = 2
-            horizon = "20s"
+            duration = "20s"
             locations.edges = ["SIN"]
             namespace.kv.keys = { count = 1, existing = 0 }
             client.users.mix = { read = 1, write = 0, delete = 0 }
@@ -97,7 +97,7 @@ fn writers_of_memcache_read_their_own_writes() {
         "fb-memcache",
         r#"
         trials = 2
-        horizon = "1min"
+        duration = "1min"
 
         [client.users]
         mix = { read = 1, write = 0 }
@@ -122,7 +122,7 @@ fn the_time_in_the_shield_counts_towards_the_ttl() {
         "cdn-shield-fastly",
         r#"
         trials = 2
-        horizon = "1min"
+        duration = "1min"
 
         [namespace.kv.cache]
         edge = { ttl = "10s", stale_while_revalidate = "0s", purge = "off" }
@@ -136,7 +136,7 @@ fn the_time_in_the_shield_counts_towards_the_ttl() {
 
 /// BIND serves expired records only if configured. Five minutes into an outage of the zone, all
 /// records have expired. Only reads of the last 5 of these 20 s can succeed: they may still be
-/// waiting at the horizon, where every fault ends.
+/// waiting at the end of the trial, where every fault ends.
 #[test]
 fn dns_answers_nothing_after_the_ttl_while_the_zone_is_down() {
     let found = run(
@@ -144,7 +144,7 @@ fn dns_answers_nothing_after_the_ttl_while_the_zone_is_down() {
         r#"
         trials = 2
         warmup = "310s"
-        horizon = "330s"
+        duration = "330s"
         fault.outage = { what.replica-down.at = "IAD", start = "1s", for = "10min" }
         "#,
     );
@@ -189,7 +189,7 @@ fn litefs_commits_a_hundred_writes_a_second() {
         "litefs",
         r#"
         trials = 2
-        horizon = "30s"
+        duration = "30s"
         client.users.mix = { read = 0, write = 1 }
         "#,
     );
@@ -205,7 +205,7 @@ fn reads_of_litefs_wait_for_five_seconds_at_most() {
         "litefs",
         r#"
         trials = 2
-        horizon = "40s"
+        duration = "40s"
         namespace.kv.replication.primary-backup.lag = "8s"
         "#,
     );

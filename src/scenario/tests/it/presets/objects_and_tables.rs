@@ -28,7 +28,7 @@ fn share_answered_by_objects(count: u32) -> f64 {
     let settings = [
         "trials=2",
         "warmup=2s",
-        "horizon=7s",
+        "duration=7s",
         "client.users={ at = 'IAD', namespace = 'kv', reads = '4000/s', writes = '0/s' }",
         &format!("namespace.kv.keys={{ count = {count}, popularity = 'uniform' }}"),
     ];
@@ -53,7 +53,7 @@ fn a_durable_object_loses_no_write_with_its_disk() {
         "fault.outage={ what.replica-down.at = 'IAD', what.replica-down.disk = 'lost', start = '20s', for = '5s' }",
         "fault.fire={ what.site-down = { at = 'IAD', disk = 'lost' }, start = '20s', for = '5s' }",
     ] {
-        let mut settings = vec!["trials=2", "horizon=40s", fault];
+        let mut settings = vec!["trials=2", "duration=40s", fault];
         let found = show("durable-objects", &settings);
         assert_eq!(found.write("lost_writes", "rate").value, 0.0, "{fault}");
         assert_eq!(found.read("stale_rate", "rate").value, 0.0, "{fault}");
@@ -79,7 +79,7 @@ fn cassandra_asks_only_the_replicas_that_it_needs() {
     ] {
         let settings = [
             "trials=2",
-            "horizon=40s",
+            "duration=40s",
             "client.users={ at = 'IAD', namespace = 'kv', reads = '1000/s', writes = '0/s' }",
             "namespace.kv.servers=32",
         ];
@@ -121,7 +121,7 @@ fn cassandra_has_its_default_timeouts_and_retries() {
 fn timeouts_follow_their_system() {
     let seconds = |count: u64| Some(Span::from_nanos(count * 1_000_000_000));
     let own = indoc! {"
-        horizon = '60s'
+        duration = '60s'
         network.rtt.geo.profile = 'backbone'
         namespace.kv.keys.count = 10
         client.app = { at = 'IAD', namespace = 'kv', reads = '50/s', writes = '5/s' }
@@ -151,7 +151,7 @@ fn stale_read_backs(name: &str, after: &str, further: &[&str]) -> f64 {
     );
     let settings = [
         "trials=2",
-        "horizon=210s",
+        "duration=210s",
         "namespace.kv.keys={ count = 10000, popularity = 'uniform' }",
         &clients,
     ];
@@ -207,7 +207,7 @@ fn the_table_behind_dax_is_eventually_consistent() {
 fn under_other_workload(system: &str) -> Finding {
     let workload = indoc! {"
         trials = 2
-        horizon = '60s'
+        duration = '60s'
         network.rtt.geo.profile = 'backbone'
         namespace.kv.keys.count = 10
         client.app = { at = 'IAD', namespace = 'kv', reads = '50/s', writes = '5/s' }"};

@@ -16,7 +16,7 @@ fn is_overloaded(preset: &str, location: &str, rate: u32) -> bool {
         &arrivals,
         "client.users.mix={ read = 1 }",
         "warmup=0s",
-        "horizon=200ms",
+        "duration=200ms",
     ];
 
     let warnings = load(find(preset), &settings).warnings();
@@ -58,7 +58,7 @@ fn failover(preset: &str, leader: &str) -> f64 {
         "namespace.kv.timeout='300ms'",
         "trials=200",
         "warmup=1s",
-        "horizon=45s",
+        "duration=45s",
     ];
     show(preset, &settings).write("unanswered_for", "p50").value
 }

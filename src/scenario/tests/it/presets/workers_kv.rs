@@ -69,7 +69,7 @@ fn cached_reads_have_the_published_tail() {
 fn the_tail_also_applies_to_another_workload() {
     let text = indoc! {"
         trials = 2
-        horizon = '5min'
+        duration = '5min'
         sweep.system = ['workers-kv']
         namespace.kv.keys.count = 1
         client.c = { at = ['CDG', 'IAD'], namespace = 'kv', reads = '300/s' }

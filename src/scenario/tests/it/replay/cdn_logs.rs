@@ -10,7 +10,7 @@ fn load(log: &str, head: &str, more: &str) -> Result<Scenario, String> {
     let text = formatdoc! {"
         {head}
         trials = 1
-        horizon = '1h'
+        duration = '1h'
         [namespace.kv]
         replicas = ['IAD']
         replication.single = {{}}

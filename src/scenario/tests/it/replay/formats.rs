@@ -13,7 +13,7 @@ fn load(more: &str, trace: &str, head: &str) -> Result<Scenario, String> {
     let text = formatdoc! {r#"
         {head}
         trials = 1
-        horizon = "20s"
+        duration = "20s"
         [namespace.kv]
         keys = {{}}
         replicas = ["IAD"]
@@ -298,7 +298,7 @@ fn keys_are_counted_in_the_trace() {
     let mut messages = Transcript::default();
     for keys in ["keys = {}\n", ""] {
         let text = formatdoc! {r#"
-            horizon = "20s"
+            duration = "20s"
             [namespace.kv]
             {keys}replicas = ["IAD"]
             replication.single = {{}}

@@ -11,7 +11,7 @@ use edgelag_test_support::lab::load_with_file;
 fn purged_caches_need_no_long_run() {
     let text = indoc! {r#"
         trials = 2
-        horizon = "1000s"
+        duration = "1000s"
         [namespace.kv]
         replicas = ["FRA"]
         replication.single = {}

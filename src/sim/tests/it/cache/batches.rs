@@ -70,7 +70,7 @@ fn longest_stale(purge: &str, fault: &str) -> f64 {
     let text = format!(
         r#"
         trials = 5
-        horizon = "100s"
+        duration = "100s"
         warmup = "0s"
         network.rtt.constant = "0s"
 

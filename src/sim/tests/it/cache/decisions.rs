@@ -133,7 +133,7 @@ fn check(property: impl Fn(&mut Walk)) {
                 cache: Cache::new(Arc::new(Rules::new(options)), setup),
                 rng: stream.rng(),
                 now: Time::ZERO,
-                pace: case.horizon.since(Time::ZERO).as_nanos() / 20,
+                pace: case.duration.since(Time::ZERO).as_nanos() / 20,
                 fetches: Vec::new(),
                 arrivals: Vec::new(),
             };

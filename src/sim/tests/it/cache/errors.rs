@@ -10,7 +10,7 @@ fn always_failing(share: f64, namespace: &str, clients: &str) -> String {
     format!(
         r#"
         trials = {TRIALS}
-        horizon = "60s"
+        duration = "60s"
         warmup = "5s"
         network.rtt.constant = "20ms"
 

@@ -9,7 +9,7 @@ fn flags(replication: &str, more: &str) -> String {
     format!(
         r#"
         trials = 2
-        horizon = "6600s"
+        duration = "6600s"
         warmup = "600s"
         [namespace.flags]
         keys.count = 1

@@ -26,7 +26,7 @@ fn recorded_trials_have_the_same_measurements() {
             seed = 9
             trials = 1
             warmup = "5s"
-            horizon = "60s"
+            duration = "60s"
             locations.edges = ["FRA", "SIN", "SJC"]
             network.rtt.constant = "43ms"
             [namespace.kv]

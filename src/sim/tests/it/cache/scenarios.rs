@@ -83,7 +83,7 @@ fn a_capacity_that_holds_everything_is_none() {
 fn a_location_without_capacity_has_no_hits() {
     let text = r#"
         trials = 2
-        horizon = "20s"
+        duration = "20s"
         locations.edges = ["FRA", "SIN"]
         [namespace.kv]
         keys.count = 1
@@ -121,7 +121,7 @@ const SHARED: &str = r#"
     seed = 3
     trials = 2
     warmup = "20s"
-    horizon = "200s"
+    duration = "200s"
     locations.edges = ["FRA", "SIN", "GRU"]
     [namespace.small]
     keys = { count = 500, popularity.zipf = 0.9, size.lognormal = { median = "1kB", sigma = 1.0 } }
@@ -206,7 +206,7 @@ fn a_cache_smaller_than_any_object_stays_empty() {
 }
 
 const TINY_CACHE: &str = r#"
-    horizon = "100s"
+    duration = "100s"
     trials = 2
     [namespace.kv]
     keys = { count = 10, size = "1kB" }

@@ -12,7 +12,7 @@ fn run(text: &ScenarioText) -> Finding {
     lab::run(&text.text())
 }
 
-/// The share of stale reads in the first sixtieth of the horizon.
+/// The share of stale reads in the first sixtieth of the duration.
 fn stale_at_first(found: &Finding) -> f64 {
     let mut stale = 0;
     let mut reads = 0;
@@ -212,29 +212,29 @@ fn a_warm_up_that_is_too_short_is_reported() {
     assert_text(
         long_ttl,
         str![[
-            r#"caches of `kv` need 3600 s to reach their long-run state, but only 120 s are simulated before the measurement; rarely read keys miss too often, and reads are less stale than in a long run; set horizon = "1800s" or longer"#
+            r#"caches of `kv` need 3600 s to reach their long-run state, but only 120 s are simulated before the measurement; rarely read keys miss too often, and reads are less stale than in a long run; set duration = "1800s" or longer"#
         ]],
     );
 }
 
-/// Points of a sweep need 10 s, 600 s and 6 h. The horizon that the warning recommends suffices for
-/// all of them, and no horizon that is much shorter does.
+/// Points of a sweep need 10 s, 600 s and 6 h. The duration that the warning recommends suffices
+/// for all of them, and no duration that is much shorter does.
 #[test]
-fn the_recommended_horizon_suffices_for_the_longest_ttl() {
+fn the_recommended_duration_suffices_for_the_longest_ttl() {
     let sweep = "'namespace.kv.cache.edge.ttl' = ['10s', '600s', '6h']";
-    let at = |horizon: &str| warnings(&one_tier(60).times("0s", horizon).table("sweep", sweep));
+    let at = |duration: &str| warnings(&one_tier(60).times("0s", duration).table("sweep", sweep));
     let warning = at("60s");
     assert_text(
         &warning,
         str![[
-            r#"caches of `kv` need 21600 s to reach their long-run state, but only 120 s are simulated before the measurement; rarely read keys miss too often, and reads are less stale than in a long run; set horizon = "10800s" or longer (2 of 3 points, longest: ttl=6h)"#
+            r#"caches of `kv` need 21600 s to reach their long-run state, but only 120 s are simulated before the measurement; rarely read keys miss too often, and reads are less stale than in a long run; set duration = "10800s" or longer (2 of 3 points, longest: ttl=6h)"#
         ]],
     );
 
-    let (_, horizon) = warning.split_once("set horizon = \"").unwrap();
-    let horizon = horizon.split('"').next().unwrap();
-    assert_eq!(horizon, "10800s");
-    assert_eq!(at(horizon), "");
+    let (_, duration) = warning.split_once("set duration = \"").unwrap();
+    let duration = duration.split('"').next().unwrap();
+    assert_eq!(duration, "10800s");
+    assert_eq!(at(duration), "");
     assert!(at("10000s").contains("ttl=6h"));
 }
 
@@ -242,7 +242,7 @@ fn the_recommended_horizon_suffices_for_the_longest_ttl() {
 /// these fields for the edge caches. The TTL is 60 s.
 fn lead(clients: &str, cache: &str, more: &str) -> f64 {
     let text = formatdoc! {"
-        horizon = '100s'
+        duration = '100s'
         locations.edges = ['FRA', 'SIN']
         network.rtt.constant = '20ms'
         site.edge = {{ at = 'edges', capacity = {{ {cache} }} }}

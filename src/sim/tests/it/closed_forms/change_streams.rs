@@ -16,7 +16,7 @@ fn fed(source: &str, more: &str) -> String {
     formatdoc! {"
         trials = 20
         warmup = '100s'
-        horizon = '500s'
+        duration = '500s'
         [locations.own]
         a = {{}}
         [network]
@@ -144,7 +144,7 @@ fn changes_of_a_trace_reach_the_same_keys_and_expire() {
     "};
     let text = indoc! {"
         trials = 1
-        horizon = '40s'
+        duration = '40s'
         locations.own.a = {}
         network.rtt.constant = '0s'
         [namespace.kv]
@@ -207,7 +207,7 @@ fn causes_tell_the_stream_from_the_cache() {
 
 /// A key is written twice a second, and the receiving store accepts one write each second. A
 /// rejected change is not sent again if a newer one follows, so the newest values arrive, and
-/// nothing is sent after the horizon.
+/// nothing is sent after the end of the trial.
 #[test]
 #[ignore = "slow"]
 fn changes_above_the_quota_make_room_for_newer_ones() {

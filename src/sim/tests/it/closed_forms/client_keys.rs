@@ -9,8 +9,8 @@ use edgelag_test_support::lab::{agrees_within, run, run_by};
 use super::edge_and_origin;
 
 /// The scenario with these additional fields of the writers.
-fn text(horizon: &str, writers: &str) -> String {
-    edge_and_origin(horizon, "ttl = '10s'")
+fn text(duration: &str, writers: &str) -> String {
+    edge_and_origin(duration, "ttl = '10s'")
         .keys("count = 50, popularity.zipf = 1.0")
         .readers("edge", "20/s")
         .clients(

@@ -14,10 +14,10 @@ use super::blind_updates;
 const CLASH: f64 = 0.451_188_363_905_973_6;
 
 /// Clients update one counter by get, change and put. Each update takes 0.3 s from read to commit.
-fn counter(horizon: &str, arrivals: &str) -> ScenarioText {
+fn counter(duration: &str, arrivals: &str) -> ScenarioText {
     scenario()
         .seed(8)
-        .times("100s", horizon)
+        .times("100s", duration)
         .network("legs.write_request.constant = '300ms'")
         .replicas("here", "quorum = { r = 1, w = 1 }")
         .clients(
@@ -55,7 +55,7 @@ fn updates_are_lost_while_clients_think() {
         seed = 8
         trials = 20
         warmup = "100s"
-        horizon = "100000s"
+        duration = "100000s"
         locations.own.here = {}
         network.legs.write_request.constant = "1ms"
         [namespace.store]
@@ -97,14 +97,14 @@ fn assert_later_loses(skew: &str, gap_nanos: impl Fn(RngStream) -> u64, expected
     const PAIRS: u32 = 400_000;
     let spec: ConflictsSpec =
         toml::from_str(&format!("clock.skew = {skew}")).expect("it is a rule");
-    let horizon = Time::ZERO + Span::from_nanos(10_000_000_000);
+    let duration = Time::ZERO + Span::from_nanos(10_000_000_000);
     let [here, there] = [LocationIx(0), LocationIx(1)];
 
     let mut lost = 0;
     for pair in 0..PAIRS {
         let rng_stream = RngStream::of_trial(9, 0).substream(pair.into());
         let offsets = [rng_stream.named("a"), rng_stream.named("b")].into_iter();
-        let mut clocks = Clocks::new(&spec, offsets, Time::ZERO, horizon, std::iter::empty())
+        let mut clocks = Clocks::new(&spec, offsets, Time::ZERO, duration, std::iter::empty())
             .expect("they order writes");
 
         let first = Time::ZERO + Span::from_nanos(5_000_000_000);

@@ -32,10 +32,10 @@ fn clients_time_out_and_retry() {
 const RETRYING: &str = "arrivals.poisson = '100/s', retries = { retries = 2, backoff = '0s' }";
 
 /// The answers of a single replica take an exponential time with mean 10 ms.
-fn random_answers(warmup: &str, horizon: &str) -> ScenarioText {
+fn random_answers(warmup: &str, duration: &str) -> ScenarioText {
     scenario()
         .seed(4)
-        .times(warmup, horizon)
+        .times(warmup, duration)
         .network("legs.read_response.exponential.mean = '10ms'")
         .keys("count = 10")
         .replicas("here", "quorum = { r = 1, w = 1 }")

@@ -35,7 +35,7 @@ fn a_quorum_is_available_as_often_as_enough_replicas_are_up() {
     found.assert_reads("timed_out", "rate", 1.0 - 0.991_44);
 }
 
-/// The first time in a trial at which two faults are in progress, or else the horizon.
+/// The first time in a trial at which two faults are in progress, or else the duration.
 fn first_overlap(case: &Case, trial: u32) -> Time {
     let rng_stream = RngStream::of_trial(1, trial);
     let mut changes = Vec::new();
@@ -44,8 +44,8 @@ fn first_overlap(case: &Case, trial: u32) -> Time {
         for occurrence in fault.occurrences(
             number,
             own_stream,
-            case.horizon,
-            case.begins()..case.horizon,
+            case.duration,
+            case.begins()..case.duration,
         ) {
             changes.push((occurrence.from, 1));
             changes.push((occurrence.until, -1));
@@ -60,7 +60,7 @@ fn first_overlap(case: &Case, trial: u32) -> Time {
             return time;
         }
     }
-    case.horizon
+    case.duration
 }
 
 /// Three replicas fail at the rate λ = 0.001/s and return at the rate μ = 0.1/s. By the Markov
@@ -98,10 +98,10 @@ fn a_quorum_is_first_lost_after_the_expected_time() {
 }
 
 /// Clients at `here` read from `there`, with a round trip of 20 ms.
-fn remote_reads(seed: u32, horizon: &str) -> ScenarioText {
+fn remote_reads(seed: u32, duration: &str) -> ScenarioText {
     scenario()
         .seed(seed)
-        .times("1s", horizon)
+        .times("1s", duration)
         .network("rtt.constant = '20ms'")
         .keys("count = 10")
         .replicas("there", "single = {}")
@@ -165,11 +165,11 @@ fn a_link_with_slow_requests_and_lossy_answers() {
 }
 
 /// Reads of ten thousand keys through a cache, which is down from 147 s to 150 s and then empty.
-fn cold_restart(horizon: &str) -> ScenarioText {
+fn cold_restart(duration: &str) -> ScenarioText {
     scenario()
         .seed(10)
         .trials(10)
-        .times("20s", horizon)
+        .times("20s", duration)
         .keys("count = 10_000")
         .replicas("origin", "single = {}")
         .with("cache.edge.ttl = '10s'")
@@ -235,7 +235,7 @@ fn a_fault_without_extra_requests_causes_no_surge() {
 
 /// All keys are written while a link is slow, and caches keep entries for an hour. Reads are fresh
 /// before the fault and stale ever after, in each trial. Goals on recovery are missed, and the
-/// median is beyond the horizon.
+/// median is beyond the end of the trial.
 #[test]
 fn a_goal_on_recovery_is_missed_without_recovery() {
     let text = scenario()
@@ -291,7 +291,7 @@ fn expired_entries_are_served_at_once_while_the_origin_is_known_to_be_down() {
     ] {
         for upper in ["", ", upper = { ttl = '0s', at = ['edge'] }"] {
             let text = scenario()
-                .top_level("start = 'cold'\nhorizon = '300s'")
+                .top_level("start = 'cold'\nduration = '300s'")
                 .replicas("origin", "single = {}")
                 .with(&format!(
                     "cache = {{ edge = {{ ttl = '10s', stale_if_error = '1h' }}{upper} }}"

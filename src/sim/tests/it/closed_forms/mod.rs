@@ -29,10 +29,10 @@ use edgelag_test_support::scenario_text::{ScenarioText, scenario};
 
 /// Clients read at `edge` through a cache. Writes are visible at `origin` immediately. Without
 /// delays a fetch is instant.
-fn edge_and_origin(horizon: &str, cache: &str) -> ScenarioText {
+fn edge_and_origin(duration: &str, cache: &str) -> ScenarioText {
     scenario()
         .seed(20)
-        .times("1000s", horizon)
+        .times("1000s", duration)
         .replicas(
             "origin",
             "quorum = { r = 1, w = 1, coordinator = { at = 'origin' } }",

@@ -22,9 +22,9 @@ use super::edge_and_origin;
 const NETWORK: &str = "rtt.constant = '0s', link = [{ from = ['origin'], to = ['edge'], legs = { \
                        request = '250ms' } }]";
 
-fn purged(horizon: &str, purge: &str, reads: &str, writes: &str) -> ScenarioText {
+fn purged(duration: &str, purge: &str, reads: &str, writes: &str) -> ScenarioText {
     edge_and_origin(
-        horizon,
+        duration,
         &format!("ttl = '10000000s', purge = {{ {purge} }}"),
     )
     .network(NETWORK)

@@ -6,10 +6,10 @@ use edgelag_test_support::lab::{Finding, RESOLUTION, agrees_within, millis, run}
 use edgelag_test_support::scenario_text::scenario;
 
 /// Poisson reads with `rate` per second, served by the namespace's `servers`.
-fn station(rate: f64, horizon: u32, servers: &str) -> Finding {
+fn station(rate: f64, duration: u32, servers: &str) -> Finding {
     let text = scenario()
         .seed(11)
-        .times("2s", &format!("{horizon}s"))
+        .times("2s", &format!("{duration}s"))
         .keys("count = 10")
         .replicas("here", "quorum = { r = 1, w = 1 }")
         .with(servers)

@@ -62,11 +62,11 @@ fn assert_at_least(estimate: Estimate, least: f64, most: f64) {
 
 /// One store in Washington, and readers behind an edge cache in Frankfurt. Each of 50 keys is read
 /// 0.1 times a second.
-fn cached(horizon: &str, edge: &str, writers: &str) -> String {
+fn cached(duration: &str, edge: &str, writers: &str) -> String {
     format!(
         r#"
         trials = 10
-        horizon = "{horizon}"
+        duration = "{duration}"
         network.rtt.constant = "2ms"
 
         [namespace.kv]
@@ -95,8 +95,8 @@ fn short_and_long(edge: &str) -> [StaleFor; 2] {
 }
 
 /// The first read after a soft purge renews the entry, so the time is exponential with a mean of
-/// 10 s: the median is 10 ln 2 and the 99th percentile 10 ln 100. No read comes after the horizon,
-/// but that must not make the last writes take a day.
+/// 10 s: the median is 10 ln 2 and the 99th percentile 10 ln 100. No read comes after the end of
+/// the trial, but that must not make the last writes take a day.
 #[test]
 fn a_soft_purge_lasts_until_the_next_read() {
     for found in short_and_long(SOFT_PURGE) {
@@ -107,11 +107,11 @@ fn a_soft_purge_lasts_until_the_next_read() {
     }
 }
 
-/// Law: the intervals of both horizons overlap, whatever ends the old values. No percentile is only
-/// a lower bound, whose interval would overlap with too much.
+/// Law: the intervals of both durations overlap, whatever ends the old values. No percentile is
+/// only a lower bound, whose interval would overlap with too much.
 #[test]
 #[ignore = "slow"]
-fn percentiles_do_not_depend_on_the_horizon() {
+fn percentiles_do_not_depend_on_the_duration() {
     let lost_purges = "ttl = '30s', stale_while_revalidate = '1d', purge.loss = 0.5";
 
     for edge in ["ttl = '10s'", SOFT_PURGE, lost_purges] {
@@ -149,7 +149,7 @@ fn entries_that_nobody_has_read_again_give_a_lower_bound() {
 fn a_lost_purge_lasts_until_the_next_one() {
     let found = StaleFor::of(
         r#"
-        horizon = "12h"
+        duration = "12h"
 
         [namespace.kv]
         keys.count = 100
@@ -174,8 +174,8 @@ fn a_ttl_bounds_the_maximum_of_writes_and_deletes() {
     for operation in ["write", "delete"] {
         let writers = format!("arrivals.poisson = '1/s', mix.{operation} = 1");
 
-        for horizon in ["1min", "10min"] {
-            let found = StaleFor::of(&cached(horizon, "ttl = '10s'", &writers));
+        for duration in ["1min", "10min"] {
+            let found = StaleFor::of(&cached(duration, "ttl = '10s'", &writers));
 
             assert_up_to(found.overall(Stat::Max), 9.5, 10.001);
             assert_up_to(found.at(Some("FRA"), Stat::Max), 9.5, 10.001);
@@ -186,7 +186,7 @@ fn a_ttl_bounds_the_maximum_of_writes_and_deletes() {
 /// An entry with a TTL of 300 s exists in 30 of 31 cases, with a remaining time that is uniform.
 /// So after 70 s three quarters of the old values are still there, and the median is 145 s.
 #[test]
-fn times_beyond_the_horizon_are_lower_bounds() {
+fn times_beyond_the_end_are_lower_bounds() {
     let found = StaleFor::of(&cached("70s", "ttl = '300s'", WRITES));
 
     // Reads also miss writes from before the measured time.
@@ -221,7 +221,7 @@ fn reads_alone_give_a_maximum() {
 fn the_place_of_a_read_back_counts() {
     let text = r#"
         trials = 3
-        horizon = "70s"
+        duration = "70s"
         network.rtt.constant = "1ms"
         locations.own = { p = {}, r = {} }
 
@@ -251,7 +251,7 @@ fn a_trial_that_is_hardly_longer_than_the_ttl_has_a_result() {
         extends = "cards/workers-kv.toml"
         trials = 3
         warmup = "0s"
-        horizon = "70s"
+        duration = "70s"
         locations.edges = ["IAD", "FRA", "NRT"]
         namespace.kv.keys.count = 3000
         client.users = { arrivals.poisson = "100/s", mix = { read = 0.9, write = 0.1 } }
@@ -272,7 +272,7 @@ fn the_maximum_includes_stale_reads_of_writes_that_are_not_followed() {
     let found = run(r#"
         extends = "cards/workers-kv.toml"
         trials = 2
-        horizon = "150s"
+        duration = "150s"
         locations.edges = ["JFK", "SFO", "ORD", "LHR", "FRA", "GRU", "BOM", "SIN", "NRT", "SYD"]
         namespace.kv.keys.count = 30_000
         namespace.kv.visibility.writes = "1%"
@@ -295,7 +295,7 @@ fn times_add_up_along_streams_of_changes() {
     let found = StaleFor::of(&format!(
         r#"
         trials = 400
-        horizon = "20min"
+        duration = "20min"
 
         [namespace]
         registry = {{ {store} }}
@@ -319,7 +319,7 @@ fn replicated(replication: &str, fault: &str) -> StaleFor {
     StaleFor::of(&format!(
         r#"
         trials = 3
-        horizon = "60s"
+        duration = "60s"
         network.rtt.constant = "40ms"
         fault.tokyo = {{ {fault} }}
 
@@ -356,7 +356,7 @@ fn a_location_is_not_stale_while_it_refuses_reads() {
 
 /// The trial ends the fault, so it cannot tell how long the backup would have stayed behind.
 #[test]
-fn a_fault_that_lasts_until_the_horizon_gives_a_lower_bound() {
+fn a_fault_that_lasts_until_the_end_gives_a_lower_bound() {
     let fault = format!("{TOKYO_IS_CUT_OFF}, for = '40s'");
     let found = replicated("primary-backup.primary = 'IAD'", &fault);
 
@@ -416,7 +416,7 @@ fn a_lost_write_is_stale_for_ever() {
     let found = StaleFor::of(
         r#"
         trials = 2
-        horizon = "60s"
+        duration = "60s"
 
         [client.users]
         at = "IAD"
@@ -447,7 +447,7 @@ fn reads_that_join_a_fetch_keep_the_window_open() {
     let stale_for = StaleFor::of(indoc! {r#"
         seed = 1
         trials = 5
-        horizon = "300s"
+        duration = "300s"
         [locations.own]
         app = {}
         db = {}
@@ -483,7 +483,7 @@ fn the_window_ends_with_the_last_replica_that_may_respond_first() {
     let scenario = indoc! {r#"
         seed = 1
         trials = 5
-        horizon = "2000s"
+        duration = "2000s"
         [locations.own]
         hub = {}
         r1 = {}
@@ -526,7 +526,7 @@ fn the_window_ends_with_the_last_replica_that_may_respond_first() {
 fn only_a_replica_that_can_respond_first_keeps_a_window_open() {
     let scenario = indoc! {r#"
         trials = 2
-        horizon = "100s"
+        duration = "100s"
         network.jitter.exponential.mean = "1ms"
         namespace.kv = { keys.count = 1, replicas = ["IAD", "SYD"], replication.quorum = { r = 1, w = 1 } }
         client.users = { at = "IAD", namespace = "kv", reads = "10/s", writes = "1/s" }
@@ -562,7 +562,7 @@ fn only_a_replica_that_can_respond_first_keeps_a_window_open() {
 fn with_token(namespace: &str, when_behind: &str) -> StaleFor {
     StaleFor::of(&formatdoc! {"
         trials = 3
-        horizon = '600s'
+        duration = '600s'
         network.rtt.constant = '2ms'
         [namespace.kv]
         keys.count = 1

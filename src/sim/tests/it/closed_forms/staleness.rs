@@ -13,7 +13,7 @@ use super::edge_and_origin;
 
 /// A setting with instant fetches, and its expected values. Times are in seconds, rates per second.
 struct Known {
-    horizon: u32,
+    duration: u32,
     ttl: f64,
     read_rate: f64,
     write_rate: f64,
@@ -31,7 +31,7 @@ struct Known {
 
 fn assert_instant_fetches(known: &Known) {
     let text = edge_and_origin(
-        &format!("{}s", known.horizon),
+        &format!("{}s", known.duration),
         &format!("ttl = '{}s'", known.ttl),
     )
     .readers("edge", &format!("{}/s", known.read_rate))
@@ -92,7 +92,7 @@ fn lag(found: &Finding, known: &[f64]) {
 #[ignore = "slow"]
 fn a_long_ttl_makes_two_thirds_of_the_reads_stale() {
     assert_instant_fetches(&Known {
-        horizon: 8_000_000,
+        duration: 8_000_000,
         ttl: 60.0,
         read_rate: 0.5,
         write_rate: 0.05,
@@ -123,7 +123,7 @@ fn a_long_ttl_makes_two_thirds_of_the_reads_stale() {
 #[ignore = "slow"]
 fn a_short_ttl_makes_one_third_of_the_reads_stale() {
     assert_instant_fetches(&Known {
-        horizon: 60_000,
+        duration: 60_000,
         ttl: 1.0,
         read_rate: 10.0,
         write_rate: 1.0,

@@ -16,8 +16,8 @@ use super::edge_and_origin;
 /// Writes per second.
 const WRITES: f64 = 0.05;
 
-fn regular(horizon: &str) -> ScenarioText {
-    edge_and_origin(horizon, "ttl = '7s'")
+fn regular(duration: &str) -> ScenarioText {
+    edge_and_origin(duration, "ttl = '7s'")
         .with("cache.local.ttl = '2500ms', cache.upper = { ttl = '20s', at = ['origin'] }")
         .clients("readers", "edge", "arrivals.every = '1s'")
 }

@@ -140,7 +140,7 @@ fn origin_peak(ttl: &str) -> Estimate {
         trials = 20
         start = 'cold'
         warmup = '1s'
-        horizon = '60s'
+        duration = '60s'
         locations.own.a = {{}}
         network.rtt.constant = '0s'
         [namespace.kv]

@@ -11,7 +11,7 @@ use edgelag_test_support::scenario_text::scenario;
 /// 15 s.
 const TEXT: &str = r#"
     trials = 1
-    horizon = "30s"
+    duration = "30s"
     locations.own = { a = {}, b = {} }
     network.rtt.constant = "10ms"
     [namespace.kv]
@@ -60,7 +60,7 @@ fn a_store_that_returns_catches_up() {
 fn warns_of_gap(quorum: &str, fault: &str) -> bool {
     let text = formatdoc! {"
         trials = 2
-        horizon = '9s'
+        duration = '9s'
         [namespace.kv]
         keys.count = 1
         replicas = ['FRA', 'IAD', 'SIN']

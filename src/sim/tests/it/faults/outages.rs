@@ -14,7 +14,7 @@ use edgelag_test_support::scenario_text::scenario;
 /// of both keys there at 60 s.
 const HINTS: &str = r#"
     trials = 1
-    horizon = "70s"
+    duration = "70s"
     locations.own = { n1 = {}, n2 = {}, n3 = {} }
     network.rtt.constant = "1ms"
     [namespace.kv]
@@ -75,7 +75,7 @@ fn propagation_follows_the_replica_that_a_location_reads() {
     ] {
         let text = formatdoc! {r#"
             trials = 1
-            horizon = "9s"
+            duration = "9s"
             network.rtt.constant = "40ms"
             client.w = {{ at = "FRA", namespace = "kv", trace = {{ file = "t.csv", start = "0" }} }}
             client.r = {{ at = "IAD", namespace = "kv", arrivals.every = "1s" }}
@@ -108,7 +108,7 @@ fn propagation_follows_the_replica_that_a_location_reads() {
 fn a_replica_without_its_disk_is_not_stale() {
     let text = indoc! {r#"
         trials = 1
-        horizon = "12s"
+        duration = "12s"
         network.rtt.constant = "40ms"
         client.w = { at = "FRA", namespace = "kv", trace = { file = "t.csv", start = "0" } }
         client.r = { at = "IAD", namespace = "kv", arrivals.every = "1s" }

@@ -20,7 +20,7 @@ use edgelag_test_support::lab::{self, load, load_with};
 const ELECTION: &str = r#"
 trials = 40
 warmup = "2s"
-horizon = "6s"
+duration = "6s"
 network.rtt.constant = "1ms"
 locations.own = { n1 = {}, n2 = {}, n3 = {}, n4 = {}, n5 = {} }
 [namespace.kv]
@@ -173,7 +173,7 @@ fn a_steady_load_has_no_peak_by_chance() {
     let mut covered = 0;
     let mut sum = 0.0;
     for seed in 0..RUNS {
-        let summary = summary(steady, &["horizon=180s", &format!("seed={seed}")]);
+        let summary = summary(steady, &["duration=180s", &format!("seed={seed}")]);
         let peak = estimate(&summary, &Scope::ALL.at("IAD"), Measure::PEAK_UTILISATION);
         let (low, high) = peak.interval.unwrap();
         covered += u32::from((low..=high).contains(&0.25));
@@ -191,7 +191,7 @@ fn a_peak_that_is_shorter_than_a_slice_is_not_diluted() {
         r#"for = "60s", rate = "350/s""#,
         r#"for = "5s", rate = "110/s""#,
     );
-    let summary = summary(&text, &["horizon=30min"]);
+    let summary = summary(&text, &["duration=30min"]);
 
     let peak = estimate(&summary, &Scope::ALL.at("IAD"), Measure::PEAK_UTILISATION);
     assert_near(peak, 0.8, 0.06);
@@ -201,7 +201,7 @@ fn a_peak_that_is_shorter_than_a_slice_is_not_diluted() {
 /// Its mean is 0.5, and its busiest 3 s have 0.71. A slice is 4 s or 30 s wide.
 #[test]
 #[ignore = "slow"]
-fn the_height_of_a_peak_counts_at_any_horizon() {
+fn the_height_of_a_peak_counts_at_any_duration() {
     let steady = BURST.split("[client.sale]").next().unwrap();
     let text = formatdoc! {"
         {steady}[peak.sale]
@@ -210,8 +210,8 @@ fn the_height_of_a_peak_counts_at_any_horizon() {
         ramp = '10s'
         factor = 3"};
 
-    for horizon in ["horizon=240s", "horizon=30min"] {
-        let summary = summary(&text, &[horizon, "trials=10"]);
+    for duration in ["duration=240s", "duration=30min"] {
+        let summary = summary(&text, &[duration, "trials=10"]);
         let peak = estimate(&summary, &Scope::ALL.at("IAD"), Measure::PEAK_UTILISATION);
         assert_near(peak, 0.71, 0.05);
     }
@@ -335,7 +335,7 @@ fn failures_that_outlast_a_peak_are_seen() {
 #[test]
 #[ignore = "slow"]
 fn the_time_without_a_leader_is_seen_without_failures() {
-    for settings in [&[][..], &["horizon=10min", "trials=3"]] {
+    for settings in [&[][..], &["duration=10min", "trials=3"]] {
         let summary = summary(ELECTION, settings);
         let answered = Measure::rate(Write, MetricName::Availability);
         assert_near(estimate(&summary, &kv(), answered), 1.0, 0.0);
@@ -358,7 +358,7 @@ fn pauses_between_rare_arrivals_do_not_count() {
 
 #[test]
 fn an_outage_until_the_end_lasts_at_least_that_long() {
-    let summary = summary(OUTAGE, &["horizon=100s", "fault.outage.start=40s"]);
+    let summary = summary(OUTAGE, &["duration=100s", "fault.outage.start=40s"]);
 
     for stat in [Stat::P50, Stat::Max] {
         let longest = unanswered_for(&summary, Read, stat);
@@ -428,7 +428,7 @@ fn phases_add_up_and_do_not_depend_on_the_execution() {
     scenarios.check(100, |sample| {
         let case = sample.case();
         // Scenarios of nanoseconds may send hints every few nanoseconds, for seconds.
-        if case.horizon.as_nanos() < 1_000 {
+        if case.duration.as_nanos() < 1_000 {
             return;
         }
 
@@ -437,7 +437,7 @@ fn phases_add_up_and_do_not_depend_on_the_execution() {
         direct.events = general.events;
         assert!(general.to_bytes() == direct.to_bytes());
 
-        during += assert_phases_add_up(&direct, case.horizon.since(case.warmup));
+        during += assert_phases_add_up(&direct, case.duration.since(case.warmup));
     });
     assert!(during > 2_000, "only {during} operations met an incident");
 }

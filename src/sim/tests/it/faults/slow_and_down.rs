@@ -44,7 +44,7 @@ fn a_slow_server_delays_requests_started_during_the_fault() {
         let site = &trial.stations[0];
         assert_eq!(site.waits.count(), 1_000);
         assert_eq!(site.waits.sum() / 1_000_000, waited_during + waited_after);
-        // The last service can end after the horizon, which cuts off less than 4 ms.
+        // The last service can end after the end of the trial, which cuts off less than 4 ms.
         assert_eq!(site.busy.next_multiple_of(4_000_000), busy_nanos);
     }
 }
@@ -69,9 +69,9 @@ fn a_server_that_a_fault_overloads_is_warned_of() {
 
 /// The link gets a value every 50 ms and needs 100 ms for each. When the site fails after 10 s, 99
 /// of 200 values have left. The others are lost, and so are the 40 requested during the outage.
-/// Afterwards the link is free: of the 160 values until the horizon, value k takes 100 ms plus 50k
-/// ms, as before the fault. Lost values do not count as egress. The site's own clients can use it
-/// as soon as the fault ends, although others had noticed the fault.
+/// Afterwards the link is free: of the 160 values until the end of the trial, value k takes 100 ms
+/// plus 50k ms, as before the fault. Lost values do not count as egress. The site's own clients can
+/// use it as soon as the fault ends, although others had noticed the fault.
 #[test]
 fn values_waiting_for_a_link_are_lost_when_the_site_fails() {
     let text = scenario()

@@ -62,7 +62,7 @@ fn without_timing_a_fault_is_the_steady_state() {
 
 /// A fault that ended with the trial would let the writes of its last seconds through.
 #[test]
-fn a_steady_state_does_not_heal_at_the_horizon() {
+fn a_steady_state_does_not_heal_at_the_end() {
     for retries in ["", ", retries = { retries = 2, backoff = '1s' }"] {
         let text = scenario()
             .trials(2)

@@ -47,12 +47,12 @@ fn clients(name: &str, at: &str, arrivals: &str, steps: &str) -> String {
 }
 
 /// 20 trials. The times are in seconds.
-fn scenario(warmup: u32, horizon: u32, tables: &[String]) -> String {
+fn scenario(warmup: u32, duration: u32, tables: &[String]) -> String {
     let tables = tables.concat();
     formatdoc! {"
         trials = 20
         warmup = '{warmup}s'
-        horizon = '{horizon}s'
+        duration = '{duration}s'
         network.rtt.constant = '10ms'
         {tables}"}
 }
@@ -408,10 +408,10 @@ fn a_flow_ends_at_its_first_failed_step() {
     }
 }
 
-/// Flows last 12 s, so those of the last 12 s end after the horizon. Each measured write is the
-/// begin of a measured flow.
+/// Flows last 12 s, so those of the last 12 s end after the end of the trial. Each measured write
+/// is the begin of a measured flow.
 #[test]
-fn flows_are_followed_past_the_horizon() {
+fn flows_are_followed_past_the_end() {
     let steps = "{ write = 'db' }, { read = 'db', after = '6s' }, { update = 'db', after = '6s' }";
     let peak = indoc! {"
         [peak.sale]

@@ -8,7 +8,7 @@ use edgelag_test_support::lab;
 fn share(cause: Break, keys: u32, more: &str) -> f64 {
     let store = format!("keys.count = {keys}, replicas = ['IAD'], replication.single = {{}}");
     let text = format!(
-        "horizon = '10min'
+        "duration = '10min'
         namespace.a = {{ {store} }}
         namespace.b = {{ {store} }}
         {more}"

@@ -15,7 +15,7 @@ fn own_write(db: &str, read: &str) -> String {
     formatdoc! {"
         trials = 1
         warmup = '0s'
-        horizon = '10s'
+        duration = '10s'
         network.rtt.constant = '10ms'
         [namespace.db]
         keys.count = 100_000
@@ -45,7 +45,7 @@ fn assert_all_need(trial: &Observations, millis: u64) {
     assert_eq!(waits.min(), waits.max());
 }
 
-/// The write reaches NRT after the lag and 5 ms. With 20 s, that is after the horizon.
+/// The write reaches NRT after the lag and 5 ms. With 20 s, that is after the end of the trial.
 #[test]
 fn a_constant_lag_gives_the_exact_wait() {
     for (lag, after) in [(1_000, 200), (70, 0), (20_000, 4_000)] {
@@ -117,7 +117,7 @@ fn deployments(lag: u64, steps: &str) -> Observations {
     trial(&formatdoc! {"
         trials = 1
         warmup = '0s'
-        horizon = '60s'
+        duration = '60s'
         network.rtt.constant = '10ms'
         [namespace.pages]
         keys.count = 1
@@ -230,7 +230,7 @@ fn the_wait_lasts_until_no_old_value_returns() {
     let trial = trial(indoc! {"
         trials = 1
         warmup = '5s'
-        horizon = '200s'
+        duration = '200s'
         network.rtt.constant = '2s'
         [namespace.db]
         keys.count = 1

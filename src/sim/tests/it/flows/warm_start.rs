@@ -7,7 +7,7 @@ use edgelag_test_support::lab;
 /// The share of broken visits over short trials, in which the start decides.
 fn broken_share(start: &str, namespaces: &str, first: &str, second: &str, more: &str) -> f64 {
     let text = formatdoc! {"
-        horizon = '3min'
+        duration = '3min'
         start = '{start}'
         {namespaces}
         [client.editors]

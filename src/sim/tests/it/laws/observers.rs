@@ -108,7 +108,7 @@ fn observers_change_nothing() {
 /// Probes use the same code as clients, so the quick tests need some of these scenarios, too.
 #[test]
 fn observers_change_nothing_in_a_few_scenarios() {
-    assert!(assert_undisturbed(&coupled().replace("horizon", "4s"), 30) >= 20);
+    assert!(assert_undisturbed(&coupled().replace("duration", "4s"), 30) >= 20);
 }
 
 /// Covers scenarios in which many events coincide.
@@ -138,7 +138,7 @@ fn answered_probes(trial: &Observations) -> u64 {
 /// replica.
 const REPAIRED: &str = r#"
 trials = 60
-horizon = "2000s"
+duration = "2000s"
 [locations.own]
 dc = {}
 n1 = {}
@@ -213,7 +213,7 @@ fn probes_change_no_answer_under_any_kind_of_repair() {
 fn probes_do_not_use_quotas() {
     let text = indoc! {r#"
         trials = 4
-        horizon = "2000s"
+        duration = "2000s"
         [network]
         rtt.constant = "0ms"
         [namespace.kv]
@@ -249,7 +249,7 @@ fn probes_get_stale_entries_after_errors_as_readers_do() {
     let text = indoc! {r#"
         trials = 1
         warmup = "0s"
-        horizon = "60s"
+        duration = "60s"
         [network]
         rtt.constant = "80ms"
         [namespace.kv]
@@ -285,7 +285,7 @@ fn probes_share_no_response_that_reads_cannot_share() {
     let scenario = indoc! {r#"
         seed = 1
         trials = 1
-        horizon = "600s"
+        duration = "600s"
         [network]
         rtt.constant = "200ms"
         [namespace.kv]

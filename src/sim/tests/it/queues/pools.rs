@@ -9,7 +9,7 @@ use edgelag_test_support::lab::{Finding, agrees_within, assert_near, run, trial}
 fn in_frankfurt(kv: &str, rest: &str) -> String {
     formatdoc! {"
         trials = 2
-        horizon = '10s'
+        duration = '10s'
         start = 'cold'
         network.rtt.constant = '100ms'
         namespace.kv = {{ keys = 50, replicas = ['FRA'], {kv} }}

@@ -8,7 +8,7 @@ use edgelag_test_support::lab::{first_history, load_with_file};
 const WORLD: &str = r#"
 seed = 5
 trials = 1
-horizon = "10s"
+duration = "10s"
 locations.own = { here = {}, there = {} }
 network.rtt.constant = "100ms"
 [namespace.kv]

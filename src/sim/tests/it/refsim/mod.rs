@@ -108,10 +108,10 @@ fn quorum_store(legs: &str, coordinator: &str, quorum: Quorum, seconds: Seconds)
     let Quorum { n, r, w } = quorum;
     let replicas: Vec<String> = (1..=n).map(|replica| format!("r{replica}")).collect();
     let policy = format!("quorum = {{ r = {r}, w = {w}, coordinator = {coordinator} }}");
-    let horizon = seconds.warmup + seconds.measured;
+    let duration = seconds.warmup + seconds.measured;
     scenario()
         .seed(1)
-        .times(&format!("{}s", seconds.warmup), &format!("{horizon}s"))
+        .times(&format!("{}s", seconds.warmup), &format!("{duration}s"))
         .network(&format!("legs = {{ {legs} }}"))
         .replicas(&replicas.join(" "), &policy)
 }

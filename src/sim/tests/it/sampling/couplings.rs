@@ -39,7 +39,7 @@ fn log(replication: &str) -> String {
     format!(
         r#"
 trials = 20
-horizon = "3s"
+duration = "3s"
 warmup = "0.5s"
 network = {{ rtt.geo.profile = "backbone", jitter.exponential.mean = "1ms" }}
 [namespace.kv]
@@ -86,7 +86,7 @@ fn limited(cache: &str) -> String {
     format!(
         r#"
 trials = 20
-horizon = "20s"
+duration = "20s"
 network.rtt.geo.profile = "backbone"
 [namespace.kv]
 keys = {{ count = 200_000, popularity.zipf = 0.9, size.exponential.mean = "1kB" }}
@@ -172,8 +172,8 @@ writes = "1000/s"
 const QUORUM: &str = "replication.quorum = { r = 1, w = 2 }";
 const LEADER: &str = r#"replication.consensus = { leader = "FRA", reads = "local" }"#;
 const ETCD: &str = r#"replication.consensus = { leader = "FRA", reads = "read-index" }"#;
-const SAMPLED_MINUTE: &str = "horizon = \"1min\"\nsample = 100_000";
-const SAMPLED_HOUR: &str = "horizon = \"1h\"\nsample = 100_000";
+const SAMPLED_MINUTE: &str = "duration = \"1min\"\nsample = 100_000";
+const SAMPLED_HOUR: &str = "duration = \"1h\"\nsample = 100_000";
 
 #[track_caller]
 fn assert_has(text: &str, parts: &[&str]) {
@@ -257,18 +257,18 @@ fn only_features_that_matter_are_obstacles() {
 fn a_long_run_says_why_it_is_not_sampled() {
     let warnings = |top| warnings_of(&large(top, ETCD, ""));
     assert_has(
-        &warnings(r#"horizon = "10min""#),
+        &warnings(r#"duration = "10min""#),
         &[
             "each trial simulates 6e8 operations, because the traffic cannot be sampled",
             "(`namespace.kv.replication.consensus.reads`)",
-            "a shorter `horizon` keeps hits and stale reads",
+            "a shorter `duration` keeps hits and stale reads",
         ],
     );
-    assert!(!warnings(r#"horizon = "10s""#).contains("sampled"));
-    assert!(!warnings("horizon = \"10min\"\nsample = \"off\"").contains("sampled"));
+    assert!(!warnings(r#"duration = "10s""#).contains("sampled"));
+    assert!(!warnings("duration = \"10min\"\nsample = \"off\"").contains("sampled"));
 
     assert_has(
-        &error_of(&large(r#"horizon = "24h""#, ETCD, "")),
+        &error_of(&large(r#"duration = "24h""#, ETCD, "")),
         &[
             "the run would have 1.7e11 operations",
             "the obstacle",
@@ -277,7 +277,7 @@ fn a_long_run_says_why_it_is_not_sampled() {
         ],
     );
     assert_has(
-        &error_of(&large("horizon = \"24h\"\nsample = \"off\"", QUORUM, "")),
+        &error_of(&large("duration = \"24h\"\nsample = \"off\"", QUORUM, "")),
         &[r#"remove `sample = "off"`"#],
     );
 }
@@ -287,7 +287,7 @@ fn a_sample_that_is_far_too_large_says_why() {
     let sessions = warnings_of(&large(SAMPLED_HOUR, QUORUM, "sessions.users = 9"));
     assert_has(
         &sessions,
-        &["needs the whole horizon: client `users` has sessions"],
+        &["needs the whole duration: client `users` has sessions"],
     );
 
     let namespace = formatdoc! {"

@@ -8,10 +8,10 @@ use edgelag_test_support::lab::{complement, load, run, try_load};
 use edgelag_test_support::sample_comparison::Comparison;
 
 /// A namespace with one replica. `rest` has its keys, its clients and all else.
-fn scenario(horizon: &str, rest: &str) -> String {
+fn scenario(duration: &str, rest: &str) -> String {
     formatdoc! {"
         trials = 20
-        horizon = '{horizon}'
+        duration = '{duration}'
         namespace.kv.replicas = ['IAD']
         namespace.kv.replication.single = {{}}
         client.users.namespace = 'kv'
@@ -19,8 +19,8 @@ fn scenario(horizon: &str, rest: &str) -> String {
         {rest}"}
 }
 
-fn compare(horizon: &str, rest: &str) -> Comparison {
-    Comparison::run(&scenario(horizon, rest), 20_000)
+fn compare(duration: &str, rest: &str) -> Comparison {
+    Comparison::run(&scenario(duration, rest), 20_000)
 }
 
 #[test]
@@ -83,7 +83,7 @@ fn a_slow_limit_on_writes_rejects_as_a_dead_time() {
 #[ignore = "slow: full runs"]
 fn the_margin_covers_repairs_and_wrong_clocks() {
     let repairs = "trials = 20
-        horizon = '1h'
+        duration = '1h'
         namespace.kv.keys.count = 50
         namespace.kv.replicas = ['IAD', 'FRA', 'SIN']
         [namespace.kv.replication.stores]
@@ -99,7 +99,7 @@ fn the_margin_covers_repairs_and_wrong_clocks() {
         .assert_alike("visibility", 0.01, |it| it.read("t_visibility", "p99"));
 
     let clocks = "trials = 20
-        horizon = '2h'
+        duration = '2h'
         namespace.kv.keys.count = 10
         namespace.kv.replicas = ['IAD', 'SIN']
         namespace.kv.replication.multi-primary = {}
@@ -166,7 +166,7 @@ fn the_aftermath_of_a_fault_is_simulated_in_full() {
     for rest in [wrong_clock, slow_catch_up, slow_link] {
         let text = format!(
             "trials = 20
-            horizon = '1h'
+            duration = '1h'
             namespace.kv.keys.count = 20
             namespace.kv.replicas = ['IAD', 'FRA', 'SIN']
             client.users.namespace = 'kv'

@@ -9,7 +9,7 @@ use edgelag_test_support::lab::{load, load_with, run, try_load};
 /// A million operations a second over 300 cities and 100 million keys, for a day.
 const PLANET: &str = r#"
 trials = 5
-horizon = "24h"
+duration = "24h"
 locations.edges = { top = 300 }
 network.rtt.geo = { profile = "backbone" }
 
@@ -52,7 +52,7 @@ fn a_planet_has_the_hits_and_stale_reads_of_the_formulas() {
 }
 
 #[test]
-fn the_work_depends_on_neither_rate_nor_keys_nor_horizon() {
+fn the_work_depends_on_neither_rate_nor_keys_nor_duration() {
     for setting in [
         "seed=1",
         "client.users.arrivals.poisson=33333/s",
@@ -60,7 +60,7 @@ fn the_work_depends_on_neither_rate_nor_keys_nor_horizon() {
         "namespace.kv.keys.count=10000000",
         "namespace.kv.keys.count=1000",
         "namespace.kv.keys.popularity=uniform",
-        "horizon=720h",
+        "duration=720h",
     ] {
         let work = planet_with(&[setting]).simulated_operations();
         assert!((0.5e6..=1.5e6).contains(&work), "{setting}: {work}");
@@ -72,11 +72,11 @@ fn only_long_trials_are_sampled_unless_the_scenario_says_otherwise() {
     let is_sampled = |settings: &[&str]| planet_with(settings).sample.is_some();
     let uncached = "namespace.kv.cache=off";
 
-    assert!(!is_sampled(&[uncached, "horizon=8s"]));
-    assert!(is_sampled(&[uncached, "horizon=11s"]));
-    assert!(is_sampled(&[uncached, "horizon=8s", "sample=100000"]));
-    assert!(!is_sampled(&[uncached, "horizon=11s", "sample=off"]));
-    assert!(!is_sampled(&[uncached, "horizon=11s", "sample=20000000"]));
+    assert!(!is_sampled(&[uncached, "duration=8s"]));
+    assert!(is_sampled(&[uncached, "duration=11s"]));
+    assert!(is_sampled(&[uncached, "duration=8s", "sample=100000"]));
+    assert!(!is_sampled(&[uncached, "duration=11s", "sample=off"]));
+    assert!(!is_sampled(&[uncached, "duration=11s", "sample=20000000"]));
 }
 
 /// Otherwise `limits.operations` would let endless runs pass.
@@ -128,7 +128,7 @@ fn strata_and_periods_cover_everything_once() {
         "client.users.write_keys.shuffled=true",
         "warmup=1h",
         "start=cold",
-        "horizon=86399999ms",
+        "duration=86399999ms",
     ] {
         let case = planet_with(&[setting]);
         let sample = sample_of(&case);
@@ -151,7 +151,7 @@ fn strata_and_periods_cover_everything_once() {
             assert_eq!(period.times.start, next, "{setting}");
             next = period.times.end;
         }
-        assert_eq!(next, case.horizon, "{setting}");
+        assert_eq!(next, case.duration, "{setting}");
     }
 }
 

@@ -15,7 +15,7 @@ fn million_reads(rest: &str) -> String {
         r#"
         seed = 1
         trials = 8
-        horizon = "10min"
+        duration = "10min"
         warmup = "0s"
         sample = 100_000
         network.rtt.constant = "1ms"
@@ -105,14 +105,14 @@ fn waits_follow_erlang_c() {
 /// The backup refuses 99 % of its requests, and the primary repeats each write until it is taken.
 /// That must happen once the clients have stopped.
 #[test]
-fn a_trial_ends_although_a_queue_is_full_at_the_horizon() {
+fn a_trial_ends_although_a_queue_is_full_at_the_end() {
     /// Progress is reported every 16,384 events, and the trial has about 2,000 operations.
     const MAX_REPORTS: u32 = 1_000;
 
     let scenario = load(indoc! {r#"
         seed = 1
         trials = 2
-        horizon = "20s"
+        duration = "20s"
         sample = 2_000
         network.rtt.constant = "20ms"
 
@@ -315,7 +315,7 @@ fn what_a_sample_cannot_tell_is_refused() {
     let cities = indoc! {"
         seed = 1
         trials = 8
-        horizon = '10min'
+        duration = '10min'
         warmup = '0s'
         sample = 20_000
         network.rtt.geo.profile = 'backbone'
@@ -346,7 +346,7 @@ fn behind_caches(sample: &str, servers: u32, rest: &str) -> Finding {
         r#"
         seed = 1
         trials = 6
-        horizon = "150s"
+        duration = "150s"
         warmup = "10s"
         sample = {sample}
         network.rtt.constant = "10ms"

@@ -147,7 +147,7 @@ const ALL_METRICS: &str = include_str!("all_metrics.toml");
 /// Isolated writes can't be combined with the faults in [`ALL_METRICS`]. They have no weights.
 const ISOLATED_WRITES: &str = r#"
     trials = 1
-    horizon = "10s"
+    duration = "10s"
 
     [namespace.kv]
     keys.count = 1
@@ -223,7 +223,7 @@ fn before_release_a_weight_repeats_rare_counts() {
 /// One key of 100 bytes without a cache, read 100,000 times a second for a minute.
 const HOT_KEY: &str = r#"
     trials = 1
-    horizon = "60s"
+    duration = "60s"
     warmup = "0s"
     sample = 20_000
     network.rtt.constant = "10ms"
@@ -281,7 +281,7 @@ fn the_retries_of_a_thinned_read_have_its_weight() {
     let all = &found.namespaces[0].all;
     let reads = all.op(OpKind::Read);
 
-    // The fault ends at the horizon, and with it the failures of the last 0.1 s.
+    // The fault ends at the end of the trial, and with it the failures of the last 0.1 s.
     let failed = reads.failed[Failure::StoreError as usize];
     assert_near("failures", failed, 6e6);
     assert_near("retries", reads.retries, 12e6);
@@ -291,7 +291,7 @@ fn the_retries_of_a_thinned_read_have_its_weight() {
 /// Ten hours of steady traffic, of which a trial measures a short stretch.
 const STEADY: &str = r#"
     trials = 1
-    horizon = "10h"
+    duration = "10h"
     warmup = "0s"
     sample = 100_000
 
@@ -357,10 +357,10 @@ fn a_stretch_is_spread_over_the_slices_of_its_period() {
 }
 
 /// [`HOT_KEY`] with 10,000 million reads a second.
-fn huge_traffic(horizon: &str) -> String {
+fn huge_traffic(duration: &str) -> String {
     HOT_KEY
         .replace("100000/s", "10000000000/s")
-        .replace("60s", horizon)
+        .replace("60s", duration)
 }
 
 /// 10,000 million reads a second for a day are 8.64e14. A journal accepts such counts.

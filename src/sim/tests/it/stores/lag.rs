@@ -14,9 +14,9 @@ const MEASURED: &str = "{ p50 = '800ms', p95 = '3400ms', p99 = '6100ms' }";
 
 /// Writers at `p` and readers at `r`, without network delays. A quarter of the writes is
 /// followed.
-fn followed(policy: &str, write_rate: &str, horizon: &str) -> ScenarioText {
+fn followed(policy: &str, write_rate: &str, duration: &str) -> ScenarioText {
     scenario()
-        .times("0s", horizon)
+        .times("0s", duration)
         .keys("count = 10000")
         .replicas("p r", policy)
         .visibility("delays = ['1s'], from = ['r'], writes = '25%'")
@@ -42,8 +42,8 @@ fn stale_reads(found: &Finding) -> f64 {
 #[ignore = "slow"]
 fn measured_percentiles_come_out_at_any_rate_of_writes() {
     let policy = format!("primary-backup = {{ primary = 'p', fan_out = 'log', lag = {MEASURED} }}");
-    for (rate, horizon) in [("50/s", "600s"), ("0.5/s", "6000s")] {
-        let found = run(&followed(&policy, rate, horizon).text());
+    for (rate, duration) in [("50/s", "600s"), ("0.5/s", "6000s")] {
+        let found = run(&followed(&policy, rate, duration).text());
         for (millis, share) in [(800.0, 0.5), (3400.0, 0.05), (6100.0, 0.01)] {
             assert_lags_longer(&found, rate, millis, share);
         }
@@ -314,10 +314,10 @@ fn a_catch_up_does_not_skip_the_replay_lag() {
 }
 
 /// Also asserts that no read is stale.
-fn reads_ahead_with_cut_off_leader(warmup: &str, horizon: &str) -> f64 {
+fn reads_ahead_with_cut_off_leader(warmup: &str, duration: &str) -> f64 {
     let policy = "consensus = { leader = 'a', reads = 'local', uncommitted_reads = true }";
     let text = scenario()
-        .times(warmup, horizon)
+        .times(warmup, duration)
         .keys("count = 20")
         .replicas("a b c", policy)
         .with("timeout = '100ms'")

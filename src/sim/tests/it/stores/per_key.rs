@@ -9,7 +9,7 @@ fn two_places(clients: &str, namespace: &str) -> String {
     formatdoc! {"
         trials = {TRIALS}
         warmup = '10s'
-        horizon = '60s'
+        duration = '60s'
         network.rtt.constant = '100ms'
         locations.own = {{ a = {{}}, b = {{}} }}
         {clients}

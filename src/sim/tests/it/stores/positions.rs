@@ -256,10 +256,10 @@ fn a_replaced_primary_satisfies_its_own_tokens_and_bounds() {
 /// Replicas keep up with the writes, and all faults are over after 30 s. From then on nothing fails,
 /// and latencies have the same distribution at all times. Their means over hundreds of operations
 /// differ by far less than a factor of two. A wait that chases the writes, or a gap in the log that
-/// is never filled, would last until the horizon or the timeout.
+/// is never filled, would last until the end of the trial or the timeout.
 #[test]
 #[ignore = "slow"]
-fn no_latency_grows_with_the_horizon() {
+fn no_latency_grows_with_the_duration() {
     let scenarios = Scenarios::any_policy()
         .policies(&[
             policy::bounded_backups,
@@ -311,8 +311,8 @@ fn no_latency_grows_with_the_horizon() {
 }
 
 /// In seconds, among the operations that begin after 30 s. None of them may fail.
-fn mean_latency_after_faults(sample: &Sample, horizon: &str) -> f64 {
-    let records = operations(sample.with(&format!("horizon = '{horizon}'")).case());
+fn mean_latency_after_faults(sample: &Sample, duration: &str) -> f64 {
+    let records = operations(sample.with(&format!("duration = '{duration}'")).case());
     let late = begun_in(&records, 30.0..f64::INFINITY);
 
     let mut sum = 0.0;

@@ -9,7 +9,7 @@ fn application(namespace: &str) -> String {
     formatdoc! {"
         trials = {TRIALS}
         warmup = '10s'
-        horizon = '60s'
+        duration = '60s'
         network.rtt.constant = '10ms'
         locations.own = {{ a1 = {{}}, a2 = {{}}, a3 = {{}}, b1 = {{}}, b2 = {{}} }}
         client.app = {{ at = 'a1', namespace = 'kv', reads = '90/s', writes = '10/s' }}
@@ -63,7 +63,7 @@ fn an_accepted_write_is_lost_with_its_disk_before_it_is_applied() {
         trials = 2
         start = 'cold'
         warmup = '0s'
-        horizon = '20s'
+        duration = '20s'
         network.rtt.constant = '0s'
         locations.own = { a = {} }
         client.app = { at = 'a', namespace = 'kv', arrivals.every = '500ms', mix.write = 1 }

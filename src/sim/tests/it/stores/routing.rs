@@ -18,7 +18,7 @@ fn application(replicas: &str, replication: &str) -> String {
     formatdoc! {"
         trials = {TRIALS}
         warmup = '10s'
-        horizon = '110s'
+        duration = '110s'
         network.rtt.constant = '1ms'
         locations.own = {{ primary = {{}}, r1 = {{}}, r2 = {{}}, app = {{}} }}
         [client.app]
@@ -145,7 +145,7 @@ fn read_backs(at: &str, lag: &str, after: &str, more: &str) -> String {
     formatdoc! {"
         trials = {TRIALS}
         warmup = '30s'
-        horizon = '130s'
+        duration = '130s'
         network.rtt.constant = '1ms'
         locations.own = {{ p = {{}}, r = {{}} }}
         [namespace.db]
@@ -235,7 +235,7 @@ fn with_token(when_behind: &str) -> Finding {
 #[test]
 fn each_namespace_of_a_flow_has_its_own_token() {
     let text = indoc! {"
-        horizon = '60s'
+        duration = '60s'
         network.rtt.constant = '0s'
         locations.own = { p = {}, r = {} }
         [namespace.safe]

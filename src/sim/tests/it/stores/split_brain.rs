@@ -19,7 +19,7 @@ fn agrees(what: &str, estimate: Estimate, expected: f64) {
 fn cluster(policy: &str, rest: &str) -> String {
     format!(
         "trials = 20
-        horizon = '100s'
+        duration = '100s'
         network.rtt.constant = '1ms'
         locations.own = {{ a = {{}}, b = {{}}, c = {{}}, d = {{}}, e = {{}} }}
         [namespace.db]

@@ -200,6 +200,6 @@ fn the_blank_pages_of_lesson_14_follow_the_closed_form() {
 #[test]
 fn the_partition_of_lesson_11_ends_210_seconds_before_the_run() {
     let scenario = lesson(11).scenario;
-    assert!(scenario.contains("horizon = \"6min\""));
+    assert!(scenario.contains("duration = \"6min\""));
     assert!(scenario.contains("start = \"90s\"\nfor = \"60s\""));
 }
