@@ -126,8 +126,8 @@ impl Remedy {
             settings: tested.settings.clone(),
             effect: tested.effect,
             is_recommended: tested.is_recommended(),
-            stale: share_of(Figure::Stale).map(Change::new),
-            broken: share_of(Figure::Broken).map(Change::new),
+            stale: share_of(Figure::StaleRate).map(Change::new),
+            broken: share_of(Figure::FlowFailures).map(Change::new),
             costs: tested.costs.iter().map(Change::new).collect(),
         }
     }

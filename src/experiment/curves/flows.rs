@@ -104,7 +104,7 @@ impl<'a> FlowCounts<'a> {
         let counts: Vec<(u64, u64)> = izip!(broken, &self.flows)
             .map(|(&broken, &flows)| (broken.min(flows), flows))
             .collect();
-        self.sample.sampled_share(MetricName::Broken, &counts)
+        self.sample.sampled_share(MetricName::FlowFailures, &counts)
     }
 
     /// The times of each step that requires a version: the wait, and `keep` if it applies.

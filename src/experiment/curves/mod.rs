@@ -119,13 +119,13 @@ edgelag_base::named! {
         /// Failed operations per second; only if any failed.
         Failures = "failures",
         /// The share of reads that failed; only if any operation failed.
-        FailedReads = "failed_reads",
+        ReadErrorRate = "failed_reads",
         /// The share of writes, updates and deletes that failed; only if any operation failed.
-        FailedWrites = "failed_writes",
+        WriteErrorRate = "failed_writes",
         /// Reads that reached the replicas, per second; only with faults or peaks.
         OriginRequests = "origin_requests",
         /// The share of the time that the servers of a location were busy.
-        Utilisation = "utilisation",
+        Utilization = "utilisation",
         /// The mean number of requests that waited for a server.
         QueueLength = "queue_length",
     }
@@ -137,9 +137,9 @@ impl TimelineMetric {
         match self {
             Self::StaleRate
             | Self::HitRatio
-            | Self::FailedReads
-            | Self::FailedWrites
-            | Self::Utilisation
+            | Self::ReadErrorRate
+            | Self::WriteErrorRate
+            | Self::Utilization
             | Self::QueueLength => MetricUnit::Number,
             Self::ReadLatencyMean | Self::ReadLatencyP99 => MetricUnit::Seconds,
             Self::Reads | Self::Writes | Self::Failures | Self::OriginRequests => {

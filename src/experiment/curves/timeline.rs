@@ -140,12 +140,12 @@ impl IntervalPoints<'_> {
 
         // Failures depend on the same independent events as their complement, the availability.
         let of_reads = self.sample.share(MetricName::Availability, &failed_reads);
-        self.add(TimelineMetric::FailedReads, of_reads);
+        self.add(TimelineMetric::ReadErrorRate, of_reads);
         let of_writes = self
             .sample
             .of_op(OpLabel::AllWrites)
             .share(MetricName::Availability, &failed_writes);
-        self.add(TimelineMetric::FailedWrites, of_writes);
+        self.add(TimelineMetric::WriteErrorRate, of_writes);
     }
 
     fn add_per_second(&mut self, metric: TimelineMetric, counts: &[u64]) {

@@ -11,9 +11,9 @@ const MAX_NAMESPACES: usize = 8;
 
 /// What the table shows of the affected namespace, the most important first.
 const FIGURES: [Figure; 5] = [
-    Figure::Stale,
-    Figure::Origin,
-    Figure::Hits,
+    Figure::StaleRate,
+    Figure::OriginRequests,
+    Figure::HitRatio,
     Figure::READ_P99,
     Figure::READ_P50,
 ];

@@ -123,7 +123,7 @@ impl Assessment {
     pub fn is_load_checked(&self) -> bool {
         self.checks
             .iter()
-            .any(|check| check.goal.selection.figure == Figure::Busy && check.value.is_ok())
+            .any(|check| check.goal.selection.figure == Figure::Utilization && check.value.is_ok())
     }
 
     /// Of the checks with the worst status, the check that uses most of its limit; `None` without

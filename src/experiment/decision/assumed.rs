@@ -64,13 +64,15 @@ impl Aspect {
     fn of(figure: Figure) -> Option<Aspect> {
         Some(match figure {
             Figure::LostWrites => Aspect::Losses,
-            Figure::FailedReads | Figure::FailedWrites | Figure::UnansweredFor => Aspect::Failures,
-            Figure::Busy | Figure::Load => Aspect::Capacity,
-            Figure::Broken
+            Figure::ReadErrorRate | Figure::WriteErrorRate | Figure::LongestOutage => {
+                Aspect::Failures
+            }
+            Figure::Utilization | Figure::Throughput => Aspect::Capacity,
+            Figure::FlowFailures
             | Figure::OwnMissed
-            | Figure::Stale
-            | Figure::StaleFor(_)
-            | Figure::WentBack => Aspect::Staleness,
+            | Figure::StaleRate
+            | Figure::Staleness(_)
+            | Figure::MonotonicReadsViolations => Aspect::Staleness,
             Figure::Read(_) => Aspect::Latency,
             Figure::Write(_) => Aspect::WriteLatency,
             Figure::Cost => Aspect::Cost,
@@ -220,9 +222,9 @@ fn stated_figures<'a>(
 /// What is stated about a case with busy servers holds only as long as they keep up.
 fn high_loads<'a>(profiles: &'a [Profile], stated: &[Stated]) -> Vec<Stated<'a>> {
     let mut cases: BTreeSet<usize> = stated.iter().map(|figure| figure.case).collect();
-    cases.retain(|&case| profiles[case].number(Figure::Busy) > NOTICEABLE_LOAD);
+    cases.retain(|&case| profiles[case].number(Figure::Utilization) > NOTICEABLE_LOAD);
 
-    let load = |case| Stated::judged(profiles, case, Figure::Busy.into());
+    let load = |case| Stated::judged(profiles, case, Figure::Utilization.into());
     cases.into_iter().map(load).collect()
 }
 
@@ -241,8 +243,8 @@ fn of_one_case<'a>(profiles: &'a [Profile], findings: &CaseVerdict) -> Vec<State
             stated.push(Stated::described(subject, figure));
         }
     }
-    if profile.number(Figure::Busy) > NOTICEABLE_LOAD {
-        stated.push(Stated::described(profile, Figure::Busy));
+    if profile.number(Figure::Utilization) > NOTICEABLE_LOAD {
+        stated.push(Stated::described(profile, Figure::Utilization));
     }
 
     // The spare lines have the latency of reads, and then that of writes.

@@ -27,7 +27,7 @@ const TROUBLES: [&[Figure]; 4] = [
     &[Figure::LostWrites],
     &[Figure::FailedAfter],
     &Profile::FAILED,
-    &[Figure::Busy],
+    &[Figure::Utilization],
 ];
 
 /// A fact that could change the reader's decision, and that the verdict does not state. Cases are
@@ -296,7 +296,7 @@ fn unchecked_load(
     chosen: &[usize],
     objective: Option<&Objective>,
 ) -> Option<Caveat> {
-    let has_servers = |profile: &Profile| profile.value(Figure::Busy).is_some();
+    let has_servers = |profile: &Profile| profile.value(Figure::Utilization).is_some();
     let mut cases = chosen.to_vec();
     cases.retain(|&case| !has_servers(&profiles[case]));
     if cases.is_empty() {

@@ -144,7 +144,7 @@ impl Check {
         let case = figures.case();
         let name = &case.namespaces[index].name;
         let selection = &goal.selection;
-        let is_selected = matches!(selection.figure, Figure::Stale | Figure::StaleFor(_))
+        let is_selected = matches!(selection.figure, Figure::StaleRate | Figure::Staleness(_))
             && selection.namespace.as_ref().is_none_or(|only| only == name);
         if !is_selected || !Writes::to(case, index, 1).are_rare() {
             return None;

@@ -346,7 +346,7 @@ pub(super) fn covers_all(selection: &Selection) -> bool {
 }
 
 fn maximizes_load(objective: &Objective) -> bool {
-    objective.selection.figure == Figure::Load && !objective.minimize
+    objective.selection.figure == Figure::Throughput && !objective.minimize
 }
 
 /// Of the allowed cases that have more traffic than `chosen` and do not meet the goals for sure,

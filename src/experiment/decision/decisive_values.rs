@@ -145,11 +145,13 @@ impl<'a> SystemValues<'a> {
         let Some(value) = profile.value(selection).filter(|value| value.value() > 0.0) else {
             return Vec::new();
         };
-        let is_saturated = profile.is_above_floor(Figure::Busy);
+        let is_saturated = profile.is_above_floor(Figure::Utilization);
 
         match selection.figure {
-            Figure::StaleFor(stat) => self.of_staleness(Staleness::of(case, profile, stat, value)),
-            Figure::Broken | Figure::Stale | Figure::WentBack => self.of_stale_reads(case, profile),
+            Figure::Staleness(stat) => self.of_staleness(Staleness::of(case, profile, stat, value)),
+            Figure::FlowFailures | Figure::StaleRate | Figure::MonotonicReadsViolations => {
+                self.of_stale_reads(case, profile)
+            }
             Figure::OwnMissed => {
                 let mut found = self.of_stale_reads(case, profile);
                 found.extend(self.write_through(value.value()));
@@ -167,12 +169,12 @@ impl<'a> SystemValues<'a> {
                 ];
                 decisive(self.times(&topics, MEDIAN), value.value() * measured)
             }
-            Figure::Busy | Figure::Load => self.assumed(&SPEED_OF_SERVERS),
+            Figure::Utilization | Figure::Throughput => self.assumed(&SPEED_OF_SERVERS),
             Figure::Read(_) | Figure::Write(_) if is_saturated => self.assumed(&SPEED_OF_SERVERS),
             Figure::Read(_) | Figure::Write(_) => {
                 assumptions(self.large_parts(profile, selection.figure, value.value()))
             }
-            Figure::FailedReads | Figure::FailedWrites | Figure::UnansweredFor => {
+            Figure::ReadErrorRate | Figure::WriteErrorRate | Figure::LongestOutage => {
                 self.of_failures(profile, selection.figure)
             }
             Figure::Cost => self.of_cost(results, selection, value.value()),
@@ -193,7 +195,7 @@ impl<'a> SystemValues<'a> {
         let seconds = profile.value(selection).map_or(0.0, FigureValue::value);
         let is_distance = seconds >= LEAST_DISTANCE
             && reaches_replicas(profile, figure)
-            && !profile.is_above_floor(Figure::Busy)
+            && !profile.is_above_floor(Figure::Utilization)
             && self.time_in_servers(figure) < LEAST_SHARE_OF_LATENCY * seconds;
         if !is_distance {
             return Vec::new();
@@ -282,25 +284,26 @@ impl<'a> SystemValues<'a> {
         const SHIELDED_SHARE: f64 = 0.05;
 
         let failure = match figure {
-            Figure::FailedReads => profile.read_failure,
+            Figure::ReadErrorRate => profile.read_failure,
             _ => profile.write_failure,
         };
         if failure.is_some_and(|main| main.cause == Failure::Throttled) {
             return self.assumed(&[Topic::Quota]);
         }
-        if profile.is_above_floor(Figure::Busy) {
+        if profile.is_above_floor(Figure::Utilization) {
             return self.assumed(&SPEED_OF_SERVERS);
         }
         if !profile.incidents.has_faults() {
             return Vec::new();
         }
 
-        let shielded = profile.number(Figure::FailedWrites) - profile.number(Figure::FailedReads);
-        if figure == Figure::FailedReads && profile.has_caches && shielded > SHIELDED_SHARE {
+        let shielded =
+            profile.number(Figure::WriteErrorRate) - profile.number(Figure::ReadErrorRate);
+        if figure == Figure::ReadErrorRate && profile.has_caches && shielded > SHIELDED_SHARE {
             return self.assumed(&CACHE_LIFETIMES);
         }
         let times = self.times(&[Topic::FailoverTime], MEDIAN);
-        decisive(times, profile.number(Figure::UnansweredFor))
+        decisive(times, profile.number(Figure::LongestOutage))
     }
 
     /// The times, assumed or not, that are most of a latency.
@@ -439,7 +442,7 @@ fn quantile_of(latency: Figure) -> Option<f64> {
 /// Whether a figure is the latency of operations that no cache answers.
 fn reaches_replicas(profile: &Profile, figure: Figure) -> bool {
     match figure {
-        Figure::Read(_) => profile.number(Figure::Hits) < quantile_of(figure).unwrap_or(1.0),
+        Figure::Read(_) => profile.number(Figure::HitRatio) < quantile_of(figure).unwrap_or(1.0),
         Figure::Write(_) => true,
         _ => false,
     }

@@ -22,10 +22,10 @@ type Subject = &'static [Figure];
 
 const USUAL: [Subject; 9] = [
     &[Figure::LostWrites],
-    &[Figure::Broken],
+    &[Figure::FlowFailures],
     &[Figure::FLOW_P99, Figure::FLOW_P50, Figure::FlowRetries],
     &[Figure::OwnMissed],
-    &[Figure::Stale, Figure::MAX_STALENESS],
+    &[Figure::StaleRate, Figure::MAX_STALENESS],
     &[Figure::READ_P99, Figure::READ_P50],
     &[Figure::WRITE_P99, Figure::WRITE_P50],
     &[Figure::Cost],
@@ -35,21 +35,21 @@ const USUAL: [Subject; 9] = [
 const DURING_INCIDENTS: [Subject; 6] = [
     &[Figure::LostWrites],
     &[Figure::FailedAfter],
-    &[Figure::FailedReads],
-    &[Figure::FailedWrites, Figure::UnansweredFor],
-    &[Figure::Broken],
-    &[Figure::Stale],
+    &[Figure::ReadErrorRate],
+    &[Figure::WriteErrorRate, Figure::LongestOutage],
+    &[Figure::FlowFailures],
+    &[Figure::StaleRate],
 ];
 
 /// The figures that can be the drawback of a case, the gravest first.
 const DRAWBACKS: [Figure; 15] = [
     Figure::LostWrites,
     Figure::FailedAfter,
-    Figure::FailedReads,
-    Figure::FailedWrites,
-    Figure::Broken,
+    Figure::ReadErrorRate,
+    Figure::WriteErrorRate,
+    Figure::FlowFailures,
     Figure::OwnMissed,
-    Figure::Stale,
+    Figure::StaleRate,
     Figure::MAX_STALENESS,
     Figure::FLOW_P99,
     Figure::READ_P99,
@@ -102,7 +102,7 @@ pub(super) fn trends(profiles: &[Profile], incidents: Incidents) -> Vec<Trend> {
         return Vec::new();
     };
     let mut subjects = subjects(profiles, incidents);
-    subjects.push(&[Figure::Hits]);
+    subjects.push(&[Figure::HitRatio]);
 
     let mut trends = Vec::new();
     for figure in differing(profiles, &[first, last], &subjects) {
@@ -261,7 +261,7 @@ fn is_drawback(
 
     match figure {
         Figure::LostWrites => are_above(figure.floor()),
-        Figure::StaleFor(_) => are_above(NOTICEABLE_STALENESS) && are_behind(),
+        Figure::Staleness(_) => are_above(NOTICEABLE_STALENESS) && are_behind(),
         Figure::FlowTime(_) | Figure::Read(_) | Figure::Write(_) | Figure::Cost | Figure::Polls => {
             are_behind()
         }
@@ -296,7 +296,7 @@ fn subjects(profiles: &[Profile], incidents: Incidents) -> Vec<Subject> {
         _ => DURING_INCIDENTS.to_vec(),
     };
     if !incidents.has_faults() && incidents != Incidents::None {
-        subjects.push(&[Figure::Origin]);
+        subjects.push(&[Figure::OriginRequests]);
         subjects.push(&[Figure::READ_P99, Figure::READ_P50]);
     }
 
@@ -318,7 +318,7 @@ fn differing(profiles: &[Profile], among: &[usize], subjects: &[Subject]) -> Vec
 /// A case with very few stale reads does not count as behind one with even fewer.
 fn is_any_behind(profiles: &[Profile], among: &[usize], figure: Figure) -> bool {
     let behind = Ranking::by(figure).behind(profiles, among);
-    let least = if figure == Figure::Stale {
+    let least = if figure == Figure::StaleRate {
         RARELY_STALE
     } else {
         f64::NEG_INFINITY

@@ -47,7 +47,7 @@ impl<'a> Writes<'a> {
             return None;
         }
         let may_miss = |staleness: Span| match goal.selection.figure {
-            Figure::StaleFor(_) => !goal.allows(staleness.as_secs_f64()),
+            Figure::Staleness(_) => !goal.allows(staleness.as_secs_f64()),
             _ => staleness > Span::ZERO,
         };
 

@@ -458,7 +458,7 @@ impl<'a> Figures<'a> {
         self.case.namespaces.iter().any(|namespace| {
             let scope = Scope::of_namespace(&namespace.name).in_phase(phase.clone());
             OpKind::ALL.into_iter().any(|kind| {
-                let answered = self.row(&scope, Measure::rate(kind, MetricName::Operations));
+                let answered = self.row(&scope, Measure::rate(kind, MetricName::Throughput));
                 answered.is_some() || self.has_no_answers(&scope, kind)
             })
         })
@@ -500,7 +500,7 @@ impl<'a> Figures<'a> {
         }
 
         let is_additive =
-            figure == Figure::Load || figure.main_measure().metric == MetricName::Cost;
+            figure == Figure::Throughput || figure.main_measure().metric == MetricName::Cost;
         if is_additive && parts.len() > 1 {
             return vec![total(parts)];
         }
@@ -514,8 +514,10 @@ impl<'a> Figures<'a> {
         scope: &Scope,
     ) -> Vec<FigurePart> {
         match figure {
-            Figure::FailedReads | Figure::FailedWrites => vec![self.failed(figure, index, scope)],
-            Figure::Load => vec![total(self.values_of_rows(figure, scope))],
+            Figure::ReadErrorRate | Figure::WriteErrorRate => {
+                vec![self.failed(figure, index, scope)]
+            }
+            Figure::Throughput => vec![total(self.values_of_rows(figure, scope))],
             Figure::Write(stat) => {
                 let together = Measure {
                     op: OpLabel::AllWrites,
@@ -528,7 +530,7 @@ impl<'a> Figures<'a> {
                 }
             }
             Figure::MAX_STALENESS => self.longest_staleness(index, scope),
-            _ if figure.main_measure().metric == MetricName::UnansweredFor => {
+            _ if figure.main_measure().metric == MetricName::LongestOutage => {
                 self.unanswered_times(figure, index, scope)
             }
             _ => self.values_of_rows(figure, scope),
@@ -600,7 +602,7 @@ impl<'a> Figures<'a> {
         let mut parts = Vec::new();
         for mut measure in figure.measures() {
             // A phase has only its mean load.
-            if figure == Figure::Busy && scope.phase().is_some() {
+            if figure == Figure::Utilization && scope.phase().is_some() {
                 measure.stat = Stat::Rate;
             }
             parts.push(match self.row(scope, measure) {
@@ -639,7 +641,7 @@ impl<'a> Figures<'a> {
 
         // The summary has no availability if nothing failed or can fail.
         let throughput = Measure {
-            metric: MetricName::Operations,
+            metric: MetricName::Throughput,
             ..measure
         };
         let mut all_answered = self.row(scope, throughput)?.sampled();
@@ -655,9 +657,9 @@ impl<'a> Figures<'a> {
                 Missing::Untested(Lack::Provocation)
             }
             // Operations that all failed add nothing to the load.
-            (MetricName::Operations, _) => Missing::NotSimulated,
+            (MetricName::Throughput, _) => Missing::NotSimulated,
             (_, OpLabel::Op(kind)) if self.has_no_answers(scope, kind) => Missing::NoAnswers,
-            (MetricName::StaleFor, _) if measure.stat == Stat::Max => {
+            (MetricName::Staleness, _) if measure.stat == Stat::Max => {
                 if self.lacks_writes(scope, measure) {
                     Missing::Untested(Lack::Writes)
                 } else {
@@ -694,9 +696,9 @@ impl<'a> Figures<'a> {
         };
 
         let mut signs_of_writes = Figure::MAX_STALENESS.measures();
-        for failed in Figure::FailedWrites.measures() {
+        for failed in Figure::WriteErrorRate.measures() {
             signs_of_writes.push(Measure {
-                metric: MetricName::Operations,
+                metric: MetricName::Throughput,
                 ..failed
             });
         }
@@ -773,7 +775,9 @@ impl Figures<'_> {
 
         match figure.main_measure().metric {
             // No flow was measured.
-            _ if !has_row(Figure::Broken) && !has_row(Figure::FLOW_P50) => Missing::NotSimulated,
+            _ if !has_row(Figure::FlowFailures) && !has_row(Figure::FLOW_P50) => {
+                Missing::NotSimulated
+            }
             MetricName::FlowChanges => Missing::NotSimulated,
             MetricName::FlowRetries if !flow.has_retries() => Missing::NotSimulated,
             MetricName::FlowRetries | MetricName::FlowTime => Missing::NoAnswers,

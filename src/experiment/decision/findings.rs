@@ -76,11 +76,11 @@ impl Finding {
                 figures.clone()
             }
             Finding::Above(figure) => vec![*figure],
-            Finding::Flow(_) => vec![Figure::Broken],
+            Finding::Flow(_) => vec![Figure::FlowFailures],
             Finding::NoLostWrites => vec![Figure::LostWrites],
-            Finding::OnlyDelays => vec![Figure::UnansweredFor],
+            Finding::OnlyDelays => vec![Figure::LongestOutage],
             Finding::StalePossible => vec![Figure::MAX_STALENESS],
-            Finding::OriginChanges => vec![Figure::Origin],
+            Finding::OriginChanges => vec![Figure::OriginRequests],
             Finding::NoFailures
             | Finding::NoOwnMissed
             | Finding::NoStale
@@ -159,7 +159,7 @@ fn stated_flows(profile: &Profile) -> Vec<usize> {
         advice
             .breaks
             .iter()
-            .any(|it| it.cause != Break::Failed || !has_subject)
+            .any(|it| it.cause != Break::Error || !has_subject)
     };
 
     let mut positions: Vec<usize> = (0..flows.len()).collect();
@@ -187,7 +187,7 @@ fn with_flows(
     others.sort_by_key(|about| !is_trouble(about));
     others.truncate(room.saturating_sub(flows.iter().map(lines_of).sum()));
 
-    let failed_writes = Finding::Trouble(vec![Figure::FailedWrites]);
+    let failed_writes = Finding::Trouble(vec![Figure::WriteErrorRate]);
     let is_graver = |about: &&NamespaceFinding| is_trouble(about) && about.finding != failed_writes;
     let after_trouble = others.iter().take_while(is_graver).count();
     let of_flows = flows.iter().map(|&flow| NamespaceFinding {
@@ -212,9 +212,9 @@ fn gravest_of_each_namespace(profile: &Profile) -> Vec<NamespaceFinding> {
     const ORDER: [Figure; 5] = [
         Figure::LostWrites,
         Figure::FailedAfter,
-        Figure::FailedReads,
-        Figure::FailedWrites,
-        Figure::Stale,
+        Figure::ReadErrorRate,
+        Figure::WriteErrorRate,
+        Figure::StaleRate,
     ];
     let namespaces = &profile.namespaces;
     let gravity = |index: usize| ORDER.map(|figure| namespaces[index].number(figure));
@@ -229,7 +229,7 @@ fn gravest_of_each_namespace(profile: &Profile) -> Vec<NamespaceFinding> {
     for index in order {
         // With one line for a namespace, there is no room for what does not happen to it. Servers
         // are shared, so their load is left to the warnings.
-        let all = all_findings(&namespaces[index], Some(Figure::Busy));
+        let all = all_findings(&namespaces[index], Some(Figure::Utilization));
         let gravest = all.into_iter().find(|finding| {
             !matches!(
                 finding,
@@ -255,8 +255,8 @@ fn all_findings(profile: &Profile, said: Option<Figure>) -> Vec<Finding> {
         findings.push(Finding::Trouble(vec![Figure::FailedAfter]));
     }
     findings.extend(failures(profile));
-    if profile.is_above_floor(Figure::Busy) {
-        findings.push(Finding::Trouble(vec![Figure::Busy]));
+    if profile.is_above_floor(Figure::Utilization) {
+        findings.push(Finding::Trouble(vec![Figure::Utilization]));
     }
 
     if profile.is_above_floor(Figure::OwnMissed) {
@@ -266,8 +266,8 @@ fn all_findings(profile: &Profile, said: Option<Figure>) -> Vec<Finding> {
     }
     findings.extend(staleness(profile, said));
 
-    if profile.is_above_floor(Figure::WentBack) {
-        findings.push(Finding::Above(Figure::WentBack));
+    if profile.is_above_floor(Figure::MonotonicReadsViolations) {
+        findings.push(Finding::Above(Figure::MonotonicReadsViolations));
     }
     findings.extend(price_of_routing(profile));
     if origin_changes(profile) {
@@ -309,7 +309,7 @@ fn failures(profile: &Profile) -> Option<Finding> {
         .filter_map(|figure| profile.value(figure));
     if !profile.incidents.has_faults() || known.next().is_none() {
         None
-    } else if profile.is_above_floor(Figure::UnansweredFor) {
+    } else if profile.is_above_floor(Figure::LongestOutage) {
         Some(Finding::OnlyDelays)
     } else {
         Some(Finding::NoFailures)
@@ -318,7 +318,7 @@ fn failures(profile: &Profile) -> Option<Finding> {
 
 fn staleness(profile: &Profile, said: Option<Figure>) -> Option<Finding> {
     let no_writes = Some(Missing::Untested(Lack::Writes));
-    if profile.reading(Figure::Stale).err() == no_writes {
+    if profile.reading(Figure::StaleRate).err() == no_writes {
         // The lines about an undecided goal may have said so already.
         let tightest = profile.assessment.tightest();
         let is_said =
@@ -329,9 +329,9 @@ fn staleness(profile: &Profile, said: Option<Figure>) -> Option<Finding> {
         return Some(Finding::StaleUntested);
     }
 
-    profile.value(Figure::Stale)?;
+    profile.value(Figure::StaleRate)?;
     let lasts = profile.is_above_floor(Figure::MAX_STALENESS);
-    if !profile.is_above_floor(Figure::Stale) {
+    if !profile.is_above_floor(Figure::StaleRate) {
         return Some(if lasts {
             Finding::StalePossible
         } else {
@@ -341,7 +341,7 @@ fn staleness(profile: &Profile, said: Option<Figure>) -> Option<Finding> {
 
     // A lost write is missed until its key is written again, however long that takes.
     let main_cause = profile.stale_cause.map(|main| main.cause);
-    let mut figures = vec![Figure::Stale];
+    let mut figures = vec![Figure::StaleRate];
     if profile.number(Figure::MAX_STALENESS) > 0.0 && !main_cause.is_some_and(Cause::is_loss) {
         figures.push(Figure::MAX_STALENESS);
         figures.retain(|&figure| Some(figure) != said);
@@ -363,10 +363,10 @@ fn price_of_routing(profile: &Profile) -> Option<Finding> {
 }
 
 fn origin_changes(profile: &Profile) -> bool {
-    let before = profile.value(Selection::of(Figure::Origin).in_period(Period::Before));
-    let (Some(before), Some(during)) = (before, profile.value(Figure::Origin)) else {
+    let before = profile.value(Selection::of(Figure::OriginRequests).in_period(Period::Before));
+    let (Some(before), Some(during)) = (before, profile.value(Figure::OriginRequests)) else {
         return false;
     };
-    let ranking = Ranking::by(Figure::Origin);
+    let ranking = Ranking::by(Figure::OriginRequests);
     ranking.is_worse(during, before) || ranking.is_worse(before, during)
 }

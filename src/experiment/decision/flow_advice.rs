@@ -153,7 +153,7 @@ impl FlowAdvice {
     /// The figures of these flows over the whole run, which the profile of a single case has.
     pub fn selections(&self) -> [Selection; 4] {
         let figures = [
-            Figure::Broken,
+            Figure::FlowFailures,
             Figure::FLOW_P50,
             Figure::FLOW_P99,
             Figure::FlowRetries,
@@ -204,7 +204,7 @@ impl FlowAdvice {
         if self.breaks.is_empty() {
             return self.ample_keeps().next().is_some();
         }
-        self.breaks.iter().any(|it| it.cause != Break::Failed)
+        self.breaks.iter().any(|it| it.cause != Break::Error)
     }
 
     /// The effect of the times that are enough for all flows.
@@ -295,7 +295,7 @@ impl FlowAdvice {
         }
 
         // A change in the warm-up can break flows, too.
-        let has_met_change = self.breaks.iter().any(|it| it.cause != Break::Failed);
+        let has_met_change = self.breaks.iter().any(|it| it.cause != Break::Error);
         let changes = match counts.changes {
             None if !has_met_change => return vec![FlowDoubt::NothingRequired],
             Some(0) if !has_met_change => return vec![FlowDoubt::NoChanges],

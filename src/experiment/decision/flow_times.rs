@@ -333,7 +333,7 @@ fn is_decided_by_curve(case: &Case, goal: &Goal) -> bool {
         ref period => *period == Period::WholeRun,
     };
     is_whole_run
-        && goal.selection.figure == Figure::Broken
+        && goal.selection.figure == Figure::FlowFailures
         && goal.selection.cities == Cities::Together
         && goal.operator != Operator::Equal
         && !goal.operator.sets_minimum()

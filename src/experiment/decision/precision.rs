@@ -8,8 +8,8 @@ use crate::trials::CaseTrials;
 
 /// The figures that count if the precision names none.
 const MAIN_FIGURES: [Figure; 4] = [
-    Figure::Broken,
-    Figure::Stale,
+    Figure::FlowFailures,
+    Figure::StaleRate,
     Figure::READ_P50,
     Figure::READ_P99,
 ];

@@ -18,7 +18,7 @@ use crate::summary::{CaseSummary, Row, metric_of};
 /// A cause that explains less than this share is only the main one.
 const SOLE_CAUSE_SHARE: f64 = 0.9;
 /// The figures for which the table of a single case looks at each city.
-const BY_CITY: [Figure; 3] = [Figure::Stale, Figure::READ_P99, Figure::WRITE_P99];
+const BY_CITY: [Figure; 3] = [Figure::StaleRate, Figure::READ_P99, Figure::WRITE_P99];
 
 /// The figures of a case, or of one of its namespaces, and how the case fares against its goals.
 #[derive(Clone, Debug)]
@@ -63,7 +63,7 @@ pub struct Profile {
     pub(super) has_untested_sessions: bool,
     /// Whether some users wait for an answer before their next operation.
     pub(super) has_closed_loop: bool,
-    /// The operations per second that users start. [`Figure::Load`] has only those that are
+    /// The operations per second that users start. [`Figure::Throughput`] has only those that are
     /// answered, which can be fewer than with less traffic.
     pub(super) offered_load: f64,
     /// The duration that its caches need to fill, if they did not.
@@ -231,7 +231,7 @@ impl<C> MainCause<C> {
 
 impl Profile {
     /// The shares of reads and of writes that fail.
-    pub(super) const FAILED: [Figure; 2] = [Figure::FailedReads, Figure::FailedWrites];
+    pub(super) const FAILED: [Figure; 2] = [Figure::ReadErrorRate, Figure::WriteErrorRate];
 
     /// The mean wait of the reads that wait for a replica.
     pub const READ_WAIT: Figure = Figure::Other(Measure::mean(OpKind::Read, MetricName::ReadWait));
@@ -247,7 +247,7 @@ impl Profile {
         }
 
         selections.extend(Figure::LISTED.map(Selection::of));
-        selections.push(Figure::Load.into());
+        selections.push(Figure::Throughput.into());
         selections.push(Profile::READ_WAIT.into());
 
         Profile {
@@ -263,7 +263,7 @@ impl Profile {
         selections.extend(phase_selections());
         selections.extend(BY_CITY.map(|figure| Selection::of(figure).in_cities(Cities::Each)));
         for advice in results.flows {
-            selections.push(Selection::of(Figure::Broken).of_flow(&advice.client));
+            selections.push(Selection::of(Figure::FlowFailures).of_flow(&advice.client));
             selections.extend(advice.selections());
         }
         let mut profile = Profile::of_case(results, &selections);
@@ -311,7 +311,7 @@ impl Profile {
         }
 
         let lost = highest_share(summary, MetricName::LostWrites, namespace);
-        let outranked = highest_share(summary, MetricName::OutrankedWrites, namespace);
+        let outranked = highest_share(summary, MetricName::SupersededWrites, namespace);
         let mut covered = figures.namespaces().map(NamespaceIx::from_position);
         let read_namespaces = covered
             .clone()
@@ -355,8 +355,8 @@ impl Profile {
             .get(figures.namespaces())
             .unwrap_or(results.curves);
         profile.stale_cause = profile.find_stale_cause(curves);
-        profile.read_failure = profile.find_failure(summary, Figure::FailedReads);
-        profile.write_failure = profile.find_failure(summary, Figure::FailedWrites);
+        profile.read_failure = profile.find_failure(summary, Figure::ReadErrorRate);
+        profile.write_failure = profile.find_failure(summary, Figure::WriteErrorRate);
         profile
     }
 
@@ -401,7 +401,7 @@ impl Profile {
         let is_measured = |figure| self.reading(figure).err() != Some(Missing::NotSimulated);
         is_measured(Figure::READ_P50)
             || is_measured(Figure::WRITE_P50)
-            || self.number(Figure::Load) > 0.0
+            || self.number(Figure::Throughput) > 0.0
     }
 
     /// How much of its tightest limit the case uses: 1 at the limit, 0 without goals.
@@ -411,7 +411,7 @@ impl Profile {
 
     /// The cause in the namespace that has the most stale reads.
     fn find_stale_cause(&self, curves: &[Curves]) -> Option<MainCause<Cause>> {
-        let namespace = self.value(Figure::Stale)?.namespace.as_deref();
+        let namespace = self.value(Figure::StaleRate)?.namespace.as_deref();
         let curves = curves
             .iter()
             .find(|curves| namespace.is_none_or(|name| name == curves.namespace))?;
@@ -428,7 +428,7 @@ impl Profile {
         let namespace = self.value(figure)?.namespace.as_deref();
         let counts = |row: &&Row| {
             let is_read = row.measure().op == OpLabel::READ;
-            is_read == (figure == Figure::FailedReads)
+            is_read == (figure == Figure::ReadErrorRate)
         };
 
         let mut weights = Vec::new();

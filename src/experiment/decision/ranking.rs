@@ -184,7 +184,7 @@ impl Ranking {
     /// Whether `a` is different from `b`, and worse: by enough to say so, and not by chance.
     pub(super) fn is_worse(&self, a: &FigureValue, b: &FigureValue) -> bool {
         let figure = self.selection.figure;
-        if figure == Figure::Busy {
+        if figure == Figure::Utilization {
             return a.value() > figure.floor() && b.value() <= figure.floor();
         }
 

@@ -24,19 +24,19 @@ const NOTABLE_LOAD: f64 = 0.1;
 const GRAVE: [Figure; 6] = [
     Figure::LostWrites,
     Figure::FailedAfter,
-    Figure::FailedReads,
-    Figure::FailedWrites,
-    Figure::Busy,
-    Figure::Broken,
+    Figure::ReadErrorRate,
+    Figure::WriteErrorRate,
+    Figure::Utilization,
+    Figure::FlowFailures,
 ];
 
 /// Shown while they fit, the most important first.
 const USUAL: [Figure; 13] = [
-    Figure::Broken,
+    Figure::FlowFailures,
     Figure::FLOW_P99,
     Figure::FlowRetries,
     Figure::OwnMissed,
-    Figure::Stale,
+    Figure::StaleRate,
     Figure::MAX_STALENESS,
     Figure::Polls,
     Figure::READ_P99,
@@ -44,17 +44,17 @@ const USUAL: [Figure; 13] = [
     Figure::WRITE_P99,
     Figure::WRITE_P50,
     Figure::Cost,
-    Figure::Hits,
+    Figure::HitRatio,
 ];
 
 /// Shown after the usual ones, unless they are about zero.
 const RARE: [Figure; 8] = [
-    Figure::FailedReads,
-    Figure::FailedWrites,
-    Figure::WentBack,
+    Figure::ReadErrorRate,
+    Figure::WriteErrorRate,
+    Figure::MonotonicReadsViolations,
     Figure::LostUpdates,
-    Figure::Busy,
-    Figure::Origin,
+    Figure::Utilization,
+    Figure::OriginRequests,
     Figure::WaitingReads,
     Figure::PrimaryReads,
 ];
@@ -117,7 +117,7 @@ impl Basis<'_> {
 
         // The load is in the names of the cases.
         let objective = self.objective.map(|objective| &objective.selection);
-        let objective = objective.filter(|selection| selection.figure != Figure::Load);
+        let objective = objective.filter(|selection| selection.figure != Figure::Throughput);
         let of_goals = self.goals.iter().map(|goal| &goal.selection);
         for selection in of_goals.chain(objective) {
             if !subjects.contains(selection) {
@@ -152,10 +152,10 @@ impl Basis<'_> {
         for figure in USUAL {
             let is_telling = match figure {
                 // Cache hits of the whole run say nothing about a fault.
-                Figure::Hits => !has_faults,
+                Figure::HitRatio => !has_faults,
                 // A column that is empty in most rows would displace a useful one.
                 Figure::Polls => self.is_in_half_of_cases(figure),
-                Figure::OwnMissed | Figure::Stale => !self.repeats_broken_flows(figure),
+                Figure::OwnMissed | Figure::StaleRate => !self.repeats_broken_flows(figure),
                 _ => true,
             };
             if is_telling && self.highest(figure).is_some() {
@@ -164,15 +164,15 @@ impl Basis<'_> {
         }
 
         // Without a fault, this is only the longest latency.
-        if has_faults && self.highest(Figure::UnansweredFor).is_some() {
-            figures.push(Figure::UnansweredFor);
+        if has_faults && self.highest(Figure::LongestOutage).is_some() {
+            figures.push(Figure::LongestOutage);
         }
 
         for figure in RARE {
             let least = match figure {
-                Figure::Busy => NOTABLE_LOAD,
+                Figure::Utilization => NOTABLE_LOAD,
                 // Without caches, these are simply all reads.
-                Figure::Origin if self.highest(Figure::Hits).is_none() => continue,
+                Figure::OriginRequests if self.highest(Figure::HitRatio).is_none() => continue,
                 Figure::PrimaryReads if !divert_reads(self.profiles) => continue,
                 _ => RESOLUTION,
             };
@@ -189,7 +189,7 @@ impl Basis<'_> {
             let rounded = |it: Figure| Some(Rounded::of(it, case.value(it)?.value(), 0));
             case.namespaces.is_empty()
                 && case.flows.iter().any(|advice| advice.requires_own_write)
-                && rounded(figure) == rounded(Figure::Broken)
+                && rounded(figure) == rounded(Figure::FlowFailures)
         })
     }
 

@@ -138,7 +138,7 @@ fn optimising(profiles: Vec<Profile>, figure: Figure) -> Decision {
     let objective = Objective {
         text: figure.name(),
         selection: figure.into(),
-        minimize: figure != Figure::Load,
+        minimize: figure != Figure::Throughput,
     };
     Decision::about(profiles, Some(objective), false)
 }
@@ -176,8 +176,8 @@ fn values_differ_only_if_far_apart_above_the_floor_and_sure() {
 
 #[test]
 fn cases_tie_if_they_read_the_same_or_cannot_be_separated() {
-    let stale = |share| case().with(Figure::Stale, share);
-    let unsure = case().with_interval(Figure::Stale, 0.003, Some((0.0, 0.01)));
+    let stale = |share| case().with(Figure::StaleRate, share);
+    let unsure = case().with_interval(Figure::StaleRate, 0.003, Some((0.0, 0.01)));
     let cases = vec![
         stale(0.0),
         stale(0.000_05),
@@ -242,7 +242,7 @@ fn the_run_is_undecided_if_only_an_unproven_case_may_meet_the_goal_or_be_the_bes
 
 #[test]
 fn the_highest_load_comes_with_the_next_one() {
-    let loaded = |milliseconds, load| judged(milliseconds).with(Figure::Load, load);
+    let loaded = |milliseconds, load| judged(milliseconds).with(Figure::Throughput, load);
     let cases = vec![
         loaded(40.0, 100.0),
         loaded(60.0, 200.0),
@@ -256,7 +256,7 @@ fn the_highest_load_comes_with_the_next_one() {
         first_miss: Some(miss(2)),
     };
     assert_eq!(
-        optimising(cases, Figure::Load).verdict,
+        optimising(cases, Figure::Throughput).verdict,
         Verdict::Choice(expected)
     );
 }
@@ -265,7 +265,7 @@ fn the_highest_load_comes_with_the_next_one() {
 fn a_load_that_is_not_proven_is_not_the_highest_safe_one() {
     let loaded = |milliseconds, load| Profile {
         offered_load: load,
-        ..judged(milliseconds).with(Figure::Load, load)
+        ..judged(milliseconds).with(Figure::Throughput, load)
     };
     let cases = vec![
         loaded(60.0, 100.0),
@@ -278,7 +278,7 @@ fn a_load_that_is_not_proven_is_not_the_highest_safe_one() {
         drawback: None,
         first_miss: Some(miss(1)),
     };
-    let verdict = optimising(cases, Figure::Load).verdict;
+    let verdict = optimising(cases, Figure::Throughput).verdict;
     assert_eq!(verdict, Verdict::Choice(expected));
 }
 
@@ -312,11 +312,11 @@ fn a_trend_says_where_it_is_steep_and_has_no_turn() {
 
 #[test]
 fn a_rejected_case_gets_no_warning_while_another_can_be_chosen() {
-    let failing = || judged(150.0).with(Figure::FailedWrites, 0.3);
+    let failing = || judged(150.0).with(Figure::WriteErrorRate, 0.3);
     let caveats = |other| Decision::about(vec![failing(), other], None, false).caveats;
     let trouble = Caveat::Trouble {
         cases: vec![0],
-        figures: vec![Figure::FailedWrites],
+        figures: vec![Figure::WriteErrorRate],
         others: Vec::new(),
     };
 
@@ -368,8 +368,8 @@ fn what_is_not_allowed_is_no_trend_and_no_success() {
 #[test]
 fn a_goal_for_one_namespace_hides_no_other() {
     let store = |cost, stale| {
-        let mut profile = priced(50.0, cost).with(Figure::Stale, stale);
-        let selection = Selection::of(Figure::Stale).in_namespace("sessions");
+        let mut profile = priced(50.0, cost).with(Figure::StaleRate, stale);
+        let selection = Selection::of(Figure::StaleRate).in_namespace("sessions");
         profile.assessment.checks[0].goal.selection = selection;
         profile
     };
@@ -378,9 +378,9 @@ fn a_goal_for_one_namespace_hides_no_other() {
     assert!(
         decision
             .verdict
-            .states(&decision.profiles, 0, Figure::Stale)
+            .states(&decision.profiles, 0, Figure::StaleRate)
     );
-    assert!(decision.shown.optional.contains(&Figure::Stale.into()));
+    assert!(decision.shown.optional.contains(&Figure::StaleRate.into()));
 }
 
 #[test]
@@ -399,12 +399,12 @@ fn a_doubt_about_the_default_goal_leaves_the_proven_case() {
 #[test]
 fn an_expensive_winner_does_not_hide_in_a_tie() {
     let store = |p99, cost| case().with(Figure::READ_P99, p99).with(Figure::Cost, cost);
-    let stale = |profile: Profile| profile.with(Figure::Stale, 0.2);
+    let stale = |profile: Profile| profile.with(Figure::StaleRate, 0.2);
     let cases = vec![
         stale(store(0.01, 157_000.0)),
         stale(store(0.01, 60.0)),
         stale(store(0.2, 30.0)),
-        store(0.2, 70.0).with(Figure::Stale, 0.0),
+        store(0.2, 70.0).with(Figure::StaleRate, 0.0),
     ];
 
     let expensive = Caveat::Trouble {
@@ -417,7 +417,7 @@ fn an_expensive_winner_does_not_hide_in_a_tie() {
 
 #[test]
 fn a_warning_about_the_worst_case_does_not_clear_the_others() {
-    let failing = |share| judged(50.0).with(Figure::FailedWrites, share);
+    let failing = |share| judged(50.0).with(Figure::WriteErrorRate, share);
     let cases = vec![
         failing(0.0),
         failing(0.66),
@@ -428,7 +428,7 @@ fn a_warning_about_the_worst_case_does_not_clear_the_others() {
 
     let trouble = Caveat::Trouble {
         cases: vec![1],
-        figures: vec![Figure::FailedWrites],
+        figures: vec![Figure::WriteErrorRate],
         others: vec![2],
     };
     assert!(
@@ -442,7 +442,7 @@ fn a_warning_about_the_worst_case_does_not_clear_the_others() {
 fn a_load_under_which_servers_collapse_is_a_higher_one() {
     let loaded = |milliseconds, offered_load, answered| Profile {
         offered_load,
-        ..judged(milliseconds).with(Figure::Load, answered)
+        ..judged(milliseconds).with(Figure::Throughput, answered)
     };
     let cases = vec![loaded(40.0, 200.0, 200.0), loaded(900.0, 300.0, 150.0)];
 
@@ -451,7 +451,7 @@ fn a_load_under_which_servers_collapse_is_a_higher_one() {
         drawback: None,
         first_miss: Some(miss(1)),
     };
-    let verdict = optimising(cases, Figure::Load).verdict;
+    let verdict = optimising(cases, Figure::Throughput).verdict;
     assert_eq!(verdict, Verdict::Choice(expected));
 }
 
@@ -476,17 +476,17 @@ fn if_none_meets_the_goal_the_closest_allowed_case_is_named() {
 #[test]
 fn the_only_case_that_meets_the_goal_comes_with_its_drawback() {
     let cases = vec![
-        judged(150.0).with(Figure::Stale, 0.28),
-        judged(50.0).with(Figure::Stale, 0.41),
+        judged(150.0).with(Figure::StaleRate, 0.28),
+        judged(50.0).with(Figure::StaleRate, 0.41),
     ];
 
     let expected = Pick {
         chosen: vec![1],
-        drawback: Some(Figure::Stale),
+        drawback: Some(Figure::StaleRate),
         rejected: Some(miss(0)),
     };
     assert_eq!(
-        optimising(cases, Figure::Stale).verdict,
+        optimising(cases, Figure::StaleRate).verdict,
         Verdict::Choice(Choice::Only(expected))
     );
 }
@@ -495,7 +495,7 @@ fn the_only_case_that_meets_the_goal_comes_with_its_drawback() {
 fn what_all_cases_share_is_the_drawback_of_none() {
     let store = |latency| {
         case()
-            .with(Figure::FailedReads, 0.98)
+            .with(Figure::ReadErrorRate, 0.98)
             .with(Figure::READ_P99, latency)
     };
 
@@ -508,9 +508,9 @@ fn what_all_cases_share_is_the_drawback_of_none() {
 
 #[test]
 fn a_table_that_is_cut_keeps_the_cases_that_differ() {
-    let mut cases = vec![case().with(Figure::Stale, 0.0); 24];
+    let mut cases = vec![case().with(Figure::StaleRate, 0.0); 24];
     for percent in 1..=12 {
-        cases.push(case().with(Figure::Stale, f64::from(percent) / 100.0));
+        cases.push(case().with(Figure::StaleRate, f64::from(percent) / 100.0));
     }
 
     let expected: Vec<usize> = [0].into_iter().chain(24..36).collect();
@@ -521,7 +521,7 @@ fn a_table_that_is_cut_keeps_the_cases_that_differ() {
 fn the_fastest_case_says_once_that_its_old_values_last_long() {
     let store = |latency, staleness| {
         case()
-            .with(Figure::Stale, staleness / 1e4)
+            .with(Figure::StaleRate, staleness / 1e4)
             .with(Figure::MAX_STALENESS, staleness)
             .with(Figure::READ_P99, latency)
             .with(Figure::WRITE_P99, latency)
@@ -628,7 +628,7 @@ fn a_sample_names_no_worst_city_whose_value_has_no_interval() {
 #[test]
 fn the_best_case_comes_with_the_closest_better_miss_and_with_what_is_not_known() {
     let cases = vec![
-        priced(50.0, 635.0).with(Figure::Busy, 0.5),
+        priced(50.0, 635.0).with(Figure::Utilization, 0.5),
         priced(50.0, 338.0),
         priced(400.0, 10.0),
         priced(200.0, 40.0),

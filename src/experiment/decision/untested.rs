@@ -16,7 +16,7 @@ pub(super) fn lack(goal: &Goal, value: &FigureValue, figures: &Figures) -> Optio
     let metric = selection.figure.main_measure().metric;
 
     if let Some(namespace) = namespace_of(value, figures) {
-        if metric == MetricName::StaleFor && has_unread_caches(namespace, figures) {
+        if metric == MetricName::Staleness && has_unread_caches(namespace, figures) {
             return Some(Lack::Reads);
         }
         if is_about_failures(metric) && !namespace.may_fail && is_saturated(figures) {
@@ -88,14 +88,14 @@ pub(super) fn may_miss_stale_read(goal: &Goal, value: &FigureValue, figures: &Fi
 }
 
 fn forbids_stale_reads(goal: &Goal) -> bool {
-    goal.selection.figure == Figure::Stale && goal.operator == Operator::Equal
+    goal.selection.figure == Figure::StaleRate && goal.operator == Operator::Equal
 }
 
 /// The longest `keep` of a client's flows that old values would outlast in a longer run, for all
 /// that is known. No flow can break for it before they do.
 pub(super) fn unreached_keep(figure: Figure, client: &str, figures: &Figures) -> Option<Span> {
     let metric = figure.main_measure().metric;
-    if !matches!(metric, MetricName::Broken | MetricName::BrokenTooNew) {
+    if !matches!(metric, MetricName::FlowFailures | MetricName::BrokenTooNew) {
         return None;
     }
     let case = figures.case();
@@ -139,15 +139,15 @@ fn has_unread_caches(namespace: &Namespace, figures: &Figures) -> bool {
 
     let scope = Scope::of_namespace(&namespace.name);
     let is_read = [OpKind::Read, OpKind::Update].into_iter().any(|kind| {
-        let answered = Measure::rate(kind, MetricName::Operations);
+        let answered = Measure::rate(kind, MetricName::Throughput);
         figures.row(&scope, answered).is_some()
     });
     has_caches && !is_read
 }
 
 fn is_saturated(figures: &Figures) -> bool {
-    let busy = figures.get(Figure::Busy);
-    busy.is_ok_and(|busy| busy.value() > Figure::Busy.floor())
+    let busy = figures.get(Figure::Utilization);
+    busy.is_ok_and(|busy| busy.value() > Figure::Utilization.floor())
 }
 
 /// Whether a measured operation began during the incidents of this name.
@@ -174,14 +174,14 @@ fn is_about_incidents(figure: Figure) -> bool {
         || matches!(
             figure.main_measure().metric,
             MetricName::LostWrites
-                | MetricName::UnansweredFor
+                | MetricName::LongestOutage
                 | MetricName::TimedOut
                 | MetricName::Overloaded
                 | MetricName::Unavailable
                 | MetricName::Throttled
                 | MetricName::StoreError
-                | MetricName::Utilisation
-                | MetricName::StaleFor
+                | MetricName::Utilization
+                | MetricName::Staleness
                 | MetricName::StaleReadBacks
         )
 }

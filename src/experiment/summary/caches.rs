@@ -18,7 +18,7 @@ pub(super) fn add_hits(table: &mut ScopeTable, tallies: &[&LocationTally]) {
     }
 
     let first = per_trial(tallies, |tally| (tally.first.hits, tally.first.requests));
-    table.add_share(Measure::CACHE_HITS, &first);
+    table.add_share(Measure::HIT_RATIO, &first);
 
     let coalesced = per_trial(tallies, |tally| {
         (tally.first.coalesced, tally.first.requests)

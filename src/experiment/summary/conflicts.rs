@@ -65,7 +65,7 @@ pub(super) fn add_increments_kept(table: &mut ScopeTable, tallies: &[&NamespaceT
 pub(super) fn add_outranked_writes(table: &mut ScopeTable, tallies: &[&NamespaceTally]) {
     let outranked = per_trial(tallies, |tally| tally.outranked.as_pair());
     table.add_share(
-        Measure::rate(OpKind::Write, MetricName::OutrankedWrites),
+        Measure::rate(OpKind::Write, MetricName::SupersededWrites),
         &outranked,
     );
 }

@@ -94,7 +94,7 @@ impl NamespaceFailures {
 /// Adds the answered operations per second.
 pub(super) fn add_throughput(table: &mut ScopeTable, op: OpKind, tallies: &[&LocationTally]) {
     let answered = per_trial(tallies, |tally| tally.op(op).latency.count());
-    table.add_per_second(Measure::rate(op, MetricName::Operations), &answered);
+    table.add_per_second(Measure::rate(op, MetricName::Throughput), &answered);
 }
 
 /// Adds hedges, availability, retries and the failures by reason, as far as they are `reported`.

@@ -144,7 +144,7 @@ impl<'a> FlowTrials<'a> {
         }
 
         let broken = per_trial(trials, |trial| (trial.all_broken(), trial.count()));
-        table.add_share(Measure::BROKEN, &broken);
+        table.add_share(Measure::FLOW_FAILURES, &broken);
 
         for &cause in &self.causes {
             let broken = per_trial(trials, |trial| {

@@ -117,7 +117,7 @@ fn add_operations(
     }
 
     let throughput = per_second_of_phase(phases, |phase| phase.op(op).latency.count());
-    table.add(Measure::rate(op, MetricName::Operations), throughput);
+    table.add(Measure::rate(op, MetricName::Throughput), throughput);
 
     let stale = per_trial(&trials, |trial| trial.stale.as_pair());
     table.add_share(Measure::rate(op, MetricName::StaleRate), &stale);
@@ -204,7 +204,7 @@ fn add_longest_times(table: &mut ScopeTable, op: OpKind, mut trials: Vec<Unanswe
     let Some(&longest) = trials.last() else {
         return;
     };
-    let maximum = Measure::new(op, MetricName::UnansweredFor, Stat::Max);
+    let maximum = Measure::new(op, MetricName::LongestOutage, Stat::Max);
     table.add_observed(maximum, observed(longest, trials.len()));
 
     let median = maximum.with_stat(Stat::P50);

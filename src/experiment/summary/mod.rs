@@ -19,7 +19,7 @@ mod servers;
 mod sessions;
 mod staleness;
 mod time_stale;
-mod utilisation;
+mod utilization;
 
 use rustc_hash::FxHashMap;
 

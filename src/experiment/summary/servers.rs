@@ -7,7 +7,7 @@ use edgelag_stats::{Estimate, ratio};
 
 use super::row::Row;
 use super::scope_table::{NANOS_PER_SECOND, ScopeTable};
-use super::{durations, incidents, utilisation};
+use super::{durations, incidents, utilization};
 use crate::curves::{TimelineMetric, TimelinePoint};
 use crate::scope::Scope;
 use crate::trials::{CaseTrials, EffectiveSample, per_trial};
@@ -32,8 +32,8 @@ pub(super) fn rows(outcome: &CaseTrials) -> Vec<Row> {
         let sample = EffectiveSample::from_station(case, &tallies);
         let mut table = ScopeTable::new(case, Scope::from_station(case, station), sample);
 
-        let servers = utilisation::server_trials(outcome, index, servers);
-        utilisation::add_mean_and_peak(&mut table, &servers);
+        let servers = utilization::server_trials(outcome, index, servers);
+        utilization::add_mean_and_peak(&mut table, &servers);
         add_queue(&mut table, station, &tallies);
         rows.extend(table.into_rows());
     }
@@ -57,13 +57,13 @@ pub(super) fn phase_rows(outcome: &CaseTrials) -> Vec<Row> {
 
     let mut rows = Vec::new();
     for (index, servers) in case.limited_stations() {
-        let servers = utilisation::server_trials(outcome, index, servers);
+        let servers = utilization::server_trials(outcome, index, servers);
         let station = Scope::from_station(case, &case.stations[index]);
 
         for counted in &phases {
             let scope = station.clone().in_phase(counted.phase.clone());
             let mut table = ScopeTable::new(case, scope, sample);
-            utilisation::add_phase(&mut table, &servers, counted);
+            utilization::add_phase(&mut table, &servers, counted);
             rows.extend(table.into_rows());
         }
     }
@@ -133,7 +133,7 @@ fn timeline_points(servers: u32, tallies: &[&StationTally]) -> Vec<TimelinePoint
         let queued = per_trial(&slices, |slice| (slice.queued as f64 / nanos, 1));
 
         for (metric, values) in [
-            (TimelineMetric::Utilisation, busy),
+            (TimelineMetric::Utilization, busy),
             (TimelineMetric::QueueLength, queued),
         ] {
             if let Some(estimate) = ratio(&values) {

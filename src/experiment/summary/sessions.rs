@@ -37,7 +37,7 @@ fn add_guarantee(
     trials: &[GuaranteeTally],
 ) {
     let metric = match guarantee {
-        Guarantee::ReadYourWrites => MetricName::RywViolations,
+        Guarantee::ReadYourWrites => MetricName::ReadYourWritesViolations,
         Guarantee::MonotonicReads => MetricName::MonotonicReadsViolations,
         Guarantee::MonotonicWrites => MetricName::MonotonicWritesViolations,
         Guarantee::WritesFollowReads => MetricName::WritesFollowReadsViolations,

@@ -40,11 +40,11 @@ pub(super) fn add_stale_for(
 
     let histograms = distribution.histograms(resolution);
     let times: Vec<&Histogram> = histograms.iter().collect();
-    durations::add_mean(table, OpLabel::READ, MetricName::StaleFor, &times);
+    durations::add_mean(table, OpLabel::READ, MetricName::Staleness, &times);
     durations::add_weighted_percentiles(
         table,
         OpLabel::READ,
-        MetricName::StaleFor,
+        MetricName::Staleness,
         &times,
         longest.weight,
     );
@@ -98,11 +98,11 @@ fn add_partly_hidden(
 
 fn percentiles(table: &ScopeTable, weight: f64, trials: &[Histogram]) -> Vec<Percentile> {
     let trials: Vec<&Histogram> = trials.iter().collect();
-    durations::percentiles(table, weight, MetricName::StaleFor, &trials)
+    durations::percentiles(table, weight, MetricName::Staleness, &trials)
 }
 
 fn stale_for(stat: Stat) -> Measure {
-    Measure::new(OpKind::Read, MetricName::StaleFor, stat)
+    Measure::new(OpKind::Read, MetricName::Staleness, stat)
 }
 
 /// Adds t-visibility: the time after a commit from which a read is fresh with a given probability.

@@ -197,7 +197,7 @@ impl EffectiveSample {
     /// The effective sample of the observations behind a metric of these operations.
     pub(crate) fn of_metric(self, op: OpLabel, metric: MetricName) -> EffectiveSample {
         match metric {
-            MetricName::StaleFor | MetricName::TVisibility | MetricName::FreshAtCommit => {
+            MetricName::Staleness | MetricName::TVisibility | MetricName::FreshAtCommit => {
                 self.of_followed()
             }
             _ => self.of_op(op),

@@ -115,7 +115,7 @@ impl FigureChange {
 fn is_failure(cost: &FigureChange) -> bool {
     matches!(
         cost.figure,
-        Figure::FailedReads | Figure::FailedWrites | Figure::Broken
+        Figure::ReadErrorRate | Figure::WriteErrorRate | Figure::FlowFailures
     )
 }
 
@@ -168,7 +168,7 @@ impl BeforeAndAfter<'_> {
             .costs()
             .iter()
             .filter_map(|&figure| self.change(figure));
-        let is_for_flow = share.figure == Figure::Broken;
+        let is_for_flow = share.figure == Figure::FlowFailures;
         costs.extend(changes.filter(|one| one.is_cost() || is_for_flow && one.doubles_time()));
 
         let mut effect = if share.is_clearly_higher() {
@@ -182,9 +182,9 @@ impl BeforeAndAfter<'_> {
         };
 
         // However few they are, failed reads must not be what the fresh ones owe their share to.
-        if share.figure == Figure::Stale
+        if share.figure == Figure::StaleRate
             && share.is_clearly_lower()
-            && let Some(failed) = self.change(Figure::FailedReads)
+            && let Some(failed) = self.change(Figure::ReadErrorRate)
             && failed.rise() > -share.rise() / 2.0
         {
             effect = Effect::Unclear;
@@ -241,10 +241,10 @@ impl BeforeAndAfter<'_> {
         let mut rises = Vec::new();
         for (_, flow) in case.indexed_flows().filter(|(_, flow)| flow.name != *own) {
             let other = Target::BrokenFlows(flow.name.clone());
-            if let Ok(before) = value_for(&other, self.before, Figure::Broken)
-                && let Ok(after) = value_for(&other, self.after, Figure::Broken)
+            if let Ok(before) = value_for(&other, self.before, Figure::FlowFailures)
+                && let Ok(after) = value_for(&other, self.after, Figure::FlowFailures)
             {
-                rises.push(FigureChange::new(Figure::Broken, &before, &after));
+                rises.push(FigureChange::new(Figure::FlowFailures, &before, &after));
             }
         }
         rises.retain(FigureChange::is_clearly_higher);
@@ -294,13 +294,13 @@ pub(super) fn flow_times(target: &Target) -> impl Iterator<Item = Figure> {
 /// A figure over the whole run, as remedies are compared by it.
 fn value_for(target: &Target, figures: Figures, figure: Figure) -> Result<FigureValue, Missing> {
     let selection = target.select(figures.case(), figure);
-    if figure == Figure::Origin {
+    if figure == Figure::OriginRequests {
         // A remedy for a flow can move reads from one namespace to another.
         return figures.sum(&selection);
     }
 
     let mut value = figures.get(selection)?;
-    if figure == Figure::Broken {
+    if figure == Figure::FlowFailures {
         // Only the flows of the same trials are compared. After few changes, the bound for a share
         // of zero is so high that removing all breaks would be less clear than removing a few.
         value.variation.independent_chances = None;

@@ -157,7 +157,7 @@ fn for_namespaces(
         symptoms.push((namespace, Symptom::of_namespace(history, namespace)));
     }
     for (index, step) in flow.steps.iter().enumerate() {
-        if pilot.broken_at(index, &[Break::Failed]) > 0 {
+        if pilot.broken_at(index, &[Break::Error]) > 0 {
             symptoms.push((step.namespace, Symptom::none(step.namespace)));
         }
     }
@@ -422,7 +422,7 @@ impl<'a> Draft<'a> {
         let flow = self.flow();
         let mut steps = Vec::new();
         for (index, step) in flow.steps.iter().enumerate() {
-            if step.requirement.is_some() || pilot.broken_at(index, &[Break::Failed]) > 0 {
+            if step.requirement.is_some() || pilot.broken_at(index, &[Break::Error]) > 0 {
                 steps.push(index);
             }
         }

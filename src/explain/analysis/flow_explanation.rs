@@ -78,7 +78,7 @@ impl FlowExplanation {
     pub(super) fn of(evidence: Evidence, pick: SelectedFlow) -> FlowExplanation {
         let flow = &pick.record;
         let last_step = flow.last_step();
-        let violated = if flow.cause == Break::Failed {
+        let violated = if flow.cause == Break::Error {
             None
         } else {
             evidence.case.flows[flow.flow].steps[last_step].requirement

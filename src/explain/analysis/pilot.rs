@@ -10,7 +10,7 @@ use edgelag_stats::Histogram;
 use super::explanation::TrialContext;
 
 /// The causes that waiting can remove.
-pub(super) const TOO_EARLY: [Break; 2] = [Break::TooOld, Break::OwnMissed];
+pub(super) const TOO_EARLY: [Break; 2] = [Break::TooOld, Break::ReadYourWrites];
 
 /// What happened to one flow in a few trials.
 #[derive(Clone)]

@@ -144,8 +144,8 @@ pub struct TestedRemedy {
     /// The figures of staleness that the scenario asks about, by its read-backs, its goals or its
     /// objective, unless they are zero without a remedy.
     pub(crate) asked: Vec<FigureChange>,
-    /// The figures that clearly get worse, the gravest first. [`Figure::Broken`] stands for another
-    /// flow here.
+    /// The figures that clearly get worse, the gravest first. [`Figure::FlowFailures`] stands for
+    /// another flow here.
     pub costs: Vec<FigureChange>,
     /// The first figure of the time of flows that could not be compared, because too few are
     /// unbroken with or without the remedy.
@@ -204,7 +204,7 @@ impl TestedRemedy {
     /// The product of the factors by which figures get worse; 1 if none does.
     fn cost_factor(&self) -> f64 {
         // The time of a flow includes its reads, and says how much they matter.
-        let is_for_flow = self.change(Figure::Broken).is_some();
+        let is_for_flow = self.change(Figure::FlowFailures).is_some();
         self.costs
             .iter()
             .filter(|cost| !(is_for_flow && matches!(cost.figure, Figure::Read(_))))

@@ -6,23 +6,23 @@ use edgelag_model::case::{Case, Figure, Period, Selection};
 /// The figures that a remedy for stale reads may make worse, the gravest first.
 const COSTS_FOR_READS: [Figure; 10] = [
     Figure::LostWrites,
-    Figure::FailedReads,
-    Figure::FailedWrites,
-    Figure::Busy,
+    Figure::ReadErrorRate,
+    Figure::WriteErrorRate,
+    Figure::Utilization,
     Figure::READ_P50,
     Figure::READ_P99,
     Figure::WRITE_P50,
     Figure::WRITE_P99,
     Figure::Cost,
-    Figure::Origin,
+    Figure::OriginRequests,
 ];
 
 /// The figures that a remedy for broken flows may make worse, the gravest first.
 const COSTS_FOR_FLOWS: [Figure; 12] = [
     Figure::LostWrites,
-    Figure::FailedReads,
-    Figure::FailedWrites,
-    Figure::Busy,
+    Figure::ReadErrorRate,
+    Figure::WriteErrorRate,
+    Figure::Utilization,
     Figure::FLOW_P50,
     Figure::FLOW_P99,
     Figure::READ_P50,
@@ -30,7 +30,7 @@ const COSTS_FOR_FLOWS: [Figure; 12] = [
     Figure::WRITE_P50,
     Figure::WRITE_P99,
     Figure::Cost,
-    Figure::Origin,
+    Figure::OriginRequests,
 ];
 
 /// What remedies are to lower.
@@ -46,8 +46,8 @@ impl Target {
     /// The figure of the share.
     pub(crate) const fn figure(&self) -> Figure {
         match self {
-            Target::StaleReads(_) => Figure::Stale,
-            Target::BrokenFlows(_) => Figure::Broken,
+            Target::StaleReads(_) => Figure::StaleRate,
+            Target::BrokenFlows(_) => Figure::FlowFailures,
         }
     }
 
@@ -76,7 +76,7 @@ impl Target {
     /// Namespaces share the servers, and the remedies for a flow can change any namespace.
     pub(super) fn narrow(&self, case: &Case, selection: Selection) -> Selection {
         match self {
-            Target::StaleReads(namespace) if selection.figure != Figure::Busy => {
+            Target::StaleReads(namespace) if selection.figure != Figure::Utilization => {
                 selection.in_namespace(&case.namespaces[*namespace].name)
             }
             Target::BrokenFlows(client) if selection.figure.is_of_flows() => {
@@ -92,14 +92,17 @@ impl Target {
             Target::StaleReads(namespace) => {
                 let is_staleness = matches!(
                     selection.figure,
-                    Figure::Stale | Figure::StaleFor(_) | Figure::OwnMissed | Figure::WentBack
+                    Figure::StaleRate
+                        | Figure::Staleness(_)
+                        | Figure::OwnMissed
+                        | Figure::MonotonicReadsViolations
                 );
                 let named = selection.namespace.as_ref();
                 is_staleness && named.is_none_or(|name| *name == case.namespaces[*namespace].name)
             }
             Target::BrokenFlows(client) => {
                 let named = selection.flow.as_ref();
-                selection.figure == Figure::Broken && named.is_none_or(|name| name == client)
+                selection.figure == Figure::FlowFailures && named.is_none_or(|name| name == client)
             }
         }
     }

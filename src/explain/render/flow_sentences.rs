@@ -42,7 +42,7 @@ fn problem(context: &FlowContext) -> String {
 
     match context.cause() {
         Break::TooNew => format!("needs a version of {key} that is no longer kept"),
-        Break::OwnMissed => format!("does not find what step {number} wrote"),
+        Break::ReadYourWrites => format!("does not find what step {number} wrote"),
         _ if context.has_two_keys() => {
             format!(
                 "finds a version of {key} that is too old for {}",
@@ -81,7 +81,7 @@ pub(super) fn sentences(context: &FlowContext) -> Vec<String> {
 /// Who wrote the decisive versions, and when; nothing if a step of the flow did, or none matters.
 fn write_sentences(context: &FlowContext) -> Vec<String> {
     let mut sentences = Vec::new();
-    if matches!(context.cause(), Break::Failed | Break::OwnMissed) {
+    if matches!(context.cause(), Break::Error | Break::ReadYourWrites) {
         return sentences;
     }
 

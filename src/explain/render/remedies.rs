@@ -397,7 +397,7 @@ impl Columns {
             }
         }
 
-        let wraps = figure == Figure::Broken;
+        let wraps = figure == Figure::FlowFailures;
         Columns {
             name: if wraps { name.min(NAME_WIDTH) } else { name },
             effect: effect_width,
@@ -494,13 +494,13 @@ fn side_effects(tested: &TestedRemedy, main_figure: Figure) -> Vec<String> {
     let asked = tested
         .asked
         .iter()
-        .filter(|asked| asked.figure != Figure::Stale);
+        .filter(|asked| asked.figure != Figure::StaleRate);
 
     let mut notes = Vec::new();
     for cost in tested
         .costs
         .iter()
-        .filter(|cost| cost.figure == Figure::Broken)
+        .filter(|cost| cost.figure == Figure::FlowFailures)
     {
         notes.push(format!("another flow breaks: {}", format_change(cost)));
     }

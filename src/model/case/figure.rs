@@ -14,23 +14,23 @@ pub enum Figure {
     /// The share of operations that still fail in the second half of the time after the incidents.
     FailedAfter,
     /// The share of reads without an answer.
-    FailedReads,
+    ReadErrorRate,
     /// The share of writes, updates and deletes without an answer.
-    FailedWrites,
+    WriteErrorRate,
     /// The longest time for which the reads or the writes of a city got no answer.
-    UnansweredFor,
+    LongestOutage,
     /// The utilisation of the busiest servers at their busiest time.
-    Busy,
+    Utilization,
     /// The share of flows that break.
-    Broken,
+    FlowFailures,
     /// The share of read-backs that miss the user's own write.
     OwnMissed,
     /// The share of answered reads that are stale.
-    Stale,
+    StaleRate,
     /// A statistic of the time after a commit for which the old value could still be read.
-    StaleFor(Stat),
+    Staleness(Stat),
     /// The share of the reads of sessions that return an older version than an earlier read.
-    WentBack,
+    MonotonicReadsViolations,
     /// The share of committed updates that another update undid.
     LostUpdates,
     /// A statistic of the time of whole, unbroken flows.
@@ -44,9 +44,9 @@ pub enum Figure {
     /// The bill of a month.
     Cost,
     /// The share of the requests to edge caches that are answered from an entry.
-    Hits,
+    HitRatio,
     /// The reads per second that reach the replicas.
-    Origin,
+    OriginRequests,
     /// The requests per second that timers send to the replicas.
     Polls,
     /// Among the reads that reach the replicas, the share that waits for one to catch up.
@@ -54,7 +54,7 @@ pub enum Figure {
     /// Among the reads that reach the replicas, the share that goes to the primary or leader.
     PrimaryReads,
     /// The answered operations per second.
-    Load,
+    Throughput,
     /// Any other row of `summary.csv`. If the metric has no row for [`OpLabel::All`], that stands
     /// for each operation, and the worst one counts.
     Other(Measure),
@@ -95,7 +95,7 @@ impl Unit {
 
 impl Figure {
     /// The longest time for which an old value was seen.
-    pub const MAX_STALENESS: Figure = Figure::StaleFor(Stat::Max);
+    pub const MAX_STALENESS: Figure = Figure::Staleness(Stat::Max);
     /// The median time of whole flows.
     pub const FLOW_P50: Figure = Figure::FlowTime(Stat::P50);
     /// The 99th percentile of the time of whole flows.
@@ -113,15 +113,15 @@ impl Figure {
     pub const LISTED: [Figure; 25] = [
         Figure::LostWrites,
         Figure::FailedAfter,
-        Figure::FailedReads,
-        Figure::FailedWrites,
-        Figure::UnansweredFor,
-        Figure::Busy,
-        Figure::Broken,
+        Figure::ReadErrorRate,
+        Figure::WriteErrorRate,
+        Figure::LongestOutage,
+        Figure::Utilization,
+        Figure::FlowFailures,
         Figure::OwnMissed,
-        Figure::Stale,
+        Figure::StaleRate,
         Figure::MAX_STALENESS,
-        Figure::WentBack,
+        Figure::MonotonicReadsViolations,
         Figure::LostUpdates,
         Figure::FLOW_P50,
         Figure::FLOW_P99,
@@ -131,8 +131,8 @@ impl Figure {
         Figure::WRITE_P50,
         Figure::WRITE_P99,
         Figure::Cost,
-        Figure::Hits,
-        Figure::Origin,
+        Figure::HitRatio,
+        Figure::OriginRequests,
         Figure::Polls,
         Figure::WaitingReads,
         Figure::PrimaryReads,
@@ -140,19 +140,19 @@ impl Figure {
 
     /// The figures that describe a steady state, and are one row of the summary each.
     pub const USUAL: [Figure; 8] = [
-        Figure::Broken,
-        Figure::Stale,
+        Figure::FlowFailures,
+        Figure::StaleRate,
         Figure::READ_P50,
         Figure::READ_P99,
         Figure::WRITE_P50,
         Figure::WRITE_P99,
         Figure::Cost,
-        Figure::Hits,
+        Figure::HitRatio,
     ];
 
     /// [`Figure::LISTED`] and the load: each figure that has a name of its own.
     pub fn all_named() -> impl Iterator<Item = Figure> {
-        Figure::LISTED.into_iter().chain([Figure::Load])
+        Figure::LISTED.into_iter().chain([Figure::Throughput])
     }
 
     /// The first word of [`Figure::name`], without labels and statistic.
@@ -160,27 +160,27 @@ impl Figure {
         match self {
             Figure::LostWrites => "lost_writes",
             Figure::FailedAfter => "failed_after",
-            Figure::FailedReads => "failed_reads",
-            Figure::FailedWrites => "failed_writes",
-            Figure::UnansweredFor => "unanswered_for",
-            Figure::Busy => "busy",
-            Figure::Broken => "broken",
+            Figure::ReadErrorRate => "failed_reads",
+            Figure::WriteErrorRate => "failed_writes",
+            Figure::LongestOutage => "unanswered_for",
+            Figure::Utilization => "busy",
+            Figure::FlowFailures => "broken",
             Figure::OwnMissed => "own_missed",
-            Figure::Stale => "stale",
-            Figure::StaleFor(_) => "stale_for",
-            Figure::WentBack => "went_back",
+            Figure::StaleRate => "stale",
+            Figure::Staleness(_) => "stale_for",
+            Figure::MonotonicReadsViolations => "went_back",
             Figure::LostUpdates => "lost_updates",
             Figure::FlowTime(_) => "flow",
             Figure::FlowRetries => "flow_retries",
             Figure::Read(_) => "read",
             Figure::Write(_) => "write",
             Figure::Cost => "cost",
-            Figure::Hits => "hits",
-            Figure::Origin => "origin",
+            Figure::HitRatio => "hits",
+            Figure::OriginRequests => "origin",
             Figure::Polls => "polls",
             Figure::WaitingReads => "waiting_reads",
             Figure::PrimaryReads => "primary_reads",
-            Figure::Load => "load",
+            Figure::Throughput => "load",
             Figure::Other(measure) => measure.metric.name(),
         }
     }
@@ -193,7 +193,7 @@ impl Figure {
         }
 
         match self {
-            Figure::StaleFor(stat)
+            Figure::Staleness(stat)
             | Figure::FlowTime(stat)
             | Figure::Read(stat)
             | Figure::Write(stat) => {
@@ -209,27 +209,27 @@ impl Figure {
         let label = match self {
             Figure::LostWrites => "lost writes",
             Figure::FailedAfter => "failures afterwards",
-            Figure::FailedReads => "failed reads",
-            Figure::FailedWrites => "failed writes",
-            Figure::UnansweredFor => "longest time without an answer",
-            Figure::Busy => "peak server load",
-            Figure::Broken => "broken flows",
+            Figure::ReadErrorRate => "failed reads",
+            Figure::WriteErrorRate => "failed writes",
+            Figure::LongestOutage => "longest time without an answer",
+            Figure::Utilization => "peak server load",
+            Figure::FlowFailures => "broken flows",
             Figure::OwnMissed => "stale after own write",
-            Figure::Stale => "stale reads",
-            Figure::StaleFor(stat) => return format!("{stat} staleness"),
-            Figure::WentBack => "reads that went back",
+            Figure::StaleRate => "stale reads",
+            Figure::Staleness(stat) => return format!("{stat} staleness"),
+            Figure::MonotonicReadsViolations => "reads that went back",
             Figure::LostUpdates => "lost updates",
             Figure::FlowTime(stat) => return format!("flow {stat}"),
             Figure::FlowRetries => "retries per flow",
             Figure::Read(stat) => return format!("read {stat}"),
             Figure::Write(stat) => return format!("write {stat}"),
             Figure::Cost => "cost",
-            Figure::Hits => "cache hits",
-            Figure::Origin => "origin reads",
+            Figure::HitRatio => "cache hits",
+            Figure::OriginRequests => "origin reads",
             Figure::Polls => "polls",
             Figure::WaitingReads => "reads that wait",
             Figure::PrimaryReads => "reads at the primary",
-            Figure::Load => "load",
+            Figure::Throughput => "load",
             Figure::Other(measure) => return measure.name_in_tables().replace('_', " "),
         };
         label.to_owned()
@@ -241,31 +241,33 @@ impl Figure {
         match self {
             Figure::LostWrites => vec![Measure::rate(OpKind::Write, MetricName::LostWrites)],
             Figure::FailedAfter => vec![Measure::FAILED_AFTER],
-            Figure::FailedReads => of_reads(MetricName::Availability),
-            Figure::FailedWrites => for_kinds(&WRITE_KINDS, MetricName::Availability, Stat::Rate),
-            Figure::UnansweredFor => for_kinds(
+            Figure::ReadErrorRate => of_reads(MetricName::Availability),
+            Figure::WriteErrorRate => for_kinds(&WRITE_KINDS, MetricName::Availability, Stat::Rate),
+            Figure::LongestOutage => for_kinds(
                 &[OpKind::Read, OpKind::Write],
-                MetricName::UnansweredFor,
+                MetricName::LongestOutage,
                 Stat::Max,
             ),
-            Figure::Busy => vec![Measure::PEAK_UTILISATION],
-            Figure::Broken => vec![Measure::BROKEN],
+            Figure::Utilization => vec![Measure::PEAK_UTILIZATION],
+            Figure::FlowFailures => vec![Measure::FLOW_FAILURES],
             Figure::OwnMissed => of_reads(MetricName::StaleReadBacks),
-            Figure::Stale => vec![Measure::STALE_READS],
-            Figure::StaleFor(stat) => vec![Measure::new(OpKind::Read, MetricName::StaleFor, stat)],
-            Figure::WentBack => of_reads(MetricName::MonotonicReadsViolations),
+            Figure::StaleRate => vec![Measure::STALE_RATE],
+            Figure::Staleness(stat) => {
+                vec![Measure::new(OpKind::Read, MetricName::Staleness, stat)]
+            }
+            Figure::MonotonicReadsViolations => of_reads(MetricName::MonotonicReadsViolations),
             Figure::LostUpdates => vec![Measure::rate(OpKind::Update, MetricName::LostUpdates)],
             Figure::FlowTime(stat) => vec![Measure::of_all_ops(MetricName::FlowTime, stat)],
             Figure::FlowRetries => vec![Measure::FLOW_RETRIES],
             Figure::Read(stat) => vec![Measure::latency(OpKind::Read, stat)],
             Figure::Write(stat) => for_kinds(&WRITE_KINDS, MetricName::Latency, stat),
             Figure::Cost => vec![Measure::MONTHLY_COST],
-            Figure::Hits => vec![Measure::CACHE_HITS],
-            Figure::Origin => of_reads(MetricName::OriginRequests),
+            Figure::HitRatio => vec![Measure::HIT_RATIO],
+            Figure::OriginRequests => of_reads(MetricName::OriginRequests),
             Figure::Polls => of_reads(MetricName::Polls),
             Figure::WaitingReads => of_reads(MetricName::WaitingReads),
             Figure::PrimaryReads => of_reads(MetricName::PrimaryReads),
-            Figure::Load => for_kinds(&OpKind::ALL, MetricName::Operations, Stat::Rate),
+            Figure::Throughput => for_kinds(&OpKind::ALL, MetricName::Throughput, Stat::Rate),
             Figure::Other(measure) => {
                 let ops = measure.definition().ops;
                 if ops.contains(&measure.op) {
@@ -285,7 +287,7 @@ impl Figure {
     pub fn unit(self) -> Unit {
         let measure = self.main_measure();
         match measure.unit() {
-            MetricUnit::Number if measure.is_share() || self == Figure::Busy => Unit::Share,
+            MetricUnit::Number if measure.is_share() || self == Figure::Utilization => Unit::Share,
             MetricUnit::Number => Unit::Count,
             MetricUnit::Seconds => Unit::Seconds,
             MetricUnit::PerSecond => Unit::PerSecond,
@@ -304,28 +306,28 @@ impl Figure {
 
         match self {
             Figure::FailedAfter
-            | Figure::FailedReads
-            | Figure::FailedWrites
-            | Figure::WentBack
+            | Figure::ReadErrorRate
+            | Figure::WriteErrorRate
+            | Figure::MonotonicReadsViolations
             | Figure::LostUpdates => ONE_PERCENT,
-            Figure::Busy => SATURATION,
-            Figure::UnansweredFor
-            | Figure::StaleFor(_)
+            Figure::Utilization => SATURATION,
+            Figure::LongestOutage
+            | Figure::Staleness(_)
             | Figure::FlowTime(_)
             | Figure::Read(_)
             | Figure::Write(_) => ONE_MILLISECOND,
             Figure::LostWrites
-            | Figure::Broken
+            | Figure::FlowFailures
             | Figure::OwnMissed
-            | Figure::Stale
+            | Figure::StaleRate
             | Figure::FlowRetries
             | Figure::Cost
-            | Figure::Hits
-            | Figure::Origin
+            | Figure::HitRatio
+            | Figure::OriginRequests
             | Figure::Polls
             | Figure::WaitingReads
             | Figure::PrimaryReads
-            | Figure::Load
+            | Figure::Throughput
             | Figure::Other(_) => 0.0,
         }
     }
@@ -333,7 +335,7 @@ impl Figure {
     /// Whether lower or higher values are better.
     pub fn better(self) -> Better {
         match self {
-            Figure::Hits | Figure::Load => Better::Higher,
+            Figure::HitRatio | Figure::Throughput => Better::Higher,
             Figure::Other(measure) => measure.definition().better,
             _ => Better::Lower,
         }
@@ -362,7 +364,7 @@ impl Figure {
     /// Whether it is the greatest value that was observed, which has no confidence interval.
     pub fn is_maximum(self) -> bool {
         // The peak load is a mean over the trials, at the time when that is highest.
-        self != Figure::Busy && self.main_measure().stat == Stat::Max
+        self != Figure::Utilization && self.main_measure().stat == Stat::Max
     }
 
     /// Whether it describes the servers or the link of a location, which all namespaces share.
@@ -390,7 +392,7 @@ fn name_of_measure(measure: Measure) -> String {
         name.push_str(&format!("{{op={}}}", measure.op));
     }
     // `utilisation` alone means the peak, which is the figure `busy`.
-    if measure.stat != metric.default_stat(None) || measure == Measure::UTILISATION {
+    if measure.stat != metric.default_stat(None) || measure == Measure::UTILIZATION {
         name.push_str(&format!(".{}", measure.stat));
     }
     name

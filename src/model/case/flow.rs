@@ -30,9 +30,9 @@ edgelag_base::named! {
         /// A read found an older version than belongs to what an earlier step wrote or saw.
         TooOld = "too_old",
         /// A read did not find what the flow itself had written.
-        OwnMissed = "own_missed",
+        ReadYourWrites = "own_missed",
         /// An operation got no answer.
-        Failed = "failed",
+        Error = "failed",
     }
 }
 
@@ -189,11 +189,11 @@ impl Case {
             .iter()
             .enumerate()
             .any(|(index, step)| match cause {
-                Break::Failed => self.namespaces[step.namespace].may_fail,
+                Break::Error => self.namespaces[step.namespace].may_fail,
                 _ if self.compared_keys(flow, index).is_none() => false,
                 Break::TooNew => step.requirement.is_some_and(|it| it.keep.is_some()),
                 Break::TooOld => !flow.requires_own_write(index),
-                Break::OwnMissed => flow.requires_own_write(index),
+                Break::ReadYourWrites => flow.requires_own_write(index),
             })
     }
 

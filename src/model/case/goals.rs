@@ -130,10 +130,10 @@ impl Goal {
     /// `busy <= 90%`, which a case with servers has besides the user's goals. Without it, the
     /// cheapest choice or the highest load would often be one whose queues are about to explode.
     pub fn against_saturation() -> Goal {
-        let limit = Figure::Busy.floor();
+        let limit = Figure::Utilization.floor();
         Goal {
-            text: format!("{} <= {:.0}%", Figure::Busy.name(), 100.0 * limit),
-            selection: Selection::of(Figure::Busy),
+            text: format!("{} <= {:.0}%", Figure::Utilization.name(), 100.0 * limit),
+            selection: Selection::of(Figure::Utilization),
             operator: Operator::LessOrEqual,
             limit,
             is_default: true,

@@ -76,7 +76,7 @@ pub(super) fn with_objective(wording: &Wording, cases: &[usize]) -> String {
 
     let profiles = wording.profiles(cases);
     match selection.figure {
-        Figure::Load => names,
+        Figure::Throughput => names,
         Figure::Cost => format!("{names}, {}", wording.values(&profiles, selection)),
         _ => format!("{names}, {}", wording.labelled(&profiles, selection)),
     }
@@ -212,7 +212,7 @@ fn highest_load(wording: &Wording, chosen: &[usize]) -> String {
     let profiles = wording.profiles(chosen);
     let has_servers = profiles
         .iter()
-        .all(|case| case.value(Figure::Busy).is_some());
+        .all(|case| case.value(Figure::Utilization).is_some());
     let title = if has_servers {
         "Highest safe load".to_owned()
     } else {
@@ -338,7 +338,7 @@ fn best(wording: &Wording, pick: &Pick) -> String {
 fn title_of_best(wording: &Wording) -> String {
     let superlative = match minimized_figure(wording) {
         Some(Figure::Cost) => "Cheapest",
-        Some(Figure::Stale | Figure::StaleFor(_)) => "Least stale",
+        Some(Figure::StaleRate | Figure::Staleness(_)) => "Least stale",
         Some(Figure::Read(_) | Figure::Write(_)) => "Fastest",
         _ => "Best",
     };

@@ -132,7 +132,7 @@ fn table_of_flow(wording: &Wording, profile: &Profile, advice: &FlowAdvice) -> T
         let texts = [wording.value(&selection, value), interval(figure, value)];
         rows.push(row(figure.label(), texts));
 
-        if figure != Figure::Broken {
+        if figure != Figure::FlowFailures {
             continue;
         }
         let by_step = advice
@@ -164,7 +164,7 @@ const fn words(cause: Break) -> &'static str {
     match cause {
         Break::TooNew => "version is gone",
         Break::TooOld => "version has not arrived",
-        Break::OwnMissed => "own write not found",
-        Break::Failed => "no answer",
+        Break::ReadYourWrites => "own write not found",
+        Break::Error => "no answer",
     }
 }

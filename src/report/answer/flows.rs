@@ -114,7 +114,7 @@ impl FlowWording<'_> {
 
     fn broken(self, wording: &Wording, profile: &Profile) -> String {
         // Flows break at changes, which need not happen during an incident.
-        let usual = self.selection(Figure::Broken);
+        let usual = self.selection(Figure::FlowFailures);
         let whole_run = usual.clone().in_period(Period::WholeRun);
         let share = |selection: &Selection| profile.value(selection).map(FigureValue::value);
 
@@ -194,8 +194,8 @@ impl FlowWording<'_> {
         match breaks.cause {
             Break::TooNew => format!("{needs} that is gone"),
             Break::TooOld => format!("{needs} that has not arrived{there} yet"),
-            Break::OwnMissed => format!("they do not find their own write{there}"),
-            Break::Failed => format!("step {} fails{there}", breaks.step + 1),
+            Break::ReadYourWrites => format!("they do not find their own write{there}"),
+            Break::Error => format!("step {} fails{there}", breaks.step + 1),
         }
     }
 

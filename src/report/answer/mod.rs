@@ -165,7 +165,7 @@ impl Answer {
 }
 
 fn is_explainable(profile: &Profile) -> bool {
-    profile.number(Figure::Stale) > 0.0
+    profile.number(Figure::StaleRate) > 0.0
         || profile.flows.iter().any(|advice| !advice.breaks.is_empty())
 }
 

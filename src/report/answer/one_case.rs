@@ -134,7 +134,7 @@ fn sentence(wording: &Wording, profile: &Profile, finding: &Finding) -> String {
         Some(name) => format!("in {}, ", quoted(name)),
         None => String::new(),
     };
-    let during = wording.when_taken(&[profile], &Figure::Stale.into());
+    let during = wording.when_taken(&[profile], &Figure::StaleRate.into());
     let during_all = format!("during {}, ", wording.incidents());
 
     let text = match finding {
@@ -146,7 +146,7 @@ fn sentence(wording: &Wording, profile: &Profile, finding: &Finding) -> String {
         Finding::NoFailures => format!("{during_all}no operation fails."),
         Finding::OnlyDelays => format!(
             "{during_all}no operation fails. Longest time without an answer: {}.",
-            wording.reading(profile, &Figure::UnansweredFor.into())
+            wording.reading(profile, &Figure::LongestOutage.into())
         ),
         Finding::NoOwnMissed => "no read after a user's own write is stale.".to_owned(),
         Finding::Stale(figures) => {
@@ -159,10 +159,11 @@ fn sentence(wording: &Wording, profile: &Profile, finding: &Finding) -> String {
         Finding::NoStale => format!("{during}no read is stale."),
         Finding::StaleUntested => "stale reads are untested: nothing is written.".to_owned(),
         Finding::OriginChanges => {
-            let before = profile.value(Selection::of(Figure::Origin).in_period(Period::Before));
-            let change = before.zip(profile.value(Figure::Origin));
-            let change = change.map(|(from, to)| wording.change(Figure::Origin, from, to));
-            let during = wording.when_taken(&[profile], &Figure::Origin.into());
+            let before =
+                profile.value(Selection::of(Figure::OriginRequests).in_period(Period::Before));
+            let change = before.zip(profile.value(Figure::OriginRequests));
+            let change = change.map(|(from, to)| wording.change(Figure::OriginRequests, from, to));
+            let during = wording.when_taken(&[profile], &Figure::OriginRequests.into());
             format!("{during}{}.", change.unwrap_or_default())
         }
         Finding::Routing(figures) => routing(wording, profile, figures),
@@ -188,24 +189,25 @@ fn routing(wording: &Wording, profile: &Profile, figures: &[Figure]) -> String {
 fn time_unanswered(wording: &Wording, profile: &Profile, figures: &[Figure]) -> String {
     const NOTABLE_SECONDS: f64 = 1.0;
 
-    let is_failure = |figure: &Figure| matches!(figure, Figure::FailedReads | Figure::FailedWrites);
-    let is_notable = profile.number(Figure::UnansweredFor) >= NOTABLE_SECONDS;
+    let is_failure =
+        |figure: &Figure| matches!(figure, Figure::ReadErrorRate | Figure::WriteErrorRate);
+    let is_notable = profile.number(Figure::LongestOutage) >= NOTABLE_SECONDS;
     if !profile.incidents.has_faults() || !figures.iter().any(is_failure) || !is_notable {
         return String::new();
     }
 
-    let time = wording.reading(profile, &Figure::UnansweredFor.into());
+    let time = wording.reading(profile, &Figure::LongestOutage.into());
     format!(" Longest time without an answer: {time}.")
 }
 
 fn staleness(wording: &Wording, profile: &Profile, figures: &[Figure], lead: &str) -> String {
     let cause = cause_of_staleness(profile);
-    let share = wording.clause_without_period(&[profile], &Figure::Stale.into());
+    let share = wording.clause_without_period(&[profile], &Figure::StaleRate.into());
     if !figures.contains(&Figure::MAX_STALENESS) {
         return format!("{lead}{share}.{cause}");
     }
 
-    let head = if figures.contains(&Figure::Stale) {
+    let head = if figures.contains(&Figure::StaleRate) {
         format!("{lead}{share},")
     } else {
         "reads can be stale".to_owned()
@@ -279,9 +281,12 @@ fn worst_cities(wording: &Wording, profile: &Profile) -> Option<String> {
         let value = wording.value(&figure.into(), value);
         Some(format!("{city} ({label}{value})"))
     };
-    let has_stale_reads = profile.number(Figure::Stale) > Figure::Stale.floor();
+    let has_stale_reads = profile.number(Figure::StaleRate) > Figure::StaleRate.floor();
 
-    let text = match (worst(Figure::READ_P99, "p99 "), worst(Figure::Stale, "")) {
+    let text = match (
+        worst(Figure::READ_P99, "p99 "),
+        worst(Figure::StaleRate, ""),
+    ) {
         (Some(slowest), Some(stalest)) => format!("Slowest city: {slowest}; stalest: {stalest}."),
         (Some(slowest), None) if has_stale_reads => {
             format!("Slowest city: {slowest}; stalest: no clear one.")

@@ -98,8 +98,8 @@ fn label(extremes: &Extremes) -> String {
     match extremes.figure {
         Figure::FailedAfter => format!("Fewest {known}failures"),
         Figure::OwnMissed => format!("Fewest {known}own writes missed"),
-        Figure::UnansweredFor => format!("Shortest {known}time without an answer"),
-        figure @ (Figure::StaleFor(_)
+        Figure::LongestOutage => format!("Shortest {known}time without an answer"),
+        figure @ (Figure::Staleness(_)
         | Figure::FlowTime(_)
         | Figure::Read(_)
         | Figure::Write(_)

@@ -146,7 +146,7 @@ fn users(wording: &Wording, cases: &[&Case]) -> String {
         .any(|case| case.closed_loop_clients().next().is_some());
     if has_closed_loop {
         let profiles: Vec<_> = wording.decision.profiles.iter().collect();
-        let load = wording.values(&profiles, &Figure::Load.into());
+        let load = wording.values(&profiles, &Figure::Throughput.into());
         parts.push(load.replace("/s", " operations/s"));
     } else {
         parts.extend(common_to(cases, traffic).into_iter().take(1));

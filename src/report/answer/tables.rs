@@ -122,7 +122,9 @@ fn of_cases(wording: &Wording, extent: Extent, max_rows: usize) -> Tables {
 
 /// The times stand beside the broken flows, unless a period covers the columns there.
 fn position_of_times(wording: &Wording, columns: &[Selection]) -> usize {
-    let broken = columns.iter().rposition(|it| it.figure == Figure::Broken);
+    let broken = columns
+        .iter()
+        .rposition(|it| it.figure == Figure::FlowFailures);
     match wording.decision.incidents {
         Incidents::None => broken.map_or(0, |position| position + 1),
         _ => columns.len(),
@@ -252,8 +254,8 @@ fn full_bar(profiles: &[&Profile], figure: Figure, columns: &[Selection]) -> f64
     let has_same_scale = |other: Figure| match (figure, other) {
         (Figure::Read(_), Figure::Read(_))
         | (Figure::Write(_), Figure::Write(_))
-        | (Figure::FailedReads, Figure::FailedWrites)
-        | (Figure::FailedWrites, Figure::FailedReads) => true,
+        | (Figure::ReadErrorRate, Figure::WriteErrorRate)
+        | (Figure::WriteErrorRate, Figure::ReadErrorRate) => true,
         _ => figure == other,
     };
 
@@ -487,7 +489,7 @@ fn label_of_row(wording: &Wording, profile: &Profile, selection: &Selection) -> 
 fn hidden_subjects(profile: &Profile, selection: &Selection) -> Vec<Selection> {
     let worst = profile.value(selection).and_then(|it| it.flow.as_deref());
     let subjects = profile.flows.iter().filter(|advice| advice.is_subject);
-    if *selection != Selection::of(Figure::Broken)
+    if *selection != Selection::of(Figure::FlowFailures)
         || worst.is_none()
         || subjects.clone().any(|it| worst == Some(it.client.as_str()))
     {

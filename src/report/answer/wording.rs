@@ -183,13 +183,13 @@ impl<'a> Wording<'a> {
                     self.incidents()
                 )
             }
-            Figure::FailedReads => format!("{value} of reads fail"),
-            Figure::FailedWrites => format!("{value} of writes fail"),
-            Figure::Busy => format!("servers are {value} busy"),
-            Figure::Broken => format!("{value} of flows break"),
+            Figure::ReadErrorRate => format!("{value} of reads fail"),
+            Figure::WriteErrorRate => format!("{value} of writes fail"),
+            Figure::Utilization => format!("servers are {value} busy"),
+            Figure::FlowFailures => format!("{value} of flows break"),
             Figure::OwnMissed => format!("{value} of reads after a user's own write are stale"),
-            Figure::Stale => format!("{value} of reads are stale"),
-            Figure::WentBack => {
+            Figure::StaleRate => format!("{value} of reads are stale"),
+            Figure::MonotonicReadsViolations => {
                 format!("{value} of reads return an older value than the user saw before")
             }
             Figure::WaitingReads => format!("{value} of {reads_at_replicas} wait for a replica"),
@@ -208,7 +208,10 @@ impl<'a> Wording<'a> {
     pub(super) fn trouble(&self, profiles: &[&Profile], figures: &[Figure]) -> String {
         let values = |figure: Figure| self.values(profiles, &figure.into());
         let clause = match *figures {
-            [Figure::Busy] => format!("servers are saturated ({} load)", values(Figure::Busy)),
+            [Figure::Utilization] => format!(
+                "servers are saturated ({} load)",
+                values(Figure::Utilization)
+            ),
             [Figure::LostWrites] if !profiles.iter().any(|case| case.loses_to_clocks) => {
                 let share = values(Figure::LostWrites);
                 let count = lost_per_run(profiles).unwrap_or_default();
@@ -225,8 +228,8 @@ impl<'a> Wording<'a> {
 
     /// One clause if the same incident is the worst for reads and for writes, or else two.
     fn failed_reads_and_writes(&self, profiles: &[&Profile]) -> String {
-        let reads = Selection::of(Figure::FailedReads);
-        let writes = Selection::of(Figure::FailedWrites);
+        let reads = Selection::of(Figure::ReadErrorRate);
+        let writes = Selection::of(Figure::WriteErrorRate);
         let fail_apart = profiles.iter().any(|case| {
             let incidents = self
                 .incident(case, &reads)
@@ -454,13 +457,13 @@ fn cause_of_trouble(profile: &Profile, figures: &[Figure]) -> String {
             Figure::LostWrites if profile.loses_to_clocks => {
                 return " Cause: wrong clocks.".to_owned();
             }
-            Figure::FailedReads => failures.extend(profile.read_failure),
-            Figure::FailedWrites => failures.extend(profile.write_failure),
+            Figure::ReadErrorRate => failures.extend(profile.read_failure),
+            Figure::WriteErrorRate => failures.extend(profile.write_failure),
             _ => {}
         }
     }
 
-    let may_be_fenced = profile.has_fencing && figures.contains(&Figure::FailedWrites);
+    let may_be_fenced = profile.has_fencing && figures.contains(&Figure::WriteErrorRate);
     let words: Vec<String> = failures
         .iter()
         .map(|main| failure_words(main.cause, may_be_fenced).to_owned())
@@ -494,16 +497,16 @@ fn lack_words(lack: Lack, figure: Figure) -> &'static str {
         Lack::Reads => "nothing is read, so the caches stay empty",
         Lack::Changes => "nothing that the flows read is changed after the warm-up",
         Lack::Provocation => match figure {
-            Figure::Broken => "no step can fail, and none requires a version that changes",
+            Figure::FlowFailures => "no step can fail, and none requires a version that changes",
             Figure::OwnMissed => "no user reads a write back",
             Figure::LostWrites => "no fault destroys a disk or promotes a backup",
             Figure::LostUpdates => "no client updates a value",
-            Figure::StaleFor(_) => "no write was followed",
+            Figure::Staleness(_) => "no write was followed",
             _ => "the workload never provokes it",
         },
         Lack::Incident => match figure {
-            Figure::FailedReads | Figure::Stale => "a fault or a peak meets no measured read",
-            Figure::FailedWrites => "a fault or a peak meets no measured write",
+            Figure::ReadErrorRate | Figure::StaleRate => "a fault or a peak meets no measured read",
+            Figure::WriteErrorRate => "a fault or a peak meets no measured write",
             _ if figure.is_of_flows() => "no measured flow begins during a fault or a peak",
             _ => "a fault or a peak meets no measured operation",
         },
@@ -511,7 +514,7 @@ fn lack_words(lack: Lack, figure: Figure) -> &'static str {
         Lack::Timeout => "servers are saturated, but requests have no timeout",
         Lack::Operations => "operations are too rare to show how long an outage lasts",
         Lack::RareWrites => match figure {
-            Figure::Stale => "a sample misses rare stale reads; limit their share instead",
+            Figure::StaleRate => "a sample misses rare stale reads; limit their share instead",
             _ => "a sample misses the slowest writes; limit stale_for.p99 instead",
         },
     }
@@ -532,16 +535,16 @@ fn is_plural(figure: Figure) -> bool {
         figure,
         Figure::LostWrites
             | Figure::FailedAfter
-            | Figure::FailedReads
-            | Figure::FailedWrites
-            | Figure::Broken
+            | Figure::ReadErrorRate
+            | Figure::WriteErrorRate
+            | Figure::FlowFailures
             | Figure::FlowRetries
             | Figure::OwnMissed
-            | Figure::Stale
-            | Figure::WentBack
+            | Figure::StaleRate
+            | Figure::MonotonicReadsViolations
             | Figure::LostUpdates
-            | Figure::Hits
-            | Figure::Origin
+            | Figure::HitRatio
+            | Figure::OriginRequests
             | Figure::Polls
             | Figure::WaitingReads
             | Figure::PrimaryReads

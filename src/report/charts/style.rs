@@ -58,12 +58,15 @@ impl Tone {
         match figure {
             Figure::LostWrites
             | Figure::FailedAfter
-            | Figure::FailedReads
-            | Figure::FailedWrites
-            | Figure::UnansweredFor
-            | Figure::Broken
+            | Figure::ReadErrorRate
+            | Figure::WriteErrorRate
+            | Figure::LongestOutage
+            | Figure::FlowFailures
             | Figure::LostUpdates => Tone::Failed,
-            Figure::OwnMissed | Figure::Stale | Figure::StaleFor(_) | Figure::WentBack => Tone::Old,
+            Figure::OwnMissed
+            | Figure::StaleRate
+            | Figure::Staleness(_)
+            | Figure::MonotonicReadsViolations => Tone::Old,
             _ => Tone::Neutral,
         }
     }

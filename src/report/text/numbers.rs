@@ -191,14 +191,14 @@ mod tests {
     #[test]
     fn values_have_two_digits_and_three_from_100_on() {
         let examples = [
-            (Figure::Stale, 0.0, "0 %"),
-            (Figure::Stale, 0.000_04, "<0.01 %"),
-            (Figure::Stale, 0.000_87, "0.087 %"),
-            (Figure::Stale, 0.2549, "25 %"),
-            (Figure::Stale, 0.9934, "99.3 %"),
-            (Figure::Stale, 0.999_72, "99.97 %"),
-            (Figure::Stale, 0.999_99, ">99.99 %"),
-            (Figure::Stale, 1.0, "100 %"),
+            (Figure::StaleRate, 0.0, "0 %"),
+            (Figure::StaleRate, 0.000_04, "<0.01 %"),
+            (Figure::StaleRate, 0.000_87, "0.087 %"),
+            (Figure::StaleRate, 0.2549, "25 %"),
+            (Figure::StaleRate, 0.9934, "99.3 %"),
+            (Figure::StaleRate, 0.999_72, "99.97 %"),
+            (Figure::StaleRate, 0.999_99, ">99.99 %"),
+            (Figure::StaleRate, 1.0, "100 %"),
             (Figure::READ_P50, 0.0, "<0.1 ms"),
             (Figure::READ_P50, 0.004_76, "4.8 ms"),
             (Figure::READ_P50, 0.0997, "100 ms"),
@@ -212,7 +212,7 @@ mod tests {
             (Figure::MAX_STALENESS, f64::INFINITY, "forever"),
             (Figure::Cost, 4_268.0, "4,270 USD/month"),
             (Figure::Cost, 1_234_567.0, "1,230,000 USD/month"),
-            (Figure::Origin, 0.264, "0.26/s"),
+            (Figure::OriginRequests, 0.264, "0.26/s"),
         ];
         for (figure, value, expected) in examples {
             assert_eq!(amount(figure, value), expected);

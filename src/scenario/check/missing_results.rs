@@ -118,7 +118,7 @@ fn why_no_flow_value(case: &Case, selection: &Selection) -> Option<String> {
     let measure = selection.figure.main_measure();
     let can_break = |flow: &&Flow| {
         let is_counted =
-            |&cause: &Break| [Measure::BROKEN, Measure::broken_by(cause)].contains(&measure);
+            |&cause: &Break| [Measure::FLOW_FAILURES, Measure::broken_by(cause)].contains(&measure);
         Break::ALL
             .into_iter()
             .filter(is_counted)
@@ -132,7 +132,7 @@ fn why_no_flow_value(case: &Case, selection: &Selection) -> Option<String> {
             flows.iter().any(compares_keys),
             "requires a version that changes",
         ),
-        Prerequisite::FlowFailures if measure.metric == MetricName::Broken => (
+        Prerequisite::FlowFailures if measure.metric == MetricName::FlowFailures => (
             flows.iter().any(can_break),
             "can fail, or requires a version that changes",
         ),
@@ -226,7 +226,7 @@ fn why_no_feature(case: &Case, rows: &RowSelection, index: NamespaceIx) -> Optio
         return Some(format!("`{name}` has {missing}"));
     }
 
-    if rows.metric.id == MetricName::StaleFor
+    if rows.metric.id == MetricName::Staleness
         && rows.stat != Stat::Max
         && namespace.visibility.followed_share == Probability::ZERO
     {
@@ -397,7 +397,7 @@ fn counts_client_operations(metric: &Metric) -> bool {
     !metric.at_locations.is_empty()
         && metric.ops[0] != OpLabel::All
         // A read-back can start at a location that has no clients.
-        && !matches!(metric.id, MetricName::StaleReadBacks | MetricName::StaleFor)
+        && !matches!(metric.id, MetricName::StaleReadBacks | MetricName::Staleness)
         && !matches!(
             metric.id,
             MetricName::PrimaryReads | MetricName::WaitingReads | MetricName::ReadWait

@@ -220,7 +220,7 @@ impl ClientHandler<'_, '_> {
 
         if first_failure.is_some() {
             if !self.repeat_step(id) {
-                self.end_flow(id, Some(Break::Failed));
+                self.end_flow(id, Some(Break::Error));
             }
             return;
         }
@@ -267,7 +267,7 @@ impl ClientHandler<'_, '_> {
                 self.effects.emit(Effect::FlowMissed(Box::new(miss)));
             }
             let cause = if flow.requires_own_write(index) {
-                Break::OwnMissed
+                Break::ReadYourWrites
             } else {
                 Break::TooOld
             };

@@ -135,7 +135,7 @@ impl FlowChecker<'_> {
             was_removed: false,
             change: None,
         };
-        if cause == Break::Failed {
+        if cause == Break::Error {
             return response.snapshot.failure.map(|_| culprit);
         }
 
@@ -146,7 +146,7 @@ impl FlowChecker<'_> {
                 let step = &self.case.flows[ended.flow].steps[ended.step()];
                 culprit.keep_needed = Some(self.time_since_replaced(response, wanted, step));
             }
-            (Break::TooOld | Break::OwnMissed, Found::Older) => {}
+            (Break::TooOld | Break::ReadYourWrites, Found::Older) => {}
             _ => return None,
         }
 

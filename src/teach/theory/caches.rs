@@ -77,8 +77,8 @@ fn of_random_reads(caches: &EdgeCaches) -> Vec<Expected> {
     let stale_rate = mean_over_reads(&cycles, Cycle::stale);
     if caches.tier.purge.is_some() {
         return vec![
-            Expected::of(namespace, Measure::CACHE_HITS, hit_ratio, PURGED_HITS),
-            Expected::of(namespace, Measure::STALE_READS, stale_rate, PURGED_STALE),
+            Expected::of(namespace, Measure::HIT_RATIO, hit_ratio, PURGED_HITS),
+            Expected::of(namespace, Measure::STALE_RATE, stale_rate, PURGED_STALE),
         ];
     }
 
@@ -88,8 +88,8 @@ fn of_random_reads(caches: &EdgeCaches) -> Vec<Expected> {
         .map(|cycle| cycle.count / cycle.length())
         .sum();
     vec![
-        Expected::of(namespace, Measure::CACHE_HITS, hit_ratio, HITS),
-        Expected::of(namespace, Measure::STALE_READS, stale_rate, STALE),
+        Expected::of(namespace, Measure::HIT_RATIO, hit_ratio, HITS),
+        Expected::of(namespace, Measure::STALE_RATE, stale_rate, STALE),
         Expected::of(
             namespace,
             Measure::mean(OpKind::Read, MetricName::Behind),

@@ -62,7 +62,7 @@ pub(super) fn expected(case: &Case, index: NamespaceIx) -> Option<Expected> {
     let formula = common_eviction.map_or(LRU, Eviction::formula);
     Some(Expected::of(
         caches.namespace,
-        Measure::CACHE_HITS,
+        Measure::HIT_RATIO,
         hits / reads,
         formula,
     ))

@@ -72,7 +72,7 @@ pub(super) fn expected(case: &Case) -> Option<Vec<Expected>> {
         formula,
     };
     Some(vec![
-        at_replica(MetricName::Utilisation, Stat::Rate, load / servers, BUSY),
+        at_replica(MetricName::Utilization, Stat::Rate, load / servers, BUSY),
         at_replica(MetricName::QueueWait, Stat::Mean, mean_wait, MEAN_WAIT),
         at_replica(MetricName::QueueWait, Stat::P99, p99_wait, LONG_WAIT),
         at_replica(MetricName::QueueLength, Stat::Mean, queue_length, WAITING),

@@ -59,7 +59,7 @@ fn unbroken_flows_have_a_time_and_retries() {
     let run = Run::of(SIGNUP);
     let most_retries = Figure::Other(Measure::FLOW_RETRIES.with_stat(Stat::Max));
 
-    assert_eq!(run.number(Figure::Broken), 0.0);
+    assert_eq!(run.number(Figure::FlowFailures), 0.0);
     assert_near(run.number(Figure::FlowTime(Stat::Mean)), 1.7);
     assert_near(run.number(Figure::FLOW_P99), 3.2);
     assert_eq!(run.number(Figure::FlowRetries), 1.5);
@@ -70,10 +70,11 @@ fn unbroken_flows_have_a_time_and_retries() {
 #[test]
 fn broken_flows_count_by_cause_and_where_their_users_are() {
     let run = Run::of(&with_two_retries());
-    let at = |city: &str| Selection::of(Figure::Broken).in_cities(Cities::One(city.to_owned()));
+    let at =
+        |city: &str| Selection::of(Figure::FlowFailures).in_cities(Cities::One(city.to_owned()));
 
-    assert_eq!(run.number(Figure::Broken), 0.5);
-    assert_eq!(run.number(by_cause(Break::OwnMissed)), 0.5);
+    assert_eq!(run.number(Figure::FlowFailures), 0.5);
+    assert_eq!(run.number(by_cause(Break::ReadYourWrites)), 0.5);
     assert_eq!(run.number(at("a")), 1.0);
     assert_eq!(run.number(at("b")), 0.0);
     assert_near(run.number(Figure::FLOW_P99), 0.2);
@@ -96,7 +97,7 @@ fn flows_that_all_break_meet_no_goal_for_their_time() {
 #[test]
 fn the_bound_for_no_broken_flow_follows_from_the_number_of_changes() {
     for (text, changes) in [(CACHED_SITE, 20.0), (SIGNUP, 800.0)] {
-        let broken = Run::of(text).get(Figure::Broken).unwrap().estimate;
+        let broken = Run::of(text).get(Figure::FlowFailures).unwrap().estimate;
         assert_eq!(broken.value, 0.0);
         let (_, bound) = broken.interval.unwrap();
         assert_near(bound, 1.0 - 0.05_f64.powf(1.0 / changes));
@@ -146,7 +147,7 @@ fn flows_without_a_change_are_untested_even_beside_others() {
     let untested = Missing::Untested(Lack::Changes);
 
     for text in [never.clone(), format!("{never}{own}")] {
-        assert_eq!(Run::of(&text).get(Figure::Broken), Err(untested));
+        assert_eq!(Run::of(&text).get(Figure::FlowFailures), Err(untested));
         for goal in ["broken == 0", "broken < 99%"] {
             assert_eq!(check(goal, &text).doubt, Some(Doubt::NoValue(untested)));
         }
@@ -205,7 +206,7 @@ fn a_deployment_counts_only_if_it_is_named_or_breaks() {
         for = '600s'
     "};
     let broken = Run::of(&format!("{cut_off}{fault}"))
-        .get(Figure::Broken)
+        .get(Figure::FlowFailures)
         .unwrap();
 
     assert_eq!(broken.value(), 1.0);
@@ -235,10 +236,10 @@ start = "40s"
 for = "20s"
 "#;
     let run = Run::of(text);
-    let in_period = |period| run.number(Selection::of(Figure::Broken).in_period(period));
+    let in_period = |period| run.number(Selection::of(Figure::FlowFailures).in_period(period));
 
-    assert_eq!(run.number(Figure::Broken), 1.0);
-    assert_eq!(run.number(by_cause(Break::Failed)), 1.0);
+    assert_eq!(run.number(Figure::FlowFailures), 1.0);
+    assert_eq!(run.number(by_cause(Break::Error)), 1.0);
     assert_eq!(in_period(Period::Before), 0.0);
     assert_eq!(in_period(Period::After), 0.0);
     assert_eq!(in_period(Period::WholeRun), 0.2);

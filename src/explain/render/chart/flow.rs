@@ -30,7 +30,7 @@ pub(in crate::render) fn chart(context: &FlowContext, name: String, subtitle: St
     let facts = context.facts;
     let mut sheet = Sheet::around(facts.last.operation.ended());
 
-    if context.cause() == Break::Failed {
+    if context.cause() == Break::Error {
         add_faults(&mut sheet, context);
     } else if !facts.flow().was_removed {
         add_keys(&mut sheet, context);
@@ -61,8 +61,8 @@ fn reason(context: &FlowContext) -> &'static str {
         Break::TooNew => "the old value is no longer kept",
         Break::TooOld if context.has_two_keys() => "one key is new, one is old",
         Break::TooOld => "a read goes back to the old value",
-        Break::OwnMissed => "the user's write is not visible",
-        Break::Failed => "a step fails",
+        Break::ReadYourWrites => "the user's write is not visible",
+        Break::Error => "a step fails",
     }
 }
 
@@ -102,7 +102,7 @@ fn add_keys(sheet: &mut Sheet, context: &FlowContext) {
         sheet.period(write.committed..Time::NEVER, Tone::New, "new value");
 
         // The user's lane has the user's own write.
-        if context.cause() != Break::OwnMissed {
+        if context.cause() != Break::ReadYourWrites {
             let text = commit_in_words(context, &key, write, first_commit);
             sheet.step(write.committed, Tone::Neutral, text);
         }
@@ -265,7 +265,7 @@ fn tone_of(context: &FlowContext, step: usize, attempt: &Record) -> Tone {
     if attempt.failure().is_some() {
         return Tone::Failed;
     }
-    if context.cause() == Break::Failed {
+    if context.cause() == Break::Error {
         return Tone::Neutral;
     }
     if context.facts.flow().was_removed && step != context.facts.last.step {

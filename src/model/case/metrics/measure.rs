@@ -18,21 +18,21 @@ pub struct Measure {
 
 impl Measure {
     /// The share of answered reads that are stale.
-    pub const STALE_READS: Measure = Measure::rate(OpKind::Read, MetricName::StaleRate);
+    pub const STALE_RATE: Measure = Measure::rate(OpKind::Read, MetricName::StaleRate);
     /// The share of reads that were answered.
     pub const READ_AVAILABILITY: Measure = Measure::rate(OpKind::Read, MetricName::Availability);
     /// The median latency of reads.
     pub const READ_P50: Measure = Measure::latency(OpKind::Read, Stat::P50);
     /// The share of the requests to edge caches that were answered from an entry.
-    pub const CACHE_HITS: Measure = Measure::rate(OpKind::Read, MetricName::HitRatio);
+    pub const HIT_RATIO: Measure = Measure::rate(OpKind::Read, MetricName::HitRatio);
     /// The share of the time that the servers of a location were busy.
-    pub const UTILISATION: Measure = Measure::of_all_ops(MetricName::Utilisation, Stat::Rate);
+    pub const UTILIZATION: Measure = Measure::of_all_ops(MetricName::Utilization, Stat::Rate);
     /// The utilisation of the servers in their busiest period.
-    pub const PEAK_UTILISATION: Measure = Measure::UTILISATION.with_stat(Stat::Max);
+    pub const PEAK_UTILIZATION: Measure = Measure::UTILIZATION.with_stat(Stat::Max);
     /// The share of operations that still fail long after the last incident.
     pub const FAILED_AFTER: Measure = Measure::of_all_ops(MetricName::FailedAfter, Stat::Rate);
     /// The share of flows that broke, whatever the cause.
-    pub const BROKEN: Measure = Measure::of_all_ops(MetricName::Broken, Stat::Rate);
+    pub const FLOW_FAILURES: Measure = Measure::of_all_ops(MetricName::FlowFailures, Stat::Rate);
     /// The mean number of retries of a flow.
     pub const FLOW_RETRIES: Measure = Measure::of_all_ops(MetricName::FlowRetries, Stat::Mean);
     /// The changes per second that put a flow to the test.
@@ -77,8 +77,8 @@ impl Measure {
         let metric = match cause {
             Break::TooNew => MetricName::BrokenTooNew,
             Break::TooOld => MetricName::BrokenTooOld,
-            Break::OwnMissed => MetricName::BrokenOwnMissed,
-            Break::Failed => MetricName::BrokenFailed,
+            Break::ReadYourWrites => MetricName::BrokenOwnMissed,
+            Break::Error => MetricName::BrokenFailed,
         };
         Measure::of_all_ops(metric, Stat::Rate)
     }

@@ -349,7 +349,7 @@ metrics! {
         .tested_by(AnyTraffic)
         .independent_events(Operations),
 
-    Operations = all_and_each_location("operations", PerSecond, RATE, ANY)
+    Throughput = all_and_each_location("operations", PerSecond, RATE, ANY)
         .means("Answered operations per second")
         .requires(Nothing)
         .tested_by(AnyTraffic)
@@ -382,7 +382,7 @@ metrics! {
         .tested_by(Writes)
         .less_is_better(),
 
-    StaleFor = all_and_each_location("stale_for", Seconds, STALE_TIMES, READ)
+    Staleness = all_and_each_location("stale_for", Seconds, STALE_TIMES, READ)
         .means(
             "Time from the commit of a write or delete until no read can return an older value. \
              An interval up to infinity means \"at least\": old values outlived the trials"
@@ -498,7 +498,7 @@ metrics! {
         .tested_by(AnyTraffic)
         .less_is_better(),
 
-    RywViolations = of_anomalies("ryw_violations", Number, RATE, READ)
+    ReadYourWritesViolations = of_anomalies("ryw_violations", Number, RATE, READ)
         .means(
             "Read-your-writes violations: among the reads of a key that their session has written, \
              the share that missed such a write"
@@ -564,7 +564,7 @@ metrics! {
         .independent_events(Writes)
         .more_is_better(),
 
-    OutrankedWrites = all_locations_only("outranked_writes", Number, RATE, WRITE)
+    SupersededWrites = all_locations_only("outranked_writes", Number, RATE, WRITE)
         .means(
             "Share of committed writes that are lost because a version with a later timestamp had \
              committed before they began; a part of `lost_writes`"
@@ -665,7 +665,7 @@ metrics! {
         .independent_events(Operations)
         .less_is_better(),
 
-    UnansweredFor = all_locations_only("unanswered_for", Seconds, &[Max, P50], READ_OR_WRITE)
+    LongestOutage = all_locations_only("unanswered_for", Seconds, &[Max, P50], READ_OR_WRITE)
         .means(
             "Longest time in which the clients of a location asked and got no answer; only with \
              faults or peaks"
@@ -674,7 +674,7 @@ metrics! {
         .tested_by(AnyTraffic)
         .less_is_better(),
 
-    Utilisation = of_sites("utilisation", Number, &[Rate, Max])
+    Utilization = of_sites("utilisation", Number, &[Rate, Max])
         .means(
             "Share of time that the servers of a location were busy; `max` is that of their \
              busiest period"
@@ -701,7 +701,7 @@ metrics! {
         .tested_by(AnyTraffic)
         .less_is_better(),
 
-    Broken = of_breaks("broken", Number, Changes)
+    FlowFailures = of_breaks("broken", Number, Changes)
         .means("Share of flows that broke: one of their steps failed for good")
         .requires(FlowFailures)
         .tested_by(AnyTraffic),

@@ -71,7 +71,7 @@ pub(super) fn by_city(source: &Source, case: usize, selection: &Selection) -> Op
         .iter()
         .map(|value| bar(source, case, selection, value));
     Some(Shown::Chart(Chart {
-        name: NAMES[usize::from(figure != Figure::Stale)].to_owned(),
+        name: NAMES[usize::from(figure != Figure::StaleRate)].to_owned(),
         title,
         subtitle,
         plot: Plot::Bars(Bars {
@@ -100,8 +100,8 @@ fn figure_name(source: &Source, selection: &Selection) -> String {
 fn title(source: &Source, selection: &Selection, values: &[FigureValue]) -> String {
     let figure = selection.figure;
     let what = match figure {
-        Figure::Stale => "reads are stale most often",
-        Figure::StaleFor(_) => "old values last longest",
+        Figure::StaleRate => "reads are stale most often",
+        Figure::Staleness(_) => "old values last longest",
         Figure::Read(_) => "reads are slowest",
         Figure::Write(_) => "writes are slowest",
         _ => return "City by city".to_owned(),

@@ -108,7 +108,7 @@ fn chart(source: &Source, words: FlowWording, time: &TimeToChoose) -> Option<Cha
 
 /// The goal for the flows of a client, if it applies to the whole run, as the curve does.
 fn limit(source: &Source, client: &str) -> Option<Limit> {
-    let of_all = Selection::of(Figure::Broken);
+    let of_all = Selection::of(Figure::FlowFailures);
     let mut selections = vec![of_all.clone().of_flow(client), of_all];
     if source.run.decision.incidents != Incidents::None {
         for selection in &mut selections {

@@ -21,15 +21,15 @@ const NOTABLE_CHANGE: f64 = 1.5;
 
 /// The lines of the first timeline, the undermost first.
 const SHARES: [(Figure, TimelineMetric); 3] = [
-    (Figure::Stale, TimelineMetric::StaleRate),
-    (Figure::FailedWrites, TimelineMetric::FailedWrites),
-    (Figure::FailedReads, TimelineMetric::FailedReads),
+    (Figure::StaleRate, TimelineMetric::StaleRate),
+    (Figure::WriteErrorRate, TimelineMetric::WriteErrorRate),
+    (Figure::ReadErrorRate, TimelineMetric::ReadErrorRate),
 ];
 
 /// What the second timeline may show, the most telling first.
 const LOADS: [(Figure, TimelineMetric); 3] = [
-    (Figure::Busy, TimelineMetric::Utilisation),
-    (Figure::Origin, TimelineMetric::OriginRequests),
+    (Figure::Utilization, TimelineMetric::Utilization),
+    (Figure::OriginRequests, TimelineMetric::OriginRequests),
     (Figure::READ_P99, TimelineMetric::ReadLatencyP99),
 ];
 
@@ -121,8 +121,8 @@ fn load(source: &Source, cases: &[usize]) -> Option<Chart> {
         let mut lines = courses.iter().flat_map(|course| &course.lines);
         if lines.any(changes) {
             let title = match figure {
-                Figure::Busy => "Load of the busiest servers over time",
-                Figure::Origin => "Reads per second that reach the store",
+                Figure::Utilization => "Load of the busiest servers over time",
+                Figure::OriginRequests => "Reads per second that reach the store",
                 _ => "Read p99 over time",
             };
             return Some(Chart {
@@ -220,7 +220,7 @@ fn course(source: &Source, case: usize, lines: Vec<Line>) -> Course {
 /// Of the namespace, or the servers, whose value the table has. `None` if it has none.
 fn line(source: &Source, case: usize, figure: Figure, metric: TimelineMetric) -> Option<Line> {
     let value = source.profile(case).value(figure)?;
-    let points = if figure == Figure::Busy {
+    let points = if figure == Figure::Utilization {
         &source
             .summary(case)?
             .server_timelines
@@ -236,7 +236,7 @@ fn line(source: &Source, case: usize, figure: Figure, metric: TimelineMetric) ->
         name: figure.label(),
         value: Some(source.value(&figure.into(), value)),
         tone: Tone::of(figure),
-        is_wide: figure == Figure::FailedWrites,
+        is_wide: figure == Figure::WriteErrorRate,
         points: of_metric.map(at_middle).collect(),
     })
 }

@@ -126,7 +126,7 @@ fn of_one_case(source: &Source) -> Vec<Shown> {
     shown.extend(one_case::visibility(source));
     shown.extend(one_case::latency(source).map(Shown::Chart));
     shown.extend(one_case::causes(source).map(Shown::Chart));
-    for figure in [Figure::Stale, Figure::READ_P99] {
+    for figure in [Figure::StaleRate, Figure::READ_P99] {
         shown.extend(cities::by_city(source, 0, &figure.into()));
     }
     shown

@@ -27,7 +27,7 @@ pub(super) fn visibility(source: &Source) -> Option<Shown> {
     let longest = source.profile(0).value(Figure::MAX_STALENESS)?;
     if longest.value() == 0.0 && !longest.is_at_least {
         // Without an answered read, there is nothing to be glad about.
-        source.profile(0).value(Figure::Stale)?;
+        source.profile(0).value(Figure::StaleRate)?;
         let sentence = "In these trials, no old value was seen after a commit.";
         return Some(Shown::Sentence(sentence.to_owned()));
     }
@@ -156,7 +156,7 @@ pub(super) fn causes(source: &Source) -> Option<Chart> {
         return None;
     }
 
-    let curves = source.curves_behind(0, Figure::Stale)?;
+    let curves = source.curves_behind(0, Figure::StaleRate)?;
     let mut causes: Vec<_> = curves
         .causes
         .iter()

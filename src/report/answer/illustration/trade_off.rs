@@ -147,7 +147,7 @@ fn figures(source: &Source) -> Option<(Selection, Selection)> {
         .map(|objective| objective.selection.clone());
     let of_verdict = decision.shown.subjects.iter().cloned();
     let usual = [
-        Figure::Stale,
+        Figure::StaleRate,
         Figure::READ_P99,
         Figure::WRITE_P99,
         Figure::Cost,
@@ -176,7 +176,7 @@ fn dot(source: &Source, case: usize, [x, y]: [&Selection; 2], bold: &[usize]) ->
     let is_rejected = profile.assessment.status() == Status::Misses;
 
     // With a fault, the share covers only that time, but max staleness covers the whole run.
-    let staleness = [Figure::Stale, Figure::MAX_STALENESS].map(|figure| profile.value(figure));
+    let staleness = [Figure::StaleRate, Figure::MAX_STALENESS].map(|figure| profile.value(figure));
     let tone = if is_rejected || staleness.contains(&None) {
         Tone::Neutral
     } else if staleness

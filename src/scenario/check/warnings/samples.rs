@@ -96,5 +96,5 @@ fn asks_for_usual_staleness(case: &Case) -> bool {
     let of_objective = case.objective.iter().map(|it| it.selection.figure);
     of_goals
         .chain(of_objective)
-        .any(|figure| matches!(figure, Figure::StaleFor(_)) && !figure.is_maximum())
+        .any(|figure| matches!(figure, Figure::Staleness(_)) && !figure.is_maximum())
 }

@@ -161,7 +161,7 @@ fn check_has_steps(client: &LabelMatcher, context: &GoalContext) -> Result<(), G
 fn check_has_phases(during: &LabelMatcher, figure: Figure, name: &str) -> Result<(), GoalError> {
     let measure = figure.main_measure();
     let stats = measure.definition().in_phases;
-    if stats.contains(&measure.stat) || figure == Figure::Busy {
+    if stats.contains(&measure.stat) || figure == Figure::Utilization {
         return Ok(());
     }
 

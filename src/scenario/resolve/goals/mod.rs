@@ -51,7 +51,7 @@ pub(crate) fn set_goals(
 /// does not: the servers could saturate elsewhere.
 fn limits_load_of_all_servers(goal: &Goal) -> bool {
     let selection = &goal.selection;
-    selection.figure == Figure::Busy
+    selection.figure == Figure::Utilization
         && selection.namespace.is_none()
         && selection.single_city().is_none()
         && matches!(selection.period, Period::Usual | Period::WholeRun)

@@ -35,7 +35,7 @@ const SYNONYMS: [(&str, &str); 11] = [
 /// latency, it returns the first.
 pub(super) fn figures_named(name: &str) -> Vec<Figure> {
     if name == FAILED {
-        return vec![Figure::FailedReads, Figure::FailedWrites];
+        return vec![Figure::ReadErrorRate, Figure::WriteErrorRate];
     }
     Vec::from_iter(Figure::all_named().find(|figure| figure.base_name() == name))
 }
@@ -45,7 +45,7 @@ pub(super) fn figure_of_row(measure: Measure) -> Figure {
     match (measure.metric, measure.op) {
         (MetricName::Latency, OpLabel::READ) => Figure::Read(measure.stat),
         (MetricName::Latency, OpLabel::AllWrites) => Figure::Write(measure.stat),
-        (MetricName::StaleFor, OpLabel::READ) => Figure::StaleFor(measure.stat),
+        (MetricName::Staleness, OpLabel::READ) => Figure::Staleness(measure.stat),
         (MetricName::FlowTime, _) => Figure::FlowTime(measure.stat),
         (MetricName::LostWrites, _) => Figure::LostWrites,
         _ => Figure::all_named()
@@ -146,7 +146,7 @@ fn figure_with_label(label: &str) -> Option<Figure> {
     let mut figures: Vec<Figure> = Figure::all_named().collect();
     for stat in Stat::ALL {
         figures.extend([
-            Figure::StaleFor(stat),
+            Figure::Staleness(stat),
             Figure::FlowTime(stat),
             Figure::Read(stat),
             Figure::Write(stat),

@@ -31,7 +31,7 @@ impl GoalSubject {
     /// Whether the text is about answered operations, but the figure counts the failed ones.
     pub(super) fn is_complement(&self, figure: Figure) -> bool {
         self.name == MetricName::Availability.name()
-            && matches!(figure, Figure::FailedReads | Figure::FailedWrites)
+            && matches!(figure, Figure::ReadErrorRate | Figure::WriteErrorRate)
     }
 }
 
@@ -111,7 +111,7 @@ impl SubjectText<'_> {
 
         if let Some(label) = &self.labels.op {
             figures.retain(|&figure| {
-                figure != Figure::Load && figure.main_measure().op.name() == label.value
+                figure != Figure::Throughput && figure.main_measure().op.name() == label.value
             });
             if figures.is_empty() {
                 let message = format!(
@@ -160,12 +160,12 @@ impl SubjectText<'_> {
         };
 
         // The mean over the whole run would hide a peak.
-        if metric.id == MetricName::Utilisation && self.stat.is_none() {
-            return Ok(vec![Figure::Busy]);
+        if metric.id == MetricName::Utilization && self.stat.is_none() {
+            return Ok(vec![Figure::Utilization]);
         }
 
         let of_all_writes = match metric.id {
-            MetricName::Availability => Some(Figure::FailedWrites),
+            MetricName::Availability => Some(Figure::WriteErrorRate),
             MetricName::Latency => Some(Figure::Write(stat)),
             _ => None,
         };

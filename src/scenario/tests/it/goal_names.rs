@@ -30,7 +30,7 @@ fn load_with(text: &str, setting: Setting) -> Result<Scenario, String> {
 #[test]
 fn each_figure_is_found_by_its_name_and_by_its_label() {
     let percentiles = [
-        Figure::StaleFor(Stat::P99),
+        Figure::Staleness(Stat::P99),
         Figure::Read(Stat::P99_9),
         Figure::Write(Stat::Mean),
     ];
@@ -83,20 +83,23 @@ fn other_words_for_how_long_lead_to_stale_for() {
 #[test]
 fn metrics_stand_for_the_figures_that_show_them() {
     for (goal, expected) in [
-        ("stale_rate < 1%", &[Figure::Stale][..]),
-        ("hit_ratio > 1%", &[Figure::Hits]),
-        ("utilisation < 80%", &[Figure::Busy]),
+        ("stale_rate < 1%", &[Figure::StaleRate][..]),
+        ("hit_ratio > 1%", &[Figure::HitRatio]),
+        ("utilisation < 80%", &[Figure::Utilization]),
         ("cost{op=*}.per_month < 5 USD", &[Figure::Cost]),
         ("latency{op=write}.p99 < 1s", &[Figure::WRITE_P99]),
         ("latency.p50 < 1s", &[Figure::READ_P50, Figure::WRITE_P50]),
-        ("failed < 1%", &[Figure::FailedReads, Figure::FailedWrites]),
-        ("failed{op=write} < 1%", &[Figure::FailedWrites]),
+        (
+            "failed < 1%",
+            &[Figure::ReadErrorRate, Figure::WriteErrorRate],
+        ),
+        ("failed{op=write} < 1%", &[Figure::WriteErrorRate]),
     ] {
         assert_eq!(figures(goal, EXACT), expected, "{goal}");
     }
 
     let only_reads = EXACT.replace("read = 0.9, write = 0.1", "read = 1");
-    assert_eq!(figures("failed < 1%", &only_reads), [Figure::FailedReads]);
+    assert_eq!(figures("failed < 1%", &only_reads), [Figure::ReadErrorRate]);
 }
 
 /// Many writes that succeed must not hide the few updates that the goal is about.
@@ -118,7 +121,7 @@ fn an_availability_limits_the_failures() {
     let [goal] = goals("availability{op=read} >= 99.9%", EXACT)
         .try_into()
         .unwrap();
-    assert_eq!(goal.selection.figure, Figure::FailedReads);
+    assert_eq!(goal.selection.figure, Figure::ReadErrorRate);
     assert_eq!(goal.operator, Operator::LessOrEqual);
     assert_eq!(goal.limit, 0.001);
 
@@ -150,7 +153,7 @@ fn options_replace_the_goals_and_the_objective() {
     let scenario = load_with(&text, Setting::minimize("stale")).unwrap();
     let objective = scenario.cases[0].objective.as_ref().unwrap();
     assert!(objective.minimize);
-    assert_eq!(objective.selection.figure, Figure::Stale);
+    assert_eq!(objective.selection.figure, Figure::StaleRate);
 
     // The marker is below the name, although the goal has quotes.
     let wrong = Setting::require(&[r#"stale{location="SNI"} < 1%"#.to_owned()]);

@@ -3,7 +3,7 @@
 
 mod observers;
 mod purge;
-mod stale_for;
+mod staleness_window;
 mod unrelated;
 
 use edgelag_experiment::{self as experiment, Row};
@@ -387,7 +387,7 @@ fn an_additional_location_does_not_affect_others() {
         let after = before.with(&format!("locations.edges = {edges:?}"));
         assert_same_rows(before, &after, |row| {
             row.location().is_some_and(|location| location != "BOM")
-                && row.metric() != MetricName::StaleFor
+                && row.metric() != MetricName::Staleness
         });
 
         // Whether the trials were too short for `stale_for` is decided from all locations. So its

@@ -72,7 +72,7 @@ fn what_cannot_fail_needs_no_samples() {
 
     let with_timeout = EXACT.replace("keys.count = 5", "keys.count = 5\ntimeout = '1s'");
     let assessment = assess(&["failed < 0.1%"], &with_timeout);
-    let needed = check_of(&assessment, Figure::FailedWrites).trials_needed();
+    let needed = check_of(&assessment, Figure::WriteErrorRate).trials_needed();
     assert!((17..=21).contains(&needed.unwrap()), "{needed:?}");
 }
 

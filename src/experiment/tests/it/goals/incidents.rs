@@ -143,7 +143,7 @@ fn the_load_of_servers_is_that_of_the_peak() {
     assert_between(&checks[1], 0.999, 1.001);
     assert_between(&checks[2], 0.485, 0.515);
     assert_between(&checks[3], 0.43, 0.45);
-    assert_eq!(checks[0].goal.selection.figure, Figure::Busy);
+    assert_eq!(checks[0].goal.selection.figure, Figure::Utilization);
     assert_eq!(checks[0].status, Status::Misses);
 
     let by_default = assess(&["stale == 0"], BURST);

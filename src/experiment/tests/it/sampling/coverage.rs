@@ -9,7 +9,7 @@ use edgelag_stats::Estimate;
 use edgelag_test_support::lab::{self, load_with};
 
 const RUNS: u32 = 500;
-const FIGURES: [Figure; 3] = [Figure::Stale, Figure::READ_P99, Figure::Origin];
+const FIGURES: [Figure; 3] = [Figure::StaleRate, Figure::READ_P99, Figure::OriginRequests];
 
 fn figures_of(case: &Case) -> [Estimate; 3] {
     let cases = std::slice::from_ref(case);

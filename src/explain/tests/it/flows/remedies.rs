@@ -224,7 +224,7 @@ fn an_order_that_breaks_another_flow_is_not_advised() {
     remedies.assert_effect("write assets before pages", Effect::Fails);
     assert!(has_cost(
         remedies.get("write assets before pages"),
-        Figure::Broken
+        Figure::FlowFailures
     ));
     remedies.assert_removes_all("# retries within # s");
 }

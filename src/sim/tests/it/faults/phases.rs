@@ -63,7 +63,7 @@ fn kv_in(stage: Stage) -> Scope {
 
 #[track_caller]
 fn unanswered_for(summary: &CaseSummary, op: OpKind, stat: Stat) -> Estimate {
-    let measure = Measure::new(op, MetricName::UnansweredFor, stat);
+    let measure = Measure::new(op, MetricName::LongestOutage, stat);
     estimate(summary, &kv(), measure)
 }
 
@@ -80,11 +80,11 @@ fn a_burst_that_overloads_a_server_is_seen() {
     let summary = summary(BURST, &[]);
     let site = Scope::ALL.at("IAD");
 
-    let peak = estimate(&summary, &site, Measure::PEAK_UTILISATION);
+    let peak = estimate(&summary, &site, Measure::PEAK_UTILIZATION);
     assert!(peak.interval.is_some());
     let before = site.in_phase(Phase::of_all(Stage::Before));
     assert_near(
-        estimate(&summary, &before, Measure::UTILISATION),
+        estimate(&summary, &before, Measure::UTILIZATION),
         0.25,
         0.01,
     );
@@ -92,7 +92,7 @@ fn a_burst_that_overloads_a_server_is_seen() {
     let during = |metric| estimate(&summary, &kv_in(Stage::During), Measure::rate(Read, metric));
     assert_near(during(MetricName::Overloaded), 0.5, 0.015);
     // The 100 reads in the queue at the end began during the burst.
-    assert_near(during(MetricName::Operations), 200.0 + 100.0 / 60.0, 0.2);
+    assert_near(during(MetricName::Throughput), 200.0 + 100.0 / 60.0, 0.2);
     assert_near(during(MetricName::OriginRequests), 400.0, 6.0);
     assert_near(estimate(&summary, &kv(), Measure::FAILED_AFTER), 0.0, 0.0);
 
@@ -115,9 +115,9 @@ fn a_peak_of_all_traffic_is_an_incident() {
     assert_eq!(load(&text).cases[0].incidents()[0].kind, IncidentKind::Peak);
 
     let summary = summary(&text, &[]);
-    let reads = Measure::rate(Read, MetricName::Operations);
+    let reads = Measure::rate(Read, MetricName::Throughput);
     assert_near(estimate(&summary, &kv_in(Stage::During), reads), 150.0, 4.0);
-    let peak = estimate(&summary, &Scope::ALL.at("IAD"), Measure::PEAK_UTILISATION);
+    let peak = estimate(&summary, &Scope::ALL.at("IAD"), Measure::PEAK_UTILIZATION);
     assert_near(peak, 0.75, 0.03);
 }
 
@@ -174,7 +174,7 @@ fn a_steady_load_has_no_peak_by_chance() {
     let mut sum = 0.0;
     for seed in 0..RUNS {
         let summary = summary(steady, &["duration=180s", &format!("seed={seed}")]);
-        let peak = estimate(&summary, &Scope::ALL.at("IAD"), Measure::PEAK_UTILISATION);
+        let peak = estimate(&summary, &Scope::ALL.at("IAD"), Measure::PEAK_UTILIZATION);
         let (low, high) = peak.interval.unwrap();
         covered += u32::from((low..=high).contains(&0.25));
         sum += peak.value;
@@ -193,7 +193,7 @@ fn a_peak_that_is_shorter_than_a_slice_is_not_diluted() {
     );
     let summary = summary(&text, &["duration=30min"]);
 
-    let peak = estimate(&summary, &Scope::ALL.at("IAD"), Measure::PEAK_UTILISATION);
+    let peak = estimate(&summary, &Scope::ALL.at("IAD"), Measure::PEAK_UTILIZATION);
     assert_near(peak, 0.8, 0.06);
 }
 
@@ -212,7 +212,7 @@ fn the_height_of_a_peak_counts_at_any_duration() {
 
     for duration in ["duration=240s", "duration=30min"] {
         let summary = summary(&text, &[duration, "trials=10"]);
-        let peak = estimate(&summary, &Scope::ALL.at("IAD"), Measure::PEAK_UTILISATION);
+        let peak = estimate(&summary, &Scope::ALL.at("IAD"), Measure::PEAK_UTILIZATION);
         assert_near(peak, 0.71, 0.05);
     }
 }
@@ -233,7 +233,7 @@ fn a_peak_of_few_requests_is_the_peak_load() {
     ];
     let summary = summary(&text, &settings);
 
-    let peak = estimate(&summary, &Scope::ALL.at("IAD"), Measure::PEAK_UTILISATION);
+    let peak = estimate(&summary, &Scope::ALL.at("IAD"), Measure::PEAK_UTILIZATION);
     assert_near(peak, 1.0, 0.1);
 }
 

@@ -249,7 +249,7 @@ fn jobs(db: &str, write: &str, read: &str) -> Vec<Observations> {
 #[track_caller]
 fn assert_own_missed(trials: &[Observations], expected: f64) {
     assert_ratio("own missed", trials, expected, |trial| {
-        (broken(trial, Break::OwnMissed), begun(trial))
+        (broken(trial, Break::ReadYourWrites), begun(trial))
     });
 }
 
@@ -402,7 +402,7 @@ fn a_flow_ends_at_its_first_failed_step() {
             let expected = (1.0 - fails).powi(i32::from(step)) * fails;
             assert_ratio("failed", &trials, expected, |trial| {
                 let broken = last_flow(trial).steps[usize::from(step)].broken;
-                (broken[Break::Failed as usize], begun(trial))
+                (broken[Break::Error as usize], begun(trial))
             });
         }
     }

@@ -145,7 +145,8 @@ fn assert_counts_add_up(tally: &FlowTally) {
         assert_eq!(at_steps.sum::<u64>(), outcomes.broken[cause as usize]);
     }
     for step in &tally.steps {
-        let missed = step.broken[Break::TooOld as usize] + step.broken[Break::OwnMissed as usize];
+        let missed =
+            step.broken[Break::TooOld as usize] + step.broken[Break::ReadYourWrites as usize];
         assert_eq!(step.wait_needed.count() + step.wait_unknown, missed);
         assert!(step.keep_needed.count() >= step.broken[Break::TooNew as usize]);
     }
@@ -257,7 +258,7 @@ fn stores_with_fresh_reads_never_miss_an_own_write() {
         let steps = format!("{{ {op} = 'kv' }}, {{ read = 'kv', at = ['SIN', 'GRU'] }}");
         let trial = with_flow(sample, &steps).trial();
 
-        assert_eq!(all_broken(&trial), broken(&trial, Break::Failed));
+        assert_eq!(all_broken(&trial), broken(&trial, Break::Error));
         intact += begun(&trial) - all_broken(&trial);
     });
     assert!(intact > 5_000, "only {intact} were intact");
@@ -290,7 +291,7 @@ fn waiting_as_long_as_needed_breaks_no_flow() {
         let longest = step.wait_needed.max().unwrap_or(0);
         let patient = with_read_back(sample, keys, longest + longest / 1_000);
         if patient.is_valid() {
-            let still_missed = broken(&patient.trial(), Break::OwnMissed);
+            let still_missed = broken(&patient.trial(), Break::ReadYourWrites);
             assert!(
                 still_missed <= step.wait_unknown,
                 "{still_missed} after {longest} ns"

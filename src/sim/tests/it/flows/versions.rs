@@ -88,6 +88,6 @@ fn a_read_in_between_does_not_relieve_a_flow_of_its_own_write() {
             "{{ write = 'db' }}, {{ read = 'db'{between} }}, {{ read = 'db', at = 'FRA' }}"
         );
         let tables = lagging.to_owned() + &client("users", "every = '5s'", &steps);
-        assert!(share(Break::OwnMissed, 1, &tables) >= 1.0);
+        assert!(share(Break::ReadYourWrites, 1, &tables) >= 1.0);
     }
 }

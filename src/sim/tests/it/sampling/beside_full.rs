@@ -77,7 +77,7 @@ fn selections(case: &Case) -> Vec<(String, Selection)> {
         .last()
         .expect("clients are somewhere");
     let city = &case.locations[*last].name;
-    let stale_for = [Stat::P50, Stat::P99].map(Figure::StaleFor);
+    let stale_for = [Stat::P50, Stat::P99].map(Figure::Staleness);
 
     let mut all = Vec::new();
     for figure in Figure::all_named().chain(stale_for) {

@@ -14,7 +14,7 @@ impl StaleFor {
     #[track_caller]
     fn of(text: &str) -> StaleFor {
         let mut rows = rows(text);
-        rows.retain(|row| row.metric() == MetricName::StaleFor);
+        rows.retain(|row| row.metric() == MetricName::Staleness);
         StaleFor(rows)
     }
 
@@ -439,9 +439,10 @@ fn a_lost_write_is_stale_for_ever() {
     assert_at_least(found.overall(Stat::Max), 55.0, 120.0);
 }
 
-/// Each write purges the entry, and the next read starts a fetch of 200 ms whose value is read at its
-/// start. A write during a fetch revokes the lease, but reads still join it until it ends. If fetches
-/// cover a share p of the time, the window is uniform up to 200 ms with probability p, and otherwise 0.
+/// Each write purges the entry, and the next read starts a fetch of 200 ms whose value is read at
+/// its start. A write during a fetch revokes the lease, but reads still join it until it ends. If
+/// fetches cover a share p of the time, the window is uniform up to 200 ms with probability p, and
+/// otherwise 0.
 #[test]
 fn reads_that_join_a_fetch_keep_the_window_open() {
     let stale_for = StaleFor::of(indoc! {r#"
@@ -476,8 +477,8 @@ fn reads_that_join_a_fetch_keep_the_window_open() {
     assert_covers(stale_for.overall(Stat::P99), 0.2 * (1.0 - 0.01 / share));
 }
 
-/// At the commit, two of three replicas lack the write, and any of the three may serve a read. So the
-/// window is the greater of two exponential times: P(T < t) = (1 − exp(−t / 100 ms))².
+/// At the commit, two of three replicas lack the write, and any of the three may serve a read. So
+/// the window is the greater of two exponential times: P(T < t) = (1 − exp(−t / 100 ms))².
 #[test]
 fn the_window_ends_with_the_last_replica_that_may_respond_first() {
     let scenario = indoc! {r#"
@@ -595,8 +596,8 @@ fn the_window_covers_reads_that_skip_the_upper_tier() {
     assert!((median - 5.001).abs() < 0.01, "{median}");
 }
 
-/// Only London lags. Frankfurt sends a read there if it lacks an earlier write, and has this one only
-/// if writes can overtake each other.
+/// Only London lags. Frankfurt sends a read there if it lacks an earlier write, and has this one
+/// only if writes can overtake each other.
 #[test]
 fn the_window_covers_reads_that_a_token_redirects() {
     for (fan_out, when_behind, expected) in [

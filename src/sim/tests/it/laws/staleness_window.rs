@@ -20,7 +20,7 @@ fn the_maximum_is_above_each_stale_read_and_each_percentile() {
         let summary = experiment::summarise(&outcomes);
         let name = &sample.case().namespaces[0].name;
         let rows: Vec<&Row> = summary
-            .of_metric(MetricName::StaleFor)
+            .of_metric(MetricName::Staleness)
             .filter(|row| row.namespace() == Some(name) && row.is_overall())
             .collect();
 

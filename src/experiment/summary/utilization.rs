@@ -55,18 +55,18 @@ pub(super) fn server_trials<'a>(
 pub(super) fn add_mean_and_peak(table: &mut ScopeTable, trials: &[ServerTrial]) {
     let case = table.case();
     table.add(
-        Measure::UTILISATION,
+        Measure::UTILIZATION,
         BusyPeriod::whole(case, trials).estimate(),
     );
 
     let peak = busiest_period(case, trials);
-    table.add(Measure::PEAK_UTILISATION, peak.estimate());
+    table.add(Measure::PEAK_UTILIZATION, peak.estimate());
 }
 
 /// Adds the mean in a phase.
 pub(super) fn add_phase(table: &mut ScopeTable, trials: &[ServerTrial], counted: &CountedPhase) {
     let period = BusyPeriod::of_phase(trials, counted.group, counted.phase.stage);
-    table.add(Measure::UTILISATION, period.estimate());
+    table.add(Measure::UTILIZATION, period.estimate());
 }
 
 /// A part of the measured time.
