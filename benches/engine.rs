@@ -16,7 +16,7 @@ fn main() {
 
 /// Jobs per sample.
 const JOBS: u64 = 200_000;
-/// Arrivals and services per second; the utilisation is 80 %.
+/// Arrivals and services per second; the utilization is 80 %.
 const ARRIVALS: f64 = 800.0;
 const SERVICES: f64 = 1_000.0;
 

@@ -77,7 +77,7 @@
 //! use edgelag::{Options, Status};
 //! # let scenario = include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/examples/settings.toml"));
 //!
-//! let options = Options::new().vary("ttl=5s,30s").require("stale_for < 10s");
+//! let options = Options::new().vary("ttl=5s,30s").require("staleness.max < 10s");
 //! let results = edgelag::run(scenario, &options)?;
 //!
 //! let statuses: Vec<Status> = results.goals().map(|check| check.status).collect();

@@ -36,8 +36,9 @@ pub struct ResultsDocument<'a> {
     outcome: Option<Status>,
     /// Labels of the cases that the verdict recommends: none, one, or several that tie.
     chosen: Vec<String>,
-    /// The figures of each case, the best case first or in the order of the number that varies.
-    figures: Vec<FigureEntry>,
+    /// The main metrics of each case, the best case first or in the order of the number that
+    /// varies.
+    metrics: Vec<MetricEntry>,
     /// Warnings about the scenario, to read before trusting the results.
     #[serde(skip_serializing_if = "<[String]>::is_empty")]
     notes: &'a [String],
@@ -95,7 +96,7 @@ impl<'a> ResultsDocument<'a> {
             warnings: answer.warnings,
             outcome: decision.outcome,
             chosen: decision.verdict.chosen().iter().map(label).collect(),
-            figures: FigureEntry::all(&decision),
+            metrics: MetricEntry::all(&decision),
             notes: bundle.warnings,
             partial: bundle.partial,
             seed: first.map(|run| run.case(&bundle.scenario.cases).seed),
@@ -112,14 +113,14 @@ impl<'a> ResultsDocument<'a> {
     }
 }
 
-/// One figure of one case, as in the table of the answer.
+/// One metric of one case, as in the table of the answer.
 #[derive(Debug, Serialize, JsonSchema)]
-#[schemars(rename = "Figure")]
-struct FigureEntry {
+#[schemars(rename = "Metric")]
+struct MetricEntry {
     /// Label of the case; empty if there is only one.
     case: String,
-    /// Name of the figure, as in goals.
-    figure: String,
+    /// Its name, as in thresholds.
+    metric: String,
     /// The namespace that has this value, which is the worst one, or `client.NAME` for flows; null
     /// for servers and for sums.
     namespace: Option<String>,
@@ -141,8 +142,8 @@ struct FigureEntry {
     missing: Option<&'static str>,
 }
 
-impl FigureEntry {
-    fn all(decision: &Decision) -> Vec<FigureEntry> {
+impl MetricEntry {
+    fn all(decision: &Decision) -> Vec<MetricEntry> {
         let shown = &decision.shown;
         let selections = [&shown.required[..], &shown.optional, &shown.further].concat();
 
@@ -152,20 +153,20 @@ impl FigureEntry {
             entries.extend(
                 selections
                     .iter()
-                    .map(|selection| FigureEntry::of(profile, selection)),
+                    .map(|selection| MetricEntry::of(profile, selection)),
             );
         }
         entries
     }
 
-    fn of(profile: &Profile, selection: &Selection) -> FigureEntry {
+    fn of(profile: &Profile, selection: &Selection) -> MetricEntry {
         let reading = profile.reading(selection);
         let value = reading.ok();
         let interval = value.and_then(|value| value.estimate.interval);
 
-        FigureEntry {
+        MetricEntry {
             case: profile.assessment.case.clone(),
-            figure: selection.figure.name(),
+            metric: selection.figure.name(),
             namespace: value.and_then(FigureValue::namespace_in_files),
             location: value.and_then(|value| value.location.clone()),
             phase: value.and_then(|value| Some(value.phase.as_ref()?.to_string())),

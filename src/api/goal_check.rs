@@ -13,13 +13,13 @@ use edgelag_model::case::Unit;
 pub struct GoalCheck {
     /// Case of a sweep or variant; empty if there is only one.
     pub case: String,
-    /// The goal as written. `failed < 1%` has two checks: for reads and for writes.
+    /// The goal as written. `error_rate < 1%` has two checks: for reads and for writes.
     pub goal: String,
     /// Whether edgelag added the goal, to keep servers from saturating.
     pub is_default: bool,
-    /// Name of the figure in goals, such as `read.p99`.
-    pub figure: String,
-    /// Name of the figure for people, such as `read p99`.
+    /// Name of the metric in goals, such as `read.p99`.
+    pub metric: String,
+    /// Name of the metric for people, such as `read p99`.
     pub label: String,
     /// Namespace of the value, or `client.NAME` for flows; `None` for all together, or without a
     /// value.
@@ -28,7 +28,7 @@ pub struct GoalCheck {
     pub location: Option<String>,
     /// Time that the value covers, such as `during`; `None` for the whole run.
     pub phase: Option<String>,
-    /// The value of the figure; `None` if the case has none.
+    /// The value of the metric; `None` if the case has none.
     pub value: Option<f64>,
     /// Whether the value is only a lower bound, because the run was too short.
     pub is_at_least: bool,
@@ -42,7 +42,7 @@ pub struct GoalCheck {
     pub ci_hi: Option<f64>,
     /// How the value must compare with the limit: `<`, `<=`, `>`, `>=` or `==`.
     pub operator: &'static str,
-    /// Limit of the figure. `availability > 99%` limits the failures to 0.01.
+    /// Limit of the metric.
     pub limit: f64,
     /// Whether the case meets the goal.
     pub status: Status,
@@ -74,7 +74,7 @@ impl GoalCheck {
             case: assessment.case.clone(),
             goal: goal.text.clone(),
             is_default: goal.is_default,
-            figure: figure.name(),
+            metric: figure.name(),
             label: figure.label(),
             namespace: value.and_then(FigureValue::namespace_in_files),
             location: value.and_then(|value| value.location.clone()),

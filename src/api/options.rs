@@ -72,28 +72,28 @@ impl<'a> Options<'a> {
         self
     }
 
-    /// Sets a goal, such as `stale_for < 5s`. Can be called several times; together, these goals
-    /// replace those of the scenario.
+    /// Sets a goal, such as `staleness.max < 5s`. Can be called several times; together, these
+    /// goals replace those of the scenario.
     #[must_use]
     pub fn require(mut self, goal: impl Into<String>) -> Self {
         self.edits.require.push(goal.into());
         self
     }
 
-    /// Searches the case that meets all goals with the lowest value of a figure, such as `cost`.
+    /// Searches the case that meets all goals with the lowest value of a metric, such as `cost`.
     /// Replaces any other objective.
     #[must_use]
-    pub fn minimize(mut self, figure: impl Into<String>) -> Self {
-        self.edits.minimize = Some(figure.into());
+    pub fn minimize(mut self, metric: impl Into<String>) -> Self {
+        self.edits.minimize = Some(metric.into());
         self.edits.maximize = None;
         self
     }
 
-    /// Searches the case that meets all goals with the highest value of a figure, such as `load`.
-    /// Replaces any other objective.
+    /// Searches the case that meets all goals with the highest value of a metric, such as
+    /// `throughput`. Replaces any other objective.
     #[must_use]
-    pub fn maximize(mut self, figure: impl Into<String>) -> Self {
-        self.edits.maximize = Some(figure.into());
+    pub fn maximize(mut self, metric: impl Into<String>) -> Self {
+        self.edits.maximize = Some(metric.into());
         self.edits.minimize = None;
         self
     }

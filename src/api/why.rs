@@ -48,13 +48,13 @@ pub struct Remedy {
     pub costs: Vec<Change>,
 }
 
-/// A figure without and with a remedy: a share from 0 to 1, seconds, dollars a month, or a rate
+/// A metric without and with a remedy: a share from 0 to 1, seconds, dollars a month, or a rate
 /// per second.
 #[derive(Clone, PartialEq, Debug)]
 #[non_exhaustive]
 pub struct Change {
-    /// The name of the figure, as in goals: `stale`, `read.p99`.
-    pub figure: String,
+    /// The name of the metric, as in goals: `stale_rate`, `read.p99`.
+    pub metric: String,
     /// Its value without the remedy.
     pub before: f64,
     /// Its value with the remedy.
@@ -136,7 +136,7 @@ impl Remedy {
 impl Change {
     fn new(change: &FigureChange) -> Change {
         Change {
-            figure: change.figure.name(),
+            metric: change.figure.name(),
             before: change.before.value,
             after: change.after.value,
         }

@@ -21,7 +21,7 @@ macro_rules! named {
         $vis:vis enum $Enum:ident {
             $(
                 $(#[$variant_attribute:meta])*
-                $Variant:ident = $name:literal,
+                $Variant:ident = $name:expr,
             )*
         }
     ) => {

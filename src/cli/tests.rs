@@ -32,7 +32,7 @@ arrivals.poisson = "50/s"
 mix = { read = 0.8, write = 0.2 }
 "#;
 const SWEEP: &str = "[sweep]\n\"namespace.kv.cache.edge.ttl\" = [\"1s\", \"2s\"]\n";
-const OBJECTIVE: &str = "minimize = 'stale'\n";
+const OBJECTIVE: &str = "minimize = 'stale_rate'\n";
 const VARIANTS: &str = "[variant.a]\n[variant.b]\nnamespace.kv.keys.count = 2\n";
 
 /// The steps fail with these errors in turn.

@@ -106,11 +106,11 @@ impl OutcomeCounts {
             if counts.failed == 0.0 {
                 continue;
             }
-            let share = 1.0 - counts.failed / counts.total();
+            let share = counts.failed / counts.total();
             let estimate = share_estimate(share, Some(counts.total()));
             measured.observations.push(Observation {
                 operation: group.operation.simulated().name(),
-                ..Observation::of_reads(MetricName::Availability, group.place.as_deref(), estimate)
+                ..Observation::of_reads(MetricName::ErrorRate, group.place.as_deref(), estimate)
             });
         }
     }

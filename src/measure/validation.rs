@@ -203,7 +203,7 @@ fn by_construction(
     let metric = Metric::from_name(measured.metric)?.id;
     let value = match metric {
         MetricName::HitRatio if !outcome.case.namespaces[0].has_caches() => 0.0,
-        MetricName::Availability if summary.of_metric(metric).next().is_none() => 1.0,
+        MetricName::ErrorRate if summary.of_metric(metric).next().is_none() => 0.0,
         _ => return None,
     };
     Some(Estimate::without_interval(value, outcome.trials.len(), 0))

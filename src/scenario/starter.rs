@@ -104,7 +104,7 @@ fn scenario_text(system: &str, size: TrialSize, keys: u64, reads_per_write: f64)
     format!(
         r#"#:schema scenario.schema.json
 duration = "{minutes}min"  # simulated time per trial
-# require = ["stale_for < 5s", "read.p99 < 300ms"]
+# require = ["staleness.max < 5s", "read.p99 < 300ms"]
 
 [namespace.kv]
 keys = {keys}  # equally popular; for hot keys: {{ count = {keys}, popularity.zipf = 0.9 }}

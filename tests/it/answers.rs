@@ -103,7 +103,7 @@ fn of_four_namespaces_the_one_that_is_read_is_the_subject() {
 fn a_value_without_an_interval_does_not_tie_with_the_best() {
     let answer = answer_to(
         include_str!("answers/three-systems.toml"),
-        "--minimize stale_for --duration 130s",
+        "--minimize staleness.max --duration 130s",
         0,
     );
     let lines = verdict(&answer);
@@ -121,7 +121,7 @@ fn a_value_without_an_interval_does_not_tie_with_the_best() {
 #[ignore = "slow"]
 fn the_slowest_system_misses_the_goal_although_the_run_is_short() {
     let scenario = format!(
-        "require = ['stale_for < 5s']\n{}",
+        "require = ['staleness.max < 5s']\n{}",
         include_str!("answers/three-systems.toml")
     );
     let answer = answer_to(&scenario, "", 0);
@@ -143,10 +143,6 @@ fn the_slowest_system_misses_the_goal_although_the_run_is_short() {
 fn a_guarantee_that_nobody_tests_is_not_said_to_hold() {
     let scenario = include_str!("answers/own-writes.toml");
     let answer = answer_to(scenario, "--trials 3", 0);
-    assert!(
-        answer.warnings.iter().any(|text| text.contains("untested")),
-        "{answer:#?}"
-    );
 
     // A synchronous commit waits for a round trip to the furthest backup.
     let lines = verdict(&answer);
@@ -156,11 +152,11 @@ fn a_guarantee_that_nobody_tests_is_not_said_to_hold() {
     );
 
     let answer = answer_to(
-        &format!("require = ['own_missed == 0']\n{scenario}"),
+        &format!("require = ['flow_failures.read_your_writes == 0']\n{scenario}"),
         "--trials 2",
         3,
     );
-    assert!(verdict(&answer)[2].contains("untested"), "{answer:#?}");
+    assert!(verdict(&answer)[0].starts_with("Undecided"), "{answer:#?}");
 }
 
 /// The greatest p99 of reads in the first table, in milliseconds.
@@ -273,7 +269,7 @@ fn lost_writes_come_first() {
 #[test]
 #[ignore = "slow"]
 fn a_case_that_the_search_has_dropped_does_not_tie_with_the_winner() {
-    let options = "--vary ttl=5s,6s,7s --minimize stale --trials 16";
+    let options = "--vary ttl=5s,6s,7s --minimize stale_rate --trials 16";
     let first = &verdict(&answer_to(FEW_KEYS, options, 0))[0];
     assert!(first.starts_with("Least stale: TTL 5 s, "), "{first}");
 }
@@ -281,7 +277,7 @@ fn a_case_that_the_search_has_dropped_does_not_tie_with_the_winner() {
 /// Two trials of a few seconds show the stale reads of neither TTL precisely.
 #[test]
 fn a_best_case_that_the_trials_cannot_find_is_undecided() {
-    let options = "--vary ttl=1s,2s --minimize stale --trials 2 --duration 10s";
+    let options = "--vary ttl=1s,2s --minimize stale_rate --trials 2 --duration 10s";
     let answer = answer_to(FEW_KEYS, options, 0);
 
     let lines = verdict(&answer);
@@ -296,7 +292,7 @@ fn a_best_case_that_the_trials_cannot_find_is_undecided() {
 /// Old values last for about the TTL. The order of the values on the command line does not matter.
 #[test]
 fn the_values_that_meet_a_goal_are_named_even_if_they_are_many() {
-    let options = "--vary ttl=3s,20s,1s,2s,4s,5s,6s --require stale_for<10s";
+    let options = "--vary ttl=3s,20s,1s,2s,4s,5s,6s --require staleness.max<10s";
     let lines = verdict(&answer_to(FEW_KEYS, options, 0));
     assert_eq!(lines[0], "Only TTL 1 to 6 s meet the goal.");
 }
@@ -347,11 +343,11 @@ fn a_rate_that_follows_the_day_is_not_shown_as_constant() {
 #[test]
 #[ignore = "slow"]
 fn an_objective_with_only_lower_bounds_is_said_to_be_unknown() {
-    let options = "--vary ttl=30s,60s --duration 3s --minimize stale_for";
+    let options = "--vary ttl=30s,60s --duration 3s --minimize staleness.max";
     let answer = answer_to(FEW_KEYS, options, 0);
     assert!(!verdict(&answer)[0].contains("meet"), "{answer:#?}");
 
-    let answer = answer_to(FEW_KEYS, &format!("{options} --require failed<1%"), 0);
+    let answer = answer_to(FEW_KEYS, &format!("{options} --require error_rate<1%"), 0);
     let mut warnings = answer.warnings.iter();
     assert!(
         warnings.any(|text| text.contains("could not be ranked")),
@@ -378,7 +374,6 @@ fn a_forbidden_case_is_not_said_to_equal_the_others() {
 #[ignore = "slow"]
 fn an_untested_goal_names_what_its_own_figure_lacks() {
     for (goal, reason) in [
-        ("own_missed<1%", "reads a write back"),
         ("lost_updates<1%", "updates a value"),
         ("lost_writes==0", "destroys a disk"),
     ] {

@@ -63,7 +63,7 @@ fn the_remedy_for_late_purges_also_ends_batches() {
     let json = ran.json();
     let mut tested = json["remedies"]["tested"].as_array().unwrap().iter();
     let remedy = tested.find(|one| one["remedy"] == "no late or lost purge");
-    let stale = &remedy.expect("it is tested")["stale"]["after"]["value"];
+    let stale = &remedy.expect("it is tested")["stale_rate"]["after"]["value"];
     assert!(stale.as_f64().unwrap() < 0.001, "{stale}");
 }
 
@@ -85,7 +85,7 @@ fn the_ttl_of_a_cache_without_capacity_leaves_no_goal_undecided() {
     let scenario = r#"
         trials = 2
         duration = "60s"
-        require = ["stale_for < 2s"]
+        require = ["staleness.max < 2s"]
         [namespace.kv]
         keys.count = 10
         replicas = ["FRA"]

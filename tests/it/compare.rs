@@ -227,7 +227,7 @@ fn verdicts_appear_in_text_tables_and_json() {
         "b higher"
     );
     assert_eq!(
-        row_of_reads(rows, "operations", "rate")["verdict"],
+        row_of_reads(rows, "throughput", "rate")["verdict"],
         "identical",
         "they are the same operations"
     );
@@ -266,7 +266,7 @@ fn differences_have_a_direction_or_need_more_trials() {
             .unwrap_or_else(|| panic!("no {metric} of {variant}"))
     };
 
-    for metric in ["operations", "origin_requests", "hit_ratio"] {
+    for metric in ["throughput", "origin_requests", "hit_ratio"] {
         assert_eq!(of("busy", metric)["verdict"], "b higher", "{metric}");
     }
 

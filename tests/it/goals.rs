@@ -31,7 +31,7 @@ fn a_mistyped_metric() {
     says(
         "stale_rat < 0.1%",
         str![[r#"
-error: unknown figure `stale_rat`
+error: unknown metric `stale_rat`
  --> s.toml:1:13
   |
 1 | require = ['stale_rat < 0.1%']
@@ -48,16 +48,16 @@ error: unknown figure `stale_rat`
 fn names_from_tables_are_translated() {
     let mut messages = Transcript::default();
     for (name, metric) in [
-        ("stale reads", "stale"),
+        ("stale reads", "stale_rate"),
         ("Read  p99", "read.p99"),
         ("read p95", "read.p95"),
         ("read latency p99", "read.p99"),
-        ("max staleness", "stale_for"),
-        ("visible everywhere p99", "stale_for"),
+        ("max staleness", "staleness.max"),
+        ("visible everywhere p99", "staleness.max"),
         ("monthly cost", "cost"),
-        ("edge hits", "hits"),
-        ("read stale_rate", "stale"),
-        ("read timed out", "timed_out{op=read}"),
+        ("edge hits", "hit_ratio"),
+        ("read stale_rate", "stale_rate"),
+        ("read error_rate timed_out", "read.error_rate.timed_out"),
     ] {
         let said = refused(&format!("{name} < 5"));
         assert!(said.contains(&format!("write it as `{metric}`")), "{said}");
@@ -266,10 +266,10 @@ fn goals_on_quantities_without_results() {
     let mut messages = Transcript::default();
     for goal in [
         r#"stale_rate{location="IAD"} < 1%"#,
-        "ryw_violations == 0",
+        "read_your_writes_violations == 0",
         r#"latency{op="delete"}.p99 < 1s"#,
         "cost < 5 USD",
-        r#"utilisation{location="IAD"} < 50%"#,
+        r#"utilization{location="IAD"} < 50%"#,
         "recovery < 5s",
         "upper_hit_ratio > 50%",
     ] {

@@ -84,7 +84,7 @@ fn files_are_those_of_the_command() {
     "#};
     same_as_command(&format!("{SCENARIO}\n{variants}"));
     same_as_command(&formatdoc! {r#"
-        minimize = "stale"
+        minimize = "stale_rate"
         {SCENARIO}
         [sweep]
         "namespace.settings.keys.count" = [1, 10]

@@ -53,8 +53,8 @@ fn remaining(remedy: &Value, figure: &str) -> f64 {
     let asked = remedy["asked"].as_array().unwrap();
     let change = asked
         .iter()
-        .chain([&remedy["stale"]])
-        .find(|change| change["figure"] == figure)
+        .chain([&remedy[figure]])
+        .find(|change| change["metric"] == figure)
         .unwrap_or_else(|| panic!("no `{figure}` in {remedy}"));
     change["after"]["value"].as_f64().unwrap() / change["before"]["value"].as_f64().unwrap()
 }
@@ -110,9 +110,12 @@ fn writes_that_a_wrong_clock_discards_are_lost_and_missed() {
 
         for (what, share) in [
             ("lost", found.write("lost_writes", "rate")),
-            ("outranked", found.write("outranked_writes", "rate")),
-            ("read-backs", found.read("stale_read_backs", "rate")),
-            ("own writes", found.read("ryw_violations", "rate")),
+            ("outranked", found.write("superseded_writes", "rate")),
+            ("read-backs", found.missed_own_writes()),
+            (
+                "own writes",
+                found.read("read_your_writes_violations", "rate"),
+            ),
             ("stale", found.read("stale_rate", "rate")),
         ] {
             agrees_within(0.08, what, share, expected, 0.001);
@@ -276,7 +279,7 @@ fn the_remedy_for_reads_of_the_past_is_the_present() {
         &answer["reads"][0].to_string(),
         "Reads ask for the state of 10 s ago.",
     );
-    assert!(remaining(remedy(&answer, "read the present"), "stale") == 0.0);
+    assert!(remaining(remedy(&answer, "read the present"), "stale_rate") == 0.0);
 }
 
 /// Changes take up to 2 s, and an older one that arrives later replaces a newer one.
@@ -482,7 +485,7 @@ fn read_backs(policy: &str) -> String {
 /// Each of them makes a read-back find its write. The time at the primary exceeds the lag of 0.8 s.
 #[test]
 fn the_remedies_for_missed_own_writes_are_all_tested() {
-    let answer = why(&read_backs("lag = '800ms'"), "--trials 4 --namespace db");
+    let answer = why(&read_backs("lag = '800ms'"), "--trials 4");
 
     for name in [
         "session token",
@@ -491,7 +494,7 @@ fn the_remedies_for_missed_own_writes_are_all_tested() {
         "wait for one backup",
     ] {
         assert!(
-            remaining(remedy(&answer, name), "own_missed") < 0.01,
+            remaining(remedy(&answer, name), "flow_failures") < 0.01,
             "{name}"
         );
     }
@@ -512,7 +515,7 @@ fn a_write_that_is_received_but_not_applied() {
     assert_says(&story, "but applied it only at");
     assert_says(&story, "Reads go to a random backup.");
     let waiting = remedy(&answer, "wait until all replicas have applied");
-    assert!(remaining(waiting, "stale") == 0.0);
+    assert!(remaining(waiting, "stale_rate") == 0.0);
 }
 
 /// The primary p is cut off from 20 to 60 s, and replaced after 10 s. It loses all that it accepts

@@ -581,7 +581,7 @@ fn failed_requests_contradict_a_scenario_without_faults() {
 
     // One request in ten has failed, and the scenario lets none fail.
     let output = ran.stdout();
-    let row = output.lines().rfind(|line| line.contains("availability"));
+    let row = output.lines().rfind(|line| line.contains("error rate"));
     assert!(row.unwrap().ends_with("10 points ✗"), "{output}");
 }
 

@@ -75,7 +75,7 @@ fn a_wrong_precision_is_an_error() {
     let folder = Folder::with_small();
 
     let mut messages = Transcript::default();
-    for until in ["0%", "soon", "stael+-1%"] {
+    for until in ["0%", "soon", "stale_rat+-1%"] {
         let output = folder
             .edgelag(&format!("run small.toml -o out --until {until}"))
             .run()

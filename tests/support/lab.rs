@@ -240,6 +240,22 @@ impl Finding {
         self.figure("write", metric, stat)
     }
 
+    /// The share of these operations that succeeded.
+    pub fn availability(&self, op: &str) -> Estimate {
+        complement(self.figure(op, "error_rate", "rate"))
+    }
+
+    /// The share of flows that missed their own write. Only one client may have such flows.
+    #[track_caller]
+    pub fn missed_own_writes(&self) -> Estimate {
+        let wanted = measure("*", "flow_failures", "read_your_writes");
+        let mut rows = self.summary.rows();
+        let mut is_wanted = |row: &&Row| row.is_overall() && row.measure() == wanted;
+        let row = rows.find(&mut is_wanted).expect("no flow reads its write");
+        assert!(rows.find(is_wanted).is_none(), "several flows do");
+        row.estimate
+    }
+
     pub fn figure(&self, op: &str, metric: &str, stat: &str) -> Estimate {
         self.summary
             .get(&self.label, &self.curves.scope(), measure(op, metric, stat))

@@ -10,7 +10,7 @@ use comfy_table::{CellAlignment, ContentArrangement, Table};
 use edgelag_cli::terminal::wrap;
 use edgelag_cli::{CliError, cores};
 use edgelag_experiment::{self as experiment, Check, Results};
-use edgelag_model::case::{Case, MetricName};
+use edgelag_model::case::Case;
 use edgelag_model::topology;
 use edgelag_report::with_unit;
 use edgelag_scenario::{Preset, Scenario, Setting};
@@ -198,14 +198,8 @@ fn cells(label: String, figure: &PublishedFigure, result: Option<&Check>) -> [St
     };
 
     let measure = goal.selection.figure.main_measure();
-    let mut published = Estimate::without_interval(goal.limit, 1, 1);
-    let mut measured = row.estimate;
-
-    // Vendors publish availabilities, which goals turn into failures.
-    if measure.metric == MetricName::Availability {
-        published.value = 1.0 - published.value;
-        measured = row.sampled().complement().estimate;
-    }
+    let published = Estimate::without_interval(goal.limit, 1, 1);
+    let measured = row.estimate;
     [
         label,
         with_unit(&published, measure.unit(), measure.stat),

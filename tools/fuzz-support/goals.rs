@@ -21,9 +21,9 @@ pub(crate) fn goal(rng: &mut Rng) -> String {
     let metric = one_of(METRICS, rng);
     let labels = labels(rng);
     let name = if rng.random_bool(0.5) {
-        one_of(&Figure::LISTED, rng).base_name()
+        one_of(&Figure::LISTED, rng).name()
     } else {
-        metric.name
+        metric.name.to_owned()
     };
 
     let stat = if !metric.stats.is_empty() && rng.random_bool(0.7) {

@@ -11,7 +11,7 @@ use super::shard::ShardArg;
 pub(super) const RUN_HELP: &str = "\
 Examples:
   edgelag run my.toml --on workers-kv,dynamodb-mrec --regions FRA,IAD
-  edgelag run my.toml --vary ttl=30s,60s,5min --require 'stale < 1%' --minimize cost
+  edgelag run my.toml --vary ttl=30s,60s,5min --require 'stale_rate < 1%' --minimize cost
 
 Exit codes:
   0    success; if there are goals, a case meets them
@@ -39,7 +39,7 @@ pub struct RunArgs {
     /// Add trials until the main figures are this precise: 2%
     ///
     /// Doubles the trials, up to 16 times their number. For one figure, give a half-width:
-    /// 'stale ± 0.2%'.
+    /// 'stale_rate ± 0.2%'.
     #[arg(long, value_name = "PRECISION", help_heading = EXECUTION)]
     pub(crate) until: Option<String>,
     /// Run only shard I of N (from 1); `edgelag report` combines the shards

@@ -81,23 +81,23 @@ pub(crate) struct CasesArgs {
     /// `replicas=["FRA"],["FRA","IAD"]`. Ranges: `r=1..5`, `ttl={from="1s",to="9s",steps=5}`.
     #[arg(long, value_name = "KEY=A,B,...")]
     vary: Vec<String>,
-    /// A limit: 'stale_for < 5s', 'failed < 1%'; repeatable
+    /// A limit: 'staleness.max < 5s', 'error_rate < 1%'; repeatable
     ///
-    /// These goals replace those of the scenario. `edgelag list metrics` shows the figures.
+    /// These goals replace those of the scenario. `edgelag list metrics` shows the names.
     #[arg(long, value_name = "GOAL")]
     require: Vec<String>,
-    /// Choose the lowest: cost, stale, read.p99
+    /// Choose the lowest: cost, stale_rate, read.p99
     ///
     /// Cases that miss a goal, or are clearly worse than one that meets all, get fewer trials.
     #[arg(
         long,
         alias = "minimise",
-        value_name = "FIGURE",
+        value_name = "METRIC",
         conflicts_with = "maximize"
     )]
     minimize: Option<String>,
-    /// Choose the highest: load, hits
-    #[arg(long, alias = "maximise", value_name = "FIGURE")]
+    /// Choose the highest: throughput, hit_ratio
+    #[arg(long, alias = "maximise", value_name = "METRIC")]
     maximize: Option<String>,
     /// Simulated time of each trial: 10min
     #[arg(long, value_name = "TIME", help_heading = CHANGES)]

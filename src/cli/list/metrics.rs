@@ -1,11 +1,14 @@
-//! `edgelag list metrics`: the figures that goals can name, and the metrics of `summary.csv`.
+//! `edgelag list metrics`.
 
-use edgelag_model::case::{Figure, METRICS};
+use edgelag_model::case::METRICS;
 
 use crate::failure::CliError;
 use crate::output::print;
 
-const HOW_TO_USE: &str = "Use in a scenario: require = [\"stale_for < 5s\", \"failed < 0.1%\"]\n";
+const HOW_TO_USE: &str = "\
+Add a statistic or a cause after a name, and `read` or `write` before it; `read.p99` is a latency:
+require = [\"staleness.max < 5s\", \"read.p99 < 50ms\", \"write.error_rate.timed_out < 0.1%\"]
+";
 
 pub(super) fn list() -> Result<(), CliError> {
     let width = METRICS
@@ -14,12 +17,7 @@ pub(super) fn list() -> Result<(), CliError> {
         .max()
         .unwrap_or(0);
 
-    let mut text = String::from("Figures\n");
-    for figure in Figure::all_named() {
-        text.push_str(&format!("{:width$}  {}\n", figure.name(), figure.label()));
-    }
-
-    text.push_str("\nMetrics of summary.csv\n");
+    let mut text = String::new();
     for metric in METRICS {
         text.push_str(&format!(
             "{:width$}  {} ({})\n",

@@ -109,23 +109,21 @@ edgelag_base::named! {
         /// The share of the requests to edge caches that were answered from an entry.
         HitRatio = "hit_ratio",
         /// The mean latency of reads.
-        ReadLatencyMean = "read_latency_mean",
+        ReadLatencyMean = "read.mean",
         /// The 99th percentile of the latency of reads.
-        ReadLatencyP99 = "read_latency_p99",
+        ReadLatencyP99 = "read.p99",
         /// Reads per second.
-        Reads = "reads",
+        ReadThroughput = "read.throughput",
         /// Writes per second.
-        Writes = "writes",
-        /// Failed operations per second; only if any failed.
-        Failures = "failures",
+        WriteThroughput = "write.throughput",
         /// The share of reads that failed; only if any operation failed.
-        ReadErrorRate = "failed_reads",
+        ReadErrorRate = "read.error_rate",
         /// The share of writes, updates and deletes that failed; only if any operation failed.
-        WriteErrorRate = "failed_writes",
+        WriteErrorRate = "write.error_rate",
         /// Reads that reached the replicas, per second; only with faults or peaks.
         OriginRequests = "origin_requests",
         /// The share of the time that the servers of a location were busy.
-        Utilization = "utilisation",
+        Utilization = "utilization",
         /// The mean number of requests that waited for a server.
         QueueLength = "queue_length",
     }
@@ -142,7 +140,7 @@ impl TimelineMetric {
             | Self::Utilization
             | Self::QueueLength => MetricUnit::Number,
             Self::ReadLatencyMean | Self::ReadLatencyP99 => MetricUnit::Seconds,
-            Self::Reads | Self::Writes | Self::Failures | Self::OriginRequests => {
+            Self::ReadThroughput | Self::WriteThroughput | Self::OriginRequests => {
                 MetricUnit::PerSecond
             }
         }

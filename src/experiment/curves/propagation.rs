@@ -11,7 +11,7 @@ use super::CurvePoint;
 use super::grid::grid;
 use crate::trials::{CaseTrials, EffectiveSample, LongestStale, per_trial};
 
-/// The distribution of `stale_for` at each location of a case. If it is partly hidden, the curves
+/// The distribution of `staleness` at each location of a case. If it is partly hidden, the curves
 /// count only what is known, and stay below 100 %.
 pub(super) struct Propagation {
     trials: usize,

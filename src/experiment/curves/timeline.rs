@@ -121,16 +121,13 @@ impl IntervalPoints<'_> {
         );
 
         let answered_reads = per_trial(reads, |slice| slice.stale.of);
-        self.add_per_second(TimelineMetric::Reads, &answered_reads);
+        self.add_per_second(TimelineMetric::ReadThroughput, &answered_reads);
 
         let answered_writes = per_trial(slices, |slice| slice.writes);
-        self.add_per_second(TimelineMetric::Writes, &answered_writes);
+        self.add_per_second(TimelineMetric::WriteThroughput, &answered_writes);
     }
 
     fn add_failures(&mut self, reads: &[LocationSlice], slices: &[&NamespaceSlice]) {
-        let failed = per_trial(slices, |slice| slice.failed());
-        self.add_per_second(TimelineMetric::Failures, &failed);
-
         let mut failed_reads = Vec::new();
         let mut failed_writes = Vec::new();
         for (answered, slice) in reads.iter().zip(slices) {
@@ -138,13 +135,12 @@ impl IntervalPoints<'_> {
             failed_writes.push((slice.failed_writes, slice.failed_writes + slice.writes));
         }
 
-        // Failures depend on the same independent events as their complement, the availability.
-        let of_reads = self.sample.share(MetricName::Availability, &failed_reads);
+        let of_reads = self.sample.share(MetricName::ErrorRate, &failed_reads);
         self.add(TimelineMetric::ReadErrorRate, of_reads);
         let of_writes = self
             .sample
             .of_op(OpLabel::AllWrites)
-            .share(MetricName::Availability, &failed_writes);
+            .share(MetricName::ErrorRate, &failed_writes);
         self.add(TimelineMetric::WriteErrorRate, of_writes);
     }
 

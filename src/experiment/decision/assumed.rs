@@ -69,7 +69,6 @@ impl Aspect {
             }
             Figure::Utilization | Figure::Throughput => Aspect::Capacity,
             Figure::FlowFailures
-            | Figure::OwnMissed
             | Figure::StaleRate
             | Figure::Staleness(_)
             | Figure::MonotonicReadsViolations => Aspect::Staleness,

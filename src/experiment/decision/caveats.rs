@@ -93,8 +93,6 @@ pub enum Caveat {
         /// The limit.
         doubt: FlowDoubt,
     },
-    /// Users have sessions, but none reads a write back.
-    OwnWritesUntested,
     /// In these cases, old values were still readable when the trials ended.
     OutlastsRun(Vec<usize>),
     /// These cases exceed a limit of their system.
@@ -125,12 +123,6 @@ pub(super) fn caveats(
     caveats.extend(troubles(profiles, verdict, &with_goals));
     if !with_goals.contains(&Figure::Cost) {
         caveats.extend(expensive_winners(profiles, verdict));
-    }
-
-    // The verdict on a goal says itself what is not known about it.
-    let has_untested_sessions = profiles.iter().any(|profile| profile.has_untested_sessions);
-    if has_untested_sessions && !with_goals.contains(&Figure::OwnMissed) {
-        caveats.push(Caveat::OwnWritesUntested);
     }
 
     // The verdict on a single case says these, too.

@@ -97,7 +97,7 @@ struct Timed<'a> {
 }
 
 impl Staleness {
-    /// The `value` of a statistic of `stale_for`.
+    /// The `value` of a statistic of `staleness`.
     fn of(case: &Case, profile: &Profile, stat: Stat, value: &FigureValue) -> Staleness {
         let of_writes = if stat == Stat::Max {
             let latency = profile.value(Figure::WRITE_P50);
@@ -149,13 +149,13 @@ impl<'a> SystemValues<'a> {
 
         match selection.figure {
             Figure::Staleness(stat) => self.of_staleness(Staleness::of(case, profile, stat, value)),
-            Figure::FlowFailures | Figure::StaleRate | Figure::MonotonicReadsViolations => {
-                self.of_stale_reads(case, profile)
-            }
-            Figure::OwnMissed => {
+            Figure::FlowFailures if profile.flows.iter().any(|flow| flow.requires_own_write) => {
                 let mut found = self.of_stale_reads(case, profile);
                 found.extend(self.write_through(value.value()));
                 found
+            }
+            Figure::FlowFailures | Figure::StaleRate | Figure::MonotonicReadsViolations => {
+                self.of_stale_reads(case, profile)
             }
             Figure::LostWrites if profile.loses_to_clocks => self.assumed(&[Topic::ClockSkew]),
             Figure::LostWrites => {
@@ -273,9 +273,9 @@ impl<'a> SystemValues<'a> {
 
     /// Write-through decides how many users miss their own write if they are about as few as the
     /// writes without it. Far more read at another location.
-    fn write_through(&self, own_missed: f64) -> Vec<Assumption> {
+    fn write_through(&self, failed_flows: f64) -> Vec<Assumption> {
         self.assumed_shares(Topic::WriteThrough, |share| {
-            share > 0.0 && own_missed <= MOST_EXCESS * (1.0 - share)
+            share > 0.0 && failed_flows <= MOST_EXCESS * (1.0 - share)
         })
     }
 

@@ -20,11 +20,10 @@ const RARELY_STALE: f64 = 0.001;
 /// Figures on one subject. Only the first one that differs is worth a line.
 type Subject = &'static [Figure];
 
-const USUAL: [Subject; 9] = [
+const USUAL: [Subject; 8] = [
     &[Figure::LostWrites],
     &[Figure::FlowFailures],
     &[Figure::FLOW_P99, Figure::FLOW_P50, Figure::FlowRetries],
-    &[Figure::OwnMissed],
     &[Figure::StaleRate, Figure::MAX_STALENESS],
     &[Figure::READ_P99, Figure::READ_P50],
     &[Figure::WRITE_P99, Figure::WRITE_P50],
@@ -42,13 +41,12 @@ const DURING_INCIDENTS: [Subject; 6] = [
 ];
 
 /// The figures that can be the drawback of a case, the gravest first.
-const DRAWBACKS: [Figure; 15] = [
+const DRAWBACKS: [Figure; 14] = [
     Figure::LostWrites,
     Figure::FailedAfter,
     Figure::ReadErrorRate,
     Figure::WriteErrorRate,
     Figure::FlowFailures,
-    Figure::OwnMissed,
     Figure::StaleRate,
     Figure::MAX_STALENESS,
     Figure::FLOW_P99,

@@ -499,8 +499,8 @@ impl<'a> Figures<'a> {
             ));
         }
 
-        let is_additive =
-            figure == Figure::Throughput || figure.main_measure().metric == MetricName::Cost;
+        let metric = figure.main_measure().metric;
+        let is_additive = matches!(metric, MetricName::Throughput | MetricName::Cost);
         if is_additive && parts.len() > 1 {
             return vec![total(parts)];
         }
@@ -517,7 +517,9 @@ impl<'a> Figures<'a> {
             Figure::ReadErrorRate | Figure::WriteErrorRate => {
                 vec![self.failed(figure, index, scope)]
             }
-            Figure::Throughput => vec![total(self.values_of_rows(figure, scope))],
+            _ if figure.main_measure().metric == MetricName::Throughput => {
+                vec![total(self.values_of_rows(figure, scope))]
+            }
             Figure::Write(stat) => {
                 let together = Measure {
                     op: OpLabel::AllWrites,
@@ -537,7 +539,7 @@ impl<'a> Figures<'a> {
         }
     }
 
-    /// The maximum of `stale_for`, with what a sample may have left unseen.
+    /// The maximum of `staleness`, with what a sample may have left unseen.
     fn longest_staleness(&self, index: NamespaceIx, scope: &Scope) -> Vec<FigurePart> {
         let mut parts = self.values_of_rows(Figure::MAX_STALENESS, scope);
         for time in parts.iter_mut().flatten().filter(|time| !time.is_at_least) {
@@ -618,14 +620,13 @@ impl<'a> Figures<'a> {
 
     /// The share of the figure's operations that got no answer.
     fn failed(&self, figure: Figure, index: NamespaceIx, scope: &Scope) -> FigurePart {
-        let answered = figure
+        let mut failed = figure
             .measures()
             .into_iter()
-            .filter_map(|measure| self.availability(scope, measure))
+            .filter_map(|measure| self.error_rate(scope, measure))
             .reduce(|all, next| all.pooled_with(&next))
             .ok_or_else(|| self.why_no_operations(scope, &figure.measures()))?;
 
-        let mut failed = answered.complement();
         if failed.estimate.value == 0.0 && !self.case.namespaces[index].may_fail {
             // Nothing in the model can fail, so this is a fact, not an estimate.
             failed.estimate.interval = Some((0.0, 0.0));
@@ -634,20 +635,20 @@ impl<'a> Figures<'a> {
         Ok(FigureValue::new(failed, scope))
     }
 
-    fn availability(&self, scope: &Scope, measure: Measure) -> Option<SampledEstimate> {
+    fn error_rate(&self, scope: &Scope, measure: Measure) -> Option<SampledEstimate> {
         if let Some(row) = self.row(scope, measure) {
             return Some(row.sampled());
         }
 
-        // The summary has no availability if nothing failed or can fail.
+        // The summary has no error rate if nothing failed or can fail.
         let throughput = Measure {
             metric: MetricName::Throughput,
             ..measure
         };
-        let mut all_answered = self.row(scope, throughput)?.sampled();
-        all_answered.estimate.value = 1.0;
-        all_answered.variation.deviations.fill(0.0);
-        Some(all_answered)
+        let mut no_errors = self.row(scope, throughput)?.sampled();
+        no_errors.estimate.value = 0.0;
+        no_errors.variation.deviations.fill(0.0);
+        Some(no_errors)
     }
 
     fn why_no_row(&self, scope: &Scope, measure: Measure) -> Missing {
@@ -679,7 +680,9 @@ impl<'a> Figures<'a> {
 
         let whole_run = Scope::of_namespace(namespace);
         let occurs = |&measure: &Measure| match measure.metric {
-            MetricName::Availability => self.availability(&whole_run, measure).is_some(),
+            MetricName::ErrorRate if measure.stat == Stat::Rate => {
+                self.error_rate(&whole_run, measure).is_some()
+            }
             _ => self.row(&whole_run, measure).is_some(),
         };
         if phase.stage == Stage::During && measures.iter().any(occurs) {
@@ -709,8 +712,8 @@ impl<'a> Figures<'a> {
     }
 
     fn has_no_answers(&self, scope: &Scope, kind: OpKind) -> bool {
-        self.row(scope, Measure::rate(kind, MetricName::Availability))
-            .is_some_and(|row| row.estimate.value == 0.0)
+        self.row(scope, Measure::rate(kind, MetricName::ErrorRate))
+            .is_some_and(|row| row.estimate.value == 1.0)
     }
 
     pub(super) fn row(&self, scope: &Scope, measure: Measure) -> Option<&'a Row> {

@@ -50,8 +50,6 @@ pub enum Finding {
     NoFailures,
     /// No operation fails during the faults, so the harm is the longest time without an answer.
     OnlyDelays,
-    /// Users read their own writes back, and miss none.
-    NoOwnMissed,
     /// Reads are stale: the share, the longest time, or both.
     Stale(Vec<Figure>),
     /// No read was stale, but following the writes shows that one could have been.
@@ -81,10 +79,7 @@ impl Finding {
             Finding::OnlyDelays => vec![Figure::LongestOutage],
             Finding::StalePossible => vec![Figure::MAX_STALENESS],
             Finding::OriginChanges => vec![Figure::OriginRequests],
-            Finding::NoFailures
-            | Finding::NoOwnMissed
-            | Finding::NoStale
-            | Finding::StaleUntested => Vec::new(),
+            Finding::NoFailures | Finding::NoStale | Finding::StaleUntested => Vec::new(),
         }
     }
 }
@@ -178,10 +173,6 @@ fn with_flows(
     flows: &[usize],
     room: usize,
 ) -> Vec<NamespaceFinding> {
-    if profile.flows.iter().any(|advice| advice.requires_own_write) {
-        let repetitions = [Finding::Above(Figure::OwnMissed), Finding::NoOwnMissed];
-        others.retain(|about| !repetitions.contains(&about.finding));
-    }
     let is_trouble = |about: &NamespaceFinding| matches!(about.finding, Finding::Trouble(_));
     let lines_of = |&flow: &usize| 1 + usize::from(profile.flows[flow].has_times());
     others.sort_by_key(|about| !is_trouble(about));
@@ -233,10 +224,7 @@ fn gravest_of_each_namespace(profile: &Profile) -> Vec<NamespaceFinding> {
         let gravest = all.into_iter().find(|finding| {
             !matches!(
                 finding,
-                Finding::NoLostWrites
-                    | Finding::NoFailures
-                    | Finding::OnlyDelays
-                    | Finding::NoOwnMissed
+                Finding::NoLostWrites | Finding::NoFailures | Finding::OnlyDelays
             )
         });
         findings.extend(gravest.map(|finding| NamespaceFinding {
@@ -259,11 +247,6 @@ fn all_findings(profile: &Profile, said: Option<Figure>) -> Vec<Finding> {
         findings.push(Finding::Trouble(vec![Figure::Utilization]));
     }
 
-    if profile.is_above_floor(Figure::OwnMissed) {
-        findings.push(Finding::Above(Figure::OwnMissed));
-    } else if profile.value(Figure::OwnMissed).is_some() {
-        findings.push(Finding::NoOwnMissed);
-    }
     findings.extend(staleness(profile, said));
 
     if profile.is_above_floor(Figure::MonotonicReadsViolations) {

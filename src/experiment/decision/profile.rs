@@ -13,7 +13,7 @@ use super::figures::{CaseIncidents, FigureValue, Figures, Missing};
 use super::flow_advice::FlowAdvice;
 use crate::curves::Curves;
 use crate::scope::Scope;
-use crate::summary::{CaseSummary, Row, metric_of};
+use crate::summary::{CaseSummary, Row};
 
 /// A cause that explains less than this share is only the main one.
 const SOLE_CAUSE_SHARE: f64 = 0.9;
@@ -59,8 +59,6 @@ pub struct Profile {
     pub(super) outwaits_sample: bool,
     /// See [`Case::diverts_reads`].
     pub(super) diverts_reads: bool,
-    /// Whether users have sessions, but none reads a write back.
-    pub(super) has_untested_sessions: bool,
     /// Whether some users wait for an answer before their next operation.
     pub(super) has_closed_loop: bool,
     /// The operations per second that users start. [`Figure::Throughput`] has only those that are
@@ -122,7 +120,6 @@ struct WholeCase<'a> {
     figures: Figures<'a>,
     case_incidents: CaseIncidents,
     incidents: Incidents,
-    has_sessions: bool,
     has_closed_loop: bool,
     offered_load: f64,
     duration_to_fill: Option<Span>,
@@ -137,7 +134,6 @@ impl<'a> WholeCase<'a> {
             figures: Figures::new(case, results.summary),
             case_incidents: CaseIncidents::of(case),
             incidents: Incidents::of(results),
-            has_sessions: case.session_clients().next().is_some(),
             has_closed_loop: case.closed_loop_clients().next().is_some(),
             offered_load: streams.map(|stream| stream.per_second).sum(),
             duration_to_fill: duration_to_fill_caches(case),
@@ -338,18 +334,12 @@ impl Profile {
             is_sampled: case.sample.is_some(),
             outwaits_sample: outwaits_sample(case, summary),
             diverts_reads: covered.any(|index| case.diverts_reads(index)),
-            has_untested_sessions: false,
             has_closed_loop: whole.has_closed_loop,
             offered_load: whole.offered_load,
             duration_to_fill: whole.duration_to_fill,
             readings,
         };
 
-        profile.has_untested_sessions = whole.has_sessions
-            && matches!(
-                profile.reading(Figure::OwnMissed),
-                Err(Missing::Untested(_))
-            );
         let curves = results
             .curves
             .get(figures.namespaces())
@@ -433,7 +423,9 @@ impl Profile {
 
         let mut weights = Vec::new();
         for failure in Failure::ALL {
-            let rows = shares(summary, metric_of(failure), namespace).filter(counts);
+            let rows = overall_rows(summary, MetricName::ErrorRate, namespace)
+                .filter(|row| row.stat() == failure.into())
+                .filter(counts);
             let failed = rows.map(|row| row.estimate.value * row.estimate.n as f64);
             weights.push((failure, failed.sum()));
         }
@@ -458,8 +450,8 @@ fn phase_selections() -> Vec<Selection> {
     selections
 }
 
-/// The shares of a metric over the whole run and all locations, in the namespace if one is given.
-fn shares<'a>(
+/// The rows of a metric over the whole run and all locations, in the namespace if one is given.
+fn overall_rows<'a>(
     summary: &'a CaseSummary,
     metric: MetricName,
     namespace: Option<&str>,
@@ -468,8 +460,7 @@ fn shares<'a>(
         Some(name) => summary.in_scope(&Scope::of_namespace(name), metric),
         None => summary.of_metric(metric).collect(),
     };
-    rows.into_iter()
-        .filter(|row| row.is_overall() && row.measure().stat == Stat::Rate)
+    rows.into_iter().filter(|row| row.is_overall())
 }
 
 /// Whether waits for servers outlast the margins of a sample, so that it misses what follows them.
@@ -489,7 +480,8 @@ fn highest_share(
     metric: MetricName,
     namespace: Option<&str>,
 ) -> Option<f64> {
-    shares(summary, metric, namespace)
+    overall_rows(summary, metric, namespace)
+        .filter(|row| row.stat() == Stat::Rate)
         .map(|row| row.estimate.value)
         .max_by(f64::total_cmp)
 }

@@ -31,11 +31,10 @@ const GRAVE: [Figure; 6] = [
 ];
 
 /// Shown while they fit, the most important first.
-const USUAL: [Figure; 13] = [
+const USUAL: [Figure; 12] = [
     Figure::FlowFailures,
     Figure::FLOW_P99,
     Figure::FlowRetries,
-    Figure::OwnMissed,
     Figure::StaleRate,
     Figure::MAX_STALENESS,
     Figure::Polls,
@@ -155,7 +154,7 @@ impl Basis<'_> {
                 Figure::HitRatio => !has_faults,
                 // A column that is empty in most rows would displace a useful one.
                 Figure::Polls => self.is_in_half_of_cases(figure),
-                Figure::OwnMissed | Figure::StaleRate => !self.repeats_broken_flows(figure),
+                Figure::StaleRate => !self.repeats_broken_flows(figure),
                 _ => true,
             };
             if is_telling && self.highest(figure).is_some() {

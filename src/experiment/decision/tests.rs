@@ -69,7 +69,6 @@ fn case() -> Profile {
         is_sampled: false,
         outwaits_sample: false,
         diverts_reads: false,
-        has_untested_sessions: false,
         has_closed_loop: false,
         offered_load: 0.0,
         duration_to_fill: None,

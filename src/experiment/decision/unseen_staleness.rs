@@ -7,7 +7,7 @@ use edgelag_model::case::{Case, Namespace, Population};
 /// A delay is taken to occur if its chance in the full traffic of all trials is above this.
 const RISK: f64 = 0.05;
 
-/// The seconds by which the maximum of `stale_for` may exceed the `seen` ones in the full traffic
+/// The seconds by which the maximum of `staleness` may exceed the `seen` ones in the full traffic
 /// of this many trials; 0 without a sample, and infinite if the scenario sets no limit.
 pub(super) fn unseen_staleness(case: &Case, index: NamespaceIx, seen: f64, trials: u32) -> f64 {
     let namespace = &case.namespaces[index];

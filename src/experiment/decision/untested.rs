@@ -2,8 +2,8 @@
 
 use edgelag_base::{NamespaceIx, Span};
 use edgelag_model::case::{
-    Figure, Goal, Measure, MetricName, Namespace, Operator, Period, Phase, Selection, Stage, Stat,
-    Timing,
+    Break, Figure, Goal, Measure, MetricName, Namespace, Operator, Period, Phase, Selection, Stage,
+    Stat, Timing,
 };
 use edgelag_model::workload::OpKind;
 
@@ -13,13 +13,13 @@ use crate::scope::Scope;
 /// What the run lacks to test a goal in the namespace of `value`; `None` if it tests the goal.
 pub(super) fn lack(goal: &Goal, value: &FigureValue, figures: &Figures) -> Option<Lack> {
     let selection = &goal.selection;
-    let metric = selection.figure.main_measure().metric;
+    let measure = selection.figure.main_measure();
 
     if let Some(namespace) = namespace_of(value, figures) {
-        if metric == MetricName::Staleness && has_unread_caches(namespace, figures) {
+        if measure.metric == MetricName::Staleness && has_unread_caches(namespace, figures) {
             return Some(Lack::Reads);
         }
-        if is_about_failures(metric) && !namespace.may_fail && is_saturated(figures) {
+        if is_about_failures(measure) && !namespace.may_fail && is_saturated(figures) {
             return Some(Lack::Timeout);
         }
     }
@@ -94,8 +94,8 @@ fn forbids_stale_reads(goal: &Goal) -> bool {
 /// The longest `keep` of a client's flows that old values would outlast in a longer run, for all
 /// that is known. No flow can break for it before they do.
 pub(super) fn unreached_keep(figure: Figure, client: &str, figures: &Figures) -> Option<Span> {
-    let metric = figure.main_measure().metric;
-    if !matches!(metric, MetricName::FlowFailures | MetricName::BrokenTooNew) {
+    let too_new = Measure::flow_failures_by(Break::TooNew);
+    if ![Measure::FLOW_FAILURES, too_new].contains(&figure.main_measure()) {
         return None;
     }
     let case = figures.case();
@@ -106,9 +106,9 @@ pub(super) fn unreached_keep(figure: Figure, client: &str, figures: &Figures) ->
         let earlier = &flow.steps[requirement.step];
         if let Some(keep) = requirement.keep
             && earlier.kind == OpKind::Read
-            && let Some(stale_for) = max_staleness(&case.namespaces[earlier.namespace], figures)
-            && stale_for.outlasts_run()
-            && stale_for.value() <= keep.as_secs_f64()
+            && let Some(staleness) = max_staleness(&case.namespaces[earlier.namespace], figures)
+            && staleness.outlasts_run()
+            && staleness.value() <= keep.as_secs_f64()
         {
             longest = longest.max(Some(keep));
         }
@@ -157,15 +157,15 @@ fn is_measured(incident: &str, figures: &Figures) -> bool {
     figures.has_operations_in(&phase.unwrap_or(Phase::of_all(Stage::During)))
 }
 
-/// Whether the metric counts the failures that overload can cause.
-fn is_about_failures(metric: MetricName) -> bool {
-    matches!(
-        metric,
-        MetricName::Availability
-            | MetricName::FailedAfter
-            | MetricName::TimedOut
-            | MetricName::Overloaded
-    )
+/// Whether the measure counts the failures that overload can cause.
+fn is_about_failures(measure: Measure) -> bool {
+    match measure.metric {
+        MetricName::ErrorRate => {
+            matches!(measure.stat, Stat::Rate | Stat::TimedOut | Stat::Overloaded)
+        }
+        MetricName::FailedAfter | MetricName::QueueRejections => true,
+        _ => false,
+    }
 }
 
 /// Whether a goal for this figure asks what faults and peaks do, if a case has any.
@@ -175,13 +175,8 @@ fn is_about_incidents(figure: Figure) -> bool {
             figure.main_measure().metric,
             MetricName::LostWrites
                 | MetricName::LongestOutage
-                | MetricName::TimedOut
-                | MetricName::Overloaded
-                | MetricName::Unavailable
-                | MetricName::Throttled
-                | MetricName::StoreError
+                | MetricName::QueueRejections
                 | MetricName::Utilization
                 | MetricName::Staleness
-                | MetricName::StaleReadBacks
         )
 }

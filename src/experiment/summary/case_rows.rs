@@ -108,7 +108,7 @@ impl<'a> NamespaceTrials<'a> {
         conflicts::add_siblings(&mut table, tallies);
         caches::add_purges(&mut table, tallies);
         conflicts::add_increments_kept(&mut table, tallies);
-        conflicts::add_outranked_writes(&mut table, tallies);
+        conflicts::add_superseded_writes(&mut table, tallies);
         time_stale::add_visibility(&mut table, tallies);
         if case.tests_for_lost_writes(self.namespace) {
             failures::add_lost_writes(&mut table, tallies);
@@ -116,7 +116,7 @@ impl<'a> NamespaceTrials<'a> {
         cost::add_cost(&mut table, self.outcome, self.index);
         failures::add_recovery(&mut table, self.outcome, self.index);
         incidents::add_failed_after(&mut table, tallies, self.failures);
-        incidents::add_unanswered_for(&mut table, tallies);
+        incidents::add_longest_outage(&mut table, tallies);
 
         table.into_rows()
     }
@@ -157,7 +157,7 @@ impl<'a> NamespaceTrials<'a> {
         }
 
         durations::add_latency_of_all_writes(table, tallies);
-        self.add_stale_for(table, tallies, location);
+        self.add_staleness_window(table, tallies, location);
         conflicts::add_updates(table, self.namespace, tallies);
         caches::add_hits(table, tallies);
         routing::add_routing(table, NamespaceIx::from_position(self.index), tallies);
@@ -165,7 +165,7 @@ impl<'a> NamespaceTrials<'a> {
         caches::add_capacity(table, self.outcome.case, &self.tallies, location);
     }
 
-    fn add_stale_for(
+    fn add_staleness_window(
         &self,
         table: &mut ScopeTable,
         tallies: &[&LocationTally],
@@ -183,9 +183,9 @@ impl<'a> NamespaceTrials<'a> {
         if let Some(location) = location {
             let reader = LocationIx::from_position(location);
             let longest = anywhere.at(case, self.namespace, reader, tallies);
-            time_stale::add_stale_for(table, tallies, longest, Resolution::Coarse);
+            time_stale::add_staleness_window(table, tallies, longest, Resolution::Coarse);
         } else {
-            time_stale::add_stale_for(table, tallies, anywhere, Resolution::Fine);
+            time_stale::add_staleness_window(table, tallies, anywhere, Resolution::Fine);
         }
     }
 }

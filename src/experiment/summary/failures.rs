@@ -97,7 +97,7 @@ pub(super) fn add_throughput(table: &mut ScopeTable, op: OpKind, tallies: &[&Loc
     table.add_per_second(Measure::rate(op, MetricName::Throughput), &answered);
 }
 
-/// Adds hedges, availability, retries and the failures by reason, as far as they are `reported`.
+/// Adds hedges, the error rate, retries and the failures by reason, as far as they are `reported`.
 pub(super) fn add_failures(
     table: &mut ScopeTable,
     op: OpKind,
@@ -117,8 +117,10 @@ pub(super) fn add_failures(
         return;
     }
 
-    let answered = per_trial(&trials, |trial| (trial.latency.count(), trial.started()));
-    table.add_share(Measure::rate(op, MetricName::Availability), &answered);
+    let errors = per_trial(&trials, |trial| {
+        (trial.failed.iter().sum(), trial.started())
+    });
+    table.add_share(Measure::rate(op, MetricName::ErrorRate), &errors);
 
     if reported.is_retried {
         let retries = per_trial(&trials, |trial| (trial.retries, trial.started()));
@@ -129,20 +131,8 @@ pub(super) fn add_failures(
         let index = failure as usize;
         if reported.kinds[index] {
             let failed = per_trial(&trials, |trial| (trial.failed[index], trial.started()));
-            table.add_share(Measure::rate(op, metric_of(failure)), &failed);
+            table.add_share(Measure::errors_by(op, failure), &failed);
         }
-    }
-}
-
-/// The metric with the share of operations that fail in this way.
-pub(crate) fn metric_of(failure: Failure) -> MetricName {
-    match failure {
-        Failure::TimedOut => MetricName::TimedOut,
-        Failure::Throttled => MetricName::Throttled,
-        Failure::Conflict => MetricName::Conflict,
-        Failure::Unavailable => MetricName::Unavailable,
-        Failure::Overloaded => MetricName::Overloaded,
-        Failure::StoreError => MetricName::StoreError,
     }
 }
 

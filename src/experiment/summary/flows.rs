@@ -150,7 +150,7 @@ impl<'a> FlowTrials<'a> {
             let broken = per_trial(trials, |trial| {
                 (trial.broken[cause as usize], trial.count())
             });
-            table.add_share(Measure::broken_by(cause), &broken);
+            table.add_share(Measure::flow_failures_by(cause), &broken);
         }
     }
 }

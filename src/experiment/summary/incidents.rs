@@ -8,7 +8,7 @@ use edgelag_sim::counters::{IncidentTally, NamespaceTally, PhaseTally, Unanswere
 use edgelag_stats::{CensoredDuration, Estimate, SampledEstimate, sampled_censored, sampled_ratio};
 
 use super::durations;
-use super::failures::{NamespaceFailures, metric_of};
+use super::failures::NamespaceFailures;
 use super::row::Row;
 use super::scope_table::{NANOS_PER_SECOND, ScopeTable};
 use crate::scope::Scope;
@@ -105,14 +105,16 @@ fn add_operations(
     }
 
     if reported.may_fail {
-        let answered = per_trial(&trials, |trial| (trial.latency.count(), trial.started()));
-        table.add_share(Measure::rate(op, MetricName::Availability), &answered);
+        let errors = per_trial(&trials, |trial| {
+            (trial.failed.iter().sum(), trial.started())
+        });
+        table.add_share(Measure::rate(op, MetricName::ErrorRate), &errors);
     }
     for failure in Failure::ALL {
         let index = failure as usize;
         if reported.kinds[index] {
             let failed = per_trial(&trials, |trial| (trial.failed[index], trial.started()));
-            table.add_share(Measure::rate(op, metric_of(failure)), &failed);
+            table.add_share(Measure::errors_by(op, failure), &failed);
         }
     }
 
@@ -175,7 +177,7 @@ pub(super) fn add_failed_after(
 }
 
 /// Adds the longest time without an answer, for reads and for writes.
-pub(super) fn add_unanswered_for(table: &mut ScopeTable, tallies: &[&NamespaceTally]) {
+pub(super) fn add_longest_outage(table: &mut ScopeTable, tallies: &[&NamespaceTally]) {
     let tallies = incident_tallies(tallies);
 
     let reads = tallies.iter().map(|tally| tally.unanswered_reads.longest);

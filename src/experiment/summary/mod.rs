@@ -30,7 +30,6 @@ use crate::trials::CaseTrials;
 
 pub use case_summary::{CaseSummary, TrialRows};
 pub use failures::FailureMetrics;
-pub(crate) use failures::metric_of;
 pub use row::{Row, RowKey};
 pub use servers::ServerTimeline;
 

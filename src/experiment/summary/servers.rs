@@ -17,7 +17,7 @@ use crate::trials::{CaseTrials, EffectiveSample, per_trial};
 pub struct ServerTimeline {
     /// The station; see [`Scope::from_station`].
     pub scope: Scope,
-    /// The utilisation and the mean length of the queue in each interval.
+    /// The utilization and the mean length of the queue in each interval.
     pub points: Vec<TimelinePoint>,
 }
 
@@ -49,7 +49,7 @@ pub(super) fn rows(outcome: &CaseTrials) -> Vec<Row> {
     rows
 }
 
-/// The utilisation of all stations with limited servers in each phase.
+/// The utilization of all stations with limited servers in each phase.
 pub(super) fn phase_rows(outcome: &CaseTrials) -> Vec<Row> {
     let case = outcome.case;
     let phases = incidents::phases(case);
@@ -98,7 +98,7 @@ fn add_queue(table: &mut ScopeTable, station: &StationSpec, tallies: &[&StationT
             (tally.refused, tally.refused + tally.waits.count())
         });
         table.add_share(
-            Measure::of_all_ops(MetricName::Overloaded, Stat::Rate),
+            Measure::of_all_ops(MetricName::QueueRejections, Stat::Rate),
             &refused,
         );
     }

@@ -1,4 +1,4 @@
-//! Session guarantees and read-backs.
+//! Session guarantees.
 
 use edgelag_model::case::{Measure, MetricName};
 use edgelag_model::workload::OpKind;
@@ -8,16 +8,9 @@ use edgelag_sim::oracle::Guarantee;
 use super::scope_table::ScopeTable;
 use crate::trials::per_trial;
 
-/// Adds the share of stale read-backs, and the shares of reads and writes of sessions that violated
-/// each guarantee.
+/// Adds the shares of reads and writes of sessions that violated each guarantee.
 pub(super) fn add_violations(table: &mut ScopeTable, tallies: &[&LocationTally]) {
     let sessions = per_trial(tallies, |tally| &tally.sessions);
-
-    let read_backs = per_trial(&sessions, |trial| trial.read_backs.as_pair());
-    table.add_share(
-        Measure::rate(OpKind::Read, MetricName::StaleReadBacks),
-        &read_backs,
-    );
 
     let reads = per_trial(&sessions, |trial| trial.reads);
     for guarantee in Guarantee::ALL {

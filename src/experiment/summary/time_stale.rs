@@ -12,9 +12,9 @@ use crate::trials::{LongestStale, per_trial};
 /// Percentiles that are closer than this factor may lie in the same bucket of a histogram.
 const SAME_BUCKET: f64 = 1.01;
 
-/// Adds the known statistics of `stale_for`, unless nothing was read or followed. `longest` is its
+/// Adds the known statistics of `staleness`, unless nothing was read or followed. `longest` is its
 /// maximum in the scope of the table.
-pub(super) fn add_stale_for(
+pub(super) fn add_staleness_window(
     table: &mut ScopeTable,
     tallies: &[&LocationTally],
     longest: LongestStale,
@@ -30,7 +30,7 @@ pub(super) fn add_stale_for(
     if longest.is_lower_bound {
         maximum = maximum.into_lower_bound();
     }
-    table.add_observed(stale_for(Stat::Max), maximum);
+    table.add_observed(staleness(Stat::Max), maximum);
 
     let distribution = longest.distribution(&per_trial(tallies, |tally| &tally.stale_times));
     if distribution.has_hidden() {
@@ -76,14 +76,14 @@ fn add_partly_hidden(
     let count: u64 = as_seen.iter().map(Histogram::count).sum();
     let mean = Estimate::without_interval(sum / count as f64, as_seen.len(), count);
     table.add_observed(
-        stale_for(Stat::Mean),
+        staleness(Stat::Mean),
         mean.in_unit(NANOS_PER_SECOND).into_lower_bound(),
     );
 
     let least = percentiles(table, longest.weight, &as_seen);
     let most = percentiles(table, longest.weight, &far_longer);
     for (least, most) in least.into_iter().zip(most) {
-        let measure = stale_for(least.stat);
+        let measure = staleness(least.stat);
         let estimate = least.nanos.estimate;
 
         let high = estimate.interval.map_or(estimate.value, |(_, high)| high);
@@ -101,7 +101,7 @@ fn percentiles(table: &ScopeTable, weight: f64, trials: &[Histogram]) -> Vec<Per
     durations::percentiles(table, weight, MetricName::Staleness, &trials)
 }
 
-fn stale_for(stat: Stat) -> Measure {
+fn staleness(stat: Stat) -> Measure {
     Measure::new(OpKind::Read, MetricName::Staleness, stat)
 }
 

@@ -1,6 +1,6 @@
 //! How busy the servers of a station are: on average, in each phase, and at their peak.
 //!
-//! The peak is the utilisation in the busiest period. The plain maximum over the slices of the
+//! The peak is the utilization in the busiest period. The plain maximum over the slices of the
 //! timeline would be too high, because it picks the slice with the most luck, and the more so the
 //! shorter the slices are. So periods of several lengths compete, up to the whole measured time,
 //! and the one with the highest lower confidence bound wins. A steady load then has its mean as its
@@ -24,7 +24,7 @@ use crate::trials::{CaseTrials, per_trial};
 /// The lengths of the periods that compete for the peak, in slices of the timeline or in seconds.
 const PERIOD_SLICES: [usize; 3] = [10, 3, 1];
 
-/// A period's lower bound lies this many standard errors below its utilisation. With a steady load,
+/// A period's lower bound lies this many standard errors below its utilization. With a steady load,
 /// one of the 170 shorter periods then wins in about 2 of 100 runs.
 const STANDARD_ERRORS: f64 = 5.0;
 
@@ -140,7 +140,7 @@ impl BusyPeriod {
         Some(sampled)
     }
 
-    /// A utilisation that the period reaches beyond doubt. `dispersion` is the variance of the busy
+    /// A utilization that the period reaches beyond doubt. `dispersion` is the variance of the busy
     /// time of an average server divided by its mean, in nanoseconds.
     fn lower_bound(&self, standard_errors: f64, dispersion: f64) -> f64 {
         let busy: f64 = self.trials.iter().map(|&(busy, _)| busy).sum();
@@ -152,7 +152,7 @@ impl BusyPeriod {
         (busy - standard_errors * (busy * dispersion * self.time_weight).sqrt()) / length
     }
 
-    fn utilisation(&self) -> f64 {
+    fn utilization(&self) -> f64 {
         self.lower_bound(0.0, 0.0)
     }
 }
@@ -178,7 +178,7 @@ fn busiest_period(case: &Case, trials: &[ServerTrial]) -> BusyPeriod {
     for group in 0..groups {
         let during = BusyPeriod::of_phase(trials, group, Stage::During);
         let bound = during.lower_bound(STANDARD_ERRORS_OF_INCIDENTS, dispersion);
-        if bound > highest_bound && during.utilisation() > busiest.utilisation() {
+        if bound > highest_bound && during.utilization() > busiest.utilization() {
             busiest = during;
         }
     }

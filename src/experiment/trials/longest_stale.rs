@@ -9,7 +9,7 @@ use edgelag_stats::Redistribution;
 use super::case_trials::per_trial;
 use super::too_short::{has_longer_ttl, has_unfinished_fault, is_clearly_longer};
 
-/// The maximum of `stale_for`.
+/// The maximum of `staleness`.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct LongestStale {
     pub(crate) nanos: u64,

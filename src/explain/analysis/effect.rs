@@ -309,7 +309,7 @@ fn value_for(target: &Target, figures: Figures, figure: Figure) -> Result<Figure
 }
 
 /// The figures of staleness that a case asks about for the namespace of a target: those of its
-/// goals and its objective, and that of its read-backs, which has no value if there are none.
+/// goals and its objective.
 ///
 /// `cause` is that of the explained read. A lost write is graver than all staleness, so then only
 /// lost writes count.
@@ -321,7 +321,7 @@ pub(super) fn asked_figures(case: &Case, target: &Target, cause: Cause) -> Vec<F
     let goals = case.goals.iter().map(|goal| &goal.selection);
     let objective = case.objective.iter().map(|objective| &objective.selection);
 
-    let mut figures = vec![Figure::OwnMissed];
+    let mut figures = Vec::new();
     if cause == Cause::Overwritten {
         // Few reads meet such a value, but it stays until the next change.
         figures.push(Figure::MAX_STALENESS);

@@ -106,9 +106,6 @@ pub struct Ranking {
     /// The share of them that are stale or break without a remedy, 0 to 1; `None` if the trials
     /// give none.
     pub share: Option<Estimate>,
-    /// The share of reads after a user's own write that are stale without a remedy, 0 to 1, if that
-    /// is the problem to solve: some are, and no goal on another figure of staleness is missed.
-    pub(crate) own_missed: Option<Estimate>,
     /// The share of acknowledged writes that are lost without a remedy, 0 to 1, if that is the
     /// problem to solve: the explained read has missed a lost write.
     pub(crate) lost_writes: Option<Estimate>,
@@ -141,8 +138,8 @@ pub struct TestedRemedy {
     /// The share of stale reads or of broken flows; `None` if no read is answered with it, or its
     /// queues overflow.
     pub share: Option<FigureChange>,
-    /// The figures of staleness that the scenario asks about, by its read-backs, its goals or its
-    /// objective, unless they are zero without a remedy.
+    /// The figures of staleness that the scenario asks about, by its goals or its objective,
+    /// unless they are zero without a remedy.
     pub(crate) asked: Vec<FigureChange>,
     /// The figures that clearly get worse, the gravest first. [`Figure::FlowFailures`] stands for
     /// another flow here.
@@ -218,13 +215,10 @@ impl TestedRemedy {
 }
 
 impl Ranking {
-    /// The figure that states the problem: lost writes, missed own writes, or else the share of
-    /// the target.
+    /// The figure that states the problem: lost writes, or else the share of the target.
     pub(crate) fn main_figure(&self) -> Figure {
         if self.lost_writes.is_some() {
             Figure::LostWrites
-        } else if self.own_missed.is_some() {
-            Figure::OwnMissed
         } else {
             self.target.figure()
         }
@@ -473,15 +467,13 @@ impl RemedyPlan {
         }
         sort_best_first(&mut tested, &self.target);
 
-        let missed_goals = missed_goals(baseline, &self.target);
         Some(Ranking {
             target: self.target.clone(),
             share: self
                 .value(baseline, self.target.figure())
                 .map(|share| share.estimate),
-            own_missed: self.own_missed(baseline, &missed_goals),
             lost_writes: self.lost_writes(baseline),
-            missed_goals,
+            missed_goals: missed_goals(baseline, &self.target),
             trials,
             tested,
             not_allowed: self.not_allowed,
@@ -504,18 +496,6 @@ impl RemedyPlan {
         } else {
             None
         }
-    }
-
-    /// See [`Ranking::own_missed`]. The verdict of a run has the same order: goals, own writes, all
-    /// reads.
-    fn own_missed(&self, baseline: Option<Figures>, missed: &[MissedGoal]) -> Option<Estimate> {
-        let mut figures = missed.iter().map(|missed| missed.goal.selection.figure);
-        if self.cause?.is_loss() || figures.any(|figure| figure != Figure::OwnMissed) {
-            return None;
-        }
-
-        let share = self.value(baseline, Figure::OwnMissed)?;
-        (share.value() > 0.0).then_some(share.estimate)
     }
 
     /// Whether more trials would not change the shares that are shown.

@@ -92,17 +92,14 @@ impl Target {
             Target::StaleReads(namespace) => {
                 let is_staleness = matches!(
                     selection.figure,
-                    Figure::StaleRate
-                        | Figure::Staleness(_)
-                        | Figure::OwnMissed
-                        | Figure::MonotonicReadsViolations
+                    Figure::StaleRate | Figure::Staleness(_) | Figure::MonotonicReadsViolations
                 );
                 let named = selection.namespace.as_ref();
                 is_staleness && named.is_none_or(|name| *name == case.namespaces[*namespace].name)
             }
             Target::BrokenFlows(client) => {
                 let named = selection.flow.as_ref();
-                selection.figure == Figure::FlowFailures && named.is_none_or(|name| name == client)
+                selection.figure.counts_broken_flows() && named.is_none_or(|name| name == client)
             }
         }
     }

@@ -212,13 +212,13 @@ fn ranking_entry(why: &Why, ranking: &Ranking) -> Value {
         Target::StaleReads(namespace) => ("namespace", &case.namespaces[*namespace].name),
         Target::BrokenFlows(client) => ("client", client),
     };
-    let share = ranking.target.figure().base_name();
-    let tested = ranking.tested.iter().map(|one| remedy_entry(one, share));
+    let share = ranking.target.figure().name();
+    let tested = ranking.tested.iter().map(|one| remedy_entry(one, &share));
     json!({
         kind: subject,
         "verdict": why.verdict_on(ranking),
         "trials": ranking.trials,
-        share: ranking.share.as_ref().map(estimate_entry),
+        &share: ranking.share.as_ref().map(estimate_entry),
         "tested": tested.collect::<Vec<_>>(),
         "not_allowed": ranking.not_allowed,
         "invalid": names(&ranking.invalid),
@@ -245,7 +245,7 @@ fn remedy_entry(tested: &TestedRemedy, share: &str) -> Value {
 
 fn change_entry(change: &FigureChange) -> Value {
     json!({
-        "figure": change.figure.name(),
+        "metric": change.figure.name(),
         "before": estimate_entry(&change.before),
         "after": estimate_entry(&change.after),
     })

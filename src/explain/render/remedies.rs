@@ -223,13 +223,12 @@ fn format_miss(missed: &MissedGoal) -> String {
 
 /// A sentence with the share of stale reads or broken flows.
 fn problem(case: &Case, ranking: &Ranking) -> String {
-    let (mut subject, problem) = match (&ranking.target, ranking.own_missed) {
-        (Target::BrokenFlows(client), _) => (format!("the flows of {}", escape(client)), "break"),
-        (_, Some(_)) => ("reads after a user's own write".to_owned(), "are stale"),
-        (_, None) => ("all reads".to_owned(), "are stale"),
+    let (mut subject, problem) = match &ranking.target {
+        Target::BrokenFlows(client) => (format!("the flows of {}", escape(client)), "break"),
+        Target::StaleReads(_) => ("all reads".to_owned(), "are stale"),
     };
     subject += &of_namespace(case, ranking);
-    let Some(share) = ranking.own_missed.or(ranking.share) else {
+    let Some(share) = ranking.share else {
         return format!("The share of {subject} that {problem} is unknown: the trials give none.");
     };
     let share = format_value(ranking.main_figure(), &share).replace(UNCERTAIN, "About ");
@@ -238,7 +237,7 @@ fn problem(case: &Case, ranking: &Ranking) -> String {
 
 fn problem_and_best_remedy(case: &Case, ranking: &Ranking) -> String {
     let problem = problem(case, ranking);
-    if ranking.own_missed.or(ranking.share).is_none() {
+    if ranking.share.is_none() {
         return problem;
     }
 
@@ -257,11 +256,6 @@ fn problem_and_best_remedy(case: &Case, ranking: &Ranking) -> String {
     }
 
     let remedy = match ranking.best() {
-        Some(best) if ranking.own_missed.is_some() && !lowers(best, Figure::OwnMissed) => format!(
-            "Best remedy for stale reads in general: {}. It may not help \
-             after a user's own write.",
-            label(&best.remedy)
-        ),
         Some(best) => format!("Best remedy: {}.", label(&best.remedy)),
         None => without_remedy(ranking).to_owned(),
     };

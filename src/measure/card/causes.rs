@@ -149,7 +149,7 @@ fn cause(group: Group, groups: &[Group]) -> String {
 
     if group.is_of(MetricName::StaleRate) || group.is_of(MetricName::TVisibility) {
         "Writes spread at another speed: check `replication`, `network` and the TTLs.".to_owned()
-    } else if group.is_of(MetricName::Availability) {
+    } else if group.is_of(MetricName::ErrorRate) {
         "Another share of the requests fails: check the faults (`fault`), timeouts and retries."
             .to_owned()
     } else {

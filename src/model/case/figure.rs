@@ -1,4 +1,4 @@
-//! The figures: what answers, tables and goals speak of, under one name each.
+//! A metric with an operation and a statistic, as summaries and thresholds use it: `read.p99`.
 
 use super::{Better, Measure, MetricName, MetricUnit, OpLabel, Stat};
 use crate::workload::OpKind;
@@ -19,12 +19,10 @@ pub enum Figure {
     WriteErrorRate,
     /// The longest time for which the reads or the writes of a city got no answer.
     LongestOutage,
-    /// The utilisation of the busiest servers at their busiest time.
+    /// The utilization of the busiest servers at their busiest time.
     Utilization,
     /// The share of flows that break.
     FlowFailures,
-    /// The share of read-backs that miss the user's own write.
-    OwnMissed,
     /// The share of answered reads that are stale.
     StaleRate,
     /// A statistic of the time after a commit for which the old value could still be read.
@@ -55,8 +53,8 @@ pub enum Figure {
     PrimaryReads,
     /// The answered operations per second.
     Throughput,
-    /// Any other row of `summary.csv`. If the metric has no row for [`OpLabel::All`], that stands
-    /// for each operation, and the worst one counts.
+    /// Any other row of `summary.csv`. If the metric has no row for [`OpLabel::All`] or
+    /// [`OpLabel::AllWrites`], these stand for each of their operations, and the worst one counts.
     Other(Measure),
 }
 
@@ -110,7 +108,7 @@ impl Figure {
     pub const WRITE_P99: Figure = Figure::Write(Stat::P99);
 
     /// The figures that answers show without being asked, the gravest first.
-    pub const LISTED: [Figure; 25] = [
+    pub const LISTED: [Figure; 24] = [
         Figure::LostWrites,
         Figure::FailedAfter,
         Figure::ReadErrorRate,
@@ -118,7 +116,6 @@ impl Figure {
         Figure::LongestOutage,
         Figure::Utilization,
         Figure::FlowFailures,
-        Figure::OwnMissed,
         Figure::StaleRate,
         Figure::MAX_STALENESS,
         Figure::MonotonicReadsViolations,
@@ -150,57 +147,43 @@ impl Figure {
         Figure::HitRatio,
     ];
 
-    /// [`Figure::LISTED`] and the load: each figure that has a name of its own.
+    /// [`Figure::LISTED`] and the throughput.
     pub fn all_named() -> impl Iterator<Item = Figure> {
         Figure::LISTED.into_iter().chain([Figure::Throughput])
     }
 
-    /// The first word of [`Figure::name`], without labels and statistic.
-    pub fn base_name(self) -> &'static str {
-        match self {
-            Figure::LostWrites => "lost_writes",
-            Figure::FailedAfter => "failed_after",
-            Figure::ReadErrorRate => "failed_reads",
-            Figure::WriteErrorRate => "failed_writes",
-            Figure::LongestOutage => "unanswered_for",
-            Figure::Utilization => "busy",
-            Figure::FlowFailures => "broken",
-            Figure::OwnMissed => "own_missed",
-            Figure::StaleRate => "stale",
-            Figure::Staleness(_) => "stale_for",
-            Figure::MonotonicReadsViolations => "went_back",
-            Figure::LostUpdates => "lost_updates",
-            Figure::FlowTime(_) => "flow",
-            Figure::FlowRetries => "flow_retries",
-            Figure::Read(_) => "read",
-            Figure::Write(_) => "write",
-            Figure::Cost => "cost",
-            Figure::HitRatio => "hits",
-            Figure::OriginRequests => "origin",
-            Figure::Polls => "polls",
-            Figure::WaitingReads => "waiting_reads",
-            Figure::PrimaryReads => "primary_reads",
-            Figure::Throughput => "load",
-            Figure::Other(measure) => measure.metric.name(),
+    /// The figure that shows a measure; see [`Figure::Other`] for its operation.
+    pub fn from_measure(measure: Measure) -> Figure {
+        let measures = Figure::Other(measure).measures();
+        let measure = if let [only] = measures[..] {
+            only
+        } else {
+            measure
+        };
+
+        match (measure.metric, measure.op) {
+            (MetricName::Latency, OpLabel::READ) => Figure::Read(measure.stat),
+            (MetricName::Latency, OpLabel::AllWrites) => Figure::Write(measure.stat),
+            (MetricName::Staleness, _) => Figure::Staleness(measure.stat),
+            (MetricName::FlowTime, _) => Figure::FlowTime(measure.stat),
+            _ => Figure::all_named()
+                .find(|figure| figure.measures() == measures)
+                .unwrap_or(Figure::Other(measure)),
         }
     }
 
-    /// Its name in goals, such as `stale_for`, `read.p99` or `timed_out{op=read}`.
+    /// Its name in thresholds and files, such as `staleness.max`, `read.p99` or `write.error_rate`.
     pub fn name(self) -> String {
-        let base = self.base_name();
-        if self == Figure::MAX_STALENESS {
-            return base.to_owned();
-        }
-
+        let measure = self.main_measure();
+        let metric = measure.metric;
         match self {
-            Figure::Staleness(stat)
-            | Figure::FlowTime(stat)
-            | Figure::Read(stat)
-            | Figure::Write(stat) => {
-                format!("{base}.{stat}")
-            }
+            Figure::Read(stat) => format!("read.{stat}"),
+            Figure::Write(stat) => format!("write.{stat}"),
+            Figure::ReadErrorRate => format!("read.{metric}"),
+            Figure::WriteErrorRate => format!("write.{metric}"),
+            Figure::Staleness(stat) | Figure::FlowTime(stat) => format!("{metric}.{stat}"),
             Figure::Other(measure) => name_of_measure(measure),
-            _ => base.to_owned(),
+            _ => metric.to_string(),
         }
     }
 
@@ -214,7 +197,6 @@ impl Figure {
             Figure::LongestOutage => "longest time without an answer",
             Figure::Utilization => "peak server load",
             Figure::FlowFailures => "broken flows",
-            Figure::OwnMissed => "stale after own write",
             Figure::StaleRate => "stale reads",
             Figure::Staleness(stat) => return format!("{stat} staleness"),
             Figure::MonotonicReadsViolations => "reads that went back",
@@ -241,8 +223,8 @@ impl Figure {
         match self {
             Figure::LostWrites => vec![Measure::rate(OpKind::Write, MetricName::LostWrites)],
             Figure::FailedAfter => vec![Measure::FAILED_AFTER],
-            Figure::ReadErrorRate => of_reads(MetricName::Availability),
-            Figure::WriteErrorRate => for_kinds(&WRITE_KINDS, MetricName::Availability, Stat::Rate),
+            Figure::ReadErrorRate => of_reads(MetricName::ErrorRate),
+            Figure::WriteErrorRate => for_kinds(&WRITE_KINDS, MetricName::ErrorRate, Stat::Rate),
             Figure::LongestOutage => for_kinds(
                 &[OpKind::Read, OpKind::Write],
                 MetricName::LongestOutage,
@@ -250,7 +232,6 @@ impl Figure {
             ),
             Figure::Utilization => vec![Measure::PEAK_UTILIZATION],
             Figure::FlowFailures => vec![Measure::FLOW_FAILURES],
-            Figure::OwnMissed => of_reads(MetricName::StaleReadBacks),
             Figure::StaleRate => vec![Measure::STALE_RATE],
             Figure::Staleness(stat) => {
                 vec![Measure::new(OpKind::Read, MetricName::Staleness, stat)]
@@ -273,7 +254,8 @@ impl Figure {
                 if ops.contains(&measure.op) {
                     return vec![measure];
                 }
-                ops.iter().map(|&op| Measure { op, ..measure }).collect()
+                let included = ops.iter().filter(|&&op| measure.op.includes(op));
+                included.map(|&op| Measure { op, ..measure }).collect()
             }
         }
     }
@@ -287,7 +269,7 @@ impl Figure {
     pub fn unit(self) -> Unit {
         let measure = self.main_measure();
         match measure.unit() {
-            MetricUnit::Number if measure.is_share() || self == Figure::Utilization => Unit::Share,
+            MetricUnit::Number if measure.is_share() => Unit::Share,
             MetricUnit::Number => Unit::Count,
             MetricUnit::Seconds => Unit::Seconds,
             MetricUnit::PerSecond => Unit::PerSecond,
@@ -301,7 +283,7 @@ impl Figure {
     pub fn floor(self) -> f64 {
         const ONE_PERCENT: f64 = 0.01;
         const ONE_MILLISECOND: f64 = 0.001;
-        /// Above this utilisation, the waiting time in a queue grows steeply.
+        /// Above this utilization, the waiting time in a queue grows steeply.
         const SATURATION: f64 = 0.9;
 
         match self {
@@ -318,7 +300,6 @@ impl Figure {
             | Figure::Write(_) => ONE_MILLISECOND,
             Figure::LostWrites
             | Figure::FlowFailures
-            | Figure::OwnMissed
             | Figure::StaleRate
             | Figure::FlowRetries
             | Figure::Cost
@@ -347,7 +328,7 @@ impl Figure {
         self.counts_broken_flows()
             || matches!(
                 self.main_measure().metric,
-                MetricName::Availability | MetricName::StaleRate | MetricName::OriginRequests
+                MetricName::ErrorRate | MetricName::StaleRate | MetricName::OriginRequests
             )
     }
 
@@ -369,10 +350,7 @@ impl Figure {
 
     /// Whether it describes the servers or the link of a location, which all namespaces share.
     pub fn is_of_sites(self) -> bool {
-        let measure = self.main_measure();
-        let is_rejection_at_site =
-            measure.metric == MetricName::Overloaded && measure.op == OpLabel::All;
-        measure.definition().stats.is_empty() || is_rejection_at_site
+        self.main_measure().definition().stats.is_empty()
     }
 }
 
@@ -386,12 +364,15 @@ fn for_kinds(kinds: &[OpKind], metric: MetricName, stat: Stat) -> Vec<Measure> {
 /// The shortest text with which a goal selects a measure.
 fn name_of_measure(measure: Measure) -> String {
     let metric = measure.definition();
-    let mut name = metric.name.to_owned();
+    let mut name = match measure.op {
+        _ if metric.ops.len() == 1 => metric.name.to_owned(),
+        OpLabel::All => metric.name.to_owned(),
+        OpLabel::READ => format!("read.{}", metric.name),
+        OpLabel::AllWrites => format!("write.{}", metric.name),
+        op => format!("{}{{op={op}}}", metric.name),
+    };
 
-    if measure.op != OpLabel::All && metric.ops.len() > 1 {
-        name.push_str(&format!("{{op={}}}", measure.op));
-    }
-    // `utilisation` alone means the peak, which is the figure `busy`.
+    // `utilization` alone means the peak.
     if measure.stat != metric.default_stat(None) || measure == Measure::UTILIZATION {
         name.push_str(&format!(".{}", measure.stat));
     }

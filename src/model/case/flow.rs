@@ -30,9 +30,9 @@ edgelag_base::named! {
         /// A read found an older version than belongs to what an earlier step wrote or saw.
         TooOld = "too_old",
         /// A read did not find what the flow itself had written.
-        ReadYourWrites = "own_missed",
+        ReadYourWrites = "read_your_writes",
         /// An operation got no answer.
-        Error = "failed",
+        Error = "error",
     }
 }
 

@@ -114,7 +114,7 @@ impl From<&Selection> for Selection {
 #[derive(Clone, PartialEq, Debug)]
 pub struct Goal {
     /// The goal as the user wrote it, with single spaces. Several goals can share a text:
-    /// `failed < 1%` limits both failed reads and failed writes.
+    /// `error_rate < 1%` limits both failed reads and failed writes.
     pub text: String,
     /// The left side of the comparison.
     pub selection: Selection,
@@ -127,8 +127,9 @@ pub struct Goal {
 }
 
 impl Goal {
-    /// `busy <= 90%`, which a case with servers has besides the user's goals. Without it, the
-    /// cheapest choice or the highest load would often be one whose queues are about to explode.
+    /// `utilization <= 90%`, which a case with servers has besides the user's goals. Without it,
+    /// the cheapest choice or the highest load would often be one whose queues are about to
+    /// explode.
     pub fn against_saturation() -> Goal {
         let limit = Figure::Utilization.floor();
         Goal {
@@ -187,18 +188,6 @@ impl Operator {
     /// Whether the limit is a minimum: `>` or `>=`.
     pub fn sets_minimum(self) -> bool {
         matches!(self, Operator::Greater | Operator::GreaterOrEqual)
-    }
-
-    /// The operator that says the same if both sides change their sign.
-    #[must_use]
-    pub fn reversed(self) -> Operator {
-        match self {
-            Operator::Less => Operator::Greater,
-            Operator::LessOrEqual => Operator::GreaterOrEqual,
-            Operator::Greater => Operator::Less,
-            Operator::GreaterOrEqual => Operator::LessOrEqual,
-            Operator::Equal => Operator::Equal,
-        }
     }
 }
 

@@ -148,7 +148,6 @@ fn sentence(wording: &Wording, profile: &Profile, finding: &Finding) -> String {
             "{during_all}no operation fails. Longest time without an answer: {}.",
             wording.reading(profile, &Figure::LongestOutage.into())
         ),
-        Finding::NoOwnMissed => "no read after a user's own write is stale.".to_owned(),
         Finding::Stale(figures) => {
             return staleness(wording, profile, figures, &format!("{lead}{during}"));
         }

@@ -97,7 +97,6 @@ fn label(extremes: &Extremes) -> String {
     let known = if extremes.has_unknown { "known " } else { "" };
     match extremes.figure {
         Figure::FailedAfter => format!("Fewest {known}failures"),
-        Figure::OwnMissed => format!("Fewest {known}own writes missed"),
         Figure::LongestOutage => format!("Shortest {known}time without an answer"),
         figure @ (Figure::Staleness(_)
         | Figure::FlowTime(_)

@@ -84,10 +84,6 @@ pub(super) fn warning(wording: &Wording, caveat: &Caveat) -> String {
             text
         }
         Caveat::Flow { client, doubt } => flows::warning(client, *doubt),
-        Caveat::OwnWritesUntested => {
-            "whether users see their own writes is untested. Add steps that write, then read."
-                .to_owned()
-        }
         Caveat::OutlastsRun(cases) if cases.len() > MAX_NAMED => {
             format!("{}some old values outlast the run.", with(cases))
         }

@@ -187,7 +187,6 @@ impl<'a> Wording<'a> {
             Figure::WriteErrorRate => format!("{value} of writes fail"),
             Figure::Utilization => format!("servers are {value} busy"),
             Figure::FlowFailures => format!("{value} of flows break"),
-            Figure::OwnMissed => format!("{value} of reads after a user's own write are stale"),
             Figure::StaleRate => format!("{value} of reads are stale"),
             Figure::MonotonicReadsViolations => {
                 format!("{value} of reads return an older value than the user saw before")
@@ -277,7 +276,7 @@ impl<'a> Wording<'a> {
         }
     }
 
-    /// The number of goals as the user wrote them: `failed < 1%` is one.
+    /// The number of goals as the user wrote them: `error_rate < 1%` is one.
     pub(super) fn stated_goals(&self) -> usize {
         let stated = self.decision.goals.iter().filter(|goal| !goal.is_default);
         stated.map(|goal| &goal.text).unique().count()
@@ -498,7 +497,6 @@ fn lack_words(lack: Lack, figure: Figure) -> &'static str {
         Lack::Changes => "nothing that the flows read is changed after the warm-up",
         Lack::Provocation => match figure {
             Figure::FlowFailures => "no step can fail, and none requires a version that changes",
-            Figure::OwnMissed => "no user reads a write back",
             Figure::LostWrites => "no fault destroys a disk or promotes a backup",
             Figure::LostUpdates => "no client updates a value",
             Figure::Staleness(_) => "no write was followed",
@@ -515,7 +513,7 @@ fn lack_words(lack: Lack, figure: Figure) -> &'static str {
         Lack::Operations => "operations are too rare to show how long an outage lasts",
         Lack::RareWrites => match figure {
             Figure::StaleRate => "a sample misses rare stale reads; limit their share instead",
-            _ => "a sample misses the slowest writes; limit stale_for.p99 instead",
+            _ => "a sample misses the slowest writes; limit staleness.p99 instead",
         },
     }
 }
@@ -539,7 +537,6 @@ fn is_plural(figure: Figure) -> bool {
             | Figure::WriteErrorRate
             | Figure::FlowFailures
             | Figure::FlowRetries
-            | Figure::OwnMissed
             | Figure::StaleRate
             | Figure::MonotonicReadsViolations
             | Figure::LostUpdates

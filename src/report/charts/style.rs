@@ -63,10 +63,9 @@ impl Tone {
             | Figure::LongestOutage
             | Figure::FlowFailures
             | Figure::LostUpdates => Tone::Failed,
-            Figure::OwnMissed
-            | Figure::StaleRate
-            | Figure::Staleness(_)
-            | Figure::MonotonicReadsViolations => Tone::Old,
+            Figure::StaleRate | Figure::Staleness(_) | Figure::MonotonicReadsViolations => {
+                Tone::Old
+            }
             _ => Tone::Neutral,
         }
     }

@@ -65,7 +65,10 @@ const OP: Columns = &column(
     "Operation: `read`, `write`, `update` or `delete`; of a cost its part; `*` for all",
 );
 const METRIC: Columns = &column("metric", "Metric, see [Metrics](metrics.md)");
-const STAT: Columns = &column("stat", "Statistic: `rate`, `mean`, `p50`, `p99`, `max`, …");
+const STAT: Columns = &column(
+    "stat",
+    "Statistic: `rate`, `mean`, `p50`, `p99`, `max`, …; or a cause of failures",
+);
 const VALUE: Columns = &column("value", "Estimate over all trials");
 const TRIAL: Columns = &column("trial", "Trial, counted from 0");
 const OF_TRIAL: Columns = &column("value", "Value in this trial");
@@ -101,7 +104,7 @@ const SAMPLE: Columns = &[CI_LO[0], CI_HI[0], TRIALS[0], N[0]];
 pub static TABLES: &[TableFile] = &[
     TableFile {
         name: "summary.csv",
-        about: "One row per estimate: each figure of the answer, and many more.",
+        about: "One row per estimate: each metric of the answer, and many more.",
         groups: &[PLACE, OP, FIGURE, SAMPLE, PHASE, AXES],
     },
     TableFile {
@@ -194,7 +197,7 @@ pub static TABLES: &[TableFile] = &[
             ),
             &column("t_s", "Value of that time in seconds"),
             &column(
-                "broken",
+                "flow_failures",
                 "Share of flows that then break, for any cause, 0 to 1",
             ),
             SAMPLE,
@@ -253,7 +256,7 @@ pub static TABLES: &[TableFile] = &[
                 "kind",
                 "`require`, `default` (a goal that edgelag adds), `minimize` or `maximize`",
             ),
-            &column("figure", "Name of the figure, see [Metrics](metrics.md)"),
+            &column("metric", "Name of the metric, see [Metrics](metrics.md)"),
             NAMESPACE,
             LOCATION,
             &column(
@@ -265,7 +268,7 @@ pub static TABLES: &[TableFile] = &[
             CI_LO,
             CI_HI,
             &column("operator", "How the value must compare with the limit"),
-            &column("limit", "Limit of the figure, in the unit of the value"),
+            &column("limit", "Limit of the metric, in the unit of the value"),
             &column(
                 "status",
                 "`meets`, `misses` or `undecided`; in the row of the objective, for all goals of the case",
@@ -361,7 +364,10 @@ pub static TABLES: &[TableFile] = &[
                 "Versions behind; only with `--judged`, like the next columns",
             ),
             &column("overdue_ns", "Age of staleness, in nanoseconds"),
-            &column("broken", "Session guarantees that the operation violates"),
+            &column(
+                "violations",
+                "Session guarantees that the operation violates",
+            ),
         ],
     },
 ];

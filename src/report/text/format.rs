@@ -160,7 +160,7 @@ fn decimal_exponent(value: f64) -> i32 {
 pub fn formatter(unit: MetricUnit, stat: Stat) -> NumberFormat {
     match unit {
         MetricUnit::Seconds => seconds,
-        MetricUnit::Number if stat == Stat::Rate => percent,
+        MetricUnit::Number if stat.is_rate() => percent,
         MetricUnit::Number => short,
         MetricUnit::Dollars => dollars,
         MetricUnit::PerSecond => per_second,

@@ -1,5 +1,5 @@
 //! Finds goals that cannot have a result, because the case lacks the feature that their metric
-//! measures. An example is a goal on `hits` in a case without caches.
+//! measures. An example is a goal on `hit_ratio` in a case without caches.
 
 use indexmap::IndexMap;
 
@@ -117,8 +117,9 @@ fn why_no_flow_value(case: &Case, selection: &Selection) -> Option<String> {
 
     let measure = selection.figure.main_measure();
     let can_break = |flow: &&Flow| {
-        let is_counted =
-            |&cause: &Break| [Measure::FLOW_FAILURES, Measure::broken_by(cause)].contains(&measure);
+        let is_counted = |&cause: &Break| {
+            [Measure::FLOW_FAILURES, Measure::flow_failures_by(cause)].contains(&measure)
+        };
         Break::ALL
             .into_iter()
             .filter(is_counted)
@@ -132,7 +133,7 @@ fn why_no_flow_value(case: &Case, selection: &Selection) -> Option<String> {
             flows.iter().any(compares_keys),
             "requires a version that changes",
         ),
-        Prerequisite::FlowFailures if measure.metric == MetricName::FlowFailures => (
+        Prerequisite::FlowFailures if measure == Measure::FLOW_FAILURES => (
             flows.iter().any(can_break),
             "can fail, or requires a version that changes",
         ),
@@ -147,12 +148,10 @@ fn why_no_flow_value(case: &Case, selection: &Selection) -> Option<String> {
 
 /// The reason why the results of this case have no such rows; `None` if they may have some.
 fn why_no_rows(case: &Case, rows: &RowSelection) -> Option<String> {
-    let metric = rows.metric.id;
     if matches!(
         rows.metric.requires,
         Prerequisite::Servers | Prerequisite::ServersOrLink
-    ) || (metric == MetricName::Overloaded && rows.op == Some(OpLabel::All))
-    {
+    ) {
         return why_no_site_rows(case, rows);
     }
 
@@ -200,7 +199,7 @@ fn why_no_site_rows(case: &Case, rows: &RowSelection) -> Option<String> {
                 "`service` or `bandwidth`",
             )
         }
-        MetricName::Overloaded => (stations.any(|it| it.queue.is_some()), "`queue`"),
+        MetricName::QueueRejections => (stations.any(|it| it.queue.is_some()), "`queue`"),
         _ => (stations.any(|it| it.servers.is_some()), "`servers`"),
     };
     if is_present {
@@ -231,7 +230,7 @@ fn why_no_feature(case: &Case, rows: &RowSelection, index: NamespaceIx) -> Optio
         && namespace.visibility.followed_share == Probability::ZERO
     {
         return Some(format!(
-            "`{name}` has no writes that are followed, so `stale_for` has only a maximum"
+            "`{name}` has no writes that are followed, so `staleness` has only a maximum"
         ));
     }
 
@@ -282,10 +281,6 @@ fn missing_feature(
             "no edge caches of limited capacity",
         ),
 
-        Prerequisite::ReadBacks => (
-            case.reads_own_writes(index),
-            "no clients who read back their writes",
-        ),
         Prerequisite::Leader => (
             namespace.policy.initial_leader().is_some(),
             "no primary or leader",
@@ -397,7 +392,7 @@ fn counts_client_operations(metric: &Metric) -> bool {
     !metric.at_locations.is_empty()
         && metric.ops[0] != OpLabel::All
         // A read-back can start at a location that has no clients.
-        && !matches!(metric.id, MetricName::StaleReadBacks | MetricName::Staleness)
+        && metric.id != MetricName::Staleness
         && !matches!(
             metric.id,
             MetricName::PrimaryReads | MetricName::WaitingReads | MetricName::ReadWait

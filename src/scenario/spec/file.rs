@@ -68,8 +68,8 @@ pub(crate) struct ScenarioFile {
     #[serde(default)]
     pub(crate) site: IndexMap<Spanned<String>, SiteSpec>,
     /// Goals that the results must meet: a figure, a comparison and a limit, such as
-    /// `["stale_for < 5s", "read.p99 < 50ms"]`. With goals or an objective, servers must also keep
-    /// `busy <= 90%`, unless a goal sets another limit for `busy`.
+    /// `["staleness.max < 5s", "read.p99 < 50ms"]`. With goals or an objective, servers must also
+    /// keep `utilization <= 90%`, unless a goal sets another limit for `utilization`.
     #[serde(default)]
     pub(crate) require: Vec<Spanned<String>>,
     /// The objective: of the cases that meet all goals, choose the one in which this figure is
@@ -77,7 +77,7 @@ pub(crate) struct ScenarioFile {
     #[schemars(extend("x-replaces" = ["maximize"]))]
     pub(crate) minimize: Option<Spanned<String>>,
     /// The objective, instead of `minimize`: choose the case in which this figure is highest, such
-    /// as `"load"` or `"hits"`.
+    /// as `"throughput"` or `"hit_ratio"`.
     #[schemars(extend("x-replaces" = ["minimize"]))]
     pub(crate) maximize: Option<Spanned<String>>,
     /// Limits on the size of a run.

@@ -275,17 +275,15 @@ impl ClientHandler<'_, '_> {
         }
     }
 
-    /// Compares each answer with what the flow requires. Also counts whether the first attempt has
-    /// missed the user's own write.
-    fn compare_answers(&mut self, id: FlowId, parts: &[EndedPart]) -> Findings {
-        let (flow, step) = self.spec_of(id);
+    /// Compares each answer with what the flow requires.
+    fn compare_answers(&self, id: FlowId, parts: &[EndedPart]) -> Findings {
+        let (_, step) = self.spec_of(id);
         let mut findings = Findings::default();
         let Some(requirement) = step.requirement else {
             return findings;
         };
 
         let running = &self.clients.flows.running[id];
-        let is_read_back = running.attempt.earlier == 0 && flow.requires_own_write(running.step());
         for EndedPart { nth, response } in parts {
             let operation = &response.operation;
             let Some(wanted) = self.checker().wanted(running, *nth) else {
@@ -299,17 +297,6 @@ impl ClientHandler<'_, '_> {
             } else if found == Found::Newer && requirement.keep.is_some() {
                 let age = self.checker().time_since_replaced(response, wanted, step);
                 findings.keep_needed = findings.keep_needed.max(Some(age));
-            }
-
-            if is_read_back && operation.client.measured {
-                // The request has ended, and its record is gone. Steps are never thinned.
-                let trial = self.context.trial;
-                let weight = trial.weight(operation.namespace, operation.key, running.attempt.at);
-                let tally = &mut self.meters[operation.namespace].tally;
-                let sessions = &mut tally.location(operation.location).sessions;
-                sessions
-                    .read_backs
-                    .count_times(found == Found::Older, weight);
             }
         }
         findings

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Fraction, merge_fields};
+use super::merge_fields;
 use crate::oracle::{Guarantee, ViolatedGuarantees};
 
 /// Operations of users with sessions, and their violations of session guarantees.
@@ -12,15 +12,9 @@ pub struct SessionTally {
     pub reads: GuaranteeTally,
     /// Writes and deletes, including the puts of updates.
     pub writes: GuaranteeTally,
-    /// Read-backs that returned an older value than the user had written, among all read-backs.
-    pub read_backs: Fraction,
 }
 
-merge_fields!(SessionTally {
-    reads,
-    writes,
-    read_backs
-});
+merge_fields!(SessionTally { reads, writes });
 
 /// Operations of one kind, by session guarantee in the order of [`Guarantee::ALL`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]

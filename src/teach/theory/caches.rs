@@ -1,7 +1,8 @@
 //! Edge caches with a TTL in front of a single replica, with or without purges.
 
 use edgelag_base::NamespaceIx;
-use edgelag_model::case::{Case, FlowStep, Measure, MetricName};
+use edgelag_experiment::Scope;
+use edgelag_model::case::{Break, Case, Flow, Measure, MetricName};
 use edgelag_model::workload::OpKind;
 
 use super::cycles::{Cycle, EdgeCaches};
@@ -60,7 +61,7 @@ pub(super) fn expected(case: &Case, index: NamespaceIx) -> Option<Vec<Expected>>
     match caches.clients.read_backs()[..] {
         [] => Some(of_random_reads(&caches)),
         // Reads that follow writes are no random sample, so they have a formula of their own.
-        [read_back] => Some(vec![stale_read_backs(&caches, read_back)?]),
+        [flow] => Some(vec![missed_writes(&caches, flow)?]),
         _ => None,
     }
 }
@@ -117,9 +118,10 @@ fn mean_over_reads(cycles: &[Cycle], time: fn(&Cycle) -> f64) -> f64 {
     weighted / all_reads
 }
 
-/// The share of read-backs that miss their user's write. The users must write where the replica is,
+/// The share of flows that miss their user's write. The users must write where the replica is,
 /// so that the answer to a write takes no time.
-fn stale_read_backs(caches: &EdgeCaches, read_back: &FlowStep) -> Option<Expected> {
+fn missed_writes(caches: &EdgeCaches, flow: &Flow) -> Option<Expected> {
+    let read_back = flow.steps.last()?;
     let delay = read_back.after.as_ref()?.as_constant()?.as_secs_f64();
     let location = *read_back.at.first()?;
 
@@ -140,11 +142,10 @@ fn stale_read_backs(caches: &EdgeCaches, read_back: &FlowStep) -> Option<Expecte
         all += read_backs;
     }
 
-    let measure = Measure::rate(OpKind::Read, MetricName::StaleReadBacks);
-    Some(Expected::of(
-        caches.namespace,
-        measure,
-        stale / all,
-        MISSED_OWN,
-    ))
+    Some(Expected {
+        scope: Scope::of_flow(&flow.name),
+        measure: Measure::flow_failures_by(Break::ReadYourWrites),
+        value: stale / all,
+        formula: MISSED_OWN,
+    })
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use edgelag_base::{KeyId, LocationIx, NamespaceIx, Time};
-use edgelag_model::case::{Case, Flow, FlowStep, Namespace, Population, UserSessions};
+use edgelag_model::case::{Case, Flow, Namespace, Population, UserSessions};
 use edgelag_model::conflicts::ConflictsSpec;
 use edgelag_model::workload::OpKind;
 
@@ -11,7 +11,7 @@ use edgelag_model::workload::OpKind;
 /// rates, and to choose keys by the popularity of the namespace.
 pub(super) struct PoissonClients<'a> {
     populations: Vec<&'a Population>,
-    read_backs: Vec<&'a FlowStep>,
+    read_backs: Vec<&'a Flow>,
 }
 
 /// The reads that start at one location.
@@ -42,7 +42,7 @@ impl<'a> PoissonClients<'a> {
                 return None;
             }
             if step.index > 0 {
-                read_backs.push(&flow.steps[step.index]);
+                read_backs.push(flow);
             }
         }
         Some(PoissonClients {
@@ -98,8 +98,8 @@ impl<'a> PoissonClients<'a> {
         readers
     }
 
-    /// The step by which users check their own writes, for each population whose users do.
-    pub(super) fn read_backs(&self) -> &[&'a FlowStep] {
+    /// The flows that write a key and read it back.
+    pub(super) fn read_backs(&self) -> &[&'a Flow] {
         &self.read_backs
     }
 }

@@ -113,6 +113,6 @@ fn probability_of_waiting(servers: u32, load: f64) -> f64 {
         blocked = load * blocked / (f64::from(count) + load * blocked);
     }
 
-    let utilisation = load / f64::from(servers);
-    blocked / (1.0 - utilisation * (1.0 - blocked))
+    let utilization = load / f64::from(servers);
+    blocked / (1.0 - utilization * (1.0 - blocked))
 }

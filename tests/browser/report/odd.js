@@ -44,13 +44,13 @@ export const ODD_SCENARIOS = [
       'namespace.kv = { system = "workers-kv", keys = 500 }',
       'client.users = { at = "world", reads = "320/s", writes = "1/s" }',
     ),
-    options: "--vary edge.ttl=5s,30s,60s --require stale<50%",
+    options: "--vary edge.ttl=5s,30s,60s --require stale_rate<50%",
   },
   {
     name: "wide-grid",
     text: SMALL,
     options:
-      "--vary ttl=1s,2s,3s,4s,6s,8s --vary keys.count=1,2,5,10,100,1000,10000 --require stale<30%",
+      "--vary ttl=1s,2s,3s,4s,6s,8s --vary keys.count=1,2,5,10,100,1000,10000 --require stale_rate<30%",
   },
 ];
 

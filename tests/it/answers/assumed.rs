@@ -220,7 +220,7 @@ fn a_maximum_is_held_against_the_longest_of_as_many_lags() {
 /// The assumed lag has a median of 5 s, and a p99 of 4 min.
 #[test]
 fn a_median_is_held_against_a_usual_lag() {
-    let options = "--require stale_for.p50<1min";
+    let options = "--require staleness.p50<1min";
     assert_eq!(
         assumed("staleness", &preset("s3-replication"), options),
         [warning("staleness depends on the replication lag")]

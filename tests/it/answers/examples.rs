@@ -34,7 +34,7 @@ const EXAMPLES: &[(&str, &str, &str, i32)] = &[
     (
         "one_run_with_a_goal",
         MODELS,
-        "logout.toml --duration 150s --trials 2 --require stale_for<5s",
+        "logout.toml --duration 150s --trials 2 --require staleness.max<5s",
         1,
     ),
     (
@@ -55,13 +55,13 @@ const EXAMPLES: &[(&str, &str, &str, i32)] = &[
         MODELS,
         "logout.toml --duration 70s --trials 2 --on \
          workers-kv,durable-objects,dynamodb-mrec,d1-replicas,elasticache-global,cdn-purge \
-         --require stale_for<5s --minimize cost",
+         --require staleness.max<5s --minimize cost",
         0,
     ),
     (
         "variants_with_a_goal",
         MODELS,
-        "own-write.toml --trials 5 --require own_missed==0",
+        "own-write.toml --trials 5 --require flow_failures.read_your_writes==0",
         0,
     ),
     ("one_run_with_faults", MODELS, "patroni.toml --trials 3", 0),

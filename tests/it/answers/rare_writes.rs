@@ -55,10 +55,10 @@ fn seeds_that_meet(goal: &str, scenario: &str) -> Vec<u32> {
 #[test]
 #[ignore = "slow"]
 fn a_goal_below_the_ttl_is_never_met() {
-    let below = seeds_that_meet(r#"stale_for{namespace="flags"} < 58s"#, SHOP);
+    let below = seeds_that_meet(r#"staleness{namespace="flags"} < 58s"#, SHOP);
     assert_eq!(below, [0; 0]);
 
-    let above = seeds_that_meet(r#"stale_for{namespace="flags"} < 62s"#, SHOP);
+    let above = seeds_that_meet(r#"staleness{namespace="flags"} < 62s"#, SHOP);
     assert!(!above.is_empty());
 }
 
@@ -82,8 +82,8 @@ fn a_few_writes_do_not_prove_a_limit_on_the_lag() {
         writes = "12/h"
     "#};
 
-    assert_eq!(seeds_that_meet("stale_for < 2s", lagging), [0; 0]);
-    assert!(!seeds_that_meet("stale_for < 20s", lagging).is_empty());
+    assert_eq!(seeds_that_meet("staleness.max < 2s", lagging), [0; 0]);
+    assert!(!seeds_that_meet("staleness.max < 20s", lagging).is_empty());
 }
 
 /// By hand: an edge can fetch a value just before it expires in the upper tier, so it lasts 120 s.
@@ -95,7 +95,7 @@ fn the_ttls_of_two_tiers_add_up() {
         .replace("cache.edge", upper)
         .replace(r#""NRT""#, "['NRT', 'HKG']")
         .replace("12/h", "70/h");
-    assert_eq!(seeds_that_meet("stale_for < 115s", &two_tiers), [0; 0]);
+    assert_eq!(seeds_that_meet("staleness.max < 115s", &two_tiers), [0; 0]);
 }
 
 /// Flags change, although not in these trials, and are then cached for 60 s.
@@ -103,7 +103,7 @@ fn the_ttls_of_two_tiers_add_up() {
 #[ignore = "slow"]
 fn a_namespace_without_a_write_does_not_leave_the_goal_to_the_others() {
     let rare = SHOP.replace("12/h", "1/h").replace("5min", "10s");
-    let with_limit = |limit| format!("require = ['stale_for < {limit}']\n{rare}");
+    let with_limit = |limit| format!("require = ['staleness.max < {limit}']\n{rare}");
     answer_to(&with_limit("2min"), "", 0);
 
     let lines = verdict(&answer_to(&with_limit("5s"), "", 3));
@@ -119,12 +119,12 @@ fn a_few_writes_suffice_for_a_store_that_is_never_stale() {
     let workload = SHOP
         .replace("replicas = [\"FRA\"]", "")
         .replace("cache.edge.ttl = \"60s\"", "");
-    answer_to(&workload, "--on spanner --require stale_for<=0s", 0);
+    answer_to(&workload, "--on spanner --require staleness.max<=0s", 0);
 }
 
 #[test]
 fn each_missed_goal_is_named_with_its_namespace() {
-    let goals = "require = ['read.p50 < 100ms', 'read.p90 < 50ms', 'stale_for < 1ms']";
+    let goals = "require = ['read.p50 < 100ms', 'read.p90 < 50ms', 'staleness.max < 1ms']";
     let lines = verdict(&answer_to(&format!("{goals}\n{SHOP}"), "", 1));
 
     assert!(lines[0].contains(r#" in "flags" (goal"#), "{lines:#?}");

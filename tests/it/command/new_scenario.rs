@@ -26,7 +26,7 @@ fn it_describes_only_the_workload() {
         .stdout_eq(str![[r##"
 #:schema scenario.schema.json
 duration = "5min"  # simulated time per trial
-# require = ["stale_for < 5s", "read.p99 < 300ms"]
+# require = ["staleness.max < 5s", "read.p99 < 300ms"]
 
 [namespace.kv]
 keys = 1000  # equally popular; for hot keys: { count = 1000, popularity.zipf = 0.9 }

@@ -26,7 +26,7 @@ fn shards_of_every_kind_of_run_give_its_results() {
         "small.toml",
         "small.toml other.toml",
         "app.toml --on etcd,store.toml --regions FRA,IAD,SIN --vary keys=5,9",
-        "other.toml --vary upper.ttl=1ms,9s,20s --minimize stale --trials 8",
+        "other.toml --vary upper.ttl=1ms,9s,20s --minimize stale_rate --trials 8",
     ] {
         let folder = Folder::with_small()
             .file("other.toml", &cached)
@@ -123,7 +123,7 @@ fn a_crash_while_saved_trials_change_places_loses_none() {
 #[test]
 fn a_search_doubles_the_trials_of_its_finalists_until_they_are_precise() {
     let folder = Folder::with_small();
-    let run = "run small.toml -o out --vary ttl=500ms,20s --minimize stale --until 0.001%";
+    let run = "run small.toml -o out --vary ttl=500ms,20s --minimize stale_rate --until 0.001%";
     let message = folder.edgelag(run).run().stderr();
     assert!(
         message.contains("did not give the requested precision"),

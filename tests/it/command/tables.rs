@@ -18,7 +18,7 @@ fn files_name_the_phase_and_the_failed_kind() {
     let summary = folder.text("out/summary.csv");
     let phases: Vec<&str> = summary
         .lines()
-        .filter(|line| line.contains(",kv,*,read,availability,"))
+        .filter(|line| line.contains(",kv,*,read,error_rate,rate,"))
         .map(|line| line.rsplit(',').next().unwrap())
         .collect();
     assert_eq!(
@@ -28,8 +28,8 @@ fn files_name_the_phase_and_the_failed_kind() {
     assert_eq!(phases.len(), 10);
 
     let timeline = folder.text("out/timeline.csv");
-    assert!(timeline.contains(",failed_reads,0.5,1,"), "{timeline}");
-    assert!(!timeline.contains("failed_writes"), "nothing is written");
+    assert!(timeline.contains(",read.error_rate,0.5,1,"), "{timeline}");
+    assert!(!timeline.contains("write.error_rate"), "nothing is written");
 }
 
 /// A table without the rows that contain one of these texts.
@@ -92,7 +92,7 @@ fn settings_without_effect_on_rates_do_not_change_results() {
     assert!(Tables::with_clients_at("{ FRA = 5, SIN = 5 }", "6/s", "") == plain);
 
     let no_crowd = "flash.none = { key = 1, start = '5s', for = '90s', factor = 1 }";
-    let of_incidents = [",before\n", ",during\n", ",after\n", ",unanswered_for,"];
+    let of_incidents = [",before\n", ",during\n", ",after\n", ",longest_outage,"];
     let mut tables = Tables::of("3/s", no_crowd);
     tables.summary = without_rows(&tables.summary, &of_incidents);
     tables.timeline = without_rows(&tables.timeline, &[",origin_requests,"]);

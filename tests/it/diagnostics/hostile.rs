@@ -344,7 +344,7 @@ fn summary_of(text: &str, unbounded_rows: usize) -> String {
 
     let summary = folder.text("out/summary.csv");
     assert!(!summary.contains("NaN"), "{summary}");
-    for text in ["inf", ",stale_for,max,0,s,0,inf,"] {
+    for text in ["inf", ",staleness,max,0,s,0,inf,"] {
         assert_eq!(summary.matches(text).count(), unbounded_rows, "{summary}");
     }
     summary

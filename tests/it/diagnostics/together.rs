@@ -135,7 +135,7 @@ error: the value is missing
 #[test]
 fn unknown_metrics_get_the_nearest_name() {
     let mut messages = Transcript::default();
-    for metric in ["latnecy", "staleness", "read_latency", "xyz"] {
+    for metric in ["latnecy", "stale", "read_latency", "xyz"] {
         let text = format!("require = ['{metric} < 1s']\n{}", small(&[]));
         let ran = Folder::empty()
             .file("s.toml", text)

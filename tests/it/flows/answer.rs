@@ -125,7 +125,7 @@ fn meets_goal_with_keep(folder: &Folder, goal: &str, seconds: f64) -> bool {
 #[test]
 #[ignore = "slow"]
 fn the_time_for_a_goal_is_the_shortest_that_meets_it() {
-    let goal = "--require broken<2%";
+    let goal = "--require flow_failures<2%";
     let said = verdict(&answer_to(DEPLOYMENT, goal, 1));
     assert!(said[0].starts_with("Goal missed: broken flows"), "{said:?}");
     assert!(said[2].ends_with("they would meet the goal."), "{said:?}");
@@ -143,7 +143,7 @@ fn the_time_for_a_goal_is_the_shortest_that_meets_it() {
 #[ignore = "slow"]
 fn the_curve_follows_the_formula_and_is_the_first_chart() {
     let folder = Folder::empty().file("s.toml", DEPLOYMENT);
-    let options = "--set client.visitors.steps.2.keep=5min --require broken<50%";
+    let options = "--set client.visitors.steps.2.keep=5min --require flow_failures<50%";
     let command = format!("run s.toml -o out -q {options}");
     folder.edgelag(&command).run().exits(0);
 
@@ -368,7 +368,7 @@ fn steps_are_operations_but_no_further_users() {
 /// The lag in a log is log-normal with σ = ln 20 / 2.326, so 0.1 % of all flows meet more than
 /// 0.1 s × exp(3.09 σ) = 5.35 s. Such a lag lasts for seconds, and breaks all flows meanwhile.
 const LOG: &str = r#"
-require = ["broken < 0.1%"]
+require = ["flow_failures < 0.1%"]
 trials = 5
 warmup = "10s"
 duration = "130s"
@@ -528,14 +528,14 @@ fn the_table_does_not_repeat_the_broken_flows_as_stale_reads() {
 /// The changes of a writer that waits meet other flows, so the curve promises nothing for it.
 #[test]
 fn the_wait_of_a_writer_is_not_cut_to_a_goal() {
-    let said = verdict(&answer_to(INDEX, "--require broken<5%", 1));
+    let said = verdict(&answer_to(INDEX, "--require flow_failures<5%", 1));
     assert!(said[2].starts_with("With a wait of 4.1 s"), "{said:?}");
 }
 
 /// 2 % break at a `keep` of 304 s, and 0.3 % at 480 s.
 #[test]
 fn a_goal_that_is_met_needs_no_remedy() {
-    let said = lines(DEPLOYMENT, "--require broken<2% --set keep=8min");
+    let said = lines(DEPLOYMENT, "--require flow_failures<2% --set keep=8min");
     assert!(said[2].ends_with("would still meet the goal."), "{said:?}");
 }
 
@@ -587,7 +587,7 @@ fn several_times_name_their_steps_and_several_clients_are_not_lost() {
 #[ignore = "slow"]
 fn a_run_that_ends_before_keep_ranks_nothing() {
     let folder = Folder::empty().file("s.toml", DEPLOYMENT);
-    let options = "--set ttl=never --set keep=50h --duration 3h --minimize broken";
+    let options = "--set ttl=never --set keep=50h --duration 3h --minimize flow_failures";
     let command = format!("run s.toml -o out {options} --vary client.deploy.arrivals.every=1h,2h");
     let ran = folder.edgelag(&command).run();
 

@@ -29,8 +29,8 @@ fn varied_steps_have_short_names() {
 #[test]
 fn the_search_and_the_files_have_flows() {
     let text = formatdoc! {"
-        require = ['broken < 5%']
-        minimize = 'flow.p99'
+        require = ['flow_failures < 5%']
+        minimize = 'flow_time.p99'
         {SIGNUP}[sweep]
         'client.signup.steps.2.retries.retries' = [2, 3]
     "};
@@ -49,7 +49,7 @@ fn the_search_and_the_files_have_flows() {
 
     let summary = folder.text("out/summary.csv");
     assert!(
-        summary.contains(",client.signup,*,*,broken,rate,0.5"),
+        summary.contains(",client.signup,*,*,flow_failures,rate,0.5"),
         "{summary}"
     );
     let goals = folder.text("out/goals.csv");
@@ -234,7 +234,7 @@ fn the_command_prints_settings_that_can_be_pasted() {
         let json = ran.json();
         let best = &json["remedies"]["tested"][0];
         assert_eq!(json["remedies"]["client"], "users");
-        assert_eq!(best["broken"]["after"]["value"], 0.0);
+        assert_eq!(best["flow_failures"]["after"]["value"], 0.0);
 
         let settings: Vec<String> = serde_json::from_value(best["settings"].clone()).unwrap();
         let scenario = edgelag_test_support::lab::load_with(&folder.text("s.toml"), &settings);

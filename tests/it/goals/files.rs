@@ -16,15 +16,20 @@ fn run(text: String, code: i32) -> Folder {
     folder
 }
 
-/// By hand: reads take 80 ms, and nobody reads back.
+/// By hand: reads take 80 ms, and nobody has a session.
 #[test]
 fn the_exit_code_is_that_of_the_worst_status() {
     for (goal, code, status, reason) in [
         ("read.p99 < 81ms", 0, "meets", ""),
         ("read.p99 < 79ms", 1, "misses", ""),
-        ("own_missed == 0", 3, "undecided", "untested"),
+        (
+            "read_your_writes_violations == 0",
+            3,
+            "undecided",
+            "untested",
+        ),
     ] {
-        let rows = run(requiring(&[goal, "stale == 0"], EXACT), code).table(GOALS);
+        let rows = run(requiring(&[goal, "stale_rate == 0"], EXACT), code).table(GOALS);
         assert_eq!(&rows[0]["status"], status);
         assert_eq!(&rows[0]["reason"], reason);
     }
@@ -35,7 +40,7 @@ fn the_objective_has_a_row_with_the_status_of_the_case() {
     let text = format!("minimize = 'write.mean'\n{EXACT}");
     let rows = run(requiring(&["read.max < 79ms"], &text), 1).table(GOALS);
 
-    let cells = ["kind", "figure", "value", "unit", "limit", "status"];
+    let cells = ["kind", "metric", "value", "unit", "limit", "status"];
     assert_eq!(
         cells.map(|name| &rows[0][name]),
         ["require", "read.max", "0.08", "s", "0.079", "misses"]

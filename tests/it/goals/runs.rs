@@ -27,7 +27,7 @@ fn answer(goals: &[&str], text: &str, code: i32) -> String {
 
 #[test]
 fn writes_that_miss_the_fault_are_untested() {
-    let said = answer(&["failed == 0"], &with_rare_writes(), 3);
+    let said = answer(&["error_rate == 0"], &with_rare_writes(), 3);
     assert!(said.contains("cannot prove failed writes = 0 %"), "{said}");
     assert!(said.contains("meets no measured write"), "{said}");
 }
@@ -45,12 +45,12 @@ fn a_time_without_answers_is_the_longest_whatever_the_limit() {
         .replace("'0.1s'", "'10s'")
         .replace("0.995, write = 0.005", "0.999, write = 0.001");
 
-    for goal in ["unanswered_for < 11s", "unanswered_for < 60s"] {
+    for goal in ["longest_outage < 11s", "longest_outage < 60s"] {
         assert!(value_of(&check(goal, &text)).value() > 9.9, "{goal}");
     }
     let rare = text.replace("40/s", "0.2/s");
     let said = answer(
-        &["unanswered_for < 60s"],
+        &["longest_outage < 60s"],
         &rare.replace("0.999, write = 0.001", "1"),
         0,
     );
@@ -71,7 +71,7 @@ fn an_outage_does_not_hide_stale_reads() {
     let cached = EXACT
         .replace("41s", "140s")
         .replace("keys.count = 5", "keys.count = 5\ncache.edge.ttl = '0.3s'");
-    let text = requiring(&["stale < 4%"], &format!("{cached}{outage}"));
+    let text = requiring(&["stale_rate < 4%"], &format!("{cached}{outage}"));
 
     let folder = Folder::empty().file("s.toml", text);
     let said = folder.edgelag("run s.toml").run().exits(1).stdout();
@@ -81,7 +81,7 @@ fn an_outage_does_not_hide_stale_reads() {
 
 /// A folder in which `run s.toml` searches for the longest TTL that meets a goal.
 fn folder_with_search() -> Folder {
-    Folder::empty().file("s.toml", requiring(&["stale < 22%"], TTL))
+    Folder::empty().file("s.toml", requiring(&["stale_rate < 22%"], TTL))
 }
 
 /// The folder after a search that nothing has disturbed.

@@ -118,22 +118,19 @@ pub(super) fn files() -> String {
 
 /// The table of metrics.
 pub(super) fn metrics() -> String {
-    let about = "Goals and objectives name a figure, or any metric of `summary.csv`. The first statistic is the \
-                 default.\n\n*Independent* names the events that count as independent where a \
-                 share is 0 or 1: one late write, for example, makes many stale reads. All other \
-                 intervals rest on independent trials.";
+    let about = "A metric has the same name in thresholds, objectives, CSV, JSON and Python. A \
+                 statistic or a cause can follow it: `staleness.p99`, `error_rate.timed_out`. \
+                 Latencies need one. `utilization` alone is the peak, and other metrics default to \
+                 their first statistic.\n\n\
+                 `read` or `write` can come first: `read.error_rate`. Updates and deletes count as \
+                 writes. `read.p99` is short for `read.latency.p99`. Without an operation, \
+                 `stale_rate` is that of reads, `throughput` is the sum, and otherwise the worst \
+                 operation counts.\n\n\
+                 *Independent* names the events that count as independent where a share is 0 or 1: \
+                 one late write, for example, makes many stale reads. All other intervals rest on \
+                 independent trials.";
 
     let mut page = head("Metrics", about);
-    page += "\n| Figure | Label in tables | With a fault or a peak |\n|---|---|---|\n";
-    for figure in edgelag_model::case::Figure::all_named() {
-        let period = if figure.is_taken_during_incidents() {
-            "during it"
-        } else {
-            ""
-        };
-        page += &format!("| `{}` | {} | {period} |\n", figure.name(), figure.label());
-    }
-
     page +=
         "\n| Metric | Meaning | Unit | Range | Statistics | Operations | Better | Independent |\n";
     page += "|---|---|---|---|---|---|---|---|\n";

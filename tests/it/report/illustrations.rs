@@ -215,7 +215,7 @@ fn a_trade_off_shows_the_goal_that_rejects_cases() {
         'namespace.kv.replicas' = ['SYD']
     "};
     let scenario = include_str!("illustrations/cache-looks-slow.toml").to_owned() + further;
-    let goals = "--require stale_for<1h --require read.p99<50ms --minimize write.p99";
+    let goals = "--require staleness.max<1h --require read.p99<50ms --minimize write.p99";
     let all = illustrations(&run(&scenario, goals));
 
     assert_eq!(
@@ -228,7 +228,7 @@ fn a_trade_off_shows_the_goal_that_rejects_cases() {
 #[test]
 fn a_setting_has_room_for_each_value_and_the_limit_that_decides() {
     let options =
-        "--vary ttl=0s,1s,10s,1h --require stale_for<2h --require stale_for<5s --trials 2";
+        "--vary ttl=0s,1s,10s,1h --require staleness.max<2h --require staleness.max<5s --trials 2";
     let folder = run(include_str!("illustrations/straight-line.toml"), options);
 
     let words = pictures::words(&folder.text("out/setting-1.svg"));

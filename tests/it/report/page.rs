@@ -96,7 +96,7 @@ fn a_comparison_has_a_page() {
 fn two_settings_have_a_grid_and_a_fold_with_all_cases() {
     let folder = Folder::with_small();
     let command = "run small.toml -q -o out --vary ttl=1s,2s,4s,8s --vary r=1,2,3 --require \
-                   stale_for<3s --minimize origin";
+                   staleness.max<3s --minimize origin_requests";
     folder.edgelag(command).run().exits(0);
     let page = folder.text("out/report.html");
 
@@ -238,7 +238,7 @@ fn a_forged_manifest_puts_no_markup_into_the_page() {
         "",
         "other.toml",
         "--vary ttl=1s,2s,4s",
-        "--vary ttl=1s,8s --vary r=1,2,3 --require stale_for<3s",
+        "--vary ttl=1s,8s --vary r=1,2,3 --require staleness.max<3s",
         "--set fault.outage={what.replica-down.at=['FRA','SIN'],start='8s',for='5s'}",
     ] {
         let command = format!("run -q -o out small.toml {options}");

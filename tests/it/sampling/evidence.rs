@@ -53,7 +53,7 @@ fn a_failure_that_never_occurred_has_the_bound_of_the_simulated_reads() {
     let seconds = case.sample.as_ref().unwrap().measured_span().as_secs_f64();
     let simulated = 4.0 * case.simulated_keys() as f64 * 0.1 * seconds;
 
-    let answered = lab::run(UNIFORM).read("availability", "rate");
+    let answered = lab::run(UNIFORM).availability("read");
     let (low, _) = answered.interval.unwrap();
     let ratio = (1.0 - low) / (2.996 / simulated);
     assert!((ratio - 1.0).abs() < 0.1, "{answered:?} of {simulated}");

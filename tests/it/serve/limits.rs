@@ -137,7 +137,7 @@ fn flows_are_no_background_traffic() {
         r#"namespace = "kv""#,
         r#"steps = [{ write = "kv" }, { read = "kv" }]"#,
     );
-    let flow = format!("minimize = 'flow.p99{{client=\"users\"}}'\n{flow}");
+    let flow = format!("minimize = 'flow_time.p99{{client=\"users\"}}'\n{flow}");
     let folder = Folder::empty().file("s.toml", &flow);
     let refused = folder.edgelag("serve s.toml").run().exits(2);
     refused.stderr_eq(str![[r#"

@@ -48,7 +48,7 @@ fn junit_has_one_test_for_a_goal_of_several_cases() {
     let sweep = "[sweep]\n'namespace.kv.cache.edge.ttl' = ['1ms', '10s']\n";
     let folder = Folder::empty().file(
         "ttls.toml",
-        format!("require = ['stale < 30%']\n{SMALL}{sweep}"),
+        format!("require = ['stale_rate < 30%']\n{SMALL}{sweep}"),
     );
     let xml = folder
         .edgelag("run ttls.toml --format junit")
@@ -140,7 +140,10 @@ fn mismatches(value: &Value, schema: &Value, root: &Value, place: &str) -> Vec<S
 fn json_results_match_the_published_schema() {
     let folder = with_goals();
     let sweep = "[sweep]\n\"namespace.kv.cache.edge.ttl\" = [\"1s\", \"2s\"]\n";
-    let folder = folder.file("solve.toml", format!("minimize = 'stale'\n{SMALL}{sweep}"));
+    let folder = folder.file(
+        "solve.toml",
+        format!("minimize = 'stale_rate'\n{SMALL}{sweep}"),
+    );
     let schema = folder
         .edgelag("generate schema results")
         .run()

@@ -46,7 +46,7 @@ impl Remedies {
     /// The share of stale reads with a remedy, relative to the share without it.
     #[track_caller]
     fn remaining(&self, name: &str) -> f64 {
-        remaining_share(&self.get(name)["stale"])
+        remaining_share(&self.get(name)["stale_rate"])
     }
 
     #[track_caller]
@@ -54,7 +54,7 @@ impl Remedies {
         let costs = self.get(name)["costs"].as_array().unwrap();
         costs
             .iter()
-            .map(|cost| cost["figure"].as_str().unwrap())
+            .map(|cost| cost["metric"].as_str().unwrap())
             .collect()
     }
 
@@ -160,14 +160,24 @@ fn the_effect_of_a_ttl_on_all_reads_matches_the_formula() {
             "TTL 2.5 min"
         ]
     );
-    assert_agrees(&remedies.json["stale"], stale(300.0));
-    assert_agrees(&remedies.get("TTL 2.5 min")["stale"]["after"], stale(150.0));
-    assert_agrees(&remedies.get("TTL 30 s")["stale"]["after"], stale(30.0));
+    assert_agrees(&remedies.json["stale_rate"], stale(300.0));
+    assert_agrees(
+        &remedies.get("TTL 2.5 min")["stale_rate"]["after"],
+        stale(150.0),
+    );
+    assert_agrees(
+        &remedies.get("TTL 30 s")["stale_rate"]["after"],
+        stale(30.0),
+    );
     assert!(remedies.remaining("purge on each write") < 0.001);
 
     // A key is fetched once in 1/λ + T: every 302 s, or every 32 s. One purge in an hour adds 4 %.
-    assert!(remedies.costs("TTL 30 s").contains(&"origin"));
-    assert!(!remedies.costs("purge on each write").contains(&"origin"));
+    assert!(remedies.costs("TTL 30 s").contains(&"origin_requests"));
+    assert!(
+        !remedies
+            .costs("purge on each write")
+            .contains(&"origin_requests")
+    );
     assert!(!remedies.costs("TTL 30 s").contains(&"write.p99"));
 }
 
@@ -197,7 +207,7 @@ fn a_ttl_is_shortened_with_its_refresh() {
     let results = edgelag::run(&text, &options.seed(99).trials(300)).unwrap();
     let query = results.metric(edgelag::Metric::StaleRate);
     let run = query.op(edgelag::Op::Read).estimate().unwrap();
-    let stated = number(&tenth["stale"]["after"]["value"]);
+    let stated = number(&tenth["stale_rate"]["after"]["value"]);
     assert!((stated / run.value - 1.0).abs() < 0.25, "{stated} {run}");
 }
 
@@ -251,7 +261,7 @@ fn backups_with_read_backs(at: &str) -> String {
 }
 
 /// Reads at the primary, and writes that wait for all backups, leave no read stale. Reads then take
-/// a round trip, and writes the lag. A token keeps a user's own writes from being missed.
+/// a round trip, and writes the lag.
 #[test]
 #[ignore = "slow"]
 fn remedies_for_lagging_backups_have_their_costs() {
@@ -269,15 +279,7 @@ fn remedies_for_lagging_backups_have_their_costs() {
     remedies.assert_helps("wait for one backup");
     remedies.assert_helps("lag bounded to 200 ms");
     remedies.assert_helps("session token");
-    assert_eq!(
-        remedies.get("session token")["asked"][0]["after"]["value"],
-        0.0
-    );
-
-    // The bound leaves fewer stale reads, but read-backs come within it and so still miss writes.
     remedies.assert_helps("session token that waits");
-    let position = |name| remedies.names().iter().position(|&other| other == name);
-    assert!(position("session token") < position("lag bounded to 200 ms"));
 
     // Nobody can set a lag of zero, so it comes after all settings that help.
     assert_eq!(remedies.names().last(), Some(&"no replication lag"));
@@ -291,23 +293,14 @@ fn missed_own_writes_are_the_problem_and_the_cheapest_cure_is_the_best() {
     let text = backups_with_read_backs("IAD").replace("primary = 'IAD'", "primary = 'FRA'");
     let folder = Folder::empty().file("s.toml", text);
 
-    let remedies = Remedies::with_options(&folder, "--namespace kv");
+    let remedies = Remedies::in_folder(&folder);
     let verdict = remedies.verdict();
-    assert!(
-        verdict.contains("after a user's own write are stale. Best remedy: session token"),
-        "{verdict}"
+    assert!(verdict.contains("Best remedy: session token"), "{verdict}");
+    assert_eq!(
+        remedies.get("session token")["flow_failures"]["after"]["value"],
+        0.0
     );
     remedies.assert_helps("wait for all replicas");
-
-    let answer = folder
-        .edgelag("why s.toml --namespace kv")
-        .run()
-        .exits(0)
-        .stdout();
-    assert!(
-        answer.contains("stale after own write  side effects"),
-        "{answer}"
-    );
 }
 
 fn remedies_for_goal(preset: &str, duration: &str, goal: &str) -> Remedies {
@@ -324,8 +317,8 @@ fn remedies_for_goal(preset: &str, duration: &str, goal: &str) -> Remedies {
 #[test]
 #[ignore = "slow"]
 fn the_verdict_says_first_that_no_setting_meets_the_goal() {
-    let too_strict = remedies_for_goal("workers-kv", "3min", "stale_for < 10s");
-    let expected = "No tested setting meets `stale_for < 10s`. Compare other systems with \
+    let too_strict = remedies_for_goal("workers-kv", "3min", "staleness.max < 10s");
+    let expected = "No tested setting meets `staleness.max < 10s`. Compare other systems with \
                     `run --on`. Best remedy: TTL 30 s, which leaves max staleness 3";
     assert!(
         too_strict.verdict().starts_with(expected),
@@ -333,7 +326,7 @@ fn the_verdict_says_first_that_no_setting_meets_the_goal() {
         too_strict.verdict()
     );
 
-    let within_reach = remedies_for_goal("workers-kv", "3min", "stale_for < 50s");
+    let within_reach = remedies_for_goal("workers-kv", "3min", "staleness.max < 50s");
     assert!(
         within_reach
             .verdict()
@@ -458,7 +451,7 @@ fn customers_of_a_service_get_only_what_they_can_set() {
 #[ignore = "slow"]
 fn one_ttl_governs_both_tiers_of_a_service() {
     for preset in ["workers-kv", "dns"] {
-        let remedies = remedies_for_goal(preset, "2min", "stale_for < 10s");
+        let remedies = remedies_for_goal(preset, "2min", "staleness.max < 10s");
         let names = remedies.names();
         assert!(
             names.iter().all(|name| name.starts_with("TTL")),
@@ -516,10 +509,10 @@ fn remedies_are_judged_by_the_figure_of_the_goal() {
         caches: "cache.edge.ttl = '4s'",
         ..FIVE_HOT_KEYS
     });
-    let remedies = Remedies::of(&format!("require = ['stale_for < 1s']\n{text}"));
+    let remedies = Remedies::of(&format!("require = ['staleness.max < 1s']\n{text}"));
 
     let change = &remedies.get("TTL 2 s")["asked"][0];
-    assert_eq!(change["figure"], "stale_for");
+    assert_eq!(change["metric"], "staleness.max");
     assert!((remaining_share(change) - 0.5).abs() < 0.05, "{change}");
 }
 

@@ -47,10 +47,10 @@ def run(
         vary: Values by key: `{"ttl": ["1s", "10s"]}`. All combinations run. With one system, each
             key becomes a column of the tables, under its full path, with numbers in seconds, bytes
             or 1/s.
-        require: Goals, such as `["stale_for < 5s"]`. They replace those of the scenario.
-        minimize: Searches the case that meets the goals with the lowest value of this figure, such
+        require: Goals, such as `["staleness.max < 5s"]`. They replace those of the scenario.
+        minimize: Searches the case that meets the goals with the lowest value of this metric, such
             as "cost".
-        maximize: The same for the highest value, such as that of "load".
+        maximize: The same for the highest value, such as that of "throughput".
         set: Changes by key: `{"trials": 20, "ttl": "30s"}`. The end of a key is enough if only one
             key has it. Quantities are texts with a unit, durations also `timedelta`. A dict
             replaces a whole table. `None` removes an optional key.

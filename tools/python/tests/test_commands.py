@@ -84,7 +84,7 @@ class Commands(InFolder):
     def test_the_trials_add_up_to_the_summary(self):
         """All trials are equally long, so the rate of operations is the mean of their rates."""
         results = edgelag.run("plan.toml", set={"trials": 3}, each_trial=True)
-        rows = {"metric": "operations", "op": "read", "location": "*"}
+        rows = {"metric": "throughput", "op": "read", "location": "*"}
         trials = pandas.DataFrame(results.trials.where(**rows))
         summary = results.summary.where(**rows)
         self.assertEqual((trials.trial.dtype, list(trials.trial)), (int, [0, 1, 2] * 4))
@@ -95,7 +95,7 @@ class Commands(InFolder):
         self.assertEqual((results.exit_code, results.goals["status"]), (1, ["misses"]))
 
     def test_the_search_finds_the_ttl_with_the_fewest_stale_reads(self):
-        results = edgelag.run("plan.toml", vary={"ttl": ["4s", "100ms"]}, minimize="stale")
+        results = edgelag.run("plan.toml", vary={"ttl": ["4s", "100ms"]}, minimize="stale_rate")
         self.assertEqual((results.exit_code, results.best[TTL]), (0, 0.1))
 
     def test_systems_run_in_the_regions(self):

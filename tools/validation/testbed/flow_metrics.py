@@ -28,7 +28,7 @@ def flow_time(share, flows):
 
 # Metrics that edgelag has, by the columns `metric` and `stat` of its tables.
 METRICS = {
-    ("broken", "rate"): Metric("broken flows", "%", broken_share, SHARE_TOLERANCE),
+    ("flow_failures", "rate"): Metric("broken flows", "%", broken_share, SHARE_TOLERANCE),
     ("flow_retries", "mean"): Metric("retries", "per flow", mean_retries, tolerance=0),
     ("flow_time", "p50"): time_metric("flow p50", functools.partial(flow_time, 0.5)),
     ("flow_time", "p95"): time_metric("flow p95", functools.partial(flow_time, 0.95)),
@@ -47,7 +47,7 @@ def flow_rows(predicted, batches, confidence):
     """
     rows = []
     for client, figures in predicted.figures.items():
-        if ("broken", "rate") not in figures:
+        if ("flow_failures", "rate") not in figures:
             continue
 
         groups = [of_client(client, batch) for batch in batches]

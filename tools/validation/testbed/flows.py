@@ -44,7 +44,7 @@ class Flow:
     start: float
     steps: list
     end: float | None = None
-    cause: str | None = None  # why it broke: "too_new", "too_old", "own_missed" or "failed"
+    cause: str | None = None  # why it broke: "too_new", "too_old", "read_your_writes" or "error"
     retries: int = 0
     # If the version that it asked for by name had been replaced: how long ago.
     keep_needed: float | None = None
@@ -163,7 +163,7 @@ class User:
                 break
 
         flow.end = self.arrangement.now()
-        if flow.cause == "own_missed":
+        if flow.cause == "read_your_writes":
             flow.wait_needed = await self.time_until_found(step, key)
 
     async def with_retries(self, step, key):
@@ -187,7 +187,7 @@ class User:
             return await self.read(step.at, key)
         except Exception as error:
             self.flow.error = repr(error)
-            return "failed"
+            return "error"
 
     async def write(self, at, key):
         version, committed = await self.arrangement.write(at, key)
@@ -202,7 +202,7 @@ class User:
         """
         found = await self.arrangement.read(at, key)
         if key in self.written:
-            return "own_missed" if found < self.written[key] else None
+            return "read_your_writes" if found < self.written[key] else None
         if self.seen is not None and found != self.seen:
             return "too_new" if found > self.seen else "too_old"
         self.seen = found

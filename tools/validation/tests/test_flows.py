@@ -57,7 +57,7 @@ class Outcomes(unittest.TestCase):
         for answers, outcome in [
             ([2], (None, 0)),
             ([0, 0, 1], (None, 2)),
-            ([0, 0, 0, 1], ("own_missed", 2)),
+            ([0, 0, 0, 1], ("read_your_writes", 2)),
         ]:
             flow = carried_out(steps, answers)
             self.assertEqual((flow.cause, flow.retries), outcome)
@@ -83,7 +83,7 @@ class Rows(unittest.TestCase):
         batch = [intact, broken]
         for share, keep, agrees in [(0.5, 8.2, True), (0.4, 7.0, False)]:
             predicted = PredictedFlows(
-                {"users": {("broken", "rate"): [share] * 10}}, {("users", "keep"): keep}
+                {"users": {("flow_failures", "rate"): [share] * 10}}, {("users", "keep"): keep}
             )
             rows = flow_rows(predicted, [batch] * 10, 0.99)
             self.assertEqual(

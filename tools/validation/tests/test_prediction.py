@@ -27,7 +27,7 @@ class Prediction(unittest.TestCase):
         rows = [row for row in judged if row["op"] == "read"]
         for read, row in zip(reads, rows, strict=True):
             self.assertAlmostEqual(read.overdue or 0, int(row["overdue_ns"] or 0) / 1e9, places=8)
-            self.assertEqual(read.broken, frozenset(row["broken"].split()))
+            self.assertEqual(read.broken, frozenset(row["violations"].split()))
 
     def test_reads_are_judged_as_by_edgelag(self):
         own_writes = {"client.readers.mix": "{ read = 0.9, write = 0.1 }"}

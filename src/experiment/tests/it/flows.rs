@@ -50,7 +50,7 @@ fn with_two_retries() -> String {
 }
 
 fn by_cause(cause: Break) -> Figure {
-    Figure::Other(Measure::broken_by(cause))
+    Figure::Other(Measure::flow_failures_by(cause))
 }
 
 /// Half of the flows take 0.2 s without a retry, and half 3.2 s with three.
@@ -87,7 +87,7 @@ fn broken_flows_count_by_cause_and_where_their_users_are() {
 fn flows_that_all_break_meet_no_goal_for_their_time() {
     let only_at_a = with_two_retries().replace(r#"at = ["a", "b"]"#, "at = 'a'");
     assert_eq!(
-        check("flow.p99 < 9s", &only_at_a).value,
+        check("flow_time.p99 < 9s", &only_at_a).value,
         Err(Missing::NoAnswers)
     );
 }
@@ -103,8 +103,14 @@ fn the_bound_for_no_broken_flow_follows_from_the_number_of_changes() {
         assert_near(bound, 1.0 - 0.05_f64.powf(1.0 / changes));
     }
 
-    assert_eq!(check("broken < 20%", CACHED_SITE).status, Status::Meets);
-    assert_eq!(check("broken < 1%", CACHED_SITE).status, Status::Undecided);
+    assert_eq!(
+        check("flow_failures < 20%", CACHED_SITE).status,
+        Status::Meets
+    );
+    assert_eq!(
+        check("flow_failures < 1%", CACHED_SITE).status,
+        Status::Undecided
+    );
 }
 
 /// Writes of one key alone make no version that belongs to a change.
@@ -148,11 +154,11 @@ fn flows_without_a_change_are_untested_even_beside_others() {
 
     for text in [never.clone(), format!("{never}{own}")] {
         assert_eq!(Run::of(&text).get(Figure::FlowFailures), Err(untested));
-        for goal in ["broken == 0", "broken < 99%"] {
+        for goal in ["flow_failures == 0", "flow_failures < 99%"] {
             assert_eq!(check(goal, &text).doubt, Some(Doubt::NoValue(untested)));
         }
     }
-    let named = check("broken{client=own} == 0", &format!("{never}{own}"));
+    let named = check("flow_failures{client=own} == 0", &format!("{never}{own}"));
     assert_eq!(named.status, Status::Meets);
 }
 
@@ -164,14 +170,21 @@ fn a_run_that_ends_before_old_versions_are_dropped_meets_no_goal() {
         .replace("\"30s\"", "'24h'")
         .replace("\"40s\"", "'5h'");
 
-    for goal in ["broken == 0", "broken < 20%", "broken_too_new == 0"] {
+    for goal in [
+        "flow_failures == 0",
+        "flow_failures < 20%",
+        "flow_failures.too_new == 0",
+    ] {
         let doubt = check(goal, &text).doubt;
         assert!(
             matches!(doubt, Some(Doubt::OutlastsRun { .. })),
             "{goal}: {doubt:?}"
         );
     }
-    assert_eq!(check("broken_too_old == 0", &text).status, Status::Meets);
+    assert_eq!(
+        check("flow_failures.too_old == 0", &text).status,
+        Status::Meets
+    );
 }
 
 #[test]
@@ -179,9 +192,9 @@ fn flows_that_cannot_break_are_not_shown_as_good() {
     let text = CACHED_SITE.replace(r#"keep = "40s""#, "requires = 'nothing'");
     let untested = Err(Missing::Untested(Lack::Provocation));
 
-    assert_eq!(check("broken == 0", &text).value, untested);
+    assert_eq!(check("flow_failures == 0", &text).value, untested);
     assert_eq!(
-        check("broken{client=deploy} == 0", CACHED_SITE).value,
+        check("flow_failures{client=deploy} == 0", CACHED_SITE).value,
         untested
     );
 }
@@ -244,9 +257,9 @@ for = "20s"
     assert_eq!(in_period(Period::After), 0.0);
     assert_eq!(in_period(Period::WholeRun), 0.2);
 
-    assert_eq!(check("broken < 50%", text).status, Status::Misses);
+    assert_eq!(check("flow_failures < 50%", text).status, Status::Misses);
     assert_eq!(
-        check(r#"broken{during="*"} < 50%"#, text).status,
+        check(r#"flow_failures{during="*"} < 50%"#, text).status,
         Status::Meets
     );
 }
@@ -255,23 +268,23 @@ for = "20s"
 fn wrong_labels_are_refused() {
     for (goal, message) in [
         (
-            "broken{client=visitor} < 1%",
+            "flow_failures{client=visitor} < 1%",
             "has no client with steps named `visitor`",
         ),
         (
-            "broken{namespace=pages} < 1%",
-            "`broken` is reported only for whole flows",
+            "flow_failures{namespace=pages} < 1%",
+            "`flow_failures` is reported only for whole flows",
         ),
         (
-            "stale{client=visitors} < 1%",
-            "`stale` is reported only for all clients together",
+            "stale_rate{client=visitors} < 1%",
+            "`stale_rate` is reported only for all clients together",
         ),
-        ("flow < 1s", "write e.g. `flow.p99`"),
+        ("flow_time < 1s", "write e.g. `flow_time.p99`"),
         (
-            "flow{location=b}.p99 < 1s",
+            "flow_time{location=b}.p99 < 1s",
             "only for all locations together",
         ),
-        ("broken flows < 1%", "write it as `broken`"),
+        ("broken flows < 1%", "write it as `flow_failures`"),
     ] {
         let said = lab::try_load(&format!("require = ['{goal}']\n{CACHED_SITE}"), "").unwrap_err();
         assert!(said.contains(message), "{said}");
@@ -287,7 +300,7 @@ fn why_no_result(goal: &str, text: &str) -> String {
 
 #[test]
 fn goals_without_a_result_say_why() {
-    for goal in ["broken < 1%", "flow.p99 < 1s"] {
+    for goal in ["flow_failures < 1%", "flow_time.p99 < 1s"] {
         assert_eq!(
             why_no_result(goal, SMALL),
             "no client has `steps`, so there are no flows"
@@ -299,15 +312,18 @@ fn goals_without_a_result_say_why() {
         "no step has `retries`"
     );
     assert_eq!(
-        why_no_result("broken_own_missed == 0", CACHED_SITE),
+        why_no_result("flow_failures.read_your_writes == 0", CACHED_SITE),
         "no step can break for this cause"
     );
     assert_eq!(
-        why_no_result("broken{client=visitors, location=a} == 0", CACHED_SITE),
+        why_no_result(
+            "flow_failures{client=visitors, location=a} == 0",
+            CACHED_SITE
+        ),
         "no flow of `visitors` begins at a"
     );
     assert_eq!(
-        why_no_result("broken{client=deploy} == 0", CACHED_SITE),
+        why_no_result("flow_failures{client=deploy} == 0", CACHED_SITE),
         "no step of `deploy` can fail, or requires a version that changes"
     );
 }

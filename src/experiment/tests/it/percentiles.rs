@@ -80,7 +80,7 @@ fn a_percentile_does_not_depend_on_the_duration() {
 
     for duration in ["20min", "200min"] {
         let summary = summarise(text, &[format!("duration={duration}")]);
-        let p99 = summary.find("last", "read", "stale_for", "p99").unwrap();
+        let p99 = summary.find("last", "read", "staleness", "p99").unwrap();
         assert!(
             (p99.value - 55.76).abs() < 1.5 && contains(p99, 55.76),
             "{duration}: {p99:?}"

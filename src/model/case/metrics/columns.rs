@@ -4,6 +4,9 @@ use std::fmt;
 
 use serde::{Serialize, Serializer};
 
+use edgelag_base::Failure;
+
+use crate::case::Break;
 use crate::price::CostItem;
 use crate::workload::OpKind;
 
@@ -27,6 +30,15 @@ impl OpLabel {
     pub const UPDATE: OpLabel = OpLabel::Op(OpKind::Update);
     pub const DELETE: OpLabel = OpLabel::Op(OpKind::Delete);
 
+    /// Whether it includes the operations of `other`.
+    pub fn includes(self, other: OpLabel) -> bool {
+        match (self, other) {
+            (OpLabel::All, _) => true,
+            (OpLabel::AllWrites, OpLabel::Op(kind)) => kind != OpKind::Read,
+            _ => self == other,
+        }
+    }
+
     /// The name in files and goals; `*` for all.
     pub const fn name(self) -> &'static str {
         match self {
@@ -45,7 +57,7 @@ impl fmt::Display for OpLabel {
 }
 
 edgelag_base::named! {
-    /// A statistic of a metric.
+    /// A statistic of a metric. For a share of failures, it can also be the part with one cause.
     #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
     #[non_exhaustive]
     pub enum Stat {
@@ -69,6 +81,26 @@ edgelag_base::named! {
         Max = "max",
         /// A cost per month of 30 days.
         PerMonth = "per_month",
+        /// Operations that timed out.
+        TimedOut = Failure::TimedOut.name(),
+        /// Operations that exceeded a quota.
+        Throttled = Failure::Throttled.name(),
+        /// Updates whose value had changed since they read it.
+        Conflict = Failure::Conflict.name(),
+        /// Operations that needed a location that was down.
+        Unavailable = Failure::Unavailable.name(),
+        /// Operations that a full queue rejected.
+        Overloaded = Failure::Overloaded.name(),
+        /// Operations to which the store responded with an error.
+        StoreError = Failure::StoreError.name(),
+        /// Flows that required a version that was no longer kept.
+        TooNew = Break::TooNew.name(),
+        /// Flows that found an older version than they required.
+        TooOld = Break::TooOld.name(),
+        /// Flows that missed their own write.
+        ReadYourWrites = Break::ReadYourWrites.name(),
+        /// Flows in which an operation failed.
+        Error = Break::Error.name(),
     }
 }
 
@@ -82,13 +114,42 @@ impl Stat {
             Stat::P99 => Some(0.99),
             Stat::P99_9 => Some(0.999),
             Stat::P99_99 => Some(0.9999),
-            Stat::Rate | Stat::Mean | Stat::Max | Stat::PerMonth => None,
+            _ => None,
         }
+    }
+
+    /// Whether it counts events, in all or for one cause, instead of summarizing values.
+    pub fn is_rate(self) -> bool {
+        self.quantile().is_none() && !matches!(self, Stat::Mean | Stat::Max | Stat::PerMonth)
     }
 
     /// The statistic with this name in tables, if there is one.
     pub fn from_name(name: &str) -> Option<Stat> {
         Stat::ALL.into_iter().find(|stat| stat.name() == name)
+    }
+}
+
+impl From<Failure> for Stat {
+    fn from(cause: Failure) -> Stat {
+        match cause {
+            Failure::TimedOut => Stat::TimedOut,
+            Failure::Throttled => Stat::Throttled,
+            Failure::Conflict => Stat::Conflict,
+            Failure::Unavailable => Stat::Unavailable,
+            Failure::Overloaded => Stat::Overloaded,
+            Failure::StoreError => Stat::StoreError,
+        }
+    }
+}
+
+impl From<Break> for Stat {
+    fn from(cause: Break) -> Stat {
+        match cause {
+            Break::TooNew => Stat::TooNew,
+            Break::TooOld => Stat::TooOld,
+            Break::ReadYourWrites => Stat::ReadYourWrites,
+            Break::Error => Stat::Error,
+        }
     }
 }
 
@@ -102,7 +163,7 @@ edgelag_base::named! {
     /// The unit of the values of a metric.
     #[derive(Clone, Copy, PartialEq, Eq, Debug)]
     pub enum MetricUnit {
-        /// A plain number. With the statistic [`Stat::Rate`], it is a share from 0 to 1.
+        /// A plain number. If the statistic [is a rate](Stat::is_rate), it is a share from 0 to 1.
         Number = "1",
         /// Seconds.
         Seconds = "s",

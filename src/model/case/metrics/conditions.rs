@@ -25,8 +25,6 @@ pub enum Prerequisite {
     BoundedCaches,
     /// Edge caches with limited capacity, simulated long enough to fill up.
     FilledCaches,
-    /// Clients that read back their writes.
-    ReadBacks,
     /// Clients with sessions.
     Sessions,
     /// A primary or leader.

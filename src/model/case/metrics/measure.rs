@@ -1,5 +1,7 @@
 //! What a row of the summary measures, apart from where.
 
+use edgelag_base::Failure;
+
 use super::{Metric, MetricName, MetricUnit, OpLabel, Stat};
 use crate::case::Break;
 use crate::price::CostItem;
@@ -19,15 +21,15 @@ pub struct Measure {
 impl Measure {
     /// The share of answered reads that are stale.
     pub const STALE_RATE: Measure = Measure::rate(OpKind::Read, MetricName::StaleRate);
-    /// The share of reads that were answered.
-    pub const READ_AVAILABILITY: Measure = Measure::rate(OpKind::Read, MetricName::Availability);
+    /// The share of reads that failed.
+    pub const READ_ERROR_RATE: Measure = Measure::rate(OpKind::Read, MetricName::ErrorRate);
     /// The median latency of reads.
     pub const READ_P50: Measure = Measure::latency(OpKind::Read, Stat::P50);
     /// The share of the requests to edge caches that were answered from an entry.
     pub const HIT_RATIO: Measure = Measure::rate(OpKind::Read, MetricName::HitRatio);
     /// The share of the time that the servers of a location were busy.
     pub const UTILIZATION: Measure = Measure::of_all_ops(MetricName::Utilization, Stat::Rate);
-    /// The utilisation of the servers in their busiest period.
+    /// The utilization of the servers in their busiest period.
     pub const PEAK_UTILIZATION: Measure = Measure::UTILIZATION.with_stat(Stat::Max);
     /// The share of operations that still fail long after the last incident.
     pub const FAILED_AFTER: Measure = Measure::of_all_ops(MetricName::FailedAfter, Stat::Rate);
@@ -72,15 +74,14 @@ impl Measure {
         Measure::new(op, MetricName::Latency, stat)
     }
 
-    /// The share of flows that broke for one cause.
-    pub const fn broken_by(cause: Break) -> Measure {
-        let metric = match cause {
-            Break::TooNew => MetricName::BrokenTooNew,
-            Break::TooOld => MetricName::BrokenTooOld,
-            Break::ReadYourWrites => MetricName::BrokenOwnMissed,
-            Break::Error => MetricName::BrokenFailed,
-        };
-        Measure::of_all_ops(metric, Stat::Rate)
+    /// The share of operations that failed for one cause.
+    pub fn errors_by(op: OpKind, cause: Failure) -> Measure {
+        Measure::new(op, MetricName::ErrorRate, cause.into())
+    }
+
+    /// The share of flows that failed for one cause.
+    pub fn flow_failures_by(cause: Break) -> Measure {
+        Measure::FLOW_FAILURES.with_stat(cause.into())
     }
 
     /// One item of the bill of a month.

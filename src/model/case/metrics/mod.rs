@@ -97,7 +97,7 @@ impl Metric {
     /// Whether a statistic is a share, from 0 to 1.
     pub(crate) fn is_share(&self, stat: Stat) -> bool {
         let is_peak_load = self.id == MetricName::Utilization && stat == Stat::Max;
-        is_peak_load || (self.unit == MetricUnit::Number && stat == Stat::Rate)
+        is_peak_load || (self.unit == MetricUnit::Number && stat.is_rate())
     }
 
     /// The range of its default statistic, in words for the reference.

@@ -6,8 +6,6 @@
 
 use std::fmt;
 
-use edgelag_base::Failure;
-
 use super::Independent::{Bursts, Changes, Fetches, Operations, Trials, Writes};
 use super::Stat::{Max, Mean, P50, P90, P95, P99, P99_9, P99_99, PerMonth, Rate};
 use super::{Better, Independent, Metric, MetricUnit, OpLabel, Prerequisite, Stat, TestedBy};
@@ -21,6 +19,24 @@ const LATENCIES: &[Stat] = &[Mean, P50, P90, P95, P99, P99_9, P99_99, Max];
 const LATENCIES_OF_A_LOCATION: &[Stat] = &[Mean, P50, P95, P99, Max];
 const FLOW_TIMES: &[Stat] = &[Mean, P50, P90, P95, P99, P99_9, Max];
 const THRESHOLDS: &[Stat] = &[P99, P50, P90, P95, P99_9, P99_99];
+
+// A share of failures, and its parts by cause.
+const ERRORS: &[Stat] = &[
+    Rate,
+    Stat::TimedOut,
+    Stat::Throttled,
+    Stat::Conflict,
+    Stat::Unavailable,
+    Stat::Overloaded,
+    Stat::StoreError,
+];
+const FLOW_FAILURES: &[Stat] = &[
+    Rate,
+    Stat::TooNew,
+    Stat::TooOld,
+    Stat::ReadYourWrites,
+    Stat::Error,
+];
 
 /// No means, because they would cover only the trials that recovered.
 const RECOVERIES: &[Stat] = &[P50, P90, Max];
@@ -38,13 +54,6 @@ const ANY_OR_ALL_WRITES: &[OpLabel] = &[
     OpLabel::UPDATE,
     OpLabel::DELETE,
     OpLabel::AllWrites,
-];
-const ANY_OR_SITE: &[OpLabel] = &[
-    OpLabel::READ,
-    OpLabel::WRITE,
-    OpLabel::UPDATE,
-    OpLabel::DELETE,
-    OpLabel::All,
 ];
 const READ: &[OpLabel] = &[OpLabel::READ];
 const WRITE: &[OpLabel] = &[OpLabel::WRITE];
@@ -173,20 +182,6 @@ const fn of_flows(
     }
 }
 
-/// A metric that counts broken flows.
-const fn of_breaks(
-    id: MetricName,
-    name: &'static str,
-    unit: MetricUnit,
-    independent: Independent,
-) -> Metric {
-    of_flows(id, name, unit, RATE)
-        .at_locations(RATE)
-        .in_phases(RATE)
-        .independent_events(independent)
-        .less_is_better()
-}
-
 impl Metric {
     /// Sets the statistics for single locations.
     const fn at_locations(self, at_locations: &'static [Stat]) -> Metric {
@@ -291,57 +286,16 @@ impl fmt::Display for MetricName {
 }
 
 metrics! {
-    Availability = all_and_each_location("availability", Number, RATE, ANY)
-        .means("Share of operations that were answered")
+    ErrorRate = of_failures("error_rate", Number, ERRORS, ANY)
+        .means("Share of operations that failed, after any retries; also by cause")
         .requires(Nothing)
         .tested_by(AnyTraffic)
-        .in_phases(RATE)
-        .independent_events(Operations)
-        .more_is_better(),
+        .in_phases(ERRORS),
 
     Retries = of_failures("retries", Number, MEAN, ANY)
         .means("Mean number of retries per operation")
         .requires(Nothing)
         .tested_by(AnyTraffic),
-
-    TimedOut = of_failures(Failure::TimedOut.name(), Number, RATE, ANY)
-        .means("Share of operations that timed out")
-        .requires(Nothing)
-        .tested_by(AnyTraffic)
-        .in_phases(RATE),
-
-    Throttled = of_failures(Failure::Throttled.name(), Number, RATE, ANY)
-        .means("Share of operations that were rejected because a quota was exceeded")
-        .requires(Nothing)
-        .tested_by(AnyTraffic)
-        .in_phases(RATE),
-
-    Conflict = of_failures(Failure::Conflict.name(), Number, RATE, ANY)
-        .means("Share of operations that failed because the value had changed since it was read")
-        .requires(Nothing)
-        .tested_by(AnyTraffic)
-        .in_phases(RATE),
-
-    Unavailable = of_failures(Failure::Unavailable.name(), Number, RATE, ANY)
-        .means("Share of operations that failed because a location was down")
-        .requires(Nothing)
-        .tested_by(AnyTraffic)
-        .in_phases(RATE),
-
-    Overloaded = of_failures(Failure::Overloaded.name(), Number, RATE, ANY_OR_SITE)
-        .means(
-            "Share of operations (for a location: requests) that were rejected because a queue \
-             was full"
-        )
-        .requires(Nothing)
-        .tested_by(AnyTraffic)
-        .in_phases(RATE),
-
-    StoreError = of_failures(Failure::StoreError.name(), Number, RATE, ANY)
-        .means("Share of operations that failed because the store answered with an error")
-        .requires(Nothing)
-        .tested_by(AnyTraffic)
-        .in_phases(RATE),
 
     Hedges = all_and_each_location("hedges", Number, MEAN, ANY)
         .means("Mean number of hedged requests per operation")
@@ -349,8 +303,8 @@ metrics! {
         .tested_by(AnyTraffic)
         .independent_events(Operations),
 
-    Throughput = all_and_each_location("operations", PerSecond, RATE, ANY)
-        .means("Answered operations per second")
+    Throughput = all_and_each_location("throughput", PerSecond, RATE, ANY)
+        .means("Successful operations per second")
         .requires(Nothing)
         .tested_by(AnyTraffic)
         .in_phases(RATE),
@@ -382,10 +336,11 @@ metrics! {
         .tested_by(Writes)
         .less_is_better(),
 
-    Staleness = all_and_each_location("stale_for", Seconds, STALE_TIMES, READ)
+    Staleness = all_and_each_location("staleness", Seconds, STALE_TIMES, READ)
         .means(
-            "Time from the commit of a write or delete until no read can return an older value. \
-             An interval up to infinity means \"at least\": old values outlived the trials"
+            "Staleness window: time from the commit of a write or delete until no read can return \
+             an older value. An interval up to infinity means \"at least\": old values outlived \
+             the trials"
         )
         .requires(Nothing)
         .tested_by(Writes)
@@ -498,19 +453,12 @@ metrics! {
         .tested_by(AnyTraffic)
         .less_is_better(),
 
-    ReadYourWritesViolations = of_anomalies("ryw_violations", Number, RATE, READ)
+    ReadYourWritesViolations = of_anomalies("read_your_writes_violations", Number, RATE, READ)
         .means(
             "Read-your-writes violations: among the reads of a key that their session has written, \
              the share that missed such a write"
         )
         .requires(Sessions)
-        .tested_by(WritesAndHazards),
-
-    StaleReadBacks = of_anomalies("stale_read_backs", Number, RATE, READ)
-        .means(
-            "Share of read-backs that returned an older value than the one their user had written"
-        )
-        .requires(ReadBacks)
         .tested_by(WritesAndHazards),
 
     MonotonicReadsViolations = of_anomalies("monotonic_reads_violations", Number, RATE, READ)
@@ -564,7 +512,7 @@ metrics! {
         .independent_events(Writes)
         .more_is_better(),
 
-    SupersededWrites = all_locations_only("outranked_writes", Number, RATE, WRITE)
+    SupersededWrites = all_locations_only("superseded_writes", Number, RATE, WRITE)
         .means(
             "Share of committed writes that are lost because a version with a later timestamp had \
              committed before they began; a part of `lost_writes`"
@@ -665,7 +613,7 @@ metrics! {
         .independent_events(Operations)
         .less_is_better(),
 
-    LongestOutage = all_locations_only("unanswered_for", Seconds, &[Max, P50], READ_OR_WRITE)
+    LongestOutage = all_locations_only("longest_outage", Seconds, &[Max, P50], READ_OR_WRITE)
         .means(
             "Longest time in which the clients of a location asked and got no answer; only with \
              faults or peaks"
@@ -674,7 +622,7 @@ metrics! {
         .tested_by(AnyTraffic)
         .less_is_better(),
 
-    Utilization = of_sites("utilisation", Number, &[Rate, Max])
+    Utilization = of_sites("utilization", Number, &[Rate, Max])
         .means(
             "Share of time that the servers of a location were busy; `max` is that of their \
              busiest period"
@@ -695,36 +643,30 @@ metrics! {
         .tested_by(AnyTraffic)
         .less_is_better(),
 
+    QueueRejections = of_sites("queue_rejections", Number, RATE)
+        .means("Share of requests that were rejected because the queue was full")
+        .requires(Servers)
+        .tested_by(AnyTraffic)
+        .independent_events(Operations)
+        .less_is_better(),
+
     Egress = of_sites("egress", BytesPerSecond, RATE)
         .means("Bytes sent from a location per second")
         .requires(ServersOrLink)
         .tested_by(AnyTraffic)
         .less_is_better(),
 
-    FlowFailures = of_breaks("broken", Number, Changes)
-        .means("Share of flows that broke: one of their steps failed for good")
+    FlowFailures = of_flows("flow_failures", Number, FLOW_FAILURES)
+        .means(
+            "Share of flows that failed; also by cause: the required version was no longer kept, a \
+             read found an older one, a read missed the flow's own write, or an operation failed"
+        )
         .requires(FlowFailures)
-        .tested_by(AnyTraffic),
-
-    BrokenTooNew = of_breaks("broken_too_new", Number, Changes)
-        .means("Share of flows that broke because the version they required was no longer kept")
-        .requires(FlowFailures)
-        .tested_by(AnyTraffic),
-
-    BrokenTooOld = of_breaks("broken_too_old", Number, Changes)
-        .means("Share of flows that broke because a read found an older version than it required")
-        .requires(FlowFailures)
-        .tested_by(AnyTraffic),
-
-    BrokenOwnMissed = of_breaks("broken_own_missed", Number, Changes)
-        .means("Share of flows that broke because a read missed a write of the same flow")
-        .requires(FlowFailures)
-        .tested_by(AnyTraffic),
-
-    BrokenFailed = of_breaks("broken_failed", Number, Operations)
-        .means("Share of flows that broke because an operation failed")
-        .requires(FlowFailures)
-        .tested_by(AnyTraffic),
+        .tested_by(AnyTraffic)
+        .at_locations(FLOW_FAILURES)
+        .in_phases(FLOW_FAILURES)
+        .independent_events(Changes)
+        .less_is_better(),
 
     FlowTime = of_flows("flow_time", Seconds, FLOW_TIMES)
         .means("Time from the start of an unbroken flow to its end, with delays and retries")

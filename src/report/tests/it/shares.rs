@@ -3,6 +3,7 @@
 
 use edgelag_base::Failure;
 use edgelag_experiment as experiment;
+use edgelag_model::case::Stat;
 use edgelag_model::workload::OpKind;
 use edgelag_test_support::generator::part::{fields, one_of};
 use edgelag_test_support::generator::{
@@ -17,7 +18,7 @@ type TableOfShares = (&'static str, &'static str, fn(&Row) -> bool);
 
 const TABLES: [TableOfShares; 6] = [
     ("summary.csv", "value", |row| {
-        row.text("unit") == "1" && row.text("stat") == "rate"
+        row.text("unit") == "1" && Stat::from_name(row.text("stat")).is_some_and(Stat::is_rate)
     }),
     ("latency.csv", "latency_s", |_| false),
     ("staleness.csv", "share_of_reads", |_| true),
@@ -195,22 +196,22 @@ fn assert_all_have_ended(sample: &Sample) -> usize {
             continue;
         }
 
-        let Some(answered) = summary.find("kv", name, "availability", "rate") else {
+        let Some(errors) = summary.find("kv", name, "error_rate", "rate") else {
             assert_eq!(failed, 0, "no row reports the failures of {name}");
             continue;
         };
-        assert_eq!(answered.n, begun as u64);
+        assert_eq!(errors.n, begun as u64);
         let share = failed as f64 / begun as f64;
         assert!(
-            (1.0 - answered.value - share).abs() < 1e-9,
-            "{answered:?} for {share}"
+            (errors.value - share).abs() < 1e-9,
+            "{errors:?} for {share}"
         );
 
         let failures = Failure::ALL
             .into_iter()
-            .filter_map(|failure| summary.find("kv", name, failure.name(), "rate"));
-        let sum = answered.value + failures.map(|failure| failure.value).sum::<f64>();
-        assert!((sum - 1.0).abs() < 1e-9, "{sum} of {name}");
+            .filter_map(|failure| summary.find("kv", name, "error_rate", failure.name()));
+        let sum = failures.map(|failure| failure.value).sum::<f64>();
+        assert!((sum - errors.value).abs() < 1e-9, "{sum} of {name}");
 
         all_failed += failed;
     }

@@ -69,7 +69,7 @@ fn fetches_in_step(case: &Case, index: NamespaceIx) -> Option<Warning> {
         }
         format!(
             "after {}, the caches of `{name}` renew hot keys in step for longer than a sample \
-             follows them, so `stale_for` can be too long; {CHECK_IN_FULL}",
+             follows them, so `staleness` can be too long; {CHECK_IN_FULL}",
             refill?
         )
     };
@@ -90,7 +90,7 @@ fn refill_of(namespace: &Namespace) -> Option<&'static str> {
     }
 }
 
-/// Whether a goal or the objective is about the mean or a percentile of `stale_for`.
+/// Whether a goal or the objective is about the mean or a percentile of `staleness`.
 fn asks_for_usual_staleness(case: &Case) -> bool {
     let of_goals = case.goals.iter().map(|goal| goal.selection.figure);
     let of_objective = case.objective.iter().map(|it| it.selection.figure);

@@ -195,7 +195,7 @@ fn check_city_has_period(
     }
 
     let message =
-        "single locations have figures only for the whole run, not during a fault or peak";
+        "single locations have metrics only for the whole run, not during a fault or peak";
     let help = "remove `location`, or write during=\"*\" for the whole run";
     Err(GoalError::new(location.value_range.clone(), message).help(help))
 }

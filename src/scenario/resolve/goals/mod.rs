@@ -1,4 +1,4 @@
-//! Goals: limits that the results must meet, such as `stale{location="Singapore"} < 0.1%`.
+//! Goals: limits that the results must meet, such as `stale_rate{location="Singapore"} < 0.1%`.
 //!
 //! The objective and the precision of `--until` name their figures in the same way, so they are
 //! parsed here, too.
@@ -12,7 +12,7 @@ mod syntax;
 use std::collections::BTreeMap;
 
 use edgelag_base::Spanned;
-use edgelag_model::case::{Case, Figure, Goal, Objective, Period, Precision, Unit};
+use edgelag_model::case::{Case, Figure, Goal, Objective, Period, Precision, Selection, Unit};
 
 use crate::spec::file::ScenarioFile;
 use crate::text::{Diagnostic, Diagnostics, Document, Node, SourceRange};
@@ -104,28 +104,14 @@ fn parse_goal(text: &str, context: &GoalContext) -> Result<Vec<Goal>, GoalError>
     let subject = parse_subject(&mut scanner, context)?;
     let (operator, limit) = parse_comparison(&mut scanner, &subject)?;
 
-    let mut goals = Vec::new();
-    for selection in &subject.selections {
-        let mut goal = Goal {
-            text: collapse_spaces(text),
-            selection: selection.clone(),
-            operator,
-            limit,
-            is_default: false,
-        };
-        if subject.is_complement(selection.figure) {
-            goal.operator = operator.reversed();
-            goal.limit = complement(limit);
-        }
-        goals.push(goal);
-    }
-    Ok(goals)
-}
-
-/// 1 − `share`, rounded so that 99.9 % gives the same number as a user's 0.1 %.
-fn complement(share: f64) -> f64 {
-    const STEPS: f64 = 1e12;
-    ((1.0 - share) * STEPS).round() / STEPS
+    let goals = subject.selections.into_iter().map(|selection| Goal {
+        text: collapse_spaces(text),
+        selection,
+        operator,
+        limit,
+        is_default: false,
+    });
+    Ok(goals.collect())
 }
 
 /// Refuses a key of the scenario as the objective, as in `--vary ttl=1s,9s --minimize ttl`.
@@ -136,9 +122,8 @@ fn check_is_no_setting(text: &Spanned<String>, document: &Document) -> Result<()
         return Ok(());
     }
 
-    let message = format!("`{}` is a setting, not a figure", name.escape_debug());
-    let help = "name a figure that follows it, such as `stale_for` for a TTL; or leave out the \
-                objective, and choose among the rows that meet the goals";
+    let message = format!("`{}` is a setting, not a metric", name.escape_debug());
+    let help = "sweep the setting, and choose among the rows that pass the thresholds";
     Err(Diagnostic::new_with_help(message, text.span(), help))
 }
 
@@ -163,22 +148,22 @@ fn resolve_objective(
             return Err(
                 Diagnostic::new(message, second.span(), "a second objective")
                     .with_secondary(first.span(), "the first objective")
-                    .with_help("keep one, and limit the other figure in `require`"),
+                    .with_help("keep one, and limit the other metric in `require`"),
             );
         }
     };
     check_is_no_setting(text, document)?;
 
-    let mut objective = parse_minimized(text.get_ref(), context)
+    let selection = parse_objective(text.get_ref(), context)
         .map_err(|error| error.into_diagnostic(text, document))?;
-    if file.maximize.is_some() {
-        objective.minimize = !objective.minimize;
-    }
-    Ok(Some(objective))
+    Ok(Some(Objective {
+        text: collapse_spaces(text.get_ref()),
+        selection,
+        minimize: file.minimize.is_some(),
+    }))
 }
 
-/// Parses the figure of an objective, as if it is to be minimized.
-fn parse_minimized(text: &str, context: &GoalContext) -> Result<Objective, GoalError> {
+fn parse_objective(text: &str, context: &GoalContext) -> Result<Selection, GoalError> {
     let subject = parse_whole_subject(text, context)?;
 
     let [selection] = subject.selections.as_slice() else {
@@ -187,20 +172,16 @@ fn parse_minimized(text: &str, context: &GoalContext) -> Result<Objective, GoalE
             .iter()
             .map(|selection| format!("`{}`", selection.figure.name()))
             .collect();
-        let message = format!("`{}` stands for more than one figure", subject.name);
+        let message = format!("`{}` stands for more than one metric", subject.name);
         let help = format!("select one: {}", names.join(" or "));
         return Err(GoalError::new(0..text.len(), message).help(help));
     };
 
-    Ok(Objective {
-        text: collapse_spaces(text),
-        selection: selection.clone(),
-        minimize: !subject.is_complement(selection.figure),
-    })
+    Ok(selection.clone())
 }
 
 /// Parses the precision of `--until`: `2%` for the main figures, or a figure as in goals with the
-/// half-width of its confidence interval, such as `stale ± 0.2%`.
+/// half-width of its confidence interval, such as `stale_rate ± 0.2%`.
 ///
 /// # Errors
 /// The message and its lines of help, laid out for the terminal.
@@ -222,12 +203,12 @@ fn parse_precision(text: &str, case: &Case) -> Result<Precision, GoalError> {
 
     let invalid_width = || {
         let message = format!("`{width}` is not a precision above 0");
-        let help = "write e.g. 2% for the main figures, or 'stale ± 0.2%' for one figure";
+        let help = "write e.g. 2% for the main metrics, or 'stale_rate ± 0.2%' for one metric";
         GoalError::new(0..text.len(), message).help(help)
     };
 
     // A percentage is normally relative to the estimate. For a figure that is itself a share, such
-    // as `stale`, it means percentage points.
+    // as `stale_rate`, it means percentage points.
     let absolute_unit = subject
         .as_ref()
         .map(subject::GoalSubject::unit)

@@ -1,13 +1,10 @@
-//! Finds what the name in a goal stands for, and suggests the right name for a wrong one.
+//! Suggests the right name for a wrong one in a threshold.
 
-use edgelag_model::case::{Figure, METRICS, Measure, Metric, MetricName, OpLabel, Stat};
+use edgelag_model::case::{Figure, METRICS, Measure, Metric, OpLabel, Stat};
 
 use crate::resolve::goals::labels::GoalContext;
 use crate::resolve::goals::syntax::{GoalError, Lexeme};
 use crate::text::nearest;
-
-/// The name for failed reads and failed writes at once.
-const FAILED: &str = "failed";
 
 /// A name is suggested for an unknown one only if both share at least this many consecutive
 /// letters. Shorter matches occur by chance.
@@ -16,67 +13,65 @@ const MIN_COMMON_PART: usize = 4;
 /// Only this many letters of a misspelt name are compared.
 const MAX_COMPARED_LENGTH: usize = 40;
 
-/// Parts of other words for a figure, each with the name of that figure.
-const SYNONYMS: [(&str, &str); 11] = [
-    ("visible", "stale_for"),
-    ("propagation", "stale_for"),
-    ("staleness", "stale_for"),
-    ("converge", "stale_for"),
-    ("error", FAILED),
-    ("fail", FAILED),
-    ("success", FAILED),
-    ("uptime", FAILED),
-    ("hits", "hits"),
-    ("throughput", "load"),
+/// Parts of other words for a metric, each with its name.
+const SYNONYMS: [(&str, &str); 10] = [
+    ("stale_for", "staleness.max"),
+    ("visible", "staleness.max"),
+    ("propagation", "staleness.max"),
+    ("converge", "staleness.max"),
+    ("error", "error_rate"),
+    ("fail", "error_rate"),
+    ("hits", "hit_ratio"),
+    ("busy", "utilization"),
+    ("load", "throughput"),
     ("price", "cost"),
 ];
 
-/// The figures with this name: none, one, or both kinds of failures. Of the percentiles of a
-/// latency, it returns the first.
-pub(super) fn figures_named(name: &str) -> Vec<Figure> {
-    if name == FAILED {
-        return vec![Figure::ReadErrorRate, Figure::WriteErrorRate];
-    }
-    Vec::from_iter(Figure::all_named().find(|figure| figure.base_name() == name))
-}
+/// Parts of words for the complement of the error rate. Its limit must change with the name.
+const SUCCESS_WORDS: [&str; 3] = ["availab", "success", "uptime"];
 
-/// The figure that shows a row of the summary. Failures are the complement of their rows.
-pub(super) fn figure_of_row(measure: Measure) -> Figure {
-    match (measure.metric, measure.op) {
-        (MetricName::Latency, OpLabel::READ) => Figure::Read(measure.stat),
-        (MetricName::Latency, OpLabel::AllWrites) => Figure::Write(measure.stat),
-        (MetricName::Staleness, OpLabel::READ) => Figure::Staleness(measure.stat),
-        (MetricName::FlowTime, _) => Figure::FlowTime(measure.stat),
-        (MetricName::LostWrites, _) => Figure::LostWrites,
-        _ => Figure::all_named()
-            .find(|figure| figure.measures() == [measure])
-            .unwrap_or(Figure::Other(measure)),
+/// The operations that a word before a metric selects. Updates and deletes count as writes.
+pub(super) fn operation_named(word: &str) -> Option<OpLabel> {
+    match word {
+        "read" => Some(OpLabel::READ),
+        "write" => Some(OpLabel::AllWrites),
+        _ => None,
     }
 }
 
-/// The error for a name that is neither a figure nor a metric.
-pub(super) fn unknown_figure_error(name: &Lexeme) -> GoalError {
-    let help = if let Some(similar) = probable_name(&name.text.to_lowercase()) {
+pub(super) fn unknown_metric_error(name: &Lexeme) -> GoalError {
+    let lowercase = name.text.to_lowercase();
+    let help = if is_about_success(&lowercase) {
+        "limit the failures instead: for 99.9%, write `error_rate < 0.1%`".to_owned()
+    } else if let Some(similar) = probable_name(&lowercase) {
         format!("did you mean `{similar}`?")
     } else {
-        "`edgelag list metrics` lists all figures and metrics".to_owned()
+        "`edgelag list metrics` lists all metrics".to_owned()
     };
-    GoalError::new(
-        name.range.clone(),
-        format!("unknown figure `{}`", name.text),
-    )
-    .help(help)
+
+    let message = format!("unknown metric `{}`", name.text);
+    GoalError::new(name.range.clone(), message).help(help)
 }
 
-/// The figure or metric that somebody who writes an unknown name probably means.
-fn probable_name(unknown: &str) -> Option<String> {
-    let mut names = vec![FAILED];
-    names.extend(Figure::all_named().map(Figure::base_name));
-    names.extend(METRICS.iter().map(|metric| metric.name));
+fn is_about_success(words: &str) -> bool {
+    SUCCESS_WORDS.iter().any(|part| words.contains(part))
+}
 
+/// The metric that somebody who writes an unknown name probably means.
+fn probable_name(unknown: &str) -> Option<String> {
     if let Some(figure) = figure_with_label(&unknown.replace('_', " ")) {
         return Some(figure.name());
     }
+    for metric in METRICS {
+        let is_cause =
+            |stat: &Stat| stat.is_rate() && *stat != Stat::Rate && stat.name() == unknown;
+        if synonym_of(unknown).is_none() && metric.stats.iter().any(is_cause) {
+            return Some(format!("{}.{unknown}", metric.name));
+        }
+    }
+
+    let mut names = vec!["read", "write"];
+    names.extend(METRICS.iter().map(|metric| metric.name));
     let name = nearest(unknown, &names)
         .or_else(|| synonym_of(unknown))
         .or_else(|| name_with_common_part(unknown, &names))?;
@@ -115,7 +110,7 @@ pub(super) fn label_error(text: &str, context: &GoalContext) -> Option<GoalError
     {
         let error = GoalError::new(
             0..namespace.len(),
-            format!("`{namespace}` is a namespace, not a figure"),
+            format!("`{namespace}` is a namespace, not a metric"),
         );
         return Some(error.help(format!("write `{figure}{{namespace=\"{namespace}\"}}`")));
     }
@@ -129,16 +124,16 @@ pub(super) fn label_error(text: &str, context: &GoalContext) -> Option<GoalError
     let name = match figure_with_label(&spaced) {
         Some(figure) => figure.name(),
         // A valid name before the error, as in `stale 1%`, needs no translation.
-        None if is_known(words[0]) => return None,
+        None if is_known(words[0]) || is_about_success(&spaced) => return None,
         None => probable_name(&spaced.replace(' ', "_"))?,
     };
-    let error = GoalError::new(0..label.len(), format!("unknown figure `{label}`"));
+    let error = GoalError::new(0..label.len(), format!("unknown metric `{label}`"));
     Some(error.help(format!("write it as `{name}`")))
 }
 
 pub(super) fn is_known(word: &str) -> bool {
     let name = word.split('.').next().unwrap_or(word);
-    !figures_named(name).is_empty() || Metric::from_name(name).is_some()
+    operation_named(name).is_some() || Metric::from_name(name).is_some()
 }
 
 /// The figure that tables show under this label, which is in lower case and has no underscores.
@@ -165,14 +160,9 @@ fn figure_with_label(label: &str) -> Option<Figure> {
                     metric: metric.id,
                     stat,
                 };
-                if Figure::Other(measure).label() != label {
-                    continue;
+                if Figure::Other(measure).label() == label {
+                    return Some(Figure::from_measure(measure));
                 }
-                // The limit of an availability would be wrong for the failures.
-                if measure == Measure::READ_AVAILABILITY {
-                    return Some(Figure::Other(measure));
-                }
-                return Some(figure_of_row(measure));
             }
         }
     }

@@ -1,7 +1,7 @@
-//! Parses the first half of a goal, which selects figures: `read{location="each"}.p99`.
+//! Parses the first half of a threshold, which selects metrics.
 //!
-//! It may also name a metric of `summary.csv`. If a figure shows that metric, the result is the
-//! figure, so that both names mean the same.
+//! It has the form `OPERATION.METRIC{LABELS}.STATISTIC`, as in `read.error_rate.timed_out`. Only
+//! the metric is required, and `latency` can be left out after an operation: `read.p99`.
 
 use edgelag_model::case::{
     Figure, Measure, Metric, MetricName, OpLabel, Selection, Stat, Unit, WRITE_KINDS,
@@ -9,15 +9,13 @@ use edgelag_model::case::{
 use edgelag_model::workload::OpKind;
 
 use crate::resolve::goals::labels::{GoalContext, GoalLabels};
-use crate::resolve::goals::names::{
-    figure_of_row, figures_named, label_error, unknown_figure_error,
-};
+use crate::resolve::goals::names::{label_error, operation_named, unknown_metric_error};
 use crate::resolve::goals::syntax::{GoalError, LabelMatcher, Lexeme, Scanner};
 use crate::text::suggestion;
 
 /// What a goal limits.
 pub(super) struct GoalSubject {
-    /// The name of the figure or metric as written.
+    /// The name of the metric as written.
     pub(super) name: String,
     /// At least one. All have the same unit.
     pub(super) selections: Vec<Selection>,
@@ -27,17 +25,15 @@ impl GoalSubject {
     pub(super) fn unit(&self) -> Unit {
         self.selections[0].figure.unit()
     }
-
-    /// Whether the text is about answered operations, but the figure counts the failed ones.
-    pub(super) fn is_complement(&self, figure: Figure) -> bool {
-        self.name == MetricName::Availability.name()
-            && matches!(figure, Figure::ReadErrorRate | Figure::WriteErrorRate)
-    }
 }
 
 /// The parts of the text of a subject.
 struct SubjectText<'t> {
+    /// The name of the metric, or that of the operation if `latency` is left out.
     name: Lexeme<'t>,
+    /// The operations that stand before the metric.
+    prefix: Option<OpLabel>,
+    metric: &'static Metric,
     labels: GoalLabels<'t>,
     stat: Option<Lexeme<'t>>,
 }
@@ -53,7 +49,7 @@ pub(super) fn parse_whole_subject(
 
     let rest = scanner.take_remainder();
     if !rest.text.is_empty() {
-        let error = GoalError::new(rest.range, "unexpected text after the figure");
+        let error = GoalError::new(rest.range, "unexpected text after the metric");
         return Err(label_error(text, context).unwrap_or(error));
     }
     Ok(subject)
@@ -64,12 +60,23 @@ pub(super) fn parse_subject(
     scanner: &mut Scanner,
     context: &GoalContext,
 ) -> Result<GoalSubject, GoalError> {
-    let name = scanner.take_name()?;
+    let first = scanner.take_name()?;
+    let prefix = operation_named(first.text);
+    let second = prefix.and_then(|_| scanner.take_metric_after_dot());
+    let name = second.unwrap_or(first);
+    let metric = match Metric::from_name(name.text) {
+        Some(metric) => metric,
+        None if prefix.is_some() => MetricName::Latency.definition(),
+        None => return Err(unknown_metric_error(&name)),
+    };
+
     let mut matchers = scanner.take_labels()?;
     let stat = scanner.take_stat();
     matchers.extend(scanner.take_labels()?);
     let text = SubjectText {
         name,
+        prefix,
+        metric,
         labels: GoalLabels::new(matchers)?,
         stat,
     };
@@ -90,98 +97,53 @@ pub(super) fn parse_subject(
 
 impl SubjectText<'_> {
     fn figures(&self, context: &GoalContext) -> Result<Vec<Figure>, GoalError> {
-        let named = figures_named(self.name.text);
-        let metric = Metric::from_name(self.name.text);
+        let metric = self.metric.id;
+        let stat = self.find_stat()?;
 
-        // Some names, such as `cost`, are both. The metric has more operations and statistics.
-        let has_details = self.labels.op.is_some() || self.stat.is_some();
-        match metric {
-            Some(metric) if named.is_empty() || has_details => {
-                self.figures_of_metric(metric, context)
+        let ops = match (self.find_op(context)?, metric) {
+            (Some(op), _) => vec![op],
+            (None, MetricName::ErrorRate | MetricName::Latency) => {
+                vec![OpLabel::READ, OpLabel::AllWrites]
             }
-            None if named.is_empty() => Err(unknown_figure_error(&self.name)),
-            _ => self.narrow_figures(named),
-        }
+            (None, MetricName::StaleRate) => vec![OpLabel::READ],
+            (None, _) => vec![OpLabel::All],
+        };
+        let figure = |op| Figure::from_measure(Measure { op, metric, stat });
+        Ok(ops.into_iter().map(figure).collect())
     }
 
-    /// Applies the operation and the statistic to the figures that the name stands for.
-    fn narrow_figures(&self, mut figures: Vec<Figure>) -> Result<Vec<Figure>, GoalError> {
-        let name = self.name.text;
-        let metric = figures[0].main_measure().definition();
-
-        if let Some(label) = &self.labels.op {
-            figures.retain(|&figure| {
-                figure != Figure::Throughput && figure.main_measure().op.name() == label.value
-            });
-            if figures.is_empty() {
-                let message = format!(
-                    "`{name}` is not reported for the operation `{}`",
-                    label.value
-                );
-                let help = format!("remove `op`, or use the metric `{}`", metric.name);
-                return Err(GoalError::new(label.value_range.clone(), message).help(help));
+    /// The operations that the prefix or the label `op` selects, if there is either.
+    fn find_op(&self, context: &GoalContext) -> Result<Option<OpLabel>, GoalError> {
+        let metric = self.metric;
+        match (self.prefix, &self.labels.op) {
+            (None, None) => Ok(None),
+            (Some(_), Some(label)) => {
+                let message = "the operation is given twice";
+                Err(GoalError::new(label.value_range.clone(), message).help("remove `op`"))
+            }
+            (Some(prefix), None) if metric.ops.iter().any(|&op| prefix.includes(op)) => {
+                Ok(Some(prefix))
+            }
+            (Some(_), None) => {
+                let message = format!("`{}` is not reported for this operation", metric.name);
+                let help = format!("write only `{}`", metric.name);
+                Err(GoalError::new(0..self.name.range.end, message).help(help))
+            }
+            (None, Some(label)) => {
+                let op = op_in_label(label, metric)?;
+                let has_all_writes =
+                    matches!(metric.id, MetricName::ErrorRate | MetricName::Latency);
+                if has_all_writes && is_only_kind_of_write(op, context) {
+                    return Ok(Some(OpLabel::AllWrites));
+                }
+                Ok(Some(op))
             }
         }
-
-        match (figures[0], &self.stat) {
-            (Figure::FlowTime(_) | Figure::Read(_) | Figure::Write(_), None) => {
-                let message = format!("`{name}` needs a statistic of the latency");
-                let help = format!("write e.g. `{name}.p99`");
-                Err(GoalError::new(self.name.range.clone(), message).help(help))
-            }
-            (_, None) => Ok(figures),
-            (Figure::FlowTime(_), _) => Ok(vec![Figure::FlowTime(self.find_stat(metric)?)]),
-            (Figure::Read(_), _) => Ok(vec![Figure::Read(self.find_stat(metric)?)]),
-            (Figure::Write(_), _) => Ok(vec![Figure::Write(self.find_stat(metric)?)]),
-            (_, Some(stat)) => {
-                let message = format!("`{name}` has no statistics");
-                let help = format!("remove `.{}`", stat.text);
-                Err(GoalError::new(stat.range.clone(), message).help(help))
-            }
-        }
-    }
-
-    fn figures_of_metric(
-        &self,
-        metric: &'static Metric,
-        context: &GoalContext,
-    ) -> Result<Vec<Figure>, GoalError> {
-        let op = match &self.labels.op {
-            Some(label) => Some(find_op(label, metric)?),
-            None => None,
-        };
-        let stat = self.find_stat(metric)?;
-        let of_op = |op| {
-            figure_of_row(Measure {
-                op,
-                metric: metric.id,
-                stat,
-            })
-        };
-
-        // The mean over the whole run would hide a peak.
-        if metric.id == MetricName::Utilization && self.stat.is_none() {
-            return Ok(vec![Figure::Utilization]);
-        }
-
-        let of_all_writes = match metric.id {
-            MetricName::Availability => Some(Figure::WriteErrorRate),
-            MetricName::Latency => Some(Figure::Write(stat)),
-            _ => None,
-        };
-        Ok(match (op, of_all_writes) {
-            (Some(op), Some(writes)) if is_only_kind_of_write(op, context) => vec![writes],
-            (Some(op), _) => vec![of_op(op)],
-            (None, Some(writes)) => vec![of_op(OpLabel::READ), writes],
-            (None, None) if metric.id == MetricName::StaleRate || metric.ops.len() == 1 => {
-                metric.ops.iter().copied().map(of_op).collect()
-            }
-            (None, None) => vec![of_op(OpLabel::All)],
-        })
     }
 
     /// The statistic that the text names, or else the default one of the metric.
-    fn find_stat(&self, metric: &Metric) -> Result<Stat, GoalError> {
+    fn find_stat(&self) -> Result<Stat, GoalError> {
+        let metric = self.metric;
         let available = metric.stats_at(self.labels.location());
         // Without statistics for single locations, the label `location` gets an error of its own.
         let available = if available.is_empty() {
@@ -191,7 +153,17 @@ impl SubjectText<'_> {
         };
 
         let Some(word) = &self.stat else {
-            return Ok(available[0]);
+            return match metric.id {
+                MetricName::Latency | MetricName::FlowTime => {
+                    let name = self.name.text;
+                    let message = format!("`{name}` needs a statistic");
+                    let help = format!("write e.g. `{name}.p99`");
+                    Err(GoalError::new(self.name.range.clone(), message).help(help))
+                }
+                // The mean over the whole run would hide a peak.
+                MetricName::Utilization => Ok(Stat::Max),
+                _ => Ok(available[0]),
+            };
         };
         if let Some(&stat) = available.iter().find(|stat| stat.name() == word.text) {
             return Ok(stat);
@@ -213,7 +185,7 @@ impl SubjectText<'_> {
     }
 }
 
-fn find_op(label: &LabelMatcher, metric: &Metric) -> Result<OpLabel, GoalError> {
+fn op_in_label(label: &LabelMatcher, metric: &Metric) -> Result<OpLabel, GoalError> {
     let name = &label.value;
     if let Some(&op) = metric.ops.iter().find(|op| op.name() == name) {
         return Ok(op);
@@ -237,7 +209,7 @@ fn is_only_kind_of_write(op: OpLabel, context: &GoalContext) -> bool {
 }
 
 /// Removes the figures about operations that the case does not have, unless none would remain:
-/// `failed` is no goal for writes if nobody writes.
+/// `error_rate` is no goal for writes if nobody writes.
 fn keep_performed(figures: &mut Vec<Figure>, context: &GoalContext) {
     let is_performed = |figure: &Figure| {
         figure.measures().iter().any(|measure| match measure.op {

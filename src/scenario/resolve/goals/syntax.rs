@@ -3,6 +3,7 @@
 use std::ops::Range;
 
 use edgelag_base::Spanned;
+use edgelag_model::case::Metric;
 
 use crate::text::{Diagnostic, Document};
 
@@ -76,14 +77,27 @@ impl<'t> Scanner<'t> {
         Scanner { text, position: 0 }
     }
 
-    /// Takes the name of a figure or a metric.
+    /// Takes the name of a metric, or the operation before it.
     pub(super) fn take_name(&mut self) -> Result<Lexeme<'t>, GoalError> {
         let name = self.take_word("_");
         if name.text.is_empty() {
-            let help = "write e.g. 'stale < 0.1%' or 'read.p99 < 50ms'";
-            return Err(self.expected_error("a figure").help(help));
+            let help = "write e.g. 'stale_rate < 0.1%' or 'read.p99 < 50ms'";
+            return Err(self.expected_error("a metric").help(help));
         }
         Ok(name)
+    }
+
+    /// Takes a dot and the name of a metric, if both follow.
+    pub(super) fn take_metric_after_dot(&mut self) -> Option<Lexeme<'t>> {
+        let start = self.position;
+        if self.take_char('.') {
+            let name = self.take_word("_");
+            if Metric::from_name(name.text).is_some() {
+                return Some(name);
+            }
+        }
+        self.position = start;
+        None
     }
 
     /// Takes the labels in braces, if there are any. A comma may follow the last one.

@@ -41,7 +41,7 @@ fn each_figure_is_found_by_its_name_and_by_its_label() {
 
         if figure.label() != name {
             let said = error(&requiring(&[&format!("{} == 0", figure.label())], EXACT));
-            assert!(said.contains(&format!("write it as `{name}`")), "{said}");
+            assert!(said.contains(&format!(" `{name}`")), "{said}");
         }
     }
 }
@@ -68,65 +68,91 @@ fn each_row_of_the_summary_can_be_required() {
 /// The name that a user took from an earlier table. The suggestion was `t_visibility`, which the
 /// scenario does not measure.
 #[test]
-fn other_words_for_how_long_lead_to_stale_for() {
+fn other_words_for_how_long_lead_to_staleness() {
     for goal in [
         "visible_everywhere.p99 < 5s",
         "visible everywhere p99 < 5s",
         "max_staleness < 5s",
-        "staleness < 5s",
+        "stale_for < 5s",
     ] {
         let said = error(&requiring(&[goal], EXACT));
-        assert!(said.contains("`stale_for`"), "{said}");
+        assert!(said.contains("`staleness.max`"), "{said}");
     }
 }
 
 #[test]
-fn metrics_stand_for_the_figures_that_show_them() {
+fn a_name_selects_its_operations_and_statistic() {
     for (goal, expected) in [
         ("stale_rate < 1%", &[Figure::StaleRate][..]),
         ("hit_ratio > 1%", &[Figure::HitRatio]),
-        ("utilisation < 80%", &[Figure::Utilization]),
+        ("utilization < 80%", &[Figure::Utilization]),
         ("cost{op=*}.per_month < 5 USD", &[Figure::Cost]),
         ("latency{op=write}.p99 < 1s", &[Figure::WRITE_P99]),
+        ("read.latency.p99 < 1s", &[Figure::READ_P99]),
+        ("write.error_rate < 1%", &[Figure::WriteErrorRate]),
+        ("staleness < 1s", &[Figure::MAX_STALENESS]),
         ("latency.p50 < 1s", &[Figure::READ_P50, Figure::WRITE_P50]),
         (
-            "failed < 1%",
+            "error_rate < 1%",
             &[Figure::ReadErrorRate, Figure::WriteErrorRate],
         ),
-        ("failed{op=write} < 1%", &[Figure::WriteErrorRate]),
+        ("error_rate{op=write} < 1%", &[Figure::WriteErrorRate]),
     ] {
         assert_eq!(figures(goal, EXACT), expected, "{goal}");
     }
 
     let only_reads = EXACT.replace("read = 0.9, write = 0.1", "read = 1");
-    assert_eq!(figures("failed < 1%", &only_reads), [Figure::ReadErrorRate]);
+    assert_eq!(
+        figures("error_rate < 1%", &only_reads),
+        [Figure::ReadErrorRate]
+    );
 }
 
 /// Many writes that succeed must not hide the few updates that the goal is about.
 #[test]
 fn one_of_several_kinds_of_writes_keeps_its_own_goal() {
     let mixed = EXACT.replace("write = 0.1", "write = 0.09, update = 0.01");
-    let of_updates = Measure::rate(OpKind::Update, MetricName::Availability);
+    let of_updates = Measure::rate(OpKind::Update, MetricName::ErrorRate);
 
-    let [goal] = goals("availability{op=update} > 99%", &mixed)
+    let [goal] = goals("error_rate{op=update} < 1%", &mixed)
         .try_into()
         .unwrap();
     assert_eq!(goal.selection.figure, Figure::Other(of_updates));
-    assert_eq!(goal.operator, Operator::Greater);
-    assert_eq!(goal.limit, 0.99);
+    assert_eq!(goal.operator, Operator::Less);
+    assert_eq!(goal.limit, 0.01);
+}
+
+/// With only the name replaced, the threshold would ask for the opposite.
+#[test]
+fn an_availability_is_translated_with_its_limit() {
+    for goal in ["availability > 99.9%", "success rate > 99.9%"] {
+        let said = error(&requiring(&[goal], EXACT));
+        assert!(said.contains("write `error_rate < 0.1%`"), "{said}");
+    }
+}
+
+/// Thresholds have no names of their own: each starts with a metric of `summary.csv`, after an
+/// operation if there is one.
+#[test]
+fn thresholds_and_files_use_the_same_names() {
+    for figure in Figure::all_named() {
+        let name = figure.name();
+        let metric = figure.main_measure().metric;
+        let is_short_for_latency = metric == MetricName::Latency;
+        let has_metric = name.split('.').any(|word| word == metric.name());
+        assert!(has_metric || is_short_for_latency, "{name}");
+    }
 }
 
 #[test]
-fn an_availability_limits_the_failures() {
-    let [goal] = goals("availability{op=read} >= 99.9%", EXACT)
-        .try_into()
-        .unwrap();
-    assert_eq!(goal.selection.figure, Figure::ReadErrorRate);
-    assert_eq!(goal.operator, Operator::LessOrEqual);
-    assert_eq!(goal.limit, 0.001);
-
-    let scenario = lab::load(&format!("maximize = 'availability{{op=read}}'\n{EXACT}"));
-    assert!(scenario.cases[0].objective.as_ref().unwrap().minimize);
+fn a_cause_is_suggested_with_its_metric() {
+    for (cause, name) in [
+        ("timed_out", "error_rate.timed_out"),
+        ("too_new", "flow_failures.too_new"),
+    ] {
+        let said = error(&requiring(&[&format!("{cause} == 0")], EXACT));
+        assert!(said.contains(&format!("did you mean `{name}`?")), "{said}");
+    }
 }
 
 #[test]
@@ -143,22 +169,25 @@ fn labels_stand_before_or_after_the_statistic() {
 
 #[test]
 fn options_replace_the_goals_and_the_objective() {
-    let text = requiring(&["stale < 1%"], &format!("maximize = 'load'\n{EXACT}"));
+    let text = requiring(
+        &["stale_rate < 1%"],
+        &format!("maximize = 'throughput'\n{EXACT}"),
+    );
 
     let required = Setting::require(&["read.p99 < 1s".to_owned()]);
     let goals = load_with(&text, required).unwrap().cases.remove(0).goals;
     assert_eq!(goals.len(), 1);
     assert_eq!(goals[0].text, "read.p99 < 1s");
 
-    let scenario = load_with(&text, Setting::minimize("stale")).unwrap();
+    let scenario = load_with(&text, Setting::minimize("stale_rate")).unwrap();
     let objective = scenario.cases[0].objective.as_ref().unwrap();
     assert!(objective.minimize);
     assert_eq!(objective.selection.figure, Figure::StaleRate);
 
     // The marker is below the name, although the goal has quotes.
-    let wrong = Setting::require(&[r#"stale{location="SNI"} < 1%"#.to_owned()]);
+    let wrong = Setting::require(&[r#"stale_rate{location="SNI"} < 1%"#.to_owned()]);
     let said = load_with(&text, wrong).unwrap_err();
-    assert!(said.contains("--require:1:26"), "{said}");
+    assert!(said.contains("--require:1:31"), "{said}");
     assert!(said.contains(" ^^^^^\n"), "{said}");
 }
 
@@ -166,7 +195,7 @@ fn options_replace_the_goals_and_the_objective() {
 fn a_scenario_has_one_objective_with_one_figure() {
     for (top, tables, expected) in [
         (
-            "minimize = 'stale'\nmaximize = 'load'",
+            "minimize = 'stale_rate'\nmaximize = 'throughput'",
             "",
             "cannot be combined",
         ),
@@ -176,12 +205,12 @@ fn a_scenario_has_one_objective_with_one_figure() {
             "select one: `read.p99` or `write.p99`",
         ),
         (
-            "minimize = 'stale < 1%'",
+            "minimize = 'stale_rate < 1%'",
             "",
-            "unexpected text after the figure",
+            "unexpected text after the metric",
         ),
         (
-            "minimize = 'stale'",
+            "minimize = 'stale_rate'",
             "[variant.a]\n[variant.b]\nminimize = 'cost'",
             "`a` and `b` have different objectives",
         ),

@@ -79,7 +79,7 @@ fn another_distribution_replaces_that_of_the_preset() {
         "namespace.kv.replication.primary-backup.lag.constant='1s'",
     ];
     let last = show("redis-replicas", &settings)
-        .read("stale_for", "p50")
+        .read("staleness", "p50")
         .value;
     assert!((1.0..1.2).contains(&last), "{last} s");
 }
@@ -195,7 +195,7 @@ fn writes_are_visible_everywhere_within_published_limits() {
 
     for (name, limit) in limits {
         let found = show(name, &["trials=1"]);
-        let last = found.read("stale_for", "p99").value;
+        let last = found.read("staleness", "p99").value;
         assert!(
             last <= limit && last > 0.01 * limit,
             "{name}: {last} s, of at most {limit} s"
@@ -272,7 +272,7 @@ fn the_outage_reproduces_the_published_failure_rate() {
     let found = lab::run(include_str!(
         "../../../../scenarios/kv-outage-2025-06-12.toml"
     ));
-    let failed = 1.0 - found.read("availability", "rate").value;
+    let failed = found.read("error_rate", "rate").value;
     assert!((failed - 0.9022).abs() < 0.01, "{failed}");
 }
 
@@ -334,11 +334,11 @@ fn a_shield_that_revalidates_keeps_old_content_alive() {
 #[ignore = "slow"]
 fn purge_times_match_published_figures() {
     let cloudflare = show("cdn-purge", &["trials=20"]);
-    let median = 1e3 * cloudflare.read("stale_for", "p50").value;
+    let median = 1e3 * cloudflare.read("staleness", "p50").value;
     assert!((100.0..150.0).contains(&median), "{median} ms");
 
     let fastly = show("cdn-purge-fastly", &["trials=20"]);
-    let mean = 1e3 * fastly.read("stale_for", "mean").value;
+    let mean = 1e3 * fastly.read("staleness", "mean").value;
     assert!((140.0..160.0).contains(&mean), "{mean} ms");
 }
 
@@ -348,7 +348,7 @@ fn purge_times_match_published_figures() {
 fn tokens_keep_sessions() {
     for name in ["cosmos-session", "litefs", "d1-replicas", "zookeeper"] {
         let found = show(name, &["trials=2", "client.users.sessions.users=3"]);
-        for guarantee in ["ryw_violations", "monotonic_reads_violations"] {
+        for guarantee in ["read_your_writes_violations", "monotonic_reads_violations"] {
             assert_eq!(
                 found.read(guarantee, "rate").value,
                 0.0,
@@ -362,13 +362,13 @@ fn tokens_keep_sessions() {
         "primary-backup",
         &["trials=2", "client.users.sessions.users=3"],
     );
-    assert!(found.read("ryw_violations", "rate").value > 0.001);
+    assert!(found.read("read_your_writes_violations", "rate").value > 0.001);
 }
 
 /// Updates with compare-and-set: nearly all succeed, some after retries, and none is lost.
 #[test]
 fn updates_with_compare_and_set_succeed() {
     let found = show("dynamodb-mrsc", &["trials=2", "namespace.kv.keys.count=10"]);
-    let taken = found.figure("update", "availability", "rate").value;
+    let taken = found.availability("update").value;
     assert!(taken > 0.5, "{taken}");
 }

@@ -390,7 +390,7 @@ fn an_additional_location_does_not_affect_others() {
                 && row.metric() != MetricName::Staleness
         });
 
-        // Whether the trials were too short for `stale_for` is decided from all locations. So its
+        // Whether the trials were too short for `staleness` is decided from all locations. So its
         // observations are compared instead of its estimates.
         for location in &edges[1..] {
             assert_eq!(stale_times(before, location), stale_times(&after, location));
@@ -398,7 +398,7 @@ fn an_additional_location_does_not_affect_others() {
     });
 }
 
-/// What each trial has observed of `stale_for` at a location, as text.
+/// What each trial has observed of `staleness` at a location, as text.
 fn stale_times(sample: &Sample, name: &str) -> Vec<String> {
     let mut locations = sample.case().locations.iter();
     let position = locations.position(|location| location.name == name);

@@ -142,7 +142,7 @@ fn waits_grow_at_an_overloaded_server() {
         );
 
     let found = run(&text.text());
-    let reads_per_trial = found.read("operations", "rate").n as f64 / 2.0;
+    let reads_per_trial = found.read("throughput", "rate").n as f64 / 2.0;
     let mean_wait = 0.002 * (reads_per_trial - 1.0) / 2.0;
 
     let wait = found.site("here", "queue_wait", "mean").value;
@@ -157,8 +157,8 @@ fn waits_grow_at_an_overloaded_server() {
     );
 
     // All of the time except up to 2 ms before the first arrival.
-    let utilisation = found.site("here", "utilisation", "rate").value;
-    assert!((0.99..=1.0).contains(&utilisation), "{utilisation}");
+    let utilization = found.site("here", "utilization", "rate").value;
+    assert!((0.99..=1.0).contains(&utilization), "{utilization}");
 
     // One value every 4 ms.
     let egress = found.site("here", "egress", "rate").value;
@@ -213,8 +213,8 @@ fn availability_with_retries(budget: &str, is_down: bool) -> f64 {
     let rows = rows(&text.text());
     let at_location = rows
         .iter()
-        .find(|row| row.location().is_some() && row.metric() == metric_named("availability"));
-    at_location.expect("reads may fail").estimate.value
+        .find(|row| row.location().is_some() && row.metric() == metric_named("error_rate"));
+    1.0 - at_location.expect("reads may fail").estimate.value
 }
 
 /// 600 requests a second for a server that handles 1,000. During an outage of 3 s requests

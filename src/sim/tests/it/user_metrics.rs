@@ -75,27 +75,32 @@ fn read_backs_match_the_history() {
     let history = history();
     let after = Span::from_nanos(1_000_000_000);
 
-    let mut read_backs = 0;
+    let case = &load(USERS).cases[0];
+    let is_editor = |record: &Record| case.populations[record.client.population].step.is_some();
+
+    let mut flows = 0;
     let mut stale = 0;
     for write in &history.records {
-        if !write.writes() || !is_done(write) {
+        if !write.writes() || !write.measured || !is_editor(write) {
             continue;
         }
+        flows += 1;
+
         let read_back = history.records.iter().find(|read| {
-            read.client == write.client
+            is_done(write)
+                && read.client == write.client
                 && read.key == write.key
                 && read.begun == write.ended() + after
         });
-        if let Some(read) = read_back.filter(|read| read.measured && is_done(read)) {
-            read_backs += 1;
+        if let Some(read) = read_back.filter(|read| is_done(read)) {
             stale += u32::from(read.version() < write.version());
         }
     }
 
-    let expected = f64::from(stale) / f64::from(read_backs);
-    assert_eq!(found.read("stale_read_backs", "rate").value, expected);
+    let expected = f64::from(stale) / f64::from(flows);
+    assert_eq!(found.missed_own_writes().value, expected);
     assert!(stale > 100, "{stale}");
-    assert!(found.read("stale_for", "max").value >= after.as_secs_f64());
+    assert!(found.read("staleness", "max").value >= after.as_secs_f64());
 }
 
 #[test]

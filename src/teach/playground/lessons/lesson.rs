@@ -40,7 +40,7 @@ pub struct Lesson {
     /// The settings that the student can change.
     #[serde(rename(deserialize = "control"))]
     pub controls: Vec<Control>,
-    /// What the figures of the goals mean in the story, by their names, such as `stale`.
+    /// What the figures of the goals mean in the story, by their names, such as `stale_rate`.
     pub goals: BTreeMap<String, String>,
     /// A hint for the task.
     pub hint: String,

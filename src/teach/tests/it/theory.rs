@@ -155,7 +155,11 @@ fn own_writes_behind_a_ttl() {
     let text = cached("ttl = '60s'").readers("edge", "0.4/s");
     let users = format!("arrivals.poisson = '0.1/s', {steps}");
     let rows = theory(&text.clients("users", "origin", &users));
-    assert_formula(&rows, "read stale_read_backs rate", 0.806_451_612_903_225_8);
+    assert_formula(
+        &rows,
+        "* flow_failures read_your_writes",
+        0.806_451_612_903_225_8,
+    );
 }
 
 /// All messages have exponential delays: requests to write with the given mean, others with 1 ms.
@@ -267,7 +271,7 @@ fn servers() {
     assert_formula(&rows, "* queue_wait mean", 0.554_112_554_112_554_1);
     assert_formula(&rows, "* queue_wait p99", 4.014_782_739_385_915);
     assert_formula(&rows, "* queue_length mean", 2.216_450_216_450_216_4);
-    assert_formula(&rows, "* utilisation rate", 0.8);
+    assert_formula(&rows, "* utilization rate", 0.8);
 }
 
 /// Each change makes the formula wrong, so none may be shown.

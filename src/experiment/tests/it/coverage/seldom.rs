@@ -4,7 +4,7 @@
 use edgelag_experiment::{Scope, Summary};
 use edgelag_stats::Estimate;
 use edgelag_test_support::fixtures::coverage::behind_a_ttl;
-use edgelag_test_support::lab::{FindByName, measure};
+use edgelag_test_support::lab::{FindByName, complement, measure};
 use edgelag_test_support::scenario_text::scenario;
 
 use super::{SEEDS, held};
@@ -23,9 +23,8 @@ fn at_least_promised(what: &str, held: u32) {
 
 fn availability<const N: usize>(namespaces: [&str; N], summary: &Summary) -> [Estimate; N] {
     namespaces.map(|namespace| {
-        summary
-            .find(namespace, "read", "availability", "rate")
-            .expect("it may fail")
+        let errors = summary.find(namespace, "read", "error_rate", "rate");
+        complement(errors.expect("it may fail"))
     })
 }
 
@@ -164,7 +163,7 @@ fn intervals_of_rejections_by_a_rarely_full_queue() {
         let refused = summary.get(
             "",
             &Scope::ALL.at("here"),
-            measure("*", "overloaded", "rate"),
+            measure("*", "queue_rejections", "rate"),
         );
         let [answered] = availability(["kv"], summary);
         [refused.expect("it has a queue").estimate, answered]

@@ -16,10 +16,10 @@ fn exact_values_meet_or_miss_their_goals() {
         ("read.p99 <= 79ms", Status::Misses),
         ("read{location=SIN}.mean > 79ms", Status::Meets),
         ("write.max < 79ms", Status::Misses),
-        ("stale == 0", Status::Meets),
-        ("load > 35/s", Status::Meets),
-        ("load > 45/s", Status::Misses),
-        ("timed_out == 0", Status::Meets),
+        ("stale_rate == 0", Status::Meets),
+        ("throughput > 35/s", Status::Meets),
+        ("throughput > 45/s", Status::Misses),
+        ("read.error_rate.timed_out == 0", Status::Meets),
         ("retries < 0.1", Status::Meets),
     ];
     let assessment = assess(&expected.map(|(goal, _)| goal), EXACT);
@@ -29,7 +29,10 @@ fn exact_values_meet_or_miss_their_goals() {
         assert_eq!(check.status, status, "{goal}");
     }
     assert!((assessment.checks[0].used - 80.0 / 81.0).abs() < 0.002);
-    assert_eq!(assessment.tightest().unwrap().goal.text, "load > 45/s");
+    assert_eq!(
+        assessment.tightest().unwrap().goal.text,
+        "throughput > 45/s"
+    );
 }
 
 /// A single trial has no interval, only the estimate and the bound for events that never occurred.
@@ -42,9 +45,9 @@ fn one_trial_has_estimates_and_bounds_only() {
         ("read.p99 < 81ms", Status::Undecided),
         ("read.p99 < 79ms", Status::Misses),
         ("read.max < 81ms", Status::Meets),
-        ("stale == 0", Status::Meets),
-        ("stale < 10%", Status::Meets),
-        ("stale < 0.1%", Status::Undecided),
+        ("stale_rate == 0", Status::Meets),
+        ("stale_rate < 10%", Status::Meets),
+        ("stale_rate < 0.1%", Status::Undecided),
     ] {
         assert_eq!(check(goal, &text).status, status, "{goal}");
     }
@@ -54,13 +57,13 @@ fn one_trial_has_estimates_and_bounds_only() {
 /// one just below is, too, but a value beyond its limit is never a candidate.
 #[test]
 fn a_limit_within_the_interval_is_undecided_or_missed() {
-    let rate = value_of(&check("stale < 90%", SMALL)).value();
+    let rate = value_of(&check("stale_rate < 90%", SMALL)).value();
 
-    let close = check(&format!("stale < {}", rate * 1.02), SMALL);
+    let close = check(&format!("stale_rate < {}", rate * 1.02), SMALL);
     assert_eq!(close.status, Status::Undecided);
     assert!(close.trials_needed().unwrap() > 4, "{close:?}");
 
-    let beyond = check(&format!("stale < {}", rate * 0.98), SMALL);
+    let beyond = check(&format!("stale_rate < {}", rate * 0.98), SMALL);
     assert_eq!(beyond.status, Status::Misses);
 }
 
@@ -68,10 +71,13 @@ fn a_limit_within_the_interval_is_undecided_or_missed() {
 /// needs 2,994 writes: 19 trials, or one more or less as the writes vary.
 #[test]
 fn what_cannot_fail_needs_no_samples() {
-    assert_eq!(assess(&["failed < 0.001%"], EXACT).status(), Status::Meets);
+    assert_eq!(
+        assess(&["error_rate < 0.001%"], EXACT).status(),
+        Status::Meets
+    );
 
     let with_timeout = EXACT.replace("keys.count = 5", "keys.count = 5\ntimeout = '1s'");
-    let assessment = assess(&["failed < 0.1%"], &with_timeout);
+    let assessment = assess(&["error_rate < 0.1%"], &with_timeout);
     let needed = check_of(&assessment, Figure::WriteErrorRate).trials_needed();
     assert!((17..=21).contains(&needed.unwrap()), "{needed:?}");
 }
@@ -102,12 +108,12 @@ fn trials_without_faults_or_writes_do_not_prove_availability_or_freshness() {
         .replace("40/s", "400/s");
 
     for (more, goal, status) in [
-        ("", "availability >= 99.9%", Status::Meets),
-        (fault, "availability >= 99.9%", Status::Undecided),
-        (fault, "availability > 20%", Status::Meets),
-        ("", "stale < 1%", Status::Undecided),
-        (fault, "stale < 1%", Status::Undecided),
-        (writers, "stale < 1%", Status::Undecided),
+        ("", "error_rate <= 0.1%", Status::Meets),
+        (fault, "error_rate <= 0.1%", Status::Undecided),
+        (fault, "error_rate < 80%", Status::Meets),
+        ("", "stale_rate < 1%", Status::Undecided),
+        (fault, "stale_rate < 1%", Status::Undecided),
+        (writers, "stale_rate < 1%", Status::Undecided),
     ] {
         let found = check(goal, &format!("{reads}{more}")).status;
         assert_eq!(found, status, "{goal} with {more}");
@@ -118,10 +124,12 @@ fn trials_without_faults_or_writes_do_not_prove_availability_or_freshness() {
 fn a_goal_without_a_value_is_undecided_and_says_why() {
     let expected = [
         ("cost < 5 USD", Missing::NoPrice),
-        ("busy < 50%", Missing::NotSimulated),
-        ("hits > 1%", Missing::NotSimulated),
-        ("own_missed == 0", Missing::Untested(Lack::Provocation)),
-        ("ryw_violations == 0", Missing::Untested(Lack::Provocation)),
+        ("utilization < 50%", Missing::NotSimulated),
+        ("hit_ratio > 1%", Missing::NotSimulated),
+        (
+            "read_your_writes_violations == 0",
+            Missing::Untested(Lack::Provocation),
+        ),
         ("lost_writes == 0", Missing::Untested(Lack::Provocation)),
     ];
     let assessment = assess(&expected.map(|(goal, _)| goal), EXACT);
@@ -150,10 +158,10 @@ fn the_worst_namespace_counts_but_load_and_cost_are_sums() {
     let goals = [
         "read.p50 < 50ms",
         "read{namespace=near}.p50 < 50ms",
-        "load > 90/s",
+        "throughput > 90/s",
         "cost < 1e9 USD",
         "cost{namespace=near} < 1e9 USD",
-        "failed_writes < 1%",
+        "write.error_rate < 1%",
     ];
     let checks = assess(&goals, &format!("{EXACT}{SECOND_NAMESPACE}")).checks;
 
@@ -265,9 +273,12 @@ arrivals.poisson = "100/s"
     assert_eq!(assessment.status(), Status::Misses);
     assert!(assessment.tightest().unwrap().goal.is_default);
 
-    assert_eq!(assess(&["busy > 1%"], &saturated).status(), Status::Meets);
+    assert_eq!(
+        assess(&["utilization > 1%"], &saturated).status(),
+        Status::Meets
+    );
     assert!(assess(&[], &saturated).checks.is_empty());
-    assert!(!assess(&["stale == 0"], EXACT).is_load_checked());
+    assert!(!assess(&["stale_rate == 0"], EXACT).is_load_checked());
 }
 
 /// Workers KV accepts no TTL below 30 s (`limits.min_ttl` of the preset). With 4 s, nothing stays
@@ -286,7 +297,7 @@ mix = { read = 0.97, write = 0.03 }
 keys = ["namespace.kv.cache.edge.ttl", "namespace.kv.cache.upper.ttl"]
 values = ["4s", "30s"]
 "#;
-    let [short, long] = assess_all(&requiring(&["stale_for < 20s"], text))
+    let [short, long] = assess_all(&requiring(&["staleness.max < 20s"], text))
         .try_into()
         .unwrap();
 
@@ -314,7 +325,7 @@ namespace = "kv"
 arrivals.poisson = "100/s"
 mix = { read = 0.9, write = 0.1 }
 "#;
-    let assessments = assess_all(&requiring(&["stale_for.p99 < 5s"], text));
+    let assessments = assess_all(&requiring(&["staleness.p99 < 5s"], text));
 
     assert_eq!(assessments[0].checks[0].status, Status::Misses);
     assert_eq!(assessments[1].checks[0].status, Status::Meets);
@@ -325,7 +336,7 @@ mix = { read = 0.9, write = 0.1 }
 fn old_values_that_outlast_the_run_leave_a_goal_undecided() {
     let text = EXACT.replace("keys.count = 5", "keys.count = 5\ncache.edge.ttl = '1h'");
     let checks = assess(
-        &["stale_for < 2h", "stale_for < 5s"],
+        &["staleness.max < 2h", "staleness.max < 5s"],
         &format!("start = 'cold'\n{text}"),
     )
     .checks;

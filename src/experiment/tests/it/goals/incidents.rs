@@ -20,10 +20,10 @@ fn assert_between(check: &Check, least: f64, most: f64) {
 #[test]
 fn failures_are_those_during_the_fault() {
     let goals = [
-        "availability{op=read} > 99%",
-        "failed{during=outage} < 1%",
-        "failed{during=*} < 2%",
-        "unanswered_for < 30s",
+        "read.error_rate < 1%",
+        "error_rate{during=outage} < 1%",
+        "error_rate{during=*} < 2%",
+        "longest_outage < 30s",
         "failed_after < 1%",
     ];
     let checks = assess(&goals, OUTAGE).checks;
@@ -55,11 +55,11 @@ fn the_worst_fault_counts_unless_a_goal_names_one() {
     let text = format!("{OUTAGE}{slow}");
 
     assert_eq!(
-        check("failed{during=slow} < 1%", &text).status,
+        check("error_rate{during=slow} < 1%", &text).status,
         Status::Meets
     );
 
-    let of_worst = check("failed < 20%", &text);
+    let of_worst = check("error_rate < 20%", &text);
     assert_eq!(of_worst.status, Status::Misses);
     assert_eq!(
         value_of(&of_worst).phase.as_ref().unwrap().to_string(),
@@ -83,26 +83,27 @@ fn a_peak_does_not_hide_random_outages() {
     let text = format!("{}{incidents}", EXACT.replace("41s", "300s"));
 
     assert_eq!(
-        check("failed{during=sale} == 0", &text).status,
+        check("error_rate{during=sale} == 0", &text).status,
         Status::Meets
     );
-    assert_eq!(check("failed == 0", &text).status, Status::Misses);
+    assert_eq!(check("error_rate == 0", &text).status, Status::Misses);
 }
 
 /// The summary has no rows for a city during a fault. The goal must not be met for that reason.
 #[test]
 fn a_goal_for_a_city_must_say_that_it_covers_the_whole_run() {
-    let said = lab::try_load(&requiring(&["failed{location=FRA} < 2%"], OUTAGE), "").unwrap_err();
+    let said =
+        lab::try_load(&requiring(&["error_rate{location=FRA} < 2%"], OUTAGE), "").unwrap_err();
     assert!(said.contains(r#"during="*""#), "{said}");
 
-    let check = check("failed{location=FRA, during=*} < 2%", OUTAGE);
+    let check = check("error_rate{location=FRA, during=*} < 2%", OUTAGE);
     assert_eq!(check.status, Status::Meets);
 }
 
 #[test]
 fn invalid_periods_are_refused() {
     for (goal, expected) in [
-        ("failed{during=outrage} < 1%", "did you mean `outage`?"),
+        ("error_rate{during=outrage} < 1%", "did you mean `outage`?"),
         (
             "cost{during=outage} < 1 USD",
             "`cost` is reported only for the whole run",
@@ -112,7 +113,7 @@ fn invalid_periods_are_refused() {
             "or use the statistic p50 or p99",
         ),
         (
-            "failed{during=outage, location=FRA} < 1%",
+            "error_rate{during=outage, location=FRA} < 1%",
             "only for the whole run",
         ),
     ] {
@@ -127,17 +128,17 @@ fn invalid_periods_are_refused() {
 #[test]
 fn the_load_of_servers_is_that_of_the_peak() {
     let goals = [
-        "utilisation < 80%",
-        "busy{during=sale} < 80%",
-        "failed < 40%",
-        "utilisation.rate < 80%",
+        "utilization < 80%",
+        "utilization{during=sale} < 80%",
+        "error_rate < 40%",
+        "utilization.rate < 80%",
     ];
     let checks = assess(&goals, BURST).checks;
 
     assert_eq!(
         checks.len(),
         goals.len(),
-        "a goal for `busy` replaces the default one"
+        "a goal for `utilization` replaces the default one"
     );
     assert_between(&checks[0], 0.999, 1.001);
     assert_between(&checks[1], 0.999, 1.001);
@@ -146,6 +147,6 @@ fn the_load_of_servers_is_that_of_the_peak() {
     assert_eq!(checks[0].goal.selection.figure, Figure::Utilization);
     assert_eq!(checks[0].status, Status::Misses);
 
-    let by_default = assess(&["stale == 0"], BURST);
+    let by_default = assess(&["stale_rate == 0"], BURST);
     assert_eq!(by_default.status(), Status::Misses);
 }

@@ -62,7 +62,7 @@ fn statuses(cases: &[Assessment]) -> Vec<Status> {
 /// get only as many trials as are needed to exclude them.
 #[test]
 fn only_the_best_case_gets_all_trials() {
-    let cases = search(&["stale < 22%"], TTL);
+    let cases = search(&["stale_rate < 22%"], TTL);
 
     assert_eq!(statuses(&cases)[..3], [Status::Meets; 3]);
     assert_eq!(statuses(&cases)[3..], [Status::Misses; 2]);
@@ -117,7 +117,7 @@ fn no_case_is_dropped_for_one_that_cannot_be_chosen() {
 
     let undecided = format!("{servers}namespace.kv.timeout = '1s'\n");
     assert_eq!(
-        far_trials(&["failed < 0.0001%"], &undecided),
+        far_trials(&["error_rate < 0.0001%"], &undecided),
         8,
         "it is undecided"
     );
@@ -249,7 +249,7 @@ for = "5s"
 [sweep]
 "namespace.kv.cache.edge.ttl" = ["1h", "5s"]
 "#;
-    let cases = search(&["failed == 0"], text);
+    let cases = search(&["error_rate == 0"], text);
 
     assert_eq!(trials(&cases), [8, 16]);
     assert_eq!(cases[0].objective_value().unwrap().value(), f64::INFINITY);

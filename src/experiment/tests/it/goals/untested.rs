@@ -21,10 +21,19 @@ fn assert_lacks(lack: Lack, goals: &[&str], text: &str) {
 #[test]
 fn staleness_needs_writes() {
     let only_reads = with_cache(&EXACT.replace(MIX, ""), "5s");
-    let goals = ["stale == 0", "stale < 1%", "behind < 1", "ahead_rate == 0"];
+    let goals = [
+        "stale_rate == 0",
+        "stale_rate < 1%",
+        "behind < 1",
+        "ahead_rate == 0",
+    ];
     assert_lacks(Lack::Writes, &goals, &only_reads);
 
-    for goal in ["stale_for < 9s", "own_missed == 0", "went_back == 0"] {
+    for goal in [
+        "staleness.max < 9s",
+        "read_your_writes_violations == 0",
+        "monotonic_reads_violations == 0",
+    ] {
         assert_eq!(check(goal, &only_reads).status, Status::Undecided, "{goal}");
     }
 }
@@ -43,15 +52,19 @@ fn a_namespace_that_is_only_read_leaves_the_goal_to_the_others() {
     "};
     let text = format!("{EXACT}{constants}");
 
-    assert_eq!(check("stale == 0", &text).status, Status::Meets);
-    assert_lacks(Lack::Writes, &["stale{namespace=constants} == 0"], &text);
+    assert_eq!(check("stale_rate == 0", &text).status, Status::Meets);
+    assert_lacks(
+        Lack::Writes,
+        &["stale_rate{namespace=constants} == 0"],
+        &text,
+    );
 }
 
 /// With reads, old values would last for the TTL of 1 s.
 #[test]
 fn the_staleness_of_caches_needs_reads() {
     let only_writes = with_cache(&EXACT.replace(MIX, "mix.write = 1"), "1s");
-    assert_lacks(Lack::Reads, &["stale_for < 500ms"], &only_writes);
+    assert_lacks(Lack::Reads, &["staleness.max < 500ms"], &only_writes);
 }
 
 /// Each operation takes 80 ms, so none ends within the measured millisecond.
@@ -62,9 +75,9 @@ fn a_run_that_is_shorter_than_its_operations_meets_no_goal() {
         .replace("41s", "1ms")
         .replace("40/s", "50000/s");
     let goals = [
-        "stale == 0",
-        "failed < 1%",
-        "stale_for < 1s",
+        "stale_rate == 0",
+        "error_rate < 1%",
+        "staleness.max < 1s",
         "read.max < 1s",
     ];
 
@@ -80,10 +93,10 @@ fn a_run_that_is_shorter_than_its_operations_meets_no_goal() {
 fn an_incident_in_the_warm_up_tests_nothing() {
     let text = EXACT.replace(r#"warmup = "1s""#, "warmup = '20s'");
     let goals = [
-        "failed < 5%",
-        "stale == 0",
-        "stale_for < 1s",
-        "unanswered_for < 9s",
+        "error_rate < 5%",
+        "stale_rate == 0",
+        "staleness.max < 1s",
+        "longest_outage < 9s",
     ];
 
     for incident in [
@@ -93,7 +106,7 @@ fn an_incident_in_the_warm_up_tests_nothing() {
         let early = format!("{text}{incident}\nstart = '1s'\nfor = '2s'\n");
         assert_lacks(Lack::Incident, &goals, &early);
 
-        let of_whole_run = check("failed{during=*} < 5%", &early);
+        let of_whole_run = check("error_rate{during=*} < 5%", &early);
         assert_eq!(of_whole_run.status, Status::Meets);
     }
 }
@@ -112,9 +125,9 @@ fn a_measured_incident_does_not_vouch_for_another() {
     "};
     let text = format!("{EXACT}{incidents}");
 
-    assert_lacks(Lack::Incident, &["failed < 5%"], &text);
+    assert_lacks(Lack::Incident, &["error_rate < 5%"], &text);
     assert_eq!(
-        check("failed{during=sale} < 5%", &text).status,
+        check("error_rate{during=sale} < 5%", &text).status,
         Status::Meets
     );
 }
@@ -127,7 +140,7 @@ fn a_random_fault_that_never_occurred_tests_nothing() {
         rate = '1/d'
         for = '10s'
     "};
-    let goals = ["failed == 0", "unanswered_for < 1s", "read.max < 1s"];
+    let goals = ["error_rate == 0", "longest_outage < 1s", "read.max < 1s"];
     assert_lacks(Lack::RandomFault, &goals, &format!("{EXACT}{rare}"));
 }
 
@@ -142,10 +155,10 @@ fn saturated_servers_without_a_timeout_do_not_prove_that_nothing_fails() {
         service.read"};
 
     let saturated = format!("{EXACT}{site} = '50ms'\n");
-    assert_lacks(Lack::Timeout, &["failed < 1%"], &saturated);
+    assert_lacks(Lack::Timeout, &["error_rate < 1%"], &saturated);
 
     let idle = format!("{EXACT}{site} = '5ms'\n");
-    assert_eq!(assess(&["failed < 1%"], &idle).status(), Status::Meets);
+    assert_eq!(assess(&["error_rate < 1%"], &idle).status(), Status::Meets);
 }
 
 /// The clients' own site is down for 30 s. With a confidence of 95 %, 5 of 100 seeds may meet a
@@ -160,7 +173,7 @@ fn rare_operations_do_not_shorten_an_outage() {
         start = '20s'
         for = '30s'
     "};
-    let goals = ["unanswered_for < 30s", "unanswered_for < 70s"];
+    let goals = ["longest_outage < 30s", "longest_outage < 70s"];
 
     for (rate, is_at_least) in [("0.1/s", true), ("1/s", false)] {
         let mut wrongly_met = 0;

@@ -170,7 +170,7 @@ fn the_interval_of_a_rare_event_allows_for_the_keys_that_are_absent() {
     let mut held = 0;
     for seed in 1..=RUNS {
         let found = lab::run(&format!("seed = {seed}\n{text}"));
-        let failed = lab::complement(found.write("availability", "rate"));
+        let failed = found.write("error_rate", "rate");
         let (low, high) = failed.interval.expect("five trials have an interval");
         held += u32::from((low..=high).contains(&rejected));
     }

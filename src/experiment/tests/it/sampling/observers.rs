@@ -46,7 +46,7 @@ fn times_behind_caches_are_those_of_the_full_traffic() {
     ] {
         let runs = Comparison::run(&scenario(&format!("{QUORUM}\n{caches}")), SAMPLE);
         for stat in ["mean", "p50"] {
-            runs.assert_alike(stat, SLACK, |run| run.read("stale_for", stat));
+            runs.assert_alike(stat, SLACK, |run| run.read("staleness", stat));
         }
         runs.assert_alike("probes", SLACK, |run| {
             run.fresh_at("probe", "elsewhere", 1.0)
@@ -59,7 +59,7 @@ fn times_behind_caches_are_those_of_the_full_traffic() {
 fn times_of_a_quorum_are_those_of_the_full_traffic() {
     let runs = Comparison::run(&scenario(QUORUM), SAMPLE);
 
-    runs.assert_alike("mean", SLACK, |run| run.read("stale_for", "mean"));
+    runs.assert_alike("mean", SLACK, |run| run.read("staleness", "mean"));
     runs.assert_alike("thresholds", SLACK, |run| {
         run.read("fresh_at_commit", "rate")
     });
@@ -117,19 +117,19 @@ fn a_sample_proves_only_maxima_that_hold_for_all_traffic() {
                    repair = { missed = 1e-6, crawler = '1min' } }";
 
     assert_eq!(
-        check_in_sample("stale_for < 5s", QUORUM).status,
+        check_in_sample("staleness.max < 5s", QUORUM).status,
         Status::Meets
     );
     assert_eq!(
-        check_in_sample("stale_for < 1s", missing).status,
+        check_in_sample("staleness.max < 1s", missing).status,
         Status::Misses
     );
     assert_eq!(
-        check_in_sample("stale_for < 65s", missing).status,
+        check_in_sample("staleness.max < 65s", missing).status,
         Status::Meets
     );
 
-    let open = check_in_sample("stale_for < 5s", missing);
+    let open = check_in_sample("staleness.max < 5s", missing);
     assert_eq!(
         open.doubt,
         Some(Doubt::NoValue(Missing::Untested(Lack::RareWrites)))

@@ -5,7 +5,7 @@ use indoc::indoc;
 use edgelag_sim::oracle::Guarantee;
 use edgelag_sim::{Record, Status, record_trial};
 use edgelag_test_support::generator::{Feature, Scenarios};
-use edgelag_test_support::lab::{first_history, load, rows, run, trial};
+use edgelag_test_support::lab::{first_history, load, rows, run};
 
 use super::FOUR_CITIES;
 
@@ -29,11 +29,11 @@ fn a_sixth_of_the_users_miss_their_write_in_their_own_city() {
         arrivals.poisson = '15/s'
         steps = [{ write = 'kv' }, { read = 'kv', after = '20ms' }]
     "};
-    let missed = run(text).read("stale_read_backs", "rate").value;
+    let missed = run(text).missed_own_writes().value;
     assert!((0.125..0.185).contains(&missed), "{missed}");
 
     let with_token = run(&format!("{text}[namespace.kv]\ntoken.when_behind = 'wait'"));
-    assert_eq!(with_token.read("stale_read_backs", "rate").value, 0.0);
+    assert_eq!(with_token.missed_own_writes().value, 0.0);
 }
 
 /// Users who write, and then read the key with these settings.
@@ -69,10 +69,9 @@ fn caches_of_read_backs_are_purged() {
     let cache = "cache.edge = { ttl = '1h', purge = { by = 'key', delay = '10ms' } }\nkeys.count";
 
     for later in ["after = '1s'", "after = '1s', at = 'GRU'"] {
-        let counts = trial(&with_read_back(later).replace("keys.count", cache));
-        let read_backs = counts.namespaces[0].all.sessions.read_backs;
-        assert!(read_backs.of > 200);
-        assert_eq!(read_backs.hits, 0);
+        let missed = run(&with_read_back(later).replace("keys.count", cache)).missed_own_writes();
+        assert!(missed.n > 200);
+        assert_eq!(missed.value, 0.0);
     }
 }
 

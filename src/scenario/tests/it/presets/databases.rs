@@ -31,7 +31,7 @@ fn under_other_workload(system: &str, location: &str) -> Finding {
 fn eventual_reads_of_cosmos_db_can_be_stale_within_a_region() {
     let found = show("cosmos-eventual", &[READ_BACK]);
 
-    let stale = found.read("stale_read_backs", "rate").value;
+    let stale = found.missed_own_writes().value;
     assert!(stale > 0.0 && stale <= 0.25, "{stale}");
 }
 
@@ -41,7 +41,7 @@ fn bounded_reads_of_cosmos_db_are_fresh_in_the_write_region() {
     let settings = ["trials=2", "client.users.at='azure:eastus'", READ_BACK];
     let found = show("cosmos-bounded", &settings);
 
-    assert_eq!(found.read("stale_read_backs", "rate").value, 0.0);
+    assert_eq!(found.missed_own_writes().value, 0.0);
 }
 
 /// The same page: reads take 4 ms or less at p50. That is the time of the service, so it stays when
@@ -62,7 +62,7 @@ fn reads_of_cosmos_db_take_their_time_under_any_workload() {
 fn the_textbook_backups_lag_under_any_workload() {
     let found = under_other_workload("primary-backup", "FRA");
 
-    let seconds = found.read("stale_for", "p50").value;
+    let seconds = found.read("staleness", "p50").value;
     assert!((0.4..0.7).contains(&seconds), "{seconds} s");
 }
 
@@ -72,7 +72,7 @@ fn the_textbook_backups_lag_under_any_workload() {
 fn followers_of_consul_are_50_ms_behind() {
     let found = show("consul-stale", &["trials=1"]);
 
-    let millis = 1e3 * found.read("stale_for", "p50").value;
+    let millis = 1e3 * found.read("staleness", "p50").value;
     assert!((50.0..53.0).contains(&millis), "{millis} ms");
 }
 
@@ -117,7 +117,7 @@ fn leaders_are_replaced_after_the_published_times() {
         ];
         let found = show(name, &settings);
 
-        let seconds = 30.0 * (1.0 - found.write("availability", "rate").value);
+        let seconds = 30.0 * (found.write("error_rate", "rate").value);
         assert!(expected.contains(&seconds), "{name}: {seconds} s");
     }
 }
@@ -134,6 +134,6 @@ fn a_member_of_zookeeper_that_is_cut_off_stops_serving() {
     ];
     let found = show("zookeeper", &settings);
 
-    let seconds = found.read("stale_for", "max").value;
+    let seconds = found.read("staleness", "max").value;
     assert!((9.0..10.1).contains(&seconds), "{seconds} s");
 }

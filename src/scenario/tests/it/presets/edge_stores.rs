@@ -30,7 +30,7 @@ fn fastly_kv_nearly_always_has_a_write_after_three_seconds() {
         "#,
     );
 
-    let stale = found.read("ryw_violations", "rate").value;
+    let stale = found.read("read_your_writes_violations", "rate").value;
     assert!((stale - 0.014).abs() < 4.0 * 0.0028, "{stale}");
 }
 
@@ -111,7 +111,7 @@ fn writers_of_memcache_read_their_own_writes() {
         "#,
     );
 
-    assert_eq!(found.read("ryw_violations", "rate").value, 0.0);
+    assert_eq!(found.read("read_your_writes_violations", "rate").value, 0.0);
 }
 
 /// Fastly's caches honour the `Age` that the shield sends. So two tiers with a TTL of 10 s keep an
@@ -130,7 +130,7 @@ fn the_time_in_the_shield_counts_towards_the_ttl() {
         "#,
     );
 
-    let longest = found.read("stale_for", "max").value;
+    let longest = found.read("staleness", "max").value;
     assert!((9.0..10.5).contains(&longest), "{longest} s");
 }
 
@@ -149,7 +149,7 @@ fn dns_answers_nothing_after_the_ttl_while_the_zone_is_down() {
         "#,
     );
 
-    let answered = found.read("availability", "rate").value;
+    let answered = found.availability("read").value;
     assert!(answered < 0.25, "{answered}");
 }
 
@@ -177,7 +177,7 @@ fn a_dns_client_with_a_short_maximum_ttl_still_has_hits() {
     // A cycle of 30.2 s has 151 reads and six misses.
     let hits = found.read("hit_ratio", "rate").value;
     assert!((hits - 145.0 / 151.0).abs() < 0.005, "{hits}");
-    let longest = found.read("stale_for", "max").value;
+    let longest = found.read("staleness", "max").value;
     assert!(longest < 30.1, "{longest} s");
 }
 
@@ -194,7 +194,7 @@ fn litefs_commits_a_hundred_writes_a_second() {
         "#,
     );
 
-    let accepted = found.write("availability", "rate").value;
+    let accepted = found.availability("write").value;
     assert!((3.0 * accepted - 1.0).abs() < 4.0 * 0.009, "{accepted}");
 }
 
@@ -212,7 +212,7 @@ fn reads_of_litefs_wait_for_five_seconds_at_most() {
 
     let longest = found.read("latency", "max").value;
     assert!((4.9..5.2).contains(&longest), "{longest} s");
-    assert!(found.read("availability", "rate").value < 1.0);
+    assert!(found.availability("read").value < 1.0);
 }
 
 /// On the plan Scaler, whose prices the preset has, a commit waits for up to 25 ms: 12.5 ms on
@@ -240,7 +240,7 @@ fn d1_lags_as_cloudflare_measured() {
         let changes = format!("trials = 2\nclient.users = {clients}");
         let found = run("d1-replicas", &changes);
 
-        let lag = 1e3 * found.read("stale_for", "p50").value;
+        let lag = 1e3 * found.read("staleness", "p50").value;
         assert!((lag / published - 1.0).abs() < 0.1, "{city}: {lag} ms");
     }
 }
@@ -257,7 +257,7 @@ fn deno_kv_lags_by_seconds() {
         "#,
     );
 
-    let lag = found.read("stale_for", "p95").value;
+    let lag = found.read("staleness", "p95").value;
     assert!((4.0..5.0).contains(&lag), "{lag} s");
 }
 
@@ -266,7 +266,7 @@ fn deno_kv_lags_by_seconds() {
 fn a_typical_lag_is_no_guarantee() {
     for (preset, typical) in [("gcore-fastedge", 2.0), ("deno-kv", 5.0)] {
         let found = run(preset, "trials = 2");
-        let longest = found.read("stale_for", "max").value;
+        let longest = found.read("staleness", "max").value;
         assert!(longest > typical, "{preset}: {longest} s");
     }
 }
@@ -293,6 +293,6 @@ fn s3_copies_all_but_one_object_in_a_thousand_within_fifteen_minutes() {
         "#,
     );
 
-    let lag = found.read("stale_for", "p99.9").value;
+    let lag = found.read("staleness", "p99.9").value;
     assert!((740.0..1230.0).contains(&lag), "{lag} s");
 }

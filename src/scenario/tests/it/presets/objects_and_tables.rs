@@ -33,7 +33,7 @@ fn share_answered_by_objects(count: u32) -> f64 {
         &format!("namespace.kv.keys={{ count = {count}, popularity = 'uniform' }}"),
     ];
     let found = show("durable-objects", &settings);
-    found.read("availability", "rate").value
+    found.availability("read").value
 }
 
 /// Cloudflare, limits: each object serves about 1,000 requests a second, and a namespace can have
@@ -87,7 +87,7 @@ fn cassandra_asks_only_the_replicas_that_it_needs() {
 
         let mut busy_servers = 0.0;
         for node in ["IAD.1", "IAD.2", "IAD.3"] {
-            busy_servers += 32.0 * found.site(node, "utilisation", "rate").value;
+            busy_servers += 32.0 * found.site(node, "utilization", "rate").value;
         }
         let requests_per_read = busy_servers / seconds_per_request / 1000.0;
         assert!(
@@ -144,7 +144,7 @@ fn timeouts_follow_their_system() {
 }
 
 /// The share of about 20,000 writes that a read in the same region misses after this time.
-fn stale_read_backs(name: &str, after: &str, further: &[&str]) -> f64 {
+fn missed_writes(name: &str, after: &str, further: &[&str]) -> f64 {
     let clients = format!(
         "client={{ users = {{ at = 'aws:us-east-1', arrivals.poisson = '50/s', \
          steps = [{{ write = 'kv' }}, {{ read = 'kv', after = '{after}' }}] }} }}"
@@ -157,7 +157,7 @@ fn stale_read_backs(name: &str, after: &str, further: &[&str]) -> f64 {
     ];
 
     let found = show(name, &[&settings[..], further].concat());
-    found.read("stale_read_backs", "rate").value
+    found.missed_own_writes().value
 }
 
 /// A. DeBrie measured these shares, with 5,000 reads each. The tolerance is four standard errors of
@@ -172,7 +172,7 @@ fn dynamodb_is_stale_within_a_region_as_measured() {
         ("dynamodb-gsi", "0s", 0.0346),
         ("dynamodb-gsi", "100ms", 0.0028),
     ] {
-        let stale = stale_read_backs(name, after, &[]);
+        let stale = missed_writes(name, after, &[]);
 
         let tolerance = 4.0 * (measured / 20_000.0_f64).sqrt();
         assert!(
@@ -192,7 +192,7 @@ fn strongly_consistent_reads_of_dynamodb_are_fresh() {
         ("dynamodb-mrec", "multi-primary.replay_lag=0s"),
     ] {
         let setting = format!("namespace.kv.replication.{setting}");
-        assert_eq!(stale_read_backs(name, "0s", &[&setting]), 0.0, "{name}");
+        assert_eq!(missed_writes(name, "0s", &[&setting]), 0.0, "{name}");
     }
 }
 
@@ -200,7 +200,7 @@ fn strongly_consistent_reads_of_dynamodb_are_fresh() {
 #[test]
 fn the_table_behind_dax_is_eventually_consistent() {
     let without_cache = ["namespace.kv.cache.edge='off'"];
-    assert!(stale_read_backs("dynamodb-dax", "0s", &without_cache) > 0.0);
+    assert!(missed_writes("dynamodb-dax", "0s", &without_cache) > 0.0);
 }
 
 /// The results of a system under a workload with a network of its own.
@@ -228,5 +228,5 @@ fn riak_keeps_its_delays_under_another_workload() {
 #[test]
 fn an_index_of_dynamodb_runs_another_workload() {
     let found = under_other_workload("dynamodb-gsi");
-    assert!(found.read("stale_for", "p50").value > 0.0);
+    assert!(found.read("staleness", "p50").value > 0.0);
 }

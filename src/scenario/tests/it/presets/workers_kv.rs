@@ -124,7 +124,7 @@ fn instant_reaches_all_cities_in_the_published_time() {
     let found = show("workers-kv-instant", &settings);
 
     for (stat, published_ms) in [("p50", 107.0), ("p95", 181.0), ("p99", 256.0)] {
-        assert_near(stat, found.read("stale_for", stat).value, published_ms);
+        assert_near(stat, found.read("staleness", stat).value, published_ms);
     }
     assert_near("reads", read_latency(&found, "p99"), 1.62);
     assert!(read_latency(&found, "p95") < 0.001);

@@ -51,7 +51,7 @@ fn a_batch_is_lost_as_a_whole() {
 fn an_old_value_lasts_until_the_next_batch() {
     let found = lab::run(&batched(1, ""));
 
-    let longest = found.read("stale_for", "max");
+    let longest = found.read("staleness", "max");
     assert!((9.9..=PERIOD).contains(&longest.value), "{longest:?}");
     assert!(!longest.is_lower_bound(), "{longest:?}");
 }
@@ -91,7 +91,7 @@ fn longest_stale(purge: &str, fault: &str) -> f64 {
         "#
     );
     let found = lab::run_all(&lab::load_with_file(&text, &trace)).remove(0);
-    found.read("stale_for", "max").value
+    found.read("staleness", "max").value
 }
 
 #[test]

@@ -44,7 +44,7 @@ fn each_read_asks_a_failing_origin_once_the_entry_has_expired() {
 
     let requests = found.read("origin_requests", "rate");
     agrees_within(0.1, "requests", requests, 503.5 / 60.0, 0.0);
-    assert_eq!(found.read("availability", "rate").value, 1.0);
+    assert_eq!(found.availability("read").value, 1.0);
 }
 
 /// A request gets one draw, however many replicas it would ask.
@@ -60,8 +60,20 @@ fn the_share_of_errors_is_that_of_the_fault_with_every_policy() {
         let namespace = format!("replicas = ['IAD', 'SIN', 'SJC']\nreplication.{policy}");
         let found = lab::run(&always_failing(0.3, &namespace, ""));
 
-        agrees_within(0.05, policy, found.read("store_error", "rate"), 0.3, 0.0);
-        agrees_within(0.05, policy, found.write("store_error", "rate"), 0.3, 0.0);
+        agrees_within(
+            0.05,
+            policy,
+            found.read("error_rate", "store_error"),
+            0.3,
+            0.0,
+        );
+        agrees_within(
+            0.05,
+            policy,
+            found.write("error_rate", "store_error"),
+            0.3,
+            0.0,
+        );
         let requests = found.read("origin_requests", "rate");
         agrees_within(0.05, policy, requests, 10.0, 0.0);
     }
@@ -73,7 +85,13 @@ fn retries_draw_anew() {
     let retries = "retries = { retries = 2, backoff = '1ms' }";
     let found = lab::run(&always_failing(0.5, SINGLE, retries));
 
-    agrees_within(0.1, "errors", found.read("store_error", "rate"), 0.125, 0.0);
+    agrees_within(
+        0.1,
+        "errors",
+        found.read("error_rate", "store_error"),
+        0.125,
+        0.0,
+    );
     let requests = found.read("origin_requests", "rate");
     agrees_within(0.05, "requests", requests, 17.5, 0.0);
 }
@@ -84,7 +102,7 @@ fn a_write_that_gets_an_error_does_not_commit() {
     for execution in [Execution::Direct, Execution::General] {
         let found = lab::run_by(execution, &always_failing(1.0, SINGLE, ""));
 
-        assert!(found.write("store_error", "rate").value > 0.99);
+        assert!(found.write("error_rate", "store_error").value > 0.99);
         let answered = found.each(|tally| tally.all.op(OpKind::Write).latency.count());
         assert!(found.each(|tally| tally.commits).eq(answered));
     }
@@ -99,11 +117,11 @@ fn observers_see_the_expired_entries_that_errors_expose() {
     let namespace = format!("{SINGLE}\n{cache}");
 
     let found = lab::run(&always_failing(0.5, &namespace, ""));
-    let median = found.read("stale_for", "p50").value;
+    let median = found.read("staleness", "p50").value;
     assert!((median - 2.0 * f64::ln(2.0)).abs() < 0.2, "{median}");
 
     let found = lab::run(&always_failing(0.0, &namespace, ""));
-    assert!(found.read("stale_for", "max").value < 0.05);
+    assert!(found.read("staleness", "max").value < 0.05);
 }
 
 /// Probes that fail are not counted, and all others are.

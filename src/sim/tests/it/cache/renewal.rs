@@ -29,7 +29,7 @@ fn the_tier_in_front_can_bound_the_staleness() {
         let text = two_tiers(edge, upper).text();
         assert_eq!(load(&text).warnings(), [""; 0], "{edge}; {upper}");
 
-        let longest = run(&text).read("stale_for", "max");
+        let longest = run(&text).read("staleness", "max");
         let is_bounded = longest.value <= bound * 1.01 && longest.interval.is_none();
         assert!(is_bounded, "{edge}; {upper}: {longest:?}");
     }

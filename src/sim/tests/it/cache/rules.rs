@@ -407,7 +407,7 @@ fn timers_and_caps_bound_the_staleness() {
         let warnings = load(&text.text()).warnings();
         assert!(warnings.is_empty(), "{caches}: {warnings:?}");
 
-        let longest = run(&text.text()).read("stale_for", "max");
+        let longest = run(&text.text()).read("staleness", "max");
         assert!(longest.value <= bound * 1.01, "{caches}: {longest:?}");
         assert_eq!(longest.interval, None, "{caches}");
     }

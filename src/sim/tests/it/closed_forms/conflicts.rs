@@ -77,7 +77,7 @@ fn updates_are_lost_while_clients_think() {
 
     let latency = found.figure("update", "latency", "p99").value;
     assert!((latency / 0.001 - 1.0).abs() < 0.002, "{latency}");
-    assert_eq!(found.figure("update", "availability", "rate").value, 1.0);
+    assert_eq!(found.availability("update").value, 1.0);
 }
 
 /// Two clients update one counter in closed loops. Each thinks for 0.5 on average (λ = 2) and takes
@@ -135,7 +135,7 @@ fn a_later_write_may_have_an_earlier_timestamp() {
     assert_later_loses("{ normal = '5ms' }", exponential, 0.114_826_726_134_501_57);
 }
 
-fn outranked_writes(rule: &str, rtt: &str) -> u64 {
+fn superseded_writes(rule: &str, rtt: &str) -> u64 {
     let text = scenario()
         .times("0s", "100s")
         .network(&format!("rtt.constant = '{rtt}'"))
@@ -156,7 +156,7 @@ fn outranked_writes(rule: &str, rtt: &str) -> u64 {
 /// timestamps they have received, so no write is outranked by one that its node had seen.
 #[test]
 fn hybrid_clocks_put_a_write_after_what_it_has_seen() {
-    assert!(outranked_writes("clock", "0s") > 0);
-    assert_eq!(outranked_writes("hybrid-clock", "0s"), 0);
-    assert!(outranked_writes("hybrid-clock", "100ms") > 0);
+    assert!(superseded_writes("clock", "0s") > 0);
+    assert_eq!(superseded_writes("hybrid-clock", "0s"), 0);
+    assert!(superseded_writes("hybrid-clock", "100ms") > 0);
 }

@@ -43,8 +43,12 @@ fn random_answers(warmup: &str, duration: &str) -> ScenarioText {
 
 fn assert_retries(text: &ScenarioText) {
     let found = run(&text.text());
-    found.assert_reads("timed_out", "rate", 0.002_478_752_176_666_359);
-    found.assert_reads("availability", "rate", 1.0 - 0.002_478_752_176_666_359);
+    found.assert_reads("error_rate", "timed_out", 0.002_478_752_176_666_359);
+    agrees(
+        "availability",
+        found.availability("read"),
+        1.0 - 0.002_478_752_176_666_359,
+    );
     found.assert_reads("retries", "mean", 0.153_650_922_125_347);
     agrees_in_resolution(
         "latency",
@@ -95,8 +99,8 @@ fn a_quota_accepts_one_write_per_key_and_second() {
         .with("quota.writes_per_key = '1/s'")
         .clients("users", "here", "arrivals.poisson = '2/s', mix.write = 1");
     let found = run(&text.text());
-    agrees("taken", found.write("availability", "rate"), 1.0 / 3.0);
-    agrees("refused", found.write("throttled", "rate"), 2.0 / 3.0);
+    agrees("taken", found.availability("write"), 1.0 / 3.0);
+    agrees("refused", found.write("error_rate", "throttled"), 2.0 / 3.0);
 }
 
 /// A rate limit is no minimum gap: all Poisson writes below 100/s are accepted, and 100 of 150
@@ -116,7 +120,7 @@ fn a_quota_limits_the_rate_of_writes_to_one_key() {
             );
         agrees(
             rate,
-            run(&text.text()).write("availability", "rate"),
+            run(&text.text()).availability("write"),
             1.0 - throttled,
         );
     }
@@ -135,8 +139,8 @@ fn a_quota_limits_reads_and_writes_of_each_partition() {
         .readers("here", "90/s")
         .writers("here", "30/s");
     let found = run(&text.text());
-    found.assert_reads("availability", "rate", 70.0 / 90.0);
-    agrees("writes", found.write("availability", "rate"), 25.0 / 30.0);
+    agrees("availability", found.availability("read"), 70.0 / 90.0);
+    agrees("writes", found.availability("write"), 25.0 / 30.0);
 }
 
 /// Answers take an exponential time X with mean 10 ms. After d = 10 ms the client sends a hedged

@@ -31,8 +31,8 @@ fn a_quorum_is_available_as_often_as_enough_replicas_are_up() {
         );
 
     let found = run(&text.text());
-    found.assert_reads("availability", "rate", 0.991_44);
-    found.assert_reads("timed_out", "rate", 1.0 - 0.991_44);
+    agrees("availability", found.availability("read"), 0.991_44);
+    found.assert_reads("error_rate", "timed_out", 1.0 - 0.991_44);
 }
 
 /// The first time in a trial at which two faults are in progress, or else the duration.
@@ -116,7 +116,7 @@ fn a_lossy_link_loses_requests_and_answers() {
     let lossy =
         "what.link-lossy = { from = 'here', to = 'there', share = 0.1 }, start = '0s', for = '1h'";
     let found = run(&remote_reads(8, "501s").table("fault.cable", lossy).text());
-    found.assert_reads("timed_out", "rate", 0.19);
+    found.assert_reads("error_rate", "timed_out", 0.19);
 }
 
 /// Connections resend lost messages after 200 ms, and wait twice as long after each further loss.
@@ -129,7 +129,7 @@ fn connections_resend_lost_requests_and_answers() {
         "what.link-lossy = { from = 'here', to = 'there', share = 0.1 }, start = '0s', for = '1h'";
     let text = remote_reads(8, "2001s").table("fault.cable", lossy).text();
     let found = run(&text.replace("timeout = '100ms'", "timeout = '30s'"));
-    assert_eq!(found.read("availability", "rate").value, 1.0);
+    assert_eq!(found.availability("read").value, 1.0);
     agrees("latency", millis(found.read("latency", "mean")), 70.0);
 }
 
@@ -151,7 +151,7 @@ fn a_link_with_slow_requests_and_lossy_answers() {
         );
 
     let found = run(&text.text());
-    found.assert_reads("timed_out", "rate", 0.2);
+    found.assert_reads("error_rate", "timed_out", 0.2);
     let slowest = found
         .each(|tally| tally.all.op(OpKind::Read).latency.max())
         .flatten()
@@ -189,7 +189,7 @@ fn cold_restart(duration: &str) -> ScenarioText {
 #[ignore = "slow"]
 fn a_cold_cache_causes_an_origin_surge() {
     let found = run(&cold_restart("180s").text());
-    let failed = found.read("unavailable", "rate");
+    let failed = found.read("error_rate", "unavailable");
     assert!((failed.value - 3.0 / 160.0).abs() < 0.001, "{failed:?}");
 
     let surge = found.figure("*", "origin_surge", "mean");
@@ -307,11 +307,7 @@ fn expired_entries_are_served_at_once_while_the_origin_is_known_to_be_down() {
                 let found = run_by(execution, &text);
                 let waited = found.read("latency", "mean").value * 300.0;
                 assert!((waited - 45.0).abs() < 0.5, "{fault}, {upper}: {waited} s");
-                assert_eq!(
-                    found.read("availability", "rate").value,
-                    1.0,
-                    "{fault}, {upper}"
-                );
+                assert_eq!(found.availability("read").value, 1.0, "{fault}, {upper}");
             }
         }
     }

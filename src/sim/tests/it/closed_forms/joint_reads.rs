@@ -27,7 +27,7 @@ fn the_slowest_key_determines_the_latency() {
     let found = run(&text.text());
     found.assert_reads("hit_ratio", "rate", 2.0 / 3.0);
     found.assert_reads("latency", "mean", 0.008_683_127_572_016_46);
-    found.assert_reads("operations", "rate", 400.0);
+    found.assert_reads("throughput", "rate", 400.0);
 }
 
 /// Requests for four keys, each of which the replica answers after an exponential time of mean
@@ -61,6 +61,6 @@ fn a_request_ends_with_the_last_of_its_answers() {
 #[test]
 #[ignore = "slow"]
 fn a_request_fails_with_the_last_of_its_answers() {
-    let answered = four_keys_at_once("timeout = '40ms'").read("availability", "rate");
+    let answered = four_keys_at_once("timeout = '40ms'").availability("read");
     agrees("answered", answered, 0.558_973_154_307_191_4);
 }

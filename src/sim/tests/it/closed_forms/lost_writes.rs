@@ -74,7 +74,7 @@ fn a_promoted_backup_lacks_the_writes_of_the_lag() {
 
     let found = run(&text.text());
     assert_mean_lost_writes(&found, 2000.0);
-    let answered = found.write("availability", "rate");
+    let answered = found.availability("write");
     agrees("answered", answered, 1.0 - 0.4 / 4.0);
 }
 

@@ -146,12 +146,12 @@ fn users_miss_their_writes_at_another_replica() {
         .clients("users", "left", users)
         .keys("count = 1_000_000")
         .text();
-    let missed = run(&text).read("ryw_violations", "rate");
+    let missed = run(&text).read("read_your_writes_violations", "rate");
     agrees("read your writes", missed, UNSEEN);
 
     let rows = rows(&text);
     let is_reported = |metric: &str| rows.iter().any(|row| row.metric() == metric_named(metric));
-    assert!(is_reported("ryw_violations"));
+    assert!(is_reported("read_your_writes_violations"));
     assert!(!is_reported("monotonic_writes_violations"));
     assert!(!is_reported("writes_follow_reads_violations"));
 }

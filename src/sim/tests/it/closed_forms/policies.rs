@@ -80,7 +80,7 @@ fn gossip_in_rounds_matches_its_markov_chain() {
         let contacts =
             format!(r#"{{ every = "1s", timing = "in-step", direction = "{direction}" }}"#);
         let found = gossip(n, &contacts);
-        let mean = later(found.read("stale_for", "mean"), 0.5);
+        let mean = later(found.read("staleness", "mean"), 0.5);
         agrees(&format!("rounds of {direction} among {n}"), mean, rounds);
     }
 }
@@ -96,7 +96,7 @@ fn independent_gossip_takes_harmonic_time() {
         );
         agrees(
             &format!("push among {n}"),
-            found.read("stale_for", "mean"),
+            found.read("staleness", "mean"),
             seconds,
         );
     }
@@ -119,10 +119,10 @@ fn a_broadcast_takes_its_longest_delay() {
         .readers(&nodes, "0/s");
 
     let found = run(&text.text());
-    found.assert_reads("stale_for", "mean", 58.579_365_079_365_076);
+    found.assert_reads("staleness", "mean", 58.579_365_079_365_076);
 
     // The 99th percentile of a trial's 20,000 writes is known to about 1 %.
-    let p99 = found.read("stale_for", "p99");
+    let p99 = found.read("staleness", "p99");
     agrees_but_for("p99", p99, 138.064_735_889_521_96, 0.01 * 138.0);
 }
 
@@ -307,5 +307,5 @@ fn a_propagation_of_constant_delays_is_their_longest() {
             "arrivals.poisson = '5/s', mix = { read = 1, write = 1 }",
         );
     let found = run(&text.text());
-    agrees_in_resolution("three in a row", found.read("stale_for", "mean"), 0.030);
+    agrees_in_resolution("three in a row", found.read("staleness", "mean"), 0.030);
 }

@@ -96,7 +96,7 @@ fn a_purge_by_tag_drops_keys_that_were_not_written() {
 fn a_write_has_spread_when_the_next_purge_arrives() {
     let text = purged("100000s", "delay.constant = '750ms'", "2/s", "0.2/s");
     let found = run(&text.visibility("delays = [], writes = 1").text());
-    found.assert_reads("stale_for", "mean", 0.823_951_122_372_809_9);
+    found.assert_reads("staleness", "mean", 0.823_951_122_372_809_9);
 }
 
 /// The rules of a cache whose entries end only by purges.

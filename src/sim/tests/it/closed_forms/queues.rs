@@ -44,8 +44,8 @@ fn queue_length(found: &Finding) -> Estimate {
     found.site("here", "queue_length", "mean")
 }
 
-fn utilisation(found: &Finding) -> Estimate {
-    found.site("here", "utilisation", "rate")
+fn utilization(found: &Finding) -> Estimate {
+    found.site("here", "utilization", "rate")
 }
 
 /// M/M/1 with load ρ = 0.8. The time in the system is exponential with the mean 1 / (1 − ρ). The
@@ -55,7 +55,7 @@ fn utilisation(found: &Finding) -> Estimate {
 fn one_server_matches_m_m_1() {
     let found = station(800.0, 402, &format!("servers = 1, {EXPONENTIAL}"));
 
-    agrees("utilisation", utilisation(&found), 0.8);
+    agrees("utilization", utilization(&found), 0.8);
     agrees("share that waits", found.waits("here"), 0.8);
     agrees("queue length", queue_length(&found), 3.2);
     agrees("mean wait", wait(&found, "mean"), 4.0);
@@ -104,8 +104,8 @@ fn servers_without_a_queue_match_erlang_b() {
     let found = station(4_000.0, 12, &servers);
     let erlang_b = 0.199_066_874_027_993_78;
 
-    agrees("refused", found.read("overloaded", "rate"), erlang_b);
-    let refused_there = found.site("here", "overloaded", "rate");
+    agrees("refused", found.read("error_rate", "overloaded"), erlang_b);
+    let refused_there = found.site("here", "queue_rejections", "rate");
     agrees("refused there", refused_there, erlang_b);
     agrees("mean time", latency(&found, "mean"), 1.0);
 }
@@ -150,8 +150,8 @@ fn a_full_queue_rejects_requests() {
         102,
         &format!("servers = 1, queue = 4, {EXPONENTIAL}"),
     );
-    let refused = found.read("overloaded", "rate");
-    let answered = found.read("operations", "rate");
+    let refused = found.read("error_rate", "overloaded");
+    let answered = found.read("throughput", "rate");
 
     agrees("refused", refused, 0.126_022_549_988_368_6);
     agrees("answered", answered, 786.579_705_010_468_3);
@@ -170,7 +170,7 @@ fn requests_do_not_wait_for_free_servers() {
         let servers = format!("servers = 1000, service.read = {{ {law} }}");
         let found = station(3.0, 20_002, &servers);
 
-        let share = utilisation(&found);
+        let share = utilization(&found);
         let busy_servers = Estimate {
             value: share.value * 1000.0,
             interval: share.interval.map(|(lo, hi)| (lo * 1000.0, hi * 1000.0)),

@@ -33,10 +33,14 @@ fn a_user_misses_its_own_write_behind_a_ttl() {
             .readers("edge", "0.4/s")
             .clients("writers", "origin", &writers);
         let found = run(&text.text());
-        agrees(after, found.read("ryw_violations", "rate"), expected);
-        found.assert_reads("stale_read_backs", "rate", expected);
+        agrees(
+            after,
+            found.read("read_your_writes_violations", "rate"),
+            expected,
+        );
+        agrees("missed", found.missed_own_writes(), expected);
 
-        let mean = found.read("stale_for", "mean");
+        let mean = found.read("staleness", "mean");
         agrees_within(0.01, "stale for", mean, 30.0 / 31.0 * 30.0, 0.0);
         found.assert_reads("hit_ratio", "rate", 30.0 / 31.0);
     }
@@ -93,7 +97,11 @@ fn a_user_misses_its_own_write_at_random_quorums() {
 
         let found = run(&text.text());
         let label = format!("N = {n}, R = {r}, W = {w}, {further} further writes");
-        agrees(&label, found.read("ryw_violations", "rate"), expected);
+        agrees(
+            &label,
+            found.read("read_your_writes_violations", "rate"),
+            expected,
+        );
     }
 }
 

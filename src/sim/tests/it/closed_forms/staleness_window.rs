@@ -1,4 +1,4 @@
-//! How long old values can be read: `stale_for`.
+//! How long old values can be read: `staleness`.
 
 use indoc::{formatdoc, indoc};
 
@@ -7,15 +7,15 @@ use edgelag_model::case::{MetricName, Stat};
 use edgelag_stats::Estimate;
 use edgelag_test_support::lab::{rows, run};
 
-/// The rows of `stale_for` in one run.
-struct StaleFor(Vec<Row>);
+/// The rows of `staleness` in one run.
+struct StalenessWindow(Vec<Row>);
 
-impl StaleFor {
+impl StalenessWindow {
     #[track_caller]
-    fn of(text: &str) -> StaleFor {
+    fn of(text: &str) -> StalenessWindow {
         let mut rows = rows(text);
         rows.retain(|row| row.metric() == MetricName::Staleness);
-        StaleFor(rows)
+        StalenessWindow(rows)
     }
 
     /// In the namespace `kv`.
@@ -87,11 +87,11 @@ const WRITES: &str = "arrivals.poisson = '1/s', mix.write = 1";
 
 /// The results of trials of 3 min, and of trials that are ten times as long.
 #[track_caller]
-fn short_and_long(edge: &str) -> [StaleFor; 2] {
+fn short_and_long(edge: &str) -> [StalenessWindow; 2] {
     // Short trials have few writes beyond the 99th percentile, so it takes more of them.
     let short = cached("3min", edge, WRITES).replace("trials = 10", "trials = 40");
     let long = cached("30min", edge, WRITES);
-    [StaleFor::of(&short), StaleFor::of(&long)]
+    [StalenessWindow::of(&short), StalenessWindow::of(&long)]
 }
 
 /// The first read after a soft purge renews the entry, so the time is exponential with a mean of
@@ -136,7 +136,7 @@ fn percentiles_do_not_depend_on_the_duration() {
 #[test]
 #[ignore = "slow"]
 fn entries_that_nobody_has_read_again_give_a_lower_bound() {
-    let found = StaleFor::of("extends = 'cards/cdn-shield-fastly.toml'");
+    let found = StalenessWindow::of("extends = 'cards/cdn-shield-fastly.toml'");
 
     assert_at_least(found.overall(Stat::P99), 60.0, 3600.0);
     assert_at_least(found.overall(Stat::Max), 60.0, 3600.0);
@@ -147,7 +147,7 @@ fn entries_that_nobody_has_read_again_give_a_lower_bound() {
 /// That is 1 % at 3.73 h.
 #[test]
 fn a_lost_purge_lasts_until_the_next_one() {
-    let found = StaleFor::of(
+    let found = StalenessWindow::of(
         r#"
         duration = "12h"
 
@@ -175,7 +175,7 @@ fn a_ttl_bounds_the_maximum_of_writes_and_deletes() {
         let writers = format!("arrivals.poisson = '1/s', mix.{operation} = 1");
 
         for duration in ["1min", "10min"] {
-            let found = StaleFor::of(&cached(duration, "ttl = '10s'", &writers));
+            let found = StalenessWindow::of(&cached(duration, "ttl = '10s'", &writers));
 
             assert_up_to(found.overall(Stat::Max), 9.5, 10.001);
             assert_up_to(found.at(Some("FRA"), Stat::Max), 9.5, 10.001);
@@ -187,7 +187,7 @@ fn a_ttl_bounds_the_maximum_of_writes_and_deletes() {
 /// So after 70 s three quarters of the old values are still there, and the median is 145 s.
 #[test]
 fn times_beyond_the_end_are_lower_bounds() {
-    let found = StaleFor::of(&cached("70s", "ttl = '300s'", WRITES));
+    let found = StalenessWindow::of(&cached("70s", "ttl = '300s'", WRITES));
 
     // Reads also miss writes from before the measured time.
     assert_at_least(found.overall(Stat::Max), 60.0, 300.001);
@@ -209,7 +209,7 @@ fn times_beyond_the_end_are_lower_bounds() {
 fn reads_alone_give_a_maximum() {
     let unobserved = |edge: &str| {
         let text = cached("70s", edge, WRITES);
-        StaleFor::of(&text.replace("keys.count", "visibility.writes = 0\nkeys.count"))
+        StalenessWindow::of(&text.replace("keys.count", "visibility.writes = 0\nkeys.count"))
     };
 
     assert_up_to(unobserved("ttl = '10s'").overall(Stat::Max), 8.0, 10.001);
@@ -237,7 +237,7 @@ fn the_place_of_a_read_back_counts() {
     "#;
     assert_eq!(run(text).read("fresh_at_commit", "rate").value, 0.0);
 
-    let found = StaleFor::of(text);
+    let found = StalenessWindow::of(text);
     assert_up_to(found.overall(Stat::Max), 3.0005, 3.0005);
     assert_up_to(found.at(Some("r"), Stat::Max), 3.0005, 3.0005);
     assert!((found.overall(Stat::P50).value - 3.0005).abs() < 0.003);
@@ -246,7 +246,7 @@ fn the_place_of_a_read_back_counts() {
 /// Workers KV caches for 60 s, which a trial of 70 s can show. A late store adds some seconds.
 #[test]
 fn a_trial_that_is_hardly_longer_than_the_ttl_has_a_result() {
-    let found = StaleFor::of(
+    let found = StalenessWindow::of(
         r#"
         extends = "cards/workers-kv.toml"
         trials = 3
@@ -284,7 +284,7 @@ fn the_maximum_includes_stale_reads_of_writes_that_are_not_followed() {
     let followed = found.each(|tally| tally.all.stale_times.sample.ended.max());
 
     assert!(followed.max() < read, "the reads were not needed");
-    assert!(Some(found.read("stale_for", "max").value) >= read.map(seconds));
+    assert!(Some(found.read("staleness", "max").value) >= read.map(seconds));
 }
 
 /// Three timers of 30 s with independent phases: the sum of three uniform times has a mean of 45 s,
@@ -292,7 +292,7 @@ fn the_maximum_includes_stale_reads_of_writes_that_are_not_followed() {
 #[test]
 fn times_add_up_along_streams_of_changes() {
     let store = "keys.count = 10, replicas = ['IAD'], replication.single = {}";
-    let found = StaleFor::of(&format!(
+    let found = StalenessWindow::of(&format!(
         r#"
         trials = 400
         duration = "20min"
@@ -315,8 +315,8 @@ fn times_add_up_along_streams_of_changes() {
 }
 
 /// Three replicas with clients at each, and one fault.
-fn replicated(replication: &str, fault: &str) -> StaleFor {
-    StaleFor::of(&format!(
+fn replicated(replication: &str, fault: &str) -> StalenessWindow {
+    StalenessWindow::of(&format!(
         r#"
         trials = 3
         duration = "60s"
@@ -373,7 +373,7 @@ fn a_fault_that_has_hardly_begun_gives_a_lower_bound() {
         what.partition.at = 'FRA'
         start = '97s'
         for = '1h'"};
-    let found = StaleFor::of(&format!("{text}{fault}"));
+    let found = StalenessWindow::of(&format!("{text}{fault}"));
 
     assert_at_least(found.overall(Stat::Max), 28.0, 34.0);
     assert_at_least(found.at(Some("FRA"), Stat::Max), 28.0, 34.0);
@@ -390,7 +390,7 @@ fn a_ttl_that_no_write_has_met_gives_a_lower_bound() {
         .replace("\"5/s\"", "\"0.02/s\"");
 
     for text in [rarely_lost, rarely_cached] {
-        let found = StaleFor::of(&text);
+        let found = StalenessWindow::of(&text);
         assert_at_least(found.overall(Stat::Max), 0.0, 0.01);
         assert_at_least(found.at(Some("FRA"), Stat::Max), 0.0, 0.01);
         assert!(!found.overall(Stat::Mean).is_lower_bound());
@@ -405,7 +405,7 @@ fn a_ttl_does_not_count_if_each_write_replaces_the_entry() {
         .replace(r#"at = "IAD""#, r#"at = "FRA""#);
 
     for text in [purged, written_through] {
-        assert_up_to(StaleFor::of(&text).overall(Stat::Max), 0.0, 0.01);
+        assert_up_to(StalenessWindow::of(&text).overall(Stat::Max), 0.0, 0.01);
     }
 }
 
@@ -413,7 +413,7 @@ fn a_ttl_does_not_count_if_each_write_replaces_the_entry() {
 /// written again.
 #[test]
 fn a_lost_write_is_stale_for_ever() {
-    let found = StaleFor::of(
+    let found = StalenessWindow::of(
         r#"
         trials = 2
         duration = "60s"
@@ -445,7 +445,7 @@ fn a_lost_write_is_stale_for_ever() {
 /// otherwise 0.
 #[test]
 fn reads_that_join_a_fetch_keep_the_window_open() {
-    let stale_for = StaleFor::of(indoc! {r#"
+    let staleness = StalenessWindow::of(indoc! {r#"
         seed = 1
         trials = 5
         duration = "300s"
@@ -473,8 +473,8 @@ fn reads_that_join_a_fetch_keep_the_window_open() {
 
     // A cycle is a fetch, the wait for a write if none came meanwhile, and the wait for a read.
     let share = 0.2 / (0.2 + f64::exp(-2.0 * 0.2) / 2.0 + 1.0 / 200.0);
-    assert_covers(stale_for.overall(Stat::Mean), share * 0.1);
-    assert_covers(stale_for.overall(Stat::P99), 0.2 * (1.0 - 0.01 / share));
+    assert_covers(staleness.overall(Stat::Mean), share * 0.1);
+    assert_covers(staleness.overall(Stat::P99), 0.2 * (1.0 - 0.01 / share));
 }
 
 /// At the commit, two of three replicas lack the write, and any of the three may serve a read. So
@@ -512,10 +512,10 @@ fn the_window_ends_with_the_last_replica_that_may_respond_first() {
 
     // The nearest replicas are tied.
     for asked in ["all", "random", "nearest"] {
-        let stale_for = StaleFor::of(&scenario.replace("ASKED", asked));
-        assert_covers(stale_for.overall(Stat::Mean), 0.15);
+        let staleness = StalenessWindow::of(&scenario.replace("ASKED", asked));
+        assert_covers(staleness.overall(Stat::Mean), 0.15);
         assert_covers(
-            stale_for.overall(Stat::P50),
+            staleness.overall(Stat::P50),
             -0.1 * f64::ln(1.0 - f64::sqrt(0.5)),
         );
     }
@@ -554,14 +554,14 @@ fn only_a_replica_that_can_respond_first_keeps_a_window_open() {
             true,
         ),
     ] {
-        let longest = StaleFor::of(&format!("{scenario}{addition}")).overall(Stat::Max);
+        let longest = StalenessWindow::of(&format!("{scenario}{addition}")).overall(Stat::Max);
         assert_eq!(longest.value > 0.0, is_open, "{addition}");
     }
 }
 
 /// A writer in Washington, and a reader with a token in Frankfurt. Messages take 1 ms.
-fn with_token(namespace: &str, when_behind: &str) -> StaleFor {
-    StaleFor::of(&formatdoc! {"
+fn with_token(namespace: &str, when_behind: &str) -> StalenessWindow {
+    StalenessWindow::of(&formatdoc! {"
         trials = 3
         duration = '600s'
         network.rtt.constant = '2ms'

@@ -126,7 +126,7 @@ fn writes_are_visible_when_the_last_tier_has_expired() {
         .visibility("delays = [], writes = 1")
         .text();
     for execution in [Execution::General, Execution::Direct] {
-        let spread = run_by(execution, &text).read("stale_for", "mean");
+        let spread = run_by(execution, &text).read("staleness", "mean");
         agrees_within(0.03, "visible", spread, 26.5 * 26.5 / 54.0, 0.0);
     }
 }

@@ -261,12 +261,12 @@ fn a_broadcast_ends_at_the_slowest_of_ten_backups() {
     let found = run(&text.text());
     agrees(
         "all of them",
-        millis(found.read("stale_for", "mean")),
+        millis(found.read("staleness", "mean")),
         58.579_365_079_365_076,
     );
     agrees_in_resolution(
         "p99",
-        millis(found.read("stale_for", "p99")),
+        millis(found.read("staleness", "p99")),
         138.064_735_889_521_96,
     );
 

@@ -94,7 +94,7 @@ fn propagation_follows_the_replica_that_a_location_reads() {
 
         let trace = format!("time,key,op\n{written},k,set\n");
         let found = run_all(&load_with_file(&text, &trace)).remove(0);
-        let measured = found.read("stale_for", "mean").value;
+        let measured = found.read("staleness", "mean").value;
         assert!(
             (measured - seconds).abs() < 1e-4,
             "{measured} s instead of {seconds} s:\n{text}"
@@ -130,7 +130,7 @@ fn a_replica_without_its_disk_is_not_stale() {
     "#};
 
     let found = run_all(&load_with_file(text, "time,key,op\n2,k,set\n")).remove(0);
-    assert!((found.read("stale_for", "mean").value - 0.02).abs() < 1e-4);
+    assert!((found.read("staleness", "mean").value - 0.02).abs() < 1e-4);
 }
 
 /// One of three replicas is down for 100 of 150 s. Coordinators notice it after 20 s. Until then, a
@@ -160,7 +160,11 @@ fn random_reads_avoid_replicas_that_are_known_to_be_down() {
         text.table("fault.dead", &format!("what.site-down.at = 'n3', {when}")),
     ] {
         let found = run(&text.text());
-        found.assert_reads("availability", "rate", 1.0 - 20.0 / 3.0 / 150.0);
+        agrees(
+            "availability",
+            found.availability("read"),
+            1.0 - 20.0 / 3.0 / 150.0,
+        );
     }
 }
 
@@ -195,7 +199,7 @@ fn a_part_of_the_keys_fails_if_there_are_more_nodes_than_copies() {
 
         let found = run(&text.text());
         for op in ["write", "read"] {
-            let answered = found.figure(op, "availability", "rate");
+            let answered = found.availability(op);
             agrees_within(0.02, failed, answered, 1.0 - share, 0.0);
         }
         assert_eq!(found.read("stale_rate", "rate").value, 0.0);
@@ -234,7 +238,7 @@ fn assert_mean_of_hedged_reads(replicas: &str, client: &str, settings: &str, exp
         .readers(client, "50/s");
 
     let found = run(&text.text());
-    assert_eq!(found.read("availability", "rate").value, 1.0, "{settings}");
+    assert_eq!(found.availability("read").value, 1.0, "{settings}");
     agrees(settings, millis(found.read("latency", "mean")), expected);
 }
 
@@ -259,7 +263,7 @@ fn writes_through_a_failed_node_are_lost_until_others_notice_it() {
         )
         .writers("a1", "50/s");
 
-    let answered = run(&text.text()).write("availability", "rate");
+    let answered = run(&text.text()).availability("write");
     agrees("answered", answered, 1.0 - 20.0 / 3.0 / 150.0);
 }
 
@@ -281,7 +285,7 @@ fn entries_with_a_zero_ttl_are_served_while_the_store_is_down() {
         .visibility("")
         .clients("c", "FRA", "arrivals.every = '1s'");
     let found = run(&text.text());
-    assert_eq!(found.read("availability", "rate").value, 1.0);
+    assert_eq!(found.availability("read").value, 1.0);
 }
 
 /// Two of three voters are down from 10 s to 30 s. The leader answers until its lease of 1 s

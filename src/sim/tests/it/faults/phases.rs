@@ -3,6 +3,7 @@
 
 use indoc::{formatdoc, indoc};
 
+use edgelag_base::Failure;
 use edgelag_base::Span;
 use edgelag_experiment::{self as experiment, CaseSummary, Scope};
 use edgelag_model::case::{
@@ -14,7 +15,7 @@ use edgelag_sim::{Execution, run_trial};
 use edgelag_stats::Estimate;
 use edgelag_test_support::generator::{Feature, Scenarios};
 use edgelag_test_support::incidents::{BURST, OUTAGE, TWO_SITES, site_down};
-use edgelag_test_support::lab::{self, load, load_with};
+use edgelag_test_support::lab::{self, complement, load, load_with};
 
 /// The leader of five members is killed.
 const ELECTION: &str = r#"
@@ -62,7 +63,7 @@ fn kv_in(stage: Stage) -> Scope {
 }
 
 #[track_caller]
-fn unanswered_for(summary: &CaseSummary, op: OpKind, stat: Stat) -> Estimate {
+fn longest_outage(summary: &CaseSummary, op: OpKind, stat: Stat) -> Estimate {
     let measure = Measure::new(op, MetricName::LongestOutage, stat);
     estimate(summary, &kv(), measure)
 }
@@ -89,8 +90,14 @@ fn a_burst_that_overloads_a_server_is_seen() {
         0.01,
     );
 
+    let rejected = Measure::errors_by(Read, Failure::Overloaded);
+    assert_near(
+        estimate(&summary, &kv_in(Stage::During), rejected),
+        0.5,
+        0.015,
+    );
+
     let during = |metric| estimate(&summary, &kv_in(Stage::During), Measure::rate(Read, metric));
-    assert_near(during(MetricName::Overloaded), 0.5, 0.015);
     // The 100 reads in the queue at the end began during the burst.
     assert_near(during(MetricName::Throughput), 200.0 + 100.0 / 60.0, 0.2);
     assert_near(during(MetricName::OriginRequests), 400.0, 6.0);
@@ -247,7 +254,7 @@ fn each_incident_has_its_phases() {
     let case = &load(&text).cases[0];
     let availability = |phase| {
         let scope = kv().in_phase(phase);
-        estimate(&summary, &scope, Measure::READ_AVAILABILITY)
+        complement(estimate(&summary, &scope, Measure::READ_ERROR_RATE))
     };
     let named = |stage, name| case.phase(stage, name).unwrap();
 
@@ -268,7 +275,7 @@ fn each_incident_has_its_phases() {
     assert_near(availability(named(Stage::During, "two")), 20.0 / 60.0, 1e-9);
 
     // From the first to the last of the 300 reads that fail at `b`.
-    assert_near(unanswered_for(&summary, Read, Stat::Max), 29.9, 1e-9);
+    assert_near(longest_outage(&summary, Read, Stat::Max), 29.9, 1e-9);
     assert!(matches!(
         case.phase(Stage::During, "three"),
         Err(UnknownPhase::NoSuchIncident { .. })
@@ -314,7 +321,11 @@ fn hundreds_of_incidents_have_phases_only_together() {
     assert_eq!(named, Err(UnknownPhase::TooManyIncidents));
 
     let summary = summary(&text, &[]);
-    let during = estimate(&summary, &kv_in(Stage::During), Measure::READ_AVAILABILITY);
+    let during = complement(estimate(
+        &summary,
+        &kv_in(Stage::During),
+        Measure::READ_ERROR_RATE,
+    ));
     assert_near(during, 0.5, 0.01);
 }
 
@@ -337,11 +348,11 @@ fn failures_that_outlast_a_peak_are_seen() {
 fn the_time_without_a_leader_is_seen_without_failures() {
     for settings in [&[][..], &["duration=10min", "trials=3"]] {
         let summary = summary(ELECTION, settings);
-        let answered = Measure::rate(Write, MetricName::Availability);
-        assert_near(estimate(&summary, &kv(), answered), 1.0, 0.0);
+        let errors = Measure::rate(Write, MetricName::ErrorRate);
+        assert_near(estimate(&summary, &kv(), errors), 0.0, 0.0);
 
         for stat in [Stat::P50, Stat::Max] {
-            assert_near(unanswered_for(&summary, Write, stat), 1.5, 0.52);
+            assert_near(longest_outage(&summary, Write, stat), 1.5, 0.52);
         }
     }
 }
@@ -352,8 +363,8 @@ fn pauses_between_rare_arrivals_do_not_count() {
     let text = format!("{TWO_SITES}{}", site_down("short", "a", 30, 15));
     let summary = summary(&text, &["client.users.arrivals.every=20s", "trials=10"]);
 
-    assert!(estimate(&summary, &kv(), Measure::READ_AVAILABILITY).value < 1.0);
-    assert_near(unanswered_for(&summary, Read, Stat::Max), 0.0, 0.0);
+    assert!(complement(estimate(&summary, &kv(), Measure::READ_ERROR_RATE)).value < 1.0);
+    assert_near(longest_outage(&summary, Read, Stat::Max), 0.0, 0.0);
 }
 
 #[test]
@@ -361,7 +372,7 @@ fn an_outage_until_the_end_lasts_at_least_that_long() {
     let summary = summary(OUTAGE, &["duration=100s", "fault.outage.start=40s"]);
 
     for stat in [Stat::P50, Stat::Max] {
-        let longest = unanswered_for(&summary, Read, stat);
+        let longest = longest_outage(&summary, Read, stat);
         assert_near(longest, 60.0, 0.5);
         assert_eq!(longest.interval, Some((longest.value, f64::INFINITY)));
     }
@@ -376,7 +387,7 @@ fn an_outage_that_has_hardly_begun_gives_a_lower_bound() {
     let summary = summary(&format!("{TWO_SITES}{early}{late}"), &[]);
 
     for stat in [Stat::P50, Stat::Max] {
-        let longest = unanswered_for(&summary, Read, stat);
+        let longest = longest_outage(&summary, Read, stat);
         assert_near(longest, 10.0, 0.2);
         assert!(longest.is_lower_bound(), "{longest:?}");
     }

@@ -55,8 +55,8 @@ fn without_timing_a_fault_is_the_steady_state() {
             expected.read("stale_rate", "rate").value,
             "{policy}"
         );
-        assert_eq!(at_once.write("availability", "rate").value, 1.0, "{policy}");
-        assert_eq!(at_once.read("availability", "rate").value, 1.0, "{policy}");
+        assert_eq!(at_once.availability("write").value, 1.0, "{policy}");
+        assert_eq!(at_once.availability("read").value, 1.0, "{policy}");
     }
 }
 
@@ -71,6 +71,6 @@ fn a_steady_state_does_not_heal_at_the_end() {
             .clients("app", "a", &format!("writes = '20/s'{retries}"))
             .table("fault.split", "what.partition.at = 'a'");
 
-        assert_eq!(run(&text.text()).write("availability", "rate").value, 0.0);
+        assert_eq!(run(&text.text()).availability("write").value, 0.0);
     }
 }

@@ -247,7 +247,7 @@ fn jobs(db: &str, write: &str, read: &str) -> Vec<Observations> {
 }
 
 #[track_caller]
-fn assert_own_missed(trials: &[Observations], expected: f64) {
+fn assert_missed_writes(trials: &[Observations], expected: f64) {
     assert_ratio("own missed", trials, expected, |trial| {
         (broken(trial, Break::ReadYourWrites), begun(trial))
     });
@@ -269,7 +269,7 @@ fn retries_outlast_the_lag() {
         );
         let trials = jobs("", "", &read);
 
-        assert_own_missed(&trials, lags_beyond(attempts[retries]));
+        assert_missed_writes(&trials, lags_beyond(attempts[retries]));
         for j in 1..=retries {
             let expected = lags_beyond(attempts[j - 1]) - lags_beyond(attempts[j]);
             assert_ratio("retries", &trials, expected, |trial| {
@@ -294,7 +294,7 @@ fn retries_within_a_negative_ttl_gain_nothing() {
         ("negative = false", 1_200),
     ] {
         let db = format!("keys.existing = 0\ncache.edge = {{ ttl = '5s', {negative} }}");
-        assert_own_missed(&jobs(&db, "", read), lags_beyond(last_fetch));
+        assert_missed_writes(&jobs(&db, "", read), lags_beyond(last_fetch));
     }
 }
 
@@ -305,7 +305,7 @@ fn parallel_reads_need_all_their_keys() {
     for (keys, after) in [(2, 500), (5, 2_000)] {
         let read = format!("keys = {keys}, after = '{after}ms'");
         let trials = jobs("", &format!(", keys = {keys}"), &read);
-        assert_own_missed(&trials, 1.0 - (1.0 - lags_beyond(after)).powi(keys));
+        assert_missed_writes(&trials, 1.0 - (1.0 - lags_beyond(after)).powi(keys));
     }
 }
 
@@ -370,7 +370,7 @@ fn an_own_write_is_missed_in_a_copy() {
         ];
         let trials = trials(&scenario(0, 1_500, &tables));
 
-        assert_own_missed(&trials, (-after).exp());
+        assert_missed_writes(&trials, (-after).exp());
         assert_eq!(pooled_last_step(&trials).wait_unknown, 0);
     }
 }

@@ -1,4 +1,4 @@
-//! `stale_for` agrees with the reads of clients, whatever the system does.
+//! `staleness` agrees with the reads of clients, whatever the system does.
 
 use edgelag_experiment::{self as experiment, Row};
 use edgelag_model::case::{MetricName, Stat};

@@ -53,11 +53,11 @@ fn an_unrelated_namespace_changes_nothing() {
     assert!(compared > 300, "only {compared} scenarios were compared");
 }
 
-/// The values of `stale_for`, without their intervals, which depend on the number of faults.
+/// The values of `staleness`, without their intervals, which depend on the number of faults.
 fn propagation(sample: &Sample) -> Option<Vec<(&'static str, &'static str, f64)>> {
     let values = rows_of_kv(sample)?
         .into_iter()
-        .filter(|row| row.metric().name() == "stale_for")
+        .filter(|row| row.metric().name() == "staleness")
         .map(|row| (row.metric().name(), row.stat().name(), row.estimate.value));
     Some(values.collect())
 }

@@ -28,7 +28,7 @@ fn other(settings: &str) -> String {
 /// Only the request that is in service at the end of a trial is counted in part.
 #[track_caller]
 fn assert_utilization(found: &Finding, scope: Scope, expected: f64) {
-    let measured = found.of_servers(&scope.at("FRA"), "utilisation", "rate");
+    let measured = found.of_servers(&scope.at("FRA"), "utilization", "rate");
     assert!(
         (measured.value - expected).abs() <= expected / 500.0,
         "{measured:?}"

@@ -77,10 +77,10 @@ fn selections(case: &Case) -> Vec<(String, Selection)> {
         .last()
         .expect("clients are somewhere");
     let city = &case.locations[*last].name;
-    let stale_for = [Stat::P50, Stat::P99].map(Figure::Staleness);
+    let staleness = [Stat::P50, Stat::P99].map(Figure::Staleness);
 
     let mut all = Vec::new();
-    for figure in Figure::all_named().chain(stale_for) {
+    for figure in Figure::all_named().chain(staleness) {
         let whole_run = Selection::of(figure).in_period(Period::WholeRun);
         let in_city = whole_run.clone().in_cities(Cities::One(city.clone()));
         all.push((figure.name(), whole_run));

@@ -60,9 +60,8 @@ fn the_margin_covers_purges_and_expired_entries() {
         namespace.kv.cache.edge = { ttl = '2s', stale_if_error = '10min' }
         namespace.kv.timeout = '150ms'
         network.jitter.exponential.mean = '30ms'";
-    compare("1h", &format!("{traffic}{errors}")).assert_alike("failed", 0.0, |it| {
-        complement(it.read("availability", "rate"))
-    });
+    compare("1h", &format!("{traffic}{errors}"))
+        .assert_alike("failed", 0.0, |it| it.read("error_rate", "rate"));
 }
 
 /// A key with m writes a second and a dead time of 60 s rejects the share 60 m / (1 + 60 m).
@@ -73,7 +72,7 @@ fn a_slow_limit_on_writes_rejects_as_a_dead_time() {
         namespace.kv.keys.count = 200
         namespace.kv.quota.writes_per_key = '1/min'
         client.users.writes = '30/s'";
-    let accepted = complement(run(&scenario("24h", rest)).write("throttled", "rate"));
+    let accepted = complement(run(&scenario("24h", rest)).write("error_rate", "throttled"));
 
     // 1 % is the error that the margin allows, and 2 % are three standard errors.
     assert!((accepted.value / 0.1 - 1.0).abs() < 0.03, "{accepted:?}");
@@ -202,7 +201,7 @@ fn stretches_are_no_shorter_than_saves_work() {
         client.users.reads = '10000/s'
         client.users.writes = '100/s'
         fault.down = { what.replica-down.namespaces = ['kv'], start = '200d', for = '10s' }";
-    let reads = run(&scenario("365d", rest)).read("operations", "rate");
+    let reads = run(&scenario("365d", rest)).read("throughput", "rate");
 
     // There are about 10,000 simulated reads, so 5 % are five standard errors.
     assert!((reads.value / 10_000.0 - 1.0).abs() < 0.05, "{reads:?}");
@@ -267,8 +266,8 @@ fn what_a_sample_would_smooth_is_refused_or_said() {
     assert_eq!(warnings(format!("{cached}{restart}")), "");
     let flood = warnings(format!("{cached}{servers}{restart}"));
     assert!(flood.contains("can be far too short"), "{flood}");
-    let in_step = warnings(format!("{cached}{restart}require = ['stale_for.p50 < 4s']"));
-    assert!(in_step.contains("`stale_for` can be too long"), "{in_step}");
+    let in_step = warnings(format!("{cached}{restart}require = ['staleness.p50 < 4s']"));
+    assert!(in_step.contains("`staleness` can be too long"), "{in_step}");
     let rare = warnings(cached.replace("'10/s'", "'0.001/s'"));
     assert!(rare.contains("hardly any of the writes"), "{rare}");
 

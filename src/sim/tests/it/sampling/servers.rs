@@ -92,8 +92,8 @@ fn waits_follow_erlang_c() {
         let wait = waiting * micros * 1e-6 / (f64::from(servers) - micros);
 
         let site = |metric, stat| found.site("FRA", metric, stat);
-        agrees("utilisation", site("utilisation", "rate"), load, 0.01);
-        agrees("peak", site("utilisation", "max"), load, 0.01);
+        agrees("utilization", site("utilization", "rate"), load, 0.01);
+        agrees("peak", site("utilization", "max"), load, 0.01);
         // Histograms count less than 512 ns as no wait. Those who wait do so exponentially.
         let beyond_512ns = waiting * (-512e-9 * waiting / wait).exp();
         agrees("waiting", found.waits("FRA"), beyond_512ns, 0.2);
@@ -147,8 +147,8 @@ fn a_trial_ends_although_a_queue_is_full_at_the_end() {
 #[test]
 fn ample_servers_count_all_work() {
     let found = run(&with_servers(1_000_000, "1ms", ""));
-    agrees("busy", found.site("FRA", "utilisation", "rate"), 1e-3, 0.01);
-    agrees("peak", found.site("FRA", "utilisation", "max"), 1e-3, 0.01);
+    agrees("busy", found.site("FRA", "utilization", "rate"), 1e-3, 0.01);
+    agrees("peak", found.site("FRA", "utilization", "max"), 1e-3, 0.01);
     assert!(found.site("FRA", "queue_wait", "mean").value == 0.0);
 }
 
@@ -167,11 +167,16 @@ fn a_full_queue_refuses_as_in_m_m_c_k() {
         let refused = b * load.powi(places) / (1.0 + b * queued);
         agrees(
             "refused",
-            found.site("FRA", "overloaded", "rate"),
+            found.site("FRA", "queue_rejections", "rate"),
             refused,
             0.05,
         );
-        agrees("failed", found.read("overloaded", "rate"), refused, 0.05);
+        agrees(
+            "failed",
+            found.read("error_rate", "overloaded"),
+            refused,
+            0.05,
+        );
     }
 }
 
@@ -198,7 +203,7 @@ fn a_backlog_grows_and_drains_as_a_fluid() {
         0.1,
     );
     agrees("wait", site("queue_wait", "mean"), 5.0 * 80.0 / 640.0, 0.1);
-    assert!((site("utilisation", "max").value - 1.0).abs() < 1e-3);
+    assert!((site("utilization", "max").value - 1.0).abs() < 1e-3);
 
     let fault = indoc! {"
         [fault.slow]
@@ -258,7 +263,12 @@ fn each_partition_of_a_quota_has_its_own_load() {
         }
         let excess = loads.iter().map(|load| (load - f64::from(limit)).max(0.0));
         let rejected = excess.sum::<f64>() / 1e6;
-        agrees(&quota, found.read("throttled", "rate"), rejected, 0.05);
+        agrees(
+            &quota,
+            found.read("error_rate", "throttled"),
+            rejected,
+            0.05,
+        );
     }
 }
 
@@ -292,11 +302,16 @@ fn retries_add_to_the_load() {
     let refused = (1.0_f64 / 3.0).sqrt();
     agrees(
         "refused",
-        found.site("FRA", "overloaded", "rate"),
+        found.site("FRA", "queue_rejections", "rate"),
         refused,
         0.03,
     );
-    agrees("failed", found.read("overloaded", "rate"), 1.0 / 3.0, 0.05);
+    agrees(
+        "failed",
+        found.read("error_rate", "overloaded"),
+        1.0 / 3.0,
+        0.05,
+    );
 }
 
 fn error_of(text: &str) -> String {
@@ -390,7 +405,7 @@ fn compare_with_full_run(servers: u32, rest: &str) {
     let full = behind_caches("'off'", servers, rest);
 
     for (metric, stat) in [
-        ("utilisation", "rate"),
+        ("utilization", "rate"),
         ("queue_wait", "mean"),
         ("queue_length", "mean"),
     ] {

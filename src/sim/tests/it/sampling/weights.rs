@@ -110,7 +110,7 @@ fn assert_no_maximum(tally: &NamespaceTally) {
 }
 
 /// Counts that few scenarios have, and whether this trial has them.
-fn rare_counts(trial: &Observations) -> [(&'static str, bool); 16] {
+fn rare_counts(trial: &Observations) -> [(&'static str, bool); 15] {
     let kv = &trial.namespaces[0];
     let reads = kv.all.op(OpKind::Read);
     let mut bounded = kv.bounded_caches.iter().flatten();
@@ -134,7 +134,6 @@ fn rare_counts(trial: &Observations) -> [(&'static str, bool); 16] {
             "steps back",
             kv.all.sessions.reads.broken[Guarantee::MonotonicReads as usize] > 0,
         ),
-        ("read-backs", kv.all.sessions.read_backs.of > 0),
         (
             "broken flows",
             flows.any(|flows| flows.broken[Break::TooOld as usize] > 0),

@@ -49,7 +49,7 @@ fn a_primary_that_is_cut_off_loses_what_it_accepts() {
         let found = run(&cut_off(text, "'a'", 10, 60).text());
 
         agrees("lost", lost(&found), 60.0 / 190.0);
-        agrees("answered", found.write("availability", "rate"), 0.95);
+        agrees("answered", found.availability("write"), 0.95);
     }
 }
 
@@ -63,7 +63,11 @@ fn fencing_limits_the_loss() {
 
     let text = cluster("a b c", "fence_after = '10s'", "a b");
     let found = run(&cut_off(text, "'a'", 10, 60).text());
-    agrees("refused", found.write("unavailable", "rate"), 50.0 / 200.0);
+    agrees(
+        "refused",
+        found.write("error_rate", "unavailable"),
+        50.0 / 200.0,
+    );
     assert_eq!(found.each(|tally| tally.lost_writes).sum::<u64>(), 0);
 }
 
@@ -192,7 +196,7 @@ fn a_primary_that_loses_its_disk_while_cut_off_is_replaced() {
             let text = cluster(replicas, policy, writers).table("fault.outage", outage);
             let text = cut_off(text, side, 20, 60).text();
             let found = run(&text);
-            agrees(policy, found.write("availability", "rate"), answered);
+            agrees(policy, found.availability("write"), answered);
             agrees(policy, lost(&found), share);
 
             for versions in final_versions(&load(&text).cases[0], 0).expect("it exceeds no limit") {
@@ -215,7 +219,7 @@ fn the_time_to_a_promotion_runs_without_a_backup() {
                 "what.replica-down.at = 'a', start = '10s', for = '90s'",
             );
         let found = run(&text.text());
-        agrees("answered", found.write("availability", "rate"), answered);
+        agrees("answered", found.availability("write"), answered);
     }
 }
 
@@ -290,7 +294,7 @@ fn the_first_timer_starts_the_election() {
                 "what.replica-down.at = 'a', start = '2s', for = '4s'",
             )
             .clients("writers", "c", "arrivals.every = '20ms', mix.write = 1");
-        let answered = run(&text.text()).write("availability", "rate").value;
+        let answered = run(&text.text()).availability("write").value;
         let seconds = (1.0 - answered) * 4.0 + 0.05;
 
         let expected = 1.0 + 1.0 / (followers + 1.0);

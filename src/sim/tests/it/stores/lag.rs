@@ -162,7 +162,7 @@ fn a_backup_acknowledges_before_or_after_it_applies() {
     ] {
         let found = read_back_at_standby(settings);
         agrees_in_resolution(settings, found.write("latency", "p50"), seconds);
-        let read_backs = found.read("stale_read_backs", "rate");
+        let read_backs = found.missed_own_writes();
         agrees_within(0.0, settings, read_backs, stale, 0.0);
     }
 }
@@ -196,7 +196,7 @@ fn regular_writes(policy: &str, reader: &str) -> ScenarioText {
 
 /// The reads are stale from the commit of each write until `reader` serves it, for `millis`.
 #[track_caller]
-fn assert_stale_for(policy: &str, reader: &str, millis: f64) {
+fn assert_staleness_window(policy: &str, reader: &str, millis: f64) {
     let stale = run(&regular_writes(policy, reader).text()).read("stale_rate", "rate");
     agrees_within(0.05, policy, stale, millis / 500.0, 0.0);
 }
@@ -206,13 +206,13 @@ fn assert_stale_for(policy: &str, reader: &str, millis: f64) {
 fn each_replica_has_its_own_lags() {
     let own = "primary-backup = { primary = 'a', lag = '10ms', replay_lag = '50ms', \
                per_replica.c.lag = '200ms' }";
-    assert_stale_for(own, "b", 40.0 + 10.0 + 50.0);
-    assert_stale_for(own, "c", 40.0 + 200.0 + 50.0);
+    assert_staleness_window(own, "b", 40.0 + 10.0 + 50.0);
+    assert_staleness_window(own, "c", 40.0 + 200.0 + 50.0);
 
     let chain = "primary-backup = { primary = 'a', fan_out.tree = 1, \
                  per_replica.b.replay_lag = '300ms' }";
-    assert_stale_for(chain, "b", 40.0 + 300.0);
-    assert_stale_for(chain, "c", 40.0 + 40.0);
+    assert_staleness_window(chain, "b", 40.0 + 300.0);
+    assert_staleness_window(chain, "c", 40.0 + 40.0);
 }
 
 /// A write commits at 80 ms, by the vote of `b`.
@@ -237,7 +237,7 @@ fn a_follower_serves_what_it_has_replayed_and_may_wait_for_the_commit() {
         ("uncommitted_reads = true", 80.0),
     ] {
         let policy = format!("consensus = {{ leader = 'a', reads = 'local', {settings} }}");
-        assert_stale_for(&policy, "c", served_at - 80.0);
+        assert_staleness_window(&policy, "c", served_at - 80.0);
     }
 }
 
@@ -265,7 +265,7 @@ fn a_promoted_backup_first_applies_what_it_has_received() {
 
     assert!(found.each(|tally| tally.commits).all(|count| count > 100));
     assert!(found.each(|tally| tally.lost_writes).all(|lost| lost == 0));
-    assert!(found.read("availability", "rate").value > 0.8);
+    assert!(found.availability("read").value > 0.8);
     assert!(stale_reads(&found) <= 0.0);
 }
 
@@ -471,7 +471,7 @@ fn a_catch_up_omits_what_waits_for_its_replay() {
                 "what.replica-down.at = 'b', start = '10s', for = '100ms'",
             )
             .clients("writers", "a", "arrivals.every = '20ms', mix.write = 1");
-        let answered = run(&text.text()).write("availability", "rate").value;
+        let answered = run(&text.text()).availability("write").value;
         assert!(answered >= 1.0 - 0.15 / 20.0, "{answered}");
     }
 }

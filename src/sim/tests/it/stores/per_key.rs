@@ -94,13 +94,7 @@ fn an_outage_fails_only_the_keys_of_its_replica() {
         for = '1h'"};
     let found = lab::run(&two_places(&clients, outage));
 
-    agrees_within(
-        0.02,
-        "answered",
-        found.read("availability", "rate"),
-        0.5,
-        0.002,
-    );
+    agrees_within(0.02, "answered", found.availability("read"), 0.5, 0.002);
 }
 
 /// A write is followed although only one replica ever stores it. An old value stays in a cache for
@@ -110,6 +104,6 @@ fn writes_are_followed_through_caches() {
     let clients = users("mix = { read = 0.95, write = 0.05 }");
     let found = lab::run(&two_places(&clients, "cache.edge.ttl = '5s'"));
 
-    let longest = found.read("stale_for", "p99").value;
+    let longest = found.read("staleness", "p99").value;
     assert!((4.0..5.2).contains(&longest), "{longest} s");
 }

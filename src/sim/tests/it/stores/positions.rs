@@ -198,7 +198,7 @@ fn throttled_writers_do_not_starve() {
 fn old_values_are_served_for_as_long_as_the_bounds_allow() {
     let text = busy_store(&format!("{LAGGING}, bounds.age = '300ms' }}")).trials(1);
     let text = text.visibility("delays = [], writes = 1");
-    let longest = run(&text.text()).read("stale_for", "max").value;
+    let longest = run(&text.text()).read("staleness", "max").value;
     assert!((longest - 0.3).abs() < 0.001, "{longest}");
 }
 

@@ -119,15 +119,7 @@ fn writes_can_time_out_before_reads() {
         let namespace = format!("replication.quorum = {{ r = 2, w = 2 }}\n{timeouts}");
         let found = lab::run(&application(&namespace));
 
-        assert_eq!(
-            found.read("availability", "rate").value,
-            reads,
-            "{timeouts}"
-        );
-        assert_eq!(
-            found.write("availability", "rate").value,
-            writes,
-            "{timeouts}"
-        );
+        assert_eq!(found.availability("read").value, reads, "{timeouts}");
+        assert_eq!(found.availability("write").value, writes, "{timeouts}");
     }
 }

@@ -2,6 +2,7 @@
 
 use indoc::{formatdoc, indoc};
 
+use edgelag_model::case::Break;
 use edgelag_stats::Estimate;
 use edgelag_test_support::generator::{Feature, Sample, Scenarios};
 use edgelag_test_support::lab::{self, Finding, TRIALS, agrees_within};
@@ -114,7 +115,7 @@ fn random_reads_avoid_replicas_that_are_down() {
             + &format!("[fault.outage]\nwhat.replica-down.at = {down}\nstart = '1s'\nfor = '1h'");
         let found = lab::run(&text);
         agrees(down, found.read("primary_reads", "rate"), at_primary);
-        agrees(down, found.read("availability", "rate"), 1.0);
+        agrees(down, found.availability("read"), 1.0);
     }
 }
 
@@ -167,8 +168,8 @@ const WITHIN_TEN_SECONDS: &str = "{ uniform = { min = '0s', max = '10s' } }";
 fn the_place_of_a_read_back_counts_for_visibility() {
     let found = lab::run(&read_backs("p", "3s", "'100ms'", ""));
 
-    lab::agrees_in_resolution("p99", found.read("stale_for", "p99"), 3.0005);
-    agrees("stale", found.read("stale_read_backs", "rate"), 1.0);
+    lab::agrees_in_resolution("p99", found.read("staleness", "p99"), 3.0005);
+    agrees("stale", found.missed_own_writes(), 1.0);
 }
 
 /// Read-backs come evenly within 10 s. Those before the end of the window go to the primary, and
@@ -179,7 +180,7 @@ fn the_primary_answers_for_a_while_after_a_write() {
         let key = format!("primary_after_write = '{window}'");
         let found = lab::run(&read_backs("r", "5s", WITHIN_TEN_SECONDS, &key));
 
-        agrees(window, found.read("stale_read_backs", "rate"), stale);
+        agrees(window, found.missed_own_writes(), stale);
         agrees(window, found.read("primary_reads", "rate"), at_primary);
     }
 }
@@ -222,7 +223,7 @@ fn reads_after_a_write_follow_a_promotion() {
     let found = lab::run(&text);
 
     agrees("at the primary", found.read("primary_reads", "rate"), 1.0);
-    agrees("answered", found.read("availability", "rate"), 1.0);
+    agrees("answered", found.availability("read"), 1.0);
 }
 
 fn with_token(when_behind: &str) -> Finding {
@@ -253,10 +254,11 @@ fn each_namespace_of_a_flow_has_its_own_token() {
         steps = [{ write = 'plain' }, { write = 'safe' }, { read = 'safe' }, { read = 'plain' }]
     "};
 
-    let trial = lab::trial(text);
-    let [safe, plain] = [0, 1].map(|index| trial.namespaces[index].all.sessions.read_backs);
-    assert!(safe.of > 200 && plain.of > 200);
-    assert_eq!((safe.hits, plain.hits), (0, plain.of));
+    let steps = &lab::trial(text).flows[0].steps;
+    let [safe, plain] = [2, 3].map(|step| steps[step].broken[Break::ReadYourWrites as usize]);
+    assert_eq!(safe, 0);
+    assert!(plain > 200);
+    assert_eq!(lab::run(text).missed_own_writes().value, 1.0);
 }
 
 /// The backup has a write 5 s after its user has the answer. So half of the read-backs come too

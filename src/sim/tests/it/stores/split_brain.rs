@@ -75,9 +75,9 @@ fn a_token_holds_on_the_old_side() {
         let rest = format!("{users}{other_side}{}", split(1000));
         let found = run(&cluster("lag = '100ms'", &rest));
 
-        let missed = found.read("stale_read_backs", "rate");
+        let missed = found.missed_own_writes();
         assert!(missed.value < 2.0 * 0.0009, "{missed:?}");
-        agrees("answered", found.read("availability", "rate"), 1.0);
+        agrees("answered", found.availability("read"), 1.0);
     }
 }
 
@@ -116,7 +116,7 @@ fn a_backup_on_the_old_side_is_within_its_bounds() {
     for limit in ["age = '2s'", "versions = 10"] {
         let policy = format!("bounds = {{ {limit}, waits = 'reader' }}");
         let found = run(&cluster(&policy, &rest));
-        agrees("answered", found.read("availability", "rate"), 1.0);
+        agrees("answered", found.availability("read"), 1.0);
     }
 }
 
@@ -135,7 +135,7 @@ fn throttled_writers_do_not_wait_for_the_former_primary() {
     for limit in ["age = '2s'", "versions = 10"] {
         let policy = format!("bounds = {{ {limit}, waits = 'writer' }}");
         let found = run(&cluster(&policy, &rest));
-        agrees("answered", found.write("availability", "rate"), 0.9);
+        agrees("answered", found.availability("write"), 0.9);
     }
 }
 
@@ -157,6 +157,6 @@ fn lost_writes_outrank_nothing() {
         "};
     let found = run(&cluster("", &rest));
 
-    agrees("outranked", found.write("outranked_writes", "rate"), 0.0);
+    agrees("outranked", found.write("superseded_writes", "rate"), 0.0);
     agrees("lost", found.write("lost_writes", "rate"), 60.0 / 190.0);
 }
