@@ -3,7 +3,7 @@
 import tomllib
 import typing
 
-from .units import names, seconds
+from .units import names, per_second, seconds
 
 
 class Period(typing.NamedTuple):
@@ -14,8 +14,33 @@ class Period(typing.NamedTuple):
 
 
 def load(path):
+    """The scenario in a file, with its short forms and defaults written out."""
     with open(path, "rb") as file:
-        return tomllib.load(file)
+        scenario = tomllib.load(file)
+
+    namespaces = scenario["namespace"]
+    for namespace in namespaces.values():
+        if isinstance(namespace["keys"], int):
+            namespace["keys"] = {"count": namespace["keys"]}
+
+    for client in scenario["client"].values():
+        if len(namespaces) == 1 and "steps" not in client:
+            client.setdefault("namespace", next(iter(namespaces)))
+        expand_rates(client)
+    return scenario
+
+
+def expand_rates(client):
+    """Replaces `reads`, `writes` and `deletes` with Poisson arrivals and a mix."""
+    rates = {}
+    for kind in ("read", "write", "delete"):
+        if f"{kind}s" in client:
+            rates[kind] = per_second(client.pop(f"{kind}s"))
+
+    if rates:
+        client["arrivals"] = {"poisson": f"{sum(rates.values())}/s"}
+    if set(rates) - {"read"}:
+        client["mix"] = rates
 
 
 def refuse_totals(client, name):

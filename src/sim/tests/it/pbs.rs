@@ -159,8 +159,8 @@ fn run_point(places: &str, quorum: Quorum, writes: f64, more: &[&str]) -> Findin
         format!(r#"duration="{duration}s""#),
         format!("namespace.pbs.visibility.isolated_writes={writes_per_trial}"),
         format!("namespace.pbs.replicas=[{}]", replicas.join(",")),
-        format!(r#"sweep."namespace.pbs.replication.quorum.r"=[{r}]"#),
-        format!(r#"sweep."namespace.pbs.replication.quorum.w"=[{w}]"#),
+        format!("sweep.r=[{r}]"),
+        format!("sweep.w=[{w}]"),
     ];
 
     settings.extend((4..=n).map(|replica| format!("locations.own.r{replica}={{}}")));

@@ -145,7 +145,7 @@ fn names_do_not_become_markup() {
         .replace("title = \"", "title = \"<img>");
     let variants = r#"
         [variant."<img>"]
-        "client.users.mix" = { read = 0.5, write = 0.5 }
+        writes = "100/s"
         [variant.other]
     "#;
     let text = text + variants;

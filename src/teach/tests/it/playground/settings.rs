@@ -58,6 +58,13 @@ fn set(text: &str, path: &str, value: &str) -> String {
     text_of(&answer["text"]).to_owned()
 }
 
+/// The quickstart with one rate for reads and writes.
+fn with_mix() -> String {
+    QUICKSTART
+        .replace("reads = \"158.4/s\"", "arrivals.poisson = \"160/s\"")
+        .replace("writes = \"1.6/s\"", "mix = { read = 0.99, write = 0.01 }")
+}
+
 #[test]
 fn settings_are_found_with_their_values() {
     for (path, label) in [
@@ -65,11 +72,13 @@ fn settings_are_found_with_their_values() {
         ("namespace.preferences.replication.quorum.r", "1"),
         ("namespace.preferences.replication.quorum.w", "2"),
         ("namespace.preferences.replicas", "3 (IAD, FRA, SIN)"),
-        ("client.users.arrivals.poisson", "160/s"),
-        ("client.users.mix", "1 %"),
+        ("client.users.writes", "1.6/s"),
     ] {
         assert_eq!(shown(QUICKSTART, path), label);
     }
+
+    assert_eq!(shown(&with_mix(), "client.users.arrivals.poisson"), "160/s");
+    assert_eq!(shown(&with_mix(), "client.users.mix"), "1 %");
 }
 
 /// A change replaces the value and nothing else.
@@ -83,8 +92,8 @@ fn the_rest_of_the_text_stays() {
 
     let mix = "{ read = 0.9, write = 0.1 }";
     assert_eq!(
-        set(QUICKSTART, "client.users.mix", mix),
-        QUICKSTART.replace("{ read = 0.99, write = 0.01 }", mix)
+        set(&with_mix(), "client.users.mix", mix),
+        with_mix().replace("{ read = 0.99, write = 0.01 }", mix)
     );
 }
 
@@ -101,7 +110,7 @@ const NAMED: &str = r#"
 fn every_choice_can_be_set() {
     let named = format!("{QUICKSTART}{NAMED}");
     let mut valid = 0;
-    for text in [QUICKSTART, PREFERENCES, PARTITION, &named] {
+    for text in [&with_mix(), PREFERENCES, PARTITION, &named] {
         for control in controls(text) {
             for choice in &control.choices {
                 let changed = set(text, &control.path, &choice.value);
