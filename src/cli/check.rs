@@ -14,7 +14,9 @@ use crate::source::{Loaded, Request};
 pub(super) fn check(args: &CheckArgs) -> Result<(), CliError> {
     let request = Request::of(&args.cases)?;
     if args.resolved {
-        return print_scenario(&request.resolved()?);
+        // The values come first, because they help to understand an error.
+        print_scenario(&request.resolved()?)?;
+        return request.load().map(drop);
     }
 
     let Loaded { name, scenario, .. } = request.load()?.with_remaining_warnings();

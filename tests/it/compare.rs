@@ -130,7 +130,7 @@ fn variants_have_the_same_arrivals() {
         "namespace.kv.replicas" = ["IAD", "GRU"]
         [variant.preset]
         system = "primary-backup"
-        "namespace.kv.replication" = "primary-backup"
+        "namespace.kv.replication.primary-backup.lag" = "100ms"
     "#});
 
     let outcomes = outcomes(&scenario);

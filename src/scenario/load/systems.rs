@@ -103,12 +103,18 @@ impl Systems {
     pub(super) fn check_policies(&self, document: &Document) -> Result<(), Diagnostic> {
         for system in &self.namespaces {
             let path = format!("namespace.{}.replication", quoted(&system.namespace.key));
-            if let Some((own, _)) = system.store.get("replication").and_then(selected_choice)
-                && let Some((other, place)) = document.get(&path).and_then(selected_choice)
-                && other != own
+            let (Some(own), Some(merged)) = (system.store.get("replication"), document.get(&path))
+            else {
+                continue;
+            };
+
+            // A bare `"quorum"` selects the defaults of that policy, not the system's settings.
+            if let Some((name, _)) = selected_choice(own)
+                && let Some((other, place)) = selected_choice(merged)
+                && (other != name || (has_settings(own) && !has_settings(merged)))
             {
                 let message = format!(
-                    "`{other}` would replace `{own}`, the policy of `{}`",
+                    "`{other}` would replace the `{name}` policy of `{}`",
                     system.name
                 );
                 let help = "a namespace has either a `system` or a `replication` policy of its own; \
@@ -187,6 +193,12 @@ fn selected_choice(choice: &Node) -> Option<(&str, &SourceRange)> {
             .map(|Entry { key, key_place, .. }| (key.as_str(), key_place)),
         None => choice.as_str().map(|name| (name, &choice.place)),
     }
+}
+
+/// Whether a choice is more than the name of an alternative.
+fn has_settings(choice: &Node) -> bool {
+    let mut alternatives = choice.as_table().into_iter().flatten();
+    alternatives.any(|alternative| !alternative.node.is_empty_table())
 }
 
 fn namespace_edit(namespace: &Segment, table: Node) -> Edit {

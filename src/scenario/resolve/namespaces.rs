@@ -315,7 +315,16 @@ impl<'a> NamespaceContext<'a> {
                 let place = field
                     .and_then(|field| self.place_of_policy_parameter(field, entry.as_deref()))
                     .unwrap_or_else(|| replication.span());
-                Err(Diagnostic::unlabelled(problem, place))
+                let is_overridden =
+                    self.document.is_in_preset(&place) && !self.document.is_in_preset(&replicas);
+
+                let error = Diagnostic::unlabelled(problem, place);
+                if !is_overridden {
+                    return Err(error);
+                }
+                Err(error
+                    .with_secondary(replicas, "the system's policy does not fit these replicas")
+                    .with_help("remove `replicas`, and move the system with --regions A,B,C"))
             }
         }
     }

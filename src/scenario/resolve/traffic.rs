@@ -100,6 +100,14 @@ impl TrafficContext<'_> {
                 ));
                 ClientTraffic::default()
             }
+            (None, None) if let Some(mix) = &self.spec.mix => {
+                errors.push(Diagnostic::new_with_help(
+                    "`mix` needs `arrivals`",
+                    mix.span(),
+                    "set arrivals.poisson = \"100/s\", or use `reads` and `writes` instead",
+                ));
+                ClientTraffic::default()
+            }
             (None, None) => {
                 let message = "these clients have no `reads`, `writes`, `arrivals` or `trace`";
                 errors.push(Diagnostic::new_with_help(

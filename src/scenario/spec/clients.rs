@@ -29,21 +29,20 @@ pub(crate) struct ClientSpec {
     /// of its cities, weighted by population. `"edges"` and `"replicas"` are groups, too.
     pub(crate) at: Spanned<ClientLocationsSpec>,
     /// The namespace that they use. Required if there are several, unless they have `steps`.
-    #[schemars(extend("x-replaces" = ["steps"]))]
     pub(crate) namespace: Option<Spanned<String>>,
     /// Total rate of reads, such as `"3000/s"`. All total rates are split evenly over the
     /// locations, or by weight, and arrive as a Poisson process. Set either total rates, or
-    /// `arrivals` and `mix`. In a scenario that extends another one, each form replaces the other.
+    /// `arrivals` and `mix`. To change an inherited form, set both keys of the other one.
     #[schemars(extend("x-replaces" = ["arrivals", "trace"]))]
     pub(crate) reads: Option<Spanned<Rate>>,
     /// Total rate of writes, as for `reads`; 0 by default.
-    #[schemars(extend("x-replaces" = ["arrivals", "mix", "trace"]))]
+    #[schemars(extend("x-replaces" = ["mix"]))]
     pub(crate) writes: Option<Spanned<Rate>>,
     /// Total rate of updates (read, change, write back), as for `reads`; 0 by default.
-    #[schemars(extend("x-replaces" = ["arrivals", "mix", "trace"]))]
+    #[schemars(extend("x-replaces" = ["mix"]))]
     pub(crate) updates: Option<Spanned<Rate>>,
     /// Total rate of deletes, as for `reads`; 0 by default.
-    #[schemars(extend("x-replaces" = ["arrivals", "mix", "trace"]))]
+    #[schemars(extend("x-replaces" = ["mix"]))]
     pub(crate) deletes: Option<Spanned<Rate>>,
     /// When operations start, over all locations; instead of rates such as `reads`.
     #[schemars(extend("x-replaces" = ["reads", "trace"]))]

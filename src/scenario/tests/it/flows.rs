@@ -94,8 +94,9 @@ fn steps_replace_the_operations_of_every_preset() {
 }
 
 #[test]
-fn steps_and_single_operations_replace_each_other() {
+fn a_flow_can_be_turned_into_single_operations_and_back() {
     let single = [
+        "client.visitors.steps=off",
         "client.visitors.namespace=pages",
         "client.visitors.reads=7/s",
     ];
@@ -106,7 +107,7 @@ fn steps_and_single_operations_replace_each_other() {
     let arrivals = "client.visitors.arrivals.poisson=3/s";
     let steps = "client.visitors.steps=[{ write = 'pages' }]";
     for flow in [[arrivals, steps], [steps, arrivals]] {
-        let case = with_settings(UNCACHED_SITE, &[single, flow].concat());
+        let case = with_settings(UNCACHED_SITE, &[&single[..], &flow].concat());
         assert!(case.populations[1].reads_per_second() == 0.0);
         assert_eq!(case.populations[1].writes_per_second(), 3.0);
     }

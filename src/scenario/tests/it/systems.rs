@@ -181,6 +181,11 @@ fn wrong_systems_are_reported() {
         ("", &["etcd", "etcd"][..]),
         ("", &["etcd", "dynamodb-mrecc"]),
         ("replication = 'quorum'", &["etcd"]),
+        ("replication = 'quorum'", &["cassandra-one"]),
+        (
+            "replicas = ['Tokyo', 'Paris', 'London']",
+            &["etcd", "spanner"],
+        ),
         ("cache.edge.ttl = '90s'", &["workers-kv", "etcd"]),
     ] {
         let error = loaded(&with_store(store), &[Setting::on(systems)]).unwrap_err();

@@ -132,12 +132,21 @@ fn mistakes_are_reported() {
     messages.assert_eq(stored("planning/mistakes_in_total_rates"));
 }
 
-/// `reads` alone would drop the writes of an inherited `mix`, and `arrivals` inherited `writes`.
+/// One key of the other form would drop the inherited operations that it says nothing about.
 #[test]
-fn writes_do_not_vanish_silently() {
-    for (inherited, own) in [(ARRIVALS, "reads"), (TOTALS, "arrivals.poisson")] {
+fn operations_do_not_vanish_silently() {
+    for (inherited, own) in [
+        (ARRIVALS, "reads"),
+        (ARRIVALS, "writes"),
+        (ARRIVALS, "updates"),
+        (TOTALS, "arrivals.poisson"),
+    ] {
         let text = format!("extends = 'base.toml'\nclient.users.{own} = '70/s'");
         let error = try_load(&text, &format!("{FOUR_CITIES}{inherited}")).unwrap_err();
         assert!(error.contains("cannot be combined"), "{error}");
     }
+
+    let text = "extends = 'base.toml'\nclient.users.mix = { read = 1 }";
+    let error = try_load(text, &format!("{FOUR_CITIES}{TOTALS}")).unwrap_err();
+    assert!(error.contains("`mix` needs `arrivals`"), "{error}");
 }
