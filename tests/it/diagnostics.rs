@@ -7,6 +7,7 @@ mod hostile;
 mod limits;
 mod policies;
 mod sites;
+mod suggestions;
 mod together;
 
 use snapbox::{IntoData, str};

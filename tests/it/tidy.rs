@@ -9,7 +9,7 @@ use std::fs;
 use edgelag_test_support::repository::{has_extension, root};
 
 /// All files below a folder with these extensions, sorted, as relative paths with their texts.
-fn files(folder: &str, extensions: &[&str]) -> Vec<(String, String)> {
+pub(crate) fn files(folder: &str, extensions: &[&str]) -> Vec<(String, String)> {
     let mut found = Vec::new();
     let mut folders = vec![root().join(folder)];
     while let Some(folder) = folders.pop() {
