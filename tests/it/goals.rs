@@ -57,7 +57,7 @@ fn names_from_tables_are_translated() {
         ("monthly cost", "cost"),
         ("edge hits", "hit_ratio"),
         ("read stale_rate", "stale_rate"),
-        ("read error_rate timed_out", "read.error_rate.timed_out"),
+        ("read error rate (timed out)", "read.error_rate.timed_out"),
     ] {
         let said = refused(&format!("{name} < 5"));
         assert!(said.contains(&format!("write it as `{metric}`")), "{said}");

@@ -68,13 +68,13 @@ impl Aspect {
                 Aspect::Failures
             }
             Figure::Utilization | Figure::Throughput => Aspect::Capacity,
-            Figure::FlowFailures
-            | Figure::StaleRate
-            | Figure::Staleness(_)
-            | Figure::MonotonicReadsViolations => Aspect::Staleness,
+            Figure::StaleRate | Figure::Staleness(_) | Figure::MonotonicReadsViolations => {
+                Aspect::Staleness
+            }
             Figure::Read(_) => Aspect::Latency,
             Figure::Write(_) => Aspect::WriteLatency,
             Figure::Cost => Aspect::Cost,
+            _ if figure.counts_broken_flows() => Aspect::Staleness,
             _ => return None,
         })
     }

@@ -8,7 +8,7 @@ use itertools::Itertools;
 
 use edgelag_base::dist::Dist;
 use edgelag_base::{Failure, Probability, Span};
-use edgelag_model::case::{Case, Figure, Measure, Selection, Stat};
+use edgelag_model::case::{Case, Figure, Flow, Measure, Selection, Stat};
 use edgelag_model::price::CostItem;
 use edgelag_scenario::{SystemValue, Topic};
 use edgelag_sim::oracle::Cause;
@@ -149,12 +149,14 @@ impl<'a> SystemValues<'a> {
 
         match selection.figure {
             Figure::Staleness(stat) => self.of_staleness(Staleness::of(case, profile, stat, value)),
-            Figure::FlowFailures if profile.flows.iter().any(|flow| flow.requires_own_write) => {
+            figure if figure.counts_broken_flows() => {
                 let mut found = self.of_stale_reads(case, profile);
-                found.extend(self.write_through(value.value()));
+                if case.flows.iter().any(reads_back_locally) {
+                    found.extend(self.write_through(value.value()));
+                }
                 found
             }
-            Figure::FlowFailures | Figure::StaleRate | Figure::MonotonicReadsViolations => {
+            Figure::StaleRate | Figure::MonotonicReadsViolations => {
                 self.of_stale_reads(case, profile)
             }
             Figure::LostWrites if profile.loses_to_clocks => self.assumed(&[Topic::ClockSkew]),
@@ -393,6 +395,12 @@ impl Assumption {
             time: time.and_then(|time| time.as_constant()),
         }
     }
+}
+
+/// Whether a flow requires its own write at the user's location, where write-through provides it.
+fn reads_back_locally(flow: &Flow) -> bool {
+    let mut steps = flow.steps.iter().enumerate();
+    steps.any(|(index, step)| flow.requires_own_write(index) && step.at.is_empty())
 }
 
 /// The assumed ones among the times that make up a figure of `seconds`.

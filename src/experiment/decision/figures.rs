@@ -6,7 +6,7 @@ use std::ops::Range;
 use edgelag_base::NamespaceIx;
 use edgelag_model::case::{
     Better, Case, Cities, Figure, Flow, Incident, Independent, Measure, MetricName, OpLabel,
-    Period, Phase, Selection, Stage, Stat,
+    Period, Phase, Selection, Stage, Stat, WRITE_KINDS,
 };
 use edgelag_model::workload::OpKind;
 use edgelag_stats::{Estimate, InterimAnalyses, SampledEstimate, TrialVariation};
@@ -328,14 +328,6 @@ impl<'a> Figures<'a> {
         }
     }
 
-    /// A rate, added up over the selected namespaces.
-    ///
-    /// # Errors
-    /// The reason why the selection has no value.
-    pub fn sum(&self, selection: &Selection) -> Result<FigureValue, Missing> {
-        total(self.parts(selection))
-    }
-
     /// The figure in each city that has a value, in the order of the case's locations. Cities have
     /// figures only for the whole run.
     pub fn by_city(&self, selection: impl Into<Selection>) -> Vec<FigureValue> {
@@ -397,6 +389,13 @@ impl<'a> Figures<'a> {
     /// The codes of the selected locations; `None` stands for all together.
     fn locations_of<'s>(&'s self, selection: &'s Selection) -> Vec<Option<&'s str>> {
         match &selection.cities {
+            Cities::One(code) if selection.figure.is_of_sites() => {
+                let all = &self.case.locations;
+                let within = all.iter().filter(|location| location.is_within(code, all));
+                within
+                    .map(|location| Some(location.name.as_str()))
+                    .collect()
+            }
             Cities::One(code) => vec![Some(code)],
             Cities::Together if !selection.figure.is_of_sites() => vec![None],
             Cities::Together | Cities::Each => self
@@ -499,8 +498,13 @@ impl<'a> Figures<'a> {
             ));
         }
 
-        let metric = figure.main_measure().metric;
-        let is_additive = matches!(metric, MetricName::Throughput | MetricName::Cost);
+        let is_additive = matches!(
+            figure.main_measure().metric,
+            MetricName::Throughput
+                | MetricName::OriginRequests
+                | MetricName::OriginBytes
+                | MetricName::Cost
+        );
         if is_additive && parts.len() > 1 {
             return vec![total(parts)];
         }
@@ -514,7 +518,7 @@ impl<'a> Figures<'a> {
         scope: &Scope,
     ) -> Vec<FigurePart> {
         match figure {
-            Figure::ReadErrorRate | Figure::WriteErrorRate => {
+            _ if figure.main_measure().metric == MetricName::ErrorRate => {
                 vec![self.failed(figure, index, scope)]
             }
             _ if figure.main_measure().metric == MetricName::Throughput => {
@@ -643,6 +647,7 @@ impl<'a> Figures<'a> {
         // The summary has no error rate if nothing failed or can fail.
         let throughput = Measure {
             metric: MetricName::Throughput,
+            stat: Stat::Rate,
             ..measure
         };
         let mut no_errors = self.row(scope, throughput)?.sampled();
@@ -657,8 +662,6 @@ impl<'a> Figures<'a> {
             _ if measure.definition().tested_by.needs_hazards() => {
                 Missing::Untested(Lack::Provocation)
             }
-            // Operations that all failed add nothing to the load.
-            (MetricName::Throughput, _) => Missing::NotSimulated,
             (_, OpLabel::Op(kind)) if self.has_no_answers(scope, kind) => Missing::NoAnswers,
             (MetricName::Staleness, _) if measure.stat == Stat::Max => {
                 if self.lacks_writes(scope, measure) {
@@ -680,9 +683,7 @@ impl<'a> Figures<'a> {
 
         let whole_run = Scope::of_namespace(namespace);
         let occurs = |&measure: &Measure| match measure.metric {
-            MetricName::ErrorRate if measure.stat == Stat::Rate => {
-                self.error_rate(&whole_run, measure).is_some()
-            }
+            MetricName::ErrorRate => self.error_rate(&whole_run, measure).is_some(),
             _ => self.row(&whole_run, measure).is_some(),
         };
         if phase.stage == Stage::During && measures.iter().any(occurs) {
@@ -698,17 +699,20 @@ impl<'a> Figures<'a> {
             return false;
         };
 
-        let mut signs_of_writes = Figure::MAX_STALENESS.measures();
-        for failed in Figure::WriteErrorRate.measures() {
-            signs_of_writes.push(Measure {
-                metric: MetricName::Throughput,
-                ..failed
-            });
-        }
-
         let whole_run = Scope::of_namespace(namespace);
-        let is_absent = |sign| self.row(&whole_run, sign).is_none();
-        measure.definition().tested_by.needs_writes() && signs_of_writes.into_iter().all(is_absent)
+        let is_written = WRITE_KINDS
+            .into_iter()
+            .any(|kind| self.has_answers(&whole_run, kind))
+            || self
+                .row(&whole_run, Figure::MAX_STALENESS.main_measure())
+                .is_some();
+        measure.definition().tested_by.needs_writes() && !is_written
+    }
+
+    /// Whether any operation of this kind succeeded.
+    pub(super) fn has_answers(&self, scope: &Scope, kind: OpKind) -> bool {
+        self.row(scope, Measure::rate(kind, MetricName::Throughput))
+            .is_some_and(|row| row.estimate.value > 0.0)
     }
 
     fn has_no_answers(&self, scope: &Scope, kind: OpKind) -> bool {

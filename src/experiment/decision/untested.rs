@@ -138,10 +138,9 @@ fn has_unread_caches(namespace: &Namespace, figures: &Figures) -> bool {
         namespace.local.is_some() || namespace.edge.is_some() || namespace.upper.is_some();
 
     let scope = Scope::of_namespace(&namespace.name);
-    let is_read = [OpKind::Read, OpKind::Update].into_iter().any(|kind| {
-        let answered = Measure::rate(kind, MetricName::Throughput);
-        figures.row(&scope, answered).is_some()
-    });
+    let is_read = [OpKind::Read, OpKind::Update]
+        .into_iter()
+        .any(|kind| figures.has_answers(&scope, kind));
     has_caches && !is_read
 }
 

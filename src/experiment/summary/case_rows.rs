@@ -144,12 +144,12 @@ impl<'a> NamespaceTrials<'a> {
     ) {
         for op in OpKind::ALL {
             failures::add_failures(table, op, tallies, self.failures);
+            failures::add_throughput(table, op, tallies);
 
             let is_answered = tallies.iter().any(|tally| tally.op(op).latency.count() > 0);
             if !is_answered {
                 continue;
             }
-            failures::add_throughput(table, op, tallies);
             if matches!(op, OpKind::Read | OpKind::Update) {
                 staleness::add_staleness(table, op, tallies);
             }

@@ -91,8 +91,12 @@ impl NamespaceFailures {
     }
 }
 
-/// Adds the answered operations per second.
+/// Adds the successful operations per second, which is 0 if all that started failed.
 pub(super) fn add_throughput(table: &mut ScopeTable, op: OpKind, tallies: &[&LocationTally]) {
+    if tallies.iter().all(|tally| tally.op(op).started() == 0) {
+        return;
+    }
+
     let answered = per_trial(tallies, |tally| tally.op(op).latency.count());
     table.add_per_second(Measure::rate(op, MetricName::Throughput), &answered);
 }

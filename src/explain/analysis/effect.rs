@@ -294,11 +294,6 @@ pub(super) fn flow_times(target: &Target) -> impl Iterator<Item = Figure> {
 /// A figure over the whole run, as remedies are compared by it.
 fn value_for(target: &Target, figures: Figures, figure: Figure) -> Result<FigureValue, Missing> {
     let selection = target.select(figures.case(), figure);
-    if figure == Figure::OriginRequests {
-        // A remedy for a flow can move reads from one namespace to another.
-        return figures.sum(&selection);
-    }
-
     let mut value = figures.get(selection)?;
     if figure == Figure::FlowFailures {
         // Only the flows of the same trials are compared. After few changes, the bound for a share

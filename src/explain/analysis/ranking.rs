@@ -190,6 +190,7 @@ impl TestedRemedy {
         suits_few(self)
             .cmp(&suits_few(other))
             .then(self.cost_factor().total_cmp(&other.cost_factor()))
+            .then(self.costs.len().cmp(&other.costs.len()))
             .then(
                 self.remedy
                     .caveats()

@@ -367,13 +367,20 @@ fn name_of_measure(measure: Measure) -> String {
     let mut name = match measure.op {
         _ if metric.ops.len() == 1 => metric.name.to_owned(),
         OpLabel::All => metric.name.to_owned(),
-        OpLabel::READ => format!("read.{}", metric.name),
+        OpLabel::READ | OpLabel::UPDATE | OpLabel::DELETE => {
+            format!("{}.{}", measure.op, metric.name)
+        }
         OpLabel::AllWrites => format!("write.{}", metric.name),
+        // Without rows for updates, `write` is not ambiguous.
+        OpLabel::WRITE if !metric.ops.contains(&OpLabel::UPDATE) => {
+            format!("write.{}", metric.name)
+        }
         op => format!("{}{{op={op}}}", metric.name),
     };
 
-    // `utilization` alone means the peak.
-    if measure.stat != metric.default_stat(None) || measure == Measure::UTILIZATION {
+    // `utilization` alone means the peak, and a latency has no default.
+    let needs_stat = measure == Measure::UTILIZATION || measure.metric == MetricName::Latency;
+    if needs_stat || measure.stat != metric.default_stat(None) {
         name.push_str(&format!(".{}", measure.stat));
     }
     name

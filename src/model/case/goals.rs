@@ -7,7 +7,8 @@ use super::Figure;
 pub struct Selection {
     /// What is measured.
     pub figure: Figure,
-    /// The name of a namespace. Without one, the worst namespace counts; costs and load are added.
+    /// The name of a namespace. Without one, the worst namespace counts; costs and traffic are
+    /// added.
     pub namespace: Option<String>,
     /// For a figure of flows, the name of a client with steps. Without one, the worst flow counts.
     pub flow: Option<String>,

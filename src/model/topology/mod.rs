@@ -36,6 +36,11 @@ pub struct Location {
 }
 
 impl Location {
+    /// Whether it has this name, or is a node of the location in `all` that has it.
+    pub fn is_within(&self, name: &str, all: &[Location]) -> bool {
+        self.name == name || self.parent.is_some_and(|parent| all[parent].name == name)
+    }
+
     /// A built-in location that the scenario calls `spelling`.
     pub fn from_spelling(built_in: &BuiltInLocation, spelling: &str) -> Location {
         let is_airport_code = spelling.len() == 3 && !spelling.eq_ignore_ascii_case(built_in.city);

@@ -590,8 +590,9 @@ pub(super) fn remark_on_namespaces(profiles: &[&Profile], shown: &[Selection]) -
     if shown.iter().any(|it| it.namespace.is_some()) {
         remark += ", unless it names one";
     }
-    if shown.contains(&Figure::Cost.into()) {
-        remark += "; cost is the sum";
+    let sums = [Figure::Cost, Figure::Throughput, Figure::OriginRequests];
+    if shown.iter().any(|it| sums.contains(&it.figure)) {
+        remark += "; cost and traffic are sums";
     }
     Some(remark + ".")
 }

@@ -175,7 +175,7 @@ fn why_no_rows(case: &Case, rows: &RowSelection) -> Option<String> {
 
 fn selects_location(case: &Case, rows: &RowSelection, location: LocationIx) -> bool {
     rows.single_location()
-        .is_none_or(|selected| selected == case.locations[location].name)
+        .is_none_or(|selected| case.locations[location].is_within(selected, &case.locations))
 }
 
 /// The reason why a metric of servers or links has no rows; `None` if a selected location has the

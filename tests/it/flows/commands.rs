@@ -53,7 +53,10 @@ fn the_search_and_the_files_have_flows() {
         "{summary}"
     );
     let goals = folder.text("out/goals.csv");
-    assert!(goals.contains(",broken,client.signup,*,*,0.5"), "{goals}");
+    assert!(
+        goals.contains(",flow_failures,client.signup,*,*,0.5"),
+        "{goals}"
+    );
 }
 
 #[test]

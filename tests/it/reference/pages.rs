@@ -122,10 +122,10 @@ pub(super) fn metrics() -> String {
                  statistic or a cause can follow it: `staleness.p99`, `error_rate.timed_out`. \
                  Latencies need one. `utilization` alone is the peak, and other metrics default to \
                  their first statistic.\n\n\
-                 `read` or `write` can come first: `read.error_rate`. Updates and deletes count as \
-                 writes. `read.p99` is short for `read.latency.p99`. Without an operation, \
-                 `stale_rate` is that of reads, `throughput` is the sum, and otherwise the worst \
-                 operation counts.\n\n\
+                 An operation can come first: `read.error_rate`. There, `write` includes updates \
+                 and deletes. `read.p99` is short for `read.latency.p99`. Without an operation, \
+                 `stale_rate` is that of reads, `throughput` is the sum, `error_rate` and `latency` \
+                 apply to reads and to writes, and otherwise the worst operation counts.\n\n\
                  *Independent* names the events that count as independent where a share is 0 or 1: \
                  one late write, for example, makes many stale reads. All other intervals rest on \
                  independent trials.";

@@ -123,6 +123,11 @@ impl Stat {
         self.quantile().is_none() && !matches!(self, Stat::Mean | Stat::Max | Stat::PerMonth)
     }
 
+    /// Whether it is the part of a share of failures that has one cause.
+    pub fn is_cause(self) -> bool {
+        self.is_rate() && self != Stat::Rate
+    }
+
     /// The statistic with this name in tables, if there is one.
     pub fn from_name(name: &str) -> Option<Stat> {
         Stat::ALL.into_iter().find(|stat| stat.name() == name)

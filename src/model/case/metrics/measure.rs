@@ -126,9 +126,12 @@ impl Measure {
             words.push(self.op.name());
         }
         words.push(self.metric.name());
-        if self.stat != Stat::Rate {
-            words.push(self.stat.name());
+
+        let name = words.join(" ");
+        match self.stat {
+            Stat::Rate => name,
+            cause if cause.is_cause() => format!("{name} ({cause})"),
+            stat => format!("{name} {stat}"),
         }
-        words.join(" ")
     }
 }

@@ -27,6 +27,10 @@ pub(super) fn parse_comparison(
     }
     let limit = parse_limit(value.text, value.range.clone(), subject.unit())?;
 
+    if operator == Operator::Less && is_maximum(limit, subject) && !value.text.contains('%') {
+        let message = "a share without `%` is a fraction, so this limit is 100%";
+        return Err(GoalError::new(value.range, message).help("write 1% or 100%"));
+    }
     if matches!(operator, Operator::Equal) {
         check_equality(limit, subject, symbol.range)?;
     } else {

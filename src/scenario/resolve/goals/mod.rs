@@ -123,7 +123,7 @@ fn check_is_no_setting(text: &Spanned<String>, document: &Document) -> Result<()
     }
 
     let message = format!("`{}` is a setting, not a metric", name.escape_debug());
-    let help = "sweep the setting, and choose among the rows that pass the thresholds";
+    let help = "remove this objective; sweep the setting, and see which cases pass `require`";
     Err(Diagnostic::new_with_help(message, text.span(), help))
 }
 

@@ -6,35 +6,35 @@ use crate::resolve::goals::labels::GoalContext;
 use crate::resolve::goals::syntax::{GoalError, Lexeme};
 use crate::text::nearest;
 
-/// A name is suggested for an unknown one only if both share at least this many consecutive
-/// letters. Shorter matches occur by chance.
-const MIN_COMMON_PART: usize = 4;
-
-/// Only this many letters of a misspelt name are compared.
-const MAX_COMPARED_LENGTH: usize = 40;
-
 /// Parts of other words for a metric, each with its name.
-const SYNONYMS: [(&str, &str); 10] = [
+const SYNONYMS: [(&str, &str); 15] = [
     ("stale_for", "staleness.max"),
     ("visible", "staleness.max"),
     ("propagation", "staleness.max"),
     ("converge", "staleness.max"),
+    ("flows", "flow_failures"),
+    ("timeout", "error_rate.timed_out"),
     ("error", "error_rate"),
     ("fail", "error_rate"),
+    ("downtime", "longest_outage"),
     ("hits", "hit_ratio"),
     ("busy", "utilization"),
     ("load", "throughput"),
+    ("operations", "throughput"),
+    ("rps", "throughput"),
     ("price", "cost"),
 ];
 
 /// Parts of words for the complement of the error rate. Its limit must change with the name.
 const SUCCESS_WORDS: [&str; 3] = ["availab", "success", "uptime"];
 
-/// The operations that a word before a metric selects. Updates and deletes count as writes.
+/// The operations that a word before a metric selects. `write` includes updates and deletes.
 pub(super) fn operation_named(word: &str) -> Option<OpLabel> {
     match word {
         "read" => Some(OpLabel::READ),
         "write" => Some(OpLabel::AllWrites),
+        "update" => Some(OpLabel::UPDATE),
+        "delete" => Some(OpLabel::DELETE),
         _ => None,
     }
 }
@@ -59,12 +59,19 @@ fn is_about_success(words: &str) -> bool {
 
 /// The metric that somebody who writes an unknown name probably means.
 fn probable_name(unknown: &str) -> Option<String> {
+    if let Some((op, metric)) = unknown.split_once('_')
+        && operation_named(op).is_some()
+        && Metric::from_name(metric).is_some()
+    {
+        // A latency needs a statistic.
+        let name = if metric == "latency" { "p99" } else { metric };
+        return Some(format!("{op}.{name}"));
+    }
     if let Some(figure) = figure_with_label(&unknown.replace('_', " ")) {
         return Some(figure.name());
     }
     for metric in METRICS {
-        let is_cause =
-            |stat: &Stat| stat.is_rate() && *stat != Stat::Rate && stat.name() == unknown;
+        let is_cause = |stat: &Stat| stat.is_cause() && stat.name() == unknown;
         if synonym_of(unknown).is_none() && metric.stats.iter().any(is_cause) {
             return Some(format!("{}.{unknown}", metric.name));
         }
@@ -74,7 +81,7 @@ fn probable_name(unknown: &str) -> Option<String> {
     names.extend(METRICS.iter().map(|metric| metric.name));
     let name = nearest(unknown, &names)
         .or_else(|| synonym_of(unknown))
-        .or_else(|| name_with_common_part(unknown, &names))?;
+        .or_else(|| name_with_same_words(unknown, &names))?;
     Some(name.to_owned())
 }
 
@@ -83,19 +90,12 @@ fn synonym_of(words: &str) -> Option<&'static str> {
     Some(name)
 }
 
-/// The name that has the longest part in common with `unknown`, such as `cost` for `monthly_cost`.
-fn name_with_common_part<'n>(unknown: &str, names: &[&'n str]) -> Option<&'n str> {
-    let letters: Vec<char> = unknown.chars().take(MAX_COMPARED_LENGTH).collect();
-
-    for length in (MIN_COMMON_PART..=letters.len()).rev() {
-        let parts: Vec<String> = letters.windows(length).map(String::from_iter).collect();
-        for &name in names {
-            if parts.iter().any(|part| name.contains(part)) {
-                return Some(name);
-            }
-        }
-    }
-    None
+/// The first name that `unknown` begins or contains as a whole: `stale_rate` for `stale`, and
+/// `cost` for `monthly_cost`.
+fn name_with_same_words<'n>(unknown: &str, names: &[&'n str]) -> Option<&'n str> {
+    names.iter().copied().find(|name| {
+        name.starts_with(&format!("{unknown}_")) || unknown.ends_with(&format!("_{name}"))
+    })
 }
 
 /// A better error for an invalid goal that begins with a label from the tables of results. For

@@ -145,14 +145,26 @@ fn thresholds_and_files_use_the_same_names() {
 }
 
 #[test]
-fn a_cause_is_suggested_with_its_metric() {
-    for (cause, name) in [
+fn suggestions_keep_the_meaning() {
+    for (written, name) in [
         ("timed_out", "error_rate.timed_out"),
         ("too_new", "flow_failures.too_new"),
+        ("timeouts", "error_rate.timed_out"),
+        ("failed_flows", "flow_failures"),
+        ("write_error_rate", "write.error_rate"),
+        ("stale", "stale_rate"),
     ] {
-        let said = error(&requiring(&[&format!("{cause} == 0")], EXACT));
+        let said = error(&requiring(&[&format!("{written} == 0")], EXACT));
         assert!(said.contains(&format!("did you mean `{name}`?")), "{said}");
     }
+}
+
+/// `error_rate < 1` would pass unless everything fails.
+#[test]
+fn a_forgotten_percent_sign_is_an_error() {
+    let said = error(&requiring(&["error_rate < 1"], EXACT));
+    assert!(said.contains("write 1% or 100%"), "{said}");
+    assert_eq!(goals("read.error_rate < 100%", EXACT)[0].limit, 1.0);
 }
 
 #[test]

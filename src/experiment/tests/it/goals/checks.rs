@@ -376,3 +376,65 @@ fn a_goal_of_no_lost_writes_is_missed_if_a_primary_is_cut_off() {
         assert_eq!(check("lost_writes == 0", &text).status, status);
     }
 }
+
+/// Both namespaces are uncached, with 36 and 60 reads a second.
+#[test]
+fn origin_requests_are_a_sum() {
+    let check = check(
+        "origin_requests < 80/s",
+        &format!("{EXACT}{SECOND_NAMESPACE}"),
+    );
+    assert_eq!(check.status, Status::Misses);
+    assert!((value_of(&check).value() - 96.0).abs() < 4.0);
+}
+
+#[test]
+fn a_location_where_everything_fails_has_no_throughput() {
+    let text = EXACT.replace(r#"at = "SIN""#, r#"at = ["SIN", "IAD"]"#)
+        + "[fault.split]\nwhat.partition.at = 'SIN'";
+
+    for location in ["each", "SIN"] {
+        let check = check(&format!("throughput{{location={location}}} > 10/s"), &text);
+        assert_eq!(check.status, Status::Misses, "{location}");
+        assert_eq!(value_of(&check).value(), 0.0);
+    }
+}
+
+/// Only updates can conflict, so their own share of conflicts exceeds that of all writes.
+#[test]
+fn the_causes_of_write_errors_add_up() {
+    let text = EXACT
+        .replace("read = 0.9, write = 0.1", "write = 0.5, update = 0.5")
+        .replace(
+            "keys.count = 5",
+            "keys = 5\nupdates.compare-and-set.retries = 0",
+        );
+    let goals = ["write.error_rate < 99%", "write.error_rate.conflict < 99%"];
+    let checks = assess(&goals, &text).checks;
+
+    assert!(value_of(&checks[0]).value() > 0.1);
+    assert_eq!(value_of(&checks[0]).value(), value_of(&checks[1]).value());
+}
+
+/// The leader is the second node, and serves 160 operations of 4 ms each second.
+#[test]
+fn a_location_stands_for_its_busiest_node() {
+    let text = indoc! {"
+        trials = 3
+        duration = '30s'
+        [namespace.kv]
+        keys = 100
+        replicas = { Frankfurt = 3 }
+        replication.consensus.leader = 'Frankfurt.2'
+        service = '4ms'
+        servers = 1
+        [client.users]
+        at = 'Frankfurt'
+        reads = '150/s'
+        writes = '10/s'
+    "};
+
+    let check = check("utilization{location=Frankfurt}.rate < 30%", text);
+    assert_eq!(check.status, Status::Misses);
+    assert!((value_of(&check).value() - 0.64).abs() < 0.03);
+}
