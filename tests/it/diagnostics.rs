@@ -48,21 +48,15 @@ fn small(replacements: &[(&str, &str)]) -> String {
 #[test]
 fn a_mistyped_key() {
     says(
-        &small(&[("duration", "horizn")]),
+        &small(&[("duration", "duraton")]),
         str![[r#"
-error: missing key `duration`
- --> s.toml:1:1
-  |
-1 | seed = 7
-  | ^ `duration` is required in the scenario
-
-error: unknown key `horizn`
+error: unknown key `duraton`
  --> s.toml:4:1
   |
-4 | horizn = "22s"
-  | ^^^^^^ not a key of the scenario
+4 | duraton = "22s"
+  | ^^^^^^^ not a key of the scenario
   |
-  = help: available keys: title, seed, trials, start, warmup, duration, sample, locations, network, namespace, client, traffic, peak, skip_bad_rows, fault, site, require, minimize, maximize, limits
+  = help: did you mean `duration`?
 
 "#]],
     );

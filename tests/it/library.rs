@@ -218,17 +218,17 @@ error: `5` has no unit
 "#]],
     );
 
-    let error = run(SCENARIO, &Options::new().set(r#"horizn="1s""#)).unwrap_err();
+    let error = run(SCENARIO, &Options::new().set(r#"duraton="1s""#)).unwrap_err();
     assert_text(
         error.to_string(),
         str![[r#"
-error: the scenario has no key `horizn`
+error: the scenario has no key `duraton`
  --> --set:1:1
   |
-1 | horizn="1s"
-  | ^^^^^^
+1 | duraton="1s"
+  | ^^^^^^^
   |
-  = help: `edgelag check FILE --resolved` prints the keys that are set
+  = help: did you mean `duration`?
 
 "#]],
     );
