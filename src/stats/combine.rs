@@ -3,19 +3,6 @@
 use super::{CONFIDENCE, SampledEstimate};
 
 impl SampledEstimate {
-    /// For a share p, the share 1 − p: failed instead of answered operations.
-    #[must_use]
-    pub fn complement(mut self) -> SampledEstimate {
-        let estimate = &mut self.estimate;
-        estimate.value = 1.0 - estimate.value;
-        estimate.interval = estimate.interval.map(|(low, high)| (1.0 - high, 1.0 - low));
-
-        for deviation in &mut self.variation.deviations {
-            *deviation = -*deviation;
-        }
-        self
-    }
-
     /// The share of two kinds of operations together, from the share of each. The value is exact;
     /// the deviations assume that all trials have the same mix of the two kinds.
     #[must_use]
@@ -70,17 +57,6 @@ impl SampledEstimate {
 #[cfg(test)]
 mod tests {
     use crate::{sampled_ratio, sampled_share};
-
-    /// Counting the failures directly gives the same estimate.
-    #[test]
-    fn the_complement_of_a_share_is_the_share_of_the_others() {
-        let answered = sampled_share(&[(90_u64, 100), (80, 100), (85, 100)], 300).unwrap();
-        let failed = sampled_share(&[(10_u64, 100), (20, 100), (15, 100)], 300).unwrap();
-
-        let (low, high) = answered.complement().estimate.interval.unwrap();
-        let (expected_low, expected_high) = failed.estimate.interval.unwrap();
-        assert!((low - expected_low).abs() < 1e-12 && (high - expected_high).abs() < 1e-12);
-    }
 
     /// By hand: 10 of 100 and 20 of 100 writes, and 30 of 50 and 10 of 50 updates, are 40 of 150
     /// and 30 of 150 operations.
