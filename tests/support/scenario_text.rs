@@ -189,10 +189,7 @@ impl ScenarioText {
             if !fields.contains("steps") {
                 table += &format!(", namespace = '{namespace}'");
             }
-            if locations.contains(' ')
-                && fields.contains("arrivals")
-                && !fields.contains("weights.each")
-            {
+            if locations.contains(' ') && fields.contains("arrivals") {
                 table += ", per_location = true";
             }
             text += &format!("client.{name} = {{ {table} }}\n");
@@ -203,7 +200,7 @@ impl ScenarioText {
 
 /// Three cities at longitudes 8.5, 104 and -122 degrees.
 pub fn three_cities(clients: &str) -> String {
-    let per_location = clients.contains("arrivals") && !clients.contains("weights.each");
+    let per_location = clients.contains("arrivals");
     formatdoc! {r#"
         seed = 11
         trials = 1

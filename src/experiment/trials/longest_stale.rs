@@ -118,7 +118,7 @@ impl Evidence {
     /// Old values of the last writes nearly always outlive a trial. That matters only if they would
     /// not end like the earlier ones did.
     fn is_cut_short(&self, case: &Case) -> bool {
-        // Faults end at the end of the trial, so the projection of such a value says nothing.
+        // Faults end with the trial, so the projection of such a value says nothing.
         let outlasts_all_others = self.outliving > self.ended;
         let would_last_longer = is_clearly_longer(self.projected, self.seen());
 

@@ -24,10 +24,11 @@ pub(super) fn suggest_names(errors: Diagnostics, document: &Document) -> Diagnos
             let mut others = names(document.root(), section);
             others.retain(|&name| name != entry.key);
             if let Some(similar) = nearest(&entry.key, &others) {
-                error.help = vec![format!(
-                    "`{}` is a new {section}; did you mean `{similar}`?",
-                    entry.key
-                )];
+                *error = Diagnostic::new_with_help(
+                    format!("the scenario has no {section} `{}`", entry.key),
+                    entry.key_place.clone(),
+                    format!("did you mean `{similar}`?"),
+                );
             }
         }
     }

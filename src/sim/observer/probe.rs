@@ -28,8 +28,7 @@ pub(super) struct ProbedWrite {
 
 impl ProbedWrite {
     /// The events that send its probes: one for each delay, or none if this part of the trial
-    /// simulates no probing location. Like arrivals, probes end at the end of the trial, or at a
-    /// pause.
+    /// simulates no probing location. Like arrivals, probes end with the trial, or at a pause.
     pub(super) fn probe_events(
         &self,
         view: &View,

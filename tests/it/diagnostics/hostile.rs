@@ -17,7 +17,7 @@ const BAD: &[Bad] = &[
     ("truncated", &[("[client.users]", "[client.\"use")]),
     ("key twice", &[("seed = 7", "seed = 7\nseed = 8")]),
     ("table twice", &[("mix =", "[network]\n#")]),
-    ("unknown key", &[("seed = 7", r#"duration = "60s""#)]),
+    ("unknown key", &[("seed = 7", r#"runtime = "60s""#)]),
     ("wrong type", &[("seed = 7", "seed = [1]")]),
     ("lone CR", &[("seed = 7\n", "seed = 7\r")]),
     ("NUL", &[("namespace.kv", "namespace.\"k\\u0000v\"")]),

@@ -66,13 +66,13 @@ fn a_misspelt_namespace_in_a_path() {
         .edgelag("check small.toml --set namespace.vk.cache.edge.ttl=30s --set client.user.at=FRA")
         .run();
     ran.exits(2).stderr_eq(str![[r#"
-error: missing key `replicas`
+error: the scenario has no namespace `vk`
  --> --set:1:11
   |
 1 | namespace.vk.cache.edge.ttl=30s
-  |           ^^ `replicas` is required in `namespace.vk`
+  |           ^^
   |
-  = help: `vk` is a new namespace; did you mean `kv`?
+  = help: did you mean `kv`?
 
 "#]]);
 

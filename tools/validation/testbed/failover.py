@@ -23,7 +23,7 @@ def policies(scenario):
 def time_without_writes(operations, population, fault, duration):
     """The longest time between two answers to writes of a population that overlaps a fault.
 
-    `fault` is its start and its end. If no answer follows, the time ends at the end of the trial.
+    `fault` is its start and its end. If no answer follows, the time ends with the trial.
     """
     answers = []
     for operation in operations:

@@ -151,7 +151,7 @@ impl Band {
 pub struct SampledPeriod {
     /// The numbers of its slices, from 0.
     pub slices: Range<usize>,
-    /// Its time. The last period ends at the end of the trial.
+    /// Its time. The last period ends with the trial.
     pub times: Range<Time>,
     /// The number of equal stretches, of which a trial measures one; at least 1.
     pub weight: u64,

@@ -25,8 +25,18 @@ const SYNONYMS: [(&str, &str); 15] = [
     ("price", "cost"),
 ];
 
-/// Parts of words for the complement of the error rate. Its limit must change with the name.
-const SUCCESS_WORDS: [&str; 3] = ["availab", "success", "uptime"];
+/// Parts of words for the complement of a metric, with what to write instead. Replacing only the name
+/// would invert the threshold.
+const COMPLEMENTS: [(&[&str], &str); 2] = [
+    (
+        &["availab", "success", "uptime"],
+        "limit the failures instead: for 99.9%, write `error_rate < 0.1%`",
+    ),
+    (
+        &["miss_ra", "miss ra", "misses"],
+        "limit the hits instead: for 5% misses, write `hit_ratio > 95%`",
+    ),
+];
 
 /// The operations that a word before a metric selects. `write` includes updates and deletes.
 pub(super) fn operation_named(word: &str) -> Option<OpLabel> {
@@ -41,8 +51,8 @@ pub(super) fn operation_named(word: &str) -> Option<OpLabel> {
 
 pub(super) fn unknown_metric_error(name: &Lexeme) -> GoalError {
     let lowercase = name.text.to_lowercase();
-    let help = if is_about_success(&lowercase) {
-        "limit the failures instead: for 99.9%, write `error_rate < 0.1%`".to_owned()
+    let help = if let Some(help) = help_for_complement(&lowercase) {
+        help.to_owned()
     } else if let Some(similar) = probable_name(&lowercase) {
         format!("did you mean `{similar}`?")
     } else {
@@ -53,8 +63,10 @@ pub(super) fn unknown_metric_error(name: &Lexeme) -> GoalError {
     GoalError::new(name.range.clone(), message).help(help)
 }
 
-fn is_about_success(words: &str) -> bool {
-    SUCCESS_WORDS.iter().any(|part| words.contains(part))
+fn help_for_complement(words: &str) -> Option<&'static str> {
+    let is_about = |parts: &[&str]| parts.iter().any(|part| words.contains(part));
+    let (_, help) = COMPLEMENTS.iter().find(|(parts, _)| is_about(parts))?;
+    Some(help)
 }
 
 /// The metric that somebody who writes an unknown name probably means.
@@ -124,7 +136,7 @@ pub(super) fn label_error(text: &str, context: &GoalContext) -> Option<GoalError
     let name = match figure_with_label(&spaced) {
         Some(figure) => figure.name(),
         // A valid name before the error, as in `stale 1%`, needs no translation.
-        None if is_known(words[0]) || is_about_success(&spaced) => return None,
+        None if is_known(words[0]) || help_for_complement(&spaced).is_some() => return None,
         None => probable_name(&spaced.replace(' ', "_"))?,
     };
     let error = GoalError::new(0..label.len(), format!("unknown metric `{label}`"));

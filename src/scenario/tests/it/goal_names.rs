@@ -124,10 +124,14 @@ fn one_of_several_kinds_of_writes_keeps_its_own_goal() {
 
 /// With only the name replaced, the threshold would ask for the opposite.
 #[test]
-fn an_availability_is_translated_with_its_limit() {
-    for goal in ["availability > 99.9%", "success rate > 99.9%"] {
+fn a_complement_is_translated_with_its_limit() {
+    for (goal, expected) in [
+        ("availability > 99.9%", "error_rate < 0.1%"),
+        ("success rate > 99.9%", "error_rate < 0.1%"),
+        ("miss_ratio < 5%", "hit_ratio > 95%"),
+    ] {
         let said = error(&requiring(&[goal], EXACT));
-        assert!(said.contains("write `error_rate < 0.1%`"), "{said}");
+        assert!(said.contains(&format!("write `{expected}`")), "{said}");
     }
 }
 

@@ -280,7 +280,7 @@ fn the_retries_of_a_thinned_read_have_its_weight() {
     let all = &found.namespaces[0].all;
     let reads = all.op(OpKind::Read);
 
-    // The fault ends at the end of the trial, and with it the failures of the last 0.1 s.
+    // The fault ends with the trial, and so do the failures of the last 0.1 s.
     let failed = reads.failed[Failure::StoreError as usize];
     assert_near("failures", failed, 6e6);
     assert_near("retries", reads.retries, 12e6);

@@ -199,8 +199,7 @@ fn a_write_that_no_replica_has_is_lost() {
     assert!(gone > 50, "{gone}");
 }
 
-/// All faults end at the end of the trial. Then the replicas agree, whoever has led and whatever
-/// was lost.
+/// All faults end with the trial. Then the replicas agree, whoever has led and whatever was lost.
 #[test]
 #[ignore = "slow"]
 fn replicas_converge_after_failovers() {
