@@ -216,8 +216,6 @@ struct DifferenceEntry<'a> {
     /// The verdict, as in `comparison.csv`: `b lower`, `b higher`, `no significant difference` or
     /// `identical`.
     verdict: &'static str,
-    /// About how many more trials a significant difference needs, if known.
-    trials_needed: Option<u64>,
 }
 
 impl<'a> From<&'a Compared> for DifferenceEntry<'a> {
@@ -240,7 +238,6 @@ impl<'a> From<&'a Compared> for DifferenceEntry<'a> {
             ci_lo: difference.interval.map(|(lo, _)| lo),
             ci_hi: difference.interval.map(|(_, hi)| hi),
             verdict: row.verdict.name(),
-            trials_needed: difference.additional_trials,
         }
     }
 }

@@ -33,6 +33,8 @@ pub struct Edits {
     pub seed: Option<u64>,
     /// The number of trials of each case.
     pub trials: Option<u32>,
+    /// The factor by which the budget of each case is scaled.
+    pub effort: Option<String>,
 }
 
 impl Edits {
@@ -58,6 +60,9 @@ impl Edits {
             settings.push(Setting::new("--trials", format!("trials={trials}")));
         }
 
+        if let Some(effort) = &self.effort {
+            settings.push(Setting::new("--effort", format!("effort={effort}")));
+        }
         if !self.require.is_empty() {
             settings.push(Setting::require(&self.require));
         }
@@ -109,6 +114,7 @@ impl Edits {
             ("--minimize", self.minimize.as_slice()),
             ("--maximize", self.maximize.as_slice()),
             ("--duration", self.duration.as_slice()),
+            ("--effort", self.effort.as_slice()),
             ("--set", &self.set[..]),
         ];
         for (option, values) in repeated {

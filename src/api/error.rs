@@ -22,14 +22,6 @@ pub enum Error {
         /// Why it cannot be read.
         reason: String,
     },
-    /// The text of [`Options::until`](crate::Options::until) is no precision for this scenario.
-    #[error("invalid precision `{text}`: {reason}")]
-    Precision {
-        /// The precision as it was given.
-        text: String,
-        /// What is wrong with it.
-        reason: String,
-    },
     /// No case has the figure that is to be minimized or maximized.
     #[error("no case has a value of the objective `{objective}`: {reason}")]
     Objective {

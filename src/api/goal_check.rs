@@ -15,8 +15,6 @@ pub struct GoalCheck {
     pub case: String,
     /// The goal as written. `error_rate < 1%` has two checks: for reads and for writes.
     pub goal: String,
-    /// Whether edgelag added the goal, to keep servers from saturating.
-    pub is_default: bool,
     /// Name of the metric in goals, such as `read.p99`.
     pub metric: String,
     /// Name of the metric for people, such as `read p99`.
@@ -46,14 +44,12 @@ pub struct GoalCheck {
     pub limit: f64,
     /// Whether the case meets the goal.
     pub status: Status,
-    /// Why the value does not decide: `too_few_samples`, `outlasts_run`, `not_simulated`,
-    /// `no_price`, `untested`, `no_answers`, or `not_allowed` if the case exceeds a
+    /// Why the value does not decide: `too_few_samples`, `not_guaranteed`, `not_simulated`,
+    /// `no_price`, `untested`, `no_answers`, `overloaded`, or `not_allowed` if the case exceeds a
     /// limit of its system.
     pub reason: Option<&'static str>,
     /// Number of trials behind the value.
     pub trials: u32,
-    /// About how many trials in total decide an undecided goal, if known.
-    pub trials_needed: Option<u64>,
 }
 
 impl GoalCheck {
@@ -73,7 +69,6 @@ impl GoalCheck {
         GoalCheck {
             case: assessment.case.clone(),
             goal: goal.text.clone(),
-            is_default: goal.is_default,
             metric: figure.name(),
             label: figure.label(),
             namespace: value.and_then(FigureValue::namespace_in_files),
@@ -90,7 +85,6 @@ impl GoalCheck {
             status: assessment.status_of(check),
             reason: assessment.reason_of(check),
             trials: assessment.trials,
-            trials_needed: check.trials_needed(),
         }
     }
 }

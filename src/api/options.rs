@@ -9,7 +9,7 @@ use edgelag_base::SourceFile;
 use edgelag_model::replication::{CustomPolicies, ReplicationPolicy};
 use edgelag_scenario::Scenario;
 
-use crate::edits::{Edits, quote};
+use crate::edits::Edits;
 
 type ReadFile<'a> = dyn Fn(&str) -> io::Result<Vec<u8>> + Send + Sync + 'a;
 type OnProgress<'a> = dyn Fn(f64) -> bool + Send + Sync + 'a;
@@ -29,7 +29,6 @@ pub struct Options<'a> {
     read: Option<Arc<ReadFile<'a>>>,
     progress: Option<Arc<OnProgress<'a>>>,
     pub(super) edits: Edits,
-    pub(super) until: Option<String>,
     pub(super) policies: CustomPolicies,
     pub(super) png: bool,
 }
@@ -113,18 +112,17 @@ impl<'a> Options<'a> {
         self
     }
 
-    /// Sets the number of trials. More trials give narrower intervals.
+    /// Fixes the number of trials, which edgelag otherwise chooses.
     #[must_use]
     pub fn trials(mut self, trials: u32) -> Self {
         self.edits.trials = Some(trials);
         self
     }
 
-    /// Doubles the trials, up to 16 times their number, until the main figures are known within a
-    /// share of their value, such as `2%`.
+    /// Multiplies the budget, which is about 20 CPU seconds per case. It must be greater than 0.
     #[must_use]
-    pub fn until(mut self, precision: impl Into<String>) -> Self {
-        self.until = Some(precision.into());
+    pub fn effort(mut self, factor: f64) -> Self {
+        self.edits.effort = Some(factor.to_string());
         self
     }
 
@@ -233,11 +231,7 @@ impl<'a> Options<'a> {
 
     /// The command that gives the same results.
     pub(super) fn command(&self, scenario: &Scenario) -> String {
-        let command = self.edits.command("run", &[self.file_name()], scenario);
-        match &self.until {
-            Some(precision) => format!("{command} --until {}", quote(precision)),
-            None => command,
-        }
+        self.edits.command("run", &[self.file_name()], scenario)
     }
 }
 
@@ -247,7 +241,6 @@ impl fmt::Debug for Options<'_> {
             .debug_struct("Options")
             .field("name", &self.name)
             .field("edits", &self.edits)
-            .field("until", &self.until)
             .field("threads", &self.threads)
             .field("png", &self.png)
             .finish_non_exhaustive()

@@ -12,26 +12,22 @@ use edgelag_sim::Execution;
 
 use crate::error::Error;
 use crate::options::Options;
-use crate::pipeline::{Detail, MemoryStore, Pipeline, read_precision};
+use crate::pipeline::{Detail, MemoryStore, Pipeline};
 use crate::results::Results;
 
 /// Runs the scenario in `text`, as `edgelag run` does.
 ///
-/// This includes all points of a `[sweep]` and all variants. If there is an objective, cases that
-/// cannot be the best get fewer trials. Results depend on the scenario, the options and the seed
-/// only, not on the number of threads.
+/// This includes all points of a `[sweep]` and all variants. Unless the scenario fixes `trials`,
+/// each case runs until its result is clear or its budget is spent. Results depend on the scenario,
+/// the options and the seed only, not on the number of threads.
 ///
 /// # Errors
 /// The scenario is wrong, a trial exceeds its limits, or the run stops before its first trial ends.
 pub fn run(text: &str, options: &Options) -> Result<Results, Error> {
     let Loaded { scenario, inputs } = load(text, options)?;
-    let until = options.until.as_deref();
-    let until = until
-        .map(|text| read_precision(text, &scenario))
-        .transpose()?;
 
     let threads = options.thread_count();
-    let pipeline = Pipeline::new(&scenario, Execution::Direct, until.as_ref(), threads)?;
+    let pipeline = Pipeline::new(&scenario, Execution::Direct, threads)?;
     let progress = Progress::new(options, &pipeline.plan());
     let on_progress = |fraction| progress.add(fraction);
     let mut store = MemoryStore::new(pipeline.plan(), threads, &on_progress);
@@ -104,7 +100,7 @@ struct ProgressState {
 
 impl<'a> Progress<'a> {
     fn new(options: &'a Options<'a>, plan: &Plan) -> Progress<'a> {
-        let trials = plan.cases.iter().map(|case| plan.max_trials(case));
+        let trials = plan.cases.iter().map(|case| case.rounds.last());
         Progress::of_trials(options, trials.map(f64::from).sum())
     }
 

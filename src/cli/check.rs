@@ -2,8 +2,8 @@
 
 use std::cmp::Ordering;
 
-use edgelag_model::case::{Case, Population};
-use edgelag_report::{sample_in_words, with_separators};
+use edgelag_model::case::{Case, Population, Rounds};
+use edgelag_report::{exact_time, sample_in_words, with_separators};
 
 use crate::args::CheckArgs;
 use crate::failure::CliError;
@@ -26,7 +26,7 @@ pub(super) fn check(args: &CheckArgs) -> Result<(), CliError> {
         lines.push(scenario.title.clone());
     }
     lines.push(size_of_run(&scenario.cases));
-    lines.push(simulated_operations(&scenario.cases));
+    lines.push(planned_work(&scenario.cases));
     lines.extend(size_of_sample(&scenario.cases));
 
     for case in scenario.cases.iter().filter(|case| !case.label.is_empty()) {
@@ -36,24 +36,40 @@ pub(super) fn check(args: &CheckArgs) -> Result<(), CliError> {
 }
 
 fn size_of_run(cases: &[Case]) -> String {
-    let trials = cases.iter().map(|case| case.trials as usize).sum();
     format!(
-        "seed {} · {} · {} · {} · {} operations/s in total",
+        "seed {} · {} · {} · {} operations/s in total",
         format_range(cases.iter().map(|case| case.seed), |seed| seed.to_string()),
         pluralize(cases.len(), "case"),
-        pluralize(trials, "trial"),
         count_locations(cases),
         format_range(cases.iter().map(operations_per_second), with_separators),
     )
 }
 
-fn simulated_operations(cases: &[Case]) -> String {
-    let total: f64 = cases
-        .iter()
-        .map(|case| case.simulated_operations() * f64::from(case.trials))
-        .sum();
-    let total = with_separators(round_to_four_digits(total).ceil());
-    format!("about {total} operations to simulate")
+/// The trials of a case and their work. A run ends between its first and its last round.
+fn planned_work(cases: &[Case]) -> String {
+    let rounds = || {
+        cases
+            .iter()
+            .flat_map(|it| [it.rounds.first(), it.rounds.last()])
+    };
+    let operations = |trials: fn(Rounds) -> u32| {
+        let of_case = |case: &Case| case.simulated_operations() * f64::from(trials(case.rounds));
+        round_to_four_digits(cases.iter().map(of_case).sum()).ceil()
+    };
+    let totals = [operations(Rounds::first), operations(Rounds::last)];
+    let durations = cases.iter().map(|case| case.duration.as_secs_f64());
+
+    format!(
+        "{} {} of {} · about {} operations to simulate",
+        format_range(rounds().map(f64::from), with_separators),
+        if rounds().all(|trials| trials == 1) {
+            "trial"
+        } else {
+            "trials"
+        },
+        format_range(durations, exact_time),
+        format_range(totals.into_iter(), with_separators),
+    )
 }
 
 fn size_of_sample(cases: &[Case]) -> Option<String> {

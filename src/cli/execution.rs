@@ -15,7 +15,6 @@ pub fn plan<'a>(args: &ExecutionArgs, scenario: &'a Scenario) -> Plan<'a> {
     Plan {
         cases: &scenario.cases,
         execution: args.execution.unwrap_or_default(),
-        until: None,
     }
 }
 

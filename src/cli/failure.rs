@@ -96,9 +96,6 @@ impl From<edgelag_api::Error> for CliError {
             edgelag_api::Error::Threads { reason } => {
                 CliError::io("starting threads", &io::Error::other(reason))
             }
-            edgelag_api::Error::Precision { reason, .. } => {
-                CliError::user(format!("--until: {reason}"))
-            }
             edgelag_api::Error::Why(error) => error.into(),
             other => CliError::user(other),
         }

@@ -52,13 +52,14 @@ impl ProgressDisplay {
 /// The progress of a run.
 pub struct Progress {
     bar: ProgressBar,
-    trials: f64,
     /// The time between lines of progress; `None` if there is a bar, or nothing is shown.
     log_interval: Option<Duration>,
     state: Mutex<State>,
 }
 
 struct State {
+    /// The trials of the current round.
+    trials: f64,
     /// The number of finished trials, with fractions.
     finished: f64,
     last_line: Instant,
@@ -82,20 +83,29 @@ impl Progress {
 
         Progress {
             bar,
-            trials: trials as f64,
             log_interval,
             state: Mutex::new(State {
+                trials: trials as f64,
                 finished: 0.0,
                 last_line: Instant::now(),
             }),
         }
     }
 
+    /// Starts again at 0, for a round of this many trials.
+    pub(crate) fn begin_round(&self, trials: usize) {
+        let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+        state.trials = trials as f64;
+        state.finished = 0.0;
+        self.bar.reset();
+        self.bar.set_message(format!("{trials} trials"));
+    }
+
     /// Adds a completed fraction of a trial.
     pub fn add(&self, fraction: f64) {
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
         state.finished += fraction;
-        let share = (state.finished / self.trials).min(1.0);
+        let share = (state.finished / state.trials).min(1.0);
         self.bar.set_position((share * STEPS) as u64);
 
         if let Some(interval) = self.log_interval
@@ -105,7 +115,7 @@ impl Progress {
             let percent = share * 100.0;
             print_message(&format!(
                 "progress: {percent:.0} % of {} trials",
-                self.trials
+                state.trials
             ));
         }
     }

@@ -27,10 +27,9 @@ pub use decision::figures::{FigureValue, Figures, Lack, Missing};
 pub use decision::findings::{CaseVerdict, Finding, NamespaceFinding};
 pub use decision::flow_advice::{Effect, FlowAdvice, FlowDoubt, StepBreaks};
 pub use decision::flow_times::{TimeSetting, TimeToChoose};
-pub use decision::precision::is_precise;
 pub use decision::profile::{Incidents, MainCause, Profile};
 pub use decision::rounding::{Bound, MAX_EXTRA_DIGITS, Rounded, TimeUnit};
-pub use decision::search::{Search, SearchResult};
+pub use decision::rounds::{Standing, next_round};
 pub use decision::shown::Shown;
 pub use decision::verdict::Verdict;
 pub use faults::Faults;
@@ -45,7 +44,7 @@ pub use summary::{
     summarise_overall,
 };
 pub use trials::{
-    CaseId, CaseTrials, DecodedTrial, MAX_ANALYSES, Plan, RunError, TrialId, decode, each_trial,
-    encode, matches_case,
+    CaseId, CaseTrials, DecodedTrial, Plan, RunError, TrialId, decode, each_trial, encode,
+    matches_case,
 };
 pub use trials::{TimeLimit, per_trial};

@@ -108,7 +108,7 @@ impl Results {
             flow_curves: flow_curves(outcome),
             flow_advice: vec![flow_advice],
             faults: Faults::of(outcome),
-            assessments: vec![Assessment::of(outcome)],
+            assessments: vec![Assessment::new(outcome)],
         }
     }
 
@@ -187,7 +187,11 @@ impl Results {
             (Some(axis), None) => !axis.numbers.is_empty() && scenario.variants.is_empty(),
             _ => false,
         };
-        Decision::of(&cases, is_one_number)
+        let decision = Decision::of(&cases, is_one_number);
+        if scenario.has_several_files && decision.objective.is_none() {
+            return decision.requiring_each();
+        }
+        decision
     }
 
     /// The expected number of simulated operations in all finished trials.

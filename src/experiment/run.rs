@@ -7,7 +7,7 @@ use edgelag_sim::{Execution, OnProgress};
 
 use crate::trials::{CaseTrials, Plan, RunError, TrialId, each_trial};
 
-/// Runs all trials of all cases on `threads` threads. All threads call `on_progress` with small
+/// Runs the first round of all cases on `threads` threads. All threads call `on_progress` with small
 /// increments of progress, in trials. If it returns `false`, the trials that have finished are
 /// returned, without the cases that have none.
 ///
@@ -19,11 +19,7 @@ pub fn run<'a>(
     execution: Execution,
     on_progress: &OnProgress,
 ) -> Result<Vec<CaseTrials<'a>>, RunError> {
-    let plan = Plan {
-        cases,
-        execution,
-        until: None,
-    };
+    let plan = Plan { cases, execution };
     let without_trials = cases.iter().map(|case| CaseTrials::new(case, &plan));
     let outcomes: Mutex<Vec<CaseTrials>> = Mutex::new(without_trials.collect());
 

@@ -29,7 +29,7 @@ pub use files::scenario_input::{InputContent, ScenarioInput};
 pub use page::{Excerpt, PAGE, PageContent, PageError, THEME, csp_hash, head};
 pub use part::Part;
 pub use text::format::with_unit;
-pub use text::numbers::{amount, interval, limit, value_text, with_separators};
+pub use text::numbers::{amount, exact_time, interval, limit, value_text, with_separators};
 pub use text::shell::{seed_and_trials, shell_quote};
 
 /// The name of the table that `why` writes.

@@ -8,6 +8,7 @@ mod presets;
 mod resolve;
 mod sampling;
 mod schema;
+mod sizing;
 mod spec;
 mod start;
 mod starter;
@@ -21,9 +22,8 @@ pub use load::{
     load_with_policies, merged_toml_with_sources, values_of_preset,
 };
 pub use presets::{Checked, Evidence, Preset, preset_named, presets, suggest_preset};
-pub use resolve::goals::precision;
 pub use schema::schema;
-pub use start::{TURNOVERS, duration_to_fill_caches};
+pub use start::TURNOVERS;
 pub use starter::starter_scenario;
 pub use text::{Files, quoted};
 

@@ -29,6 +29,22 @@ pub struct Overrun {
     pub(crate) excess: Excess,
 }
 
+impl Overrun {
+    /// Names what was loaded up to its capacity or beyond, if that is why the trial was stopped.
+    pub fn overloaded(&self) -> Option<String> {
+        let Excess::Load { location, cause } = &self.excess else {
+            return None;
+        };
+        match cause {
+            Overload::TooManyWaiting { .. } => Some(format!("the servers of {location}")),
+            Overload::Unsettled(what) | Overload::InDoubt(what) => {
+                Some(format!("{what} of {location}"))
+            }
+            Overload::SeveralLimits(_) => None,
+        }
+    }
+}
+
 /// What a trial had too much of.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) enum Excess {

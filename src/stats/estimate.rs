@@ -82,11 +82,22 @@ impl SampledEstimate {
             return self;
         }
 
+        // The interval of an observed maximum ends at a bound, and owes nothing to chance.
+        let is_observed = self.variation.censored.is_none()
+            && (self.estimate.is_lower_bound() || self.variation.deviations.is_empty());
         self.variation.analyses = analyses;
-        let is_observed_bound = self.estimate.is_lower_bound() && self.variation.censored.is_none();
-        if self.estimate.interval.is_some() && !is_observed_bound {
+        if self.estimate.interval.is_some() && !is_observed {
             self.update_interval();
         }
+        self
+    }
+
+    /// For a share that is caused by random events, of which this effective number was expected. Its
+    /// interval is at least as wide as that number implies.
+    #[must_use]
+    pub fn with_expected_events(mut self, events: f64) -> SampledEstimate {
+        self.variation.expected_events = Some(events);
+        self.update_interval();
         self
     }
 

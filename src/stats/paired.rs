@@ -2,7 +2,8 @@
 
 use edgelag_base::math::hypot;
 
-use super::sample_size::additional_trials_for_half_width;
+use super::sampling_distributions::student_t;
+use super::variation::standard_error;
 use super::{CONFIDENCE, InterimAnalyses, SampledEstimate, TrialVariation};
 
 /// The difference between two estimates from the same trials.
@@ -12,10 +13,6 @@ pub struct Difference {
     pub value: f64,
     /// The 95 % interval; `None` if the trials do not allow one.
     pub interval: Option<(f64, f64)>,
-    /// About how many more trials are needed for a significant difference. Assumes that the
-    /// observed difference and the variation between trials persist. `None` if the difference is
-    /// already significant or no number of trials is known to suffice.
-    pub additional_trials: Option<u64>,
 }
 
 /// How the outcomes of single operations compare in two variants.
@@ -46,29 +43,10 @@ pub fn difference(a: &SampledEstimate, b: &SampledEstimate, outcomes: Outcomes) 
     } else {
         b.estimate.value - a.estimate.value
     };
-    let interval = difference_interval(a, b, outcomes, CONFIDENCE);
-
-    let includes_zero = interval.is_some_and(|(low, high)| low <= 0.0 && 0.0 <= high);
-    let additional_trials = if includes_zero {
-        trials_until_significant(a, b, value.abs())
-    } else {
-        None
-    };
-
     Difference {
         value,
-        interval,
-        additional_trials,
+        interval: difference_interval(a, b, outcomes, CONFIDENCE),
     }
-}
-
-/// The interval of [`difference`] for one of several interim analyses.
-pub fn interim_difference(
-    analyses: InterimAnalyses,
-    a: &SampledEstimate,
-    b: &SampledEstimate,
-) -> Option<(f64, f64)> {
-    difference_interval(a, b, Outcomes::MayDiffer, analyses.adjust(CONFIDENCE))
 }
 
 fn difference_interval(
@@ -77,10 +55,11 @@ fn difference_interval(
     outcomes: Outcomes,
     confidence: f64,
 ) -> Option<(f64, f64)> {
-    let Some(variation) = paired_variation(&a.variation, &b.variation) else {
+    if a.variation.deviations.is_empty() || b.variation.deviations.is_empty() {
         return unpaired_interval(a, b, confidence);
-    };
-    let half_width = variation.half_width(confidence)?;
+    }
+
+    let half_width = paired_half_width(&a.variation, &b.variation, confidence)?;
     let value = b.estimate.value - a.estimate.value;
 
     if outcomes == Outcomes::Identical && a.variation == b.variation && value == 0.0 {
@@ -96,23 +75,26 @@ fn difference_interval(
     Some((value - below, value + above))
 }
 
-/// The variation of `b` − `a`; `None` if their trials cannot be paired.
-fn paired_variation(a: &TrialVariation, b: &TrialVariation) -> Option<TrialVariation> {
-    let deviations = paired_deviations(&a.deviations, &b.deviations)?;
+/// The half-width of Student's interval for the difference; `None` below two trials.
+///
+/// If one estimate has m trials and the other only the first n, their difference is the mean of n
+/// pairs x − (n / m) y, less the independent sum of the remaining y divided by m.
+fn paired_half_width(a: &TrialVariation, b: &TrialVariation, confidence: f64) -> Option<f64> {
+    let (fewer, more) = if a.deviations.len() <= b.deviations.len() {
+        (&a.deviations, &b.deviations)
+    } else {
+        (&b.deviations, &a.deviations)
+    };
+    let analyses = InterimAnalyses::new(a.analyses.count().max(b.analyses.count()));
+    let t = student_t(fewer.len(), analyses.adjust(confidence))?;
 
-    Some(TrialVariation {
-        deviations,
-        analyses: a.analyses,
-        ..TrialVariation::default()
-    })
-}
+    let paired_share = fewer.len() as f64 / more.len() as f64;
+    let pairs = fewer.iter().zip(more).map(|(x, y)| x - paired_share * y);
+    let mean = pairs.clone().sum::<f64>() / fewer.len() as f64;
+    let pairs: Vec<f64> = pairs.map(|pair| pair - mean).collect();
 
-/// `b` − `a` for each trial; `None` unless both have values for the same number of trials.
-fn paired_deviations(a: &[f64], b: &[f64]) -> Option<Vec<f64>> {
-    if a.is_empty() || a.len() != b.len() {
-        return None;
-    }
-    Some(a.iter().zip(b).map(|(a, b)| b - a).collect())
+    let of_the_rest = standard_error(more) * (1.0 - paired_share).sqrt();
+    Some(t * hypot(standard_error(&pairs), of_the_rest))
 }
 
 /// The interval of the difference between two quantiles of censored durations; `None` for other
@@ -133,44 +115,6 @@ fn unpaired_interval(
     let (a_low, a_high) = a.variation.interval(a.estimate.value, confidence)?;
     let (b_low, b_high) = b.variation.interval(b.estimate.value, confidence)?;
     Some((b_low - a_high, b_high - a_low))
-}
-
-/// The number of additional trials until two estimates this far apart differ significantly.
-fn trials_until_significant(
-    a: &SampledEstimate,
-    b: &SampledEstimate,
-    distance: f64,
-) -> Option<u64> {
-    let deviations = paired_deviations(&a.variation.deviations, &b.variation.deviations)?;
-    let chances = zero_event_chances(a, b);
-
-    additional_trials_for_half_width(
-        distance,
-        a.estimate.trials,
-        &deviations,
-        &chances,
-        CONFIDENCE,
-    )
-}
-
-/// The numbers of independent chances behind the lower estimate if it is a share near 0, and behind
-/// the upper estimate if it is a share near 1. Only in these two cases does the bound for events that
-/// never occurred reach towards the other estimate.
-fn zero_event_chances(a: &SampledEstimate, b: &SampledEstimate) -> Vec<u64> {
-    let (lower, upper) = if a.estimate.value < b.estimate.value {
-        (a, b)
-    } else {
-        (b, a)
-    };
-
-    let mut chances = Vec::new();
-    if lower.variation.is_scarce(lower.estimate.value) {
-        chances.extend(lower.variation.independent_chances);
-    }
-    if upper.variation.is_scarce(1.0 - upper.estimate.value) {
-        chances.extend(upper.variation.independent_chances);
-    }
-    chances
 }
 
 #[cfg(test)]
@@ -205,21 +149,6 @@ mod tests {
         assert!((result.value - 2.0).abs() < 1e-12);
         assert!((low - 1.122).abs() < 1e-3, "{low}");
         assert!((high - 2.878).abs() < 1e-3, "{high}");
-        assert_eq!(result.additional_trials, None);
-    }
-
-    /// By hand: the differences 1, −1, 2, −1, 0.5 have mean 0.3 and s = √(6.8/4) = 1.3038. The
-    /// normal approximation (1.96 s / 0.3)² is 72.6; with t(74) = 1.9925 it is 74.99, with
-    /// t(75) = 1.9921 74.96. That makes 75 trials, 70 more than the existing five.
-    #[test]
-    fn an_inconclusive_difference_reports_the_trials_still_needed() {
-        let a = mean(&[0.0; 5]);
-        let b = mean(&[1.0, -1.0, 2.0, -1.0, 0.5]);
-
-        let result = difference(&a, &b, MayDiffer);
-        let (low, high) = result.interval.unwrap();
-        assert!(low < 0.0 && high > 0.0);
-        assert_eq!(result.additional_trials, Some(70));
     }
 
     #[test]
@@ -227,7 +156,6 @@ mod tests {
         let no_difference = Difference {
             value: 0.0,
             interval: Some((0.0, 0.0)),
-            additional_trials: None,
         };
 
         let a = mean(&[0.1, 0.7, 0.3]);
@@ -248,21 +176,6 @@ mod tests {
         let (low, high) = difference(&never(), &always, MayDiffer).interval.unwrap();
         assert!((low - (1.0 - 0.1967)).abs() < 1e-4, "{low}");
         assert_eq!(high, 1.0);
-    }
-
-    /// By hand: no event in 20 chances over two trials, compared with 5 % in both. The bound is
-    /// below 5 % from ln 0.05 / ln 0.95 = 58.4 chances on, or 5.8 trials: four more.
-    #[test]
-    fn an_event_seen_on_one_side_only_needs_more_trials() {
-        let rare = sampled_share(&[(5_u64, 100), (5, 100)], 200).unwrap();
-
-        let result = difference(&never(), &rare, MayDiffer);
-        let (low, high) = result.interval.unwrap();
-        assert!(low < 0.0 && high > 0.0, "{low} to {high}");
-        assert_eq!(result.additional_trials, Some(4));
-
-        let reversed = difference(&rare, &never(), MayDiffer);
-        assert_eq!(reversed.additional_trials, Some(4));
     }
 
     /// The median of one duration for each trial.
@@ -291,12 +204,26 @@ mod tests {
     }
 
     #[test]
-    fn single_or_unpaired_trials_have_no_interval() {
+    fn single_trials_have_no_interval() {
         let single = difference(&mean(&[1.0]), &mean(&[2.0]), MayDiffer);
         assert_eq!(single.interval, None);
+    }
 
-        let unpaired = difference(&mean(&[1.0, 2.0]), &mean(&[2.0, 1.0, 3.0]), MayDiffer);
-        assert_eq!(unpaired.interval, None);
+    /// Both cases share most of their noise, but one has four times the trials of the other.
+    #[test]
+    fn the_interval_of_unequal_trials_covers_the_truth() {
+        let mut rng = RngStream::of_trial(1, 0).rng();
+        let mut covered = 0;
+        for _ in 0..2_000 {
+            let shared: Vec<f64> = (0..40).map(|_| rng.random()).collect();
+            let with_noise = |common: &f64| common + 0.1 * (rng.random::<f64>() - 0.5);
+            let fewer: Vec<f64> = shared[..10].iter().map(with_noise).collect();
+
+            let found = difference(&mean(&fewer), &mean(&shared), MayDiffer);
+            let (low, high) = found.interval.unwrap();
+            covered += u32::from(low <= 0.0 && 0.0 <= high);
+        }
+        assert!((1_870..1_970).contains(&covered), "{covered}");
     }
 
     /// A standard normal value (Box and Muller).

@@ -51,12 +51,6 @@ impl QuantileInterval {
         Some(self.ends[index])
     }
 
-    /// Whether `bound` is so near to the quantile that a histogram cannot separate them.
-    pub(crate) fn never_excludes(&self, bound: f64) -> bool {
-        let (low, high) = self.narrowest;
-        low <= bound && bound <= high
-    }
-
     /// Converts to a unit that is `size` times as large.
     pub(crate) fn convert_to_unit(&mut self, size: f64) {
         for (low, high) in self.ends.iter_mut().chain([&mut self.narrowest]) {

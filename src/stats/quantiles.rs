@@ -148,7 +148,7 @@ mod tests {
     use rand::RngExt;
 
     use super::*;
-    use crate::{InterimAnalyses, Outcomes, Resolution, additional_trials_needed, difference};
+    use crate::{InterimAnalyses, Outcomes, Resolution, difference};
     use edgelag_base::RngStream;
 
     const MILLI: u64 = 1_000_000;
@@ -260,10 +260,6 @@ mod tests {
         assert!(
             low <= 80.0 && 80.0 <= high && high - low < 0.08,
             "{low} to {high}"
-        );
-        assert_eq!(
-            additional_trials_needed(&median.estimate, &median.variation, 80.0),
-            None
         );
 
         assert_eq!(

@@ -22,6 +22,8 @@ pub struct TrialVariation {
     pub analyses: InterimAnalyses,
     /// For shares between 0 and 1: the number of independent chances.
     pub independent_chances: Option<u64>,
+    /// For shares that random events cause: the effective number of those events that was expected.
+    pub(crate) expected_events: Option<f64>,
     /// For shares of a weighted sample: the effective number of its operations.
     pub(crate) effective_count: Option<u64>,
     /// For quantiles of histograms: their interval, which is not symmetric.
@@ -133,6 +135,14 @@ impl TrialVariation {
         if is_nearly_certain {
             low = low.min(1.0 - rare_event_bound(1.0 - share, chances, confidence));
         }
+        if let Some(events) = self.expected_events {
+            // The trials cannot show the variance of events that none of them had. The estimate is
+            // about the truth times a gamma variable with mean 1, but a share near 1 hardly varies.
+            let shape = events / ((1.0 - share) * (1.0 - share));
+            let (least, most) = gamma_range(shape, confidence);
+            low = low.min(share / most);
+            high = high.max(share / least);
+        }
         Some((low.max(0.0), high.min(1.0)))
     }
 }
@@ -184,6 +194,18 @@ fn poisson_bound(events: f64, confidence: f64) -> f64 {
     let cube_root = 1.0 - 1.0 / (9.0 * shape) + z / (3.0 * shape.sqrt());
 
     shape * cube_root * cube_root * cube_root
+}
+
+/// The central range of a gamma variable with mean 1, in the same approximation.
+fn gamma_range(shape: f64, confidence: f64) -> (f64, f64) {
+    let z = normal_quantile(f64::midpoint(confidence, 1.0));
+    let center = 1.0 - 1.0 / (9.0 * shape);
+    let spread = z / (3.0 * shape.sqrt());
+    // With hardly any events, the approximation breaks down, and nothing is known.
+    if center <= spread {
+        return (0.0, f64::INFINITY);
+    }
+    ((center - spread).powi(3), (center + spread).powi(3))
 }
 
 /// The exact upper bound of a binomial rate (Clopper and Pearson): a quantile of a beta

@@ -78,30 +78,3 @@ fn the_answer_and_the_limits_see_the_ttl_that_was_set() {
     assert!(answer.contains("edge TTL 10 min"), "{answer}");
     assert!(!answer.contains("edge TTL of 30s"), "{answer}");
 }
-
-/// No run would be long enough to show the TTL of entries that do not exist.
-#[test]
-fn the_ttl_of_a_cache_without_capacity_leaves_no_goal_undecided() {
-    let scenario = r#"
-        trials = 2
-        duration = "60s"
-        require = ["staleness.max < 2s"]
-        [namespace.kv]
-        keys.count = 10
-        replicas = ["FRA"]
-        replication.single = {}
-        cache.edge.ttl = "10s"
-        [client.users]
-        at = "SIN"
-        namespace = "kv"
-        reads = "40/s"
-        writes = "1/s"
-        [site.edge]
-        at = "SIN"
-        capacity.entries = 0
-    "#;
-    let folder = Folder::empty().file("s.toml", scenario);
-    let answer = folder.edgelag("run s.toml").run().exits(0).stdout();
-
-    assert!(answer.starts_with("Goal met"), "{answer}");
-}

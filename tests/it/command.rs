@@ -592,7 +592,7 @@ fn all_included_scenarios_pass_check() {
         {
             let ran = folder.edgelag("check").arg(&path).run().exits(0);
             // Benchmarks need a single trial. The warning about missing intervals is expected.
-            let expected = if ran.stdout().contains(" 1 trial ") {
+            let expected = if ran.stdout().contains("\n1 trial ") {
                 "warning: one trial gives no confidence intervals; set `trials` to 2 or more\n"
             } else {
                 ""
@@ -657,8 +657,8 @@ fn check_prints_the_offered_load_and_the_operations() {
         .exits(0)
         .stdout_eq(str![[r#"
 small: valid
-seed 7 · 1 case · 4 trials · 3 locations · 40 operations/s in total
-about 3,520 operations to simulate
+seed 7 · 1 case · 3 locations · 40 operations/s in total
+4 trials of 22 s · about 3,520 operations to simulate
 
 "#]]);
 }

@@ -20,7 +20,7 @@ use edgelag_test_support::snapshot::assert_text;
 use crate::edgelag::{Folder, TableRow};
 
 const HEADER: &str = "namespace,location,op,metric,stat,unit,a,b,value_a,value_b,difference,\
-                      ci_lo,ci_hi,verdict,trials_needed";
+                      ci_lo,ci_hi,verdict";
 
 /// The small scenario with variants.
 fn with(variants: &str) -> String {
@@ -75,7 +75,6 @@ fn identical_variants_have_no_difference() {
             assert!(["0", ""].contains(&row["ci_lo"].as_str()), "{row:?}");
             assert_eq!(row["ci_lo"], row["ci_hi"], "{row:?}");
             assert_eq!(row["verdict"], "identical", "{row:?}");
-            assert_eq!(row["trials_needed"], "", "{row:?}");
         }
 
         assert!(
@@ -246,9 +245,8 @@ fn verdicts_appear_in_text_tables_and_json() {
     }
 }
 
-/// Differences that are not significant show the number of additional trials needed.
 #[test]
-fn differences_have_a_direction_or_need_more_trials() {
+fn differences_have_a_direction_if_they_are_significant() {
     let text = with(indoc! {r#"
         [variant.usual]
         [variant.busy]
@@ -272,7 +270,6 @@ fn differences_have_a_direction_or_need_more_trials() {
 
     let alike = of("alike", "stale_rate");
     assert_eq!(alike["verdict"], "no significant difference");
-    assert!(alike["trials_needed"].parse::<u64>().unwrap() >= 1);
 }
 
 #[test]
@@ -365,7 +362,7 @@ fn two_files() -> Folder {
     Folder::with_small().file("other.toml", other)
 }
 
-/// Seed and trials are those of the first file.
+/// The seed is that of the first file.
 #[test]
 fn several_files_are_run_with_one_seed() {
     let folder = two_files();
@@ -374,18 +371,17 @@ fn several_files_are_run_with_one_seed() {
         ran.stderr(),
         str![[r#"
 note: all variants run with `seed` = 7, the value of `small`; `other` has 8
-note: all variants run with `trials` = 4, the value of `small`; `other` has 9
 
 "#]],
     );
 
     let manifest = folder.json("results/small-vs-other/run.json");
-    assert_eq!(manifest["cases"][1]["trials"], 4);
+    assert_eq!(manifest["cases"][1]["trials"], 9);
     assert!(
         manifest["variants"][1]["resolved"]
             .as_str()
             .unwrap()
-            .starts_with("seed = 7\ntrials = 4\n")
+            .starts_with("seed = 7\ntrials = 9\n")
     );
     assert!(
         manifest.get("resolved").is_none(),
@@ -438,7 +434,7 @@ fn files_are_compared_at_their_common_locations() {
 }
 
 /// Every read takes exactly one round trip, so each difference is significant. Only one of more than
-/// 20 % is worth a line.
+/// 5 % is worth a line.
 #[test]
 fn small_differences_are_left_to_the_table() {
     let text = indoc! {r#"
@@ -459,10 +455,10 @@ fn small_differences_are_left_to_the_table() {
     "#};
 
     for (far, answer) in [
-        ("119ms", "The 2 variants show no clear difference."),
+        ("104ms", "The 2 variants show no clear difference."),
         (
-            "121ms",
-            "Lowest read p99:  near (100 ms); worst far (121 ms)",
+            "106ms",
+            "Lowest read p99:  near (100 ms); worst far (106 ms)",
         ),
     ] {
         let folder = Folder::empty().file("case.toml", text.replace("FAR", far));
@@ -503,7 +499,10 @@ fn a_setting_leaves_the_other_keys_of_a_joint_axis() {
         let text = with(&format!("[sweep]\n{name} = {axis}\n"));
         let cases = edgelag_test_support::lab::load_with(&text, &["trials=9".to_owned()]).cases;
 
-        let values: Vec<_> = cases.iter().map(|case| (case.seed, case.trials)).collect();
+        let values: Vec<_> = cases
+            .iter()
+            .map(|case| (case.seed, case.rounds.first()))
+            .collect();
         assert_eq!(values, [(3, 9), (4, 9)]);
     }
 }
@@ -570,7 +569,7 @@ fn variants_are_cases_of_a_run() {
         .exits(0)
         .says_nothing()
         .stdout();
-    assert!(checked.contains("2 cases · 8 trials"), "{checked}");
+    assert!(checked.contains("2 cases"), "{checked}");
     assert!(checked.ends_with("  weak\n  strict\n"), "{checked}");
 
     // A setting may apply to a single variant.

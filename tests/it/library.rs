@@ -197,7 +197,11 @@ fn goals_have_checks() {
 
 #[test]
 fn errors_quote_the_scenario() {
-    let error = run("duration = 5", &Options::new().name("mine")).unwrap_err();
+    let error = run(
+        &format!("warmup = 5\n{SCENARIO}"),
+        &Options::new().name("mine"),
+    )
+    .unwrap_err();
     let Error::Scenario(scenario_error) = &error else {
         panic!("{error}");
     };
@@ -208,10 +212,10 @@ fn errors_quote_the_scenario() {
         error.to_string(),
         str![[r#"
 error: `5` has no unit
- --> mine.toml:1:12
+ --> mine.toml:1:10
   |
-1 | duration = 5
-  |            ^ the value of `duration`
+1 | warmup = 5
+  |          ^ the value of `warmup`
   |
   = help: write "5s", or a time with a unit, such as "250ms", "60s" or "1h30m"
 

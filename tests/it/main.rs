@@ -70,6 +70,8 @@ mod report;
 mod sampling;
 /// `serve`: Workers and wrangler on the simulated store.
 mod serve;
+/// Runs that end when their estimates are precise enough.
+mod sizing;
 /// Causes, stories and remedies of stale reads in replicated stores.
 mod stores;
 /// Sweeps: stored trials, shares and resuming.
@@ -86,7 +88,5 @@ mod trials;
 mod unending;
 /// Predictions beside measurements.
 mod validate;
-/// Runs that end when their estimates are precise enough.
-mod watch;
 /// `why`: explanations of stale reads.
 mod why;

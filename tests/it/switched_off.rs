@@ -128,7 +128,7 @@ fn only_what_exists_can_be_switched_off() {
         "fault.ct=off",
         "site.stores=off",
         "namespace.kv.cache.egde=off",
-        "duration=off",
+        "namespace=off",
     ] {
         folder
             .edgelag(&format!("check s.toml --set {setting}"))

@@ -26,7 +26,7 @@ pub fn assert_executions_agree(case: &Case) -> Agreement {
     let thread_counts: &[usize] = if is_divisible { &[1, 3] } else { &[1] };
 
     let mut agreement = Agreement::SameEvents;
-    for trial in 0..case.trials {
+    for trial in 0..case.rounds.first() {
         let reports = AtomicU32::new(0);
         let is_short = |_| reports.fetch_add(1, Ordering::Relaxed) < most_reports;
         let Ok(general) = run_trial(case, trial, Execution::General, 1, &is_short) else {

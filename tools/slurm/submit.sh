@@ -2,7 +2,8 @@
 # Submits a sweep as a Slurm job array, and a job that merges the shards after all tasks have
 # succeeded:
 #   tools/slurm/submit.sh SCENARIO TASKS RESULTS
-# Both jobs need edgelag in the PATH and folders that all nodes can access.
+# The scenario must set `trials`. Both jobs need edgelag in the PATH and folders that all nodes can
+# access.
 set -eu
 if [ $# -ne 3 ]; then
     echo "usage: $0 SCENARIO TASKS RESULTS" >&2

@@ -13,7 +13,7 @@ use super::{Allotment, Pipeline, TrialStore};
 pub struct Findings {
     /// The estimates, curves and checks of each case.
     pub results: Results,
-    /// The differences between variants that have the same trials.
+    /// The differences between variants.
     pub(crate) comparison: Option<Comparison>,
     /// The stale read or failed flow that the report explains.
     pub(crate) story: TypicalStory,
@@ -43,8 +43,7 @@ impl Pipeline<'_> {
     ) -> Result<Findings, S::Error> {
         let failure_metrics = self.failure_metrics(allotment, store)?;
         let results_of_case = |trials: &Vec<TrialId>| {
-            let mut case_trials = self.collect_case(trials, |trial| store.take(trial))?;
-            case_trials.analyses = allotment.analyses;
+            let case_trials = self.collect_case(trials, |trial| store.take(trial))?;
 
             let mut results = Results::of_case(&case_trials, &failure_metrics);
             if detail == Detail::EachTrial {
@@ -61,12 +60,9 @@ impl Pipeline<'_> {
             story = story.or(case_story);
         }
 
-        // A search can give its cases different trials, which cannot be paired.
-        let runs = &results.case_runs;
-        let mut comparison = None;
-        if self.pairs_trials() && runs.iter().all(|run| run.trials == runs[0].trials) {
-            comparison = Some(results.compare(self.plan.cases));
-        }
+        let comparison = self
+            .pairs_trials()
+            .then(|| results.compare(self.plan.cases));
         Ok(Findings {
             results,
             comparison,

@@ -19,7 +19,6 @@ mod store;
 
 use edgelag_base::parallel::Pool;
 use edgelag_experiment::{Plan, RunError};
-use edgelag_model::case::Precision;
 use edgelag_scenario::{Scenario, why_no_value};
 use edgelag_sim::Execution;
 
@@ -37,15 +36,13 @@ pub struct Pipeline<'a> {
 }
 
 impl<'a> Pipeline<'a> {
-    /// Plans the trials of a scenario. With `until`, they are doubled until that precision is
-    /// reached. They are analysed on `threads` threads.
+    /// Plans the trials of a scenario. They are analyzed on `threads` threads.
     ///
     /// # Errors
     /// No case has a value of the objective, or the threads cannot be started.
     pub fn new(
         scenario: &'a Scenario,
         execution: Execution,
-        until: Option<&'a Precision>,
         threads: usize,
     ) -> Result<Pipeline<'a>, Error> {
         check_objective(scenario)?;
@@ -54,7 +51,6 @@ impl<'a> Pipeline<'a> {
             plan: Plan {
                 cases: &scenario.cases,
                 execution,
-                until,
             },
             pool: Pool::new(threads).map_err(RunError::from)?,
         })
@@ -70,7 +66,7 @@ impl<'a> Pipeline<'a> {
         self.pool.install(work)
     }
 
-    /// Whether the cases are compared trial by trial, and therefore need the same trials.
+    /// Whether the cases are compared trial by trial.
     fn pairs_trials(&self) -> bool {
         !self.scenario.variants.is_empty()
     }
@@ -93,17 +89,4 @@ fn check_objective(scenario: &Scenario) -> Result<(), Error> {
         }),
         None => Ok(()),
     }
-}
-
-/// Reads a precision, as of `--until`, for a scenario.
-///
-/// # Errors
-/// Why the text is no precision, or why this scenario cannot have one.
-pub fn read_precision(text: &str, scenario: &Scenario) -> Result<Precision, Error> {
-    let invalid = |reason| Error::Precision {
-        text: text.to_owned(),
-        reason,
-    };
-
-    edgelag_scenario::precision(text, &scenario.cases[0]).map_err(invalid)
 }

@@ -14,10 +14,10 @@ Examples:
   edgelag run my.toml --vary ttl=30s,60s,5min --require 'stale_rate < 1%' --minimize cost
 
 Exit codes:
-  0    success; if there are goals, a case meets them
+  0    success; if there are goals, a case meets them (of several files, each one)
   1    no case meets the goals, or none is allowed by its system
   2    an error in the arguments or the scenario
-  3    undecided: more trials or a longer duration are needed
+  3    inconclusive: the interval of a goal contains its limit
   4    an I/O error
   101  a bug in edgelag
   130  interrupted (143: terminated, 129: hangup); rerun the command to resume";
@@ -36,12 +36,6 @@ pub struct RunArgs {
     pub(crate) cases: CasesArgs,
     #[command(flatten)]
     pub(crate) results: OutputArgs,
-    /// Add trials until the main figures are this precise: 2%
-    ///
-    /// Doubles the trials, up to 16 times their number. For one figure, give a half-width:
-    /// 'stale_rate ± 0.2%'.
-    #[arg(long, value_name = "PRECISION", help_heading = EXECUTION)]
-    pub(crate) until: Option<String>,
     /// Run only shard I of N (from 1); `edgelag report` combines the shards
     ///
     /// `auto/N` takes I from Slurm, Kubernetes, AWS Batch or HyperQueue, and writes into a
@@ -50,7 +44,6 @@ pub struct RunArgs {
     #[arg(
         long,
         value_name = "I/N",
-        conflicts_with = "until",
         help_heading = EXECUTION,
         hide_short_help = true
     )]

@@ -32,9 +32,13 @@ pub struct OverrideArgs {
     /// a table, and `off` removes a key.
     #[arg(long, value_name = "KEY=VALUE", help_heading = CHANGES)]
     pub set: Vec<String>,
-    /// Number of independent trials of each case
+    /// Run exactly this many trials of each case [default: as many as needed]
     #[arg(long, value_name = "N", help_heading = CHANGES)]
     pub trials: Option<u32>,
+    /// Allow N times the work to decide the goals [default: 1, about 20 CPU seconds per case]
+    #[arg(long, value_name = "N", conflicts_with = "trials", help_heading = CHANGES)]
+    pub(crate) effort: Option<String>,
+
     /// Seed of the random numbers
     #[arg(
         long,
@@ -53,6 +57,7 @@ impl OverrideArgs {
         Edits {
             set: self.set.clone(),
             trials: self.trials,
+            effort: self.effort.clone(),
             seed: self.seed,
             skip_bad_rows: self.skip_bad_rows,
             ..Edits::default()
@@ -83,7 +88,7 @@ pub(crate) struct CasesArgs {
     vary: Vec<String>,
     /// A limit: 'staleness.max < 5s', 'error_rate < 1%'; repeatable
     ///
-    /// These goals replace those of the scenario. `edgelag list metrics` shows the names.
+    /// They add to the goals of the scenario. `edgelag list metrics` shows the names.
     #[arg(long, value_name = "GOAL")]
     require: Vec<String>,
     /// Choose the lowest: cost, stale_rate, read.p99
@@ -99,7 +104,7 @@ pub(crate) struct CasesArgs {
     /// Choose the highest: throughput, hit_ratio
     #[arg(long, alias = "maximise", value_name = "METRIC")]
     maximize: Option<String>,
-    /// Simulated time of each trial: 10min
+    /// Simulated time of each trial: 10min [default: from the scenario's time scales]
     #[arg(long, value_name = "TIME", help_heading = CHANGES)]
     duration: Option<String>,
     #[command(flatten)]

@@ -14,7 +14,6 @@ use edgelag_sim::Execution;
 use edgelag_sim::counters::Observations;
 
 use super::journal::{Journal, JournalHeader, OpenedJournal, invalid_journal};
-use super::precision;
 use super::writer::ResultsWriter;
 use crate::args::{OutputArgs, Shard};
 use crate::execution::cores;
@@ -48,8 +47,7 @@ pub(crate) fn merge(folders: &[PathBuf], args: &OutputArgs) -> Result<ExitCode, 
     let first = &journals[0];
     let header = first.header();
     let loaded = header.load(&display_path(&first.path()))?;
-    let until = precision(header.until.as_deref(), &loaded.scenario)?;
-    let pipeline = Pipeline::new(&loaded.scenario, Execution::Direct, until.as_ref(), cores())?;
+    let pipeline = Pipeline::new(&loaded.scenario, Execution::Direct, cores())?;
 
     let mut store = SavedTrials::new(&journals, &loaded.scenario.cases)?;
     let allotment = pipeline.allot(&mut store)?;
@@ -83,7 +81,7 @@ pub(crate) fn merge(folders: &[PathBuf], args: &OutputArgs) -> Result<ExitCode, 
     let planned: u64 = plan
         .cases
         .iter()
-        .map(|case| u64::from(plan.max_trials(case)))
+        .map(|case| u64::from(case.rounds.last()))
         .sum();
     print_message(&format!(
         "warning: the results are partial: {finished} of {planned} trials\n{how_to_complete}"

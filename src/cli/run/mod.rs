@@ -16,10 +16,9 @@ mod writer;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use edgelag_api::pipeline::{Allotment, Pipeline, TrialStore, read_precision};
+use edgelag_api::pipeline::{Pipeline, TrialStore};
 use edgelag_experiment::{Plan, TrialId};
-use edgelag_model::case::Precision;
-use edgelag_scenario::Scenario;
+use edgelag_model::case::Case;
 
 use crate::args::{RunArgs, Shard, ShardArg};
 use crate::execution;
@@ -29,7 +28,7 @@ use crate::output::{display_path, pluralize, print, print_message};
 use crate::progress::{LiveTable, Progress};
 use crate::signals::Signals;
 use crate::source::{Loaded, Request, rerun};
-use journal::{Journal, PlannedCase, ReadOn, StoredText};
+use journal::{PlannedCase, ReadOn, StoredText};
 use resume::open_journal;
 use trials::{Runner, Simulator, Stop};
 use writer::ResultsWriter;
@@ -40,11 +39,16 @@ pub use journal::JournalHeader;
 pub(crate) fn run(args: &RunArgs) -> Result<ExitCode, CliError> {
     let request = Request::of(&args.cases)?;
     let loaded = request.load()?;
-    let until = precision(args.until.as_deref(), &loaded.scenario)?;
+
+    let is_fixed = |case: &Case| case.rounds.fixed_trials().is_some();
+    if args.shard.is_some() && !loaded.scenario.cases.iter().all(is_fixed) {
+        let error = CliError::user("--shard needs a fixed number of trials");
+        return Err(error.with_help("set one, such as --trials 100"));
+    }
 
     let threads = execution::threads(&args.execution_args);
     let execution = args.execution_args.execution.unwrap_or_default();
-    let pipeline = Pipeline::new(&loaded.scenario, execution, until.as_ref(), threads)?;
+    let pipeline = Pipeline::new(&loaded.scenario, execution, threads)?;
     let plan = pipeline.plan();
 
     let header = header(args, &request, &loaded, &plan)?;
@@ -60,7 +64,7 @@ pub(crate) fn run(args: &RunArgs) -> Result<ExitCode, CliError> {
     let foreign_files = ForeignFiles::from_force(args.results.force);
     let journal = open_journal(writer.folder.directory(), header, foreign_files)?;
 
-    let progress = start_progress(&journal, args);
+    let progress = Progress::new(0, args.results.progress_display());
     let mut runner = Runner {
         plan,
         journal,
@@ -84,13 +88,6 @@ pub(crate) fn run(args: &RunArgs) -> Result<ExitCode, CliError> {
     outcome.or_else(|stop| end_early(stop, &runner))
 }
 
-/// Reads the text of `--until`.
-fn precision(text: Option<&str>, scenario: &Scenario) -> Result<Option<Precision>, CliError> {
-    Ok(text
-        .map(|text| read_precision(text, scenario))
-        .transpose()?)
-}
-
 fn header(
     args: &RunArgs,
     request: &Request,
@@ -105,9 +102,6 @@ fn header(
     );
     if args.cases.allow_different_workloads {
         command.push_str(" --allow-different-workloads");
-    }
-    if let Some(until) = &args.until {
-        command.push_str(&format!(" --until {}", rerun::quote(until)));
     }
 
     let read_on = if args.shard.is_some() || args.executor {
@@ -126,7 +120,6 @@ fn header(
         command,
         texts: texts.collect::<Result<_, _>>()?,
         edits: request.edits.clone(),
-        until: args.until.clone(),
         shard: args.shard.map(|arg| arg.shard),
         cases: PlannedCase::all_of(loaded, plan),
     })
@@ -152,16 +145,7 @@ fn results_path(args: &RunArgs, name: &str) -> Result<PathBuf, CliError> {
     Ok(parent.join(format!("{}-of-{}", shard.number, shard.count)))
 }
 
-fn start_progress(journal: &Journal, args: &RunArgs) -> Progress {
-    let missing = journal
-        .index()
-        .trials()
-        .filter(|&trial| !journal.has(trial));
-    Progress::new(missing.count() as u64, args.results.progress_display())
-}
-
-/// Runs all trials of a shard, also if there is an objective: only the merged shards can tell which
-/// of them the search needs.
+/// Runs all trials of a shard.
 fn run_shard(runner: &mut Runner, shard: Shard, args: &RunArgs) -> Result<ExitCode, Stop> {
     let trials: Vec<TrialId> = runner.journal.index().trials().collect();
     runner.run_missing(&trials)?;
@@ -187,9 +171,6 @@ fn run_whole(
     let allotment = pipeline.allot(runner)?;
     runner.live_table = None;
     runner.progress.finish();
-    if runner.plan.until.is_some() {
-        report_precision(&allotment, writer.args.quiet);
-    }
 
     let runner = &*runner;
     let exit_code = writer.write(pipeline, &allotment, runner, runner.signals, || {
@@ -203,29 +184,6 @@ fn run_whole(
         .remove()
         .map_err(CliError::on_path("removing", journal.path()))?;
     Ok(exit_code)
-}
-
-/// Says how many trials the requested precision took, or that they did not give it.
-fn report_precision(allotment: &Allotment, is_quiet: bool) {
-    let trials = pluralize(allotment.trial_count(), "trial");
-    if allotment.imprecise_cases == 0 {
-        if !is_quiet {
-            print_message(&format!("{trials} gave the requested precision"));
-        }
-        return;
-    }
-
-    let mut warning = format!("warning: {trials} did not give the requested precision");
-    let cases = allotment.trials().len();
-    if cases > 1 {
-        warning.push_str(&format!(
-            " for {} of {cases} cases",
-            allotment.imprecise_cases
-        ));
-    }
-    print_message(&format!(
-        "{warning}\n  = help: use a longer duration, or more --trials"
-    ));
 }
 
 /// Ends a run without results. Its journal stays if it has any trials.

@@ -61,7 +61,12 @@ impl Runner<'_> {
     /// How many trials are saved: `3 of 10 trials`.
     pub(super) fn saved_count(&self) -> String {
         let saved = self.journal.trial_count();
-        if self.plan.until.is_some() {
+        if self
+            .plan
+            .cases
+            .iter()
+            .any(|case| case.rounds.fixed_trials().is_none())
+        {
             return pluralize(saved, "trial");
         }
         let planned = self.journal.index().trials().count();
@@ -82,6 +87,7 @@ impl TrialStore for Runner<'_> {
     fn run_missing(&mut self, trials: &[TrialId]) -> Result<(), Stop> {
         let mut missing = trials.to_vec();
         missing.retain(|&trial| !self.journal.has(trial));
+        self.progress.begin_round(missing.len());
 
         let index = self.journal.index().clone();
         let writer = TrialWriter::new(&mut self.journal);

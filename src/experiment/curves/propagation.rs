@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use edgelag_base::{LocationIx, Span};
+use edgelag_base::{NamespaceIx, Span};
 use edgelag_model::case::MetricName;
 use edgelag_sim::counters::LogHistogram;
 use edgelag_stats::{Histogram, Redistribution, Resolution};
@@ -24,12 +24,11 @@ impl Propagation {
     pub(super) fn new(outcome: &CaseTrials, index: usize) -> Propagation {
         let case = outcome.case;
         let namespace = &case.namespaces[index];
-        let anywhere = LongestStale::anywhere(case, namespace, &outcome.namespace_tallies(index));
+        let anywhere = LongestStale::anywhere(outcome, NamespaceIx::from_position(index));
 
         let by_location = (0..case.locations.len()).map(|location| {
             let tallies = outcome.location_tallies(index, location)?;
-            let reader = LocationIx::from_position(location);
-            let longest = anywhere.at(case, namespace, reader, &tallies);
+            let longest = anywhere.at(case, namespace, &tallies);
             Some(longest.distribution(&per_trial(&tallies, |tally| &tally.stale_times)))
         });
 

@@ -1,12 +1,12 @@
 //! How one case does against all its goals, its objective and the limits of its system.
 
 use edgelag_base::NamespaceIx;
-use edgelag_model::case::{Case, Figure, Objective};
+use edgelag_model::case::{Case, Objective};
 use edgelag_scenario::{ExceededLimit, exceeded_limits};
 
 use super::checks::{Check, Doubt, Status};
 use super::figures::{FigureValue, Figures, Missing};
-use super::untested::unreached_keep;
+use super::overload::overloaded_servers;
 use crate::summary::CaseSummary;
 use crate::trials::CaseTrials;
 
@@ -26,52 +26,51 @@ pub struct Assessment {
     pub objective_definition: Option<Objective>,
     /// The published limits of its systems that the case exceeds.
     pub exceeded_limits: Vec<ExceededLimit>,
-    /// The values of the objective in all selected namespaces and cities.
-    pub(super) objective_parts: Vec<FigureValue>,
+    /// The servers whose queue grows without bound, such as "the servers of `kv` in FRA".
+    pub overloaded: Option<String>,
 }
 
 impl Assessment {
     /// Checks the goals of a case with these trials.
-    pub(crate) fn of(outcome: &CaseTrials) -> Assessment {
+    pub(crate) fn new(outcome: &CaseTrials) -> Assessment {
         let case = outcome.case;
-        let mut assessment = Assessment {
+        if case.goals.is_empty() && case.objective.is_none() {
+            return Assessment::without_checks(outcome);
+        }
+
+        let summary = CaseSummary::for_goals(outcome);
+        Assessment::from_figures(outcome, &Figures::new(case, &summary))
+    }
+
+    /// As [`Assessment::new`], given the figures of the trials.
+    pub(super) fn from_figures(outcome: &CaseTrials, figures: &Figures) -> Assessment {
+        let case = outcome.case;
+        let checks = case.goals.iter().map(|goal| Check::new(goal, figures));
+        let objective = case.objective.as_ref();
+        Assessment {
+            checks: checks.collect(),
+            objective: objective.map(|it| worst_part(figures.parts(&it.selection), it)),
+            ..Assessment::without_checks(outcome)
+        }
+    }
+
+    fn without_checks(outcome: &CaseTrials) -> Assessment {
+        let case = outcome.case;
+        Assessment {
             case: case.label.clone(),
             trials: outcome.trials.len() as u32,
             checks: Vec::new(),
             objective: None,
             objective_definition: case.objective.clone(),
             exceeded_limits: all_exceeded_limits(case),
-            objective_parts: Vec::new(),
-        };
-        if case.goals.is_empty() && case.objective.is_none() {
-            return assessment;
+            overloaded: overloaded_servers(outcome),
         }
-
-        let summary = CaseSummary::for_goals(outcome);
-        let figures = Figures::new(case, &summary);
-        for goal in &case.goals {
-            assessment.checks.push(Check::of(goal, &figures));
-        }
-
-        if let Some(objective) = &case.objective {
-            let mut parts = figures.parts(&objective.selection);
-            for value in parts.iter_mut().flatten() {
-                // More flows may break in a longer run.
-                let figure = objective.selection.figure;
-                let client = value.flow.as_deref();
-                value.is_at_least |=
-                    client.is_some_and(|it| unreached_keep(figure, it, &figures).is_some());
-            }
-            assessment.objective_parts = parts.iter().flatten().cloned().collect();
-            assessment.objective = Some(worst_part(parts, objective));
-        }
-        assessment
     }
 
-    /// The worst status of all checks. A forbidden case misses, whatever its figures are; a case
+    /// The worst status of all checks. A case that is ruled out misses, whatever its figures are; a case
     /// without goals meets them.
     pub fn status(&self) -> Status {
-        if self.is_forbidden() {
+        if self.is_ruled_out() {
             return Status::Misses;
         }
         self.tightest().map_or(Status::Meets, |check| check.status)
@@ -82,17 +81,17 @@ impl Assessment {
         let mut misses = Vec::from_iter(self.tightest());
         for check in &self.checks {
             let is_new = misses.iter().all(|it| it.goal.text != check.goal.text);
-            if check.status == Status::Misses && !check.goal.is_default && is_new {
+            if check.status == Status::Misses && is_new {
                 misses.push(check);
             }
         }
         misses.into_iter().skip(1).collect()
     }
 
-    /// The status of one of its checks, as files and tests report it: a forbidden case misses each
+    /// The status of one of its checks, as files and tests report it: a case that is ruled out misses each
     /// of its goals.
     pub fn status_of(&self, check: &Check) -> Status {
-        if self.is_forbidden() {
+        if self.is_ruled_out() {
             Status::Misses
         } else {
             check.status
@@ -105,6 +104,9 @@ impl Assessment {
         if self.is_forbidden() {
             return Some("not_allowed");
         }
+        if self.overloaded.is_some() {
+            return Some("overloaded");
+        }
         check.doubt.map(Doubt::name)
     }
 
@@ -113,17 +115,9 @@ impl Assessment {
         !self.exceeded_limits.is_empty()
     }
 
-    /// Whether the case meets all goals, apart from the one that edgelag adds.
-    pub fn meets_stated_goals(&self) -> bool {
-        let mut stated = self.checks.iter().filter(|check| !check.goal.is_default);
-        !self.is_forbidden() && stated.all(|check| check.status == Status::Meets)
-    }
-
-    /// Whether the load of its servers was simulated and held against a goal.
-    pub fn is_load_checked(&self) -> bool {
-        self.checks
-            .iter()
-            .any(|check| check.goal.selection.figure == Figure::Utilization && check.value.is_ok())
+    /// Whether the case passes nothing and never wins, because it is forbidden or overloaded.
+    pub fn is_ruled_out(&self) -> bool {
+        self.is_forbidden() || self.overloaded.is_some()
     }
 
     /// Of the checks with the worst status, the check that uses most of its limit; `None` without

@@ -259,7 +259,5 @@ fn of_one_case<'a>(profiles: &'a [Profile], findings: &CaseVerdict) -> Vec<State
 
 fn stated_goals(profile: &Profile) -> impl Iterator<Item = Selection> {
     let goals = profile.assessment.checks.iter().map(|check| &check.goal);
-    goals
-        .filter(|goal| !goal.is_default)
-        .map(|goal| goal.selection.clone())
+    goals.map(|goal| goal.selection.clone())
 }

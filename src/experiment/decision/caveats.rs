@@ -2,22 +2,16 @@
 
 use std::mem::discriminant;
 
-use edgelag_base::Span;
-use edgelag_model::case::{Figure, Objective, Unit};
+use edgelag_model::case::{Figure, Objective};
 
 use super::assumed::{Aspect, Assuming};
-use super::checks::{Check, Status};
+use super::checks::Status;
 use super::choice::{figures_with_goals, with_status};
-use super::differences::Extremes;
 use super::figures::FigureValue;
 use super::flow_advice::FlowDoubt;
 use super::profile::Profile;
-use super::ranking::{NOTICEABLE_SHARE, Ranking};
+use super::ranking::Ranking;
 use super::verdict::Verdict;
-
-/// The share of its limit from which a maximum is near it. Three timers of 30 s in a row delay a
-/// write by up to 90 s, of which ten trials see about this share.
-const NEAR_LIMIT: f64 = 0.8;
 
 /// A case is expensive if it costs more than this many times the median of all.
 const EXPENSIVE_RATIO: f64 = 10.0;
@@ -41,37 +35,8 @@ pub enum Caveat {
         /// The cases in which they do, with these values.
         groups: Vec<Assuming>,
     },
-    /// A maximum meets its goal narrowly. It is only the greatest value seen, and has
-    /// no interval that would show how much greater it can get.
-    MaximumNearLimit {
-        /// The cases in which it does.
-        cases: Vec<usize>,
-        /// The maximum.
-        figure: Figure,
-    },
-    /// The chosen cases have no servers, so they cannot be overloaded.
-    LoadNotSimulated {
-        /// The chosen cases; empty if no case has servers.
-        cases: Vec<usize>,
-        /// The best of the cases that have servers and meet the goals.
-        best_checked: Vec<usize>,
-    },
     /// These cases meet the goals, but their objective is unknown or only a lower bound.
     ObjectiveUnknown(Vec<usize>),
-    /// These cases lead in a figure of a comparison. Their values are far apart, but the trials
-    /// cannot separate them.
-    LeaderUndecided {
-        /// At least two.
-        cases: Vec<usize>,
-        figure: Figure,
-        /// About how many trials in total separate them, if that is known.
-        trials: Option<u64>,
-    },
-    /// Caches had not reached their long-run state.
-    StillFilling {
-        /// The duration with which they would.
-        duration: Span,
-    },
     /// In these cases, users who wait during a fault start no further operations. Few operations
     /// then fail, although the users are not served.
     UsersWait(Vec<usize>),
@@ -93,8 +58,8 @@ pub enum Caveat {
         /// The limit.
         doubt: FlowDoubt,
     },
-    /// In these cases, old values were still readable when the trials ended.
-    OutlastsRun(Vec<usize>),
+    /// The queues of these cases grow without bound.
+    Overloaded(Vec<usize>),
     /// These cases exceed a limit of their system.
     NotAllowed(Vec<usize>),
 }
@@ -110,13 +75,7 @@ pub(super) fn caveats(
 
     let mut caveats = Vec::new();
     caveats.extend(doubts_about_flows(profiles, chosen));
-    caveats.extend(maximum_near_limit(profiles, chosen));
-    caveats.extend(unchecked_load(profiles, chosen, objective));
     caveats.extend(objective.and_then(|objective| unranked(profiles, chosen, objective)));
-    if let Verdict::Differences(all) = verdict {
-        caveats.extend(all.iter().find_map(|line| undecided_leader(profiles, line)));
-    }
-    caveats.extend(still_filling(profiles, chosen));
     caveats.extend(waiting_users(profiles));
     let backlogs = cases_where(profiles, |profile| profile.outwaits_sample);
     caveats.extend(unless_empty(backlogs).map(Caveat::BacklogInSample));
@@ -127,11 +86,10 @@ pub(super) fn caveats(
 
     // The verdict on a single case says these, too.
     if profiles.len() > 1 {
-        if with_goals.is_empty() {
-            caveats.extend(outlasting(profiles));
-        }
         let forbidden = cases_where(profiles, |profile| profile.assessment.is_forbidden());
         caveats.extend(unless_empty(forbidden).map(Caveat::NotAllowed));
+        let overloaded = cases_where(profiles, |profile| profile.assessment.overloaded.is_some());
+        caveats.extend(unless_empty(overloaded).map(Caveat::Overloaded));
     }
     caveats
 }
@@ -175,23 +133,15 @@ fn doubts_about_flows(profiles: &[Profile], chosen: &[usize]) -> Vec<Caveat> {
     };
     // Only the verdict on a single case recommends times.
     let applies = |doubt: &FlowDoubt| {
-        let is_about_advice = matches!(
-            doubt,
-            FlowDoubt::GoalUnproven { .. } | FlowDoubt::NeedsRerun | FlowDoubt::EarlyReadCached(_)
-        );
+        let is_about_advice =
+            matches!(doubt, FlowDoubt::NeedsRerun | FlowDoubt::EarlyReadCached(_));
         profiles.len() == 1 || !is_about_advice
     };
 
     let mut caveats = Vec::new();
     for advice in relevant.iter().take(1).flat_map(|profile| &profile.flows) {
         for &doubt in &advice.doubts {
-            // Clients that meet the same changes need the same remedy.
-            let is_same =
-                |it: &Caveat| matches!(it, Caveat::Flow { doubt: said, .. } if *said == doubt);
-            let is_said =
-                matches!(doubt, FlowDoubt::FewChanges { .. }) && caveats.iter().any(is_same);
-
-            if applies(&doubt) && is_shared(&advice.client, &doubt) && !is_said {
+            if applies(&doubt) && is_shared(&advice.client, &doubt) {
                 let client = advice.client.clone();
                 caveats.push(Caveat::Flow { client, doubt });
             }
@@ -205,14 +155,6 @@ fn waiting_users(profiles: &[Profile]) -> Option<Caveat> {
         profile.has_closed_loop && profile.incidents.has_faults()
     });
     unless_empty(cases).map(Caveat::UsersWait)
-}
-
-fn outlasting(profiles: &[Profile]) -> Option<Caveat> {
-    let cases = cases_where(profiles, |profile| {
-        let longest = profile.value(Figure::MAX_STALENESS);
-        longest.is_some_and(FigureValue::outlasts_run)
-    });
-    unless_empty(cases).map(Caveat::OutlastsRun)
 }
 
 fn cases_where(profiles: &[Profile], condition: impl Fn(&Profile) -> bool) -> Vec<usize> {
@@ -233,102 +175,6 @@ fn unranked(profiles: &[Profile], chosen: &[usize], objective: &Objective) -> Op
     let mut cases = with_status(profiles, Status::Meets);
     cases.retain(|&case| !ranking.can_rank(&profiles[case]) && !is_beaten(&profiles[case]));
     unless_empty(cases).map(Caveat::ObjectiveUnknown)
-}
-
-/// Nobody has asked for the best case, so only a difference that users would notice matters.
-fn undecided_leader(profiles: &[Profile], line: &Extremes) -> Option<Caveat> {
-    let figure = line.figure;
-    let ranking = Ranking::by(figure);
-    let (first, last) = ranking.ends(profiles, &line.best)?;
-
-    let is_rare = figure.unit() == Unit::Share && last.number(figure) < NOTICEABLE_SHARE;
-    if is_rare || !last.is_above_floor(figure) || ranking.are_close(first, last) {
-        return None;
-    }
-    Some(Caveat::LeaderUndecided {
-        cases: line.best.clone(),
-        figure,
-        trials: ranking.trials_to_separate(profiles, &line.best),
-    })
-}
-
-/// The chosen cases or, without a choice, all that meet the goals: the reader might take any.
-fn recommended(profiles: &[Profile], chosen: &[usize]) -> Vec<usize> {
-    if chosen.is_empty() {
-        return with_status(profiles, Status::Meets);
-    }
-    chosen.to_vec()
-}
-
-fn maximum_near_limit(profiles: &[Profile], chosen: &[usize]) -> Option<Caveat> {
-    let mut cases = recommended(profiles, chosen);
-    let figure = cases
-        .iter()
-        .find_map(|&case| narrowly_met(&profiles[case]))?;
-    cases.retain(|&case| narrowly_met(&profiles[case]) == Some(figure));
-    Some(Caveat::MaximumNearLimit { cases, figure })
-}
-
-/// The first maximum that is near the limit of its goal.
-fn narrowly_met(profile: &Profile) -> Option<Figure> {
-    let check = profile
-        .assessment
-        .checks
-        .iter()
-        .find(|Check { goal, used, .. }| {
-            goal.selection.figure.is_maximum()
-                && !goal.operator.sets_minimum()
-                && *used > NEAR_LIMIT
-        });
-    check.map(|check| check.goal.selection.figure)
-}
-
-fn unchecked_load(
-    profiles: &[Profile],
-    chosen: &[usize],
-    objective: Option<&Objective>,
-) -> Option<Caveat> {
-    let has_servers = |profile: &Profile| profile.value(Figure::Utilization).is_some();
-    let mut cases = chosen.to_vec();
-    cases.retain(|&case| !has_servers(&profiles[case]));
-    if cases.is_empty() {
-        return None;
-    }
-
-    let mut checked = cases_where(profiles, has_servers);
-    if checked.is_empty() {
-        cases.clear();
-    }
-    checked.retain(|&case| profiles[case].assessment.status() == Status::Meets);
-
-    let best_checked = match objective {
-        Some(objective) => Ranking::by_objective(objective).best(profiles, &checked),
-        None => checked,
-    };
-    Some(Caveat::LoadNotSimulated {
-        cases,
-        best_checked,
-    })
-}
-
-/// Only cases that the reader might choose matter.
-fn still_filling(profiles: &[Profile], chosen: &[usize]) -> Option<Caveat> {
-    let mut relevant = chosen.to_vec();
-    if relevant.is_empty() {
-        relevant = cases_where(profiles, |profile| {
-            profile.assessment.status() != Status::Misses
-        });
-    }
-    if relevant.is_empty() {
-        relevant = (0..profiles.len()).collect();
-    }
-
-    let duration = relevant
-        .iter()
-        .map(|&case| profiles[case].duration_to_fill)
-        .max()
-        .flatten()?;
-    Some(Caveat::StillFilling { duration })
 }
 
 /// The worst case in each kind of trouble that has no goal. A case gets at most one caveat.

@@ -1,20 +1,17 @@
-//! Checks a goal against the figures of one case.
+//! Checks a threshold against the values of one case.
+//!
+//! The evidence is symmetric: a threshold passes if the whole interval is within its limit, and fails
+//! if the whole interval is beyond it. The interval of a maximum reaches from the largest value
+//! observed to a derived bound. Zero is exact only if the configuration guarantees it.
 
+use itertools::Itertools;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use edgelag_base::{NamespaceIx, Span, Time};
-use edgelag_model::case::{Case, Cities, Figure, Goal, Operator, Period, Selection};
-use edgelag_stats::additional_trials_needed;
+use edgelag_model::case::{Goal, Operator};
 
-use super::few_writes::Writes;
-use super::figures::{FigureValue, Figures, Lack, Missing};
-use super::untested::{
-    is_about_observations, lack, may_miss_stale_read, namespace_index, time_needed,
-};
-
-/// If a time outlasts the run, a duration of this many times the length is suggested.
-const DURATION_FACTOR: u64 = 4;
+use super::figures::{FigurePart, FigureValue, Figures, Missing};
+use super::untested::lack;
 
 edgelag_base::named! {
     /// Whether a case meets a goal. The greatest of several is the worst.
@@ -23,9 +20,9 @@ edgelag_base::named! {
     pub enum Status {
         /// The whole confidence interval is within the limit.
         Meets = "meets",
-        /// The value is within the limit but may be beyond it in truth, or there is no value.
+        /// The interval contains the limit, or there is no value.
         Undecided = "undecided",
-        /// The value is beyond the limit.
+        /// The whole confidence interval is beyond the limit.
         Misses = "misses",
     }
 }
@@ -33,22 +30,11 @@ edgelag_base::named! {
 /// Why a goal is undecided.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Doubt {
-    /// The confidence interval reaches beyond the limit, or there is none.
-    TooFewSamples {
-        /// About how many trials in total decide the goal if the value persists; `None` if that is
-        /// unknown, as after a single trial.
-        trials: Option<u64>,
-    },
-    /// The run ended before the measured time did, or before its operations could test the goal.
-    OutlastsRun {
-        /// A duration to try next.
-        duration: Span,
-    },
-    /// Further writes may well stay stale for longer than those of the trials.
-    TooFewWrites {
-        /// A duration to try next.
-        duration: Span,
-    },
+    /// The confidence interval contains the limit, or there is none.
+    TooFewSamples,
+    /// The goal limits a maximum or demands zero. Nothing observed violates it, but the scenario does
+    /// not guarantee it.
+    NotGuaranteed,
     /// The case has no such figure, or none that could have missed the goal.
     NoValue(Missing),
 }
@@ -57,8 +43,8 @@ impl Doubt {
     /// Its name in `goals.csv`.
     pub(crate) fn name(self) -> &'static str {
         match self {
-            Doubt::TooFewSamples { .. } => "too_few_samples",
-            Doubt::OutlastsRun { .. } | Doubt::TooFewWrites { .. } => "outlasts_run",
+            Doubt::TooFewSamples => "too_few_samples",
+            Doubt::NotGuaranteed => "not_guaranteed",
             Doubt::NoValue(missing) => missing.name(),
         }
     }
@@ -67,8 +53,8 @@ impl Doubt {
 /// How one case does against one goal.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Check {
-    /// The limit, and the figure that it applies to. If the whole run does worse than the
-    /// incidents, its period is [`Period::WholeRun`].
+    /// The limit, and the figure that it applies to. If the goal names no period, this has the one
+    /// with the worst status.
     pub goal: Goal,
     /// The figure. Of several namespaces or cities, it is that of the worst status.
     pub value: Result<FigureValue, Missing>,
@@ -82,111 +68,56 @@ pub struct Check {
 }
 
 impl Check {
-    /// Checks a goal. One for the time of incidents must hold over the whole run, too: random
-    /// faults strike at other times, and reads that fail during an outage cannot be stale.
-    pub(super) fn of(goal: &Goal, figures: &Figures) -> Check {
-        let check = Check::of_period(goal, figures);
-        if !figures.is_taken_during_incidents(&goal.selection) {
-            return check;
+    /// Checks a goal. Unless it names a period, it must hold before, during and after each incident.
+    pub(super) fn new(goal: &Goal, figures: &Figures) -> Check {
+        let mut worst = Check::in_period(goal, figures);
+        for period in figures.periods_to_check(&goal.selection) {
+            let mut goal = goal.clone();
+            goal.selection.period = period;
+            let check = Check::in_period(&goal, figures);
+            // An incident can begin with the trial, or last until its end.
+            let has_value = check.value.is_ok() || check.value == Err(Missing::NoAnswers);
+            if has_value && check.status != Status::Meets && check.by_gravity(&worst).is_gt() {
+                worst = check;
+            }
         }
-
-        let mut for_whole_run = goal.clone();
-        for_whole_run.selection.period = Period::WholeRun;
-        let of_whole_run = Check::of_period(&for_whole_run, figures);
-        if of_whole_run.status > check.status {
-            of_whole_run
-        } else {
-            check
-        }
+        worst
     }
 
-    /// Checks the goal in each namespace and city that it selects, and returns the worst result.
-    fn of_period(goal: &Goal, figures: &Figures) -> Check {
-        let mut checks = Vec::new();
-        for part in figures.parts(&goal.selection) {
-            checks.push(Check::of_part(goal, part, figures));
+    /// Checks the goal in each namespace, city and incident that it selects, and returns the worst
+    /// result.
+    fn in_period(goal: &Goal, figures: &Figures) -> Check {
+        let mut parts = figures.parts(&goal.selection);
+        if goal.selection.figure.is_maximum() && !goal.operator.sets_minimum() {
+            parts = greatest_maximum(parts);
         }
+        let mut checks: Vec<Check> = parts
+            .into_iter()
+            .map(|it| Check::from_part(goal, it, figures))
+            .collect();
 
         // A namespace that is only written leaves the goal to the others.
         let applies = |check: &Check| !matches!(check.value, Err(why) if why.is_inapplicable());
         if checks.iter().any(applies) {
             checks.retain(applies);
         }
-        for index in figures.namespaces().map(NamespaceIx::from_position) {
-            checks.extend(Check::of_unwritten(goal, index, figures));
-        }
-
-        let values: Vec<FigureValue> = checks
-            .iter()
-            .filter_map(|check| check.value.clone().ok())
-            .collect();
-        let mut worst = checks
-            .into_iter()
-            .max_by(Check::by_gravity)
-            .expect("a selection has at least one part");
-
-        // A lower bound can have the worst status without being the greatest value.
-        if worst.value.is_ok()
-            && worst.status != Status::Misses
-            && !goal.operator.sets_minimum()
-            && values.iter().any(|value| value.is_at_least)
-            && let Some(greatest) = FigureValue::worst(values, |value| value)
-        {
-            worst.used = share_of_limit(goal, greatest.value());
-            worst.value = Ok(greatest);
-        }
-        worst
+        let worst = checks.into_iter().max_by(Check::by_gravity);
+        worst.expect("a selection has at least one part")
     }
 
-    /// The check of a namespace whose writes could miss the goal, but are so rare that the trials
-    /// had none. Unlike a namespace that is only read, it must not leave the goal to the others.
-    fn of_unwritten(goal: &Goal, index: NamespaceIx, figures: &Figures) -> Option<Check> {
-        let case = figures.case();
-        let name = &case.namespaces[index].name;
-        let selection = &goal.selection;
-        let is_selected = matches!(selection.figure, Figure::StaleRate | Figure::Staleness(_))
-            && selection.namespace.as_ref().is_none_or(|only| only == name);
-        if !is_selected || !Writes::to(case, index, 1).are_rare() {
-            return None;
-        }
-
-        let here = |figure| figures.get(Selection::of(figure).in_namespace(name));
-        let value = here(Figure::MAX_STALENESS);
-        let trials = here(Figure::READ_P50).ok()?.estimate.trials;
-        let writes = Writes::to(case, index, trials);
-        if value != Err(Missing::Untested(Lack::Writes)) || !writes.are_rare() {
-            return None;
-        }
-
-        let duration = writes.duration_to_test(goal, None)?;
-        Some(Check {
-            goal: goal.clone(),
-            value,
-            status: Status::Undecided,
-            doubt: Some(Doubt::TooFewWrites { duration }),
-            used: f64::INFINITY,
-        })
-    }
-
-    fn of_part(goal: &Goal, mut value: Result<FigureValue, Missing>, figures: &Figures) -> Check {
-        // The default goal is only a guard, and asks nothing of the run.
+    fn from_part(goal: &Goal, part: FigurePart, figures: &Figures) -> Check {
+        let mut value = part.map(|value| figures.among_cities(value, &goal.selection.cities));
         if let Ok(known) = &value
             && goal.allows(known.value())
-            && !goal.is_default
             && let Some(lack) = lack(goal, known, figures)
         {
             value = Err(Missing::Untested(lack));
         }
 
-        let finding = match &value {
-            Ok(value) => judge(goal, value, figures),
-            Err(missing) => Err(Doubt::NoValue(*missing)),
+        let (finding, used) = match &value {
+            Ok(value) => (judge(goal, value), share_of_limit(goal, value.value())),
+            Err(missing) => (Err(Doubt::NoValue(*missing)), f64::INFINITY),
         };
-        let used = match &value {
-            Ok(value) => share_of_limit(goal, value.value()),
-            Err(_) => f64::INFINITY,
-        };
-
         Check {
             goal: goal.clone(),
             value,
@@ -196,121 +127,53 @@ impl Check {
         }
     }
 
-    /// About how many trials in total decide an undecided goal, if that is known.
-    pub fn trials_needed(&self) -> Option<u64> {
-        match self.doubt? {
-            Doubt::TooFewSamples { trials } => trials,
-            Doubt::OutlastsRun { .. } | Doubt::TooFewWrites { .. } | Doubt::NoValue(_) => None,
-        }
-    }
-
     /// The greater check has the worse status or, with the same status, uses more of its limit.
     pub(super) fn by_gravity(&self, other: &Check) -> std::cmp::Ordering {
         let by_status = self.status.cmp(&other.status);
         by_status.then(self.used.total_cmp(&other.used))
     }
+}
 
-    /// Whether the goal is missed by so much that further trials would not change the status.
-    pub(super) fn is_surely_missed(&self) -> bool {
-        if self.status != Status::Misses {
-            return false;
+/// Merges the values of a maximum. The one with the highest bound need not be the highest observed.
+fn greatest_maximum(parts: Vec<FigurePart>) -> Vec<FigurePart> {
+    let (values, missing): (Vec<_>, Vec<_>) = parts.into_iter().partition_result();
+    let bound_of = |it: &FigureValue| it.estimate.interval.map_or(f64::INFINITY, |(_, high)| high);
+    let bound = values.iter().map(bound_of).fold(0.0, f64::max);
+
+    let greatest = FigureValue::worst(values, |value| value).map(|mut greatest| {
+        if let Some((_, high)) = &mut greatest.estimate.interval {
+            *high = bound;
         }
-        let Ok(value) = &self.value else {
-            return false;
-        };
-
-        // Further trials cannot undo an event that was observed, nor lower a maximum.
-        let only_gets_worse = self.goal.operator == Operator::Equal
-            || (self.goal.selection.figure.is_maximum() && !self.goal.operator.sets_minimum());
-        only_gets_worse
-            || value
-                .estimate
-                .interval
-                .is_some_and(|(low, high)| !self.goal.allows(low) && !self.goal.allows(high))
-    }
+        Ok(greatest)
+    });
+    missing.into_iter().map(Err).chain(greatest).collect()
 }
 
 /// Whether the value meets or misses the goal, or why that is open.
-fn judge(goal: &Goal, value: &FigureValue, figures: &Figures) -> Result<Status, Doubt> {
-    let is_allowed = goal.allows(value.value());
-
-    // The true value lies anywhere above a lower bound.
-    if is_allowed != goal.allows(value.highest_possible()) {
-        if value.unseen > 0.0 {
-            let lack = match goal.selection.figure {
-                Figure::MAX_STALENESS => Lack::RareWrites,
-                _ => Lack::Operations,
-            };
-            return Err(Doubt::NoValue(Missing::Untested(lack)));
-        }
-        return Err(outlasts_run(figures.case(), Span::ZERO));
-    }
-    if !is_allowed && may_be_luck_of_city(goal, value, figures) {
-        return Err(Doubt::TooFewSamples { trials: None });
-    }
-    if !is_allowed {
-        return Ok(Status::Misses);
-    }
-    if let Some(needed) = time_needed(goal, value, figures) {
-        return Err(outlasts_run(figures.case(), needed));
-    }
-    if let Some(duration) = duration_for_more_writes(goal, value, figures) {
-        return Err(Doubt::TooFewWrites { duration });
-    }
-    if may_miss_stale_read(goal, value, figures) {
-        return Err(Doubt::NoValue(Missing::Untested(Lack::RareWrites)));
+fn judge(goal: &Goal, value: &FigureValue) -> Result<Status, Doubt> {
+    let is_exact = goal.operator == Operator::Equal
+        || (goal.operator == Operator::LessOrEqual && goal.limit == 0.0);
+    if is_exact {
+        // One event is enough to refute it, but no number of trials can prove it.
+        return match (goal.allows(value.value()), value.is_guaranteed) {
+            (false, _) => Ok(Status::Misses),
+            (true, true) => Ok(Status::Meets),
+            (true, false) => Err(Doubt::NotGuaranteed),
+        };
     }
 
-    // A goal that edgelag has added must not make a single trial useless.
-    let needs_no_interval =
-        is_about_observations(goal) || (goal.is_default && value.estimate.interval.is_none());
-    let interval_is_allowed = value
-        .estimate
-        .interval
-        .is_some_and(|(low, high)| goal.allows(low) && goal.allows(high));
-    if needs_no_interval || interval_is_allowed {
-        return Ok(Status::Meets);
+    let is_maximum = goal.selection.figure.is_maximum();
+    let (low, high) = match value.estimate.interval {
+        Some(interval) => interval,
+        None if is_maximum => (value.value(), f64::INFINITY),
+        None => return Err(Doubt::TooFewSamples),
+    };
+    match (goal.allows(low), goal.allows(high)) {
+        (true, true) => Ok(Status::Meets),
+        (false, false) => Ok(Status::Misses),
+        _ if is_maximum => Err(Doubt::NotGuaranteed),
+        _ => Err(Doubt::TooFewSamples),
     }
-
-    let additional = additional_trials_needed(&value.estimate, &value.variation, goal.limit);
-    let so_far = u64::from(value.estimate.trials);
-    Err(Doubt::TooFewSamples {
-        trials: additional.map(|additional| additional.saturating_add(so_far)),
-    })
-}
-
-/// A longer duration, if the goal limits the max staleness to less than further writes may reach.
-fn duration_for_more_writes(goal: &Goal, value: &FigureValue, figures: &Figures) -> Option<Span> {
-    if goal.selection.figure != Figure::MAX_STALENESS {
-        return None;
-    }
-
-    let index = namespace_index(value, figures)?;
-    let writes = Writes::to(figures.case(), index, value.estimate.trials);
-    writes.duration_to_test(goal, Some(value.value()))
-}
-
-/// Whether a value may be beyond its limit only because it is the worst of the cities of a sample.
-fn may_be_luck_of_city(goal: &Goal, value: &FigureValue, figures: &Figures) -> bool {
-    let cities = &goal.selection.cities;
-    if figures.case().sample.is_none() || *cities != Cities::Each || is_about_observations(goal) {
-        return false;
-    }
-
-    let (low, high) = figures.among_cities(value.clone(), cities).range();
-    goal.allows(low) || goal.allows(high)
-}
-
-fn outlasts_run(case: &Case, needed: Span) -> Doubt {
-    Doubt::OutlastsRun {
-        duration: longer_duration(case, needed),
-    }
-}
-
-/// A duration that is well beyond the present one, and beyond the `needed` time.
-pub(super) fn longer_duration(case: &Case, needed: Span) -> Span {
-    let too_short = case.duration.since(Time::ZERO).max(needed);
-    Span::from_nanos(too_short.as_nanos().saturating_mul(DURATION_FACTOR))
 }
 
 /// See [`Check::used`].

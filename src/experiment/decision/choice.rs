@@ -45,8 +45,6 @@ pub enum Choice {
     BestUndecided {
         /// These cases.
         candidates: Vec<usize>,
-        /// About how many trials in total separate them, if that is known.
-        trials: Option<u64>,
     },
     /// There is no objective, or it does not distinguish the cases that meet the goals.
     Several {
@@ -72,8 +70,7 @@ pub struct Pick {
     pub chosen: Vec<usize>,
     /// The gravest figure without a goal in which they do badly.
     pub drawback: Option<Figure>,
-    /// The closest of the cases that miss a goal, or are not proven to keep the default one; one
-    /// with a better objective, if there is any.
+    /// The closest of the cases that miss a goal; one with a better objective, if there is any.
     pub rejected: Option<Miss>,
 }
 
@@ -110,11 +107,11 @@ impl<'a> Standing<'a> {
         let ranking = objective.map(Ranking::by_objective);
         let meeting = with_status(profiles, Status::Meets);
         let best = match &ranking {
-            Some(ranking) => ranking.chosen(profiles, &meeting),
+            Some(ranking) => ranking.best(profiles, &meeting),
             None => Vec::new(),
         };
         let mut misses = with_status(profiles, Status::Misses);
-        misses.retain(|&case| !profiles[case].assessment.is_forbidden());
+        misses.retain(|&case| !profiles[case].assessment.is_ruled_out());
 
         Standing {
             profiles,
@@ -160,13 +157,8 @@ impl<'a> Standing<'a> {
         })
     }
 
-    /// A goal that edgelag has added never keeps the user from a case that is proven.
     fn undecided(&self) -> Option<Choice> {
-        let mut candidates = self.tempting(&self.undecided);
-        if !self.meeting.is_empty() {
-            candidates.retain(|&case| !self.profiles[case].assessment.meets_stated_goals());
-        }
-
+        let candidates = self.tempting(&self.undecided);
         Some(Choice::Undecided {
             favourite: favourite(self.profiles, &candidates, self.ranking.as_ref())?,
             candidates,
@@ -177,13 +169,12 @@ impl<'a> Standing<'a> {
     fn undecided_best(&self) -> Option<Choice> {
         let ranking = self.ranking.as_ref()?;
         let (first, last) = ranking.ends(self.profiles, &self.best)?;
-        if ranking.are_level(first, last) {
+        if ranking.are_close(first, last) {
             return None;
         }
 
         Some(Choice::BestUndecided {
             candidates: self.best.clone(),
-            trials: ranking.trials_to_separate(self.profiles, &self.best),
         })
     }
 
@@ -210,7 +201,7 @@ impl<'a> Standing<'a> {
         let rejected = self.rejected();
         let mut settled = figures_with_goals(profiles);
 
-        let has_goals = profiles.iter().any(Profile::has_stated_goals);
+        let has_goals = profiles.iter().any(Profile::has_goals);
         if has_goals && self.meeting.len() == 1 && self.undecided.is_empty() {
             return Choice::Only(Pick {
                 drawback: drawback(profiles, &self.meeting, &settled),
@@ -329,8 +320,7 @@ pub(super) fn figures_with_goals(profiles: &[Profile]) -> Vec<Figure> {
         .flat_map(|profile| &profile.assessment.checks)
     {
         let figure = check.goal.selection.figure;
-        if !check.goal.is_default && covers_all(&check.goal.selection) && !figures.contains(&figure)
-        {
+        if covers_all(&check.goal.selection) && !figures.contains(&figure) {
             figures.push(figure);
         }
     }
@@ -358,7 +348,7 @@ fn unproven_with_next_offered_load(profiles: &[Profile], chosen: usize) -> Vec<u
         let assessment = &profiles[case].assessment;
         load(case) > load(chosen)
             && assessment.status() != Status::Meets
-            && !assessment.is_forbidden()
+            && !assessment.is_ruled_out()
     });
 
     let loads = higher.iter().map(|&case| load(case));

@@ -18,7 +18,7 @@ use super::verdict::Verdict;
 pub struct Decision {
     /// The cases that have results, in the order of the scenario.
     pub profiles: Vec<Profile>,
-    /// The goals that the user has stated, and the default one if a case misses it.
+    /// The goals that the user has stated.
     pub goals: Vec<Goal>,
     /// What to optimise; `None` without an objective, or with a single case.
     pub objective: Option<Objective>,
@@ -38,6 +38,8 @@ pub struct Decision {
     /// Whether some case meets the goals, may meet them, or none does; `None` if nothing was
     /// required.
     pub outcome: Option<Status>,
+    /// Whether the cases are separate checks and no alternatives, so that the worst is the outcome.
+    pub each_must_pass: bool,
 }
 
 impl Decision {
@@ -48,7 +50,9 @@ impl Decision {
             .find_map(|results| results.case.objective.clone());
 
         // Variants can have goals of their own, and each goal is a column for all of them.
-        let goals = cases.iter().flat_map(|results| &results.case.goals);
+        let checks = cases.iter().flat_map(|results| &results.assessment.checks);
+        let stated = cases.iter().flat_map(|results| &results.case.goals);
+        let goals = stated.chain(checks.map(|check| &check.goal));
         let of_objective = objective.iter().map(|objective| &objective.selection);
         let mut selections: Vec<Selection> = Vec::new();
         for selection in goals.map(|goal| &goal.selection).chain(of_objective) {
@@ -104,6 +108,7 @@ impl Decision {
             shown: basis.shown(),
             caveats: caveats(&profiles, &verdict, objective.as_ref()),
             outcome: verdict.outcome(&profiles),
+            each_must_pass: false,
             incidents: Incidents::of_all(&profiles),
             takes_worst_incident: profiles.iter().any(takes_worst_incident),
             profiles,
@@ -112,6 +117,16 @@ impl Decision {
             is_ordered,
             verdict,
         }
+    }
+
+    /// The same decision about cases of which each must pass.
+    pub(crate) fn requiring_each(mut self) -> Decision {
+        let worst = self.profiles.iter().map(|it| it.assessment.status()).max();
+        if self.outcome.is_some() || worst == Some(Status::Misses) {
+            self.outcome = worst;
+        }
+        self.each_must_pass = true;
+        self
     }
 
     /// The value of the only case in its worst city, if that is clearly worse than the total.
@@ -156,11 +171,9 @@ fn shown_goals(profiles: &[Profile]) -> Vec<Goal> {
         .iter()
         .flat_map(|profile| &profile.assessment.checks)
     {
-        let is_shown = !check.goal.is_default || check.status != Status::Meets;
-        if is_shown && !goals.contains(&check.goal) {
+        if !goals.contains(&check.goal) {
             goals.push(check.goal.clone());
         }
     }
-    goals.sort_by_key(|goal| goal.is_default);
     goals
 }

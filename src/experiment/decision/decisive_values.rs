@@ -114,7 +114,7 @@ impl Staleness {
         Staleness {
             seconds: value.value(),
             quantile: 1.0 - (1.0 - of_writes) / locations.max(1) as f64,
-            is_at_least: value.outlasts_run(),
+            is_at_least: value.is_unbounded(),
             cause: profile.stale_cause.map(|main| main.cause),
         }
     }

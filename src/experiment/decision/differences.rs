@@ -5,7 +5,7 @@ use edgelag_model::case::{Figure, Selection};
 use super::checks::Status;
 use super::figures::FigureValue;
 use super::profile::{Incidents, Profile, divert_reads};
-use super::ranking::{NOTICEABLE_SHARE, Ranking};
+use super::ranking::Ranking;
 
 /// The most figures that are compared between the best and the worst case.
 const MAX_EXTREMES: usize = 4;
@@ -13,6 +13,8 @@ const MAX_EXTREMES: usize = 4;
 const MAX_TRENDS: usize = 3;
 /// Old values that last fewer seconds are no drawback.
 const NOTICEABLE_STALENESS: f64 = 1.0;
+/// Nor is a smaller share.
+const NOTICEABLE_SHARE: f64 = 0.01;
 
 /// If no case has a greater share of stale reads, the line is left to a figure that matters more.
 const RARELY_STALE: f64 = 0.001;
@@ -276,15 +278,15 @@ fn is_shared(profiles: &[Profile], cases: &[usize], figure: Figure) -> bool {
     };
 
     let ranking = Ranking::by(figure);
-    let is_level = |&other: &usize| ranking.are_level(&profiles[*first], &profiles[other]);
+    let is_level = |&other: &usize| ranking.are_close(&profiles[*first], &profiles[other]);
     !others.is_empty() && others.iter().all(is_level)
 }
 
-/// The cases that their systems allow.
+/// The cases that are neither forbidden nor overloaded.
 pub(super) fn allowed(profiles: &[Profile]) -> Vec<usize> {
     let cases = 0..profiles.len();
     cases
-        .filter(|&case| !profiles[case].assessment.is_forbidden())
+        .filter(|&case| !profiles[case].assessment.is_ruled_out())
         .collect()
 }
 
@@ -341,7 +343,7 @@ pub fn unbeaten(profiles: &[Profile], cases: &[usize], figures: [&Selection; 2])
         let b = &profiles[b];
         rankings
             .iter()
-            .any(|ranking| ranking.compare(a, b).is_lt() && !ranking.are_level(a, b))
+            .any(|ranking| ranking.compare(a, b).is_lt() && !ranking.are_close(a, b))
     };
 
     let mut unbeaten = cases.to_vec();

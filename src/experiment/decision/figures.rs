@@ -6,12 +6,11 @@ use std::ops::Range;
 use edgelag_base::NamespaceIx;
 use edgelag_model::case::{
     Better, Case, Cities, Figure, Flow, Incident, Independent, Measure, MetricName, OpLabel,
-    Period, Phase, Selection, Stage, Stat, WRITE_KINDS,
+    Period, Phase, Selection, Stage, Stat,
 };
 use edgelag_model::workload::OpKind;
 use edgelag_stats::{Estimate, InterimAnalyses, SampledEstimate, TrialVariation};
 
-use super::unseen_staleness::unseen_staleness;
 use super::unseen_time::unseen_seconds;
 use crate::scope::Scope;
 use crate::summary::{CaseSummary, Row};
@@ -23,16 +22,15 @@ const NOTABLE_SECONDS: f64 = 1.0;
 
 #[derive(Clone, PartialEq, Debug)]
 pub struct FigureValue {
-    /// The value in the unit of the figure, with its interval. A maximum has none.
+    /// The value in the unit of the figure, with its interval. That of a maximum reaches up to a
+    /// derived bound, if there is one.
     pub estimate: Estimate,
     /// The deviations of the trials from the value.
     pub variation: TrialVariation,
-    /// Whether the value is only a lower bound: the run ended before the measured time did, and the
-    /// interval reaches to infinity, or much of the time may be `unseen`.
+    /// Whether the truth may lie far above the value, which is then shown as a lower bound.
     pub is_at_least: bool,
-    /// The seconds by which a time without answers may be longer than the operations showed, or the
-    /// longest staleness than a sample showed; 0 for other figures. It can be infinite.
-    pub unseen: f64,
+    /// Whether the configuration guarantees the value: "never", as opposed to "none seen".
+    pub is_guaranteed: bool,
     /// The namespace that has this value; `None` for shared servers, for flows, and for a sum over all
     /// namespaces.
     pub namespace: Option<String>,
@@ -70,14 +68,8 @@ pub enum Lack {
     Provocation,
     /// None of the operations that the figure describes was measured during a fault or a peak.
     Incident,
-    /// A random fault met no measured operation in any trial.
-    RandomFault,
-    /// Servers are saturated, but requests wait for as long as it takes, so none can fail.
-    Timeout,
-    /// Operations are so rare that a time without answers may be longer than the limit unnoticed.
-    Operations,
-    /// Among the writes that a sample leaves out, one may stay stale for longer than the limit.
-    RareWrites,
+    /// The goal must hold during incidents, but it has values only for the whole run.
+    Phases,
 }
 
 impl Missing {
@@ -112,7 +104,7 @@ impl FigureValue {
             estimate,
             variation: sampled.variation,
             is_at_least: estimate.is_lower_bound(),
-            unseen: 0.0,
+            is_guaranteed: false,
             namespace: scope.namespace().map(str::to_owned),
             flow: scope.flow().map(str::to_owned),
             location: scope.location().map(str::to_owned),
@@ -139,17 +131,26 @@ impl FigureValue {
             && self.location.as_deref() == scope.location()
     }
 
-    /// Whether the value is only a lower bound because the run ended too early.
-    pub fn outlasts_run(&self) -> bool {
-        self.is_at_least && self.unseen == 0.0
+    /// Whether nothing limits how far above the value the truth lies.
+    pub fn is_unbounded(&self) -> bool {
+        self.range().1 == f64::INFINITY
     }
 
-    /// The value with what the trials could not see of it; infinite if nothing bounds that.
-    pub fn highest_possible(&self) -> f64 {
-        if self.outlasts_run() {
-            return f64::INFINITY;
-        }
-        self.value() + self.unseen
+    /// A maximum that the trials observed, and that cannot exceed `bound`.
+    fn bounded_by(mut self, bound: f64) -> FigureValue {
+        let unseen = bound - self.value();
+        self.estimate.interval = Some((self.value(), bound));
+        self.is_at_least = unseen > NOTABLE_SECONDS.max(NOTABLE_SHARE * self.value());
+        self
+    }
+
+    /// The same value as a fact, and not an estimate.
+    fn guaranteed(mut self) -> FigureValue {
+        self.estimate.interval = Some((self.value(), self.value()));
+        self.variation.independent_chances = None;
+        self.is_at_least = false;
+        self.is_guaranteed = true;
+        self
     }
 
     /// Whether the intervals of two values, or the values themselves if they have none, have a
@@ -161,7 +162,7 @@ impl FigureValue {
     }
 
     /// The interval, or the value alone if it has none.
-    pub(super) fn range(&self) -> (f64, f64) {
+    pub fn range(&self) -> (f64, f64) {
         self.estimate
             .interval
             .unwrap_or((self.value(), self.value()))
@@ -175,55 +176,25 @@ impl FigureValue {
         }
     }
 
-    /// What the first `count` trials give, to first order and without an interval. `None` unless
-    /// they are some, but not all, of its trials.
-    pub(super) fn of_first_trials(&self, count: usize) -> Option<FigureValue> {
-        if count == 0 || count >= self.variation.deviations.len() {
-            return None;
-        }
-
-        let mut first = self.clone();
-        let deviations = &mut first.variation.deviations;
-        deviations.truncate(count);
-        let shift = deviations.iter().sum::<f64>() / count as f64;
-        for deviation in deviations {
-            *deviation -= shift;
-        }
-
-        first.estimate.value = (self.value() + shift).max(0.0);
-        first.estimate.trials = count as u32;
-        first.estimate.interval = None;
-        Some(first)
-    }
-
     /// The value with the highest `cost`; the first of equal ones.
     pub(super) fn worst(values: Vec<FigureValue>, cost: impl Fn(f64) -> f64) -> Option<Self> {
+        let lower_bounds = values.iter().filter(|value| value.is_at_least);
+        let ceiling = lower_bounds.map(|value| value.range().1).reduce(f64::max);
+        let are_guaranteed = values.iter().all(|value| value.is_guaranteed);
+
+        let by_cost =
+            |a: &FigureValue, b: &FigureValue| cost(a.value()).total_cmp(&cost(b.value()));
+        let mut worst = values.into_iter().rev().max_by(by_cost)?;
+        worst.is_guaranteed = are_guaranteed;
+
         // A lower bound may in truth exceed all other values.
         let higher_is_worse = cost(1.0) > cost(0.0);
-        let highest = values.iter().map(FigureValue::value).fold(0.0, f64::max);
-        let lower_bounds = values.iter().filter(|value| value.is_at_least);
-        let ceiling = lower_bounds
-            .map(FigureValue::highest_possible)
-            .reduce(f64::max);
-        let outlasts_run = values.iter().any(FigureValue::outlasts_run);
-
-        let mut worst = values
-            .into_iter()
-            .rev()
-            .max_by(|a, b| cost(a.value()).total_cmp(&cost(b.value())))?;
-        if let Some(ceiling) = ceiling
-            && higher_is_worse
-            && ceiling >= (1.0 + NOTABLE_SHARE) * highest
-        {
-            worst.is_at_least = true;
-            worst.estimate.interval = Some((worst.value(), ceiling));
-            worst.unseen = if outlasts_run {
-                0.0
-            } else {
-                ceiling - worst.value()
-            };
+        match ceiling {
+            Some(ceiling) if higher_is_worse && ceiling > worst.range().1 => {
+                Some(worst.bounded_by(ceiling))
+            }
+            _ => Some(worst),
         }
-        Some(worst)
     }
 }
 
@@ -423,6 +394,34 @@ impl<'a> Figures<'a> {
         vec![phase]
     }
 
+    /// The periods in which a threshold on a figure must hold, besides the whole run: before, during
+    /// and after each incident. Empty if the selection names a period, or has values only for the
+    /// whole run.
+    pub(super) fn periods_to_check(&self, selection: &Selection) -> Vec<Period> {
+        if !self.has_incidents || selection.period != Period::Usual || !selection.has_phases() {
+            return Vec::new();
+        }
+
+        let mut periods = vec![Period::WholeRun, Period::Before, Period::After];
+        for phase in &self.incidents().phases {
+            periods.push(
+                phase
+                    .incident
+                    .clone()
+                    .map_or(Period::During, Period::Incident),
+            );
+        }
+        periods
+    }
+
+    /// Whether a threshold on the selection must hold during incidents, but only the whole run is known.
+    pub(super) fn lacks_phases(&self, selection: &Selection) -> bool {
+        self.has_incidents
+            && selection.period == Period::Usual
+            && selection.figure.is_diluted_by_calm()
+            && !selection.has_phases()
+    }
+
     /// Whether the selection names no period, and so stands for the worst incident.
     pub(super) fn is_taken_during_incidents(&self, selection: &Selection) -> bool {
         self.has_incidents
@@ -517,9 +516,24 @@ impl<'a> Figures<'a> {
         index: NamespaceIx,
         scope: &Scope,
     ) -> Vec<FigurePart> {
+        let is_ruled_out = self.case.rules_out(index, figure.main_measure());
+        let parts = self
+            .estimates_of_namespace(figure, index, scope)
+            .into_iter();
+        parts
+            .map(|part| guaranteed_if(part, is_ruled_out))
+            .collect()
+    }
+
+    fn estimates_of_namespace(
+        &self,
+        figure: Figure,
+        index: NamespaceIx,
+        scope: &Scope,
+    ) -> Vec<FigurePart> {
         match figure {
             _ if figure.main_measure().metric == MetricName::ErrorRate => {
-                vec![self.failed(figure, index, scope)]
+                vec![self.failed(figure, scope)]
             }
             _ if figure.main_measure().metric == MetricName::Throughput => {
                 vec![total(self.values_of_rows(figure, scope))]
@@ -535,7 +549,7 @@ impl<'a> Figures<'a> {
                     None => self.values_of_rows(figure, scope),
                 }
             }
-            Figure::MAX_STALENESS => self.longest_staleness(index, scope),
+            Figure::MAX_STALENESS => self.longest_staleness(scope),
             _ if figure.main_measure().metric == MetricName::LongestOutage => {
                 self.unanswered_times(figure, index, scope)
             }
@@ -543,14 +557,15 @@ impl<'a> Figures<'a> {
         }
     }
 
-    /// The maximum of `staleness`, with what a sample may have left unseen.
-    fn longest_staleness(&self, index: NamespaceIx, scope: &Scope) -> Vec<FigurePart> {
-        let mut parts = self.values_of_rows(Figure::MAX_STALENESS, scope);
-        for time in parts.iter_mut().flatten().filter(|time| !time.is_at_least) {
-            time.unseen = unseen_staleness(self.case, index, time.value(), time.estimate.trials);
-            time.is_at_least = time.unseen > NOTABLE_SHARE * time.value();
-        }
-        parts
+    fn longest_staleness(&self, scope: &Scope) -> Vec<FigurePart> {
+        let parts = self
+            .values_of_rows(Figure::MAX_STALENESS, scope)
+            .into_iter();
+        let with_bound = |time: FigureValue| {
+            let (_, bound) = time.range();
+            time.bounded_by(bound)
+        };
+        parts.map(|part| part.map(with_bound)).collect()
     }
 
     /// The times without an answer, with what rare operations may have left unseen.
@@ -566,8 +581,8 @@ impl<'a> Figures<'a> {
             if let Ok(time) = part
                 && !time.is_at_least
             {
-                time.unseen = unseen_seconds(self.case, incidents, index, measure, &time.estimate);
-                time.is_at_least = time.unseen > NOTABLE_SECONDS.max(NOTABLE_SHARE * time.value());
+                let unseen = unseen_seconds(self.case, incidents, index, measure, &time.estimate);
+                *time = time.clone().bounded_by(time.range().1 + unseen);
             }
         }
         parts
@@ -623,19 +638,13 @@ impl<'a> Figures<'a> {
     }
 
     /// The share of the figure's operations that got no answer.
-    fn failed(&self, figure: Figure, index: NamespaceIx, scope: &Scope) -> FigurePart {
-        let mut failed = figure
+    fn failed(&self, figure: Figure, scope: &Scope) -> FigurePart {
+        let failed = figure
             .measures()
             .into_iter()
             .filter_map(|measure| self.error_rate(scope, measure))
             .reduce(|all, next| all.pooled_with(&next))
             .ok_or_else(|| self.why_no_operations(scope, &figure.measures()))?;
-
-        if failed.estimate.value == 0.0 && !self.case.namespaces[index].may_fail {
-            // Nothing in the model can fail, so this is a fact, not an estimate.
-            failed.estimate.interval = Some((0.0, 0.0));
-            failed.variation.independent_chances = None;
-        }
         Ok(FigureValue::new(failed, scope))
     }
 
@@ -693,20 +702,15 @@ impl<'a> Figures<'a> {
         }
     }
 
-    /// Whether the measure is about staleness, and nothing was written to the namespace.
+    /// Whether the measure is about staleness, and the scenario never writes to the namespace.
     fn lacks_writes(&self, scope: &Scope, measure: Measure) -> bool {
-        let Some(namespace) = scope.namespace() else {
-            return false;
-        };
-
-        let whole_run = Scope::of_namespace(namespace);
-        let is_written = WRITE_KINDS
-            .into_iter()
-            .any(|kind| self.has_answers(&whole_run, kind))
-            || self
-                .row(&whole_run, Figure::MAX_STALENESS.main_measure())
-                .is_some();
-        measure.definition().tested_by.needs_writes() && !is_written
+        let mut namespaces = self.namespaces().map(NamespaceIx::from_position);
+        let is_named =
+            |&index: &NamespaceIx| Some(&*self.case.namespaces[index].name) == scope.namespace();
+        measure.definition().tested_by.needs_writes()
+            && namespaces
+                .find(is_named)
+                .is_some_and(|index| self.case.write_rate(index) == 0.0)
     }
 
     /// Whether any operation of this kind succeeded.
@@ -763,7 +767,11 @@ impl Figures<'_> {
         if row.estimate.value == 0.0 && self.lacks_changes(figure, &flow.name) {
             return Err(Missing::Untested(Lack::Changes));
         }
-        Ok(FigureValue::new(row.sampled(), scope))
+        let is_ruled_out = figure.counts_broken_flows()
+            && self
+                .case
+                .rules_out_failures(flow, figure.main_measure().stat);
+        guaranteed_if(Ok(FigureValue::new(row.sampled(), scope)), is_ruled_out)
     }
 
     /// Whether the figure depends on changes, and none has put the flows of a client to the test.
@@ -792,6 +800,14 @@ impl Figures<'_> {
             _ if is_during => Missing::Untested(Lack::Incident),
             _ => Missing::NotSimulated,
         }
+    }
+}
+
+/// Marks a zero as exact if the configuration rules out anything else.
+fn guaranteed_if(part: FigurePart, is_ruled_out: bool) -> FigurePart {
+    match part {
+        Ok(value) if is_ruled_out && value.value() == 0.0 => Ok(value.guaranteed()),
+        other => other,
     }
 }
 

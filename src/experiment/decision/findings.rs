@@ -87,7 +87,7 @@ impl Finding {
 impl CaseVerdict {
     pub(super) fn of(profile: &Profile) -> CaseVerdict {
         let status = profile.assessment.status();
-        let is_judged = profile.has_stated_goals() || status != Status::Meets;
+        let is_judged = profile.has_goals() || status != Status::Meets;
         let room = if is_judged {
             match status {
                 // The second line has the reason, or the other missed goals.

@@ -3,11 +3,10 @@
 
 use std::cmp::{Ordering, Reverse};
 
-use edgelag_base::{FlowIx, Span};
+use edgelag_base::FlowIx;
 use edgelag_model::case::{Break, Figure, Period, Selection};
 use edgelag_stats::Estimate;
 
-use super::checks::longer_duration;
 use super::figures::Figures;
 use super::flow_times::{
     GoalTime, TimeSetting, TimeToChoose, goals_of_curve, time_for_goals, times_to_choose,
@@ -15,10 +14,6 @@ use super::flow_times::{
 use crate::curves::{FlowCounts, NeededTimes};
 use crate::summary::CaseSummary;
 use crate::trials::{CaseTrials, per_trial};
-
-/// The next change needs more time than all n before it with probability 1 / (n + 1). From this
-/// number on, that is below 1 %.
-const ENOUGH_CHANGES: u64 = 100;
 
 /// The outcome of the flows of one client in the whole run, and what to do about it.
 #[derive(Clone, PartialEq, Debug)]
@@ -61,10 +56,7 @@ pub enum Effect {
     /// None of them breaks. See [`FlowAdvice::has_limits`] for those of other runs.
     NoneBreaks,
     /// None or few of them break, but they are too few to show which time meets the goals.
-    GoalsOpen {
-        /// About how many trials in total would, if that is known.
-        trials: Option<u64>,
-    },
+    GoalsOpen,
     /// The goals for broken flows are met.
     MeetsGoals,
     /// They are met already, and would be with this shorter `keep`.
@@ -89,23 +81,6 @@ pub enum FlowDoubt {
     NothingRequired,
     /// No change happened after the warm-up.
     NoChanges,
-    /// Values that decide `keep` were still old when the trials ended.
-    OutlastsRun {
-        /// A duration to try next.
-        duration: Span,
-    },
-    /// Few changes happened, so the next may need a longer time.
-    FewChanges {
-        /// Their number, at least 1.
-        changes: u64,
-        /// The trials in total that have enough.
-        trials: u64,
-    },
-    /// Not even a run without broken flows proves the goal.
-    GoalUnproven {
-        /// About how many trials in total would, if that is known.
-        trials: Option<u64>,
-    },
     /// Several times change, or later steps have not seen the flows that they save.
     NeedsRerun,
     /// The read at this position may itself have filled a cache with the old value, so a shorter
@@ -272,19 +247,13 @@ impl FlowAdvice {
                 };
                 self.times[position].for_goal = Some(seconds);
             }
-            GoalTime::Unproven { trials }
-                if matches!(self.effect, Effect::NoneBreaks | Effect::FewBreak) =>
+            GoalTime::Unproven
+                if matches!(self.effect, Effect::NoneBreaks | Effect::FewBreak)
+                    && !self.has_limits() =>
             {
-                // One number of trials is enough.
-                self.doubts
-                    .retain(|doubt| !matches!(doubt, FlowDoubt::FewChanges { .. }));
-                if self.has_limits() {
-                    self.doubts.push(FlowDoubt::GoalUnproven { trials });
-                } else {
-                    self.effect = Effect::GoalsOpen { trials };
-                }
+                self.effect = Effect::GoalsOpen;
             }
-            GoalTime::From(_) | GoalTime::Unproven { .. } | GoalTime::Any => {}
+            GoalTime::From(_) | GoalTime::Unproven | GoalTime::Any => {}
         }
     }
 
@@ -296,27 +265,13 @@ impl FlowAdvice {
 
         // A change in the warm-up can break flows, too.
         let has_met_change = self.breaks.iter().any(|it| it.cause != Break::Error);
-        let changes = match counts.changes {
+        match counts.changes {
             None if !has_met_change => return vec![FlowDoubt::NothingRequired],
             Some(0) if !has_met_change => return vec![FlowDoubt::NoChanges],
-            changes => changes.unwrap_or(0),
-        };
-        let weights = case.typical_weights_of_flow(counts.flow);
-        let changes = weights.simulated_writes(changes as f64) as u64;
+            _ => {}
+        }
 
         let mut doubts = Vec::new();
-        let keep_outlasts_run = self
-            .times
-            .iter()
-            .any(|time| time.setting == TimeSetting::Keep && time.is_at_least);
-        if keep_outlasts_run {
-            let duration = longer_duration(case, Span::ZERO);
-            doubts.push(FlowDoubt::OutlastsRun { duration });
-        } else if changes < ENOUGH_CHANGES && !self.has_limits() {
-            let changes = changes.max(1);
-            let trials = (ENOUGH_CHANGES * counts.broken.len() as u64).div_ceil(changes);
-            doubts.push(FlowDoubt::FewChanges { changes, trials });
-        }
         if self.needs_rerun(counts) {
             doubts.push(FlowDoubt::NeedsRerun);
         }

@@ -7,7 +7,6 @@
 use edgelag_base::{FlowIx, Span};
 use edgelag_model::case::{Case, Cities, Figure, FlowStep, Goal, Operator, Period, Selection};
 use edgelag_model::workload::OpKind;
-use edgelag_stats::additional_trials_needed;
 
 use super::figures::{FigureValue, Figures};
 use super::rounding::round_up_time;
@@ -284,7 +283,7 @@ fn keep(
         for_longer_wait,
         for_goal: None,
         is_too_short,
-        is_at_least: staleness.is_some_and(|time| time.outlasts_run()),
+        is_at_least: staleness.is_some_and(|time| time.is_unbounded()),
     }
 }
 
@@ -347,10 +346,7 @@ pub(super) enum GoalTime {
     /// Any time that the curve covers meets them.
     Any,
     /// No time proves them.
-    Unproven {
-        /// About how many trials in total would, if that is known.
-        trials: Option<u64>,
-    },
+    Unproven,
 }
 
 /// Judges the goals at round times, as they are judged after a run: by the whole interval.
@@ -387,19 +383,6 @@ pub(super) fn time_for_goals(
     match first_met {
         Some(0) => GoalTime::Any,
         Some(position) => GoalTime::From(candidates[position]),
-        None => GoalTime::Unproven {
-            trials: trials_to_prove(counts, goals),
-        },
+        None => GoalTime::Unproven,
     }
-}
-
-/// The number of trials in which a time that breaks no flow proves the goals.
-fn trials_to_prove(counts: &FlowCounts, goals: &[&Goal]) -> Option<u64> {
-    let trials = counts.broken.len();
-    let share = counts.share(&vec![0; trials])?;
-    let share = share.with_interim_interval(counts.outcome.analyses);
-
-    let limit = goals.iter().map(|goal| goal.limit).reduce(f64::min)?;
-    let additional = additional_trials_needed(&share.estimate, &share.variation, limit)?;
-    Some(additional + trials as u64)
 }

@@ -1,11 +1,11 @@
 //! Everything about one case that a verdict can rest on.
 
-use edgelag_base::{Failure, NamespaceIx, Span};
+use edgelag_base::{Failure, NamespaceIx};
 use edgelag_model::case::{
     Case, Cities, Figure, Measure, MetricName, OpLabel, Period, Selection, Stat, Timing,
 };
 use edgelag_model::workload::OpKind;
-use edgelag_scenario::{SystemValue, duration_to_fill_caches};
+use edgelag_scenario::SystemValue;
 use edgelag_sim::oracle::Cause;
 
 use super::assessment::Assessment;
@@ -53,6 +53,8 @@ pub struct Profile {
     pub has_fencing: bool,
     /// Whether caches answer some reads, which then do not reach the replicas.
     pub has_caches: bool,
+    /// The factor on the default budget; `None` if the scenario fixes the number of trials.
+    pub effort: Option<f64>,
     /// Whether its trials simulate only a sample of the traffic.
     pub(super) is_sampled: bool,
     /// Whether requests wait for servers until after the stretch that they belong to.
@@ -64,8 +66,6 @@ pub struct Profile {
     /// The operations per second that users start. [`Figure::Throughput`] has only those that are
     /// answered, which can be fewer than with less traffic.
     pub(super) offered_load: f64,
-    /// The duration that its caches need to fill, if they did not.
-    pub(super) duration_to_fill: Option<Span>,
     pub(super) readings: Vec<Reading>,
 }
 
@@ -122,7 +122,6 @@ struct WholeCase<'a> {
     incidents: Incidents,
     has_closed_loop: bool,
     offered_load: f64,
-    duration_to_fill: Option<Span>,
 }
 
 impl<'a> WholeCase<'a> {
@@ -136,7 +135,6 @@ impl<'a> WholeCase<'a> {
             incidents: Incidents::of(results),
             has_closed_loop: case.closed_loop_clients().next().is_some(),
             offered_load: streams.map(|stream| stream.per_second).sum(),
-            duration_to_fill: duration_to_fill_caches(case),
         }
     }
 }
@@ -235,13 +233,6 @@ impl Profile {
     /// The listed figures of a case, and the `further` ones, such as those of goals.
     pub(crate) fn of_case(results: CaseResults, further: &[Selection]) -> Profile {
         let mut selections = further.to_vec();
-        for selection in further {
-            // Another case may miss this goal only over the whole run.
-            if selection.period == Period::Usual && selection.figure.is_taken_during_incidents() {
-                selections.push(selection.clone().in_period(Period::WholeRun));
-            }
-        }
-
         selections.extend(Figure::LISTED.map(Selection::of));
         selections.push(Figure::Throughput.into());
         selections.push(Profile::READ_WAIT.into());
@@ -331,12 +322,12 @@ impl Profile {
             has_caches: covered
                 .clone()
                 .any(|index| case.namespaces[index].has_caches()),
+            effort: case.rounds.effort(),
             is_sampled: case.sample.is_some(),
             outwaits_sample: outwaits_sample(case, summary),
             diverts_reads: covered.any(|index| case.diverts_reads(index)),
             has_closed_loop: whole.has_closed_loop,
             offered_load: whole.offered_load,
-            duration_to_fill: whole.duration_to_fill,
             readings,
         };
 
@@ -379,12 +370,9 @@ impl Profile {
         self.number(figure) > figure.floor()
     }
 
-    /// Whether the user has stated a goal. The goal that edgelag adds does not count.
-    pub(crate) fn has_stated_goals(&self) -> bool {
-        self.assessment
-            .checks
-            .iter()
-            .any(|check| !check.goal.is_default)
+    /// Whether the user has stated a goal.
+    pub(crate) fn has_goals(&self) -> bool {
+        !self.assessment.checks.is_empty()
     }
 
     pub(super) fn has_operations(&self) -> bool {

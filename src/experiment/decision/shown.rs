@@ -274,7 +274,7 @@ impl Basis<'_> {
 
         let mut cases = order.to_vec();
         cases.retain(|&case| {
-            case == first || !ranking.are_level(&self.profiles[case], &self.profiles[first])
+            case == first || !ranking.are_close(&self.profiles[case], &self.profiles[first])
         });
         if cases.len() > MAX_ROWS {
             return spread(&cases);

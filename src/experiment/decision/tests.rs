@@ -22,7 +22,6 @@ fn goal() -> Goal {
         selection: Figure::READ_P99.into(),
         operator: Operator::Less,
         limit: 0.1,
-        is_default: false,
     }
 }
 
@@ -34,7 +33,7 @@ fn value(value: f64, interval: Option<(f64, f64)>) -> FigureValue {
         },
         variation: TrialVariation::default(),
         is_at_least: interval == Some((value, f64::INFINITY)),
-        unseen: 0.0,
+        is_guaranteed: false,
         namespace: None,
         flow: None,
         location: None,
@@ -54,7 +53,7 @@ fn case() -> Profile {
             objective: None,
             objective_definition: None,
             exceeded_limits: Vec::new(),
-            objective_parts: Vec::new(),
+            overloaded: None,
         },
         incidents: Incidents::None,
         namespaces: Vec::new(),
@@ -66,12 +65,12 @@ fn case() -> Profile {
         loses_to_clocks: false,
         has_fencing: false,
         has_caches: false,
+        effort: None,
         is_sampled: false,
         outwaits_sample: false,
         diverts_reads: false,
         has_closed_loop: false,
         offered_load: 0.0,
-        duration_to_fill: None,
         readings: Vec::new(),
     };
     empty.with(Figure::READ_P50, 0.001)
@@ -165,10 +164,10 @@ fn values_differ_only_if_far_apart_above_the_floor_and_sure() {
     let unsure = case().with_interval(Figure::READ_P99, 0.2, Some((0.05, 0.35)));
 
     assert_eq!(
-        extremes(vec![latency(0.1), latency(0.13)]),
+        extremes(vec![latency(0.1), latency(0.11)]),
         [(vec![0], vec![1])]
     );
-    assert_eq!(extremes(vec![latency(0.1), latency(0.119)]), []);
+    assert_eq!(extremes(vec![latency(0.1), latency(0.104)]), []);
     assert_eq!(extremes(vec![latency(0.0002), latency(0.0009)]), []);
     assert_eq!(extremes(vec![latency(0.1), unsure]), []);
 }
@@ -324,32 +323,6 @@ fn a_rejected_case_gets_no_warning_while_another_can_be_chosen() {
 }
 
 #[test]
-fn a_maximum_that_is_near_its_limit_is_no_proof() {
-    let caveats = |seconds: f64| {
-        let mut profile = case();
-        profile.assessment.checks.push(Check {
-            goal: Goal {
-                selection: Figure::MAX_STALENESS.into(),
-                limit: 80.0,
-                ..goal()
-            },
-            value: Ok(value(seconds, None)),
-            status: Status::Meets,
-            doubt: None,
-            used: seconds / 80.0,
-        });
-        Decision::about(vec![profile], None, false).caveats
-    };
-
-    let near = Caveat::MaximumNearLimit {
-        cases: vec![0],
-        figure: Figure::MAX_STALENESS,
-    };
-    assert_eq!(caveats(72.0), [near]);
-    assert_eq!(caveats(60.0), []);
-}
-
-#[test]
 fn what_is_not_allowed_is_no_trend_and_no_success() {
     let latency = |seconds| case().with(Figure::READ_P99, seconds);
     let cases = vec![latency(0.5).forbidden(), latency(0.2), latency(0.1)];
@@ -380,19 +353,6 @@ fn a_goal_for_one_namespace_hides_no_other() {
             .states(&decision.profiles, 0, Figure::StaleRate)
     );
     assert!(decision.shown.optional.contains(&Figure::StaleRate.into()));
-}
-
-#[test]
-fn a_doubt_about_the_default_goal_leaves_the_proven_case() {
-    let mut nearly_saturated = priced(98.0, 10.0);
-    nearly_saturated.assessment.checks[0].goal.is_default = true;
-    let decision = optimising(vec![priced(50.0, 20.0), nearly_saturated], Figure::Cost);
-
-    let Verdict::Choice(Choice::Best(pick)) = &decision.verdict else {
-        panic!("{:?}", decision.verdict);
-    };
-    assert_eq!(pick.chosen, [0]);
-    assert_eq!(pick.rejected.as_ref().unwrap().cases, [1]);
 }
 
 #[test]
@@ -574,8 +534,7 @@ fn costing(mut profile: Profile, cost: f64, deviation: f64) -> Profile {
     profile
 }
 
-/// The paired differences are 145 ± 30, with a standard deviation of 42.4. The half-width is 381
-/// with two trials, and 4.303 · 42.4 / √3 = 105 with three.
+/// The paired differences are 145 ± 30, with a standard deviation of 42.4, so the half-width is 381.
 #[test]
 fn costs_that_only_wide_intervals_tie_are_not_equally_low() {
     let costs = |profile: fn() -> Profile, second| {
@@ -589,22 +548,12 @@ fn costs_that_only_wide_intervals_tie_are_not_equally_low() {
     let decision = optimising(costs(|| judged(50.0), 279.0), Figure::Cost);
     let undecided = Choice::BestUndecided {
         candidates: vec![0, 1],
-        trials: Some(3),
     };
     assert_eq!(decision.verdict, Verdict::Choice(undecided));
     assert_eq!(decision.outcome, Some(Status::Meets));
 
     let decision = optimising(costs(|| judged(50.0), 136.0), Figure::Cost);
     assert_eq!(decision.verdict.chosen(), [0, 1]);
-
-    let caveats = |second| Decision::about(costs(case, second), None, false).caveats;
-    let warning = Caveat::LeaderUndecided {
-        cases: vec![0, 1],
-        figure: Figure::Cost,
-        trials: Some(3),
-    };
-    assert_eq!(caveats(279.0), [warning]);
-    assert_eq!(caveats(136.0), []);
 }
 
 #[test]
@@ -641,16 +590,9 @@ fn the_best_case_comes_with_the_closest_better_miss_and_with_what_is_not_known()
         drawback: None,
         rejected: Some(miss(3)),
     };
-    let unchecked = Caveat::LoadNotSimulated {
-        cases: vec![1],
-        best_checked: vec![0],
-    };
     assert_eq!(decision.verdict, Verdict::Choice(Choice::Best(expected)));
     assert_eq!(decision.outcome, Some(Status::Meets));
-    assert_eq!(
-        decision.caveats,
-        [unchecked, Caveat::ObjectiveUnknown(vec![5])]
-    );
+    assert_eq!(decision.caveats, [Caveat::ObjectiveUnknown(vec![5])]);
     assert_eq!(decision.shown.cases, [1, 0, 5, 2, 3, 4]);
 }
 

@@ -31,7 +31,7 @@ impl Verdict {
         objective: Option<&Objective>,
         is_ordered: bool,
     ) -> Verdict {
-        let has_goals = profiles.iter().any(Profile::has_stated_goals);
+        let has_goals = profiles.iter().any(Profile::has_goals);
         if profiles.is_empty() || !(has_goals || profiles.iter().any(Profile::has_operations)) {
             return Verdict::NoResults;
         }

@@ -1,7 +1,7 @@
 //! Which rows a case has, in the order of `summary.csv`. A subject adds no row where nothing was
 //! counted.
 
-use edgelag_base::{LocationIx, NamespaceIx};
+use edgelag_base::NamespaceIx;
 use edgelag_model::case::Namespace;
 use edgelag_model::workload::OpKind;
 use edgelag_sim::counters::{LocationTally, NamespaceTally};
@@ -72,6 +72,7 @@ struct NamespaceTrials<'a> {
     tallies: Vec<&'a NamespaceTally>,
     failures: NamespaceFailures,
     sample: EffectiveSample,
+    longest_stale: LongestStale,
 }
 
 impl<'a> NamespaceTrials<'a> {
@@ -88,6 +89,7 @@ impl<'a> NamespaceTrials<'a> {
             tallies: outcome.namespace_tallies(index),
             failures: failure_metrics.of_namespace(&namespace.name),
             sample: EffectiveSample::of(outcome, index),
+            longest_stale: LongestStale::anywhere(outcome, NamespaceIx::from_position(index)),
         }
     }
 
@@ -156,7 +158,7 @@ impl<'a> NamespaceTrials<'a> {
             durations::add_latency(table, op, tallies);
         }
 
-        durations::add_latency_of_all_writes(table, tallies);
+        durations::add_latency_of_all_writes(table, tallies, |tally, op| &tally.op(op).latency);
         self.add_staleness_window(table, tallies, location);
         conflicts::add_updates(table, self.namespace, tallies);
         caches::add_hits(table, tallies);
@@ -172,17 +174,16 @@ impl<'a> NamespaceTrials<'a> {
         location: Option<usize>,
     ) {
         let case = self.outcome.case;
-        let anywhere = LongestStale::anywhere(case, self.namespace, &self.tallies);
+        let anywhere = self.longest_stale;
 
         // Without writes, 0 s would say nothing about the system.
-        let is_written = self.tallies.iter().any(|tally| tally.commits > 0);
+        let is_written = case.write_rate(NamespaceIx::from_position(self.index)) > 0.0;
         if !is_written && anywhere.nanos == 0 {
             return;
         }
 
-        if let Some(location) = location {
-            let reader = LocationIx::from_position(location);
-            let longest = anywhere.at(case, self.namespace, reader, tallies);
+        if location.is_some() {
+            let longest = anywhere.at(case, self.namespace, tallies);
             time_stale::add_staleness_window(table, tallies, longest, Resolution::Coarse);
         } else {
             time_stale::add_staleness_window(table, tallies, anywhere, Resolution::Fine);

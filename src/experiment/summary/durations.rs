@@ -26,21 +26,21 @@ pub(super) fn add_latency(table: &mut ScopeTable, op: OpKind, tallies: &[&Locati
 }
 
 /// Adds the latency of writes, updates and deletes together, if more than one kind was answered.
-pub(super) fn add_latency_of_all_writes(table: &mut ScopeTable, tallies: &[&LocationTally]) {
-    let answered_kinds = WRITE_KINDS.into_iter().filter(|&kind| {
-        tallies
-            .iter()
-            .any(|tally| tally.op(kind).latency.count() > 0)
-    });
-    if answered_kinds.count() < 2 {
+pub(super) fn add_latency_of_all_writes<T>(
+    table: &mut ScopeTable,
+    trials: &[&T],
+    latency_of: impl Fn(&T, OpKind) -> &Histogram,
+) {
+    let is_answered = |&kind: &OpKind| trials.iter().any(|it| latency_of(it, kind).count() > 0);
+    if WRITE_KINDS.into_iter().filter(is_answered).count() < 2 {
         return;
     }
 
-    let merged = per_trial(tallies, |tally| {
+    let merged = per_trial(trials, |trial| {
         let [first, others @ ..] = WRITE_KINDS;
-        let mut latency = tally.op(first).latency.clone();
+        let mut latency = latency_of(trial, first).clone();
         for kind in others {
-            latency.merge(&tally.op(kind).latency);
+            latency.merge(latency_of(trial, kind));
         }
         latency
     });

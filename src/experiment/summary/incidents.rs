@@ -12,7 +12,7 @@ use super::failures::NamespaceFailures;
 use super::row::Row;
 use super::scope_table::{NANOS_PER_SECOND, ScopeTable};
 use crate::scope::Scope;
-use crate::trials::{CaseTrials, EffectiveSample, has_unfinished_fault, per_trial};
+use crate::trials::{CaseTrials, EffectiveSample, is_clearly_longer, per_trial};
 
 /// A phase of a case, and where tallies have its counts.
 pub(super) struct CountedPhase {
@@ -85,6 +85,7 @@ pub(super) fn phase_rows(
         for op in OpKind::ALL {
             add_operations(&mut table, op, &trials, reported);
         }
+        durations::add_latency_of_all_writes(&mut table, &trials, |it, op| &it.op(op).latency);
         add_origin_requests(&mut table, &trials);
 
         rows.extend(table.into_rows());
@@ -125,7 +126,7 @@ fn add_operations(
     table.add_share(Measure::rate(op, MetricName::StaleRate), &stale);
 
     let latencies = per_trial(&trials, |trial| &trial.latency);
-    durations::add_percentiles(table, OpLabel::Op(op), MetricName::Latency, &latencies);
+    durations::add_distribution(table, OpLabel::Op(op), MetricName::Latency, &latencies);
 }
 
 fn add_origin_requests(table: &mut ScopeTable, phases: &[&PhaseTally]) {
@@ -221,6 +222,20 @@ fn add_longest_times(table: &mut ScopeTable, op: OpKind, mut trials: Vec<Unanswe
             table.add_observed(median, observed(at_least, trials.len()));
         }
     }
+}
+
+/// Whether a fault continues after the end of the trial, and began too late to cause a longer time
+/// than `longest`. The trials cannot tell whether it would.
+fn has_unfinished_fault(case: &Case, longest: Span) -> bool {
+    let mut periods = case
+        .faults
+        .iter()
+        .filter_map(|it| it.schedule.fixed_period());
+    periods.any(|period| {
+        let simulated = case.duration.since(period.start);
+        period.contains(&case.duration)
+            && !is_clearly_longer(simulated.as_nanos(), longest.as_nanos())
+    })
 }
 
 /// A time as it was seen. If it is only a lower bound, its interval reaches to infinity.

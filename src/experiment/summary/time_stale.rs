@@ -1,5 +1,6 @@
 //! How long values stay stale.
 
+use edgelag_base::Span;
 use edgelag_model::case::{Measure, MetricName, OpLabel, Stat};
 use edgelag_model::workload::OpKind;
 use edgelag_sim::counters::{LocationTally, NamespaceTally, WeightSums};
@@ -26,10 +27,17 @@ pub(super) fn add_staleness_window(
     }
 
     let seconds = longest.nanos as f64 / NANOS_PER_SECOND;
-    let mut maximum = Estimate::without_interval(seconds, tallies.len(), observations);
-    if longest.is_lower_bound {
-        maximum = maximum.into_lower_bound();
-    }
+    // A bound may be exceeded by one delay in a million, and then bounds nothing.
+    let bound = match longest.bound {
+        bound if bound < Span::MAX && bound.as_nanos() >= longest.nanos => {
+            bound.as_nanos() as f64 / NANOS_PER_SECOND
+        }
+        _ => f64::INFINITY,
+    };
+    let maximum = Estimate {
+        interval: Some((seconds, bound)),
+        ..Estimate::without_interval(seconds, tallies.len(), observations)
+    };
     table.add_observed(staleness(Stat::Max), maximum);
 
     let distribution = longest.distribution(&per_trial(tallies, |tally| &tally.stale_times));

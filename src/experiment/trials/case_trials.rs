@@ -1,6 +1,6 @@
 //! The finished trials of a case, from which all estimates are made.
 
-use edgelag_base::StationIx;
+use edgelag_base::{Span, StationIx};
 use edgelag_model::case::Case;
 use edgelag_sim::Execution;
 use edgelag_sim::counters::{LocationTally, NamespaceTally, Observations, StationTally};
@@ -29,7 +29,7 @@ impl<'a> CaseTrials<'a> {
             execution: plan.execution,
             trials: Vec::new(),
             numbers: Vec::new(),
-            analyses: plan.analyses(),
+            analyses: InterimAnalyses::ONE,
         }
     }
 
@@ -38,6 +38,16 @@ impl<'a> CaseTrials<'a> {
         let position = self.numbers.partition_point(|&other| other < number);
         self.numbers.insert(position, number);
         self.trials.insert(position, trial);
+
+        // The trials that happened to finish are no fair sample, so a stopped one replaces them all.
+        if let Some(stopped) = self
+            .trials
+            .iter()
+            .find(|it| it.stopped_by.is_some())
+            .cloned()
+        {
+            self.trials.fill(stopped);
+        }
     }
 
     /// The fingerprints of the trials, combined in their order.
@@ -77,6 +87,12 @@ impl<'a> CaseTrials<'a> {
             .iter()
             .map(|trial| trial.namespaces[namespace].locations[location].as_deref())
             .collect()
+    }
+
+    /// The longest time that a request has waited for a server.
+    pub fn longest_queue_wait(&self) -> Span {
+        let stations = self.trials.iter().flat_map(|trial| &trial.stations);
+        Span::from_nanos(stations.filter_map(|it| it.waits.max()).max().unwrap_or(0))
     }
 
     /// What each trial counted at a station.

@@ -19,6 +19,8 @@ pub(crate) struct EffectiveSample {
     /// Commits, or the changes that test a flow; infinite if there can be none, because then
     /// nothing can be stale.
     commits: f64,
+    /// The expected number of equally important writes; see [`Case::effective_write_rate`].
+    effective_writes: Option<f64>,
     /// Read requests to the replicas.
     fetches: f64,
     /// The measured time divided by the duration of a random fault; `None` without random faults.
@@ -62,6 +64,9 @@ impl EffectiveSample {
         EffectiveSample {
             trials,
             commits,
+            effective_writes: case
+                .effective_write_rate(index)
+                .map(|rate| rate * simulated_seconds(case, &weights) * trials),
             fetches: count_fetches(&per_trial(&tallies, |tally| &tally.all)),
             faults: fault_windows(case, index).map(|windows| windows * trials),
             bursts: burst_windows(case, index) * trials,
@@ -104,6 +109,7 @@ impl EffectiveSample {
         EffectiveSample {
             trials: trials as f64,
             commits: 0.0,
+            effective_writes: None,
             fetches: 0.0,
             faults: None,
             bursts: 0.0,
@@ -146,6 +152,7 @@ impl EffectiveSample {
     pub(crate) fn of_isolated_writes(self, per_trial: u64) -> EffectiveSample {
         EffectiveSample {
             commits: per_trial as f64 * self.trials,
+            effective_writes: None,
             faults: None,
             weights: TypicalWeights::ONE,
             ..self
@@ -156,6 +163,7 @@ impl EffectiveSample {
     pub(crate) fn during(self, fraction: f64) -> EffectiveSample {
         EffectiveSample {
             commits: self.commits * fraction,
+            effective_writes: self.effective_writes.map(|writes| writes * fraction),
             fetches: self.fetches * fraction,
             episodes: self.episodes * fraction,
             faults: self.faults.map(|faults| faults * fraction),
@@ -220,7 +228,12 @@ impl EffectiveSample {
         let chances = self.count(metric.definition().independent, operations as f64);
 
         // `as` saturates, so infinity becomes the greatest integer.
-        let share = sampled_share(counts, chances as u64)?;
+        let mut share = sampled_share(counts, chances as u64)?;
+        if let Some(writes) = self.effective_writes
+            && metric == MetricName::StaleRate
+        {
+            share = share.with_expected_events(writes);
+        }
         if self.weight() == 1.0 {
             return Some(share);
         }
@@ -266,7 +279,10 @@ impl EffectiveSample {
             Independent::Fetches => (self.fetches / self.weights.of_write()).min(fault_windows),
             // Replicas may lack what a fault has blocked until the trial ends.
             Independent::Writes if self.faults.is_some() && self.commits.is_finite() => self.trials,
-            Independent::Writes => self.weights.simulated_writes(self.commits),
+            Independent::Writes => {
+                let simulated = self.weights.simulated_writes(self.commits);
+                simulated.min(self.effective_writes.unwrap_or(f64::INFINITY))
+            }
             Independent::Bursts => operations.min(self.bursts).min(fault_windows),
             // Trials without any change say nothing about changes.
             Independent::Changes if self.commits == 0.0 => return 1.0,
@@ -280,6 +296,11 @@ impl EffectiveSample {
         };
         count.min(effective).max(self.trials)
     }
+}
+
+/// The measured seconds of a trial that are simulated, and not stood in for by others.
+fn simulated_seconds(case: &Case, weights: &TypicalWeights) -> f64 {
+    case.duration.since(case.warmup).as_secs_f64() / weights.time.typical
 }
 
 fn count_fetches(tallies: &[&LocationTally]) -> f64 {

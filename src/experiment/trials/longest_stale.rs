@@ -1,43 +1,49 @@
 //! The longest time for which an old value could be read, from all that the trials saw.
 
-use edgelag_base::{LocationIx, Span};
-use edgelag_model::case::{Case, Namespace};
+use edgelag_base::{NamespaceIx, Span};
+use edgelag_model::case::{Case, Namespace, Tail};
 use edgelag_model::workload::OpKind;
-use edgelag_sim::counters::{LocationTally, NamespaceTally, StaleTimes, WeightSums};
+use edgelag_sim::counters::{LocationTally, StaleTimes, WeightSums};
 use edgelag_stats::Redistribution;
 
-use super::case_trials::per_trial;
-use super::too_short::{has_longer_ttl, has_unfinished_fault, is_clearly_longer};
+use super::case_trials::{CaseTrials, per_trial};
 
 /// The maximum of `staleness`.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct LongestStale {
     pub(crate) nanos: u64,
-    /// Whether the trials were too short to show the true maximum.
-    pub(crate) is_lower_bound: bool,
-    /// Whether the observations themselves show that. Otherwise it follows from the scenario, and
-    /// the times of the followed writes are still a fair sample.
+    /// The longest time that the scenario allows; [`Span::MAX`] if nothing limits it.
+    pub(crate) bound: Span,
+    /// Whether old values outlived the trials, so that the followed writes are no fair sample.
     is_cut_short: bool,
     /// How often a typical followed write was counted; 1 without a sample.
     pub(crate) weight: f64,
 }
 
 impl LongestStale {
-    /// At any location. `tallies` has one element for each trial.
-    pub(crate) fn anywhere(
-        case: &Case,
-        namespace: &Namespace,
-        tallies: &[&NamespaceTally],
-    ) -> LongestStale {
-        let mut evidence = Evidence::new(namespace, &per_trial(tallies, |tally| &tally.all));
-        for tally in tallies {
+    /// At any location.
+    pub(crate) fn anywhere(outcome: &CaseTrials, index: NamespaceIx) -> LongestStale {
+        let case = outcome.case;
+        let tallies = outcome.namespace_tallies(index.index());
+        let all = per_trial(&tallies, |tally| &tally.all);
+
+        let mut evidence = Evidence::new(&case.namespaces[index], &all);
+        for tally in &tallies {
             let threshold = tally.thresholds.later.max().unwrap_or(0);
             evidence.ended = evidence.ended.max(threshold);
         }
 
-        let weight = WeightSums::typical(tallies.iter().map(|tally| tally.followed_weights));
-        let longest = evidence.longest(evidence.is_cut_short(case), weight);
-        longest.held_against_scenario(case, namespace, &namespace.visibility.readers)
+        let tail = Tail {
+            draws: Tail::REPORTED_DRAWS,
+            queue_wait: outcome.longest_queue_wait(),
+        };
+        let is_cut_short = evidence.is_cut_short(case);
+        LongestStale {
+            nanos: evidence.longest(is_cut_short),
+            bound: case.staleness_bound(index, tail),
+            is_cut_short,
+            weight: WeightSums::typical(tallies.iter().map(|tally| tally.followed_weights)),
+        }
     }
 
     /// At one location, if `self` is the maximum at any location.
@@ -45,30 +51,16 @@ impl LongestStale {
         self,
         case: &Case,
         namespace: &Namespace,
-        location: LocationIx,
         tallies: &[&LocationTally],
     ) -> LongestStale {
         // A location has fewer observations, so by chance they may look as if they were cut short.
         let evidence = Evidence::new(namespace, tallies);
         let is_cut_short = self.is_cut_short && evidence.is_cut_short(case);
-        let longest = evidence.longest(is_cut_short, self.weight);
-        longest.held_against_scenario(case, namespace, &[location])
-    }
-
-    /// Makes the time a lower bound if the scenario allows a longer one at any of the `readers`.
-    fn held_against_scenario(
-        mut self,
-        case: &Case,
-        namespace: &Namespace,
-        readers: &[LocationIx],
-    ) -> LongestStale {
-        let longest = Span::from_nanos(self.nanos);
-
-        self.is_lower_bound |= has_unfinished_fault(case, longest);
-        for &reader in readers {
-            self.is_lower_bound |= has_longer_ttl(case, namespace, reader, longest);
+        LongestStale {
+            nanos: evidence.longest(is_cut_short),
+            is_cut_short,
+            ..self
         }
-        self
     }
 
     /// The distribution of the times of followed writes, if `self` is their maximum.
@@ -129,20 +121,18 @@ impl Evidence {
         outlasts_all_others || would_last_longer || is_read_to_the_end
     }
 
-    fn longest(&self, is_cut_short: bool, weight: f64) -> LongestStale {
-        let nanos = if is_cut_short {
+    fn longest(&self, is_cut_short: bool) -> u64 {
+        if is_cut_short {
             self.seen()
         } else {
             self.seen().max(self.projected)
-        };
-
-        LongestStale {
-            nanos,
-            is_lower_bound: is_cut_short,
-            is_cut_short,
-            weight,
         }
     }
+}
+
+/// Whether a time exceeds another by more than a fifth.
+pub(crate) fn is_clearly_longer(nanos: u64, other: u64) -> bool {
+    nanos as f64 > 1.2 * other as f64
 }
 
 /// The greatest age of a stale read, of a stale get of an update, or of a stale probe.

@@ -10,6 +10,7 @@ use edgelag_sim::counters::Observations;
 use edgelag_sim::{Execution, OnProgress, Overrun, TrialError, run_trial};
 
 use super::plan::{Plan, TrialId};
+use super::saved::empty_trial;
 
 /// An error that prevents a run.
 #[derive(Debug, Error)]
@@ -50,7 +51,20 @@ pub fn each_trial(
             match run_job(case, job.trial, plan.execution, threads, &on_progress) {
                 Ok(observations) => on_finished(job, observations),
                 Err(TrialError::Cancelled) => {}
-                Err(TrialError::Overrun(overrun)) => first_overrun.record(job, overrun),
+                Err(TrialError::Overrun(overrun)) => match overrun.overloaded() {
+                    // A search for a size includes sizes that are too small.
+                    stopped_by @ Some(_) if plan.cases.len() > 1 => {
+                        let empty = empty_trial(case);
+                        on_finished(
+                            job,
+                            Observations {
+                                stopped_by,
+                                ..empty
+                            },
+                        );
+                    }
+                    _ => first_overrun.record(job, overrun),
+                },
             }
         };
         pool.install(|| parallel::map(batch, run));

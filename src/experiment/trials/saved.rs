@@ -68,7 +68,7 @@ pub fn matches_case(observations: &Observations, case: &Case) -> bool {
 }
 
 /// A trial with the dimensions of a case, in which nothing was counted.
-fn empty_trial(case: &Case) -> Observations {
+pub(super) fn empty_trial(case: &Case) -> Observations {
     let phase_times = case.phase_times(&[]).map(Arc::new);
 
     let mut namespaces = Vec::new();
@@ -99,6 +99,7 @@ fn empty_trial(case: &Case) -> Observations {
         fingerprint: 0,
         events: 0,
         faults: Vec::new(),
+        stopped_by: None,
     }
 }
 

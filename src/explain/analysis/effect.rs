@@ -1,9 +1,9 @@
 //! Judges a remedy: compares the figures of a case without and with it, over the same trials.
 
-use edgelag_experiment::{FigureValue, Figures, MAX_ANALYSES, Missing};
+use edgelag_experiment::{FigureValue, Figures, Missing};
 use edgelag_model::case::{Case, Figure, Goal};
 use edgelag_sim::oracle::Cause;
-use edgelag_stats::{Estimate, InterimAnalyses, interim_difference};
+use edgelag_stats::{Estimate, Outcomes};
 
 use super::target::Target;
 
@@ -46,7 +46,7 @@ pub struct FigureChange {
     pub after: Estimate,
     /// The confidence interval of `after` minus `before`; `None` if the trials give none.
     pub(crate) difference: Option<(f64, f64)>,
-    /// Whether the true value with the remedy may be higher, because the trials were too short.
+    /// Whether the true value with the remedy may be any higher.
     pub(crate) is_after_lower_bound: bool,
 }
 
@@ -57,7 +57,7 @@ impl FigureChange {
             before: before.estimate,
             after: after.estimate,
             difference: difference(before, after),
-            is_after_lower_bound: after.is_at_least,
+            is_after_lower_bound: after.is_unbounded(),
         }
     }
 
@@ -378,7 +378,5 @@ fn difference(before: &FigureValue, after: &FigureValue) -> Option<(f64, f64)> {
         return Some((exact, exact));
     }
 
-    // Trials are added in rounds, and many remedies are compared, so 95 % would be too little.
-    let analyses = InterimAnalyses::new(MAX_ANALYSES);
-    interim_difference(analyses, &before.sampled(), &after.sampled())
+    edgelag_stats::difference(&before.sampled(), &after.sampled(), Outcomes::MayDiffer).interval
 }

@@ -30,6 +30,8 @@ const MIN_TRIALS: u32 = 4;
 /// The trials of the first round, if the budget allows them.
 const FIRST_TRIALS: u32 = 8;
 const MAX_TRIALS: u32 = 256;
+/// How often the trials can double, which widens their intervals.
+const ROUNDS: u32 = (MAX_TRIALS / FIRST_TRIALS).ilog2();
 
 /// This many remedies are tested whatever the budget.
 const MIN_REMEDIES: usize = 5;
@@ -564,7 +566,7 @@ impl<'a> Arm<'a> {
                 execution: Execution::Direct,
                 trials: Vec::new(),
                 numbers: Vec::new(),
-                analyses: InterimAnalyses::ONE,
+                analyses: InterimAnalyses::new(ROUNDS),
             },
             has_overflowed: false,
         }
@@ -607,7 +609,7 @@ fn affordable_trials(case: &Case, events: u64, budget: Budget) -> u64 {
     // Only keys that are touched cost time.
     let touched_keys = events.min(keys as u64);
     let cost_of_trial = events / speedup + touched_keys + EVENTS_OF_SETUP;
-    (budget.events / cost_of_trial).max(budget.runs * u64::from(case.trials))
+    (budget.events / cost_of_trial).max(budget.runs * u64::from(case.rounds.first()))
 }
 
 /// Simulates until each arm has this many trials; `None` after an interruption.

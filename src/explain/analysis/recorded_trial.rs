@@ -226,10 +226,10 @@ impl<'a> RecordedTrial<'a> {
 /// The case has no such trial, its versions have no total order, or its operations do not fit into
 /// the memory that the scenario allows.
 pub fn check_recordable(scenario: &Scenario, case: &Case, trial: u32) -> Result<(), WhyError> {
-    if trial >= case.trials {
+    if trial >= case.rounds.last() {
         return Err(WhyError::UnknownTrial {
             trial,
-            trials: case.trials,
+            trials: case.rounds.last(),
         });
     }
 

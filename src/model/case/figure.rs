@@ -332,6 +332,29 @@ impl Figure {
             )
     }
 
+    /// Whether it is an average or a percentile over time, so that calm times dilute an incident.
+    pub fn is_diluted_by_calm(self) -> bool {
+        let is_of_whole_run = matches!(
+            self.main_measure().metric,
+            MetricName::Cost
+                | MetricName::LostWrites
+                | MetricName::IncrementsKept
+                | MetricName::OriginPeak
+                | MetricName::OriginSurge
+                | MetricName::Recovered
+                | MetricName::Recovery
+                | MetricName::FailedAfter
+                | MetricName::LongestOutage
+        );
+        !is_of_whole_run && !self.is_maximum()
+    }
+
+    /// Whether it has values before, during and after incidents.
+    pub fn has_phases(self) -> bool {
+        let measure = self.main_measure();
+        self == Figure::Utilization || measure.definition().in_phases.contains(&measure.stat)
+    }
+
     /// Whether it describes the flows of a client, which belong to no single namespace.
     pub fn is_of_flows(self) -> bool {
         self.main_measure().definition().is_of_flows

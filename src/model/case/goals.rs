@@ -60,6 +60,11 @@ impl Selection {
         }
     }
 
+    /// Whether it has values before, during and after incidents. Of single locations, only sites do.
+    pub fn has_phases(&self) -> bool {
+        self.figure.has_phases() && (self.cities == Cities::Together || self.figure.is_of_sites())
+    }
+
     /// Restricts the selection to the namespace with this name.
     #[must_use]
     pub fn in_namespace(self, name: &str) -> Selection {
@@ -123,25 +128,9 @@ pub struct Goal {
     pub operator: Operator,
     /// The right side of the comparison, in the unit of the figure.
     pub limit: f64,
-    /// Whether edgelag added the goal; see [`Goal::against_saturation`].
-    pub is_default: bool,
 }
 
 impl Goal {
-    /// `utilization <= 90%`, which a case with servers has besides the user's goals. Without it,
-    /// the cheapest choice or the highest load would often be one whose queues are about to
-    /// explode.
-    pub fn against_saturation() -> Goal {
-        let limit = Figure::Utilization.floor();
-        Goal {
-            text: format!("{} <= {:.0}%", Figure::Utilization.name(), 100.0 * limit),
-            selection: Selection::of(Figure::Utilization),
-            operator: Operator::LessOrEqual,
-            limit,
-            is_default: true,
-        }
-    }
-
     /// Whether this value is within the limit.
     pub fn allows(&self, value: f64) -> bool {
         self.operator.holds(value, self.limit)
@@ -217,15 +206,4 @@ impl Objective {
     pub fn cost(&self, value: f64) -> f64 {
         if self.minimize { value } else { -value }
     }
-}
-
-/// The precision at which a run stops adding trials.
-#[derive(Clone, PartialEq, Debug)]
-pub struct Precision {
-    /// The figures whose confidence intervals count; the main figures if this is empty.
-    pub selections: Vec<Selection>,
-    /// The greatest half-width of an interval.
-    pub half_width: f64,
-    /// Whether `half_width` is relative to the value; otherwise it has the unit of the figure.
-    pub is_relative: bool,
 }

@@ -10,6 +10,7 @@ mod dependence;
 mod figure;
 mod flow;
 mod goals;
+mod guarantees;
 mod incidents;
 mod key_mix;
 mod location_groups;
@@ -20,6 +21,7 @@ mod peaks;
 mod phase_times;
 mod population;
 mod renewal;
+mod rounds;
 mod routing;
 mod sample;
 mod sessions;
@@ -29,6 +31,7 @@ mod slices;
 mod sweep_axis;
 mod trace;
 mod trial_limits;
+mod writes;
 
 use std::sync::Arc;
 
@@ -44,7 +47,8 @@ use crate::workload::{OpKind, Peak};
 pub use change_stream::ChangeStream;
 pub use figure::{Figure, Unit, WRITE_KINDS};
 pub use flow::{Break, Flow, FlowStep, Item, ItemKey, Requirement, StepRef};
-pub use goals::{Cities, Goal, Objective, Operator, Period, Precision, Selection};
+pub use goals::{Cities, Goal, Objective, Operator, Period, Selection};
+pub use guarantees::Tail;
 pub use incidents::{Incident, IncidentKind, Phase, Timing, UnknownPhase};
 pub use key_mix::KeyMix;
 pub use metrics::{
@@ -54,6 +58,7 @@ pub use metrics::{
 pub use namespace::{Adjustable, CacheGroup, Namespace, SystemLimits, UpperTier, VisibilityPlan};
 pub use phase_times::{ActiveTimes, ByStage, PhaseTimes, Stage};
 pub use population::{FlashCrowd, Population, PopulationKeys, Stream};
+pub use rounds::Rounds;
 pub use sample::{
     Band, Chooser, ItemStrata, Ranking, Sample, SampledNamespace, SampledPeriod, SamplingObstacle,
     TypicalWeights, WeightMeans,
@@ -73,8 +78,10 @@ pub struct Case {
     pub label: String,
     /// Seed of all random draws.
     pub seed: u64,
-    /// Number of independent trials.
-    pub trials: u32,
+    /// How many independent trials it gets.
+    pub rounds: Rounds,
+    /// Until this time, zero or earlier, the caches fill and no request waits for a server or a link.
+    pub queues_begin: Time,
     /// End of the warm-up. Operations that start earlier are not measured.
     pub warmup: Time,
     /// End of the trial. Nothing arrives at this time or later; flows are followed to their end.
@@ -105,7 +112,7 @@ pub struct Case {
     /// Capacity of the caches that the namespaces at each location share, `None` if they share none;
     /// empty if no site has a capacity.
     pub capacities: Vec<Option<Capacity>>,
-    /// The limits that the results must meet. The default goal, if the case has it, is the last.
+    /// The limits that the results must meet.
     pub goals: Vec<Goal>,
     /// What decides among the cases that meet their goals; the same in all cases of a scenario.
     pub objective: Option<Objective>,
@@ -142,6 +149,7 @@ impl Case {
         for (namespace, reference) in self.namespaces.iter_mut().zip(&reference.namespaces) {
             namespace.begins = reference.begins;
         }
+        self.queues_begin = reference.queues_begin;
         self
     }
 

@@ -122,7 +122,8 @@ impl Needs {
             limits: _,
             // They say which trials run, and for how long.
             seed: _,
-            trials: _,
+            rounds: _,
+            queues_begin: _,
             warmup: _,
             duration: _,
             // They are not simulated.

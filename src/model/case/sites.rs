@@ -135,6 +135,11 @@ impl Namespace {
 }
 
 impl Case {
+    /// Whether requests can wait for a server or a link.
+    pub fn has_queues(&self) -> bool {
+        self.limited_stations().next().is_some() || !self.bandwidths.is_empty()
+    }
+
     /// Whether any request takes service time, or any link has a limited bandwidth.
     pub fn has_stations_or_links(&self) -> bool {
         !self.stations.is_empty() || !self.bandwidths.is_empty()

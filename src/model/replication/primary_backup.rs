@@ -236,6 +236,7 @@ impl NeededBackups {
 pub struct PrimaryBackup {
     initial_primary: ReplicaIx,
     needed_backups: NeededBackups,
+    backup_count: u16,
     read_from: ReadFrom,
     acknowledge: Acknowledge,
     propagator: Propagator,
@@ -270,6 +271,7 @@ impl PrimaryBackup {
         Ok(PrimaryBackup {
             initial_primary,
             needed_backups,
+            backup_count: placement.count() - 1,
             read_from: spec.read_from,
             acknowledge: spec.acknowledge,
             propagator,
@@ -446,6 +448,10 @@ impl Protocol for PrimaryBackup {
             None => ReadPlan::Local,
         };
 
+        let waits_for_all =
+            matches!(self.needed_backups, NeededBackups::Exactly(it) if it == self.backup_count);
+        let are_backups_fresh = waits_for_all && !self.propagator.lags.delays_any_replay();
+
         Traits {
             copies: Copies::Everywhere,
             writer: Writer::Leader(Leadership {
@@ -458,7 +464,7 @@ impl Protocol for PrimaryBackup {
             propagation: Propagation::Followers(self.propagator.clone()),
             recovery: Recovery::CatchUp,
             reads,
-            reads_are_fresh: self.read_from == ReadFrom::Primary,
+            reads_are_fresh: self.read_from == ReadFrom::Primary || are_backups_fresh,
         }
     }
 

@@ -261,6 +261,24 @@ impl Policy {
 
 /// How replicas recover missed writes.
 impl Policy {
+    /// The time after which a replica has nearly all writes that it has missed without a fault;
+    /// [`Span::MAX`] if only reads and further writes repair them.
+    pub fn time_to_repair(&self) -> Span {
+        const MISSED_WRITES: f64 = 1_000.0;
+
+        match &self.traits.propagation {
+            Propagation::Lossy(repair) => repair.time_to_repair(MISSED_WRITES),
+            Propagation::Direct {
+                reaches_all: false, ..
+            } => Span::MAX,
+            Propagation::None
+            | Propagation::Direct { .. }
+            | Propagation::Followers(_)
+            | Propagation::Gossip { .. }
+            | Propagation::Opaque => Span::ZERO,
+        }
+    }
+
     /// Whether a replica that was down receives its missed writes when it returns.
     #[inline]
     pub fn resends_missed(&self) -> bool {

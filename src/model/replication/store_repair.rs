@@ -71,7 +71,11 @@ impl Repair {
 
     /// See [`Policy::rare_lag`](super::Policy::rare_lag).
     pub(super) fn rare_lag(&self, writes: f64) -> Span {
-        let missed = writes * self.missed.as_f64();
+        self.time_to_repair(writes * self.missed.as_f64())
+    }
+
+    /// The time within which all but about one of this many `missed` writes are repaired.
+    pub(super) fn time_to_repair(&self, missed: f64) -> Span {
         let by_queue = self.after.as_ref().map(|after| after.rare(missed));
         let delays = by_queue.into_iter().chain(self.crawler);
         delays.min().unwrap_or(Span::MAX)

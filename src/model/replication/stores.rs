@@ -192,7 +192,7 @@ impl Protocol for Stores {
             propagation,
             recovery: Recovery::CatchUp,
             reads: self.read_plan(),
-            reads_are_fresh: false,
+            reads_are_fresh: self.needed_acks == self.count && self.repair.is_none(),
         }
     }
 

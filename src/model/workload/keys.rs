@@ -233,6 +233,11 @@ impl Keys {
         self.existing
     }
 
+    /// Lets only this `share`, from 0 to 1, of the existing keys exist at the start of a trial.
+    pub fn keep_existing(&mut self, share: f64) {
+        self.existing = Probability::new(self.existing.as_f64() * share).unwrap_or(self.existing);
+    }
+
     /// Which keys exist at the start of a trial, drawn from the random stream of the namespace.
     pub fn initial_versions(&self, namespace_stream: RngStream) -> InitialVersions {
         InitialVersions {

@@ -9,7 +9,7 @@ use edgelag_model::case::{Cities, Figure, Objective, Unit};
 
 use super::statement::Statement;
 use super::text::{WIDTH, list};
-use super::wording::{Undecided, Wording, advice_and_reason, goal_in_brackets, undecided_until};
+use super::wording::{Wording, goal_in_brackets};
 use crate::text::format::capitalised;
 
 pub(super) fn verdict(wording: &Wording, choice: &Choice) -> Vec<Statement> {
@@ -18,9 +18,7 @@ pub(super) fn verdict(wording: &Wording, choice: &Choice) -> Vec<Statement> {
             candidates,
             favourite,
         } => undecided(wording, candidates, *favourite),
-        Choice::BestUndecided { candidates, trials } => {
-            undecided_best(wording, candidates, *trials)
-        }
+        Choice::BestUndecided { candidates } => undecided_best(wording, candidates),
         Choice::NoneMeets { closest, drawback } => {
             let mut lines = none_meets(wording, closest.as_ref());
             if let (Some(closest), Some(figure)) = (closest, *drawback) {
@@ -36,7 +34,7 @@ pub(super) fn verdict(wording: &Wording, choice: &Choice) -> Vec<Statement> {
         } => capacity(wording, chosen, *drawback, first_miss.as_ref()),
         Choice::Only(pick) => {
             let name = wording.names.group(&pick.chosen, "and");
-            let sentence = format!("Only {name} meets {}", goals_that_count(wording));
+            let sentence = format!("Only {name} meets {}", wording.the_goals());
             with_drawback_and_rival(wording, &sentence, pick)
         }
         Choice::Several {
@@ -68,7 +66,7 @@ pub(super) fn verdict(wording: &Wording, choice: &Choice) -> Vec<Statement> {
 }
 
 /// Cases with their value of the objective, such as `D1 replicas, 40 USD/month`.
-pub(super) fn with_objective(wording: &Wording, cases: &[usize]) -> String {
+fn with_objective(wording: &Wording, cases: &[usize]) -> String {
     let names = wording.names.group(cases, "or");
     let Some(Objective { selection, .. }) = &wording.decision.objective else {
         return names;
@@ -86,7 +84,6 @@ fn undecided(wording: &Wording, candidates: &[usize], favourite: usize) -> Vec<S
     let Some(check) = wording.decision.profiles[favourite].assessment.tightest() else {
         return Vec::new();
     };
-    let Undecided { advice, reason } = advice_and_reason(check);
     let names = wording.names.group(candidates, "or");
     let subject = if candidates.len() > MAX_NAMED {
         capitalised(&names)
@@ -102,42 +99,35 @@ fn undecided(wording: &Wording, candidates: &[usize], favourite: usize) -> Vec<S
     if !rejected.is_empty() {
         chances += &format!(" Rejected: {}.", wording.names.group(&rejected, "and"));
     }
-    vec![advice, chances, reason]
+    vec![wording.inconclusive(favourite, check), chances]
 }
 
-fn undecided_best(wording: &Wording, candidates: &[usize], trials: Option<u64>) -> Vec<String> {
+fn undecided_best(wording: &Wording, candidates: &[usize]) -> Vec<String> {
     let names = if candidates.len() > MAX_NAMED {
         format!("one of {}", wording.names.count(candidates.len()))
     } else {
         wording.names.group(candidates, "or")
     };
     let title = title_of_best(wording).to_lowercase();
-    let mut lines = vec![undecided_until(trials), format!("The {title} is {names}.")];
+    let mut lines = vec![format!("Inconclusive: the {title} is {names}.")];
 
     if let Some(Objective { selection, .. }) = &wording.decision.objective {
         let values = wording.labelled(&wording.profiles(candidates), selection);
-        lines.push(format!("Too few trials to rank them: {values}."));
+        lines.push(format!(
+            "Too close to rank: {values}. {}",
+            wording.more_effort(candidates[0])
+        ));
     }
     lines
 }
 
 fn none_meets(wording: &Wording, closest: Option<&Miss>) -> Vec<String> {
     let none = wording.names.none();
-    let Some(miss @ Miss { cases, goal }) = closest else {
-        return vec![format!("{none} is allowed.")];
+    let Some(Miss { cases, goal }) = closest else {
+        return vec![format!("{none} can be chosen.")];
     };
 
     let names = wording.names.group(cases, "or");
-    if goal.is_default && wording.stated_goals() > 0 {
-        return vec![
-            format!(
-                "{none} meets {} without saturating servers.",
-                wording.the_goals()
-            ),
-            format!("With {names}, {}.", reason(wording, miss)),
-        ];
-    }
-
     let value = wording.labelled(&wording.profiles(cases), &goal.selection);
     let closest = if cases.len() == wording.decision.profiles.len() {
         "In all of them:".to_owned()
@@ -155,7 +145,7 @@ fn none_meets(wording: &Wording, closest: Option<&Miss>) -> Vec<String> {
         && !decision
             .profiles
             .iter()
-            .any(|case| case.assessment.is_forbidden());
+            .any(|case| case.assessment.is_ruled_out());
     if is_only_goal
         && goal.selection.cities == Cities::Each
         && cases.len() < decision.profiles.len()
@@ -240,39 +230,14 @@ fn reason(wording: &Wording, Miss { cases, goal }: &Miss) -> String {
         return format!("{clause}: too close to call {}", goal_in_brackets(goal));
     }
 
-    // The reader may care less about a goal that edgelag has added.
-    let meet_the_rest = profiles
-        .iter()
-        .all(|case| case.assessment.meets_stated_goals());
-    let concession = match wording.stated_goals() {
-        1 if meet_the_rest => "your goal holds, but ",
-        2.. if meet_the_rest => "your goals hold, but ",
-        _ => "",
-    };
-    format!("{concession}{clause} {}", goal_in_brackets(goal))
-}
-
-/// `the goal`, and the default one too if more cases meet the user's own.
-fn goals_that_count(wording: &Wording) -> String {
-    let does_default_count = wording
-        .decision
-        .profiles
-        .iter()
-        .map(|case| &case.assessment)
-        .any(|case| case.meets_stated_goals() && case.status() != Status::Meets);
-
-    if does_default_count && wording.stated_goals() > 0 {
-        format!("{} and the default limit on load", wording.the_goals())
-    } else {
-        wording.the_goals().to_owned()
-    }
+    format!("{clause} {}", goal_in_brackets(goal))
 }
 
 /// `2 of 3 variants meet the goal`.
 fn share_that_meets(wording: &Wording, meeting: usize) -> String {
     let total = wording.decision.profiles.len();
     let all = wording.names.count(total);
-    let goals = goals_that_count(wording);
+    let goals = wording.the_goals();
     match meeting {
         1 => format!("1 of {all} meets {goals}"),
         _ if meeting == total => format!("{} meet {goals}", wording.names.all()),
@@ -310,7 +275,7 @@ fn all_meeting(wording: &Wording, meeting: &[usize], undecided: &[usize]) -> Str
         }
         None => format!("{share}."),
         Some(values) if !undecided.is_empty() => format!("{share}: {values}."),
-        Some(values) => format!("Only {values} meet {}.", goals_that_count(wording)),
+        Some(values) => format!("Only {values} meet {}.", wording.the_goals()),
     }
 }
 
@@ -347,7 +312,7 @@ fn title_of_best(wording: &Wording) -> String {
         .decision
         .profiles
         .iter()
-        .any(|case| case.assessment.is_forbidden());
+        .any(|case| case.assessment.is_ruled_out());
     if !wording.decision.goals.is_empty() {
         format!("{superlative} that meets {}", wording.the_goals())
     } else if has_forbidden {

@@ -69,7 +69,7 @@ impl Details {
             assumptions: assumptions(&wording, run.scenario),
             flows: by_step_and_cause(&wording),
             all_figures: AllFigures {
-                symbols: symbols(run, &all.blocks, &all_remarks),
+                symbols: symbols(&all.blocks, &all_remarks),
                 tables: all.blocks,
                 remarks: all_remarks,
             },

@@ -9,9 +9,9 @@ use edgelag_model::workload::OpKind;
 use edgelag_scenario::text::escape;
 
 use super::names::{key_of_step, place, quoted};
-use super::text::{counted, list};
+use super::text::list;
 use super::wording::{Wording, spread_of_times};
-use crate::text::numbers::{duration_option, exact_time, percent, with_separators};
+use crate::text::numbers::{exact_time, percent};
 
 /// The flows of one client in one case.
 #[derive(Clone, Copy)]
@@ -218,7 +218,7 @@ impl FlowWording<'_> {
         };
         let effect = match self.advice.effect {
             Effect::NoneBreaks => format!("none {would_break}"),
-            Effect::GoalsOpen { trials } => return self.too_short_to_tell(&changes, trials),
+            Effect::GoalsOpen => return self.too_short_to_tell(&changes),
             Effect::MeetsGoals => "they would meet the goal".to_owned(),
             Effect::StillMeetsGoals => "they would still meet the goal".to_owned(),
             Effect::FewBreak => format!("hardly any {would_break}"),
@@ -244,13 +244,12 @@ impl FlowWording<'_> {
         )
     }
 
-    /// The time that these flows needed is no advice for a goal, so what to do comes first.
-    fn too_short_to_tell(self, changes: &str, trials: Option<u64>) -> String {
+    /// The time that these flows needed is no advice for a goal.
+    fn too_short_to_tell(self, changes: &str) -> String {
         format!(
-            "{}the run is too short to tell which time meets the goal. {} \
+            "{}the run is too short to tell which time meets the goal. \
              These flows alone needed {changes}.",
-            self.wrong_order(),
-            rerun(trials)
+            self.wrong_order()
         )
     }
 
@@ -358,23 +357,6 @@ pub(super) fn warning(client: &str, doubt: FlowDoubt) -> String {
             format!("{untested}: no read requires a version that anybody changes.")
         }
         FlowDoubt::NoChanges => format!("{untested}: none changes after the warm-up."),
-        FlowDoubt::OutlastsRun { duration } => format!(
-            "old values outlast the run, so {name} flows may need old versions for much longer. \
-             Rerun with {}.",
-            duration_option(duration)
-        ),
-        FlowDoubt::FewChanges {
-            changes: count,
-            trials,
-        } => format!(
-            "{name} flows met only {}, and the next may need more time. {}",
-            changes(count),
-            rerun(Some(trials))
-        ),
-        FlowDoubt::GoalUnproven { trials } => format!(
-            "even if no {name} flow breaks, the run is too short to prove the goal. {}",
-            rerun(trials)
-        ),
         FlowDoubt::NeedsRerun => {
             format!(
                 "{name} flows that are saved may break for another reason. Rerun with the new times."
@@ -387,15 +369,4 @@ pub(super) fn warning(client: &str, doubt: FlowDoubt) -> String {
             step + 1
         ),
     }
-}
-
-fn rerun(trials: Option<u64>) -> String {
-    match trials {
-        Some(trials) => format!("Rerun with --trials {trials}."),
-        None => "Rerun with more trials.".to_owned(),
-    }
-}
-
-fn changes(count: u64) -> String {
-    counted(&with_separators(count as f64), "change")
 }

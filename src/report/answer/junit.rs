@@ -5,9 +5,7 @@ use maud::{Markup, PreEscaped, html};
 use edgelag_experiment::{Check, Profile, Status};
 use edgelag_scenario::text::escape;
 
-use super::wording::{
-    Undecided, Wording, advice_and_reason, exceeded_limit, goal_in_brackets, label,
-};
+use super::wording::{Wording, goal_in_brackets, label, why_ruled_out};
 use super::{Answer, DecidedRun, Extent};
 
 /// One test of the document.
@@ -26,17 +24,16 @@ struct Test {
 pub(crate) fn junit(run: DecidedRun, name: &str) -> String {
     let wording = run.wording();
     let mut tests = Vec::new();
-    for profile in &run.decision.profiles {
-        if Some(profile.assessment.status()) == run.decision.outcome {
-            let of_goals = profile
-                .assessment
-                .checks
-                .iter()
-                .map(|check| Test::of(&wording, name, profile, check));
-            tests.extend(of_goals);
-            if profile.assessment.checks.is_empty() && profile.assessment.is_forbidden() {
-                tests.push(Test::of_limits(name, profile));
-            }
+    for (case, profile) in run.decision.profiles.iter().enumerate() {
+        let assessment = &profile.assessment;
+        if !run.decision.each_must_pass && Some(assessment.status()) != run.decision.outcome {
+            continue;
+        }
+
+        let checks = assessment.checks.iter();
+        tests.extend(checks.map(|check| Test::of(&wording, name, case, check)));
+        if assessment.checks.is_empty() {
+            tests.extend(Test::of_limits(name, profile));
         }
     }
 
@@ -70,7 +67,8 @@ pub(crate) fn junit(run: DecidedRun, name: &str) -> String {
 }
 
 impl Test {
-    fn of(wording: &Wording, scenario: &str, profile: &Profile, check: &Check) -> Test {
+    fn of(wording: &Wording, scenario: &str, case: usize, check: &Check) -> Test {
+        let profile = &wording.decision.profiles[case];
         let assessment = &profile.assessment;
         let goal = &check.goal;
         let value = match &check.value {
@@ -78,11 +76,10 @@ impl Test {
             Err(_) => label(&goal.selection),
         };
         let mut message = format!("{value} {}.", goal_in_brackets(goal));
-        if assessment.is_forbidden() {
-            message += &format!(" The system does not allow {}.", exceeded_limit(profile));
+        if let Some(reason) = why_ruled_out(profile) {
+            message += &format!(" {reason}");
         } else if check.status == Status::Undecided {
-            let Undecided { advice, reason } = advice_and_reason(check);
-            message += &format!(" {advice} {reason}");
+            message = wording.inconclusive(case, check);
         }
 
         Test {
@@ -97,14 +94,14 @@ impl Test {
         }
     }
 
-    /// A case without goals fails only by exceeding a limit of its system.
-    fn of_limits(scenario: &str, profile: &Profile) -> Test {
-        Test {
+    /// A case without goals fails only if it is forbidden or overloaded.
+    fn of_limits(scenario: &str, profile: &Profile) -> Option<Test> {
+        Some(Test {
             class: class(scenario, profile),
             name: "limits of the system".to_owned(),
             status: Status::Misses,
-            message: format!("The system does not allow {}.", exceeded_limit(profile)),
-        }
+            message: why_ruled_out(profile)?,
+        })
     }
 
     fn to_markup(&self) -> Markup {

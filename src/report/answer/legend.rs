@@ -1,12 +1,10 @@
 //! The meaning of the symbols in a table.
 
-use super::DecidedRun;
-use super::sample::omits_time;
 use super::table::{Mark, Table};
 use crate::text::numbers::{AT_LEAST, BETWEEN, NOT_SIMULATED, UNCERTAIN};
 
 /// The legend, with only the symbols that occur.
-pub(super) fn symbols(run: DecidedRun, tables: &[Table], remarks: &[String]) -> Vec<String> {
+pub(super) fn symbols(tables: &[Table], remarks: &[String]) -> Vec<String> {
     let rows = || tables.iter().flat_map(|table| &table.rows);
     let cells = || rows().flat_map(|row| &row.cells);
     let is_in_remarks = |symbol: &str| {
@@ -25,7 +23,7 @@ pub(super) fn symbols(run: DecidedRun, tables: &[Table], remarks: &[String]) -> 
 
     let prefixes = [
         (UNCERTAIN, "uncertain"),
-        (AT_LEAST, meaning_of_at_least(run)),
+        (AT_LEAST, "at least (nothing limits it)"),
         (NOT_SIMULATED, "not simulated"),
     ];
     for (prefix, meaning) in prefixes {
@@ -41,40 +39,4 @@ pub(super) fn symbols(run: DecidedRun, tables: &[Table], remarks: &[String]) -> 
         ));
     }
     symbols
-}
-
-/// Says why times of the run have no upper bound, because a longer duration does not help a sample.
-fn meaning_of_at_least(run: DecidedRun) -> &'static str {
-    let shown = &run.decision.shown;
-    let selections = [&shown.required, &shown.optional, &shown.further];
-
-    let mut is_by_run = false;
-    let mut is_by_sample = false;
-    for (profile, case) in run.decision.profiles.iter().zip(run.cases()) {
-        let mut is_cut_short = profile
-            .flows
-            .iter()
-            .flat_map(|advice| &advice.times)
-            .any(|time| time.is_at_least);
-        for selection in selections.into_iter().flatten() {
-            let parts = profile.namespaces.iter().chain([profile]);
-            for value in parts.filter_map(|part| part.value(selection)) {
-                is_cut_short |= value.outlasts_run();
-                is_by_sample |= value.unseen.is_infinite();
-            }
-        }
-
-        // Such a sample stops watching after each stretch, long before the run ends.
-        if omits_time(case) {
-            is_by_sample |= is_cut_short;
-        } else {
-            is_by_run |= is_cut_short;
-        }
-    }
-
-    match (is_by_run, is_by_sample) {
-        (_, false) => "at least (not over when the run ended)",
-        (false, true) => "at least (a sample can miss longer times)",
-        (true, true) => "at least (not over when the run ended, or a sample can miss longer times)",
-    }
 }

@@ -7,6 +7,7 @@ use edgelag_experiment::{CaseSummary, CaseTrials, Figures, summarise_overall};
 use edgelag_model::case::Figure;
 use edgelag_scenario::text::escape;
 
+use super::text::counted;
 use crate::text::numbers::{interval, value_text};
 
 /// The table of all finished trials, in at most `lines` lines.
@@ -60,15 +61,7 @@ fn rows(case: &CaseTrials, summary: &CaseSummary) -> Vec<[String; 4]> {
 
 /// The case and the number of finished trials.
 fn title(case: &CaseTrials) -> String {
-    let finished = case.trials.len();
-    let planned = case.case.trials as usize;
-    // `--until` adds trials.
-    let trials = if finished <= planned {
-        format!("{finished} of {planned} trials")
-    } else {
-        format!("{finished} trials")
-    };
-
+    let trials = counted(&case.trials.len().to_string(), "trial");
     match case.case.label.as_str() {
         "" => trials,
         label => format!("{} · {trials}", escape(label)),

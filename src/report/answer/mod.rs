@@ -102,18 +102,14 @@ impl<'a> DecidedRun<'a> {
             .iter()
             .map(|run| u64::from(run.trials))
             .sum();
-        let asked: u64 = self
-            .scenario
-            .cases
-            .iter()
-            .map(|case| u64::from(case.trials))
+        let cases = self.scenario.cases.iter();
+        let fixed: Option<u64> = cases
+            .map(|it| it.rounds.fixed_trials().map(u64::from))
             .sum();
 
-        // `--until` asks for more trials than the scenario.
-        Some(if finished < asked {
-            format!("Partial results: only {finished} of {asked} trials have finished.")
-        } else {
-            format!("Partial results: the run was interrupted after {finished} trials.")
+        Some(match fixed {
+            Some(all) => format!("Partial results: only {finished} of {all} trials have finished."),
+            None => format!("Partial results: the run was interrupted after {finished} trials."),
         })
     }
 }
@@ -145,7 +141,7 @@ impl Answer {
         Answer {
             verdict,
             warnings,
-            symbols: symbols(run, &tables.blocks, &remarks),
+            symbols: symbols(&tables.blocks, &remarks),
             tables: tables.blocks,
             remarks,
             simulated: simulated::facts(&wording, &cases, extent),

@@ -9,8 +9,7 @@ use super::simulated::faults_in_words;
 use super::statement::Statement;
 use super::text::{WIDTH, first_that_fits, list};
 use super::wording::{
-    Undecided, Wording, advice_and_reason, cause_of_staleness, exceeded_limit, goal_in_brackets,
-    spread_of_times,
+    Wording, cause_of_staleness, goal_in_brackets, spread_of_times, why_ruled_out,
 };
 use crate::text::numbers::AT_LEAST;
 
@@ -81,11 +80,8 @@ fn further_broken_flows(profile: &Profile, verdict: &CaseVerdict) -> Option<Stri
 }
 
 fn judgement(wording: &Wording, profile: &Profile, status: Status) -> Vec<String> {
-    if profile.assessment.is_forbidden() {
-        return vec![format!(
-            "The system does not allow {}.",
-            exceeded_limit(profile)
-        )];
+    if let Some(reason) = why_ruled_out(profile) {
+        return vec![reason];
     }
     let Some(check) = profile.assessment.tightest() else {
         return Vec::new();
@@ -100,18 +96,7 @@ fn judgement(wording: &Wording, profile: &Profile, status: Status) -> Vec<String
         Status::Meets if wording.stated_goals() > 2 => {
             vec![format!("All {} goals are met.", wording.stated_goals())]
         }
-        Status::Meets => {
-            // The default goal may be the tightest, but the user asked about the other one.
-            let stated = profile
-                .assessment
-                .checks
-                .iter()
-                .filter(|check| !check.goal.is_default);
-            let check = stated
-                .max_by(|a, b| a.used.total_cmp(&b.used))
-                .unwrap_or(check);
-            vec![format!("Goal met: {}.", beside_goal(check))]
-        }
+        Status::Meets => vec![format!("Goal met: {}.", beside_goal(check))],
         Status::Misses => {
             let mut lines = vec![format!("Goal missed: {}.", beside_goal(check))];
             let others = profile.assessment.further_misses();
@@ -121,10 +106,7 @@ fn judgement(wording: &Wording, profile: &Profile, status: Status) -> Vec<String
             }
             lines
         }
-        Status::Undecided => {
-            let Undecided { advice, reason } = advice_and_reason(check);
-            vec![advice, reason]
-        }
+        Status::Undecided => vec![wording.inconclusive(0, check)],
     }
 }
 
@@ -136,16 +118,20 @@ fn sentence(wording: &Wording, profile: &Profile, finding: &Finding) -> String {
     };
     let during = wording.when_taken(&[profile], &Figure::StaleRate.into());
     let during_all = format!("during {}, ", wording.incidents());
+    let is_never = |figure: Figure| profile.value(figure).is_some_and(|it| it.is_guaranteed);
 
     let text = match finding {
         Finding::Trouble(figures) => {
             wording.trouble(&[profile], figures) + &time_unanswered(wording, profile, figures)
         }
         Finding::Flow(_) => unreachable!("flows have lines of their own"),
-        Finding::NoLostWrites => "no acknowledged write is lost.".to_owned(),
-        Finding::NoFailures => format!("{during_all}no operation fails."),
+        Finding::NoLostWrites if is_never(Figure::LostWrites) => {
+            "acknowledged writes are never lost.".to_owned()
+        }
+        Finding::NoLostWrites => "no lost write was seen.".to_owned(),
+        Finding::NoFailures => format!("{during_all}no failure was seen."),
         Finding::OnlyDelays => format!(
-            "{during_all}no operation fails. Longest time without an answer: {}.",
+            "{during_all}no failure was seen. Longest time without an answer: {}.",
             wording.reading(profile, &Figure::LongestOutage.into())
         ),
         Finding::Stale(figures) => {
@@ -155,7 +141,8 @@ fn sentence(wording: &Wording, profile: &Profile, finding: &Finding) -> String {
             "{during}no read was stale, but one can be {} after a write.",
             how_long(wording, profile, Figure::MAX_STALENESS)
         ),
-        Finding::NoStale => format!("{during}no read is stale."),
+        Finding::NoStale if is_never(Figure::StaleRate) => "reads are never stale.".to_owned(),
+        Finding::NoStale => format!("{during}no stale read was seen."),
         Finding::StaleUntested => "stale reads are untested: nothing is written.".to_owned(),
         Finding::OriginChanges => {
             let before =

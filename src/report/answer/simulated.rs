@@ -784,10 +784,5 @@ fn trials(wording: &Wording, cases: &[&Case]) -> String {
     let shortest = exact_time(shortest.as_secs_f64());
     let length = range(&shortest, &exact_time(longest.as_secs_f64()));
 
-    let is_search = matches!(wording.decision.verdict, Verdict::Choice(_));
-    if is_search && cases.iter().all(|case| fewest < case.trials) {
-        format!("{count} of {length}; a case stops early if its result is clear")
-    } else {
-        format!("{count} of {length}")
-    }
+    format!("{count} of {length}")
 }

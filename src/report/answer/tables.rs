@@ -294,8 +294,7 @@ fn column(wording: &Wording, selection: &Selection) -> TableColumn {
         .iter()
         .filter(|goal| goal.selection == *selection)
     {
-        let default = if goal.is_default { " (default)" } else { "" };
-        wishes.push(format!("{}{default}", limit(goal).replace(PER_MONTH, "")));
+        wishes.push(limit(goal).replace(PER_MONTH, ""));
     }
     if let Some(objective) = &decision.objective
         && objective.selection == *selection

@@ -6,14 +6,14 @@ use edgelag_base::Failure;
 use edgelag_experiment::{
     Check, Decision, Doubt, FigureValue, FlowAdvice, Incidents, Lack, MainCause, Missing, Profile,
 };
-use edgelag_model::case::{Cities, Figure, Goal, Operator, Period, Selection};
+use edgelag_model::case::{Cities, Figure, Goal, Period, Selection};
 use edgelag_scenario::text::escape;
 use edgelag_sim::oracle::Cause;
 
 use super::names::{Names, place_named, quoted};
 use super::text::list;
 use crate::text::numbers::{
-    UNKNOWN, amount, count, duration_option, limit, missing_text, range, value_text,
+    UNKNOWN, amount, amount_with, count, limit, missing_text, range, value_text,
 };
 
 /// A decision with the names of its cases.
@@ -267,10 +267,9 @@ impl<'a> Wording<'a> {
         format!("{} {verb}{ending} from {values}", figure.label())
     }
 
-    /// `the goal` or `the goals`; `the default goal` if the user has stated none.
+    /// `the goal` or `the goals`.
     pub(super) fn the_goals(&self) -> &'static str {
         match self.stated_goals() {
-            0 => "the default goal",
             1 => "the goal",
             _ => "the goals",
         }
@@ -278,8 +277,50 @@ impl<'a> Wording<'a> {
 
     /// The number of goals as the user wrote them: `error_rate < 1%` is one.
     pub(super) fn stated_goals(&self) -> usize {
-        let stated = self.decision.goals.iter().filter(|goal| !goal.is_default);
-        stated.map(|goal| &goal.text).unique().count()
+        let texts = self.decision.goals.iter().map(|goal| &goal.text);
+        texts.unique().count()
+    }
+
+    /// What an undecided check of a case says: the interval, the limit, and what can decide it.
+    pub(super) fn inconclusive(&self, case: usize, check: &Check) -> String {
+        let selection = &check.goal.selection;
+        let figure = selection.figure;
+        let subject = self.label_with_period(selection);
+        let goal = goal_in_brackets(&check.goal);
+
+        let value = match &check.value {
+            Ok(value) => value,
+            Err(missing) => {
+                let reason = why_missing(*missing, figure);
+                return format!("Inconclusive: {subject} unknown {goal}. {reason}");
+            }
+        };
+
+        let text = |number| amount_with(figure, number, 1);
+        let interval = match value.estimate.interval {
+            Some((low, high)) if high.is_finite() => range(&text(low), &text(high)),
+            Some((low, _)) => format!("at least {}", text(low)),
+            None if figure.is_maximum() => format!("at least {}", text(value.value())),
+            None => format!("about {}", text(value.value())),
+        };
+        let advice = match check.doubt {
+            Some(Doubt::NotGuaranteed) if figure.is_maximum() => {
+                "No run can prove this maximum; limit a percentile instead.".to_owned()
+            }
+            Some(Doubt::NotGuaranteed) => {
+                "No violation was seen, but nothing rules one out; allow a small share.".to_owned()
+            }
+            _ => self.more_effort(case),
+        };
+        format!("Inconclusive: {subject} {interval} {goal}. {advice}")
+    }
+
+    /// How to give a case four times as much work, which halves its intervals.
+    pub(super) fn more_effort(&self, case: usize) -> String {
+        match self.decision.profiles[case].effort {
+            Some(effort) => format!("Try --effort {}.", 4.0 * effort),
+            None => "Raise `trials`, or remove it.".to_owned(),
+        }
     }
 }
 
@@ -316,64 +357,6 @@ pub(super) fn whose_flows(profiles: &[&Profile], selection: &Selection) -> Strin
     }
 }
 
-/// The two lines about an undecided check.
-pub(super) struct Undecided {
-    /// What to do about it.
-    pub(super) advice: String,
-    /// Why the run does not decide it.
-    pub(super) reason: String,
-}
-
-pub(super) fn advice_and_reason(check: &Check) -> Undecided {
-    let selection = &check.goal.selection;
-    let equals = if check.goal.operator == Operator::Equal {
-        "= "
-    } else {
-        ""
-    };
-    let mut goal = format!("{} {equals}{}", label(selection), limit(&check.goal));
-    if selection.period == Period::WholeRun {
-        goal += " over the whole run";
-    }
-    let too_few = format!("Too few samples to prove {goal}.");
-
-    match &check.doubt {
-        Some(Doubt::TooFewSamples { trials }) => Undecided {
-            advice: undecided_until(*trials),
-            reason: too_few,
-        },
-        None => Undecided {
-            advice: undecided_until(None),
-            reason: too_few,
-        },
-        Some(Doubt::OutlastsRun { duration }) => Undecided {
-            advice: format!("Undecided: rerun with {}.", duration_option(*duration)),
-            reason: format!("The run is too short to prove {goal}."),
-        },
-        Some(Doubt::TooFewWrites { duration }) => Undecided {
-            advice: format!("Undecided: rerun with {}.", duration_option(*duration)),
-            reason: format!("The run has too few writes to prove {goal}."),
-        },
-        Some(Doubt::NoValue(missing)) => Undecided {
-            advice: format!("Undecided: the run cannot prove {goal}."),
-            reason: why_missing(*missing, selection.figure),
-        },
-    }
-}
-
-/// The line that asks for this many `trials`, if their number is known.
-pub(super) fn undecided_until(trials: Option<u64>) -> String {
-    format!("Undecided: rerun with {}.", more_trials(trials))
-}
-
-/// `--trials 6`, or `more trials` if their number is unknown.
-pub(super) fn more_trials(trials: Option<u64>) -> String {
-    match trials {
-        Some(trials) => format!("--trials {trials}"),
-        None => "more trials".to_owned(),
-    }
-}
-
 /// A sentence on the `median` and the 99th percentile of the seconds that `things` take.
 pub(super) fn spread_of_times(things: &str, median: f64, p99: f64) -> String {
     let median = amount(Figure::READ_P50, median);
@@ -391,14 +374,27 @@ pub(super) fn spread_of_times(things: &str, median: f64, p99: f64) -> String {
 
 /// A goal in a sentence, such as `(goal < 5 s)`.
 pub(super) fn goal_in_brackets(goal: &Goal) -> String {
-    let default = if goal.is_default { "default " } else { "" };
-    format!("({default}goal {})", limit(goal))
+    format!("(goal {})", limit(goal))
 }
 
 /// What the system of a case does not allow, such as `an edge TTL of 4s; the minimum is 30s`.
 pub(super) fn exceeded_limit(profile: &Profile) -> String {
     let first = profile.assessment.exceeded_limits.first();
     first.map_or_else(String::new, |limit| escape(&limit.text))
+}
+
+/// The sentence for a case that passes nothing, whatever its figures are; `None` for other cases.
+pub(super) fn why_ruled_out(profile: &Profile) -> Option<String> {
+    if profile.assessment.is_forbidden() {
+        return Some(format!(
+            "The system does not allow {}.",
+            exceeded_limit(profile)
+        ));
+    }
+    let servers = escape(profile.assessment.overloaded.as_ref()?);
+    Some(format!(
+        "Overloaded: {servers} cannot keep up, so the queue grows without bound."
+    ))
 }
 
 /// A sentence with the cause of stale reads, after a space; empty without stale reads.
@@ -492,7 +488,7 @@ fn failure_words(failure: Failure, may_be_fenced: bool) -> &'static str {
 
 fn lack_words(lack: Lack, figure: Figure) -> &'static str {
     match lack {
-        Lack::Writes => "nothing is written after the warm-up",
+        Lack::Writes => "nothing is written",
         Lack::Reads => "nothing is read, so the caches stay empty",
         Lack::Changes => "nothing that the flows read is changed after the warm-up",
         Lack::Provocation => match figure {
@@ -508,13 +504,9 @@ fn lack_words(lack: Lack, figure: Figure) -> &'static str {
             _ if figure.is_of_flows() => "no measured flow begins during a fault or a peak",
             _ => "a fault or a peak meets no measured operation",
         },
-        Lack::RandomFault => "a random fault met no operation in any trial",
-        Lack::Timeout => "servers are saturated, but requests have no timeout",
-        Lack::Operations => "operations are too rare to show how long an outage lasts",
-        Lack::RareWrites => match figure {
-            Figure::StaleRate => "a sample misses rare stale reads; limit their share instead",
-            _ => "a sample misses the slowest writes; limit staleness.p99 instead",
-        },
+        Lack::Phases => {
+            "its value during faults and peaks is unknown; add {during=*} for the whole run"
+        }
     }
 }
 

@@ -91,10 +91,6 @@ const N: Columns = &column(
      the sample stands for",
 );
 const KIND_OF_FAULT: Columns = &column("kind", "Kind of the fault, such as `site-down`");
-const TRIALS_NEEDED: Columns = &column(
-    "trials_needed",
-    "About how many more trials a verdict needs; empty if unknown or none",
-);
 const SCOPE: Columns = &[SCENARIO[0], CASE[0], NAMESPACE[0]];
 const PLACE: Columns = &[SCENARIO[0], CASE[0], NAMESPACE[0], LOCATION[0]];
 const FIGURE: Columns = &[METRIC[0], STAT[0], VALUE[0], UNIT[0]];
@@ -275,15 +271,11 @@ pub static TABLES: &[TableFile] = &[
             ),
             &column(
                 "reason",
-                "Why the value does not decide: `too_few_samples`, `outlasts_run`, `no_price`, \
-                 `not_simulated`, `untested`, `no_answers`, or `not_allowed` if the \
+                "Why the value does not decide: `too_few_samples`, `not_guaranteed`, `no_price`, \
+                 `not_simulated`, `untested`, `no_answers`, `overloaded`, or `not_allowed` if the \
                  case exceeds a limit of its system",
             ),
             TRIALS,
-            &column(
-                "trials_needed",
-                "About how many trials in total decide the goal; empty if decided or unknown",
-            ),
         ],
     },
     TableFile {
@@ -308,7 +300,6 @@ pub static TABLES: &[TableFile] = &[
                 "`b lower` or `b higher` if the difference is significant, else \
                  `no significant difference` or `identical`",
             ),
-            TRIALS_NEEDED,
         ],
     },
     TableFile {

@@ -38,11 +38,7 @@ impl<'r> GoalRow<'r> {
         let goal = &check.goal;
         GoalRow {
             text: &goal.text,
-            kind: if goal.is_default {
-                "default"
-            } else {
-                "require"
-            },
+            kind: "require",
             selection: &goal.selection,
             value: check.value.as_ref().ok(),
             check: Some(check),
@@ -86,7 +82,6 @@ impl<'r> GoalRow<'r> {
             .plain(self.status)
             .optional(self.reason)
             .plain(assessment.trials)
-            .optional(self.check.and_then(Check::trials_needed))
     }
 }
 

@@ -77,8 +77,7 @@ fn comparison(report: &Report) -> CsvTable {
             .number(pair.b.estimate.value)
             .number(pair.difference.value)
             .interval(pair.difference.interval, csv_number)
-            .plain(pair.verdict.name())
-            .optional(pair.difference.additional_trials);
+            .plain(pair.verdict.name());
         table.add(line);
     }
     table

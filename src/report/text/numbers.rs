@@ -1,6 +1,5 @@
 //! Values as text: few digits, each in its natural unit.
 
-use edgelag_base::Span;
 use edgelag_experiment::{Bound, FigureValue, MAX_EXTRA_DIGITS, Missing, Rounded};
 use edgelag_model::case::{Figure, Goal, Operator, Unit};
 use edgelag_stats::Estimate;
@@ -21,7 +20,7 @@ pub fn amount(figure: Figure, value: f64) -> String {
     amount_with(figure, value, 0)
 }
 
-fn amount_with(figure: Figure, value: f64, extra_digits: u8) -> String {
+pub(crate) fn amount_with(figure: Figure, value: f64, extra_digits: u8) -> String {
     with_unit(Rounded::of(figure, value, extra_digits), figure.unit())
 }
 
@@ -41,7 +40,7 @@ pub(crate) fn count(number: f64) -> String {
 }
 
 /// A time that the user has set, with all the digits that it is likely to have.
-pub(crate) fn exact_time(seconds: f64) -> String {
+pub fn exact_time(seconds: f64) -> String {
     let rounded = Rounded::new(Unit::Seconds, seconds, 1);
     with_unit(rounded, Unit::Seconds)
 }
@@ -54,7 +53,7 @@ pub fn value_text(figure: Figure, value: &FigureValue, extra_digits: u8) -> Stri
         return text;
     }
 
-    let highest = value.highest_possible();
+    let (_, highest) = value.range();
     if highest.is_infinite() {
         return format!("{AT_LEAST}{text}");
     }
@@ -124,20 +123,6 @@ pub fn limit(goal: &Goal) -> String {
         Operator::Equal => limit,
         operator => format!("{} {limit}", operator.symbol()),
     }
-}
-
-/// The option that sets a duration of at least this length, such as `--duration 150s`.
-pub(crate) fn duration_option(duration: Span) -> String {
-    const UNITS: [(&str, f64); 3] = [("d", 86_400.0), ("h", 3_600.0), ("min", 60.0)];
-    /// A unit suits a time from this many of it on, so that rounding up adds little.
-    const LEAST_COUNT: f64 = 10.0;
-
-    let seconds = duration.as_secs_f64();
-    let suiting = UNITS
-        .into_iter()
-        .find(|(_, length)| seconds >= LEAST_COUNT * length);
-    let (symbol, length) = suiting.unwrap_or(("s", 1.0));
-    format!("--duration {}{symbol}", (seconds / length).ceil())
 }
 
 fn with_unit(rounded: Rounded, unit: Unit) -> String {
@@ -225,13 +210,5 @@ mod tests {
         assert_eq!(range("900 ms", "1.2 s"), "900 ms to 1.2 s");
         assert_eq!(range("817/s", "874/s"), "817 to 874/s");
         assert_eq!(range("0 %", "<0.01 %"), "<0.01 %");
-    }
-
-    #[test]
-    fn an_advised_duration_is_never_too_short() {
-        let option = |seconds: u64| duration_option(Span::from_nanos(seconds * 1_000_000_000));
-        assert_eq!(option(150), "--duration 150s");
-        assert_eq!(option(601), "--duration 11min");
-        assert_eq!(option(86_400), "--duration 24h");
     }
 }

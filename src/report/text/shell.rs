@@ -27,7 +27,11 @@ pub fn seed_and_trials(scenario: &Scenario) -> Vec<String> {
     if let Ok(seed) = cases.iter().map(|case| case.seed).all_equal_value() {
         options.push(format!("--seed {seed}"));
     }
-    if let Ok(trials) = cases.iter().map(|case| case.trials).all_equal_value() {
+    if let Ok(Some(trials)) = cases
+        .iter()
+        .map(|case| case.rounds.fixed_trials())
+        .all_equal_value()
+    {
         options.push(format!("--trials {trials}"));
     }
     options

@@ -27,6 +27,7 @@ use crate::check::warnings::percentiles::unsure_percentiles;
 use crate::resolve::unknown_names::with_unknown_names;
 use crate::resolve::{CommonInputs, resolve, traces};
 use crate::sampling::advice::{explain_size, size_warning};
+use crate::sizing::{Times, has_timeline};
 use crate::spec::file::{LimitsSpec, ScenarioFile};
 use crate::text::{Diagnostic, Diagnostics, Document, LoadError, dotted};
 
@@ -35,6 +36,23 @@ use crate::text::{Diagnostic, Diagnostics, Document, LoadError, dotted};
 pub(super) fn resolve_drafts(
     drafts: &[Draft],
     policies: &CustomPolicies,
+) -> Result<Scenario, LoadError> {
+    let scenario = resolve_with_times(drafts, policies, Times::default())?;
+
+    // Timelines can only be compared if they cover the same time.
+    let timelines = scenario.cases.iter().filter(|case| has_timeline(case));
+    let times = timelines.map(Times::from_case);
+    if times.clone().all_equal() {
+        return Ok(scenario);
+    }
+    resolve_with_times(drafts, policies, times.fold(Times::default(), Times::max))
+}
+
+/// Resolves the drafts. The times that they leave out are at least `shared_times`.
+fn resolve_with_times(
+    drafts: &[Draft],
+    policies: &CustomPolicies,
+    shared_times: Times,
 ) -> Result<Scenario, LoadError> {
     let mut resolved = ResolvedCases {
         is_comparison: drafts.len() > 1,
@@ -48,6 +66,7 @@ pub(super) fn resolve_drafts(
         let file_hashes = FileHashes::new(neighbors[0].files);
         let open = |name: &str| file_hashes.open(name);
         let mut common = CommonInputs::new(&open, policies);
+        common.shared_times = shared_times;
 
         for draft in neighbors {
             let first_case = resolved.cases.len();
@@ -69,9 +88,10 @@ struct ResolvedCases {
     titles: IndexSet<String>,
     /// The limits of the first case.
     limits: Option<LimitsSpec>,
-    /// The seeds and numbers of trials as written, before a comparison makes them equal.
+    /// The seeds as written, before a comparison makes them equal.
     seeds: Vec<u64>,
-    trials: Vec<u64>,
+    /// Whether any case states its duration.
+    states_duration: bool,
     /// The document of the case with the most operations.
     largest: Option<(f64, Document)>,
     size_warning: Option<String>,
@@ -127,8 +147,8 @@ impl ResolvedCases {
         let mut file: ScenarioFile = document.deserialize()?;
         check_systems_are_merged(&file)?;
         self.seeds.push(file.seed);
-        self.trials.push(u64::from(*file.trials.get_ref()));
-        if self.is_comparison && self.share_seed_and_trials(document)? {
+        self.states_duration |= file.duration.is_some();
+        if self.is_comparison && self.share_seed(document)? {
             file = document.deserialize()?;
         }
 
@@ -164,19 +184,17 @@ impl ResolvedCases {
         Ok(())
     }
 
-    /// Gives the latest case the seed and the number of trials of the first one, so that their
-    /// trials form pairs. Returns whether that has changed its document.
-    fn share_seed_and_trials(&self, document: &mut Document) -> Result<bool, Diagnostics> {
-        let mut is_changed = false;
-        for (key, values) in [("seed", &self.seeds), ("trials", &self.trials)] {
-            if values.last() != values.first() {
-                let first = values[0].to_string();
-                let (path, value) = document.parse_assignment("the first variant", key, &first)?;
-                Edit { path, value }.apply(document.root_mut())?;
-                is_changed = true;
-            }
+    /// Gives the latest case the seed of the first one, so that their trials form pairs. Returns
+    /// whether that has changed its document.
+    fn share_seed(&self, document: &mut Document) -> Result<bool, Diagnostics> {
+        if self.seeds.last() == self.seeds.first() {
+            return Ok(false);
         }
-        Ok(is_changed)
+
+        let first = self.seeds[0].to_string();
+        let (path, value) = document.parse_assignment("the first variant", "seed", &first)?;
+        Edit { path, value }.apply(document.root_mut())?;
+        Ok(true)
     }
 
     fn into_scenario(
@@ -200,8 +218,9 @@ impl ResolvedCases {
             merged_toml = draft.to_toml();
         } else {
             notes.extend(overridden_key_note("seed", &self.cases, &self.seeds));
-            notes.extend(overridden_key_note("trials", &self.cases, &self.trials));
-            notes.extend(different_times_note(&self.cases));
+            if self.states_duration {
+                notes.extend(different_times_note(&self.cases));
+            }
             notes.extend(uncompared_namespaces_note(&self.cases));
             self.warnings.extend(equal_variant_warnings(&self.variants));
         }
@@ -215,6 +234,7 @@ impl ResolvedCases {
             assumed_earlier: BTreeMap::new(),
             axes,
             variants: self.variants,
+            has_several_files: false,
             merged_toml,
             case_settings: self.case_settings,
             content,
@@ -315,7 +335,7 @@ fn check_operations(cases: &[Case], limit: u64, document: &Document) -> Result<(
     let limit = limit as f64;
     let operations: f64 = cases
         .iter()
-        .map(|case| case.simulated_operations() * f64::from(case.trials))
+        .map(|case| case.simulated_operations() * f64::from(case.rounds.first()))
         .sum();
     if operations <= limit {
         for case in cases {
@@ -361,7 +381,7 @@ fn check_countable(case: &Case, document: &Document) -> Result<(), Diagnostic> {
         );
     }
 
-    let in_case = in_trial * f64::from(case.trials);
+    let in_case = in_trial * f64::from(case.rounds.first());
     if in_case > COUNTED_IN_CASE {
         let help = "run fewer trials, or shorten the duration";
         return refusal("the trials of a case", in_case, COUNTED_IN_CASE, help);

@@ -14,7 +14,7 @@ use super::{PLAY, SWEEP, SourceText, VARIANTS, read_limits, regions};
 use crate::check::size_limits::{check_counts, check_total_size};
 use crate::resolve::unknown_names::with_unknown_names;
 use crate::text::{
-    Diagnostic, Diagnostics, Document, Files, LoadError, Node, Segment, SourceRange, Table,
+    Diagnostic, Diagnostics, Document, Files, LoadError, Node, Segment, SourceRange, Table, Value,
     check_name, dotted,
 };
 
@@ -332,6 +332,9 @@ impl<'s> Layers<'s> {
             max_cases: self.max_cases,
         };
         let axes = apply_flags(&flagged, systems, document)?;
+        if let Some(goals) = &self.flags.goals {
+            add_goals(goals, document)?;
+        }
         remove_system_keys(document);
         check_counts(document)?;
 
@@ -357,6 +360,32 @@ impl<'s> Layers<'s> {
         }
         Ok((axes, notes))
     }
+}
+
+/// Appends the goals of `--require` that the scenario does not have yet.
+fn add_goals(goals: &Node, document: &mut Document) -> Result<(), Diagnostics> {
+    let own = document.get("require").filter(|own| !own.is_off());
+    let mut all = match own.map(Node::as_array) {
+        None => Vec::new(),
+        Some(Some(own)) => own.to_vec(),
+        // The error is reported with the rest of the scenario.
+        Some(None) => return Ok(()),
+    };
+
+    let own_count = all.len();
+    for goal in goals.as_array().unwrap_or_default() {
+        if !all[..own_count]
+            .iter()
+            .any(|own| own.as_str() == goal.as_str())
+        {
+            all.push(goal.clone());
+        }
+    }
+    let all = Node {
+        place: goals.place.clone(),
+        value: Value::Array(all),
+    };
+    document.set_value("require", &goals.place, all)
 }
 
 /// Names the values of an axis of systems, unless the user has.

@@ -71,6 +71,8 @@ pub struct Scenario {
     pub axes: Vec<SweepAxis>,
     /// The variants, in the order of `cases`; empty if nothing is compared.
     pub variants: Vec<Variant>,
+    /// Whether the variants come from separate scenario files.
+    pub has_several_files: bool,
     /// The scenario as one TOML text, with its systems, parent files and settings merged into it.
     /// Empty for a comparison, in which each [`Variant`] has its own text.
     pub merged_toml: String,
@@ -215,7 +217,10 @@ pub fn load_side_by_side(
             .collect();
         equal_workloads::check_equal_workloads(&firsts)?;
     }
-    resolve_drafts(&drafts, &CustomPolicies::new())
+
+    let mut scenario = resolve_drafts(&drafts, &CustomPolicies::new())?;
+    scenario.has_several_files = texts.len() > 1;
+    Ok(scenario)
 }
 
 /// Reads only the table `limits`. It is read first, because it bounds the work of reading

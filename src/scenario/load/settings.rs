@@ -20,6 +20,8 @@ pub struct Setting {
 /// How the text of a setting is read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum SettingKind {
+    /// `require=[…]`, which adds to the goals of the scenario.
+    Goals,
     /// `key=value`.
     Value,
     /// `key=value,value,…`: a case for each value.
@@ -43,9 +45,12 @@ impl Setting {
         Setting::new("--set", assignment)
     }
 
-    /// The goals of the option `--require`. They replace those of the scenario.
+    /// The goals of the option `--require`. They add to those of the scenario.
     pub fn require(goals: &[String]) -> Setting {
-        Setting::of_option("require", &toml::Value::from(goals.to_vec()))
+        Setting {
+            kind: SettingKind::Goals,
+            ..Setting::of_option("require", &toml::Value::from(goals.to_vec()))
+        }
     }
 
     /// The objective of the option `--minimize`. It replaces that of the scenario.
@@ -97,6 +102,8 @@ pub(super) struct Flags<'s> {
     pub(super) set: Patch,
     /// The keys that get one value per case.
     pub(super) vary: Vec<AxisSource>,
+    /// The list of goals that all cases get besides their own.
+    pub(super) goals: Option<Node>,
     /// The origin and the text of `--regions`.
     pub(super) regions: Option<(&'s str, &'s str)>,
 }
@@ -116,6 +123,13 @@ impl<'s> Flags<'s> {
                     let (key, value) = setting.split("key=value")?;
                     match document.parse_assignment(origin, key, value) {
                         Ok((path, value)) => flags.set.edits.push(Edit { path, value }),
+                        Err(more) => errors.extend(more),
+                    }
+                }
+                SettingKind::Goals => {
+                    let (key, value) = setting.split("require=[…]")?;
+                    match document.parse_assignment(origin, key, value) {
+                        Ok((_, goals)) => flags.goals = Some(goals),
                         Err(more) => errors.extend(more),
                     }
                 }

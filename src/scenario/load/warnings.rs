@@ -1,10 +1,8 @@
 //! Warnings about a scenario, to read before trusting the results.
 
 use indexmap::IndexMap;
-use indexmap::map::Entry;
 use itertools::Itertools;
 
-use edgelag_base::Span;
 use edgelag_model::case::Case;
 
 use super::Scenario;
@@ -17,7 +15,7 @@ use crate::check::warnings::overload::{billed_without_capacity, overloads};
 use crate::check::warnings::samples::sample_warnings;
 use crate::check::warnings::traces::trace_warnings;
 use crate::check::warnings::workload::{costs_of_partial_days, hot_writes, peak_warnings};
-use crate::start::{fault_warnings, steady_state_warnings};
+use crate::start::fault_warnings;
 use crate::text::quoted;
 
 /// Whether an answer will follow the warnings.
@@ -30,15 +28,12 @@ enum Occasion {
 impl Scenario {
     /// The warnings about the scenario. A warning that applies to several cases appears only once,
     /// with the number of those cases.
-    ///
-    /// If cases need different times to reach their long-run state, the warning of the slowest case
-    /// is shown, so that its advice suffices for all cases.
     pub fn warnings(&self) -> Vec<String> {
         self.warnings_for(Occasion::Check)
     }
 
-    /// The warnings without what the answer of a run says better: overloaded servers, exceeded
-    /// limits of systems, and caches that a longer duration would fill.
+    /// The warnings without what the answer of a run says better: overloaded servers and exceeded
+    /// limits of systems.
     pub fn warnings_besides_answer(&self) -> Vec<String> {
         self.warnings_for(Occasion::Run)
     }
@@ -51,16 +46,11 @@ impl Scenario {
                     .into_iter()
                     .chain(beyond_limits(case))
                 {
-                    groups.add(warning, case, Span::ZERO);
-                }
-            }
-            for unsettled in steady_state_warnings(case) {
-                if occasion == Occasion::Check || unsettled.duration_to_fill.is_none() {
-                    groups.add(unsettled.warning, case, unsettled.settling_time);
+                    groups.add(warning, case);
                 }
             }
             for warning in other_warnings(case) {
-                groups.add(warning, case, Span::ZERO);
+                groups.add(warning, case);
             }
         }
 
@@ -94,39 +84,25 @@ struct WarningGroups<'a> {
 
 /// The warnings of one or more cases about the same subject.
 struct WarningGroup<'a> {
-    /// The text of the case with the longest settling time, or else of the first case.
+    /// The text of the first case.
     text: String,
     /// The label of the case from which `text` comes.
     label: &'a str,
-    /// The time that this case needs to reach its long-run state. Zero if the warning is about
-    /// anything else.
-    settling_time: Span,
     /// The number of warnings in the group.
     count: usize,
 }
 
 impl<'a> WarningGroups<'a> {
-    fn add(&mut self, warning: Warning, case: &'a Case, settling_time: Span) {
-        let new = WarningGroup {
-            text: warning.text,
-            label: &case.label,
-            settling_time,
-            count: 1,
-        };
-
-        match self.by_subject.entry(warning.subject) {
-            Entry::Vacant(vacant) => {
-                vacant.insert(new);
-            }
-            Entry::Occupied(occupied) => {
-                let group = occupied.into_mut();
-                let count = group.count + 1;
-                if settling_time > group.settling_time {
-                    *group = new;
-                }
-                group.count = count;
-            }
-        }
+    fn add(&mut self, warning: Warning, case: &'a Case) {
+        let group = self
+            .by_subject
+            .entry(warning.subject)
+            .or_insert(WarningGroup {
+                text: warning.text,
+                label: &case.label,
+                count: 0,
+            });
+        group.count += 1;
     }
 }
 
@@ -134,19 +110,12 @@ impl WarningGroup<'_> {
     /// The text, followed by a remark on the cases that it applies to. `case_count` is the number
     /// of all cases of the scenario.
     fn into_text(self, case_count: usize) -> String {
-        let WarningGroup {
-            text,
-            label,
-            settling_time,
-            count,
-        } = self;
+        let WarningGroup { text, label, count } = self;
 
         if case_count == 1 {
             text
         } else if count == 1 {
             format!("{text} ({label})")
-        } else if settling_time > Span::ZERO {
-            format!("{text} ({count} of {case_count} points, longest: {label})")
         } else {
             format!("{text} ({count} of {case_count} points, first: {label})")
         }
@@ -193,7 +162,7 @@ fn other_warnings(case: &Case) -> Vec<Warning> {
 /// Warnings that are grouped only if their whole texts are equal.
 fn warnings_without_subject(case: &Case) -> Vec<String> {
     let mut texts = Vec::new();
-    if case.trials == 1 {
+    if case.rounds.last() == 1 {
         texts.push("one trial gives no confidence intervals; set `trials` to 2 or more".to_owned());
     }
 

@@ -6,7 +6,7 @@ use std::iter::zip;
 use std::sync::Arc;
 
 use edgelag_base::limits::CLIENT_LOCATIONS;
-use edgelag_base::{LocationIx, Probability, Problem, Spanned};
+use edgelag_base::{LocationIx, Probability, Problem, Spanned, Time};
 use edgelag_model::case::{Flow, Namespace, Population, PopulationKeys, UserSessions};
 use edgelag_model::workload::{HomeKeys, OpKind, Popularity, PopularitySpec};
 
@@ -43,7 +43,7 @@ pub(super) fn resolve_clients<'f>(
     let mut location_count = 0;
     for (name, table) in &file.client {
         let earlier_errors = errors.len();
-        check_steps(table, *file.duration.get_ref(), errors);
+        check_steps(table, file.end_time().since(Time::ZERO), errors);
         let spec = match table.steps {
             None => Cow::Borrowed(table),
             Some(_) if errors.len() == earlier_errors => Cow::Owned(table.of_step(0)),

@@ -471,7 +471,12 @@ fn resolve_schedule(spec: &FaultSpec, file: &ScenarioFile) -> Result<Schedule, D
         return Err(Diagnostic::unlabelled(message, lasting.span()));
     }
     if let Some(rate) = &spec.rate {
-        return resolve_random_schedule(rate, spec, file.end_time());
+        // The number of occurrences is checked once the duration is known.
+        let end = file
+            .duration
+            .as_ref()
+            .map_or(Time::ZERO, |_| file.end_time());
+        return resolve_random_schedule(rate, spec, end);
     }
 
     let place = match (&spec.start, &spec.lasting) {

@@ -33,11 +33,12 @@ pub(crate) mod unknown_names;
 mod visibility;
 mod weights;
 
+use std::borrow::Cow;
 use std::sync::Arc;
 
 use edgelag_base::limits::TRIALS;
-use edgelag_base::{NamespaceIx, PopulationIx};
-use edgelag_model::case::{Case, Namespace, Population};
+use edgelag_base::{NamespaceIx, PopulationIx, Span, Spanned, Time};
+use edgelag_model::case::{Case, Namespace, Population, Rounds};
 use edgelag_model::network::Network;
 use edgelag_model::replication::CustomPolicies;
 use edgelag_model::workload::{Peak, TraceKeys};
@@ -63,6 +64,7 @@ use crate::resolve::peaks::resolve_peaks;
 use crate::resolve::sites::Sites;
 use crate::resolve::stations::{check_stations, set_stations};
 use crate::resolve::traces::CaseTraces;
+use crate::sizing::{Times, choose_duration, choose_rounds, missing_effort, needed_warmup};
 use crate::spec::file::ScenarioFile;
 use crate::start::set_start;
 use crate::text::{Diagnostic, Diagnostics, Document, Files};
@@ -74,6 +76,8 @@ pub(crate) struct CommonInputs<'a> {
     policies: &'a CustomPolicies,
     networks: NetworkCache,
     traces: TraceCache,
+    /// The least times to choose, so that cases with a timeline cover the same time.
+    pub(crate) shared_times: Times,
 }
 
 impl<'a> CommonInputs<'a> {
@@ -83,6 +87,7 @@ impl<'a> CommonInputs<'a> {
             policies,
             networks: NetworkCache::default(),
             traces: TraceCache::default(),
+            shared_times: Times::default(),
         }
     }
 }
@@ -99,6 +104,9 @@ pub(crate) fn resolve(
 ) -> Result<Case, Diagnostics> {
     check_step_count(file)?;
     check_receiver_count(file)?;
+
+    let is_sized = file.duration.is_none();
+    let file = &*with_times(file, document, common)?;
     let draft = CaseDraft::resolve(file, document, common)?;
     let client_specs = draft.clients.specs.clone();
     let site_locations = draft.sites.locations_by_table.clone();
@@ -112,11 +120,71 @@ pub(crate) fn resolve(
     check_faults(&case, file, &mut errors);
     check_change_streams(&case, file, &client_specs, &mut errors);
     check_flows(&case, file, &mut errors);
+    errors.extend(check_warmup(&case, file, document).err());
     Diagnostics::check(errors)?;
 
-    sample::set_sample(&mut case, file, document)?;
+    sample::set_sample(&mut case, file, document, is_sized)?;
+    case.rounds = choose_rounds(&case, file);
+    if is_sized && let Some(effort) = missing_effort(&case) {
+        return Err(Diagnostic::new_with_help(
+            "this traffic takes too long to simulate until it has settled",
+            document.place_of("client"),
+            format!("allow more time with --effort {effort}"),
+        )
+        .into());
+    }
+    case.limits = file.limits.of_trial(case.rounds.first());
     set_goals(&mut case, file, document)?;
     Ok(case)
+}
+
+/// The file with the warm-up and the duration that it leaves out. They follow from the case, so that
+/// is resolved once without them.
+fn with_times<'f>(
+    file: &'f ScenarioFile,
+    document: &Document,
+    common: &mut CommonInputs,
+) -> Result<Cow<'f, ScenarioFile>, Diagnostics> {
+    let has_trace = file.client.values().any(|clients| clients.trace.is_some());
+    if file.duration.is_some() && (file.warmup.is_some() || !has_trace) {
+        return Ok(Cow::Borrowed(file));
+    }
+
+    let case = CaseDraft::resolve(file, document, common)?.into_case("", common.policies)?;
+    let at_least = common.shared_times;
+    let mut file = file.clone();
+
+    let needed = needed_warmup(&case, &file).max(at_least.warmup);
+    let duration = file.duration.take().unwrap_or_else(|| {
+        let chosen = choose_duration(&case, &file, file.warmup.unwrap_or_default());
+        Spanned::new(document.place_of("client"), chosen.max(at_least.duration))
+    });
+    // A longer warm-up would leave too little of the trace. `check_warmup` reports that.
+    file.warmup
+        .get_or_insert(needed.min(duration.get_ref().half()));
+    file.duration = Some(duration);
+    Ok(Cow::Owned(file))
+}
+
+/// Rejects a trace that would be measured while the caches are still filling.
+fn check_warmup(case: &Case, file: &ScenarioFile, document: &Document) -> Result<(), Diagnostic> {
+    let needed = needed_warmup(case, file);
+    let warmup = case.warmup.since(Time::ZERO);
+    if warmup >= needed {
+        return Ok(());
+    }
+
+    let message = if needed == Span::MAX {
+        "a trace cannot fill caches whose entries never expire".to_owned()
+    } else {
+        format!("the caches need {needed} to fill, but only {warmup} of the trace can warm them up")
+    };
+    let mut traces = file.client.values().filter_map(|it| it.trace.as_ref());
+    let place = traces
+        .next()
+        .map_or(document.place_of("client"), Spanned::span);
+    let help = "to measure caches that start empty, set start = \"cold\"";
+    Err(Diagnostic::new_with_help(message, place, help))
 }
 
 /// A case whose locations are all known, but whose namespaces are not resolved yet.
@@ -250,7 +318,8 @@ impl<'f> CaseDraft<'f> {
         let mut case = Case {
             label: label.to_owned(),
             seed: file.seed,
-            trials: *file.trials.get_ref(),
+            rounds: Rounds::fixed(1),
+            queues_begin: Time::MIN,
             warmup: file.warmup_time(),
             duration: file.end_time(),
             locations: self.locations.used().to_vec(),
@@ -261,7 +330,7 @@ impl<'f> CaseDraft<'f> {
             faults: self.faults.into_faults(self.locations.count()),
             peaks: self.peaks,
             sample: None,
-            limits: file.limits.of_trial(*file.trials.get_ref()),
+            limits: file.limits.of_trial(1),
             stations: Vec::new(),
             bandwidths: self.sites.bandwidths,
             capacities: self.sites.capacities,
@@ -298,17 +367,38 @@ fn link_namespaces(namespaces: &mut [Namespace], populations: &[Population]) {
 }
 
 fn check_duration_and_trials(file: &ScenarioFile, errors: &mut Vec<Diagnostic>) {
-    if *file.duration.get_ref() <= file.warmup {
+    if let Some(duration) = &file.duration
+        && file.end_time() <= file.warmup_time()
+    {
         errors.push(Diagnostic::new_with_help(
             "nothing is measured: `duration` is not later than `warmup`",
-            file.duration.span(),
+            duration.span(),
             "only operations that start between `warmup` and `duration` are measured",
         ));
     }
 
-    let trials = *file.trials.get_ref();
-    if !(1..=TRIALS).contains(&trials) {
-        let message = format!("`trials` is {trials}; it must be from 1 to {TRIALS}");
-        errors.push(Diagnostic::unlabelled(message, file.trials.span()));
+    if let Some(trials) = &file.trials
+        && !(1..=TRIALS).contains(trials.get_ref())
+    {
+        let message = format!(
+            "`trials` is {}; it must be from 1 to {TRIALS}",
+            trials.get_ref()
+        );
+        errors.push(Diagnostic::unlabelled(message, trials.span()));
+    }
+
+    let Some(effort) = &file.effort else { return };
+    if file.trials.is_some() {
+        errors.push(Diagnostic::new_with_help(
+            "`effort` has no effect: `trials` fixes the work",
+            effort.span(),
+            "remove one of them",
+        ));
+    } else if !(effort.get_ref().is_finite() && *effort.get_ref() > 0.0) {
+        let message = format!(
+            "`effort` is {}; it must be greater than 0",
+            effort.get_ref()
+        );
+        errors.push(Diagnostic::unlabelled(message, effort.span()));
     }
 }

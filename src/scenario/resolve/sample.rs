@@ -6,13 +6,15 @@ use edgelag_model::case::Case;
 
 use crate::sampling::advice::refusal;
 use crate::sampling::{DEFAULT_OPERATIONS, SAMPLED_ABOVE, is_off, plan};
+use crate::sizing::{MAX_OPERATIONS, SAMPLED_OPERATIONS, is_sampled_early};
 use crate::spec::file::ScenarioFile;
 use crate::text::{Diagnostic, Document};
 
 /// With fewer operations, the margins and the hottest keys alone would exceed the sample.
 const MIN_OPERATIONS: u64 = 1_000;
 
-/// Gives a case its sample, if it is large or the scenario asks for one.
+/// Gives a case its sample, if it is large or the scenario asks for one. `is_sized` says
+/// whether edgelag has chosen the duration.
 ///
 /// # Errors
 /// The scenario asks for a sample that is too small, or that would not be true.
@@ -20,11 +22,17 @@ pub(super) fn set_sample(
     case: &mut Case,
     file: &ScenarioFile,
     document: &Document,
+    is_sized: bool,
 ) -> Result<(), Diagnostic> {
     let Some(wanted) = &file.sample else {
-        let is_large = case.operations() > SAMPLED_ABOVE;
+        let (sampled_above, operations) = if is_sized && is_sampled_early(case) {
+            (MAX_OPERATIONS, SAMPLED_OPERATIONS)
+        } else {
+            (SAMPLED_ABOVE, DEFAULT_OPERATIONS)
+        };
+        let is_large = case.operations() > sampled_above;
         if is_large && !is_off(document) && case.sampling_obstacle().is_none() {
-            case.sample = plan(case, file.start, DEFAULT_OPERATIONS).map(Arc::new);
+            case.sample = plan(case, file.start, operations).map(Arc::new);
         }
         return Ok(());
     };

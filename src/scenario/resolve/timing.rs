@@ -29,10 +29,10 @@ pub(super) fn resolve_start(
         let measured = duration.since(file.warmup_time());
         let message =
             format!("`for` is {length}, which leaves no baseline: only {measured} are measured");
-        let enough = file.warmup + length + length + length;
+        let enough = earliest_end.since(Time::ZERO) + length + length;
         return Err(
             Problem::new(message).help(format!("set duration = \"{enough}\", or set `start`"))
         );
     }
-    Ok(file.warmup + duration.since(earliest_end).half())
+    Ok(file.warmup.unwrap_or_default() + duration.since(earliest_end).half())
 }

@@ -14,7 +14,7 @@ use edgelag_model::conflicts::{ConflictsSpec, Retries, UpdatesSpec};
 use edgelag_model::faults::{Fault, FaultEffect, LinkImpairment};
 use edgelag_model::workload::OpKind;
 
-use crate::start::longest_stationary_lead;
+use crate::start::longest_lead;
 
 /// Even without caches and lags, operations are in flight for a moment.
 const MIN_MARGIN: Span = Span::from_nanos(1_000_000_000);
@@ -56,7 +56,7 @@ pub(super) fn margin(case: &Case) -> Span {
     // Most messages take a moment, which the lead covers.
     of_writes += case.network.rare_extra_delay(COVERED_WAITS);
 
-    let of_caches = longest_stationary_lead(case).max(MIN_MARGIN);
+    let of_caches = longest_lead(case).max(MIN_MARGIN);
     (of_clients + of_writes + of_caches).max(of_quotas)
 }
 

@@ -8,13 +8,16 @@ use serde::Deserialize;
 use edgelag_base::{Bytes, Multiplier, NamespaceIx, Span, Spanned, Time, defaults};
 use edgelag_model::case::{Token, TrialLimits};
 
-use crate::spec::NO_PLACE;
+use crate::spec::OptionalValue;
 use crate::spec::clients::{ClientSpec, PeakSpec};
 use crate::spec::faults::FaultSpec;
 use crate::spec::locations::LocationsSpec;
 use crate::spec::namespaces::NamespaceSpec;
 use crate::spec::network::NetworkSpec;
 use crate::spec::sites::SiteSpec;
+
+/// A century: the duration with which a case is resolved before its own is known.
+pub(crate) const UNLIMITED_DURATION: Span = Span::from_nanos(36_500 * 86_400 * 1_000_000_000);
 
 /// An edgelag scenario: a simulated edge key-value store, its clients, and what can go wrong.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
@@ -26,22 +29,26 @@ pub(crate) struct ScenarioFile {
     /// Seed of all random draws; 1 by default. The same seed gives the same results.
     #[serde(default = "defaults::number::<u64, 1>")]
     pub(crate) seed: u64,
-    /// Number of independent trials, 1 to 100,000; 10 by default. Confidence intervals need at
-    /// least 2.
-    #[serde(default = "default_trials")]
-    pub(crate) trials: Spanned<u32>,
+    /// Scales the work that each case may take to decide its thresholds; 1 by default, which is about
+    /// 20 CPU seconds. Runs stop as soon as the result is clear.
+    #[schemars(extend("x-replaces" = ["trials"]))]
+    pub(crate) effort: Option<Spanned<f64>>,
+    /// A fixed number of independent trials, 1 to 100,000, instead of as many as the result needs.
+    /// Confidence intervals need at least 2.
+    #[schemars(extend("x-replaces" = ["effort"]))]
+    pub(crate) trials: Option<Spanned<u32>>,
     /// Contents of the caches at the start of each trial. A fault that restarts a cache always
     /// empties it.
     #[serde(default)]
     pub(crate) start: StartSpec,
-    /// Time before the measurement; 0s by default. Operations that start earlier are not measured.
-    #[serde(default)]
-    pub(crate) warmup: Span,
-    /// End of each trial, such as `"10min"`. No operation starts at this time or later.
-    pub(crate) duration: Spanned<Span>,
+    /// Time at the start of each trial that is not measured. Trials start in the steady state, so
+    /// only traces need one. By default, it is as long as their caches take to fill.
+    pub(crate) warmup: Option<Span>,
+    /// Simulated time per trial, such as `"10min"`. By default, it follows from the scenario's TTLs,
+    /// rates, faults and traces.
+    pub(crate) duration: Option<Spanned<Span>>,
     /// About how many operations each trial simulates, as a weighted sample of its traffic; at
-    /// least 1,000. By default, a trial of more than 10 million operations is sampled with a
-    /// million. `"off"` simulates all operations.
+    /// least 1,000. By default, only large trials are sampled. `"off"` simulates all operations.
     pub(crate) sample: Option<Spanned<u64>>,
     /// The group `edges`, and your own locations.
     #[serde(default)]
@@ -68,8 +75,8 @@ pub(crate) struct ScenarioFile {
     #[serde(default)]
     pub(crate) site: IndexMap<Spanned<String>, SiteSpec>,
     /// Goals that the results must meet: a figure, a comparison and a limit, such as
-    /// `["staleness.max < 5s", "read.p99 < 50ms"]`. With goals or an objective, servers must also
-    /// keep `utilization <= 90%`, unless a goal sets another limit for `utilization`.
+    /// `["staleness.max < 5s", "read.p99 < 50ms"]`. They must hold before, during and after
+    /// each fault and peak.
     #[serde(default)]
     pub(crate) require: Vec<Spanned<String>>,
     /// The objective: of the cases that meet all goals, choose the one in which this figure is
@@ -85,19 +92,15 @@ pub(crate) struct ScenarioFile {
     pub(crate) limits: LimitsSpec,
 }
 
-fn default_trials() -> Spanned<u32> {
-    Spanned::new(NO_PLACE, 10)
-}
-
 impl ScenarioFile {
     /// The end of the warm-up, as a time of a trial.
     pub(crate) fn warmup_time(&self) -> Time {
-        Time::ZERO + self.warmup
+        Time::ZERO + self.warmup.unwrap_or_default()
     }
 
-    /// The duration, as a time of a trial.
+    /// The end of a trial; practically never while the duration has yet to be chosen.
     pub(crate) fn end_time(&self) -> Time {
-        Time::ZERO + *self.duration.get_ref()
+        Time::ZERO + self.duration.value().map_or(UNLIMITED_DURATION, |&it| it)
     }
 
     /// The factor by which `traffic` scales all clients.

@@ -78,6 +78,8 @@ pub struct Observations {
     pub events: u64,
     /// Active times of faults, sorted by start.
     pub faults: Vec<FaultPeriod>,
+    /// The servers whose overload stopped the trial, which has then measured nothing.
+    pub stopped_by: Option<String>,
 }
 
 impl Observations {
@@ -140,6 +142,7 @@ impl Observations {
             fingerprint,
             events,
             faults: _,
+            stopped_by: _,
         } = part;
 
         self.fingerprint = self.fingerprint.wrapping_add(*fingerprint);

@@ -84,6 +84,8 @@ impl Stations<'_> {
         if let Some(bandwidth) = case.bandwidth(from) {
             let begins = if context.trial.full_load.is_some() {
                 link.take_sampled_value(context.trial, from, now, bytes, copies)
+            } else if now < case.queues_begin {
+                now
             } else {
                 link.free.max(now)
             };

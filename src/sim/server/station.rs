@@ -357,7 +357,7 @@ impl<'a> Stations<'a> {
         }
 
         let now = context.now();
-        if station.has_free_server() {
+        if station.has_free_server() || now < context.trial.case.queues_begin {
             station.count_wait(now, now, task.copies);
             station.begin_service(context, task, job());
             return Submission::Accepted;

@@ -61,7 +61,11 @@ impl Overview {
         Overview {
             title: scenario.title.clone(),
             question: scenario.question.clone(),
-            trials: cases.iter().map(|case| case.trials).max().unwrap_or(0),
+            trials: cases
+                .iter()
+                .map(|case| case.rounds.first())
+                .max()
+                .unwrap_or(0),
             operations: cases.iter().map(Case::simulated_operations).sum(),
             controls: controls(scenario, text),
         }

@@ -1,6 +1,6 @@
 //! Edge caches with a TTL in front of a single replica, with or without purges.
 
-use edgelag_base::NamespaceIx;
+use edgelag_base::{NamespaceIx, Time};
 use edgelag_experiment::Scope;
 use edgelag_model::case::{Break, Case, Flow, Measure, MetricName};
 use edgelag_model::workload::OpKind;
@@ -53,7 +53,8 @@ const PURGED_STALE: Formula = Formula {
 /// The values of a namespace; `None` if the formulas do not describe it.
 pub(super) fn expected(case: &Case, index: NamespaceIx) -> Option<Vec<Expected>> {
     let caches = EdgeCaches::of(case, index)?;
-    let is_warm = case.warmup.since(caches.namespace.begins) >= caches.tier.ttl.mean;
+    let starts_settled = caches.namespace.begins < Time::ZERO;
+    let is_warm = starts_settled || case.warmup.since(Time::ZERO) >= caches.tier.ttl.mean;
     if case.limits_caches() || !is_warm {
         return None;
     }

@@ -47,13 +47,13 @@ test("an error replaces the summary, links to its line, and clears when fixed", 
       element.dispatchEvent(new Event("input"));
     }, text);
 
-  await edit(valid.replace("duration", "duraton"));
-  await playground.waitForText("#errors button", "Line 11");
+  await edit(valid.replace("replicas =", "replcas ="));
+  await playground.waitForText("#errors button", "Line 12");
   assert.equal(await playground.text("#answer"), "");
 
   await playground.first("#errors button").click();
   assert.equal(await playground.focusedId(), "editor");
-  assert.equal(await playground.text(".marks mark"), "duraton");
+  assert.equal(await playground.text(".marks mark"), "replcas");
 
   await edit(valid);
   await playground.waitForRun();

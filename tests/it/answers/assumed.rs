@@ -5,7 +5,7 @@
 
 use indoc::formatdoc;
 
-use super::{answer_to, verdict};
+use super::answer_to;
 use crate::edgelag::Folder;
 
 /// A user reads a key, replaces it, and reads it again 3 s later.
@@ -232,7 +232,6 @@ fn a_median_is_held_against_a_usual_lag() {
 #[ignore = "slow"]
 fn a_purge_that_is_on_its_way_at_the_end_does_not_blame_the_ttl() {
     let answer = answer_to("extends = 'cards/fb-memcache.toml'", "", 0);
-    assert!(verdict(&answer)[0].contains("at least"));
     assert_eq!(answer.warnings, [PURGE_DELAY]);
 }
 
@@ -331,7 +330,7 @@ fn a_high_load_names_the_servers_before_they_are_saturated() {
     assert_eq!(of_load(""), [expected.as_str()]);
     assert_eq!(of_load("--set poisson=20/s"), [""; 0]);
     assert!(
-        of_load("--vary poisson=20/s,224/s")
+        of_load("--vary poisson=20/s,224/s --trials 6")
             .concat()
             .ends_with(&expected)
     );

@@ -75,7 +75,7 @@ const EXAMPLES: &[(&str, &str, &str, i32)] = &[
         "one_setting_with_a_fault",
         MODELS,
         "peak-region-down.toml --trials 2",
-        1,
+        0,
     ),
     (
         "one_setting",

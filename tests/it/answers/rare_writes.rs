@@ -106,11 +106,8 @@ fn a_namespace_without_a_write_does_not_leave_the_goal_to_the_others() {
     let with_limit = |limit| format!("require = ['staleness.max < {limit}']\n{rare}");
     answer_to(&with_limit("2min"), "", 0);
 
-    let lines = verdict(&answer_to(&with_limit("5s"), "", 3));
-    assert!(lines[1].contains("too few writes"), "{lines:#?}");
-
-    let advice = lines[0].trim_start_matches("Undecided: rerun with ");
-    answer_to(&with_limit("5s"), advice.trim_end_matches('.'), 1);
+    answer_to(&with_limit("5s"), "", 3);
+    answer_to(&with_limit("5s"), "--set duration=off --set trials=off", 1);
 }
 
 /// The followers of Spanner lag, but their reads wait.

@@ -25,8 +25,7 @@ fn it_describes_only_the_workload() {
         .exits(0)
         .stdout_eq(str![[r##"
 #:schema scenario.schema.json
-duration = "5min"  # simulated time per trial
-# require = ["staleness.max < 5s", "read.p99 < 300ms"]
+# require = ["staleness.p99 < 5s", "read.p99 < 300ms"]
 
 [namespace.kv]
 keys = 1000  # equally popular; for hot keys: { count = 1000, popularity.zipf = 0.9 }
@@ -61,8 +60,8 @@ fn it_fits_every_preset() {
         }
 
         let case = &scenario.cases[0];
-        let operations = case.operations() * f64::from(case.trials);
-        assert!(operations < 4e6, "{options}: {operations}");
+        let operations = case.simulated_operations() * f64::from(case.rounds.first());
+        assert!(operations < 4e7, "{options}: {operations}");
         assert!(case.populations[0].writes_per_second() > 0.0);
     }
 
@@ -89,7 +88,7 @@ fn it_runs_on_other_systems() {
 #[ignore = "slow"]
 fn no_write_fails_on_workers_kv() {
     let mut writes = 0;
-    for trial in trials(&new_scenario("--on workers-kv")) {
+    for trial in trials(&format!("trials = 10\n{}", new_scenario("--on workers-kv"))) {
         let tally = &trial.namespaces[0];
         let failed: u64 = tally
             .timeline

@@ -159,7 +159,7 @@ fn an_interrupted_run_keeps_what_it_has() {
         assert_eq!(manifest["partial"], true);
         let trials = manifest["cases"][0]["trials"].as_u64().unwrap();
         assert!((1..4000).contains(&trials), "{trials} trials were done");
-        assert_eq!(manifest["cases"][0]["trials_asked"], 4000);
+        assert_eq!(manifest["cases"][0]["rounds"][0], 4000);
     }
 }
 

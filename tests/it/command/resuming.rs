@@ -118,24 +118,6 @@ fn a_crash_while_saved_trials_change_places_loses_none() {
     }
 }
 
-/// The precision is out of reach, so the cases that stay in the race get 16 times their trials. A TTL
-/// of 20 s is clearly worse than one of 0.5 s, so it is dropped earlier.
-#[test]
-fn a_search_doubles_the_trials_of_its_finalists_until_they_are_precise() {
-    let folder = Folder::with_small();
-    let run = "run small.toml -o out --vary ttl=500ms,20s --minimize stale_rate --until 0.001%";
-    let message = folder.edgelag(run).run().stderr();
-    assert!(
-        message.contains("did not give the requested precision"),
-        "{message}"
-    );
-
-    let manifest = folder.json("out/run.json");
-    let trials = |case: usize| manifest["cases"][case]["trials"].as_u64().unwrap();
-    assert_eq!(trials(0), 64);
-    assert!(trials(1) < 64);
-}
-
 /// The results of 1,000 cases take many seconds. The signal arrives when the last trial is saved.
 #[test]
 #[ignore = "slow"]

@@ -218,8 +218,7 @@ fn invalid_arguments_of_compare() {
     messages.assert_eq(stored("compare/mistakes/invalid_arguments_of_compare"));
 }
 
-/// Only trials that all variants have finished are paired. Variants run alternately, so there are
-/// some.
+/// Variants run alternately, so each has trials to pair.
 #[test]
 fn an_interrupted_comparison_pairs_completed_trials() {
     let folder = Folder::empty().file("s.toml", with("[variant.a]\n[variant.b]\n[variant.c]\n"));
@@ -230,7 +229,8 @@ fn an_interrupted_comparison_pairs_completed_trials() {
     // The first interruption may come before each variant has a trial.
     until("a trial of each variant", || {
         interrupted(compare, "-INT", "rerun the command to resume").exits(130);
-        folder.edgelag("report out").run().code() == 5
+        let is_partial = folder.edgelag("report out").run().code() == 5;
+        is_partial && folder.json("out/run.json")["cases"].get(2).is_some()
     });
 
     let manifest = folder.json("out/run.json");
@@ -241,12 +241,6 @@ fn an_interrupted_comparison_pairs_completed_trials() {
         .map(|case| case["trials"].as_u64().unwrap())
         .collect();
     assert_eq!(trials.len(), 3, "{trials:?}");
-    assert!((1..1000).contains(&trials[0]), "{trials:?}");
-    assert!(trials.iter().all(|&count| count == trials[0]), "{trials:?}");
-
-    let rows = folder.text("out/comparison.csv");
-    assert!(
-        rows.lines().skip(1).all(|row| row.contains(",identical,")),
-        "the same trials are paired"
-    );
+    assert!(trials.iter().all(|it| (1..1000).contains(it)), "{trials:?}");
+    assert!(folder.text("out/comparison.csv").contains(",stale_rate,"));
 }

@@ -381,11 +381,9 @@ fn a_ttl_of_zero_gives_no_hits() {
     assert_eq!(share_of_reads(&summary, "hit_ratio"), Some("0"));
 }
 
-/// Without reads no cache is filled, so no write meets the TTL. The longest time of staleness is
-/// then "at least 0 s", overall and in both cities.
 #[test]
 fn without_reads_there_is_no_stale_rate() {
-    let summary = summary_of(&small(&[("read = 0.9", "read = 0")]), 3);
+    let summary = summary_of(&small(&[("read = 0.9", "read = 0")]), 0);
     assert_eq!(share_of_reads(&summary, "stale_rate"), None);
 }
 
@@ -403,8 +401,8 @@ warning: one trial gives no confidence intervals; set `trials` to 2 or more
 "#]]);
 
     for row in folder.table("out/summary.csv") {
-        // Events that never occurred have an upper bound even with one trial.
-        if row["value"] != "0" {
+        // Maxima and events that never occurred have an upper bound even with one trial.
+        if row["value"] != "0" && row["stat"] != "max" {
             assert_eq!(&row["ci_lo"], "", "{row:?}");
             assert_eq!(&row["ci_hi"], "", "{row:?}");
         }

@@ -28,7 +28,10 @@ fn answer(goals: &[&str], text: &str, code: i32) -> String {
 #[test]
 fn writes_that_miss_the_fault_are_untested() {
     let said = answer(&["error_rate == 0"], &with_rare_writes(), 3);
-    assert!(said.contains("cannot prove failed writes = 0 %"), "{said}");
+    assert!(
+        said.contains("failed writes during the fault unknown"),
+        "{said}"
+    );
     assert!(said.contains("meets no measured write"), "{said}");
 }
 
@@ -76,7 +79,7 @@ fn an_outage_does_not_hide_stale_reads() {
     let folder = Folder::empty().file("s.toml", text);
     let said = folder.edgelag("run s.toml").run().exits(1).stdout();
     assert!(said.contains("Goal missed: stale reads"), "{said}");
-    assert!(said.contains("over the whole run (goal < 4 %)"), "{said}");
+    assert!(said.contains(" the fault (goal < 4 %)"), "{said}");
 }
 
 /// A folder in which `run s.toml` searches for the longest TTL that meets a goal.

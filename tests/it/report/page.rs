@@ -180,7 +180,7 @@ fn only_the_preset_of_the_store_lends_its_assumptions_and_those_of_its_bases() {
 #[ignore = "slow"]
 fn the_page_joins_the_blocks_of_the_terminal_and_has_no_blue_failures() {
     let folder = Folder::empty();
-    let run = folder.edgelag("run -q -o out --trials 2");
+    let run = folder.edgelag("run -q -o out --trials 2 --require write.p50<9s");
     let run = run.arg(root().join("scenarios/capacity-plan.toml"));
     run.set("warmup=10s").set("duration=30s").run();
     let manifest = folder.json("out/run.json");

@@ -125,7 +125,7 @@ fn the_legend_explains_the_bounds_of_a_sample() {
     );
     assert_eq!(
         answer_to(&with_clocks, "", 0).symbols,
-        ["≥ at least (a sample can miss longer times)"]
+        ["≥ at least (nothing limits it)"]
     );
 
     let backup = "primary-backup = { primary = 'IAD', lag.exponential.mean = '1s' }";

@@ -333,7 +333,7 @@ fn each_format_says_that_results_are_partial() {
 #[test]
 fn a_run_without_finished_trials_has_no_results() {
     let folder = Folder::empty().file("s.toml", FOUR.replace("10s", "1000000s"));
-    let mut sweep = folder.edgelag("run s.toml --until 2%").start();
+    let mut sweep = folder.edgelag("run s.toml").start();
     crate::edgelag::until("the file", || {
         folder.at("results/s/trials.edgelag").exists()
     });
@@ -345,7 +345,7 @@ fn a_run_without_finished_trials_has_no_results() {
         .exits(2)
         .stderr_eq(str![[r#"
 error: no trial has finished
-  = help: resume the run: edgelag run s.toml --seed 3 --trials 3 --until 2%
+  = help: resume the run: edgelag run s.toml --seed 3 --trials 3
 
 "#]]);
 }

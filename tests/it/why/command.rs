@@ -167,6 +167,7 @@ fn keys_of_a_trace_are_named() {
     let text = indoc! {r#"
         trials = 1
         duration = "9s"
+        start = "cold"
         [namespace.kv]
         replicas = ["FRA"]
         replication.single = {}
@@ -221,6 +222,7 @@ fn a_read_of_a_trace_is_selected_by_its_time_there() {
     let text = indoc! {r#"
         trials = 1
         duration = "9s"
+        start = "cold"
         [namespace.kv]
         replicas = ["FRA"]
         replication.single = {}
@@ -264,7 +266,6 @@ fn a_read_of_a_trace_is_selected_by_its_time_there() {
         .run()
         .exits(2);
     early.stderr_eq(str![[r#"
-warning: caches of `kv` start empty and need 5 s to reach their long-run state; to exclude this phase, set warmup = "5s" (2 of 2 points, longest: ttl=5s)
 warning: one trial gives no confidence intervals; set `trials` to 2 or more (2 of 2 points, first: ttl=500ms)
 error: --at 2026-03-02T08:00:00Z: the trial covers only 9 s of t.csv, from 1772438401 s (2026-03-02T08:00:01Z)
 
@@ -336,6 +337,7 @@ fn the_name_of_a_key_selects_its_namespace() {
     let text = formatdoc! {r#"
         trials = 1
         duration = "9s"
+        start = "cold"
         {a}{b}"#,
         a = namespace_with_trace("a"),
         b = namespace_with_trace("b"),

@@ -319,7 +319,7 @@ fn remedies_for_goal(preset: &str, duration: &str, goal: &str) -> Remedies {
 fn the_verdict_says_first_that_no_setting_meets_the_goal() {
     let too_strict = remedies_for_goal("workers-kv", "3min", "staleness.max < 10s");
     let expected = "No tested setting meets `staleness.max < 10s`. Compare other systems with \
-                    `run --on`. Best remedy: TTL 30 s, which leaves max staleness 3";
+                    `run --on`. Best remedy: TTL 30 s, which leaves max staleness ≥3";
     assert!(
         too_strict.verdict().starts_with(expected),
         "{}",
@@ -396,7 +396,7 @@ fn a_large_effect_in_few_trials_is_not_called_none() {
         reads: "5/s",
         writes: "0.008/s",
     });
-    let folder = Folder::empty().file("s.toml", text);
+    let folder = Folder::empty().file("s.toml", format!("start = 'cold'\n{text}"));
     let remedies = Remedies::with_options(&folder, "--trials 4");
 
     assert_eq!(remedies.get("purge on each write")["effect"], "promising");

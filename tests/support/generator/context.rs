@@ -19,8 +19,8 @@ pub(super) const CITIES: [&str; 9] = [
 
 const MILLISECOND: u64 = 1_000_000;
 
-/// Longer than any trial: an hour, with [`Clock::Seconds`].
-pub(super) const FOREVER: u64 = 180_000;
+/// Longer than any trial: 20 s, with [`Clock::Seconds`].
+pub(super) const FOREVER: u64 = 1_000;
 
 const FAULTS: &[Feature] = &[Feature::Outages, Feature::Faults, Feature::StaleIfError];
 

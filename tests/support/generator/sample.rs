@@ -6,6 +6,7 @@ use std::fmt;
 use toml::Value;
 
 use edgelag_base::SourceFile;
+use edgelag_base::Time;
 use edgelag_experiment::{self as experiment, CaseTrials, Row};
 use edgelag_model::case::Case;
 use edgelag_scenario::{self as scenario, Scenario};
@@ -49,6 +50,10 @@ impl Sample {
     pub(super) fn repaired(mut self) -> Result<Sample, Refusal> {
         loop {
             let refusal = match self.load() {
+                Ok(scenario) if settles_slowly(&scenario.cases[0]) => {
+                    self = self.with("start = 'cold'");
+                    continue;
+                }
                 Ok(scenario) => {
                     self.loaded = OnceCell::from(Ok(scenario));
                     return Ok(self);
@@ -109,6 +114,14 @@ impl Sample {
     pub fn case(&self) -> &Case {
         &self.scenario().cases[0]
     }
+}
+
+/// Whether reaching the steady state would take a law far longer than its trial.
+fn settles_slowly(case: &Case) -> bool {
+    const MAX_DURATIONS: u64 = 5;
+
+    let mut leads = case.namespaces.iter().map(|it| Time::ZERO.since(it.begins));
+    leads.any(|lead| lead.as_nanos() > MAX_DURATIONS * case.duration.as_nanos())
 }
 
 /// The key, or the start of a key, in the last line of a text.

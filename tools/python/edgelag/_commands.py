@@ -28,7 +28,7 @@ def run(
     minimize: str | None = None,
     maximize: str | None = None,
     set: Settings | None = None,
-    until: str | None = None,
+    effort: float | None = None,
     each_trial: bool = False,
     out: Path | None = None,
     threads: int | None = None,
@@ -47,14 +47,14 @@ def run(
         vary: Values by key: `{"ttl": ["1s", "10s"]}`. All combinations run. With one system, each
             key becomes a column of the tables, under its full path, with numbers in seconds, bytes
             or 1/s.
-        require: Goals, such as `["staleness.max < 5s"]`. They replace those of the scenario.
+        require: Goals, such as `["staleness.max < 5s"]`. They add to those of the scenario.
         minimize: Searches the case that meets the goals with the lowest value of this metric, such
             as "cost".
         maximize: The same for the highest value, such as that of "throughput".
         set: Changes by key: `{"trials": 20, "ttl": "30s"}`. The end of a key is enough if only one
             key has it. Quantities are texts with a unit, durations also `timedelta`. A dict
             replaces a whole table. `None` removes an optional key.
-        until: Adds trials until this precision is reached, such as "2%".
+        effort: Multiplies the budget, which is about 20 CPU seconds per case.
         each_trial: Adds the table `trials`, with the value of each metric in each trial.
         out: The folder for the files of the results. By default they are only in memory. Finished
             trials are saved there: after an interruption, the same call resumes.
@@ -86,7 +86,7 @@ def run(
     optional = {
         "minimize": minimize,
         "maximize": maximize,
-        "until": until,
+        "effort": effort,
         "threads": None if workers else threads,
     }
     flags += [f"--{name}={value}" for name, value in optional.items() if value is not None]

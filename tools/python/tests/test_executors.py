@@ -8,8 +8,9 @@ from pathlib import Path
 import edgelag
 from common import PROGRAM, ROOT, InFolder
 
-# Without an objective, all cases get all trials in one round.
 ALL = "--set=maximize=off"
+# edgelag chooses the number of trials. The short TTLs come close to the limit, and so need more.
+ROUNDS = ["--set=trials=off", "--effort=0.01", "--require=stale_rate < 6%"]
 
 
 class Unreliable:
@@ -81,23 +82,22 @@ class Executors(InFolder):
         edgelag.run("plan.toml", options=options, executor=Unreliable(), tasks=2, out="results")
         self.assert_same_as_program("results", "run", "plan.toml", *options)
 
-    def test_the_search_runs_only_the_trials_of_its_rounds(self):
+    def test_an_executor_runs_only_the_trials_of_the_rounds(self):
         executor = Unreliable()
-        results = edgelag.run("plan.toml", executor=executor, tasks=1)
+        results = edgelag.run("plan.toml", options=ROUNDS, executor=executor, tasks=1)
         self.assertGreater(len(executor.trials), 1)
 
-        trials = sum(case["trials"] for case in results.manifest["cases"])
-        self.assertEqual(sum(map(len, executor.trials)), trials)
-        self.assertLess(trials, 4 * 12)
+        trials = [case["trials"] for case in results.manifest["cases"]]
+        self.assertEqual(sum(map(len, executor.trials)), sum(trials))
+        self.assertLess(min(trials), max(trials))
 
-    def test_until_adds_trials_on_processes(self):
-        until = 'stale_rate{op="read"} ± 3%'
+    def test_rounds_run_on_processes(self):
         with ProcessPoolExecutor(2) as executor:
             results = edgelag.run(
-                "plan.toml", until=until, options=[ALL], executor=executor, tasks=2, out="results"
+                "plan.toml", options=ROUNDS, executor=executor, tasks=2, out="results"
             )
-        self.assertGreater(max(results.summary["trials"]), 12)
-        self.assert_same_as_program("results", "run", "plan.toml", ALL, f"--until={until}")
+        self.assertGreater(max(results.summary["trials"]), 10)
+        self.assert_same_as_program("results", "run", "plan.toml", *ROUNDS)
 
     def test_attempts_are_bounded_and_the_call_resumes(self):
         executor = Unreliable(lambda number, result: result if number == 1 else die())

@@ -5,5 +5,3 @@
     clippy::needless_raw_string_hashes,
     reason = "snapbox writes its snapshots so"
 )]
-
-mod coverage;

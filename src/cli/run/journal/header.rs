@@ -31,8 +31,6 @@ pub struct JournalHeader {
     pub texts: Vec<StoredText>,
     /// The changes to them.
     pub edits: Edits,
-    /// The text of `--until`.
-    pub until: Option<String>,
     /// The part of the trials that the journal is for; `None` for all.
     pub shard: Option<Shard>,
     /// The cases in order.
@@ -106,7 +104,6 @@ impl JournalHeader {
         let plan = Plan {
             cases: &loaded.scenario.cases,
             execution: Execution::Direct,
-            until: None,
         };
         let planned = PlannedCase::all_of(&loaded, &plan);
         let loaded_ids = planned.iter().map(|case| case.id);
@@ -128,7 +125,7 @@ impl PlannedCase {
         for (index, case) in plan.cases.iter().enumerate() {
             planned.push(PlannedCase {
                 id: CaseId::of(loaded.scenario.content, index),
-                max_trials: plan.max_trials(case),
+                max_trials: case.rounds.last(),
             });
         }
         planned

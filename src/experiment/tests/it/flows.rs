@@ -162,29 +162,20 @@ fn flows_without_a_change_are_untested_even_beside_others() {
     assert_eq!(named.status, Status::Meets);
 }
 
-/// Pages stay for a day, so nearly all visits break in truth; but none within hours.
+/// Pages stay for a day, so most visits break. That takes hours, which pass before the measurement.
 #[test]
 #[ignore = "slow"]
-fn a_run_that_ends_before_old_versions_are_dropped_meets_no_goal() {
+fn a_short_run_sees_the_versions_that_are_dropped_after_hours() {
     let text = CACHED_SITE
         .replace("\"30s\"", "'24h'")
         .replace("\"40s\"", "'5h'");
 
-    for goal in [
-        "flow_failures == 0",
-        "flow_failures < 20%",
-        "flow_failures.too_new == 0",
-    ] {
-        let doubt = check(goal, &text).doubt;
-        assert!(
-            matches!(doubt, Some(Doubt::OutlastsRun { .. })),
-            "{goal}: {doubt:?}"
-        );
+    assert_ne!(check("flow_failures < 20%", &text).status, Status::Meets);
+    for goal in ["flow_failures == 0", "flow_failures.too_new == 0"] {
+        assert_eq!(check(goal, &text).status, Status::Misses, "{goal}");
     }
-    assert_eq!(
-        check("flow_failures.too_old == 0", &text).status,
-        Status::Meets
-    );
+    let too_old = check("flow_failures.too_old == 0", &text);
+    assert_eq!(too_old.doubt, Some(Doubt::NotGuaranteed));
 }
 
 #[test]

@@ -3,5 +3,5 @@
 mod checks;
 mod incidents;
 mod looks;
-mod search;
+mod rounds;
 mod untested;

@@ -350,7 +350,7 @@ metrics! {
         .means("Time from the intended start of an operation at the client to its answer")
         .requires(Nothing)
         .tested_by(AnyTraffic)
-        .in_phases(&[P50, P99])
+        .in_phases(LATENCIES)
         .at_locations(LATENCIES_OF_A_LOCATION)
         .less_is_better(),
 

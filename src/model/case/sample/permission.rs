@@ -155,7 +155,7 @@ impl Case {
             Dependence::MessageOrder => self.faults.iter().any(loses_messages),
             Dependence::GroupedMessages => self.depends_on_groups(index),
             Dependence::AbsentValues => self.last_writes_mislead(index),
-            Dependence::Stampedes => self.has_stations_or_links(),
+            Dependence::Stampedes => self.has_queues(),
             Dependence::HybridClocks => self.has_clocks_that_jump(namespace),
             // A copy can fill another cache, and a quantile counts thinned reads too little.
             Dependence::HedgedReads => first_rules.is_some() || latency_depends_on_key,

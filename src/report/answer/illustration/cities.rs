@@ -3,6 +3,7 @@
 use edgelag_experiment::{FigureValue, Incidents, is_clearly_worse};
 use edgelag_model::case::{Better, Cities, Figure, Period, Selection};
 use edgelag_model::topology;
+use edgelag_stats::TrialVariation;
 
 use super::source::{Shown, Source};
 use crate::answer::names::replica_locations;
@@ -84,6 +85,7 @@ pub(super) fn by_city(source: &Source, case: usize, selection: &Selection) -> Op
 fn as_exact(value: &FigureValue) -> FigureValue {
     let mut exact = value.clone();
     exact.estimate.interval = None;
+    exact.variation = TrialVariation::default();
     exact
 }
 

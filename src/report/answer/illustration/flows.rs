@@ -131,7 +131,7 @@ fn without_longer_wait(time: &TimeToChoose, chosen: f64) -> f64 {
 
 fn title(words: FlowWording, time: &TimeToChoose, chosen: f64) -> String {
     let mut length = exact_time(chosen);
-    let is_open = matches!(words.advice.effect, Effect::GoalsOpen { .. });
+    let is_open = matches!(words.advice.effect, Effect::GoalsOpen);
     if is_open || (time.is_at_least && words.advice.effect != Effect::MeetsGoals) {
         length.insert_str(0, "at least ");
     }

@@ -108,12 +108,11 @@ impl<'a> Source<'a> {
             .rev()
             .filter(|goal| goal.selection == *selection && goal.limit.is_finite());
         let goal = of_figure.max_by_key(misses)?;
-        let default = if goal.is_default { "default " } else { "" };
 
         Some(Limit {
             at: goal.limit,
             is_minimum: goal.operator.sets_minimum(),
-            label: format!("{default}goal {}", limit(goal).replace(PER_MONTH, "")),
+            label: format!("goal {}", limit(goal).replace(PER_MONTH, "")),
         })
     }
 

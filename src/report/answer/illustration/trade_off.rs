@@ -132,8 +132,10 @@ fn figure_of_hardest_goal(decision: &Decision) -> Option<Selection> {
             .filter(|it| it.goal.selection == goal.selection)
             .count()
     };
-    let stated = decision.goals.iter().filter(|goal| !goal.is_default);
-    let hardest = stated.min_by_key(|goal| Reverse(misses(goal)))?;
+    let hardest = decision
+        .goals
+        .iter()
+        .min_by_key(|goal| Reverse(misses(goal)))?;
     Some(hardest.selection.clone())
 }
 

@@ -19,7 +19,6 @@ fn seen<T: Send>(
     let plan = experiment::Plan {
         cases: &scenario.cases,
         execution: Execution::Direct,
-        until: None,
     };
     let outcomes = Mutex::new(vec![CaseTrials::new(&scenario.cases[0], &plan)]);
     let on_finished = |id: TrialId, observations| {
@@ -72,7 +71,7 @@ fn the_table_during_a_run_has_intervals_and_fits() {
         tables.iter().all(|table| table.lines().count() == 3),
         "{tables:?}"
     );
-    assert!(tables[0].starts_with("1 of 4 trials"), "{}", tables[0]);
+    assert!(tables[0].starts_with("1 trial "), "{}", tables[0]);
     assert!(
         !tables[0].contains(" to ") && tables[1..].iter().all(|table| table.contains(" to ")),
         "{tables:?}"

@@ -28,7 +28,7 @@ pub(crate) fn harmless_faults(case: &Case) -> Vec<Warning> {
 
 /// Warns of random faults that are unlikely to occur in any of the trials.
 fn rare_faults(case: &Case) -> Vec<Warning> {
-    let seconds = case.duration.since(case.warmup).as_secs_f64() * f64::from(case.trials);
+    let seconds = case.duration.since(case.warmup).as_secs_f64() * f64::from(case.rounds.first());
 
     // With `each`, there is one fault of the same name for each location.
     let mut occurrences: IndexMap<&str, f64> = IndexMap::new();

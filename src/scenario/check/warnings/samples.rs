@@ -28,7 +28,7 @@ pub(crate) fn sample_warnings(case: &Case) -> Vec<Warning> {
 fn few_writes(case: &Case, index: NamespaceIx) -> Option<Warning> {
     let per_second: f64 = case.clients(index).map(Population::writes_per_second).sum();
     let seconds = case.duration.since(case.warmup).as_secs_f64();
-    let all = per_second * seconds * f64::from(case.trials);
+    let all = per_second * seconds * f64::from(case.rounds.last());
 
     let simulated = case.typical_weights(index).simulated_writes(all);
     if all < FEW_OPERATIONS || simulated >= FEW_OPERATIONS {
@@ -56,7 +56,7 @@ fn fetches_in_step(case: &Case, index: NamespaceIx) -> Option<Warning> {
     let name = &namespace.name;
     let refill = refill_of(namespace);
 
-    let text = if case.has_stations_or_links() {
+    let text = if case.has_queues() {
         let is_purged = namespace.tiers().any(|tier| tier.purge.is_some());
         format!(
             "a sample spreads out the fetches of `{name}` that follow {}, so waits for servers and \

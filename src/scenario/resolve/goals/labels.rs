@@ -159,12 +159,11 @@ fn check_has_steps(client: &LabelMatcher, context: &GoalContext) -> Result<(), G
 
 /// Checks that the summary has the figure for the time of an incident.
 fn check_has_phases(during: &LabelMatcher, figure: Figure, name: &str) -> Result<(), GoalError> {
-    let measure = figure.main_measure();
-    let stats = measure.definition().in_phases;
-    if stats.contains(&measure.stat) || figure == Figure::Utilization {
+    if figure.has_phases() {
         return Ok(());
     }
 
+    let stats = figure.main_measure().definition().in_phases;
     let error = needless_label_error(during, name, "the whole run");
     if stats.is_empty() {
         return Err(error);

@@ -1,7 +1,6 @@
 //! Goals: limits that the results must meet, such as `stale_rate{location="Singapore"} < 0.1%`.
 //!
-//! The objective and the precision of `--until` name their figures in the same way, so they are
-//! parsed here, too.
+//! The objective names its figure in the same way, so it is parsed here, too.
 
 mod comparison;
 mod labels;
@@ -12,18 +11,18 @@ mod syntax;
 use std::collections::BTreeMap;
 
 use edgelag_base::Spanned;
-use edgelag_model::case::{Case, Figure, Goal, Objective, Period, Precision, Selection, Unit};
+use edgelag_model::case::{Case, Goal, Objective, Selection};
 
 use crate::spec::file::ScenarioFile;
 use crate::text::{Diagnostic, Diagnostics, Document, Node, SourceRange};
-use comparison::{parse_comparison, parse_limit};
+use comparison::parse_comparison;
 use names::{is_known, label_error};
 use subject::{parse_subject, parse_whole_subject};
 use syntax::{GoalError, Scanner, collapse_spaces, remove_spaces};
 
 pub(crate) use labels::GoalContext;
 
-/// Gives a case the goals and the objective of its file, and the default goal.
+/// Gives a case the goals and the objective of its file.
 ///
 /// # Errors
 /// The first error of each goal; if they have none, that of the objective.
@@ -33,28 +32,12 @@ pub(crate) fn set_goals(
     document: &Document,
 ) -> Result<(), Diagnostics> {
     let context = GoalContext::of(case);
-    let mut goals = parse_goals(&file.require, document, &context)?;
+    let goals = parse_goals(&file.require, document, &context)?;
     let objective = resolve_objective(file, document, &context)?;
-
-    let has_servers = case.limited_stations().next().is_some();
-    let has_question = !goals.is_empty() || objective.is_some();
-    if has_servers && has_question && !goals.iter().any(limits_load_of_all_servers) {
-        goals.push(Goal::against_saturation());
-    }
 
     case.goals = goals;
     case.objective = objective;
     Ok(())
-}
-
-/// Whether the goal takes the place of the default one. A goal for one namespace, site or incident
-/// does not: the servers could saturate elsewhere.
-fn limits_load_of_all_servers(goal: &Goal) -> bool {
-    let selection = &goal.selection;
-    selection.figure == Figure::Utilization
-        && selection.namespace.is_none()
-        && selection.single_city().is_none()
-        && matches!(selection.period, Period::Usual | Period::WholeRun)
 }
 
 /// Parses the goals of a scenario and checks the names in them.
@@ -109,7 +92,6 @@ fn parse_goal(text: &str, context: &GoalContext) -> Result<Vec<Goal>, GoalError>
         selection,
         operator,
         limit,
-        is_default: false,
     });
     Ok(goals.collect())
 }
@@ -178,62 +160,4 @@ fn parse_objective(text: &str, context: &GoalContext) -> Result<Selection, GoalE
     };
 
     Ok(selection.clone())
-}
-
-/// Parses the precision of `--until`: `2%` for the main figures, or a figure as in goals with the
-/// half-width of its confidence interval, such as `stale_rate ± 0.2%`.
-///
-/// # Errors
-/// The message and its lines of help, laid out for the terminal.
-pub fn precision(text: &str, case: &Case) -> Result<Precision, String> {
-    parse_precision(text, case).map_err(GoalError::into_terminal_text)
-}
-
-fn parse_precision(text: &str, case: &Case) -> Result<Precision, GoalError> {
-    let (subject, width) = match text.split_once('±').or_else(|| text.split_once("+-")) {
-        Some((figure, width)) => {
-            let subject = parse_whole_subject(figure.trim(), &GoalContext::of(case))?;
-            (Some(subject), width.trim())
-        }
-        None => (None, text.trim()),
-    };
-    let percent = width
-        .strip_suffix('%')
-        .and_then(|digits| digits.trim().parse::<f64>().ok());
-
-    let invalid_width = || {
-        let message = format!("`{width}` is not a precision above 0");
-        let help = "write e.g. 2% for the main metrics, or 'stale_rate ± 0.2%' for one metric";
-        GoalError::new(0..text.len(), message).help(help)
-    };
-
-    // A percentage is normally relative to the estimate. For a figure that is itself a share, such
-    // as `stale_rate`, it means percentage points.
-    let absolute_unit = subject
-        .as_ref()
-        .map(subject::GoalSubject::unit)
-        .filter(|&unit| percent.is_none() || unit == Unit::Share);
-    let half_width = match absolute_unit {
-        Some(unit) => parse_limit(width, 0..width.len(), unit)?,
-        None => percent.ok_or_else(invalid_width)? / 100.0,
-    };
-    if !half_width.is_finite() || half_width <= 0.0 {
-        return Err(invalid_width());
-    }
-
-    if let Some(subject) = &subject
-        && subject.selections[0].figure.is_maximum()
-    {
-        let message = "a maximum has no confidence interval";
-        let help = format!("use a percentile, such as `{}.p99`", subject.name);
-        return Err(GoalError::new(0..text.len(), message).help(help));
-    }
-
-    Ok(Precision {
-        selections: subject
-            .map(|subject| subject.selections)
-            .unwrap_or_default(),
-        half_width,
-        is_relative: absolute_unit.is_none(),
-    })
 }

@@ -39,16 +39,6 @@ impl GoalError {
         diagnostic.help = self.help;
         diagnostic
     }
-
-    /// Formats the error for a text from the command line. The layout is the same as for a
-    /// diagnostic, but has no excerpt of the source.
-    pub(super) fn into_terminal_text(self) -> String {
-        let mut text = self.message;
-        for help in self.help {
-            text.push_str(&format!("\n  = help: {help}"));
-        }
-        text
-    }
 }
 
 /// A piece of the text of a goal, with its position. It is empty if the scanner found nothing.

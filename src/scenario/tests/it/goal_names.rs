@@ -184,7 +184,7 @@ fn labels_stand_before_or_after_the_statistic() {
 }
 
 #[test]
-fn options_replace_the_goals_and_the_objective() {
+fn options_add_goals_and_replace_the_objective() {
     let text = requiring(
         &["stale_rate < 1%"],
         &format!("maximize = 'throughput'\n{EXACT}"),
@@ -192,8 +192,8 @@ fn options_replace_the_goals_and_the_objective() {
 
     let required = Setting::require(&["read.p99 < 1s".to_owned()]);
     let goals = load_with(&text, required).unwrap().cases.remove(0).goals;
-    assert_eq!(goals.len(), 1);
-    assert_eq!(goals[0].text, "read.p99 < 1s");
+    assert_eq!(goals.len(), 2);
+    assert_eq!(goals[1].text, "read.p99 < 1s");
 
     let scenario = load_with(&text, Setting::minimize("stale_rate")).unwrap();
     let objective = scenario.cases[0].objective.as_ref().unwrap();

@@ -25,7 +25,7 @@ fn workload(case: &Case) -> String {
         "{:?}",
         (
             case.seed,
-            case.trials,
+            case.rounds,
             case.warmup,
             case.duration,
             &case.faults
@@ -300,7 +300,7 @@ fn the_short_key_reads_is_the_rate_of_the_only_client() {
 fn every_starter_scenario_has_a_dozen_lines_and_loads_again_from_its_merged_text() {
     for preset in presets() {
         let text = starter_scenario(preset);
-        assert_eq!(text.lines().count(), 13);
+        assert_eq!(text.lines().count(), 12);
 
         let scenario = lab::load(&text);
         let again = lab::load(&scenario.merged_toml);

@@ -106,6 +106,7 @@ fn run_writes(
         stations: Vec::new(),
         egress: Vec::new(),
         faults: Vec::new(),
+        stopped_by: None,
     };
     let log = TrialLog {
         namespaces: logs,

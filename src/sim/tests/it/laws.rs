@@ -1,6 +1,7 @@
 //! Invariants of every scenario, verified on many random ones. Each test explains why its invariant
 //! holds.
 
+mod guarantees;
 mod observers;
 mod purge;
 mod staleness_window;
@@ -376,10 +377,11 @@ fn an_additional_location_does_not_affect_others() {
         .replace("client.writers", fields(writers));
 
     scenarios.check(40, |sample| {
-        // By default, the share of the observed writes depends on the number of locations.
+        // By default, the share of the observed writes depends on the number of locations, and the
+        // time to settle on their rates.
         let before = &sample
             .without("namespace.kv.visibility")
-            .with("namespace.kv.visibility.writes = 0.2");
+            .with("namespace.kv.visibility.writes = 0.2, start = 'cold'");
 
         // Placed before all others, so that indices change too.
         let mut edges = before.locations("locations.edges");
@@ -387,11 +389,10 @@ fn an_additional_location_does_not_affect_others() {
         let after = before.with(&format!("locations.edges = {edges:?}"));
         assert_same_rows(before, &after, |row| {
             row.location().is_some_and(|location| location != "BOM")
-                && row.metric() != MetricName::Staleness
+                && ![MetricName::Staleness, MetricName::StaleRate].contains(&row.metric())
         });
 
-        // Whether the trials were too short for `staleness` is decided from all locations. So its
-        // observations are compared instead of its estimates.
+        // The intervals of these two rest on all locations, so their observations are compared.
         for location in &edges[1..] {
             assert_eq!(stale_times(before, location), stale_times(&after, location));
         }

@@ -3,7 +3,8 @@
 use serde::{Deserialize, Serialize};
 
 use edgelag_api::{Options, Results};
-use edgelag_experiment::{Check, Decision, Status};
+use edgelag_experiment::{Check, Decision, Doubt, Status};
+use edgelag_model::case::Operator;
 use edgelag_report::{Chart, Extent, Statement, amount, interval, limit, value_text};
 use edgelag_stats::Estimate;
 
@@ -101,9 +102,10 @@ pub(crate) fn outcome(attempt: &Attempt) -> Result<Outcome, RequestError> {
         let chart = charts.find(|chart| Some(&chart.name) == lesson.chart.as_ref());
 
         Outcome {
-            is_solved: decision.outcome == Some(Status::Meets),
+            is_solved: checks
+                .clone()
+                .all(|check| status_in_lesson(check) == Status::Meets),
             goals: checks
-                .filter(|check| !check.goal.is_default)
                 .map(|check| GoalLine::new(lesson, &decision, check))
                 .collect(),
             chart: chart.map(Drawing::of),
@@ -111,6 +113,15 @@ pub(crate) fn outcome(attempt: &Attempt) -> Result<Outcome, RequestError> {
             formula: formula(lesson, &results),
         }
     }))
+}
+
+/// A lesson asks students to make something vanish from its own experiment, not to prove it impossible.
+fn status_in_lesson(check: &Check) -> Status {
+    let is_exact = check.goal.operator == Operator::Equal;
+    match check.doubt {
+        Some(Doubt::NotGuaranteed) if is_exact => Status::Meets,
+        _ => check.status,
+    }
 }
 
 /// Runs the scenario of a lesson with settings of the form `KEY=VALUE`.
@@ -154,7 +165,7 @@ impl GoalLine {
             label: label.unwrap_or_else(|| figure.label()),
             value: "unknown".to_owned(),
             limit: limit(goal),
-            status: check.status,
+            status: status_in_lesson(check),
             interval: String::new(),
         };
         let Ok(value) = &check.value else {
@@ -163,7 +174,7 @@ impl GoalLine {
 
         let extra_digits = decision.extra_digits(&goal.selection, value.value());
         line.value = value_text(figure, value, extra_digits);
-        if check.status == Status::Undecided {
+        if status_in_lesson(check) == Status::Undecided {
             line.interval = interval(figure, value);
         }
 

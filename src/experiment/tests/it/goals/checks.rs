@@ -5,7 +5,7 @@ use indoc::indoc;
 use edgelag_experiment::{Doubt, Lack, Missing, Status};
 use edgelag_model::case::Figure;
 use edgelag_test_support::assessed::{assess, assess_all, check, check_of, value_of};
-use edgelag_test_support::fixtures::goals::{EXACT, requiring};
+use edgelag_test_support::fixtures::goals::{EXACT, requiring, with_cache};
 use edgelag_test_support::scenario_text::SMALL;
 
 /// By hand: each operation takes 80 ms, and there are 40 in a second.
@@ -35,40 +35,77 @@ fn exact_values_meet_or_miss_their_goals() {
     );
 }
 
-/// A single trial has no interval, only the estimate and the bound for events that never occurred.
-/// By hand: about 160 writes commit in 40 s, so the rate of such an event lies below 1 −
-/// 0.05^(1/160) = 1.9 %.
+/// A single trial has no interval, only the bound for events that never occurred. It still refutes a
+/// maximum, and what the configuration guarantees needs no trials.
 #[test]
-fn one_trial_has_estimates_and_bounds_only() {
+fn one_trial_decides_only_by_bounds() {
     let text = EXACT.replace("trials = 3", "trials = 1");
     for (goal, status) in [
         ("read.p99 < 81ms", Status::Undecided),
-        ("read.p99 < 79ms", Status::Misses),
-        ("read.max < 81ms", Status::Meets),
+        ("read.p99 < 79ms", Status::Undecided),
+        ("read.max < 79ms", Status::Misses),
         ("stale_rate == 0", Status::Meets),
-        ("stale_rate < 10%", Status::Meets),
-        ("stale_rate < 0.1%", Status::Undecided),
+        ("stale_rate < 0.001%", Status::Meets),
     ] {
         assert_eq!(check(goal, &text).status, status, "{goal}");
     }
 }
 
-/// Many reads are stale behind a TTL of 2 s. A limit just above the value is within the interval;
-/// one just below is, too, but a value beyond its limit is never a candidate.
 #[test]
-fn a_limit_within_the_interval_is_undecided_or_missed() {
+fn a_limit_within_the_interval_is_undecided_on_either_side_of_the_value() {
     let rate = value_of(&check("stale_rate < 90%", SMALL)).value();
-
-    let close = check(&format!("stale_rate < {}", rate * 1.02), SMALL);
-    assert_eq!(close.status, Status::Undecided);
-    assert!(close.trials_needed().unwrap() > 4, "{close:?}");
-
-    let beyond = check(&format!("stale_rate < {}", rate * 0.98), SMALL);
-    assert_eq!(beyond.status, Status::Misses);
+    for factor in [0.98, 1.02] {
+        let close = check(&format!("stale_rate < {}", rate * factor), SMALL);
+        assert_eq!(close.doubt, Some(Doubt::TooFewSamples), "{factor}");
+    }
 }
 
-/// With a timeout, 480 writes without a failure only bound the rate by 3 / 480. A bound of 0.1 %
-/// needs 2,994 writes: 19 trials, or one more or less as the writes vary.
+/// Entries last 2 s, and their fetches less than a second. Latencies have no derived bound.
+#[test]
+fn a_maximum_passes_only_by_its_bound() {
+    let cached = with_cache(EXACT, "2s");
+    let longest = value_of(&check("staleness.max < 9s", &cached)).value();
+
+    for (goal, status) in [
+        ("staleness.max < 3s".to_owned(), Status::Meets),
+        (
+            format!("staleness.max < {}s", longest + 1e-6),
+            Status::Undecided,
+        ),
+        ("staleness.max < 1s".to_owned(), Status::Misses),
+        ("read.max < 1h".to_owned(), Status::Undecided),
+    ] {
+        assert_eq!(check(&goal, &cached).status, status, "{goal}");
+    }
+}
+
+/// A read is stale only within a microsecond after a write, so none is.
+#[test]
+fn zero_passes_only_if_the_configuration_guarantees_it() {
+    let cached = with_cache(&EXACT.replace("80ms", "0ms"), "1us");
+    let none_seen = check("stale_rate == 0", &cached);
+
+    assert_eq!(value_of(&none_seen).value(), 0.0);
+    assert_eq!(none_seen.doubt, Some(Doubt::NotGuaranteed));
+    assert_eq!(check("stale_rate < 5%", &cached).status, Status::Meets);
+}
+
+/// The link is slow for 1 s of 400, which the whole run hardly shows.
+#[test]
+fn latency_must_hold_during_a_fault() {
+    let text = EXACT.replace("41s", "401s")
+        + "[fault.slow]\nwhat.link-slow = { from = 'SIN', to = 'IAD', added = '300ms' }\n\
+           start = '100s'\nfor = '1s'";
+
+    for stat in ["mean", "p50", "p90"] {
+        let of_whole_run = check(&format!("read{{during=*}}.{stat} < 100ms"), &text);
+        assert_eq!(of_whole_run.status, Status::Meets, "{stat}");
+        let usual = check(&format!("read.{stat} < 100ms"), &text);
+        assert_eq!(usual.status, Status::Misses, "{stat}");
+    }
+}
+
+/// With a timeout, 480 writes without a failure only bound the rate by 3 / 480.
 #[test]
 fn what_cannot_fail_needs_no_samples() {
     assert_eq!(
@@ -78,8 +115,8 @@ fn what_cannot_fail_needs_no_samples() {
 
     let with_timeout = EXACT.replace("keys.count = 5", "keys.count = 5\ntimeout = '1s'");
     let assessment = assess(&["error_rate < 0.1%"], &with_timeout);
-    let needed = check_of(&assessment, Figure::WriteErrorRate).trials_needed();
-    assert!((17..=21).contains(&needed.unwrap()), "{needed:?}");
+    let check = check_of(&assessment, Figure::WriteErrorRate);
+    assert_eq!(check.doubt, Some(Doubt::TooFewSamples));
 }
 
 /// One trial of 40 s with 16,000 reads without failures or stale reads. But no fault occurred; it
@@ -95,6 +132,8 @@ fn trials_without_faults_or_writes_do_not_prove_availability_or_freshness() {
         arrivals.poisson = '1/d'
         mix = { write = 1 }
     "};
+
+    let cached_writes = format!("{writers}[namespace.kv.cache.edge]\nttl = '1h'");
 
     let fault = indoc! {"
         [fault.rare]
@@ -113,7 +152,7 @@ fn trials_without_faults_or_writes_do_not_prove_availability_or_freshness() {
         (fault, "error_rate < 80%", Status::Meets),
         ("", "stale_rate < 1%", Status::Undecided),
         (fault, "stale_rate < 1%", Status::Undecided),
-        (writers, "stale_rate < 1%", Status::Undecided),
+        (&cached_writes, "stale_rate < 1%", Status::Undecided),
     ] {
         let found = check(goal, &format!("{reads}{more}")).status;
         assert_eq!(found, status, "{goal} with {more}");
@@ -244,10 +283,10 @@ fn a_city_without_answers_does_not_meet_a_goal() {
     assert_eq!(check.doubt, Some(Doubt::NoValue(Missing::NoAnswers)));
 }
 
-/// By hand: one server needs 5 ms for a read, so 100 and 190 reads a second load it to 50 and 95 %.
+/// By hand: one server needs 5 ms for a read, so 190 and 210 reads a second load it to 95 and 105 %.
 #[test]
 #[ignore = "slow"]
-fn servers_must_not_saturate_unless_a_goal_allows_it() {
+fn only_a_queue_that_grows_without_bound_fails_by_itself() {
     let text = r#"trials = 3
 duration = "300s"
 [namespace.kv]
@@ -263,22 +302,14 @@ at = "IAD"
 namespace = "kv"
 arrivals.poisson = "100/s"
 "#;
-    let saturated = text.replace("100/s", "190/s");
+    let busy = assess(&["read.p50 < 1h"], &text.replace("100/s", "190/s"));
+    assert_eq!(busy.status(), Status::Meets);
 
-    let assessment = assess(&["read.p50 < 1s"], text);
-    assert!(assessment.is_load_checked());
-    assert_eq!(assessment.status(), Status::Meets);
-
-    let assessment = assess(&["read.p50 < 1s"], &saturated);
-    assert_eq!(assessment.status(), Status::Misses);
-    assert!(assessment.tightest().unwrap().goal.is_default);
-
-    assert_eq!(
-        assess(&["utilization > 1%"], &saturated).status(),
-        Status::Meets
-    );
-    assert!(assess(&[], &saturated).checks.is_empty());
-    assert!(!assess(&["stale_rate == 0"], EXACT).is_load_checked());
+    for goals in [&["read.p50 < 1h"][..], &[]] {
+        let overloaded = assess(goals, &text.replace("100/s", "210/s"));
+        assert!(overloaded.overloaded.is_some());
+        assert_eq!(overloaded.status(), Status::Misses);
+    }
 }
 
 /// Workers KV accepts no TTL below 30 s (`limits.min_ttl` of the preset). With 4 s, nothing stays
@@ -331,22 +362,17 @@ mix = { read = 0.9, write = 0.1 }
     assert_eq!(assessments[1].checks[0].status, Status::Meets);
 }
 
-/// Caches keep old values for an hour, so a run of 41 s cannot show that they go within two.
+/// Caches keep old values for an hour. A run of 41 s cannot see that, but knows the bound.
 #[test]
-fn old_values_that_outlast_the_run_leave_a_goal_undecided() {
-    let text = EXACT.replace("keys.count = 5", "keys.count = 5\ncache.edge.ttl = '1h'");
-    let checks = assess(
-        &["staleness.max < 2h", "staleness.max < 5s"],
-        &format!("start = 'cold'\n{text}"),
-    )
-    .checks;
-
-    assert!(value_of(&checks[0]).is_at_least);
-    let Some(Doubt::OutlastsRun { duration }) = checks[0].doubt else {
-        panic!("{:?}", checks[0]);
-    };
-    assert!(duration.as_secs_f64() > 41.0);
-    assert_eq!(checks[1].status, Status::Misses);
+fn old_values_that_outlast_the_run_are_judged_by_their_bound() {
+    let text = format!("start = 'cold'\n{}", with_cache(EXACT, "1h"));
+    for (goal, status) in [
+        ("staleness.max < 2h", Status::Meets),
+        ("staleness.max < 30min", Status::Undecided),
+        ("staleness.max < 5s", Status::Misses),
+    ] {
+        assert_eq!(check(goal, &text).status, status, "{goal}");
+    }
 }
 
 /// A primary in IAD that is replaced after 15 s.
@@ -371,7 +397,7 @@ start = "30s"
 /// Sentinel, and those of 43 s in GitHub's incident of October 2018.
 #[test]
 fn a_goal_of_no_lost_writes_is_missed_if_a_primary_is_cut_off() {
-    for (location, status) in [("IAD", Status::Misses), ("FRA", Status::Meets)] {
+    for (location, status) in [("IAD", Status::Misses), ("FRA", Status::Undecided)] {
         let text = format!("{PRIMARY}what.partition.at = ['{location}']\nfor = '43s'");
         assert_eq!(check("lost_writes == 0", &text).status, status);
     }

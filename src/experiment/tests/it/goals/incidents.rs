@@ -83,10 +83,29 @@ fn a_peak_does_not_hide_random_outages() {
     let text = format!("{}{incidents}", EXACT.replace("41s", "300s"));
 
     assert_eq!(
-        check("error_rate{during=sale} == 0", &text).status,
-        Status::Meets
+        value_of(&check("error_rate{during=sale} == 0", &text)).value(),
+        0.0
     );
     assert_eq!(check("error_rate == 0", &text).status, Status::Misses);
+}
+
+/// Each of these is within its limit over the whole run, which says nothing about the fault.
+#[test]
+fn values_of_the_whole_run_do_not_pass_for_those_during_a_fault() {
+    let text = OUTAGE.replace(
+        "keys.count = 100",
+        "keys.count = 100\ncache.edge.ttl = '60s'",
+    );
+    for (goal, of_whole_run) in [
+        ("hit_ratio > 50%", "hit_ratio{during=*} > 50%"),
+        (
+            "read{location=FRA}.p50 < 1s",
+            "read{location=FRA, during=*}.p50 < 1s",
+        ),
+    ] {
+        assert_eq!(check(goal, &text).status, Status::Undecided, "{goal}");
+        assert_eq!(check(of_whole_run, &text).status, Status::Meets, "{goal}");
+    }
 }
 
 /// The summary has no rows for a city during a fault. The goal must not be met for that reason.
@@ -109,10 +128,6 @@ fn invalid_periods_are_refused() {
             "`cost` is reported only for the whole run",
         ),
         (
-            "read{during=outage}.p95 < 1s",
-            "or use the statistic p50 or p99",
-        ),
-        (
             "error_rate{during=outage, location=FRA} < 1%",
             "only for the whole run",
         ),
@@ -131,22 +146,14 @@ fn the_load_of_servers_is_that_of_the_peak() {
         "utilization < 80%",
         "utilization{during=sale} < 80%",
         "error_rate < 40%",
-        "utilization.rate < 80%",
+        "utilization{during=*}.rate < 80%",
     ];
     let checks = assess(&goals, BURST).checks;
 
-    assert_eq!(
-        checks.len(),
-        goals.len(),
-        "a goal for `utilization` replaces the default one"
-    );
     assert_between(&checks[0], 0.999, 1.001);
     assert_between(&checks[1], 0.999, 1.001);
     assert_between(&checks[2], 0.485, 0.515);
     assert_between(&checks[3], 0.43, 0.45);
     assert_eq!(checks[0].goal.selection.figure, Figure::Utilization);
     assert_eq!(checks[0].status, Status::Misses);
-
-    let by_default = assess(&["stale_rate == 0"], BURST);
-    assert_eq!(by_default.status(), Status::Misses);
 }

@@ -9,12 +9,10 @@ use edgelag_test_support::fixtures::goals::{EXACT, MIX, with_cache};
 #[track_caller]
 fn assert_lacks(lack: Lack, goals: &[&str], text: &str) {
     for check in assess(goals, text).checks {
-        if !check.goal.is_default {
-            let goal = &check.goal.text;
-            let untested = Missing::Untested(lack);
-            assert_eq!(check.doubt, Some(Doubt::NoValue(untested)), "{goal}");
-            assert_eq!(check.value, Err(untested), "{goal}");
-        }
+        let goal = &check.goal.text;
+        let untested = Missing::Untested(lack);
+        assert_eq!(check.doubt, Some(Doubt::NoValue(untested)), "{goal}");
+        assert_eq!(check.value, Err(untested), "{goal}");
     }
 }
 
@@ -67,34 +65,13 @@ fn the_staleness_of_caches_needs_reads() {
     assert_lacks(Lack::Reads, &["staleness.max < 500ms"], &only_writes);
 }
 
-/// Each operation takes 80 ms, so none ends within the measured millisecond.
-#[test]
-fn a_run_that_is_shorter_than_its_operations_meets_no_goal() {
-    let text = EXACT
-        .replace(r#"warmup = "1s""#, "warmup = '0s'")
-        .replace("41s", "1ms")
-        .replace("40/s", "50000/s");
-    let goals = [
-        "stale_rate == 0",
-        "error_rate < 1%",
-        "staleness.max < 1s",
-        "read.max < 1s",
-    ];
-
-    for check in assess(&goals, &text).checks {
-        let Some(Doubt::OutlastsRun { duration }) = check.doubt else {
-            panic!("{check:?}");
-        };
-        assert!(duration.as_secs_f64() > 0.08);
-    }
-}
-
 #[test]
 fn an_incident_in_the_warm_up_tests_nothing() {
-    let text = EXACT.replace(r#"warmup = "1s""#, "warmup = '20s'");
+    let text = with_cache(EXACT, "10ms").replace(r#"warmup = "1s""#, "warmup = '20s'");
+    let text = text.replace("keys.count = 5", "keys.count = 5\ntimeout = '1s'");
     let goals = [
         "error_rate < 5%",
-        "stale_rate == 0",
+        "stale_rate < 50%",
         "staleness.max < 1s",
         "longest_outage < 9s",
     ];
@@ -141,24 +118,9 @@ fn a_random_fault_that_never_occurred_tests_nothing() {
         for = '10s'
     "};
     let goals = ["error_rate == 0", "longest_outage < 1s", "read.max < 1s"];
-    assert_lacks(Lack::RandomFault, &goals, &format!("{EXACT}{rare}"));
-}
-
-/// By hand: 36 reads a second of 50 ms each are 1.8 times what the server can do, and those of 5 ms
-/// load it to 18 %.
-#[test]
-fn saturated_servers_without_a_timeout_do_not_prove_that_nothing_fails() {
-    let site = indoc! {"
-        [site.origin]
-        at = 'IAD'
-        servers = 1
-        service.read"};
-
-    let saturated = format!("{EXACT}{site} = '50ms'\n");
-    assert_lacks(Lack::Timeout, &["error_rate < 1%"], &saturated);
-
-    let idle = format!("{EXACT}{site} = '5ms'\n");
-    assert_eq!(assess(&["error_rate < 1%"], &idle).status(), Status::Meets);
+    for check in assess(&goals, &format!("{EXACT}{rare}")).checks {
+        assert_eq!(check.status, Status::Undecided, "{}", check.goal.text);
+    }
 }
 
 /// The clients' own site is down for 30 s. With a confidence of 95 %, 5 of 100 seeds may meet a

@@ -1,6 +1,6 @@
 //! Followed writes, probes and the waits of flows estimate the same in a sample as in a full run.
 
-use edgelag_experiment::{Check, Doubt, Lack, Missing, Status};
+use edgelag_experiment::{Check, Doubt, Status};
 use edgelag_test_support::lab;
 use edgelag_test_support::sample_comparison::Comparison;
 
@@ -130,9 +130,6 @@ fn a_sample_proves_only_maxima_that_hold_for_all_traffic() {
     );
 
     let open = check_in_sample("staleness.max < 5s", missing);
-    assert_eq!(
-        open.doubt,
-        Some(Doubt::NoValue(Missing::Untested(Lack::RareWrites)))
-    );
+    assert_eq!(open.doubt, Some(Doubt::NotGuaranteed));
     assert!(open.value.is_ok_and(|longest| longest.is_at_least));
 }

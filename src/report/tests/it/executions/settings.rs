@@ -349,6 +349,7 @@ fn visit(
 /// else.
 const NOT_COMPARED: &[&str] = &[
     ".title",
+    ".effort",
     ".require",
     ".minimize",
     ".maximize",

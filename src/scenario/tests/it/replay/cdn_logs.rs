@@ -88,7 +88,7 @@ fn a_log_of_cloudfront_is_replayed_with_its_locations() {
     ];
     assert_eq!(replayed(&log), expected);
 
-    let scenario = load(&log, "", "").unwrap();
+    let scenario = load(&log, "start = 'cold'", "").unwrap();
     let finding = &edgelag_test_support::lab::run_all(&scenario)[0];
     assert_eq!(finding.origin_fraction().value, 0.5);
 }

@@ -18,7 +18,7 @@ fn load(more: &str, trace: &str, head: &str) -> Result<Scenario, String> {
         keys = {{}}
         replicas = ["IAD"]
         replication.single = {{}}
-        cache.edge.ttl = "60s"
+        cache.edge.ttl = "60ms"
         [client.users]
         at = "SJC"
         namespace = "kv"

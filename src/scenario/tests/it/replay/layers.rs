@@ -84,7 +84,7 @@ error: `arrivals` and `trace` cannot be combined: a trace sets the times of oper
 }
 
 /// The points of a sweep share their trace. Only what changes the replayed rows reads it again,
-/// here the duration.
+/// here the duration. Cases with different times are resolved twice, to share what they leave out.
 #[test]
 fn a_sweep_reads_its_trace_once() {
     let text = with_trace();
@@ -105,7 +105,7 @@ fn a_sweep_reads_its_trace_once() {
             1,
             vec![2, 2, 2],
         ),
-        ("duration = ['50s', '100s']", 2, vec![1, 2]),
+        ("duration = ['50s', '100s']", 4, vec![1, 2]),
     ] {
         let text = format!("{text}[sweep]\n{sweep}\n");
         let cases = scenario::load("case", text.as_bytes(), &[], &files)

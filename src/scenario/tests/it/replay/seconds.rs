@@ -4,35 +4,25 @@ use indoc::indoc;
 
 use edgelag_test_support::lab::load_with_file;
 
-/// 1,000 reads of two keys at one location: at most two of them miss because the cache starts
-/// empty. Where purges renew the entries, the others miss as often as in a long run, however long
-/// the TTL is.
+/// A trace has no operations before its start, so a part of it has to fill the caches.
 #[test]
-fn purged_caches_need_no_long_run() {
+fn a_trace_warms_its_caches_or_is_refused() {
     let text = indoc! {r#"
-        trials = 2
-        duration = "1000s"
         [namespace.kv]
         replicas = ["FRA"]
-        replication.single = {}
-        cache.edge = { ttl = "10h"PURGE }
+        cache.edge.ttl = "100s"
         [client.users]
         at = "FRA"
-        namespace = "kv"
-        trace = { file = "t.csv" }
+        trace.file = "t.csv"
     "#};
+    let trace = "time,key\n0,a\n999.5,a\n";
 
-    let mut trace = "time,key,op\n".to_owned();
-    for second in 0..1000 {
-        let key = second % 2;
-        let op = if second % 9 == 0 { "set" } else { "get" };
-        trace += &format!("{second}.5,{key},{op}\n");
-    }
+    let case = &load_with_file(text, trace).cases[0];
+    assert_eq!(case.warmup.as_secs_f64(), 100.0);
+    assert_eq!(case.duration.as_secs_f64(), 1000.0);
 
-    for (purge, warned) in [("", true), (r#", purge = { delay = "50ms" }"#, false)] {
-        let warnings = load_with_file(&text.replace("PURGE", purge), &trace).warnings();
-        let is_about_misses =
-            |warning: &String| warning.contains("reads miss more often than in a long run");
-        assert_eq!(warnings.iter().any(is_about_misses), warned, "{warnings:?}");
-    }
+    let long_ttl = text.replace("100s", "10h");
+    let error = edgelag_test_support::lab::try_load(&long_ttl, trace).unwrap_err();
+    assert!(error.contains("the caches need 10h to fill"), "{error}");
+    load_with_file(&format!("start = 'cold'\n{long_ttl}"), trace);
 }

@@ -71,7 +71,7 @@ fn longest_stale(purge: &str, fault: &str) -> f64 {
         r#"
         trials = 5
         duration = "100s"
-        warmup = "0s"
+        start = "cold"
         network.rtt.constant = "0s"
 
         [namespace.kv]

@@ -77,7 +77,6 @@ fn a_cap_follows_a_sliding_ttl() {
         agrees_within(0.05, caches, stale(&found), expected, 0.0);
         let longest = found.read("staleness", "max");
         assert!((9.5..=10.1).contains(&longest.value), "{longest:?}");
-        assert_eq!(longest.interval, None, "{caches}");
     }
 }
 

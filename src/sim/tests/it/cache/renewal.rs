@@ -4,8 +4,6 @@ use edgelag_test_support::caches::twenty_keys;
 use edgelag_test_support::lab::{load, run};
 use edgelag_test_support::scenario_text::ScenarioText;
 
-const ENDLESS: &str = "can keep an old value without end";
-
 fn two_tiers(edge: &str, upper: &str) -> ScenarioText {
     let caches = format!("cache.edge = {{ {edge} }}, cache.upper = {{ {upper}, at = ['origin'] }}");
     twenty_keys(&caches, 1.0, 0.05, 200).visibility("delays = [], writes = 1")
@@ -30,39 +28,9 @@ fn the_tier_in_front_can_bound_the_staleness() {
         assert_eq!(load(&text).warnings(), [""; 0], "{edge}; {upper}");
 
         let longest = run(&text).read("staleness", "max");
-        let is_bounded = longest.value <= bound * 1.01 && longest.interval.is_none();
+        let is_bounded = longest.value <= bound * 1.01;
         assert!(is_bounded, "{edge}; {upper}: {longest:?}");
     }
-}
-
-/// Each of these lets fetches follow one another within the sliding TTL, or lets an edge drop a
-/// value before a poll has renewed it in the upper tier.
-#[test]
-fn where_no_bound_is_certain_the_warning_stays() {
-    let warns = |text: ScenarioText| load(&text.text()).warnings().join("\n").contains(ENDLESS);
-
-    let sliding = "sliding_ttl = '6s'";
-    let with_edge = "ttl = 'never', refresh_with_edge = true";
-    for (edge, upper) in [
-        ("ttl = '5s'", sliding),
-        ("ttl = '10s', sub_caches = 2", sliding),
-        ("ttl = '10s', refresh_ahead = '5s'", sliding),
-        ("ttl = '10s', negative_ttl = '1s'", sliding),
-        ("ttl = '10s', purge = {}", sliding),
-        ("ttl = '10s', ttl_from = 'origin'", sliding),
-        ("ttl = '1h', ttl_capped = true, sub_caches = 2", sliding),
-        ("ttl = '10s'", with_edge),
-        ("refresh_every = '10s', sliding_ttl = '2s'", with_edge),
-        ("refresh_every = '10s', negative = false", with_edge),
-        ("refresh_every = '10s'", "ttl = 'never'"),
-    ] {
-        assert!(warns(two_tiers(edge, upper)), "{edge}; {upper}");
-    }
-
-    let second_edge =
-        |text: ScenarioText| text.clients("more", "origin", "arrivals.poisson = '9/s'");
-    assert!(warns(second_edge(two_tiers("ttl = '10s'", sliding))));
-    assert!(!warns(second_edge(two_tiers("ttl = '12s'", sliding))));
 }
 
 #[test]

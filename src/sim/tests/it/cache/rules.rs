@@ -350,28 +350,6 @@ fn a_local_cache_alone_behaves_as_an_edge_cache() {
     }
 }
 
-/// The warnings about a local cache with these rules, whose keys are written once an hour.
-fn warnings(rules: &str, seconds: u32) -> String {
-    let caches = format!("cache.local = {{ {rules} }}");
-    let text = twenty_keys(&caches, 0.05, 1.0 / 3600.0, seconds).text();
-    load(&text).warnings().join("\n")
-}
-
-/// There is a warning if, and only if, a result depends on how long the caches have run.
-#[test]
-fn caches_that_never_settle_are_reported() {
-    let endless = "can keep an old value without end";
-    assert!(warnings("ttl = 'never'", 43_200).contains(endless));
-    assert!(warnings("sliding_ttl = '3min'", 600).contains(endless));
-    for rules in [
-        "sliding_ttl = '3min'",
-        "refresh_every = '1min'",
-        "ttl = 'never', purge = {}",
-    ] {
-        assert!(!warnings(rules, 43_200).contains("caches of"), "{rules}");
-    }
-}
-
 /// A fetch takes 200 ms, so a poll is nearly always under way when the sliding TTL of 1 s ends. It
 /// must not revive the entry. A read hits only if it follows another within 1.2 s at most: less
 /// than 1 − e^(−0.012) of them do.
@@ -409,7 +387,8 @@ fn timers_and_caps_bound_the_staleness() {
 
         let longest = run(&text.text()).read("staleness", "max");
         assert!(longest.value <= bound * 1.01, "{caches}: {longest:?}");
-        assert_eq!(longest.interval, None, "{caches}");
+        let (_, derived) = longest.interval.unwrap();
+        assert!(derived <= bound * 1.01, "{caches}: {longest:?}");
     }
 }
 
@@ -434,8 +413,8 @@ fn a_cap_also_ends_values_that_bypass_the_next_tier() {
 fn a_cap_by_a_tier_without_a_ttl_is_no_bound() {
     let caches =
         "cache = { local = { ttl = 'never', ttl_capped = true }, edge.refresh_every = '2s' }";
-    let warnings = load(&twenty_keys(caches, 2.0, 0.1, 60).text()).warnings();
-    assert!(warnings.join("\n").contains("without end"), "{warnings:?}");
+    let found = run(&twenty_keys(caches, 2.0, 0.1, 60).text());
+    assert!(found.read("staleness", "max").is_lower_bound());
 }
 
 #[test]

@@ -1,12 +1,10 @@
 //! Caches start in their steady state, so no warm-up is needed.
 
 use indoc::{formatdoc, indoc};
-use snapbox::str;
 
 use edgelag_base::Time;
 use edgelag_test_support::lab::{self, Finding, TRIALS, agrees_within, load, standard_error};
 use edgelag_test_support::scenario_text::{ScenarioText, scenario};
-use edgelag_test_support::snapshot::assert_text;
 
 fn run(text: &ScenarioText) -> Finding {
     lab::run(&text.text())
@@ -180,62 +178,6 @@ fn a_restart_by_a_fault_leaves_caches_empty() {
     let after = fetched(&run(&text));
     // 100 (1 − exp(−5)) = 99.3
     assert!((after - 99.3).abs() < 2.0, "{after} keys were fetched anew");
-}
-
-fn warnings(text: &ScenarioText) -> String {
-    load(&text.clone().trials(10).text()).warnings().join("\n")
-}
-
-#[test]
-fn a_warm_up_that_is_too_short_is_reported() {
-    let cold = |warmup: &str| {
-        one_tier(60)
-            .top_level("start = 'cold'")
-            .times(warmup, "120s")
-    };
-    for text in [one_tier(60).times("0s", "60s"), cold("60s")] {
-        assert_eq!(warnings(&text), "");
-    }
-
-    let short = warnings(&cold("10s"));
-    assert!(short.contains(r#"set warmup = "60s""#), "{short}");
-    assert_text(
-        short,
-        str![[
-            r#"caches of `kv` start empty and need 60 s to reach their long-run state; to exclude this phase, set warmup = "60s""#
-        ]],
-    );
-
-    let long_ttl = warnings(&one_tier(3_600).times("0s", "60s"));
-    assert!(long_ttl.contains("need 3600 s"), "{long_ttl}");
-    assert!(long_ttl.contains("only 120 s"), "{long_ttl}");
-    assert_text(
-        long_ttl,
-        str![[
-            r#"caches of `kv` need 3600 s to reach their long-run state, but only 120 s are simulated before the measurement; rarely read keys miss too often, and reads are less stale than in a long run; set duration = "1800s" or longer"#
-        ]],
-    );
-}
-
-/// Points of a sweep need 10 s, 600 s and 6 h. The duration that the warning recommends suffices
-/// for all of them, and no duration that is much shorter does.
-#[test]
-fn the_recommended_duration_suffices_for_the_longest_ttl() {
-    let sweep = "'namespace.kv.cache.edge.ttl' = ['10s', '600s', '6h']";
-    let at = |duration: &str| warnings(&one_tier(60).times("0s", duration).table("sweep", sweep));
-    let warning = at("60s");
-    assert_text(
-        &warning,
-        str![[
-            r#"caches of `kv` need 21600 s to reach their long-run state, but only 120 s are simulated before the measurement; rarely read keys miss too often, and reads are less stale than in a long run; set duration = "10800s" or longer (2 of 3 points, longest: ttl=6h)"#
-        ]],
-    );
-
-    let (_, duration) = warning.split_once("set duration = \"").unwrap();
-    let duration = duration.split('"').next().unwrap();
-    assert_eq!(duration, "10800s");
-    assert_eq!(at(duration), "");
-    assert!(at("10000s").contains("ttl=6h"));
 }
 
 /// The seconds by which a trial starts before its measurement, with these lines for the clients and

@@ -110,7 +110,7 @@ fn additions_win_over_concurrent_removals() {
 
     // For each location and trial, the reads that found an element, and all reads.
     let mut counts = [Vec::new(), Vec::new()];
-    for trial in 0..scenario.cases[0].trials {
+    for trial in 0..scenario.cases[0].rounds.first() {
         let (_, history) = record_trial(&scenario.cases[0], trial).expect("nothing waits");
         let mut found = [0u64; 2];
         let mut reads = [0u64; 2];

@@ -51,13 +51,15 @@ fn assert_covers(estimate: Estimate, truth: f64) {
 #[track_caller]
 fn assert_up_to(estimate: Estimate, least: f64, most: f64) {
     assert!((least..=most).contains(&estimate.value), "{estimate:?}");
-    assert_eq!(estimate.interval, None, "{estimate:?}");
+    assert_eq!(estimate.interval.unwrap().0, estimate.value);
 }
 
+/// Asserts a time that may be longer in truth, and whose interval says so.
 #[track_caller]
 fn assert_at_least(estimate: Estimate, least: f64, most: f64) {
     assert!((least..=most).contains(&estimate.value), "{estimate:?}");
-    assert!(estimate.is_lower_bound(), "{estimate:?}");
+    let (low, high) = estimate.interval.unwrap();
+    assert!(low == estimate.value && high > 1.01 * low, "{estimate:?}");
 }
 
 /// One store in Washington, and readers behind an edge cache in Frankfurt. Each of 50 keys is read
@@ -213,7 +215,11 @@ fn reads_alone_give_a_maximum() {
     };
 
     assert_up_to(unobserved("ttl = '10s'").overall(Stat::Max), 8.0, 10.001);
-    assert_at_least(unobserved("ttl = '1h'").overall(Stat::Max), 50.0, 3600.0);
+    assert_up_to(
+        unobserved("ttl = '1h'").overall(Stat::Max),
+        3000.0,
+        3600.001,
+    );
 }
 
 /// Only read-backs read at `r`, which has each write after the lag of 3 s and half a round trip.

@@ -211,7 +211,9 @@ fn a_flow_of_one_step_is_a_single_operation() {
 /// A trial with flows that read a key again after 1 s.
 fn read_twice(sample: &Sample, keep_millis: u64) -> Observations {
     let second = format!("{{ read = 'kv', after = '1s', keep = '{keep_millis}ms' }}");
-    with_flow(sample, &format!("{{ read = 'kv' }}, {second}")).trial()
+    // Otherwise a longer `keep` can make the trial start earlier.
+    let sample = sample.with("start = 'cold'");
+    with_flow(&sample, &format!("{{ read = 'kv' }}, {second}")).trial()
 }
 
 /// `keep` of the last step changes no operation. So the flows that break are those that needed more

@@ -122,7 +122,7 @@ fn observers_change_nothing_if_events_coincide() {
 /// All trials of a scenario, simulated message by message.
 fn trials(text: &str) -> Vec<Observations> {
     let case = &load(text).cases[0];
-    (0..case.trials)
+    (0..case.rounds.first())
         .map(|trial| {
             run_trial(case, trial, Execution::General, 1, &|_| true).expect("nothing waits")
         })

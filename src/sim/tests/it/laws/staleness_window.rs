@@ -42,7 +42,6 @@ fn the_maximum_is_above_each_stale_read_and_each_percentile() {
 
         for row in rows {
             assert!(row.estimate.value <= maximum.value + 1e-9, "{row:?}");
-            assert!(maximum.is_lower_bound() || !row.estimate.is_lower_bound());
         }
     });
     assert!(with_stale_reads > 20, "{with_stale_reads}");

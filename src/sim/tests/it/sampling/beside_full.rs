@@ -66,7 +66,7 @@ impl fmt::Display for Pair {
 fn range(value: &FigureValue) -> RangeInclusive<f64> {
     match value.estimate.interval {
         Some((low, high)) => low..=high,
-        None => value.value()..=value.highest_possible() * (1.0 + SLACK_OF_MAXIMA),
+        None => value.value()..=value.value() * (1.0 + SLACK_OF_MAXIMA),
     }
 }
 

@@ -108,7 +108,7 @@ const NAMED: &str = r#"
 #[test]
 #[ignore = "slow"]
 fn every_choice_can_be_set() {
-    let named = format!("{QUICKSTART}{NAMED}");
+    let named = format!("trials = 10\n{QUICKSTART}{NAMED}");
     let mut valid = 0;
     for text in [&with_mix(), PREFERENCES, PARTITION, &named] {
         for control in controls(text) {
@@ -132,7 +132,7 @@ fn every_choice_can_be_set() {
 /// They come first. Numbers are in order, with the present value among them.
 #[test]
 fn named_settings_have_their_own_values() {
-    let controls = controls(&format!("{QUICKSTART}{NAMED}"));
+    let controls = controls(&format!("trials = 10\n{QUICKSTART}{NAMED}"));
     let [trials, ttl, purge, others @ ..] = &controls[..] else {
         panic!("{controls:?}");
     };
@@ -148,8 +148,8 @@ fn named_settings_have_their_own_values() {
 /// reused, are the same.
 #[test]
 fn named_settings_do_not_change_the_run() {
-    let with = lab::load(&format!("{QUICKSTART}{NAMED}"));
-    let without = lab::load(QUICKSTART);
+    let with = lab::load(&format!("trials = 10\n{QUICKSTART}{NAMED}"));
+    let without = lab::load(&format!("trials = 10\n{QUICKSTART}"));
 
     assert_eq!(with.content, without.content);
     assert_eq!(with.merged_toml, without.merged_toml);

@@ -1,0 +1,172 @@
+//! Decides which cases need another round of trials.
+//!
+//! A case goes on while more trials can decide one of its thresholds, or tell it from the best case.
+//! Merely narrowing its main metrics is worth only a part of the budget.
+
+use edgelag_base::Span;
+use edgelag_model::case::{Case, Figure, Goal, Tail, Unit};
+
+use super::assessment::Assessment;
+use super::checks::{Check, Doubt, Status};
+use super::figures::{FigureValue, Figures, Lack, Missing};
+use super::ranking::{are_different, may_differ};
+use super::untested::namespace_index;
+use crate::summary::CaseSummary;
+use crate::trials::CaseTrials;
+
+/// The metrics that every summary leads with. The median latency is left out: it is either precise
+/// at once, or it lies between the latencies of two locations, where no number of trials helps.
+const MAIN_FIGURES: [Figure; 3] = [Figure::FlowFailures, Figure::StaleRate, Figure::READ_P99];
+
+/// A value is precise if its interval stays within this share of it, so that its first digit holds.
+const PRECISION: f64 = 0.2;
+
+/// Summaries print smaller shares as "<0.01%".
+const SMALLEST_SHARE: f64 = 1e-4;
+
+/// The part of the budget that a case may spend without an open question.
+const SHARE_FOR_PRECISION: f64 = 0.25;
+
+/// What the trials so far say about a case.
+#[derive(Clone, Debug)]
+pub struct Standing {
+    /// How it does against its thresholds and its objective.
+    pub assessment: Assessment,
+    need: Need,
+}
+
+/// How much more work is worthwhile.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+enum Need {
+    Nothing,
+    PartOfBudget,
+    WholeBudget,
+}
+
+impl Standing {
+    /// Analyzes the trials of a case.
+    pub fn new(outcome: &CaseTrials) -> Standing {
+        let summary = CaseSummary::for_goals(outcome);
+        let figures = Figures::new(outcome.case, &summary);
+        let assessment = Assessment::from_figures(outcome, &figures);
+
+        let mut need = Need::Nothing;
+        if !MAIN_FIGURES.into_iter().all(|it| is_precise(it, &figures)) {
+            need = Need::PartOfBudget;
+        }
+        if assessment.status() == Status::Undecided {
+            let checks = assessment.checks.iter();
+            need = checks.fold(need, |need, check| need.max(need_of(check, &figures)));
+        }
+        if assessment.is_ruled_out() {
+            need = Need::Nothing;
+        }
+        Standing { assessment, need }
+    }
+}
+
+/// The number of trials that each case should have after the next round; `None` if the run is over.
+/// `standings` has one element for each case.
+pub fn next_round(cases: &[Case], standings: &[Standing]) -> Option<Vec<u32>> {
+    let mut needs: Vec<Need> = standings.iter().map(|standing| standing.need).collect();
+    if cases.len() > 1 {
+        focus_on_objective(standings, &mut needs);
+    }
+
+    let mut trials = Vec::new();
+    for ((case, standing), need) in cases.iter().zip(standings).zip(needs) {
+        let so_far = standing.assessment.trials;
+        let most = match need {
+            Need::Nothing => 0.0,
+            Need::PartOfBudget => SHARE_FOR_PRECISION * f64::from(case.rounds.last()),
+            Need::WholeBudget => f64::INFINITY,
+        };
+        let next = case
+            .rounds
+            .after(so_far)
+            .filter(|&next| f64::from(next) <= most);
+        trials.push(next.unwrap_or(so_far));
+    }
+
+    let so_far = standings.iter().map(|standing| standing.assessment.trials);
+    so_far.ne(trials.iter().copied()).then_some(trials)
+}
+
+/// Stops the cases that cannot be the best one, and continues those that may still overtake it.
+fn focus_on_objective(standings: &[Standing], needs: &mut [Need]) {
+    let Some(objective) = &standings[0].assessment.objective_definition else {
+        return;
+    };
+    let value_of = |case: usize| standings[case].assessment.objective_value();
+    let status_of = |case: usize| standings[case].assessment.status();
+    let cost = |value: &FigureValue| objective.cost(value.value());
+
+    let passing = (0..standings.len()).filter(|&case| status_of(case) == Status::Meets);
+    let best = passing
+        .filter_map(|case| Some((case, value_of(case)?)))
+        .min_by(|(_, a), (_, b)| cost(a).total_cmp(&cost(b)));
+
+    for case in 0..standings.len() {
+        if status_of(case) == Status::Misses {
+            needs[case] = Need::Nothing;
+        } else if let Some((leader, best)) = best.filter(|&(leader, _)| leader != case)
+            && let Some(value) = value_of(case)
+        {
+            let figure = objective.selection.figure;
+            if cost(value) > cost(best) && are_different(figure, value, best) {
+                needs[case] = Need::Nothing;
+            } else if status_of(case) == Status::Meets && may_differ(figure, value, best) {
+                needs[case] = Need::WholeBudget;
+                needs[leader] = Need::WholeBudget;
+            }
+        }
+    }
+}
+
+fn is_precise(figure: Figure, figures: &Figures) -> bool {
+    let mut values = figures.parts(&figure.into()).into_iter().flatten();
+    values.all(|value| {
+        let Some((low, high)) = value.estimate.interval else {
+            return false;
+        };
+        let margin = (high - value.value()).max(value.value() - low);
+        let is_tiny = figure.unit() == Unit::Share && high < SMALLEST_SHARE;
+        is_tiny || margin <= PRECISION * value.value()
+    })
+}
+
+/// What more trials can do for a check.
+fn need_of(check: &Check, figures: &Figures) -> Need {
+    match (check.doubt, &check.value) {
+        (Some(Doubt::TooFewSamples), _) => Need::WholeBudget,
+        (Some(Doubt::NoValue(Missing::Untested(Lack::Incident | Lack::Changes))), _) => {
+            Need::WholeBudget
+        }
+        (Some(Doubt::NotGuaranteed), Ok(value)) if is_in_reach(&check.goal, value, figures) => {
+            Need::WholeBudget
+        }
+        // A rare event or a percentile of rare operations may still turn up.
+        (Some(Doubt::NotGuaranteed | Doubt::NoValue(Missing::NotSimulated)), _) => {
+            Need::PartOfBudget
+        }
+        _ => Need::Nothing,
+    }
+}
+
+/// Whether the writes that the budget allows can plausibly exceed a limit on the longest staleness.
+fn is_in_reach(goal: &Goal, value: &FigureValue, figures: &Figures) -> bool {
+    let Some(index) = namespace_index(value, figures) else {
+        return false;
+    };
+    if goal.selection.figure != Figure::MAX_STALENESS || value.is_unbounded() {
+        return false;
+    }
+
+    let case = figures.case();
+    let seconds = case.duration.since(case.warmup).as_secs_f64() * f64::from(case.rounds.last());
+    let tail = Tail {
+        draws: (case.write_rate(index) * seconds).min(Tail::REPORTED_DRAWS),
+        queue_wait: Span::ZERO,
+    };
+    !goal.allows(case.staleness_bound(index, tail).as_secs_f64())
+}

@@ -1,0 +1,192 @@
+//! Which cases get more trials, in scenarios with known answers.
+
+use indoc::formatdoc;
+
+use edgelag_experiment::{Assessment, CaseTrials, Missing, Plan, Standing, Status, next_round};
+use edgelag_sim::{Execution, run_trial};
+use edgelag_stats::InterimAnalyses;
+use edgelag_test_support::fixtures::goals::{TTL, requiring};
+use edgelag_test_support::lab;
+
+/// Runs rounds until no case needs more, and assesses each case with the trials that it got.
+fn search(goals: &[&str], text: &str) -> Vec<Assessment> {
+    let cases = &lab::load(&requiring(goals, text)).cases;
+    let execution = Execution::Direct;
+    let plan = Plan { cases, execution };
+    let mut outcomes: Vec<_> = cases.iter().map(|it| CaseTrials::new(it, &plan)).collect();
+
+    let mut counts: Vec<u32> = cases.iter().map(|case| case.rounds.first()).collect();
+    loop {
+        for (outcome, count) in outcomes.iter_mut().zip(counts) {
+            outcome.analyses = InterimAnalyses::new(outcome.case.rounds.totals().count() as u32);
+            for trial in outcome.trials.len() as u32..count {
+                let observations = run_trial(outcome.case, trial, execution, 1, &|_| true);
+                outcome.add(trial, observations.unwrap());
+            }
+        }
+
+        let standings: Vec<Standing> = outcomes.iter().map(Standing::new).collect();
+        match next_round(cases, &standings) {
+            Some(next) => counts = next,
+            None => return standings.into_iter().map(|it| it.assessment).collect(),
+        }
+    }
+}
+
+fn trials(cases: &[Assessment]) -> Vec<u32> {
+    cases.iter().map(|case| case.trials).collect()
+}
+
+fn statuses(cases: &[Assessment]) -> Vec<Status> {
+    cases.iter().map(Assessment::status).collect()
+}
+
+/// [`TTL`] with a small budget instead of a number of trials.
+fn ttls() -> String {
+    TTL.replace("trials = 16", "effort = 0.05")
+}
+
+/// The shares of stale reads are 3.2, 7.5, 15.6, 29.3 and 48.6 %, with 2/9 fetches a second in the
+/// third case.
+#[test]
+fn an_easy_question_ends_after_the_first_round() {
+    let cases = search(&["stale_rate < 22%"], &ttls());
+
+    assert_eq!(statuses(&cases)[..3], [Status::Meets; 3]);
+    assert_eq!(statuses(&cases)[3..], [Status::Misses; 2]);
+    assert_eq!(trials(&cases)[3..], [10, 10]);
+    assert_eq!(trials(&cases)[..2], [10, 10]);
+
+    let fetches = cases[2].objective_value().unwrap().value();
+    assert!((fetches / (2.0 / 9.0) - 1.0).abs() < 0.02, "{fetches}");
+}
+
+#[test]
+fn only_the_case_with_a_close_call_spends_its_budget() {
+    let cases = search(&["stale_rate < 15.63%"], &ttls());
+    let budget = lab::load(&ttls()).cases[2].rounds.last();
+
+    assert_eq!(cases[2].status(), Status::Undecided);
+    assert!(budget > 100, "{budget}");
+    assert_eq!(trials(&cases), [10, 10, budget, 10, 10]);
+}
+
+#[test]
+fn a_maximum_that_no_trial_can_decide_ends_early() {
+    let cases = search(&["read.max < 1s"], &ttls());
+    let budget = lab::load(&ttls()).cases[0].rounds.last();
+
+    assert_eq!(statuses(&cases), [Status::Undecided; 5]);
+    assert!(trials(&cases).iter().all(|&trials| trials <= budget / 8));
+}
+
+/// Two cities, and a hub without users between them. Nine of ten reads come from FRA.
+const HUB: &str = r#"trials = 8
+duration = "10s"
+minimize = 'read{location="each"}.mean'
+network.rtt.constant = "100ms"
+[[network.link]]
+from = "FRA"
+to = "DXB"
+legs = { request = "25ms", response = "25ms" }
+[[network.link]]
+from = "SIN"
+to = "DXB"
+legs = { request = "30ms", response = "30ms" }
+[namespace.kv]
+keys.count = 1
+replicas = ["FRA"]
+replication.single = {}
+[client.many]
+at = "FRA"
+namespace = "kv"
+arrivals.poisson = "90/s"
+[client.few]
+at = "SIN"
+namespace = "kv"
+arrivals.poisson = "10/s"
+[sweep."namespace.kv.replicas".values]
+west = ["FRA"]
+hub = ["DXB"]
+east = ["SIN"]
+"#;
+
+/// The value of the objective in each case, in whole milliseconds.
+fn milliseconds(cases: &[Assessment]) -> Vec<f64> {
+    cases
+        .iter()
+        .map(|case| case.objective_value().unwrap().value())
+        .map(|seconds| (seconds * 1e3).round())
+        .collect()
+}
+
+/// By hand: the slower city waits 100, 60 and 100 ms; the faster one 0, 50 and 0 ms; the mean
+/// reader 10, 51 and 90 ms.
+#[test]
+fn the_worst_city_is_the_objective() {
+    let lowest = search(&[], HUB);
+    assert_eq!(milliseconds(&lowest), [100.0, 60.0, 100.0]);
+
+    let highest = search(&[], &HUB.replace("minimize", "maximize"));
+    assert_eq!(milliseconds(&highest), [0.0, 50.0, 0.0]);
+
+    let overall = search(&[], &HUB.replace(r#"{location="each"}"#, ""));
+    assert!(milliseconds(&overall).is_sorted());
+}
+
+/// If SIN is cut off, no case answers both cities. The latency of the other city is no objective.
+#[test]
+fn a_city_without_answers_leaves_the_objective_unknown() {
+    let text = formatdoc! {"
+        {HUB}[fault.cut]
+        what.partition.at = ['SIN']
+        start = '0s'
+        for = '10s'
+    "}
+    .replace("keys.count = 1", "keys.count = 1\ntimeout = '150ms'");
+
+    for case in search(&[], &text) {
+        assert_eq!(
+            case.objective,
+            Some(Err(Missing::NoAnswers)),
+            "{}",
+            case.case
+        );
+    }
+}
+
+/// All keys are overwritten while a link is slow. With a TTL of an hour no read is fresh again
+/// before the end of the trial, so this is worse than a TTL of 5 s.
+#[test]
+fn a_case_that_never_recovers_is_worse() {
+    let text = r#"seed = 5
+trials = 16
+duration = "60s"
+minimize = "recovery"
+network.rtt.constant = "20ms"
+[namespace.kv]
+keys.count = 10
+replicas = ["IAD"]
+replication.single = {}
+cache.edge = { ttl = "5s" }
+[client.users]
+at = "SIN"
+namespace = "kv"
+arrivals.poisson = "20/s"
+[client.writers]
+at = "IAD"
+namespace = "kv"
+arrivals.bursts = { at = ["21s"], for = "1s", rate = "200/s" }
+mix = { write = 1 }
+[fault.slow]
+what.link-slow = { from = "IAD", to = "SIN", added = "1ms" }
+start = "20s"
+for = "5s"
+[sweep]
+"namespace.kv.cache.edge.ttl" = ["1h", "5s"]
+"#;
+    let cases = search(&[], text);
+
+    assert!(cases[1].objective_value().unwrap().value().is_finite());
+    assert_eq!(cases[0].objective_value().unwrap().value(), f64::INFINITY);
+}

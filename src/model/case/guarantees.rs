@@ -1,0 +1,287 @@
+//! What the configuration of a case rules out, whatever its trials happen to show.
+//!
+//! No number of trials proves a maximum or a zero. So thresholds on them pass only by what is derived
+//! here, and `src/sim/tests/it/laws/guarantees.rs` tests each claim on random scenarios.
+
+use edgelag_base::{LocationIx, NamespaceIx, Span};
+
+use super::{Break, Case, Flow, Measure, MetricName, Namespace, Stat};
+use crate::cache::TierSpec;
+use crate::conflicts::UpdatesSpec;
+use crate::faults::{FaultEffect, LinkImpairment, Schedule};
+use crate::network::Leg;
+use crate::station::{ServerRole, ServiceKind};
+
+/// A change travels to its receiver, on to a leader, and to the followers and back.
+const HOPS_OF_CHANGE: u32 = 4;
+
+/// The assumptions behind a bound on staleness.
+#[derive(Clone, Copy, Debug)]
+pub struct Tail {
+    /// Each random delay is taken at the value that one of this many draws exceeds.
+    pub draws: f64,
+    /// The longest time that a request waits in a queue.
+    pub queue_wait: Span,
+}
+
+impl Tail {
+    /// The draws of the bound that results report.
+    pub const REPORTED_DRAWS: f64 = 1e6;
+}
+
+impl Case {
+    /// Whether the events that a measure counts cannot happen in a namespace.
+    pub fn rules_out(&self, index: NamespaceIx, measure: Measure) -> bool {
+        let namespace = &self.namespaces[index];
+        match measure.metric {
+            MetricName::StaleRate | MetricName::Staleness => self.is_never_stale(index),
+            MetricName::ErrorRate | MetricName::FailedAfter => !namespace.may_fail,
+            MetricName::LostWrites => self.keeps_all_writes(namespace),
+            MetricName::LostUpdates => {
+                !matches!(namespace.updates, UpdatesSpec::ReadThenWrite)
+                    && self.is_never_stale(index)
+            }
+            MetricName::ReadYourWritesViolations => {
+                let mut users = self.clients(index).filter(|it| it.sessions.is_some());
+                users.all(|clients| self.sees_own_writes(index, clients.token.is_some()))
+            }
+            MetricName::MonotonicReadsViolations => {
+                let mut users = self.clients(index).filter(|it| it.sessions.is_some());
+                users.all(|clients| clients.token.is_some()) && self.keeps_tokens(namespace)
+            }
+            _ => false,
+        }
+    }
+
+    /// Whether a flow cannot fail for a cause, or with [`Stat::Rate`] for any cause.
+    pub fn rules_out_failures(&self, flow: &Flow, cause: Stat) -> bool {
+        let is_asked = |it: Break| cause == Stat::Rate || cause == it.into();
+        flow.steps.iter().enumerate().all(|(position, step)| {
+            let may_fail = self.namespaces[step.namespace].may_fail && is_asked(Break::Error);
+            let Some(requirement) = step.requirement else {
+                return !may_fail;
+            };
+
+            let may_be_gone = requirement.keep.is_some() && is_asked(Break::TooNew);
+            let may_be_old = if flow.requires_own_write(position) {
+                let has_token = self.populations[step.population].token.is_some();
+                is_asked(Break::ReadYourWrites) && !self.sees_own_writes(step.namespace, has_token)
+            } else {
+                is_asked(Break::TooOld) && self.compared_keys(flow, position).is_some()
+            };
+            !(may_fail || may_be_gone || may_be_old)
+        })
+    }
+
+    /// Whether every read sees all writes that committed before it began.
+    pub fn is_never_stale(&self, index: NamespaceIx) -> bool {
+        let namespace = &self.namespaces[index];
+        !namespace.has_caches() && namespace.change_stream.is_none() && self.reads_latest(namespace)
+    }
+
+    fn reads_latest(&self, namespace: &Namespace) -> bool {
+        let policy = &namespace.policy;
+        (policy.reads_are_fresh() || policy.reads_at_synchronised_followers())
+            && self.keeps_all_writes(namespace)
+    }
+
+    fn keeps_all_writes(&self, namespace: &Namespace) -> bool {
+        !self.loses_writes() && !namespace.conflicts.uses_clocks()
+    }
+
+    fn sees_own_writes(&self, index: NamespaceIx, has_token: bool) -> bool {
+        self.is_never_stale(index) || (has_token && self.keeps_tokens(&self.namespaces[index]))
+    }
+
+    fn keeps_tokens(&self, namespace: &Namespace) -> bool {
+        !namespace.has_caches()
+            && !namespace.has_faults
+            && namespace.change_stream.is_none()
+            && self.keeps_all_writes(namespace)
+    }
+
+    /// The longest time after a commit for which a read of a namespace can return an older value;
+    /// [`Span::MAX`] if nothing limits it.
+    pub fn staleness_bound(&self, index: NamespaceIx, tail: Tail) -> Span {
+        if self.is_never_stale(index) {
+            return Span::ZERO;
+        }
+
+        let namespace = &self.namespaces[index];
+        let mut traces = self.clients(index).filter_map(|it| it.trace.as_ref());
+        if traces.any(|trace| trace.counts.with_ttl > 0) || !self.bandwidths.is_empty() {
+            return Span::MAX;
+        }
+
+        let hop = self.longest_hop(index, tail);
+        let mut bound =
+            self.time_in_replicas(index, hop, tail) + self.time_in_caches(index, hop, tail);
+        for stream in self.streams_into(index) {
+            let lag = stream.lag.as_ref().map(|lag| lag.rare(tail.draws));
+            bound += stream.batch + lag.unwrap_or_default() + times(hop, HOPS_OF_CHANGE);
+            bound += self.time_in_replicas(stream.source, hop, tail);
+        }
+        if namespace
+            .change_stream
+            .as_ref()
+            .is_some_and(|it| it.overwrites)
+        {
+            return Span::MAX;
+        }
+        bound
+    }
+
+    /// The longest time from a commit until all reads of the replicas see it.
+    fn time_in_replicas(&self, index: NamespaceIx, hop: Span, tail: Tail) -> Span {
+        let namespace = &self.namespaces[index];
+        let policy = &namespace.policy;
+
+        // A write that a replica or a quota refuses may be refused again, or never be repeated.
+        let mut stations = self.stations.iter().filter(|it| it.serves(index));
+        let has_full_queues = stations.any(|station| station.queue.is_some());
+        let is_fed = namespace.change_stream.is_some();
+        if !self.keeps_all_writes(namespace)
+            || (has_full_queues && (is_fed || !self.reads_latest(namespace)))
+            || (is_fed && namespace.quota.is_some())
+        {
+            return Span::MAX;
+        }
+
+        let mut time = self.time_in_faults(index);
+        time += self.longest_service(namespace, ServerRole::Replicas, tail);
+        if !self.reads_latest(namespace) {
+            // Relays form a tree, and the write may first have to reach a leader.
+            let hops = 3 + namespace.placement.count().ilog2();
+            let lag = policy.rare_lag(tail.draws);
+            time += lag + policy.commit_notice() + policy.age_of_reads().unwrap_or_default();
+            time += times(hop, hops);
+        }
+        time
+    }
+
+    /// The time by which faults can hold up a write or a fetch.
+    fn time_in_faults(&self, index: NamespaceIx) -> Span {
+        let namespace = &self.namespaces[index];
+        let policy = &namespace.policy;
+        let recovers = self.reads_latest(namespace) || policy.resends_missed();
+
+        let mut time = Span::ZERO;
+        for (_, fault) in self.faults_affecting(index) {
+            let length = match fault.schedule {
+                Schedule::At { from, until } if recovers && until < self.duration => {
+                    until.since(from)
+                }
+                _ => return Span::MAX,
+            };
+            // A backlog takes as long to work off as its slowdown makes it.
+            if let FaultEffect::Slow { .. }
+            | FaultEffect::Link {
+                impairment: LinkImpairment::Slow { .. },
+                ..
+            } = fault.effect
+            {
+                return Span::MAX;
+            }
+
+            let missed = self.write_rate(index) * self.highest_factor() * length.as_secs_f64();
+            let catch_up = namespace
+                .catch_up
+                .transfer_time((2.0 * missed) as u64 + 100);
+            time += length + fault.detection_time + catch_up;
+            time += namespace.timeout.unwrap_or_default();
+        }
+        time
+    }
+
+    /// The longest time from a read of the replicas until no cache serves its value.
+    fn time_in_caches(&self, index: NamespaceIx, hop: Span, tail: Tail) -> Span {
+        let namespace = &self.namespaces[index];
+        let mut service = self.longest_service(namespace, ServerRole::Edge, tail);
+        service += self.longest_service(namespace, ServerRole::Upper, tail);
+
+        // A read of several replicas goes through one of them, and may wait for a leader or a repair.
+        let policy = &namespace.policy;
+        let fetch = match namespace.placement.count() {
+            1 => times(hop, 2),
+            _ if policy.orders_writes() || policy.coupling().is_some() => times(hop, 6),
+            _ => times(hop, 4),
+        };
+
+        let tiers: Vec<&TierSpec> = namespace.tiers().collect();
+        let mut time = Span::ZERO;
+        for tier in tiers.iter().rev() {
+            let lifetimes = tier.lifetimes();
+            let random_ttl = lifetimes.random_ttl.map(|ttl| ttl.rare(tail.draws));
+            let mut lifetime = lifetimes.max_added;
+            if let Some(ttl) = random_ttl
+                && !lifetimes.is_capped
+            {
+                lifetime = lifetime.max(ttl + tier.stale_while_revalidate);
+            }
+
+            let mut until_expiry = if lifetimes.counts_from_origin {
+                (time + tier.stale_while_revalidate).max(lifetime)
+            } else {
+                time + lifetime
+            };
+            if namespace.may_fail {
+                until_expiry += lifetimes.extra_on_error;
+            } else if let Some(interval) = lifetimes.poll_interval {
+                until_expiry = until_expiry.min(time + interval + fetch);
+            }
+            time = until_expiry + fetch;
+        }
+
+        // Only a lease keeps a fetch from storing the old value after the purge has passed, and only
+        // if what it reads is up to date.
+        if let [only] = tiers[..]
+            && let Some(purge) = &only.purge
+            && purge.lease
+            && !purge.soft
+            && !purge.may_be_lost()
+            && !namespace.has_faults
+            && namespace.change_stream.is_none()
+            && self.reads_latest(namespace)
+        {
+            let delay = purge.delay.as_ref().map(|delay| delay.rare(tail.draws));
+            time = time.min(purge.batch + delay.unwrap_or_default() + hop + fetch);
+        }
+        time + service
+    }
+
+    /// The longest time that one message of a namespace takes, including its wait in a queue.
+    fn longest_hop(&self, index: NamespaceIx, tail: Tail) -> Span {
+        let namespace = &self.namespaces[index];
+        let uppers = namespace.upper.iter().flat_map(|upper| &upper.at);
+
+        let mut longest = Span::ZERO;
+        for &host in namespace.placement.at.iter().chain(uppers) {
+            for other in (0..self.locations.len()).map(LocationIx::from_position) {
+                for leg in Leg::ALL {
+                    let least = |from, to| self.network.link_delay(leg, from, to).least();
+                    longest = longest.max(least(host, other)).max(least(other, host));
+                }
+            }
+        }
+        longest + self.network.rare_extra_delay(tail.draws) + tail.queue_wait
+    }
+
+    /// The longest time that the servers of one role work on a write and on the reads that meet it.
+    fn longest_service(&self, namespace: &Namespace, role: ServerRole, tail: Tail) -> Span {
+        let longest = |kind: ServiceKind| {
+            let locations = (0..self.locations.len()).map(LocationIx::from_position);
+            let stations = locations.filter_map(|at| namespace.station(role, kind, at));
+            let times = stations.filter_map(|station| self.stations[station].service.of(kind));
+            times
+                .map(|time| time.rare(tail.draws))
+                .max()
+                .unwrap_or_default()
+        };
+        let [first, second] = role.kinds();
+        longest(first) + longest(second)
+    }
+}
+
+fn times(hop: Span, count: u32) -> Span {
+    Span::from_nanos(hop.as_nanos().saturating_mul(count.into()))
+}

@@ -1,0 +1,230 @@
+//! Chooses the warm-up, the duration and the number of trials that a scenario leaves out.
+//!
+//! A trial is as short as the scenario's time scales allow, and precision comes from more trials. So
+//! no work is wasted when a run continues, and all choices are made before anything is simulated.
+
+use edgelag_base::dist::Dist;
+use edgelag_base::{Span, Spanned, Time};
+use edgelag_model::case::{Case, Population, Rounds};
+use edgelag_model::faults::Schedule;
+use edgelag_model::workload::{ArrivalProcess, ArrivalsSpec};
+
+use crate::spec::OptionalValue;
+use crate::spec::file::{ScenarioFile, StartSpec, UNLIMITED_DURATION};
+use crate::start::{MAX_SETTLING_TIME, backlog_factor, time_scale, warmup_of_traces};
+
+/// A trial with fewer operations would spend most of its time on being set up and saved.
+const MIN_OPERATIONS: f64 = 15_000.0;
+
+/// The writes and random faults that a trial should have, so that trials resemble one another.
+const WANTED_WRITES: f64 = 20.0;
+const WANTED_FAULTS: f64 = 3.0;
+
+/// Waiting for those events makes a trial at most this large, unless it is sampled.
+pub(crate) const MAX_OPERATIONS: f64 = 400_000.0;
+
+/// The size of the sample for trials that would exceed [`MAX_OPERATIONS`].
+pub(crate) const SAMPLED_OPERATIONS: f64 = 100_000.0;
+
+/// The events that a case may take at `effort = 1`: about 20 CPU seconds.
+const BUDGET: f64 = 1.5e8;
+
+/// The first round of a case may take at most this many budgets.
+const MAX_OVERDRAFT: f64 = 10.0;
+
+/// The part of the budget that the first round takes, so that easy questions finish soon.
+const FIRST_SHARE: f64 = 1.0 / 32.0;
+
+/// The limits of the number of trials in the first round.
+const MIN_FIRST_TRIALS: f64 = 4.0;
+const MAX_FIRST_TRIALS: f64 = 10.0;
+
+const MINUTE: f64 = 60.0;
+const HOUR: f64 = 3_600.0;
+const DAY: f64 = 86_400.0;
+
+/// The time axis of a trial.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub(crate) struct Times {
+    pub(crate) warmup: Span,
+    pub(crate) duration: Span,
+}
+
+impl Times {
+    pub(crate) fn from_case(case: &Case) -> Times {
+        Times {
+            warmup: case.warmup.since(Time::ZERO),
+            duration: case.duration.since(Time::ZERO),
+        }
+    }
+
+    /// Times that are long enough for both.
+    pub(crate) fn max(self, other: Times) -> Times {
+        Times {
+            warmup: self.warmup.max(other.warmup),
+            duration: self.duration.max(other.duration),
+        }
+    }
+}
+
+/// Whether it matters when something happens in a trial. Such cases get more trials instead of longer
+/// ones, and can only be compared over the same time.
+pub(crate) fn has_timeline(case: &Case) -> bool {
+    let has_trace = case.populations.iter().any(|it| it.trace.is_some());
+    has_trace || has_daily_pattern(case) || !case.fixed_incidents().is_empty()
+}
+
+fn has_daily_pattern(case: &Case) -> bool {
+    let mut streams = case.populations.iter().flat_map(|clients| &clients.streams);
+    streams.any(|stream| matches!(stream.process, ArrivalProcess::Daily { .. }))
+}
+
+/// The warm-up that a case needs. Only traces need any; other clients start before time zero.
+pub(crate) fn needed_warmup(case: &Case, file: &ScenarioFile) -> Span {
+    match file.start {
+        StartSpec::Stationary => warmup_of_traces(case),
+        StartSpec::Cold => Span::ZERO,
+    }
+}
+
+/// Chooses the duration. `case` was resolved from `file` with [`UNLIMITED_DURATION`].
+pub(crate) fn choose_duration(case: &Case, file: &ScenarioFile, warmup: Span) -> Span {
+    let scale = time_scale(case).as_secs_f64();
+    let warmup = warmup.as_secs_f64();
+
+    let traces = case.populations.iter().filter_map(|it| it.trace.as_ref());
+    if let Some(last_row) = traces.map(|trace| trace.counts.last).max() {
+        return from_seconds(last_row.as_secs_f64().floor() + 1.0);
+    }
+
+    let mut end = end_of_incidents(case, file, warmup, scale);
+    if has_daily_pattern(case) {
+        end = warmup + DAY * ((end - warmup) / DAY).ceil().max(1.0);
+    } else if end == 0.0 {
+        end = warmup + round_up(steady_duration(case, scale));
+    }
+    from_seconds(end.ceil())
+}
+
+/// The measured seconds of a case in which all times are alike.
+fn steady_duration(case: &Case, scale: f64) -> f64 {
+    let rate: f64 = case
+        .populations
+        .iter()
+        .map(Population::operations_per_second)
+        .sum();
+
+    // Measuring for less than the time scale would waste most of the work on the lead.
+    let shortest = scale.max(MIN_OPERATIONS / rate).max(1.0);
+    let mut wanted = shortest;
+    for index in case.namespace_indices() {
+        if let Some(writes) = case.effective_write_rate(index) {
+            wanted = wanted.max(WANTED_WRITES / writes);
+        }
+    }
+    for fault in &case.faults {
+        if let Schedule::Drawn { rate, duration } = &fault.schedule {
+            let cycle = 1.0 / rate.as_per_second() + duration.median().as_secs_f64();
+            wanted = wanted.max(WANTED_FAULTS * cycle);
+        }
+    }
+
+    if !is_sampled_early(case) {
+        wanted = wanted.min(shortest.max(MAX_OPERATIONS / rate));
+    }
+    wanted.min(MAX_SETTLING_TIME.as_secs_f64())
+}
+
+/// Whether a sample is used as soon as it saves work. With queues, quotas and faults it is only an
+/// approximation, and so the last resort.
+pub(crate) fn is_sampled_early(case: &Case) -> bool {
+    let mut quotas = case.namespaces.iter().filter_map(|it| it.quota);
+    !case.has_queues()
+        && case.faults.is_empty()
+        && !quotas.any(|quota| quota.limits_partitions())
+        && case.sampling_obstacle().is_none()
+}
+
+/// The second by which all incidents and the recovery from them are over; 0 without incidents.
+fn end_of_incidents(case: &Case, file: &ScenarioFile, warmup: f64, scale: f64) -> f64 {
+    /// The least time to watch the system before and after an incident, in seconds.
+    const MIN_CALM: f64 = 30.0;
+    /// A recovery is followed for at most this many times the length of its incident.
+    const MAX_RECOVERY: f64 = 5.0;
+
+    // A peak adds to the load of servers, and a fault may stop them.
+    let of_peaks = backlog_factor(case, |load| case.highest_factor() * load - 1.0);
+    let of_faults = if case.faults.is_empty() {
+        0.0
+    } else {
+        backlog_factor(case, |load| load)
+    };
+    let backlog = of_peaks.max(of_faults);
+
+    let mut end: f64 = 0.0;
+    let mut add = |start: Option<Span>, length: Option<Span>| {
+        let start = start.map(Span::as_secs_f64);
+        let Some(length) = length.map(Span::as_secs_f64) else {
+            // It lasts until the end of the trial, or it is the steady state.
+            let lasting = |start: f64| start.max(warmup) + start.max(2.0 * (scale + MIN_CALM));
+            end = end.max(start.map_or(0.0, lasting));
+            return;
+        };
+
+        let calm = MIN_CALM.max(length / 2.0) + scale.min(MAX_RECOVERY * length);
+        let calm = calm + backlog * length;
+        let start = start.unwrap_or(warmup + calm);
+        end = end.max(warmup.max(start + length) + calm);
+    };
+
+    for fault in file.fault.values().filter(|fault| fault.rate.is_none()) {
+        let length = fault.lasting.value().map(Dist::median);
+        add(fault.start.value().copied(), length);
+    }
+    for peak in file.peak.values() {
+        add(peak.start, Some(peak.lasting));
+    }
+    for clients in file.client.values() {
+        for crowd in clients.flash.values().map(Spanned::get_ref) {
+            add(crowd.start, Some(crowd.lasting));
+        }
+        if let Some(ArrivalsSpec::Bursts(bursts)) = clients.arrivals.value() {
+            add(bursts.at.last().copied(), Some(bursts.lasting));
+        }
+    }
+    end
+}
+
+/// The next of 1, 2, 3, 5, 10, … seconds, minutes, hours or days.
+fn round_up(seconds: f64) -> f64 {
+    const STEPS: [f64; 7] = [1.0, 2.0, 3.0, 5.0, 10.0, 20.0, 30.0];
+
+    let mut round = [1.0, MINUTE, HOUR]
+        .into_iter()
+        .flat_map(|unit| STEPS.map(|step| step * unit));
+    round
+        .find(|&time| time >= seconds && time < DAY)
+        .unwrap_or(DAY * (seconds / DAY).ceil())
+}
+
+fn from_seconds(seconds: f64) -> Span {
+    Span::from_nanos_f64(1e9 * seconds).min(UNLIMITED_DURATION)
+}
+
+/// The least whole `effort` with which a case gets its first round, if it has less.
+pub(crate) fn missing_effort(case: &Case) -> Option<f64> {
+    let needed = f64::from(case.rounds.first()) * case.events() / (MAX_OVERDRAFT * BUDGET);
+    (needed > case.rounds.effort()?.max(1.0)).then(|| needed.ceil())
+}
+
+/// The rounds of a case whose trials are complete, including their sample.
+pub(crate) fn choose_rounds(case: &Case, file: &ScenarioFile) -> Rounds {
+    if let Some(&trials) = file.trials.value() {
+        return Rounds::fixed(trials);
+    }
+
+    let affordable = BUDGET / case.events();
+    let first = (FIRST_SHARE * affordable).clamp(MIN_FIRST_TRIALS, MAX_FIRST_TRIALS);
+    let effort = file.effort.value().copied().unwrap_or(1.0);
+    Rounds::growing(first as u32, affordable, effort)
+}

@@ -1,0 +1,96 @@
+//! What a case derives from its configuration holds in its trials. Thresholds on maxima and zeros
+//! pass by these claims alone.
+
+use edgelag_base::Span;
+use edgelag_experiment::{self as experiment, CaseTrials, Row, Scope};
+use edgelag_model::case::{Case, MetricName, Stat, Tail};
+use edgelag_test_support::generator::{Feature, Sample, Scenarios};
+
+/// How often the claims were put to the test.
+#[derive(Default, Debug)]
+struct Tested {
+    /// Finite bounds of namespaces that had stale reads.
+    bounds: u32,
+    /// Rows that must be zero.
+    zeros: u32,
+}
+
+fn assert_claims_hold(sample: &Sample, tested: &mut Tested) {
+    let cases = &sample.scenario().cases;
+    let Ok(outcomes) = experiment::run(cases, 1, edgelag_sim::Execution::Direct, &|_| true) else {
+        return;
+    };
+
+    let summary = experiment::summarise(&outcomes);
+    for row in summary.rows().filter(|row| row.is_overall()) {
+        if is_ruled_out(sample.case(), row) {
+            assert_eq!(row.estimate.value, 0.0, "{:?}", row.key);
+            tested.zeros += 1;
+        } else if let Some(bound) = bound(&outcomes[0], row) {
+            let seconds = row.estimate.value;
+            assert!(
+                seconds <= bound.as_secs_f64(),
+                "{seconds} s > {bound}: {:?}",
+                row.key
+            );
+            tested.bounds += u32::from(seconds > 0.0);
+        }
+    }
+}
+
+fn is_ruled_out(case: &Case, row: &Row) -> bool {
+    if row.metric() == MetricName::FlowFailures {
+        let mut flows = case.flows.iter();
+        let flow = flows.find(|flow| *row.scope() == Scope::of_flow(&flow.name));
+        return flow.is_some_and(|flow| case.rules_out_failures(flow, row.stat()));
+    }
+
+    let mut namespaces = case.namespace_indices();
+    let namespace = namespaces.find(|&it| row.namespace() == Some(&case.namespaces[it].name));
+    namespace.is_some_and(|index| case.rules_out(index, row.measure()))
+}
+
+/// The finite bound of a row of the longest staleness.
+fn bound(outcome: &CaseTrials, row: &Row) -> Option<Span> {
+    let case = outcome.case;
+    let mut namespaces = case.namespace_indices();
+    let index = namespaces.find(|&it| row.namespace() == Some(&case.namespaces[it].name))?;
+
+    let tail = Tail {
+        draws: Tail::REPORTED_DRAWS,
+        queue_wait: outcome.longest_queue_wait(),
+    };
+    let is_longest = row.metric() == MetricName::Staleness && row.stat() == Stat::Max;
+    Some(case.staleness_bound(index, tail)).filter(|&bound| is_longest && bound < Span::MAX)
+}
+
+fn with_caches_and_faults() -> Scenarios {
+    Scenarios::any_policy()
+        .allow(&[Feature::Caches, Feature::UpperTiers, Feature::Purges])
+        .allow(&[Feature::StaleIfError, Feature::Outages, Feature::Faults])
+        .allow(&[Feature::Failover, Feature::Sessions, Feature::Tokens])
+        .sometimes(Feature::Flows, 30)
+        .sometimes(Feature::ReadBacks, 30)
+        .sometimes(Feature::AtomicUpdates, 30)
+        .sometimes(Feature::ChangeStreams, 20)
+        .sometimes(Feature::LocalCaches, 20)
+        .sometimes(Feature::Servers, 20)
+        .sometimes(Feature::LostDisks, 20)
+}
+
+#[test]
+fn no_trial_exceeds_a_bound_or_shows_what_is_ruled_out() {
+    let mut tested = Tested::default();
+    with_caches_and_faults().check(25, |sample| assert_claims_hold(sample, &mut tested));
+    assert!(tested.bounds >= 3 && tested.zeros >= 10, "{tested:?}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn no_trial_exceeds_a_bound_or_shows_what_is_ruled_out_with_any_settings() {
+    for scenarios in [with_caches_and_faults(), Scenarios::all_settings()] {
+        let mut tested = Tested::default();
+        scenarios.check(250, |sample| assert_claims_hold(sample, &mut tested));
+        assert!(tested.bounds >= 25 && tested.zeros >= 100, "{tested:?}");
+    }
+}
