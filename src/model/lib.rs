@@ -12,6 +12,7 @@ pub mod network;
 pub mod price;
 pub mod quota;
 pub mod replication;
+pub mod retransmission;
 pub mod station;
 pub mod topology;
 pub mod workload;

@@ -10,6 +10,7 @@ use crate::cache::TierSpec;
 use crate::conflicts::UpdatesSpec;
 use crate::faults::{FaultEffect, LinkImpairment, Schedule};
 use crate::network::Leg;
+use crate::retransmission::{RETRANSMISSION_TIMEOUT, resumes_after};
 use crate::station::{ServerRole, ServiceKind};
 
 /// A change travels to its receiver, on to a leader, and to the followers and back.
@@ -167,21 +168,23 @@ impl Case {
 
         let mut time = Span::ZERO;
         for (_, fault) in self.faults_affecting(index) {
-            let length = match fault.schedule {
-                Schedule::At { from, until } if recovers && until < self.duration => {
-                    until.since(from)
-                }
+            let (from, until) = match fault.schedule {
+                Schedule::At { from, until } if recovers && until < self.duration => (from, until),
                 _ => return Span::MAX,
             };
-            // A backlog takes as long to work off as its slowdown makes it.
-            if let FaultEffect::Slow { .. }
-            | FaultEffect::Link {
-                impairment: LinkImpairment::Slow { .. },
-                ..
-            } = fault.effect
-            {
-                return Span::MAX;
-            }
+
+            let active = until.since(from);
+            let length = match fault.effect {
+                // A connection stays silent until its first retry after the fault.
+                FaultEffect::Link { impairment, .. } => match impairment {
+                    LinkImpairment::Down => resumes_after(from..until).since(from),
+                    LinkImpairment::Lossy(_) => active + active + RETRANSMISSION_TIMEOUT,
+                    LinkImpairment::Slow { .. } => return Span::MAX,
+                },
+                // A backlog takes as long to work off as its slowdown makes it.
+                FaultEffect::Slow { .. } => return Span::MAX,
+                _ => active,
+            };
 
             let missed = self.write_rate(index) * self.highest_factor() * length.as_secs_f64();
             let catch_up = namespace

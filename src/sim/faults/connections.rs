@@ -5,22 +5,13 @@
 use edgelag_base::{LocationIx, Span, Time};
 use edgelag_model::case::Namespace;
 use edgelag_model::faults::{LinkEnds, Occurrence};
+use edgelag_model::retransmission::resumes_after;
 
 use super::{Faults, failed_links};
 use crate::message::Endpoints;
 
-/// Time until a connection retransmits a lost message: the minimum of TCP on Linux. It doubles with
-/// each further loss.
-pub(crate) const RETRANSMISSION_TIMEOUT: Span = Span::from_nanos(200_000_000);
-/// After this number of doublings, the retransmission timeout stays constant, at about 100 s.
-const MAX_DOUBLINGS: u32 = 9;
-
 /// How long a connection between replicas resends a message over a lossy link.
 pub(crate) const STREAM_PATIENCE: Span = Span::from_nanos(3_600_000_000_000);
-
-/// After this time without an answer, replicas open a new connection. It is the default of Redis
-/// (`repl-timeout`) and PostgreSQL (`wal_sender_timeout`).
-const REPLACED_AFTER: Span = Span::from_nanos(60_000_000_000);
 
 /// Connections over a link that works again after a failure.
 #[derive(Clone, Copy, Debug)]
@@ -30,28 +21,9 @@ pub(crate) struct SilentConnections<'a> {
     until: Time,
 }
 
-/// The time until a connection sends a message again that was lost `losses` times before.
-pub(super) fn retransmission_timeout(losses: u32) -> Span {
-    Span::from_nanos(RETRANSMISSION_TIMEOUT.as_nanos() << losses.min(MAX_DOUBLINGS))
-}
-
 /// How long a request or an answer is resent: until its requester gives up.
 pub(crate) fn patience(namespace: &Namespace) -> Span {
     namespace.timeout.unwrap_or(STREAM_PATIENCE)
-}
-
-/// The time at which connections that lost a message at the beginning of a link failure work again:
-/// at their first retry after its end, or when they are replaced.
-fn resumes_after(failure: Occurrence) -> Time {
-    let mut retry = failure.from;
-    let mut losses = 0;
-    while retry < failure.until {
-        retry = retry + retransmission_timeout(losses);
-        losses += 1;
-    }
-
-    let replaced = failure.until.max(failure.from + REPLACED_AFTER);
-    retry.min(replaced)
 }
 
 impl<'a> Faults<'a> {
@@ -63,7 +35,7 @@ impl<'a> Faults<'a> {
         failure: Occurrence,
         duration: Time,
     ) -> Time {
-        let until = resumes_after(failure).min(duration);
+        let until = resumes_after(failure.from..failure.until).min(duration);
         self.silent.retain(|silent| silent.until > failure.until);
         self.silent.push(SilentConnections { ends, until });
         until
@@ -93,7 +65,7 @@ impl<'a> Faults<'a> {
                     continue;
                 }
                 let end = if keeps_connection {
-                    resumes_after(failure)
+                    resumes_after(failure.from..failure.until)
                 } else {
                     failure.until
                 };
@@ -134,7 +106,7 @@ impl<'a> Faults<'a> {
         for active in &self.active {
             if active.cuts(from, to) {
                 let failure = self.occurrences[active.occurrence as usize];
-                resumes = resumes.max(resumes_after(failure));
+                resumes = resumes.max(resumes_after(failure.from..failure.until));
             }
         }
         resumes.since(now)

@@ -4,8 +4,8 @@
 
 use edgelag_base::{LocationIx, RngStream, Span, Time};
 use edgelag_model::faults::{FaultEffect, LinkImpairment};
+use edgelag_model::retransmission::retransmission_timeout;
 
-use super::connections::retransmission_timeout;
 use super::{ActiveFault, Faults};
 use crate::trial::streams::Purpose;
 

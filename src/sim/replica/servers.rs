@@ -5,12 +5,13 @@ use edgelag_model::cache::Snapshot;
 use edgelag_model::case::Namespace;
 use edgelag_model::network::Leg;
 use edgelag_model::replication::{Exchange, ExchangeKind, Message, Participant, ReadPath};
+use edgelag_model::retransmission::RETRANSMISSION_TIMEOUT;
 use edgelag_model::station::{ServerRole, ServiceKind};
 
 use super::ReplicaHandler;
 use crate::event::Event;
 use crate::faults::Transmission;
-use crate::faults::connections::{RETRANSMISSION_TIMEOUT, patience};
+use crate::faults::connections::patience;
 use crate::hold::{ExchangeId, Hold};
 use crate::message::Endpoints;
 use crate::priority;

@@ -5,6 +5,7 @@ use edgelag_base::Span;
 use edgelag_experiment::{self as experiment, CaseTrials, Row, Scope};
 use edgelag_model::case::{Case, MetricName, Stat, Tail};
 use edgelag_test_support::generator::{Feature, Sample, Scenarios};
+use edgelag_test_support::lab;
 
 /// How often the claims were put to the test.
 #[derive(Default, Debug)]
@@ -93,4 +94,19 @@ fn no_trial_exceeds_a_bound_or_shows_what_is_ruled_out_with_any_settings() {
         scenarios.check(250, |sample| assert_claims_hold(sample, &mut tested));
         assert!(tested.bounds >= 25 && tested.zeros >= 100, "{tested:?}");
     }
+}
+
+/// Retries follow after 0.2, 0.6, … 25.4 and 51 s, so a link that fails for 30 s stays silent for 51.
+#[test]
+fn the_bound_includes_the_silence_after_a_link_failure() {
+    let found = lab::run(
+        "trials = 2
+         namespace.kv = { keys = 2000, replicas = ['FRA', 'IAD'], timeout = '1s', \
+                          replication.multi-primary.fan_out = 'log' }
+         client.users = { at = ['FRA', 'IAD'], reads = '20/s', writes = '5/s' }
+         fault.cut = { what.partition.at = 'IAD', start = '10s', for = '30s' }",
+    );
+
+    let (longest, bound) = found.read("staleness", "max").interval.unwrap();
+    assert!(longest > 45.0 && bound < 60.0, "{longest} to {bound}");
 }
