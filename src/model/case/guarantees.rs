@@ -46,10 +46,6 @@ impl Case {
                 let mut users = self.clients(index).filter(|it| it.sessions.is_some());
                 users.all(|clients| self.sees_own_writes(index, clients.token.is_some()))
             }
-            MetricName::MonotonicReadsViolations => {
-                let mut users = self.clients(index).filter(|it| it.sessions.is_some());
-                users.all(|clients| clients.token.is_some()) && self.keeps_tokens(namespace)
-            }
             _ => false,
         }
     }
