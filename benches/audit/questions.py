@@ -9,6 +9,7 @@ import json
 import math
 import random
 from dataclasses import dataclass, field
+from statistics import NormalDist
 
 from formulas import mean_survival, mmc_p99, stale_rate
 
@@ -396,11 +397,38 @@ keys.popularity = "uniform"
     return Question(scenario, "stale_rate", percent, traffic.stale_rate(ttl))
 
 
+def lag(rng):
+    """A user misses their own write if the replica lags by more than they wait.
+
+    The lag has a heavy tail, so a few long stalls cause most failures.
+    """
+    median, sigma = log_uniform(rng, 0.005, 0.5), rng.choice([1, 1.5, 2])
+    truth = log_uniform(rng, 0.001, 0.1)
+    wait = median * math.exp(sigma * NormalDist().inv_cdf(1 - truth))
+    scenario = f"""{NO_DELAY}
+
+[namespace.kv]
+keys = 10_000
+replicas = ["IAD", "FRA"]
+
+[namespace.kv.replication.primary-backup]
+fan_out = "log"
+read_from = "random-backup"
+replay_lag.lognormal = {{ median = "{time(median)}", sigma = {sigma} }}
+
+[client.editors]
+at = "IAD"
+arrivals.poisson = "{rate(log_uniform(rng, 0.1, 100))}"
+steps = [{{ write = "kv" }}, {{ read = "kv", after = "{time(wait)}" }}]
+"""
+    return Question(scenario, "flow_failures", percent, truth)
+
+
 FAMILIES = {
     family.__name__: family
     for family in (
         *(ttl, purge, longest, quorum, queue, capacity, asset, cheapest),
-        *(fault, bounded, expiring, preset),
+        *(fault, bounded, expiring, preset, lag),
     )
 }
 

@@ -138,7 +138,7 @@ impl SampledEstimate {
 ///
 /// The interval is Student's, from the residuals y − r·n per trial (Law, Simulation Modeling and
 /// Analysis, 5th ed., §9.4: the ratio estimator). If each trial has the same n, this is the mean of
-/// the trials' ratios with the classical interval.
+/// the trials' ratios with the classical interval. Its upper end is higher if the trials are skewed.
 pub fn sampled_ratio(trials: &[(f64, u64)]) -> Option<SampledEstimate> {
     wide_ratio(trials)
 }
@@ -213,6 +213,10 @@ pub fn share(trials: &[(u64, u64)], chances: u64) -> Option<Estimate> {
 
 #[cfg(test)]
 mod tests {
+    use rand::RngExt;
+
+    use edgelag_base::RngStream;
+
     use super::*;
 
     /// Mean and half-width of 3.1, 2.9, 3.4, 3.0, 2.7 with t(4, 0.975) = 2.776445:
@@ -228,6 +232,40 @@ mod tests {
             (half_width - 0.321_396_757_073_199).abs() < 1e-6,
             "{half_width}"
         );
+    }
+
+    /// Bursts have a power law: of 1,000 trials, 100 / k² have one with 5 k events, up to k = 20.
+    /// Student's interval alone ends below their mean in 12% of the runs, instead of 2.5%.
+    #[test]
+    fn intervals_allow_for_bursts_that_a_run_has_missed() {
+        const RUNS: u32 = 2_000;
+        const OPERATIONS: u64 = 1_000;
+
+        let mut bursts: Vec<u64> = (1..=20)
+            .flat_map(|k| std::iter::repeat_n(5 * k, (1_000 / (k * k)) as usize))
+            .collect();
+        bursts.resize(10_000, 0);
+        let truth = bursts.iter().sum::<u64>() as f64 / (10_000 * OPERATIONS) as f64;
+
+        let (mut of_means, mut of_shares, mut of_opposites) = (0, 0, 0);
+        for run in 0..RUNS {
+            let mut rng = RngStream::of_trial(1, run).rng();
+            let events: Vec<u64> = (0..160)
+                .map(|_| bursts[rng.random_range(0..bursts.len())])
+                .collect();
+
+            let sums: Vec<_> = events.iter().map(|&it| (it as f64, OPERATIONS)).collect();
+            let hits: Vec<_> = events.iter().map(|&it| (it, OPERATIONS)).collect();
+            let others: Vec<_> = hits.iter().map(|&(it, all)| (all - it, all)).collect();
+            let ends = |estimate: Option<Estimate>| estimate.unwrap().interval.unwrap();
+
+            of_means += u32::from(ends(ratio(&sums)).1 < truth);
+            of_shares += u32::from(ends(share(&hits, u64::MAX)).1 < truth);
+            of_opposites += u32::from(ends(share(&others, u64::MAX)).0 > 1.0 - truth);
+        }
+
+        let misses = [of_means, of_shares, of_opposites];
+        assert!(misses.iter().all(|&it| it <= RUNS / 20), "{misses:?}");
     }
 
     #[test]

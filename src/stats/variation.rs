@@ -67,7 +67,37 @@ impl TrialVariation {
         }
 
         let half_width = half_width?;
-        Some(((value - half_width).max(0.0), value + half_width))
+        let skewed_high = self.skewed_bound(value, self.asymmetry(), adjusted_confidence);
+        Some((
+            (value - half_width).max(0.0),
+            (value + half_width).max(skewed_high),
+        ))
+    }
+
+    /// By how much more the highest trial raises the estimate than the lowest one lowers it.
+    fn asymmetry(&self) -> f64 {
+        let highest = self.deviations.iter().copied().fold(0.0, f64::max);
+        let lowest = self.deviations.iter().copied().fold(0.0, f64::min);
+        (highest + lowest) / self.deviations.len() as f64
+    }
+
+    /// The upper bound of a mean to which a few trials contribute most, such as those with a long
+    /// stall. A run with too few of them has a low mean and also a low variance, so Student's
+    /// interval misses the truth.
+    ///
+    /// This bound allows for one more such trial (Fay and Feuer, Confidence intervals for directly
+    /// standardized rates: a method based on the gamma distribution, Statistics in Medicine 16,
+    /// 1997). Its weight is the `asymmetry`, so trials that are not skewed upward get no wider
+    /// interval.
+    fn skewed_bound(&self, value: f64, asymmetry: f64, confidence: f64) -> f64 {
+        if asymmetry <= 0.0 {
+            return value;
+        }
+
+        let mean = value + asymmetry;
+        let variance = standard_error(&self.deviations).powi(2) + asymmetry.powi(2);
+        let z = normal_quantile(f64::midpoint(confidence, 1.0));
+        mean * gamma_quantile(mean * mean / variance, z)
     }
 
     /// Half-width of Student's interval, adjusted for interim analyses; `None` below two trials.
@@ -101,7 +131,7 @@ impl TrialVariation {
         margins
     }
 
-    /// Student's interval with a correction for rare or nearly certain events.
+    /// Student's interval with corrections for skew, and for rare or nearly certain events.
     ///
     /// If Student's interval extends beyond 0 or 1, few events occurred, and their number varies
     /// more than a normal distribution allows. The interval then also contains all shares up to the
@@ -128,6 +158,10 @@ impl TrialVariation {
         let mut high = share + half_width;
         let is_rare = low < 0.0 || self.is_scarce(share);
         let is_nearly_certain = high > 1.0 || self.is_scarce(1.0 - share);
+
+        let asymmetry = self.asymmetry();
+        high = high.max(self.skewed_bound(share, asymmetry, confidence));
+        low = low.min(1.0 - self.skewed_bound(1.0 - share, -asymmetry, confidence));
 
         if is_rare {
             high = high.max(rare_event_bound(share, chances, confidence));
@@ -186,26 +220,27 @@ fn rare_event_bound(share: f64, chances: u64, confidence: f64) -> f64 {
     }
 }
 
-/// The upper bound of the mean of a Poisson count, in the approximation of Wilson and Hilferty (The
-/// distribution of chi-square, PNAS 17, 1931): the cube root of a gamma variable is nearly normal.
+/// The upper bound of the mean of a Poisson count.
 fn poisson_bound(events: f64, confidence: f64) -> f64 {
     let shape = events + 1.0;
-    let z = normal_quantile(confidence);
-    let cube_root = 1.0 - 1.0 / (9.0 * shape) + z / (3.0 * shape.sqrt());
-
-    shape * cube_root * cube_root * cube_root
+    shape * gamma_quantile(shape, normal_quantile(confidence))
 }
 
-/// The central range of a gamma variable with mean 1, in the same approximation.
+/// The central range of a gamma variable with mean 1.
 fn gamma_range(shape: f64, confidence: f64) -> (f64, f64) {
     let z = normal_quantile(f64::midpoint(confidence, 1.0));
-    let center = 1.0 - 1.0 / (9.0 * shape);
-    let spread = z / (3.0 * shape.sqrt());
+    let least = gamma_quantile(shape, -z);
     // With hardly any events, the approximation breaks down, and nothing is known.
-    if center <= spread {
+    if least <= 0.0 {
         return (0.0, f64::INFINITY);
     }
-    ((center - spread).powi(3), (center + spread).powi(3))
+    (least, gamma_quantile(shape, z))
+}
+
+/// The quantile of a gamma variable with mean 1 that corresponds to the normal quantile `z`. Its cube
+/// root is nearly normal (Wilson and Hilferty, The distribution of chi-square, PNAS 17, 1931).
+fn gamma_quantile(shape: f64, z: f64) -> f64 {
+    (1.0 - 1.0 / (9.0 * shape) + z / (3.0 * shape.sqrt())).powi(3)
 }
 
 /// The exact upper bound of a binomial rate (Clopper and Pearson): a quantile of a beta
