@@ -37,13 +37,15 @@ fn round_trip(context: &Context) -> Part {
     let mut kinds = vec![set("constant", constant); 4];
 
     let has_rarities = context.allows(Feature::Rarities);
-    if context.has_random_delays && (context.fits_geography() || has_rarities) {
+    // Timers of nanoseconds would fire millions of times during one real round trip.
+    let has_real_delays = context.has_random_delays && context.fits_geography();
+    if has_real_delays {
         kinds.push(set("geo.profile", one_of(["backbone", "public-internet"])));
     }
     if has_rarities {
         kinds.push(set("between", all_pairs(context)));
     }
-    if has_rarities && context.has_random_delays {
+    if has_rarities && has_real_delays {
         kinds.push(set("matrix", RTT_FILE));
     }
     one_of(kinds)
