@@ -83,7 +83,9 @@ impl Case {
     }
 
     fn keeps_all_writes(&self, namespace: &Namespace) -> bool {
-        !self.loses_writes() && !namespace.conflicts.uses_clocks()
+        !self.loses_writes()
+            && !namespace.conflicts.uses_clocks()
+            && !namespace.policy.forgets_deletes()
     }
 
     fn sees_own_writes(&self, index: NamespaceIx, has_token: bool) -> bool {
@@ -200,32 +202,42 @@ impl Case {
 
         // A read of several replicas goes through one of them, and may wait for a leader or a repair.
         let policy = &namespace.policy;
-        let fetch = match namespace.placement.count() {
+        let mut fetch = match namespace.placement.count() {
             1 => times(hop, 2),
             _ if policy.orders_writes() || policy.coupling().is_some() => times(hop, 6),
             _ => times(hop, 4),
         };
+        // A fetch that waits for the log gets older meanwhile, and later reads can join it.
+        if policy.uses_log() {
+            fetch += policy.rare_lag(tail.draws) + policy.commit_notice();
+        }
 
         let tiers: Vec<&TierSpec> = namespace.tiers().collect();
         let mut time = Span::ZERO;
+        // A poll replaces the value behind a capped tier, but not the expiry that caps it.
+        let mut expiry_behind = Span::ZERO;
         for tier in tiers.iter().rev() {
             let lifetimes = tier.lifetimes();
             let random_ttl = lifetimes.random_ttl.map(|ttl| ttl.rare(tail.draws));
-            let mut lifetime = lifetimes.max_added;
-            if let Some(ttl) = random_ttl
-                && !lifetimes.is_capped
-            {
-                lifetime = lifetime.max(ttl + tier.stale_while_revalidate);
-            }
+            let random_lifetime = random_ttl.unwrap_or_default() + tier.stale_while_revalidate;
+            let lifetime = lifetimes.max_served.max(random_lifetime);
 
             let mut until_expiry = if lifetimes.counts_from_origin {
                 (time + tier.stale_while_revalidate).max(lifetime)
             } else {
                 time + lifetime
             };
+            if lifetimes.is_capped {
+                until_expiry = until_expiry.min(expiry_behind + tier.stale_while_revalidate);
+            }
             if namespace.may_fail {
                 until_expiry += lifetimes.extra_on_error;
-            } else if let Some(interval) = lifetimes.poll_interval {
+            }
+            expiry_behind = until_expiry + fetch;
+
+            if let Some(interval) = lifetimes.poll_interval
+                && !namespace.may_fail
+            {
                 until_expiry = until_expiry.min(time + interval + fetch);
             }
             time = until_expiry + fetch;

@@ -244,17 +244,16 @@ impl Policy {
     #[inline]
     pub fn rare_lag(&self, writes: f64) -> Span {
         match &self.traits.propagation {
-            Propagation::None => Span::ZERO,
-            Propagation::Direct { reaches_all, .. } => {
-                if *reaches_all {
-                    Span::ZERO
-                } else {
-                    Span::MAX
-                }
-            }
+            Propagation::None
+            | Propagation::Direct {
+                reaches_all: true,
+                skips_replicas: false,
+            } => Span::ZERO,
             Propagation::Lossy(repair) => repair.rare_lag(writes),
             Propagation::Followers(propagator) => propagator.longest_lag(&|lag| lag.rare(writes)),
-            Propagation::Gossip { .. } | Propagation::Opaque => Span::MAX,
+            Propagation::Direct { .. } | Propagation::Gossip { .. } | Propagation::Opaque => {
+                Span::MAX
+            }
         }
     }
 }
@@ -265,12 +264,17 @@ impl Policy {
     /// [`Span::MAX`] if only reads and further writes repair them.
     pub fn time_to_repair(&self) -> Span {
         const MISSED_WRITES: f64 = 1_000.0;
+        /// Each round of anti-entropy repairs about half of what is left, or more.
+        const ROUNDS: u64 = 10;
 
         match &self.traits.propagation {
             Propagation::Lossy(repair) => repair.time_to_repair(MISSED_WRITES),
             Propagation::Direct {
-                reaches_all: false, ..
-            } => Span::MAX,
+                skips_replicas: true,
+                ..
+            } => self.anti_entropy().map_or(Span::MAX, |contacts| {
+                Span::from_nanos(contacts.every.as_nanos().saturating_mul(ROUNDS))
+            }),
             Propagation::None
             | Propagation::Direct { .. }
             | Propagation::Followers(_)
@@ -326,11 +330,14 @@ impl Policy {
     /// Whether replicas can forget a delete, and take an older value back.
     #[inline]
     pub fn forgets_deletes(&self) -> bool {
+        self.anti_entropy()
+            .is_some_and(ContactsSpec::forgets_deletes)
+    }
+
+    fn anti_entropy(&self) -> Option<&ContactsSpec> {
         match &self.traits.recovery {
-            Recovery::CatchUp => false,
-            Recovery::Repair { anti_entropy, .. } => anti_entropy
-                .as_ref()
-                .is_some_and(ContactsSpec::forgets_deletes),
+            Recovery::CatchUp => None,
+            Recovery::Repair { anti_entropy, .. } => anti_entropy.as_ref(),
         }
     }
 

@@ -4,6 +4,7 @@
 use edgelag_base::Span;
 use edgelag_experiment::{self as experiment, CaseTrials, Row, Scope};
 use edgelag_model::case::{Case, MetricName, Stat, Tail};
+use edgelag_model::workload::OpKind;
 use edgelag_test_support::generator::{Feature, Sample, Scenarios};
 use edgelag_test_support::lab;
 
@@ -24,7 +25,12 @@ fn assert_claims_hold(sample: &Sample, tested: &mut Tested) {
 
     let summary = experiment::summarise(&outcomes);
     for row in summary.rows().filter(|row| row.is_overall()) {
-        if is_ruled_out(sample.case(), row) {
+        if row.metric() == MetricName::StaleRate && is_ruled_out(sample.case(), row) {
+            // If an update takes no time, it can commit at the instant of a read that it follows. The
+            // oracle has only times, and takes the commit for the earlier one.
+            assert_eq!(longest_overdue(&outcomes[0], row), 0, "{:?}", row.key);
+            tested.zeros += 1;
+        } else if is_ruled_out(sample.case(), row) {
             assert_eq!(row.estimate.value, 0.0, "{:?}", row.key);
             tested.zeros += 1;
         } else if let Some(bound) = bound(&outcomes[0], row) {
@@ -49,6 +55,18 @@ fn is_ruled_out(case: &Case, row: &Row) -> bool {
     let mut namespaces = case.namespace_indices();
     let namespace = namespaces.find(|&it| row.namespace() == Some(&case.namespaces[it].name));
     namespace.is_some_and(|index| case.rules_out(index, row.measure()))
+}
+
+/// The most nanoseconds between a commit and the start of a read that has missed it.
+fn longest_overdue(outcome: &CaseTrials, row: &Row) -> u64 {
+    let mut names = outcome.case.namespaces.iter().map(|it| it.name.as_str());
+    let position = names
+        .position(|name| row.namespace() == Some(name))
+        .unwrap();
+
+    let tally = &outcome.trials[0].namespaces[position].all;
+    let of_kinds = [OpKind::Read, OpKind::Update].map(|kind| tally.op(kind).judged.max_overdue);
+    of_kinds.into_iter().max().unwrap()
 }
 
 /// The finite bound of a row of the longest staleness.
@@ -109,4 +127,41 @@ fn the_bound_includes_the_silence_after_a_link_failure() {
 
     let (longest, bound) = found.read("staleness", "max").interval.unwrap();
     assert!(longest > 45.0 && bound < 60.0, "{longest} to {bound}");
+}
+
+/// The upper tier polls every second, but the edge keeps its copy for 8 s, which its cap allows.
+#[test]
+fn polls_behind_a_capped_tier_do_not_shorten_the_bound() {
+    let found = lab::run(
+        "trials = 2
+         namespace.kv = { keys = 1, replicas = ['IAD'], cache.edge = { ttl = '8s', ttl_capped = true }, \
+                          cache.upper = { ttl = '60s', refresh_every = '1s', at = ['FRA'] } }
+         client.users = { at = 'LHR', reads = '50/s', writes = '1/s' }",
+    );
+
+    let (longest, bound) = found.read("staleness", "max").interval.unwrap();
+    assert!(
+        longest > 8.0 && (9.0..11.0).contains(&bound),
+        "{longest} to {bound}"
+    );
+}
+
+/// A write reaches one of two replicas, and the other at their next contact.
+#[test]
+fn writes_that_wait_for_anti_entropy_are_stale_from_the_start_and_without_a_bound() {
+    let stale_rate = |duration: &str| {
+        let found = lab::run(&format!(
+            "trials = 20
+             duration = '{duration}'
+             namespace.kv = {{ keys = 100, replicas = ['FRA', 'IAD'], replication.quorum = \
+                               {{ r = 1, w = 1, writes_to = 'random', anti_entropy.every = '60s' }} }}
+             client.users = {{ at = ['FRA', 'IAD'], reads = '20/s', writes = '1/s' }}"
+        ));
+        let (_, bound) = found.read("staleness", "max").interval.unwrap();
+        assert_eq!(bound, f64::INFINITY);
+        found.read("stale_rate", "rate")
+    };
+
+    let (short, long) = (stale_rate("5s"), stale_rate("10min"));
+    lab::agrees_within(0.2, "stale reads", short, long.value, 0.0);
 }
