@@ -2,8 +2,8 @@
 //! such as [`erfc`] and [`ln_gamma`].
 
 pub use libm::{
-    asin, cos, erfc, exp, exp2, expm1 as exp_m1, hypot, lgamma as ln_gamma, log as ln, log2, log10,
-    pow, sin,
+    asin, cos, erfc, exp, exp2, expm1 as exp_m1, hypot, lgamma as ln_gamma, log as ln,
+    log1p as ln_1p, log2, log10, pow, sin,
 };
 
 /// 10^k; exactly the nearest number for k from −22 to 22.

@@ -238,8 +238,8 @@ pub(crate) enum ClientEvent {
     HotRead(HotReadId),
     /// The entry of a hot key in a first-tier cache has changed in this instant.
     EntryChanged(CacheId, KeyId),
-    /// A client begins the last write of a key in a gap of a sample, by its index.
-    LastWrite(u32),
+    /// A client begins a write that a sample has drawn in advance, by its index.
+    DrawnWrite(u32),
     /// The timeout of an attempt expires.
     Timeout(TimerId),
     /// A client that is still waiting sends a hedged read.

@@ -15,7 +15,7 @@ use crate::event_queue::Priority;
 use crate::oracle::{AnswerSource, Verdict};
 use crate::priority;
 use crate::trace::{RequestTrace, StepKind};
-use crate::trial::Trial;
+use crate::trial::sample::Copies;
 use crate::trial::streams::Purpose;
 
 /// One RPC of a client, on its way to the answer. All else about its
@@ -207,10 +207,13 @@ impl Request {
         }
     }
 
-    /// For how many requests of its instant it stands; 1 without a sample.
     #[inline]
-    pub(crate) fn copies(&self, trial: &Trial) -> u64 {
-        trial.key_weight(self.namespace, self.key) * u64::from(self.thinning)
+    pub(crate) fn copies(&self) -> Copies {
+        Copies {
+            namespace: self.namespace,
+            key: self.key,
+            thinning: self.thinning.into(),
+        }
     }
 }
 

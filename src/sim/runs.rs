@@ -129,9 +129,17 @@ fn even_out_periods(trial: &Trial, observations: &mut Observations) {
 
     // The same slices must not get the remainders in all trials.
     let draw = trial.rng_stream.named("remainders").bits();
-    for period in &sample.plan.periods {
-        if period.weight > 1 {
-            observations.even_out(&period.slices, draw);
+
+    // A split key has nearly all its weight in one period of a pair.
+    let together = if sample.plan.rare_writes.is_some() {
+        2
+    } else {
+        1
+    };
+    for periods in sample.plan.periods.chunks(together) {
+        let (first, last) = (&periods[0], &periods[together - 1]);
+        if first.weight > 1 {
+            observations.even_out(&(first.slices.start..last.slices.end), draw);
         }
     }
 }

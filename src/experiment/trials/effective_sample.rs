@@ -21,6 +21,8 @@ pub(crate) struct EffectiveSample {
     commits: f64,
     /// The expected number of equally important writes; see [`Case::effective_write_rate`].
     effective_writes: Option<f64>,
+    /// See [`Case::write_enrichment`].
+    enrichment: f64,
     /// Read requests to the replicas.
     fetches: f64,
     /// The measured time divided by the duration of a random fault; `None` without random faults.
@@ -67,6 +69,7 @@ impl EffectiveSample {
             effective_writes: case
                 .effective_write_rate(index)
                 .map(|rate| rate * simulated_seconds(case, &weights) * trials),
+            enrichment: case.write_enrichment(index),
             fetches: count_fetches(&per_trial(&tallies, |tally| &tally.all)),
             faults: fault_windows(case, index).map(|windows| windows * trials),
             bursts: burst_windows(case, index) * trials,
@@ -110,6 +113,7 @@ impl EffectiveSample {
             trials: trials as f64,
             commits: 0.0,
             effective_writes: None,
+            enrichment: 1.0,
             fetches: 0.0,
             faults: None,
             bursts: 0.0,
@@ -237,7 +241,14 @@ impl EffectiveSample {
         if self.weight() == 1.0 {
             return Some(share);
         }
-        Some(share.with_effective_count((operations as f64 / self.weight()) as u64))
+
+        // Stale reads follow writes, and a sample may have far more than its share of such times.
+        let enrichment = if metric == MetricName::StaleRate {
+            self.enrichment
+        } else {
+            1.0
+        };
+        Some(share.with_effective_count((enrichment * operations as f64 / self.weight()) as u64))
     }
 
     /// Estimates the mean number of events per operation, from the events and operations of each

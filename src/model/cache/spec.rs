@@ -156,6 +156,14 @@ impl PurgeSpec {
         self.loss != Probability::ZERO
     }
 
+    /// Whether some messages are lost and others not, and each is the only one for one write.
+    pub fn is_lost_alone(&self) -> bool {
+        self.may_be_lost()
+            && self.may_arrive()
+            && self.batch == Span::ZERO
+            && self.repeat_after.is_none()
+    }
+
     /// Whether any message can reach a cache.
     pub fn may_arrive(&self) -> bool {
         self.loss != Probability::ONE

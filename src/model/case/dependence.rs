@@ -10,6 +10,8 @@ pub(super) enum Omission {
     HotReads,
     /// Most of the calm time.
     Time,
+    /// More of the time without writes than of that with them.
+    QuietTime,
 }
 
 edgelag_base::named! {
@@ -66,7 +68,7 @@ impl Dependence {
     /// Whether it can rule out an omission.
     pub(super) fn rules_out(self, omission: Omission) -> bool {
         use Dependence as D;
-        use Omission::{HotReads, Keys, Time};
+        use Omission::{HotReads, Keys, QuietTime, Time};
 
         let ruled_out: &[Omission] = match self {
             D::Trace
@@ -80,7 +82,6 @@ impl Dependence {
             | D::RetryBudget
             | D::Tags
             | D::SharedConfirmations
-            | D::LogPositions
             | D::MessageOrder
             | D::GroupedMessages
             | D::HybridClocks
@@ -90,13 +91,14 @@ impl Dependence {
             D::Steps | D::HedgedReads | D::MeasuredHedges | D::AccessDelay | D::ReadRepair => {
                 &[HotReads]
             }
+            D::LogPositions => &[Keys, QuietTime],
+            D::AbsentValues => &[Time, QuietTime],
             D::Sessions => &[HotReads, Time],
             D::UnevenArrivals
             | D::Merging
             | D::LastingGaps
             | D::ForgottenDeletes
             | D::RandomFaults
-            | D::AbsentValues
             | D::LostDisks
             | D::EvictionHistory => &[Time],
         };
@@ -189,7 +191,7 @@ impl Dependence {
                 "remove `sessions`, and test the guarantees with a shorter duration",
             ),
             Dependence::Steps => (
-                "has flows, in which even a hit leads to a further step",
+                "has flows, in which even a hit leads to a write or to another cache",
                 "give most of the reads to clients without steps; only the others then count as \
                  flows",
             ),

@@ -163,6 +163,12 @@ impl Population {
     pub fn follows_a_step(&self) -> bool {
         self.step.is_some_and(|step| step.index > 0)
     }
+
+    /// Whether the keys that they use depend on their location.
+    pub fn has_home_keys(&self) -> bool {
+        let mut choices = self.read_keys.iter().chain(&self.write_keys);
+        choices.any(|keys| keys.home.is_some())
+    }
 }
 
 impl Case {

@@ -60,8 +60,8 @@ pub use phase_times::{ActiveTimes, ByStage, PhaseTimes, Stage};
 pub use population::{FlashCrowd, Population, PopulationKeys, Stream};
 pub use rounds::Rounds;
 pub use sample::{
-    Band, Chooser, ItemStrata, Ranking, Sample, SampledNamespace, SampledPeriod, SamplingObstacle,
-    TypicalWeights, WeightMeans,
+    Band, Chooser, ItemStrata, LossyPurge, Ranking, RareWrites, Sample, SampledNamespace,
+    SampledPeriod, SamplingObstacle, TypicalWeights, WeightMeans, chance_of_any,
 };
 pub use sessions::{Token, TokenScope, UserSessions, WhenBehind};
 pub use sites::{LimitedCaches, LimitedTiers, StationTable};

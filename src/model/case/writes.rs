@@ -3,7 +3,8 @@
 use edgelag_base::dist::Dist;
 use edgelag_base::{KeyId, NamespaceIx, Span, Time};
 
-use super::{Case, Namespace, Population, WRITE_KINDS};
+use super::{Case, Namespace, Population, Sample, WRITE_KINDS};
+use crate::network::Leg;
 use crate::workload::{ArrivalProcess, OpKind};
 
 /// Keys whose ranks are within this factor count as equally popular.
@@ -31,7 +32,21 @@ impl Case {
     /// It is far below the write rate if a few keys have most of the reads, or if only writes whose
     /// purge is lost matter. This is Kish's effective sample size, (Σ w a)² / Σ w a², for keys that
     /// are written at the rates w, and of which each write causes a stale reads.
+    ///
+    /// With a sample, it is the rate in the measured stretches, where rare writes are more frequent.
     pub fn effective_write_rate(&self, index: NamespaceIx) -> Option<f64> {
+        self.effective_rate_in(index, self.sample.as_deref())
+    }
+
+    /// How many times as often a sample meets the writes that matter as the traffic does; at least 1.
+    pub fn write_enrichment(&self, index: NamespaceIx) -> f64 {
+        let rates = self
+            .effective_write_rate(index)
+            .zip(self.effective_rate_in(index, None));
+        rates.map_or(1.0, |(sampled, usual)| sampled / usual)
+    }
+
+    fn effective_rate_in(&self, index: NamespaceIx, sample: Option<&Sample>) -> Option<f64> {
         let namespace = &self.namespaces[index];
         let is_random = |clients: &Population| {
             let is_periodic = |it: &super::Stream| matches!(it.process, ArrivalProcess::Every(_));
@@ -42,8 +57,22 @@ impl Case {
             return None;
         }
 
-        let exposure = Exposure::new(namespace);
+        let exposure = Exposure::new(self, namespace);
         let caches = namespace.visibility.readers.len().max(1) as f64;
+        let hazard: f64 = self.lossy_purges(index).iter().map(|it| it.hazard).sum();
+        let variance_of_losses = exposure.relative_variance(caches);
+
+        // The mean square of what one write does, if its mean is 1. A sample reduces it by having more
+        // of the rare writes and losses.
+        let mean_square = |writes: f64| {
+            let Some((sample, rare)) = sample.zip(sample.and_then(|it| it.rare_writes)) else {
+                return 1.0 + variance_of_losses;
+            };
+            let of_item = writes * f64::from(sample.namespaces[index].keys_per_item);
+            1.0 / rare.boost(of_item, 1.0)
+                + variance_of_losses / rare.boost_of_losses(of_item, hazard)
+        };
+
         let mut mean = 0.0;
         let mut variance = 0.0;
         for (key, count) in rank_groups(namespace.catalogue.count() as u32) {
@@ -52,12 +81,12 @@ impl Case {
 
             // Cold keys are rarely cached, and a write does nothing to a key that is stale already.
             let hit_ratio = exposure.hit_ratio(reads / caches);
-            let novelty = 1.0 / (1.0 + writes * exposure.ttl);
+            let novelty = 1.0 / (1.0 + writes * exposure.mean());
             let stale_reads = reads * hit_ratio * novelty;
             mean += count * writes * stale_reads;
-            variance += count * writes * (stale_reads * novelty).powi(2);
+            variance += count * writes * (stale_reads * novelty).powi(2) * mean_square(writes);
         }
-        (variance > 0.0).then(|| mean * mean / variance * exposure.share_of_writes(caches))
+        (variance > 0.0).then(|| mean * mean / variance)
     }
 
     /// The rate at which some clients start operations of these kinds on one key.
@@ -109,13 +138,18 @@ struct Exposure {
 }
 
 impl Exposure {
-    fn new(namespace: &Namespace) -> Exposure {
-        /// About the time that a purge takes through the network.
-        const TRANSIT: f64 = 0.05;
+    fn new(case: &Case, namespace: &Namespace) -> Exposure {
+        /// Keeps the mean exposure above zero in a network without delays.
+        const MIN_TRANSIT: Span = Span::from_nanos(1);
+
+        let origin = namespace.placement.at[0];
+        let readers = namespace.visibility.readers.iter();
+        let transits =
+            readers.map(|&reader| case.network.median_delay(Leg::Request, origin, reader));
 
         let mut exposure = Exposure {
             ttl: 0.0,
-            until_purge: TRANSIT,
+            until_purge: transits.fold(MIN_TRANSIT, Span::max).as_secs_f64(),
             loss: 0.0,
         };
         for tier in namespace.tiers() {
@@ -139,10 +173,15 @@ impl Exposure {
         reads * self.ttl / (1.0 + reads * self.ttl)
     }
 
-    /// The effective share of the writes, given that each of the `caches` loses purges on its own.
-    fn share_of_writes(&self, caches: f64) -> f64 {
-        let mean = self.until_purge + self.loss * self.ttl;
+    /// The mean time for which one write leaves an old value in a cache.
+    fn mean(&self) -> f64 {
+        self.until_purge + self.loss * self.ttl
+    }
+
+    /// The variance of the exposure by one write, divided by the square of its mean. Each of the
+    /// `caches` loses purges on its own.
+    fn relative_variance(&self, caches: f64) -> f64 {
         let variance = self.loss * (1.0 - self.loss) * self.ttl * self.ttl / caches;
-        mean * mean / (mean * mean + variance)
+        variance / self.mean().powi(2)
     }
 }

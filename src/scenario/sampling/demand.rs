@@ -79,6 +79,10 @@ impl<'a> Group<'a> {
         let catalogue = &case.namespaces[clients.namespace].catalogue;
         let keys_per_item = catalogue.count() as u32 / self.item_count;
         let may_thin = case.may_thin_reads_of(clients);
+        // Later steps are thinned with the first one.
+        let mut arrivals = case.arriving(clients).streams.iter();
+        let follows_poisson =
+            clients.follows_a_step() && arrivals.all(|it| it.process.is_poisson());
 
         let mut reads = Rates::default();
         let mut writes = Rates::default();
@@ -88,7 +92,7 @@ impl<'a> Group<'a> {
                 Some(key) => crowds.entry(key).or_default(),
                 None => &mut reads,
             };
-            if may_thin && stream.process.is_poisson() {
+            if may_thin && (stream.process.is_poisson() || follows_poisson) {
                 rates.thinnable_reads += stream.reads_per_second();
             } else {
                 rates.other_reads += stream.reads_per_second();
@@ -166,6 +170,15 @@ impl<'a> Group<'a> {
             .iter()
             .filter(move |it| it.shuffled_by == order);
         own.map(move |demand| (demand.namespace, demand.rates.times(demand.share_of(rank))))
+    }
+
+    /// The highest rate at which one item is written, among the most popular ones.
+    pub(super) fn highest_write_rate(&self) -> f64 {
+        let of_order = |order| {
+            let rates = self.in_order(order).rates_at(0);
+            rates.values().map(|it| it.writes).sum::<f64>()
+        };
+        self.orders().into_iter().map(of_order).fold(0.0, f64::max)
     }
 
     /// The traffic by the ranks of one order. It reads all demands, so that its ranks need not.

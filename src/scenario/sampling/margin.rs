@@ -6,12 +6,14 @@
 //! another, so the margin is their sum. If one were missing, the results would be silently wrong.
 //! Therefore the structs that hold times are taken apart without `..`.
 
+use std::ops::Range;
+
 use edgelag_base::dist::Dist;
 use edgelag_base::{NamespaceIx, Span, Time};
 use edgelag_model::cache::PurgeSpec;
 use edgelag_model::case::{Case, ChangeStream, Flow, Namespace, Population};
 use edgelag_model::conflicts::{ConflictsSpec, Retries, UpdatesSpec};
-use edgelag_model::faults::{Fault, FaultEffect, LinkImpairment};
+use edgelag_model::faults::{Fault, FaultEffect, LinkImpairment, Schedule};
 use edgelag_model::workload::OpKind;
 
 use crate::start::longest_lead;
@@ -77,6 +79,41 @@ pub(super) fn aftermath(case: &Case, fault: &Fault, length: Span) -> Span {
         FaultEffect::StoreErrors { .. } | FaultEffect::ChangeStreams { .. } => Span::ZERO,
     };
     of_effect + fault.detection_time
+}
+
+/// The times in which a write can be caught by the start of a fault: from when it would still be on
+/// its way, until its client has turned to a new leader. They are ascending and disjoint.
+pub(super) fn writes_in_flight(case: &Case) -> Vec<Range<Time>> {
+    let mut windows = Vec::new();
+    for index in case
+        .namespace_indices()
+        .filter(|&it| case.write_rate(it) > 0.0)
+    {
+        let namespace = &case.namespaces[index];
+        let on_its_way = spread_of_write(case, namespace) + LONGEST_TRIP + LONGEST_TRIP;
+        let election = namespace
+            .policy
+            .election()
+            .map_or(Span::ZERO, |it| it.timeout + it.timeout);
+
+        for (_, fault) in case.faults_affecting(index) {
+            if let Schedule::At { from, .. } = fault.schedule {
+                let end = from + fault.detection_time + election;
+                windows.push(from.earlier_by(on_its_way).max(Time::ZERO)..end.min(case.duration));
+            }
+        }
+    }
+
+    windows.retain(|window| !window.is_empty());
+    windows.sort_unstable_by_key(|window| window.start);
+    windows.dedup_by(|later, earlier| {
+        let overlaps = later.start <= earlier.end;
+        if overlaps {
+            earlier.end = earlier.end.max(later.end);
+        }
+        overlaps
+    });
+    windows
 }
 
 /// How long replicas can need for the writes that they have missed in this time.

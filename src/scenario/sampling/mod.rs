@@ -13,7 +13,7 @@ mod periods;
 mod strata;
 mod weights;
 
-use edgelag_base::Span;
+use edgelag_base::{NamespaceIx, Span};
 use edgelag_model::case::{Case, Sample};
 use edgelag_model::hedge_delay::HedgeAfter;
 use edgelag_model::workload::ArrivalProcess;
@@ -21,8 +21,8 @@ use edgelag_model::workload::ArrivalProcess;
 use crate::spec::file::StartSpec;
 use crate::text::{Document, Node};
 use capacities::Capacities;
-use demand::Demands;
-use periods::Calendar;
+use demand::{Demands, Group};
+use periods::{Calendar, Schedule};
 use strata::Allocation;
 
 /// By default, trials with more operations are sampled. This many take some seconds.
@@ -31,6 +31,8 @@ pub(crate) const SAMPLED_ABOVE: f64 = 1e7;
 pub(crate) const DEFAULT_OPERATIONS: f64 = 1e6;
 /// A shorter stretch is not worth its few operations unless it saves this factor of the work.
 const LEAST_SAVING: f64 = 1.25;
+/// With fewer writes that matter in a trial, it pays to give rare ones stretches of their own.
+const FEW_WRITES: f64 = 10.0;
 /// Whoever hedges by a quantile does not hedge the first 100 reads. With this many operations,
 /// those are 1 % of the reads.
 const OPERATIONS_OF_A_HEDGER: f64 = 20_000.0;
@@ -50,50 +52,139 @@ pub(crate) fn plan(case: &Case, start: StartSpec, operations: f64) -> Option<Sam
         return None;
     }
 
-    let demands = Demands::of(case);
-    let capacities = Capacities::of(case);
-    let calendar = Calendar::of(case, start);
-
-    let with_stretches_of = |stretch| {
-        let schedule = calendar.with_stretches_of(stretch);
-        let allocation = Allocation::new(case, &demands, &capacities, &schedule, operations);
-        (schedule, allocation)
+    let planner = Planner {
+        case,
+        operations,
+        demands: Demands::of(case),
+        capacities: Capacities::of(case),
+        calendar: Calendar::of(case, start),
     };
 
-    // Thinned reads and eventful times take their work however short the stretches are.
-    let (_, smallest) = with_stretches_of(calendar.shortest_stretch());
-    let affordable = f64::max(operations / 2.0, LEAST_SAVING * smallest.least_work());
+    let plain = planner.sample(planner.longest_affordable_stretches())?;
+    if has_few_writes(case, &plain)
+        && case.may_split_rare_writes()
+        && let Some(paired) = planner
+            .pairs_for_rare_writes()
+            .and_then(|it| planner.sample(it))
+        && !crowds_logs(case, &paired)
+    {
+        return Some(paired);
+    }
+    Some(plain)
+}
 
-    let mut stretch = calendar.longest_stretch();
-    let (schedule, allocation) = loop {
-        let (schedule, allocation) = with_stretches_of(stretch);
-        if allocation.least_work() <= affordable || stretch == calendar.shortest_stretch() {
-            break (schedule, allocation);
-        }
-        stretch = shorter(stretch).max(calendar.shortest_stretch());
-    };
+struct Planner<'a> {
+    case: &'a Case,
+    /// The work that a trial should have.
+    operations: f64,
+    demands: Demands<'a>,
+    capacities: Capacities<'a>,
+    calendar: Calendar,
+}
 
-    // The coarsest sample has hardly any of the many rarely used keys, so they always get their
-    // half.
-    let density =
-        allocation.density_for(operations.max(allocation.least_work() + operations / 2.0));
-    let work = allocation.work_at(density) + work_without_sample(case);
-    if work > case.operations() / 2.0 {
-        return None;
+impl Planner<'_> {
+    fn allocation(&self, schedule: &Schedule) -> Allocation {
+        Allocation::new(
+            self.case,
+            &self.demands,
+            &self.capacities,
+            schedule,
+            self.operations,
+        )
     }
 
-    let has_gaps = schedule.periods.iter().any(|period| period.weight > 1);
-    let mut sample = Sample {
-        fills_caches: !has_gaps || capacities.fill_within(calendar.margin),
-        items: allocation.strata_at(density),
-        namespaces: allocation.into_namespaces(),
-        periods: schedule.periods,
-        margin: calendar.margin,
-        operations: work,
-        weights: Vec::new(),
-    };
-    sample.weights = weights::typical_weights(&demands, &sample);
-    Some(sample)
+    /// The work that the coarsest sample of keys may take. Thinned reads and eventful times take
+    /// theirs even with the `smallest` schedule.
+    fn affordable_work(&self, smallest: &Schedule) -> f64 {
+        let least = self.allocation(smallest).least_work();
+        f64::max(self.operations / 2.0, LEAST_SAVING * least)
+    }
+
+    fn longest_affordable_stretches(&self) -> Schedule {
+        let shortest = self.calendar.shortest_stretch();
+        let affordable = self.affordable_work(&self.calendar.with_stretches_of(shortest));
+
+        let mut stretch = self.calendar.longest_stretch();
+        loop {
+            let schedule = self.calendar.with_stretches_of(stretch);
+            if stretch == shortest || self.allocation(&schedule).least_work() <= affordable {
+                return schedule;
+            }
+            stretch = shorter(stretch).max(shortest);
+        }
+    }
+
+    /// As many pairs as the popular keys have writes, as far as they are affordable. Further ones
+    /// would bring no more writes, but cost keys.
+    fn pairs_for_rare_writes(&self) -> Option<Schedule> {
+        let rates = self.demands.groups.iter().map(Group::highest_write_rate);
+        let writes = rates.fold(0.0, f64::max) * self.case.duration.as_secs_f64();
+
+        let mut schedules = self.calendar.in_pairs(self.case.duration).into_iter();
+        let mut chosen = schedules.next()?;
+        let affordable = self.affordable_work(&chosen);
+        for schedule in schedules {
+            let pairs = (chosen.periods.len() / 2) as f64;
+            if pairs >= writes || self.allocation(&schedule).least_work() > affordable {
+                break;
+            }
+            chosen = schedule;
+        }
+        Some(chosen)
+    }
+
+    /// The sample with this schedule; `None` if it would save less than half of the work.
+    fn sample(&self, schedule: Schedule) -> Option<Sample> {
+        let allocation = self.allocation(&schedule);
+
+        // The coarsest sample has hardly any of the many rarely used keys, so they always get their
+        // half.
+        let with_rare_keys = allocation.least_work() + self.operations / 2.0;
+        let density = allocation.density_for(self.operations.max(with_rare_keys));
+        let work = allocation.work_at(density) + work_without_sample(self.case);
+        if work > self.case.operations() / 2.0 {
+            return None;
+        }
+
+        let margin = self.calendar.margin;
+        let has_gaps = schedule.periods.iter().any(|period| period.weight > 1);
+        let mut sample = Sample {
+            fills_caches: !has_gaps || self.capacities.fill_within(margin),
+            items: allocation.strata_at(density),
+            namespaces: allocation.into_namespaces(),
+            periods: schedule.periods,
+            rare_writes: schedule.rare_writes,
+            writes_in_flight: margin::writes_in_flight(self.case),
+            margin,
+            operations: work,
+            weights: Vec::new(),
+        };
+        sample.weights = weights::typical_weights(&self.demands, &sample);
+        Some(sample)
+    }
+}
+
+/// Whether the stale reads of some namespace would rest on few writes in each trial.
+fn has_few_writes(case: &Case, sample: &Sample) -> bool {
+    let seconds = sample.measured_span().as_secs_f64();
+    let mut rates = case
+        .namespace_indices()
+        .filter_map(|it| case.effective_write_rate(it));
+    rates.any(|rate| rate * seconds < FEW_WRITES)
+}
+
+/// Whether the additional writes of a sample would often wait for one another in a log.
+fn crowds_logs(case: &Case, sample: &Sample) -> bool {
+    /// The share of the writes that may follow another one within the p99 of the jitter.
+    const MAX_FOLLOWERS: f64 = 0.1;
+
+    let jitter = case.network.rare_extra_delay(100.0).as_secs_f64();
+    let simulated_rate =
+        |index: NamespaceIx| case.write_rate(index) / sample.weights[index].writes.of_simulated;
+    case.namespace_indices().any(|index| {
+        let added = simulated_rate(index) - case.write_rate(index);
+        case.namespaces[index].policy.keeps_message_order() && added * jitter > MAX_FOLLOWERS
+    })
 }
 
 /// The operations that every trial has in full: isolated writes, and periodic arrivals, all of

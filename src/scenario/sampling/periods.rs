@@ -3,9 +3,9 @@
 use std::ops::Range;
 
 use edgelag_base::{Span, Time};
-use edgelag_model::case::{Case, SLICES, SampledPeriod, Timing, slice_width};
+use edgelag_model::case::{Case, RareWrites, SLICES, SampledPeriod, Timing, slice_width};
 
-use super::margin::{aftermath, margin};
+use super::margin::{aftermath, margin, writes_in_flight};
 use crate::spec::file::StartSpec;
 
 /// After an incident, at least this many margins are simulated in full. Caches that were refilled
@@ -37,17 +37,14 @@ pub(super) struct Schedule {
     pub(super) simulated_seconds: f64,
     /// The length of each time without traffic, in seconds.
     pub(super) gaps: Vec<f64>,
+    pub(super) rare_writes: Option<RareWrites>,
 }
 
 impl Calendar {
     pub(super) fn of(case: &Case, start: StartSpec) -> Calendar {
         let margin = margin(case);
         let eventful = eventful_times(case, start, margin);
-        let width = slice_width(case.duration);
-        let start_of = |slice: usize| {
-            let start = Time::ZERO + Span::from_nanos(width.as_nanos() * slice as u64);
-            start.min(case.duration)
-        };
+        let start_of = |slice| start_of_slice(case.duration, slice);
 
         let follows_day = case
             .populations
@@ -124,7 +121,48 @@ impl Calendar {
             periods,
             simulated_seconds: simulated.as_secs_f64(),
             gaps,
+            rare_writes: None,
         }
+    }
+
+    /// The schedules for [`RareWrites`], by ascending number of periods. There are none unless all
+    /// time is calm, and far longer than the margin.
+    pub(super) fn in_pairs(&self, duration: Time) -> Vec<Schedule> {
+        /// A window must fit into its period, with a pause on either side.
+        const MIN_STRETCHES: u64 = 4;
+
+        if !self.periods.iter().all(|period| period.is_calm) {
+            return Vec::new();
+        }
+
+        // Timelines show a pair as one period, so it must not be longer than those were.
+        let longest_pair = self.periods[0].slices.len().max(2);
+        let lengths = (1..=longest_pair / 2).rev();
+
+        let mut schedules = Vec::new();
+        for length in lengths.filter(|length| SLICES.is_multiple_of(2 * length)) {
+            let firsts = (0..SLICES).step_by(length);
+            let periods = firsts.map(|first| UnweightedPeriod {
+                slices: first..first + length,
+                times: start_of_slice(duration, first)..start_of_slice(duration, first + length),
+                is_calm: true,
+            });
+            let calendar = Calendar {
+                periods: periods.collect(),
+                ..*self
+            };
+
+            let mut schedule = calendar.with_stretches_of(self.shortest_stretch());
+            let stretches = schedule.periods.iter().map(|period| period.weight).min();
+            if let Some(stretches @ MIN_STRETCHES..) = stretches {
+                schedule.rare_writes = Some(RareWrites {
+                    window: schedule.simulated_seconds / schedule.periods.len() as f64,
+                    stretches: stretches as f64,
+                });
+                schedules.push(schedule);
+            }
+        }
+        schedules
     }
 }
 
@@ -132,6 +170,11 @@ impl UnweightedPeriod {
     fn length(&self) -> Span {
         self.times.end.since(self.times.start)
     }
+}
+
+fn start_of_slice(duration: Time, slice: usize) -> Time {
+    let start = Time::ZERO + Span::from_nanos(slice_width(duration).as_nanos() * slice as u64);
+    start.min(duration)
 }
 
 /// The times that no stretch can stand for: the warm-up, a cold start, and incidents until things
@@ -143,7 +186,7 @@ fn eventful_times(case: &Case, start: StartSpec, margin: Span) -> Vec<Range<Time
     }
 
     let recovery = Span::from_nanos(margin.as_nanos().saturating_mul(MARGINS_TO_RECOVER));
-    let mut eventful = Vec::new();
+    let mut eventful = writes_in_flight(case);
     eventful.push(Time::ZERO..case.warmup);
     if start == StartSpec::Cold {
         eventful.push(Time::ZERO..Time::ZERO + recovery);

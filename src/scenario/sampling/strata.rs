@@ -249,7 +249,10 @@ impl ItemCost {
 
         let of_gap = |seconds: &f64| (seconds * rates.writes).min(Sample::WRITES_OF_A_GAP as f64);
         let last_writes: f64 = time.gaps.iter().map(of_gap).sum();
-        let writes = rates.writes * time.simulated_seconds + last_writes;
+        let boost = time
+            .rare_writes
+            .map_or(1.0, |it| it.boost(rates.writes, 1.0));
+        let writes = boost * rates.writes * time.simulated_seconds + last_writes;
         self.work += work_of_reads * time.simulated_seconds + writes * store.work_of_a_write;
 
         let independent = 1.0 / (reads + rates.writes);

@@ -49,9 +49,15 @@ pub(super) fn typical_weights(demands: &Demands, sample: &Sample) -> Vec<Typical
                     let of_a_key = rates.thinnable_reads / f64::from(sampled.keys_per_item);
                     let thinning = (of_a_key / sampled.thinned_reads).floor().max(1.0);
 
-                    reads[index].add(items * rates.thinnable_reads, width * thinning);
-                    reads[index].add(items * rates.other_reads, width);
-                    writes[index].add(items * rates.writes, width);
+                    // The quiet stretch of a split key counts for nearly both.
+                    let rare = sample.rare_writes;
+                    let split = rare.map_or(0.0, |it| it.split_chance(rates.writes, width));
+                    let boost = rare.map_or(1.0, |it| it.boost(rates.writes, width));
+                    let of_read = width * (1.0 + split);
+
+                    reads[index].add(items * rates.thinnable_reads, of_read * thinning);
+                    reads[index].add(items * rates.other_reads, of_read);
+                    writes[index].add(items * rates.writes, width / boost);
                 }
             }
         }

@@ -14,6 +14,7 @@ use crate::oracle::AnswerSource;
 use crate::priority;
 use crate::server::station::{CacheJob, Task};
 use crate::trace::{RequestTrace, StepKind};
+use crate::trial::sample::Copies;
 use crate::trial::streams::Purpose;
 
 impl CacheHandler<'_, '_> {
@@ -33,10 +34,11 @@ impl CacheHandler<'_, '_> {
             work: ServiceKind::Fill,
             rng_stream: Purpose::Service.nth(fetch.lookup.rng_stream, label),
             priority: priority::READ_ANSWER,
-            copies: self
-                .context
-                .trial
-                .key_weight(cache.namespace, fetch.lookup.key),
+            copies: Copies {
+                namespace: cache.namespace,
+                key: fetch.lookup.key,
+                thinning: 1,
+            },
         };
         self.submit(cache, task, snapshot, |snapshot| {
             CacheJob::Fill(id, snapshot)

@@ -1,7 +1,7 @@
 //! Purges: when a write commits, messages invalidate its key, or all keys of its tag, in caches.
 
 use edgelag_base::dist::wait_for_batch;
-use edgelag_base::{KeyId, LocationIx, RngStream, Span, Time};
+use edgelag_base::{KeyId, LocationIx, NamespaceIx, RngStream, Span, Time};
 use edgelag_model::cache::{EntryChange, Input, PurgeSpec, Tier};
 use edgelag_model::case::{CacheGroup, Namespace};
 use edgelag_model::network::Leg;
@@ -23,6 +23,7 @@ use crate::write_log::{LoggedEvent, ScheduledEvent};
 /// A purge message that is about to be sent.
 #[derive(Clone, Copy)]
 struct PurgeMessage<'a> {
+    namespace: NamespaceIx,
     caches: CacheGroup,
     /// The location of the caches.
     to: LocationIx,
@@ -45,6 +46,7 @@ impl<'a> PurgeMessage<'a> {
     ) -> impl Iterator<Item = PurgeMessage<'a>> + use<'a> {
         let first = caches.purge(group.spec).map(|(to, rules)| {
             let message = PurgeMessage {
+                namespace: group.index,
                 caches,
                 to,
                 rules,
@@ -91,6 +93,14 @@ impl<'a> PurgeMessage<'a> {
 
     /// Whether the message is lost even without faults.
     fn is_lost(&self, trial: &Trial) -> bool {
+        let CommittedWrite { key, at, .. } = self.write;
+        if let Some(sample) = &trial.sample
+            && self.rules.is_lost_alone()
+            && let Some(is_lost) = sample.loses_purge(self.namespace, key, self.caches, at)
+        {
+            return is_lost;
+        }
+
         let draw = self.rng_stream(trial, Purpose::PurgeLoss);
         self.rules.loss.occurs(draw.bits())
     }
@@ -185,6 +195,7 @@ impl CacheHandler<'_, '_> {
         };
 
         let message = PurgeMessage {
+            namespace: self.tiers.index,
             caches: waiting.caches,
             to,
             rules,

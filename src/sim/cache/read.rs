@@ -12,6 +12,7 @@ use crate::oracle::AnswerSource;
 use crate::priority;
 use crate::server::station::{CacheJob, Job, Submission, Task};
 use crate::trace::{RequestTrace, StepKind};
+use crate::trial::sample::Copies;
 use crate::trial::streams::Purpose;
 
 impl CacheHandler<'_, '_> {
@@ -213,7 +214,11 @@ impl CacheHandler<'_, '_> {
             work: ServiceKind::Hit,
             rng_stream,
             priority: priority::READ_REQUEST,
-            copies: self.context.trial.key_weight(cache.namespace, key) * thinning,
+            copies: Copies {
+                namespace: cache.namespace,
+                key,
+                thinning,
+            },
         };
         self.submit(cache, task, snapshot, |snapshot| {
             CacheJob::Hit(waiter, snapshot, source)

@@ -15,6 +15,7 @@ use crate::event_queue::Priority;
 use crate::requests::{Arrival, RowTtls, draw_sub_cache};
 use crate::trial::key_choice::ClientKeys;
 use crate::trial::streams::Purpose;
+use crate::trial::writers::leads_to_write;
 use crate::trial::{EVENTS_BETWEEN_CHECKS, Part, Trial};
 
 /// Approximate number of operations that are drawn ahead, over all streams. They are still in the
@@ -397,17 +398,30 @@ impl ArrivalStream {
     /// Draws operations on the keys of the sample for the times of a batch, and adds them to the
     /// block.
     fn draw_sampled_operations(&mut self, trial: &Trial, mix: &Mix, batch: &Batch) {
-        let namespace = &trial.case.namespaces[trial.case.populations[self.population].namespace];
+        let clients = &trial.case.populations[self.population];
+        let namespace = &trial.case.namespaces[clients.namespace];
+        let may_be_replaced = self.stream(trial).is_regular() && !clients.has_home_keys();
+        let is_drawn_in_advance = |kind, key, at| {
+            let mut sample = trial.sample.iter();
+            may_be_replaced
+                && leads_to_write(trial.case, clients, kind)
+                && sample.any(|it| it.draws_writes_of(clients.namespace, key, at))
+        };
         let keys = &trial.sampled_keys[self.population];
 
         for (&at, &rng_stream) in batch.times.iter().zip(&batch.rng_streams) {
             let mut rng = Purpose::What.of(rng_stream).rng();
             let kind = mix.sample(&mut rng);
             let key = keys.of(kind).draw(self.location, &mut rng);
+            let key = key.expect("the mix has only kinds with keys");
+            if is_drawn_in_advance(kind, key, at) {
+                continue;
+            }
+
             self.block.push(Arrival {
                 at,
                 rng_stream,
-                key: key.expect("the mix has only kinds with keys"),
+                key,
                 sub_cache: draw_sub_cache(namespace, &mut rng),
                 kind,
             });

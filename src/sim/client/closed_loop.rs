@@ -115,7 +115,7 @@ impl ClientHandler<'_, '_> {
             .draw_operation(self.context, client);
 
         if let Some(flow) = self.flow_of(&next) {
-            self.begin_flow(flow, next, None, Some(client));
+            self.begin_flow(flow, next, None, Some(client), 1);
             return;
         }
 

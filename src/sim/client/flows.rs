@@ -42,13 +42,14 @@ impl<'a> ClientHandler<'_, 'a> {
     }
 
     /// Begins a flow at its arrival. `ttls` are those of its first operation, and `closed_loop` is
-    /// the client that waits for its end.
+    /// the client that waits for its end. It stands for `thinning` flows of its key.
     pub(super) fn begin_flow(
         &mut self,
         flow: FlowIx,
         next: NextArrival,
         ttls: Option<RowTtls>,
         closed_loop: Option<ClosedLoopId>,
+        thinning: u64,
     ) {
         let trial = self.context.trial;
         let spec = &trial.case.flows[flow];
@@ -70,7 +71,7 @@ impl<'a> ClientHandler<'_, 'a> {
         let entered_at = user.map_or(next.location, |user| user.location);
 
         let is_measured = arrival.at >= trial.case.warmup;
-        let weight = trial.weight(spec.steps[0].namespace, arrival.key, arrival.at);
+        let weight = thinning * trial.weight(spec.steps[0].namespace, arrival.key, arrival.at);
 
         let request = StepRequest {
             kind: arrival.kind,
@@ -84,6 +85,7 @@ impl<'a> ClientHandler<'_, 'a> {
             entered_at,
             user: user.map(|user| user.client),
             closed_loop,
+            thinning,
             change: self.clients.flows.changes.begin(),
             items,
             versions: Vec::new(),
@@ -125,6 +127,7 @@ impl<'a> ClientHandler<'_, 'a> {
             named_version: self.named_version(running, step, nth),
         };
         let change = running.change;
+        let thinning = running.thinning;
 
         let request_id = match (running.user, &mut self.clients.recorder) {
             (Some(client), Some(recorder)) => {
@@ -143,6 +146,7 @@ impl<'a> ClientHandler<'_, 'a> {
         record.step = Some(part);
         record.change = Some(PartOfChange { change, nth });
         record.ttls = request.ttls.unwrap_or_default();
+        self.thin(request_id, thinning);
         self.begin_request(next, Some(request_id));
 
         if nth + 1 < step.keys {

@@ -3,10 +3,10 @@
 
 pub(crate) mod arrivals;
 mod closed_loop;
+mod drawn_writes;
 mod failover;
 mod flows;
 mod hot_reads;
-mod last_writes;
 mod operation;
 pub(crate) mod replay;
 pub(crate) mod replayed_reads;
@@ -45,8 +45,8 @@ pub(crate) struct Clients {
     /// The next operations of all clients that are not in a closed loop.
     pub(crate) arrivals: ArrivalQueue,
     hot_reads: HotReads,
-    /// The writes in the gaps of a sample.
-    last_writes: Vec<NextArrival>,
+    /// The writes that a sample has drawn in advance.
+    drawn_writes: Vec<NextArrival>,
     /// Operations that wait for an event, a cache or the replicas.
     ops: IdSlab<OpId, Operation>,
     /// Responses on their way to their clients.
@@ -65,7 +65,7 @@ impl Clients {
         Clients {
             arrivals,
             hot_reads: HotReads::default(),
-            last_writes: Vec::new(),
+            drawn_writes: Vec::new(),
             ops: IdSlab::default(),
             responses: IdSlab::default(),
             flows: Flows::new(case),
@@ -131,7 +131,7 @@ impl ClientHandler<'_, '_> {
         self.clients.closed_loops.start(self.context);
         self.clients.hot_reads = HotReads::new(self.context.trial, selection);
         self.start_hot_reads();
-        self.schedule_last_writes(selection);
+        self.schedule_drawn_writes(selection);
     }
 
     #[inline]
@@ -147,7 +147,7 @@ impl ClientHandler<'_, '_> {
             ClientEvent::StepDue(flow) => self.request_key(flow, 0),
             ClientEvent::HotRead(read) => self.begin_hot_read(read),
             ClientEvent::EntryChanged(cache, key) => self.review_hot_reads(cache, key),
-            ClientEvent::LastWrite(write) => self.begin_last_write(write),
+            ClientEvent::DrawnWrite(write) => self.begin_drawn_write(write),
             ClientEvent::Timeout(timer) => self.time_out(timer),
             ClientEvent::HedgeTimer(timer) => self.hedge(timer),
         }

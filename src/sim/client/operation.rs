@@ -28,7 +28,7 @@ impl ClientHandler<'_, '_> {
     #[inline]
     pub(crate) fn enter(&mut self, mut next: NextArrival, ttls: Option<RowTtls>) {
         if let Some(flow) = self.flow_of(&next) {
-            self.begin_flow(flow, next, ttls, None);
+            self.begin_flow(flow, next, ttls, None, 1);
             return;
         }
 
@@ -42,17 +42,27 @@ impl ClientHandler<'_, '_> {
         self.begin_request(next, request_id);
     }
 
-    /// As [`ClientHandler::enter`], for a read that stands for `thinning` reads, and belongs to no flow.
+    /// As [`ClientHandler::enter`], for a read that stands for `thinning` reads, or for as many flows.
     pub(super) fn enter_thinned(&mut self, mut next: NextArrival, thinning: u64) {
+        if let Some(flow) = self.flow_of(&next) {
+            self.begin_flow(flow, next, None, None, thinning);
+            return;
+        }
+
         let id = self.create_request(&mut next);
+        self.thin(id, thinning);
+        self.begin_request(next, Some(id));
+    }
+
+    /// Lets a new request stand for `thinning` requests of its key.
+    pub(super) fn thin(&mut self, id: RequestId, thinning: u64) {
         self.clients.requests[id].thinning = thinning;
-        if let Some(recorder) = &mut self.clients.recorder
+        if thinning > 1
+            && let Some(recorder) = &mut self.clients.recorder
             && let Some(index) = self.clients.requests[id].current.history
         {
             recorder.thinned(index, thinning);
         }
-
-        self.begin_request(next, Some(id));
     }
 
     /// Creates the record of a request, with its user if the history records it.

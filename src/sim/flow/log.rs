@@ -12,7 +12,6 @@ use crate::flow::checker::{Found, Wanted};
 use crate::flow::{EndedPart, RunningFlow};
 use crate::request_record::{ChangeNumber, HistoryIx};
 use crate::session::history::{BrokenFlow, ChangeVersions, Record};
-use crate::trial::Trial;
 
 /// The operations of the flows in progress, and of those that broke.
 #[derive(Default)]
@@ -31,6 +30,7 @@ struct LoggedPart {
 /// A [`BrokenFlow`] whose writes may still commit, and whose change may not be complete.
 struct LoggedFlow {
     flow: FlowIx,
+    weight: u64,
     attempts: Vec<Vec<HistoryIx>>,
     culprit: Culprit,
 }
@@ -83,6 +83,7 @@ impl FlowLog {
 
         self.broken.push(LoggedFlow {
             flow: ended.flow,
+            weight: ended.weight,
             attempts,
             culprit,
         });
@@ -91,7 +92,6 @@ impl FlowLog {
     /// The flows that have broken. `records` are all operations of the trial.
     pub(crate) fn into_broken_flows(
         self,
-        trial: &Trial,
         changes: &Changes,
         records: &[Record],
     ) -> Vec<BrokenFlow> {
@@ -105,11 +105,10 @@ impl FlowLog {
         let mut broken = Vec::new();
         for logged in self.broken {
             let culprit = logged.culprit;
-            let first = &records[logged.attempts[0][0].0 as usize];
 
             broken.push(BrokenFlow {
                 flow: logged.flow,
-                weight: trial.weight(first.namespace, first.key, first.begun),
+                weight: logged.weight,
                 cause: culprit.cause,
                 attempts: logged.attempts.iter().map(records_of).collect(),
                 keep_needed: culprit.keep_needed,

@@ -46,6 +46,8 @@ pub(crate) struct RunningFlow {
     pub(crate) began: Time,
     /// How many measured flows it stands for; 0 if it is not measured.
     pub(crate) weight: u64,
+    /// For how many flows of the same key it stands; 1 unless a sample thins them.
+    pub(crate) thinning: u64,
     /// Where its first step entered.
     pub(crate) entered_at: LocationIx,
     /// Its user, if the clients have sessions.

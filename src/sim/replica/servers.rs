@@ -65,7 +65,7 @@ impl ReplicaHandler<'_, '_> {
             work,
             rng_stream: Purpose::Service.of(running.rng_stream),
             priority: running.priority(),
-            copies: running.request().copies(self.context.trial),
+            copies: running.request().copies(),
         })
     }
 
@@ -117,7 +117,7 @@ impl ReplicaHandler<'_, '_> {
             work,
             rng_stream,
             priority: running.priority(),
-            copies: running.request().copies(self.context.trial),
+            copies: running.request().copies(),
         })
     }
 

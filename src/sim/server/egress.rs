@@ -10,6 +10,7 @@ use crate::message::Endpoints;
 use crate::requests::{Phase, Response, SentValue};
 use crate::server::link::LinkDemand;
 use crate::server::station::Stations;
+use crate::trial::sample::Copies;
 
 /// The sender of a value goes down before its link has sent it.
 struct SenderDown {
@@ -79,8 +80,11 @@ impl Stations<'_> {
         let case = context.trial.case;
         let now = context.now();
         let bytes = context.trial.sizes[value.namespace].get(value.key);
-        let copies =
-            context.trial.key_weight(value.namespace, value.key) * u64::from(value.thinning);
+        let copies = Copies {
+            namespace: value.namespace,
+            key: value.key,
+            thinning: value.thinning.into(),
+        };
         if let Some(bandwidth) = case.bandwidth(from) {
             let begins = if context.trial.full_load.is_some() {
                 link.take_sampled_value(context.trial, from, now, bytes, copies)
@@ -99,7 +103,7 @@ impl Stations<'_> {
         }
 
         if (case.warmup..case.duration).contains(&now) {
-            link.egress += weighted(bytes.as_u64(), copies * context.trial.time_weight(now));
+            link.egress += weighted(bytes.as_u64(), copies.weight(context.trial, now));
         }
         Ok(link.free.max(now).since(now))
     }

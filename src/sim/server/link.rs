@@ -6,6 +6,7 @@ use edgelag_stats::Histogram;
 use crate::trial::Trial;
 use crate::trial::congestion::Resource;
 use crate::trial::demand::Requests;
+use crate::trial::sample::Copies;
 
 /// The full load of a limited link, as a sampled trial measures it.
 #[derive(Default)]
@@ -42,14 +43,14 @@ impl Link {
         at: LocationIx,
         now: Time,
         size: Bytes,
-        copies: u64,
+        copies: Copies,
     ) -> Time {
         let bits = size.as_u64().saturating_mul(8);
         self.demand
             .sizes
-            .record_times(bits, copies * trial.time_weight(now));
+            .record_times(bits, copies.weight(trial, now));
         if let Some(full_load) = &trial.full_load {
-            let amount = bits.saturating_mul(copies);
+            let amount = bits.saturating_mul(copies.at_once(trial));
             self.demand.bits.count(&full_load.grid, now, 0, amount);
         }
 

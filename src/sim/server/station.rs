@@ -20,6 +20,7 @@ use crate::server::link::Link;
 use crate::trial::Trial;
 use crate::trial::congestion::{Course, Resource};
 use crate::trial::demand::Requests;
+use crate::trial::sample::Copies;
 use crate::trial_error::{Excess, Overload, TrialError};
 
 /// A request that needs a server.
@@ -31,8 +32,7 @@ pub(crate) struct Task {
     /// The priority of the event that ends the service.
     pub(crate) priority: Priority,
 
-    /// For how many requests of its instant it stands; 1 without a sample.
-    pub(crate) copies: u64,
+    pub(crate) copies: Copies,
 }
 
 /// What happens when a server has finished a task.
@@ -111,7 +111,7 @@ struct InService {
     job: Option<Job>,
     /// In a sampled trial it lies ahead while the job waits.
     begun: Time,
-    copies: u64,
+    copies: Copies,
 }
 
 impl<'a> Station<'a> {
@@ -137,32 +137,33 @@ impl<'a> Station<'a> {
         }
     }
 
-    /// The weight with which `copies` copies of a request count at this time.
-    #[inline]
-    fn weight(&self, copies: u64, at: Time) -> u64 {
-        copies * self.trial.time_weight(at)
-    }
-
     /// Adds a request that arrives to the demand, if the trial is sampled.
     #[inline]
-    fn count_demand(&mut self, work: ServiceKind, at: Time, copies: u64) {
+    fn count_demand(&mut self, work: ServiceKind, at: Time, copies: Copies) {
         if let Some(full_load) = &self.trial.full_load {
-            self.demand
-                .count(&full_load.grid, at, work as usize, copies);
+            self.demand.count(
+                &full_load.grid,
+                at,
+                work as usize,
+                copies.at_once(self.trial),
+            );
         }
     }
 
     #[inline]
-    fn count_wait(&mut self, arrived: Time, starts: Time, copies: u64) {
-        let weight = self.weight(copies, arrived);
+    fn count_wait(&mut self, arrived: Time, starts: Time, copies: Copies) {
+        let weight = copies.weight(self.trial, arrived);
         self.tally.count_wait(arrived, starts, weight);
     }
 
     #[inline]
-    fn count_service(&mut self, from: Time, to: Time, copies: u64) {
-        let weight = self.weight(copies, from);
-        self.tally
-            .count_square(from, to, u128::from(weight) * u128::from(copies));
+    fn count_service(&mut self, from: Time, to: Time, copies: Copies) {
+        let weight = copies.weight(self.trial, from);
+        self.tally.count_square(
+            from,
+            to,
+            u128::from(weight) * u128::from(copies.at_once(self.trial)),
+        );
 
         // A course has the busy time without the noise of single requests.
         if self.course.is_none() {
@@ -184,7 +185,7 @@ impl<'a> Station<'a> {
         let mut duration = self.service_time(task);
         if let Some(course) = self.course {
             let Some(turn) = self.trial.draw_turn(course, now, task.rng_stream) else {
-                let weight = self.weight(task.copies, now);
+                let weight = task.copies.weight(self.trial, now);
                 self.tally.count_refusal(now, weight);
                 return Submission::Rejected;
             };
@@ -363,7 +364,9 @@ impl<'a> Stations<'a> {
             return Submission::Accepted;
         }
         if station.is_queue_full() {
-            station.tally.count_refusal(now, task.copies);
+            station
+                .tally
+                .count_refusal(now, task.copies.weight(context.trial, now));
             return Submission::Rejected;
         }
 

@@ -32,12 +32,17 @@ impl Trial<'_> {
             since = since + leading.lead;
         }
 
+        let of_cache = self.cache_stream(cache, Purpose::InitialExpiry);
+        let mut rng_stream = of_cache.substream(u64::from(key.0));
+        if let Some(sample) = &self.sample {
+            // Otherwise the entry would expire at the same point of all stretches.
+            rng_stream = rng_stream.substream(sample.start_of_stretch(now).label());
+        }
+
         Some(WarmStart {
             since,
             request_rate: self.request_rate(cache.namespace, cache.tier, cache.location, key),
-            rng_stream: self
-                .cache_stream(cache, Purpose::InitialExpiry)
-                .substream(u64::from(key.0)),
+            rng_stream,
         })
     }
 

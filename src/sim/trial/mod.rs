@@ -6,7 +6,9 @@ pub(crate) mod demand;
 pub(crate) mod detours;
 pub(crate) mod full_load;
 pub(crate) mod initial_entries;
+mod item_writes;
 pub(crate) mod key_choice;
+mod rare_writes;
 pub(crate) mod read_times;
 mod read_together;
 pub(crate) mod request_rates;
@@ -14,6 +16,7 @@ pub(crate) mod sample;
 pub(crate) mod sampled_keys;
 pub(crate) mod streams;
 pub(crate) mod value_sizes;
+pub(crate) mod writers;
 
 use std::sync::Arc;
 

@@ -4,13 +4,17 @@
 use std::ops::Range;
 
 use rand::RngExt;
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use edgelag_base::{KeyId, NamespaceIx, RngStream, Span, Time};
-use edgelag_model::case::{Band, Case, Item, ItemStrata, Ranking, Sample, SampledPeriod};
+use edgelag_model::case::{Band, CacheGroup, Case, Item, Ranking, Sample, SampledPeriod};
 
+use crate::client::arrivals::NextArrival;
 use crate::trial::Trial;
+use crate::trial::item_writes::{GroupItem, Windows, round_randomly};
 use crate::trial::key_choice::{ClientKeys, KeyChoice};
+use crate::trial::rare_writes::{RareItems, Splitter};
+use crate::trial::writers::Writers;
 
 /// The sample of one trial.
 pub(crate) struct DrawnSample<'a> {
@@ -21,14 +25,19 @@ pub(crate) struct DrawnSample<'a> {
     stretches: Vec<Stretch>,
     /// When operations arrive, in order of time.
     pub(crate) traffic: Vec<Traffic>,
+    rare: RareItems,
 }
 
 /// The drawn items of namespaces that share them.
 #[derive(Default)]
 struct DrawnItems {
     in_order: Vec<Item>,
-    /// For each, the number of items in its stratum.
-    weights: FxHashMap<Item, u32>,
+    /// For each, the number of items for which it stands.
+    weights: FxHashMap<Item, u64>,
+    /// Those for which it is decided in advance whether they have writes in flight at a fault.
+    decided: FxHashSet<Item>,
+    /// These writes.
+    writes_in_flight: Vec<NextArrival>,
 }
 
 /// The measured part of a period.
@@ -57,24 +66,66 @@ impl<'a> DrawnSample<'a> {
     /// of all populations, and `trial` is the root of all random streams of the trial.
     pub(super) fn draw(
         case: &'a Case,
-        keys: &[ClientKeys],
+        keys: &[ClientKeys<'a>],
         trial: RngStream,
     ) -> Option<DrawnSample<'a>> {
         let plan = case.sample.as_deref()?;
         let rng_stream = trial.named("sample");
 
-        let mut items = Vec::new();
-        for (group, strata) in (0..).zip(&plan.items) {
-            items.push(DrawnItems::draw(strata, keys, rng_stream.substream(group)));
-        }
+        let writers = Writers::all(case, keys);
+        let in_flight = Windows::new(plan, &writers, &plan.writes_in_flight);
+        let draw_items = |group| DrawnItems::draw(plan, group, keys, &in_flight, rng_stream);
+        let items = (0..plan.items.len()).map(draw_items).collect();
 
         let stretches = draw_stretches(plan, rng_stream.named("time"));
-        Some(DrawnSample {
+        let mut sample = DrawnSample {
             plan,
             items,
             traffic: with_margins(&stretches, plan.margin, case.duration),
             stretches,
-        })
+            rare: RareItems::default(),
+        };
+
+        if let Some(rule) = plan.rare_writes {
+            let times: Vec<_> = sample.traffic.iter().map(|it| it.times.clone()).collect();
+            let windows = Windows::new(plan, &writers, &times);
+            let mut splitter =
+                Splitter::new(case, plan, rule, &times, windows, rng_stream.named("rare"));
+            for (group, drawn) in sample.items.iter().enumerate() {
+                for &item in &drawn.in_order {
+                    splitter.add(GroupItem { group, item }, drawn.weights[&item]);
+                }
+            }
+            sample.rare = splitter.finish();
+        }
+        Some(sample)
+    }
+
+    /// The measured writes that are drawn in advance: rare ones, and those in flight at faults.
+    pub(crate) fn drawn_writes(&self) -> impl Iterator<Item = &NextArrival> {
+        let in_flight = self.items.iter().flat_map(|it| &it.writes_in_flight);
+        self.rare.writes.iter().chain(in_flight)
+    }
+
+    /// Whether [`DrawnSample::drawn_writes`] takes the place of the regular writes of a key at a time.
+    pub(crate) fn draws_writes_of(&self, namespace: NamespaceIx, key: KeyId, at: Time) -> bool {
+        let item = self.item_of(namespace, key);
+        let is_in_flight = self.plan.writes_in_flight.iter().any(|it| it.contains(&at));
+        self.rare.contains(item)
+            || (is_in_flight && self.items[item.group].decided.contains(&item.item))
+    }
+
+    /// Whether the [`LossyPurge`](edgelag_model::case::LossyPurge) for a commit is lost; `None` if
+    /// that is left to chance.
+    pub(crate) fn loses_purge(
+        &self,
+        namespace: NamespaceIx,
+        key: KeyId,
+        caches: CacheGroup,
+        at: Time,
+    ) -> Option<bool> {
+        self.rare
+            .is_lost(self.item_of(namespace, key), namespace, caches, at)
     }
 
     /// The drawn keys of a namespace.
@@ -83,10 +134,7 @@ impl<'a> DrawnSample<'a> {
         self.items[sampled.items]
             .in_order
             .iter()
-            .flat_map(move |item| {
-                let first = item.0 * sampled.keys_per_item;
-                (first..first + sampled.keys_per_item).map(KeyId)
-            })
+            .flat_map(move |&item| sampled.keys_of(item))
     }
 
     /// The periods, each with its stretch.
@@ -145,25 +193,44 @@ impl<'a> DrawnSample<'a> {
             .collect()
     }
 
-    fn key_weight(&self, namespace: NamespaceIx, key: KeyId) -> u64 {
+    fn item_of(&self, namespace: NamespaceIx, key: KeyId) -> GroupItem {
         let sampled = &self.plan.namespaces[namespace];
-        let item = Item(key.0 / sampled.keys_per_item);
-        let weight = self.items[sampled.items].weights.get(&item);
-        weight.map_or(0, |&weight| u64::from(weight))
+        GroupItem {
+            group: sampled.items,
+            item: Item(key.0 / sampled.keys_per_item),
+        }
     }
 
-    fn time_weight(&self, at: Time) -> u64 {
+    fn key_weight(&self, namespace: NamespaceIx, key: KeyId) -> u64 {
+        let GroupItem { group, item } = self.item_of(namespace, key);
+        let weight = self.items[group].weights.get(&item);
+        weight.copied().unwrap_or(0)
+    }
+
+    fn weight(&self, namespace: NamespaceIx, key: KeyId, at: Time) -> u64 {
+        let Some(period) = self.measuring_period(at) else {
+            return 0;
+        };
+        let of_split = self.rare.weight(self.item_of(namespace, key), period);
+        of_split.unwrap_or_else(|| self.stretches[period].weight * self.key_weight(namespace, key))
+    }
+
+    /// The position of the period in whose stretch an instant is measured, if any.
+    fn measuring_period(&self, at: Time) -> Option<usize> {
         let begun = self.stretches.partition_point(|it| it.times.start <= at);
-        let stretch = &self.stretches[begun.saturating_sub(1)];
+        let period = begun.saturating_sub(1);
+        let stretch = &self.stretches[period];
 
         // If all of the first or last period is measured, so is what precedes or follows it, as far
         // as a full trial would.
         let is_outside = begun == 0 || (begun == self.stretches.len() && at >= stretch.times.end);
-        if stretch.times.contains(&at) || (is_outside && stretch.weight == 1) {
-            stretch.weight
-        } else {
-            0
-        }
+        let is_measured = stretch.times.contains(&at) || (is_outside && stretch.weight == 1);
+        is_measured.then_some(period)
+    }
+
+    /// The start of the first stretch of the traffic that runs at `at`.
+    pub(super) fn start_of_stretch(&self, at: Time) -> Time {
+        self.traffic_at(at).measured_from
     }
 
     /// The last traffic that has begun at `at`, or else the first.
@@ -178,9 +245,9 @@ impl Trial<'_> {
     /// a sample, and 0 outside of the measured stretches.
     #[inline]
     pub(crate) fn weight(&self, namespace: NamespaceIx, key: KeyId, at: Time) -> u64 {
-        match self.time_weight(at) {
-            0 => 0,
-            of_time => of_time * self.key_weight(namespace, key),
+        match &self.sample {
+            Some(sample) => sample.weight(namespace, key, at),
+            None => self.weight_without_sample,
         }
     }
 
@@ -199,15 +266,6 @@ impl Trial<'_> {
     pub(crate) fn stratum_size(&self, namespace: NamespaceIx, key: KeyId) -> u64 {
         match &self.sample {
             Some(sample) => sample.key_weight(namespace, key),
-            None => 1,
-        }
-    }
-
-    /// For how many instants an instant stands; 0 if it is not measured.
-    #[inline]
-    pub(crate) fn time_weight(&self, at: Time) -> u64 {
-        match &self.sample {
-            Some(sample) => sample.time_weight(at),
             None => 1,
         }
     }
@@ -234,30 +292,93 @@ impl Trial<'_> {
     }
 }
 
-impl DrawnItems {
-    fn draw(strata: &ItemStrata, keys: &[ClientKeys], rng_stream: RngStream) -> DrawnItems {
-        let orders: Vec<Order> = strata
-            .rankings
-            .iter()
-            .map(|ranking| Order::new(ranking, keys))
-            .collect();
+/// The requests of the full traffic for which a simulated one stands.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Copies {
+    pub(crate) namespace: NamespaceIx,
+    pub(crate) key: KeyId,
+    /// For how many requests of the same key it stands; at least 1.
+    pub(crate) thinning: u64,
+}
 
-        let mut rng = rng_stream.rng();
+impl Copies {
+    /// How many of them happen at the same instant; 1 without a sample.
+    #[inline]
+    pub(crate) fn at_once(self, trial: &Trial) -> u64 {
+        trial.key_weight(self.namespace, self.key) * self.thinning
+    }
+
+    /// How often the request counts if it happens at this time.
+    #[inline]
+    pub(crate) fn weight(self, trial: &Trial, at: Time) -> u64 {
+        trial.weight(self.namespace, self.key, at) * self.thinning
+    }
+}
+
+impl DrawnItems {
+    /// Draws the items of a group. `in_flight` has the times of [`Sample::writes_in_flight`].
+    fn draw(
+        plan: &Sample,
+        group: usize,
+        keys: &[ClientKeys],
+        in_flight: &Windows,
+        parent: RngStream,
+    ) -> DrawnItems {
+        let rankings = plan.items[group].rankings.iter();
+        let orders: Vec<Order> = rankings.map(|ranking| Order::new(ranking, keys)).collect();
+        let fault_count = plan.writes_in_flight.len();
+
+        let mut rng = parent.substream(group as u64).rng();
         let mut drawn = DrawnItems::default();
         for (position, order) in orders.iter().enumerate() {
-            for stratum in order.ranking.bands.iter().flat_map(Band::strata) {
-                let weight = stratum.end - stratum.start;
-                let item = order.item_at(rng.random_range(stratum));
-
-                // Each item must have exactly one chance to be drawn.
+            // Each item must have exactly one chance to be drawn.
+            let owned_at = |rank| {
+                let item = order.item_at(rank);
                 let owner = (0..orders.len()).min_by_key(|&other| orders[other].width_at(item));
-                if owner == Some(position) {
-                    drawn.in_order.push(item);
-                    drawn.weights.insert(item, weight);
+                (owner == Some(position)).then_some(GroupItem { group, item })
+            };
+
+            for stratum in order.ranking.bands.iter().flat_map(Band::strata) {
+                let width = stratum.end - stratum.start;
+                let rank = rng.random_range(stratum.clone());
+                if width == 1 || fault_count == 0 {
+                    if let Some(GroupItem { item, .. }) = owned_at(rank) {
+                        drawn.add(item, width.into());
+                    }
+                    continue;
+                }
+
+                // One item stands for those that have no write in flight, and another for the rest.
+                let other =
+                    stratum.start + (rank - stratum.start + rng.random_range(1..width)) % width;
+                for (rank, is_written) in [(rank, false), (other, true)] {
+                    let Some(item) = owned_at(rank) else { continue };
+                    let writes = in_flight.of(item, 0..fault_count);
+                    let share = if is_written {
+                        writes.chance()
+                    } else {
+                        1.0 - writes.chance()
+                    };
+
+                    let weight = round_randomly(share * f64::from(width), &mut rng);
+                    if weight == 0 {
+                        continue;
+                    }
+                    drawn.add(item.item, weight);
+                    drawn.decided.insert(item.item);
+                    if is_written {
+                        let rng_stream = item.stream(parent.named("in flight"));
+                        drawn.writes_in_flight.extend(writes.draw_some(rng_stream));
+                    }
                 }
             }
         }
         drawn
+    }
+
+    fn add(&mut self, item: Item, weight: u64) {
+        self.in_order.push(item);
+        self.weights.insert(item, weight);
     }
 }
 
@@ -297,7 +418,9 @@ fn draw_stretches(plan: &Sample, rng_stream: RngStream) -> Vec<Stretch> {
     let mut stretches = Vec::new();
     for period in &plan.periods {
         let length = period.stretch_length();
-        let earlier = rng.random_range(0..period.weight);
+        // The windows of rare writes must not reach into other periods.
+        let spared = u64::from(plan.rare_writes.is_some());
+        let earlier = rng.random_range(spared..period.weight - spared);
         let start = period.times.start + Span::from_nanos(earlier * length.as_nanos());
         stretches.push(Stretch {
             times: start..start + length,

@@ -44,8 +44,7 @@ impl World<'_> {
             .collect();
         let flows = &mut self.clients.flows;
         if let Some(log) = flows.log.take() {
-            history.broken_flows =
-                log.into_broken_flows(self.context.trial, &flows.changes, &history.records);
+            history.broken_flows = log.into_broken_flows(&flows.changes, &history.records);
         }
         history
     }

@@ -9,21 +9,26 @@
 //! - **Hot reads.** Reads of popular keys that would change nothing are *thinned*: they arrive n
 //!   times less often, and count n times.
 //!
+//! Keys that hardly ever change get more than their share of stretches with a write; see
+//! [`RareWrites`].
+//!
 //! The weight of an operation is the inverse of its chance to be measured, so weighted counts have
 //! the expectation of the full counts (D. G. Horvitz, D. J. Thompson, A generalization of sampling
 //! without replacement from a finite universe, JASA 47, 1952).
 
 mod permission;
+mod rare_writes;
 mod typical_weights;
 
 use std::ops::Range;
 
-use edgelag_base::{PopulationIx, Span, Time};
+use edgelag_base::{KeyId, PopulationIx, Span, Time};
 
-use super::Case;
+use super::{Case, Item};
 use crate::workload::OpKind;
 
 pub use permission::SamplingObstacle;
+pub use rare_writes::{LossyPurge, RareWrites, chance_of_any};
 pub use typical_weights::{TypicalWeights, WeightMeans};
 
 /// What each trial of a case simulates. The trials draw their keys and stretches themselves.
@@ -38,6 +43,11 @@ pub struct Sample {
     /// How long traffic runs before and after each stretch without being counted, so that caches,
     /// replicas and flows are as in a long run.
     pub margin: Span,
+    /// `None` if all keys are written at their true rates in every stretch.
+    pub rare_writes: Option<RareWrites>,
+    /// The times in which a write is caught by the start of a fault; ascending and disjoint. Each
+    /// stratum has one key that is not written then, and can have a second one that is.
+    pub writes_in_flight: Vec<Range<Time>>,
     /// Whether limited caches become as full as with all the time. If not, their hits are still
     /// true, but their evictions and their contents are not known.
     pub fills_caches: bool,
@@ -75,6 +85,14 @@ pub struct SampledNamespace {
     /// Thinning leaves a cache at least this many reads of a key per second, so that its entry
     /// neither becomes idle nor is evicted.
     pub least_reads_of_a_cache: f64,
+}
+
+impl SampledNamespace {
+    /// The keys that form an item.
+    pub fn keys_of(&self, item: Item) -> impl Iterator<Item = KeyId> + use<> {
+        let first = item.0 * self.keys_per_item;
+        (first..first + self.keys_per_item).map(KeyId)
+    }
 }
 
 /// The strata of the items that some namespaces share.

@@ -9,6 +9,7 @@ use edgelag_base::{KeyId, NamespaceIx, Rate, ReplicaIx, Span, Time};
 use crate::case::dependence::{Dependence, Omission};
 use crate::case::needs::Needs;
 use crate::case::{Case, Namespace, Population};
+use crate::case::{FlowStep, StepRef};
 use crate::conflicts::ConflictsSpec;
 use crate::faults::{Fault, FaultEffect, LinkImpairment};
 use crate::network::Leg;
@@ -82,6 +83,29 @@ impl Case {
         self.obstacle_to_stretches().is_none()
     }
 
+    /// Whether keys may be written more often than they truly are, if they count less for it. That
+    /// changes nothing for other keys or later times only if they share no queue, quota, cache room
+    /// or log, and if every key always has a value.
+    pub fn may_split_rare_writes(&self) -> bool {
+        let mut quotas = self.namespaces.iter().filter_map(|it| it.quota);
+        let shares_room = |namespace: &Namespace| {
+            let mut tiers = namespace.tiers();
+            !namespace.limited_tiers.is_empty()
+                && tiers.any(|it| it.purge.is_some() || it.write_through.as_f64() > 0.0)
+        };
+        let is_plain = |clients: &Population| {
+            let mut streams = clients.streams.iter();
+            streams.all(|it| it.is_regular() && it.process.is_poisson()) && !clients.has_home_keys()
+        };
+        let mut writers = self.namespace_indices().flat_map(|it| self.writers(it));
+
+        !self.has_queues()
+            && !quotas.any(|quota| quota.limits_partitions())
+            && !self.namespaces.iter().any(shares_room)
+            && writers.all(|clients| is_plain(self.arriving(clients)))
+            && self.first_obstacle(Omission::QuietTime).is_none()
+    }
+
     fn first_obstacle(&self, omission: Omission) -> Option<SamplingObstacle> {
         for clients in &self.populations {
             if let Some(obstacle) = self.obstacle_of_clients(clients, omission) {
@@ -106,7 +130,8 @@ impl Case {
         let obstacle = |dependence| SamplingObstacle::in_table("client", &clients.name, dependence);
 
         for dependence in Needs::of_population(clients).against(omission) {
-            if self.matters(dependence, clients.namespace, omission) {
+            let is_harmless = dependence == Dependence::Steps && self.has_passive_steps(clients);
+            if !is_harmless && self.matters(dependence, clients.namespace, omission) {
                 return Some(obstacle(dependence));
             }
         }
@@ -117,6 +142,32 @@ impl Case {
             return Some(obstacle(Dependence::SeveralKeys));
         }
         None
+    }
+
+    /// Whether the clients take a step of a flow that changes nothing after a hit: all later steps
+    /// read straight from replicas, which keep no trace of them.
+    fn has_passive_steps(&self, clients: &Population) -> bool {
+        let Some(StepRef { flow, .. }) = clients.step else {
+            return false;
+        };
+        let steps = &self.flows[flow].steps;
+
+        let is_plain_read = |step: &FlowStep| {
+            let needs = Needs::of_population(&self.populations[step.population]);
+            let mut dependences = needs.against(Omission::HotReads);
+            step.kind == OpKind::Read
+                && dependences.all(|it| {
+                    it == Dependence::Steps || !self.matters(it, step.namespace, Omission::HotReads)
+                })
+                && self
+                    .obstacle_of_namespace(step.namespace, Omission::HotReads)
+                    .is_none()
+        };
+        let meets_cache = |step: &FlowStep| self.namespaces[step.namespace].has_caches();
+
+        steps.iter().all(is_plain_read)
+            && steps[0].retries.is_none()
+            && !steps[1..].iter().any(meets_cache)
     }
 
     fn obstacle_of_namespace(
@@ -150,11 +201,15 @@ impl Case {
             Dependence::RetryBudget => namespace.may_fail,
             // The simulation makes up for absent reads in the log if it knows their rate.
             Dependence::ReadsInLog => omission == Omission::HotReads || namespace.has_caches(),
-            Dependence::LogPositions => self.depends_on_positions(index),
+            Dependence::LogPositions => {
+                omission == Omission::QuietTime || self.depends_on_positions(index)
+            }
             // Otherwise the simulation makes up for the absent messages.
             Dependence::MessageOrder => self.faults.iter().any(loses_messages),
             Dependence::GroupedMessages => self.depends_on_groups(index),
-            Dependence::AbsentValues => self.last_writes_mislead(index),
+            Dependence::AbsentValues => {
+                omission == Omission::QuietTime || self.last_writes_mislead(index)
+            }
             Dependence::Stampedes => self.has_queues(),
             Dependence::HybridClocks => self.has_clocks_that_jump(namespace),
             // A copy can fill another cache, and a quantile counts thinned reads too little.

@@ -5,7 +5,8 @@ use edgelag_base::NamespaceIx;
 use crate::case::{Case, Flow, OpLabel};
 use crate::workload::OpKind;
 
-/// The weights of one kind of operations, apart from those of time. Both are at least 1.
+/// The weights of one kind of operations, apart from those of time. Rare writes can have
+/// weights below 1, but their products with those of time are at least 1.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct WeightMeans {
     /// The mean over the simulated operations.

@@ -5,5 +5,6 @@ mod couplings;
 mod laws;
 mod long_effects;
 mod plans;
+mod rare_events;
 mod servers;
 mod weights;

@@ -1,0 +1,78 @@
+//! The writes that a sample draws for each key in advance. Besides those that it needs more of,
+//! these are the last ones in each gap.
+//!
+//! A write has effects that outlast any margin: the key exists or is deleted, its value expires, a
+//! replica has missed it, it has lost against the write before it. With its last two writes, a key
+//! enters the next stretch as it would after all.
+
+use edgelag_base::dist::standard_exponential;
+use edgelag_model::case::Sample;
+
+use super::ClientHandler;
+use crate::client::arrivals::NextArrival;
+use crate::client::selection::Selection;
+use crate::event::ClientEvent;
+use crate::priority;
+use crate::requests::Arrival;
+use crate::trial::Trial;
+use crate::trial::sample::DrawnSample;
+use crate::trial::writers::Writers;
+
+impl ClientHandler<'_, '_> {
+    /// Schedules the selected writes of all populations.
+    pub(super) fn schedule_drawn_writes(&mut self, selection: Selection) {
+        let trial = self.context.trial;
+        let Some(sample) = &trial.sample else {
+            return;
+        };
+
+        let all_writers = Writers::all(trial.case, &trial.keys);
+        let last = all_writers
+            .iter()
+            .flat_map(|writers| last_writes(trial, sample, writers));
+        for next in last.chain(sample.drawn_writes().copied()) {
+            let Arrival { at, kind, key, .. } = next.arrival;
+            let namespace = trial.case.populations[next.population].namespace;
+            if selection.includes(namespace, kind, key) {
+                let index = self.clients.drawn_writes.len() as u32;
+                self.clients.drawn_writes.push(next);
+                self.context
+                    .at(at, priority::WRITE_BEGINS, ClientEvent::DrawnWrite(index));
+            }
+        }
+    }
+
+    pub(super) fn begin_drawn_write(&mut self, index: u32) {
+        self.enter(self.clients.drawn_writes[index as usize], None);
+    }
+}
+
+/// The last writes of one population, or the last flows that write. They are never measured.
+fn last_writes(trial: &Trial, sample: &DrawnSample, writers: &Writers) -> Vec<NextArrival> {
+    let clients = writers.clients;
+    let gaps = sample.gaps(trial.case.namespaces[clients.namespace].begins);
+    let gaps: Vec<_> = gaps.into_iter().map(|it| writers.expected_in(it)).collect();
+    let of_population = trial.rng_stream.named("last writes").named(&clients.name);
+
+    let mut writes = Vec::new();
+    for key in sample.keys(clients.namespace) {
+        let share = writers.share_of(key);
+        let of_key = of_population.substream(u64::from(key.0));
+        let mut rng = of_key.rng();
+
+        for gap in &gaps {
+            // Seen backwards from the end of the gap, writes are a Poisson process, too.
+            let mut later_arrivals = 0.0;
+            for nth in 0..Sample::WRITES_OF_A_GAP {
+                later_arrivals += standard_exponential(&mut rng) / share;
+                let Some(at) = gap.time_before(later_arrivals) else {
+                    break;
+                };
+
+                let rng_stream = of_key.substream(gap.end.label()).substream(nth);
+                writes.push(writers.draw(key, at, rng_stream, &mut rng));
+            }
+        }
+    }
+    writes
+}

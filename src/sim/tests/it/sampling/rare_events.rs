@@ -1,0 +1,176 @@
+//! A sample has enough of the rare events that decide a result, and gives them their true weights.
+
+use edgelag_experiment::Scope;
+use edgelag_model::case::{MetricName, Stat};
+use edgelag_stats::Estimate;
+use edgelag_test_support::lab;
+
+const DAY: f64 = 86_400.0;
+const TTL: f64 = 60.0;
+const READS: f64 = 5_000.0;
+
+/// Equally popular keys in one cache, without network delays.
+fn cached(keys: u32, writes_a_day: f64, rest: &str) -> String {
+    format!(
+        "trials = 40
+         network.rtt.constant = '0ms'
+         namespace.kv.keys = {{ count = {keys}, popularity = 'uniform' }}
+         namespace.kv.replicas = ['IAD']
+         namespace.kv.cache.edge.ttl = '{TTL}s'
+         client.users.at = 'FRA'
+         client.users.reads = '{READS}/s'
+         client.users.writes = '{writes_a_day}/day'
+         {rest}"
+    )
+}
+
+/// The mean of the lesser of `time` and an exponential time with the rate `hazard`.
+fn mean_survival(hazard: f64, time: f64) -> f64 {
+    -(-hazard * time).exp_m1() / hazard
+}
+
+/// An entry lives until its TTL or the first purge that arrives, and is stale after the first write.
+/// The share of stale reads follows by renewal-reward, from fill to fill. The rates are of one key.
+fn stale_rate(reads: f64, writes: f64, loss: f64) -> f64 {
+    let lifetime = if loss == 1.0 {
+        TTL
+    } else {
+        mean_survival(writes * (1.0 - loss), TTL)
+    };
+    reads * (lifetime - mean_survival(writes, TTL)) / (1.0 + reads * lifetime)
+}
+
+/// Asserts agreement within twice the margin, which must itself be at most this share of the value.
+#[track_caller]
+fn assert_agrees(what: &str, estimate: Estimate, expected: f64, precision: f64) {
+    let (low, high) = estimate.interval.expect("several trials have an interval");
+    let margin = (high - estimate.value).max(estimate.value - low);
+
+    let comparison = format!("{what}: {:e} ± {margin:e} for {expected:e}", estimate.value);
+    println!("{comparison}");
+    assert!(
+        (estimate.value - expected).abs() <= 2.0 * margin,
+        "{comparison}"
+    );
+    assert!(margin <= precision * expected, "{comparison}");
+}
+
+/// If stretches were left to chance, a trial would have a write in about one of three.
+#[test]
+#[ignore = "slow"]
+fn rare_writes_give_stale_reads_but_keep_their_rate() {
+    for (keys, writes_a_day) in [(1, 3.0), (40, 5.0), (1_000, 100.0)] {
+        let found = lab::run(&cached(keys, writes_a_day, ""));
+
+        let (reads, writes) = (
+            READS / f64::from(keys),
+            writes_a_day / DAY / f64::from(keys),
+        );
+        let stale = stale_rate(reads, writes, 1.0);
+        assert_agrees("stale", found.read("stale_rate", "rate"), stale, 0.2);
+        assert_agrees(
+            "writes",
+            found.write("throughput", "rate"),
+            writes_a_day / DAY,
+            0.15,
+        );
+        assert_agrees("reads", found.read("throughput", "rate"), READS, 0.02);
+
+        let fetches = READS / (1.0 + reads * TTL);
+        assert_agrees(
+            "fetches",
+            found.read("origin_requests", "rate"),
+            fetches,
+            0.03,
+        );
+    }
+}
+
+/// Reads and writes both follow 1 + a sin t, so they meet 1 + a² / 2 times as often as at their means.
+#[test]
+#[ignore = "slow"]
+fn rare_writes_follow_the_day() {
+    let day = "client.users.day.sine = { peak = '20h', night = 0.2 }";
+    let found = lab::run(&cached(1, 10.0, day).replace("trials = 40", "trials = 100"));
+
+    let amplitude = (1.0 - 0.2) / (1.0 + 0.2);
+    let stale = stale_rate(READS, 10.0 / DAY, 1.0) * (1.0 + amplitude * amplitude / 2.0);
+    assert_agrees("stale", found.read("stale_rate", "rate"), stale, 0.2);
+    assert_agrees(
+        "writes",
+        found.write("throughput", "rate"),
+        10.0 / DAY,
+        0.15,
+    );
+}
+
+#[test]
+#[ignore = "slow"]
+fn rarely_lost_purges_give_stale_reads() {
+    for (writes_a_day, loss) in [(3.0, 0.01), (1_440.0, 1e-4), (14_400.0, 1e-3)] {
+        let purge = format!("namespace.kv.cache.edge.purge = {{ lease = true, loss = {loss} }}");
+        let found = lab::run(&cached(1, writes_a_day, &purge));
+
+        let stale = stale_rate(READS, writes_a_day / DAY, loss);
+        assert_agrees("stale", found.read("stale_rate", "rate"), stale, 0.25);
+        assert_agrees(
+            "writes",
+            found.write("throughput", "rate"),
+            writes_a_day / DAY,
+            0.15,
+        );
+    }
+}
+
+/// A visit fails if its page was replaced more than 6 s ago, which happens in the last 54 s of an entry.
+#[test]
+#[ignore = "slow"]
+fn rare_deployments_break_some_of_many_visits() {
+    let rows = lab::rows(
+        "trials = 40
+         network.rtt.constant = '0ms'
+         namespace.pages = { keys = 1, replicas = ['IAD'], cache.edge.ttl = '60s' }
+         namespace.assets = { keys = 1, replicas = ['IAD'] }
+         client.deploy = { at = 'IAD', arrivals.poisson = '2/day', \
+                           steps = [{ write = 'assets' }, { write = 'pages' }] }
+         client.visitors = { at = 'FRA', arrivals.poisson = '5000/s', \
+                             steps = [{ read = 'pages' }, { read = 'assets', keep = '6s' }] }",
+    );
+
+    let mut failures = rows.iter().filter(|row| {
+        row.metric() == MetricName::FlowFailures && row.stat() == Stat::Rate && row.is_overall()
+    });
+    let of_visitors = failures.find(|row| *row.scope() == Scope::of_flow("visitors"));
+
+    let expected = READS * (54.0 - mean_survival(2.0 / DAY, 54.0)) / (1.0 + READS * TTL);
+    assert_agrees("failures", of_visitors.unwrap().estimate, expected, 0.2);
+}
+
+/// A failover loses the writes of the last 100 ms, which are 10 on average. Reads change nothing about
+/// that, although the sample has ever fewer of the keys.
+#[test]
+#[ignore = "slow"]
+fn read_traffic_hides_no_lost_writes() {
+    const TRIALS: f64 = 12.0;
+
+    for reads in [2_000, 200_000, 2_000_000] {
+        let found = lab::run(&format!(
+            "trials = {TRIALS}
+             duration = '10min'
+             sample = 50_000
+             network.rtt.constant = '0ms'
+             namespace.kv = {{ keys = 1_000_000, replicas = ['IAD', 'FRA'], \
+                               replication.primary-backup = {{ lag = '100ms', promote_after = '1s' }} }}
+             client.users = {{ at = 'ORD', reads = '{reads}/s', writes = '100/s' }}
+             fault.crash = {{ what.site-down.at = 'IAD', start = '1min', for = '1min' }}"
+        ));
+
+        let lost: Vec<u64> = found.each(|tally| tally.lost_writes).collect();
+        let mean = lost.iter().sum::<u64>() as f64 / TRIALS;
+        assert!(lost.iter().all(|&it| it > 0), "{reads} reads/s: {lost:?}");
+        assert!(
+            (mean - 10.0).abs() < 4.0 * (10.0 / TRIALS).sqrt(),
+            "{reads} reads/s: {lost:?}"
+        );
+    }
+}

@@ -1,0 +1,170 @@
+//! Draws the writes of one item in some windows of time, in place of the arrivals of its clients.
+
+use std::ops::Range;
+
+use rand::RngExt;
+
+use edgelag_base::dist::standard_exponential;
+use edgelag_base::math::ln_1p;
+use edgelag_base::{KeyId, Rng, RngStream, Time};
+use edgelag_model::case::{Item, Sample, chance_of_any};
+
+use crate::client::arrivals::NextArrival;
+use crate::trial::writers::{ExpectedArrivals, Writers, draw_position};
+
+/// An item of a group of namespaces.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) struct GroupItem {
+    /// The position in [`Sample::items`].
+    pub(super) group: usize,
+    pub(super) item: Item,
+}
+
+impl GroupItem {
+    /// A random stream of its own.
+    pub(super) fn stream(self, parent: RngStream) -> RngStream {
+        parent
+            .substream(self.group as u64)
+            .substream(u64::from(self.item.0))
+    }
+}
+
+/// The arrivals that all writers expect in each of some windows.
+pub(super) struct Windows<'a> {
+    plan: &'a Sample,
+    writers: Vec<WritersInWindows<'a>>,
+}
+
+struct WritersInWindows<'a> {
+    writers: Writers<'a>,
+    expected: Vec<ExpectedArrivals>,
+}
+
+/// The Poisson process of the writes of one item in one or more windows.
+pub(super) struct ItemWrites<'a> {
+    sources: Vec<Source<'a>>,
+}
+
+/// The writes of one key by one population in one window.
+struct Source<'a> {
+    writers: &'a Writers<'a>,
+    expected: &'a ExpectedArrivals,
+    key: KeyId,
+    mean: f64,
+}
+
+impl<'a> Windows<'a> {
+    /// Leaves out the writers whose keys have homes; their arrivals are drawn as usual.
+    pub(super) fn new(plan: &'a Sample, all: &[Writers<'a>], times: &[Range<Time>]) -> Windows<'a> {
+        let placed = all.iter().filter(|it| !it.clients.has_home_keys());
+        let writers = placed.map(|writers| WritersInWindows {
+            writers: writers.clone(),
+            expected: times
+                .iter()
+                .map(|it| writers.expected_in(it.clone()))
+                .collect(),
+        });
+        Windows {
+            plan,
+            writers: writers.collect(),
+        }
+    }
+
+    /// The mean writes of an item per second.
+    pub(super) fn rate_of(&self, item: GroupItem) -> f64 {
+        let rates = self
+            .keys_of(item)
+            .map(|(it, key)| it.writers.share_of(key) * it.writers.per_second());
+        rates.sum()
+    }
+
+    /// The writes of an item in the windows at these positions.
+    pub(super) fn of(&self, item: GroupItem, windows: Range<usize>) -> ItemWrites<'_> {
+        let mut sources = Vec::new();
+        for (WritersInWindows { writers, expected }, key) in self.keys_of(item) {
+            let share = writers.share_of(key);
+            sources.extend(expected[windows.clone()].iter().map(|expected| Source {
+                writers,
+                expected,
+                key,
+                mean: share * expected.total(),
+            }));
+        }
+        ItemWrites { sources }
+    }
+
+    /// Each key of an item, with each population that writes to its namespace.
+    fn keys_of(&self, item: GroupItem) -> impl Iterator<Item = (&WritersInWindows<'a>, KeyId)> {
+        let sampled = |it: &WritersInWindows| &self.plan.namespaces[it.writers.clients.namespace];
+        let of_group = self
+            .writers
+            .iter()
+            .filter(move |it| sampled(it).items == item.group);
+        of_group.flat_map(move |it| sampled(it).keys_of(item.item).map(move |key| (it, key)))
+    }
+}
+
+impl ItemWrites<'_> {
+    /// The probability that there is any.
+    pub(super) fn chance(&self) -> f64 {
+        chance_of_any(self.mean())
+    }
+
+    /// Draws them, in order of time.
+    pub(super) fn draw(&self, rng_stream: RngStream) -> Vec<NextArrival> {
+        let mut rng = rng_stream.named("count").rng();
+        let first = standard_exponential(&mut rng);
+        self.place(count_from(first, self.mean(), &mut rng), rng_stream)
+    }
+
+    /// Draws them, given that there is at least one.
+    pub(super) fn draw_some(&self, rng_stream: RngStream) -> Vec<NextArrival> {
+        let mut rng = rng_stream.named("count").rng();
+        self.place(draw_positive_count(self.mean(), &mut rng), rng_stream)
+    }
+
+    fn mean(&self) -> f64 {
+        self.sources.iter().map(|source| source.mean).sum()
+    }
+
+    fn place(&self, count: u64, parent: RngStream) -> Vec<NextArrival> {
+        let mut rng = parent.named("places").rng();
+        let mut writes = Vec::new();
+        for nth in 0..count {
+            let means = self.sources.iter().map(|source| source.mean);
+            let Source {
+                writers,
+                expected,
+                key,
+                ..
+            } = self.sources[draw_position(means, &mut rng)];
+            if let Some(at) = expected.time_before(rng.random::<f64>() * expected.total()) {
+                writes.push(writers.draw(key, at, parent.substream(nth), &mut rng));
+            }
+        }
+        writes.sort_by_key(|write| write.arrival.at);
+        writes
+    }
+}
+
+/// Draws a Poisson count with this mean, given that it is not zero.
+pub(super) fn draw_positive_count(mean: f64, rng: &mut Rng) -> u64 {
+    let first = -ln_1p(-rng.random::<f64>() * chance_of_any(mean));
+    count_from(first, mean, rng)
+}
+
+/// Counts the events from `first` until `end`, in a Poisson process with one event per unit.
+fn count_from(first: f64, end: f64, rng: &mut Rng) -> u64 {
+    let mut position = first;
+    let mut count = 0;
+    while position < end {
+        count += 1;
+        position += standard_exponential(rng);
+    }
+    count
+}
+
+/// Rounds a weight up or down at random, so that its mean stays the same.
+pub(super) fn round_randomly(weight: f64, rng: &mut Rng) -> u64 {
+    (weight + rng.random::<f64>()) as u64
+}
