@@ -29,7 +29,7 @@ from questions import FAMILIES, draw
 ROOT = Path(__file__).resolve().parents[2]
 TARGET = Path(os.environ.get("CARGO_TARGET_DIR", ROOT / "target"))
 OUTCOMES = ("right", "false pass", "false fail", "inconclusive", "error")
-MAX_FALSE_FAILURES, MIN_RIGHT, MIN_COVERAGE = 0.01, 0.75, 0.92
+MAX_FALSE_FAILURES, MIN_RIGHT, MIN_COVERAGE = 0.01, 0.95, 0.92
 # Some formulas neglect small effects, and percentiles come from histograms.
 FORMULA_ERROR = 0.002
 
@@ -121,7 +121,7 @@ def coverage(results):
 
 
 def print_table(results):
-    columns = ("asked", *OUTCOMES, "coverage", "median CPU", "max CPU")
+    columns = ("asked", *OUTCOMES, "coverage", "median CPU", "p95 CPU", "max CPU")
     print(f"{'':9}" + "".join(f"{column:>13}" for column in columns))
 
     for family in [*dict.fromkeys(result.family for result in results), "all"]:
@@ -129,7 +129,8 @@ def print_table(results):
         seconds = [row.cpu_seconds for row in rows]
         cells = [len(rows), *(sum(row.outcome == it for row in rows) for it in OUTCOMES)]
         cells += [f"{coverage(rows):.1%}", f"{statistics.median(seconds):.1f} s"]
-        cells += [f"{max(seconds):.1f} s"]
+        p95 = sorted(seconds)[math.ceil(0.95 * len(seconds)) - 1]
+        cells += [f"{p95:.1f} s", f"{max(seconds):.1f} s"]
         print(f"{family:9}" + "".join(f"{cell:>13}" for cell in cells))
 
 

@@ -92,11 +92,21 @@ impl Results {
     /// Computes the results of one case. `failure_metrics` must cover all cases, so that all report
     /// the same metrics.
     pub fn of_case(outcome: &CaseTrials, failure_metrics: &FailureMetrics) -> Results {
-        let (case_summary, curves) = parallel::join(
+        // An unknown queue affects all results besides the summary, which omits single rows.
+        let emptied = outcome.unknown_queue().map(|_| outcome.emptied());
+        let known = emptied.as_ref().unwrap_or(outcome);
+
+        let (case_summary, mut curves) = parallel::join(
             || CaseSummary::of(outcome, failure_metrics),
-            || curves(outcome),
+            || curves(known),
         );
-        let flow_advice = FlowAdvice::of_case(outcome, &case_summary);
+        if emptied.is_some() {
+            // Rates over time would be zeros.
+            for curves in &mut curves {
+                curves.timeline.clear();
+            }
+        }
+        let flow_advice = FlowAdvice::of_case(known, &case_summary);
 
         let mut summary = Summary::default();
         summary.push(case_summary);
@@ -105,9 +115,9 @@ impl Results {
             case_runs: vec![CaseRun::of(outcome)],
             summary,
             curves,
-            flow_curves: flow_curves(outcome),
+            flow_curves: flow_curves(known),
             flow_advice: vec![flow_advice],
-            faults: Faults::of(outcome),
+            faults: Faults::of(known),
             assessments: vec![Assessment::new(outcome)],
         }
     }

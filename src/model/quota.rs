@@ -153,12 +153,6 @@ impl Quota {
         self.try_charge_all(&[self.limit_of_key(key, request)], now)
     }
 
-    /// What [`Quota::try_charge_key`] would return.
-    pub fn allows_key(&self, key: KeyId, request: QuotaRequest, now: Time) -> bool {
-        let (limit, rate) = self.limit_of_key(key, request);
-        rate.is_none_or(|rate| self.has_room(limit, service_time(rate), now))
-    }
-
     fn limit_of_partition(
         &self,
         partition: u32,

@@ -226,3 +226,42 @@ pub fn ample_servers(mean_busy: f64) -> f64 {
 
     mean_busy + STANDARD_DEVIATIONS * mean_busy.sqrt() + SPARE_SERVERS
 }
+
+/// The probability that a request waits in an M/M/c queue with this many servers, of which
+/// `mean_busy` are busy on average (Erlang C); 1 if they can't keep up. Fractions of a server don't
+/// count.
+pub(crate) fn waiting_probability(servers: f64, mean_busy: f64) -> f64 {
+    let servers = servers.floor();
+    if mean_busy >= servers {
+        return 1.0;
+    }
+
+    // Erlang B is the inverse of the sum of c (c − 1) … (c − k + 1) / aᵏ over all k.
+    let mut sum = 1.0;
+    let mut term = 1.0;
+    let mut factor = servers;
+    while factor >= 1.0 && term > f64::EPSILON * sum && sum < 1.0 / f64::EPSILON {
+        term *= factor / mean_busy;
+        sum += term;
+        factor -= 1.0;
+    }
+
+    let blocked = 1.0 / sum;
+    blocked / (1.0 - mean_busy / servers * (1.0 - blocked))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::waiting_probability;
+
+    /// M/M/1 waits with the probability ρ, and M/M/2 with 2ρ² / (1 + ρ). For many servers, the
+    /// limit is 1 / (1 + β Φ(β) / φ(β)) with c = a + β √a (Halfin and Whitt, Operations Research 29,
+    /// 1981), which is 0.2234 at β = 1.
+    #[test]
+    fn waiting_follows_closed_forms() {
+        assert!((waiting_probability(1.0, 0.3) - 0.3).abs() < 1e-12);
+        assert!((waiting_probability(2.0, 1.0) - 1.0 / 3.0).abs() < 1e-12);
+        assert!((waiting_probability(1_001_000.0, 1e6) - 0.2234).abs() < 1e-3);
+        assert!(waiting_probability(f64::NEG_INFINITY, 0.1) >= 1.0);
+    }
+}

@@ -9,6 +9,8 @@ use edgelag_model::case::{Case, Population, Rounds};
 use edgelag_model::faults::Schedule;
 use edgelag_model::workload::{ArrivalProcess, ArrivalsSpec};
 
+use crate::sampling::SAMPLED_ABOVE;
+use crate::sampling::queues::queues_look_known;
 use crate::spec::OptionalValue;
 use crate::spec::file::{ScenarioFile, StartSpec, UNLIMITED_DURATION};
 use crate::start::{MAX_SETTLING_TIME, backlog_factor, time_scale, warmup_of_traces};
@@ -22,9 +24,6 @@ const WANTED_FAULTS: f64 = 3.0;
 
 /// Waiting for those events makes a trial at most this large, unless it is sampled.
 pub(crate) const MAX_OPERATIONS: f64 = 400_000.0;
-
-/// The size of the sample for trials that would exceed [`MAX_OPERATIONS`].
-pub(crate) const SAMPLED_OPERATIONS: f64 = 100_000.0;
 
 /// The events that a case may take at `effort = 1`: about 20 CPU seconds.
 const BUDGET: f64 = 1.5e8;
@@ -131,18 +130,31 @@ fn steady_duration(case: &Case, scale: f64) -> f64 {
 
     if !is_sampled_early(case) {
         wanted = wanted.min(shortest.max(MAX_OPERATIONS / rate));
+    } else if !case.may_sample_time() {
+        // The work of such a sample still grows with the duration.
+        wanted = wanted.min(shortest.max(SAMPLED_ABOVE / rate));
     }
     wanted.min(MAX_SETTLING_TIME.as_secs_f64())
 }
 
-/// Whether a sample is used as soon as it saves work. With queues, quotas and faults it is only an
-/// approximation, and so the last resort.
+/// Whether a sample is used as soon as it saves work. With queues, quotas and faults, simulating all
+/// keys tells more, unless that would meet hardly any write.
 pub(crate) fn is_sampled_early(case: &Case) -> bool {
-    let mut quotas = case.namespaces.iter().filter_map(|it| it.quota);
-    !case.has_queues()
-        && case.faults.is_empty()
-        && !quotas.any(|quota| quota.limits_partitions())
+    let rate: f64 = case
+        .populations
+        .iter()
+        .map(Population::operations_per_second)
+        .sum();
+    let has_rare_writes = || {
+        let mut writes = case
+            .namespace_indices()
+            .filter_map(|it| case.effective_write_rate(it));
+        writes.any(|writes| writes * MAX_OPERATIONS < rate)
+    };
+
+    case.faults.is_empty()
         && case.sampling_obstacle().is_none()
+        && (case.resources().is_empty() || (has_rare_writes() && queues_look_known(case)))
 }
 
 /// The second by which all incidents and the recovery from them are over; 0 without incidents.

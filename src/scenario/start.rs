@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use edgelag_base::dist::Dist;
 use edgelag_base::{LocationIx, NamespaceIx, Span, Time};
 use edgelag_model::cache::{EvictionSpec, PurgeSpec, Tier, TierSpec};
-use edgelag_model::case::{Case, KeyMix, Namespace, Population, Stream};
+use edgelag_model::case::{Case, KeyMix, Namespace, Population, Resource, Stream};
 use edgelag_model::faults::{FaultEffect, LinkImpairment, Schedule};
 use edgelag_model::quota::{BURST, QuotaSpec};
 use edgelag_model::station::StationSpec;
@@ -235,7 +235,46 @@ fn queue_settling_time(case: &Case) -> Span {
             longest = longest.max(time).max(service);
         }
     }
-    Span::from_nanos_f64(RELAXATION_TIMES * 1e9 * longest).max(time_behind_caches(case))
+    let of_servers = Span::from_nanos_f64(RELAXATION_TIMES * 1e9 * longest);
+    of_servers
+        .max(time_behind_caches(case))
+        .max(quota_settling_time(case))
+}
+
+/// The time until quotas have used up the burst that they allow at first. A load of ρ times the
+/// limit needs 1 / (ρ − 1) times the length of the burst.
+fn quota_settling_time(case: &Case) -> Span {
+    /// A smaller excess is taken for this one, or the wait would have no end.
+    const MIN_EXCESS: f64 = 0.02;
+    /// The excess that is assumed where only an upper bound of the load is known.
+    const UNKNOWN_EXCESS: f64 = 0.1;
+    /// Allows for chance.
+    const HEADROOM: f64 = 1.5;
+
+    let mut longest: f64 = 0.0;
+    for resource in case.resources() {
+        let Resource::Quota(index, limit) = resource else {
+            continue;
+        };
+        let namespace = &case.namespaces[index];
+        let Some((quota, rate)) = namespace
+            .quota
+            .and_then(|it| Some((it, it.rate_of(limit)?)))
+        else {
+            continue;
+        };
+
+        let reads = case.clients(index).map(Population::reads_per_second).sum();
+        let load = case.quota_load(index, limit, reads);
+        let mut excess = load.busy / (load.service * rate.as_per_second()) - 1.0;
+        if quota.partitions > 1 || namespace.has_caches() {
+            excess = excess.min(UNKNOWN_EXCESS);
+        }
+        if excess > 0.0 {
+            longest = longest.max(load.service / excess.max(MIN_EXCESS));
+        }
+    }
+    Span::from_nanos_f64(HEADROOM * 1e9 * longest)
 }
 
 /// The time that queues get after the caches have filled. The load behind caches has only a lower

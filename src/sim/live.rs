@@ -13,11 +13,11 @@ use edgelag_model::case::Case;
 use edgelag_model::workload::OpKind;
 
 use crate::budget::Budget;
-use crate::client::arrivals::NextArrival;
 use crate::event_queue::Priority;
-use crate::requests::{Arrival, Request, RowTtls, sub_cache};
+use crate::requests::{Request, RowTtls};
 use crate::session::history::Record;
 use crate::session::recorder::Recorder;
+use crate::trial::arrival::{Arrival, NextArrival, sub_cache};
 use crate::trial::{Part, Trial};
 use crate::trial_error::TrialError;
 use crate::world::World;

@@ -3,7 +3,7 @@
 use rand::RngExt;
 
 use edgelag_base::{
-    Failure, KeyId, LocationIx, NamespaceIx, PopulationIx, Rng, RngStream, Span, Time, Version,
+    Failure, KeyId, LocationIx, NamespaceIx, PopulationIx, RngStream, Span, Time, Version,
 };
 use edgelag_model::cache::{Snapshot, Tier};
 use edgelag_model::case::{CacheGroup, Namespace};
@@ -102,20 +102,6 @@ impl Operation {
     }
 }
 
-/// Draws the sub-cache of the first tier for a read that is not an arrival, such as a probe.
-pub(crate) fn sub_cache(namespace: &Namespace, rng_stream: RngStream) -> u16 {
-    draw_sub_cache(namespace, &mut Purpose::What.of(rng_stream).rng())
-}
-
-/// Draws the sub-cache of the first tier for a read.
-#[inline]
-pub(crate) fn draw_sub_cache(namespace: &Namespace, rng: &mut Rng) -> u16 {
-    match namespace.first_rules() {
-        Some(rules) if rules.sub_caches > 1 => rng.random_range(0..rules.sub_caches),
-        _ => 0,
-    }
-}
-
 /// Draws the sub-cache of a tier that is not the first, for a request with this random stream.
 #[inline]
 pub(crate) fn later_sub_cache(namespace: &Namespace, tier: Tier, rng_stream: RngStream) -> u16 {
@@ -140,28 +126,6 @@ pub(crate) fn first_phase(kind: OpKind, updates: &UpdatesSpec) -> Phase {
         OpKind::Read => Phase::Reading,
         OpKind::Update if !matches!(updates, UpdatesSpec::AtOwner) => Phase::Reading,
         OpKind::Update | OpKind::Write | OpKind::Delete => Phase::Writing,
-    }
-}
-
-/// An operation that is about to begin. Its kind, key and sub-cache are drawn from its own random
-/// stream.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Arrival {
-    pub(crate) at: Time,
-    pub(crate) rng_stream: RngStream,
-    pub(crate) key: KeyId,
-    /// The sub-cache of the first tier that it uses.
-    pub(crate) sub_cache: u16,
-    pub(crate) kind: OpKind,
-}
-
-impl Arrival {
-    /// The priority at its instant: writes begin before reads.
-    pub(crate) fn priority(&self) -> Priority {
-        match self.kind {
-            OpKind::Write | OpKind::Delete => priority::WRITE_BEGINS,
-            OpKind::Read | OpKind::Update => priority::READ_BEGINS,
-        }
     }
 }
 

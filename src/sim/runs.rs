@@ -314,7 +314,8 @@ pub(crate) fn run_recorded(
     is_wanted: &(dyn Fn() -> bool + Sync),
 ) -> Result<TracedTrial, TrialError> {
     let on_progress = |_| is_wanted();
-    let trial = full_load::settled(Trial::new(case, trial, &on_progress), &on_progress);
+    let mut trial = Trial::new(case, trial, &on_progress);
+    let unknown_queue = full_load::settle(&mut trial, &on_progress);
     let mut world = recorded_world(&trial);
     world.context.tracer = tracer.map(Box::new);
     world.run(&on_progress)?;
@@ -322,6 +323,7 @@ pub(crate) fn run_recorded(
     let trace = take_trace(&mut world);
     let history = world.take_history();
     let mut observations = world.finish_with(&history);
+    observations.unknown_queue = unknown_queue;
     complete(&trial, &mut observations, &on_progress)?;
     Ok(TracedTrial {
         observations,

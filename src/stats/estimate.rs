@@ -109,6 +109,15 @@ impl SampledEstimate {
         self
     }
 
+    /// For a rate of a weighted sample, to which one typical event adds this much. The interval
+    /// allows for such events, even if the trials had only lighter ones, or none.
+    #[must_use]
+    pub fn with_event_weight(mut self, weight: f64) -> SampledEstimate {
+        self.variation.event_weight = weight;
+        self.update_interval();
+        self
+    }
+
     /// Converts to a unit that is `size` times as large. Not for shares and censored durations.
     #[must_use]
     pub fn in_unit(mut self, size: f64) -> SampledEstimate {
@@ -118,6 +127,7 @@ impl SampledEstimate {
         );
 
         self.estimate = self.estimate.in_unit(size);
+        self.variation.event_weight /= size;
         for deviation in &mut self.variation.deviations {
             *deviation /= size;
         }
@@ -271,5 +281,13 @@ mod tests {
     #[test]
     fn one_trial_has_no_interval() {
         assert_eq!(ratio(&[(3.0, 10)]).unwrap().interval, None);
+    }
+
+    /// No event in any trial gives the Poisson bound of 3.69 events, each with its weight.
+    #[test]
+    fn a_rate_allows_for_unseen_heavy_events() {
+        let rate = sampled_mean(&[0.0; 8]).unwrap().with_event_weight(2.0);
+        let (low, high) = rate.estimate.interval.unwrap();
+        assert!(low <= 0.0 && (high - 2.0 * 3.69).abs() < 0.1, "{high}");
     }
 }

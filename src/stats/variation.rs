@@ -26,6 +26,8 @@ pub struct TrialVariation {
     pub(crate) expected_events: Option<f64>,
     /// For shares of a weighted sample: the effective number of its operations.
     pub(crate) effective_count: Option<u64>,
+    /// For rates of a weighted sample: what one more typical event would add; otherwise 0.
+    pub(crate) event_weight: f64,
     /// For quantiles of histograms: their interval, which is not symmetric.
     pub(crate) quantile: Option<Box<QuantileInterval>>,
     /// For quantiles of censored durations: the durations.
@@ -67,7 +69,8 @@ impl TrialVariation {
         }
 
         let half_width = half_width?;
-        let skewed_high = self.skewed_bound(value, self.asymmetry(), adjusted_confidence);
+        let asymmetry = self.asymmetry().max(self.event_weight);
+        let skewed_high = self.skewed_bound(value, asymmetry, adjusted_confidence);
         Some((
             (value - half_width).max(0.0),
             (value + half_width).max(skewed_high),

@@ -40,8 +40,8 @@ pub enum Caveat {
     /// In these cases, users who wait during a fault start no further operations. Few operations
     /// then fail, although the users are not served.
     UsersWait(Vec<usize>),
-    /// In these cases, requests wait for longer than the sample follows them.
-    BacklogInSample(Vec<usize>),
+    /// The samples of these cases can't reproduce a queue, so the metrics that it affects are missing.
+    UnknownQueue(Vec<usize>),
     /// The worst cases in losses, failures or saturation, or expensive winners.
     Trouble {
         /// Cases that are close to one another.
@@ -77,8 +77,6 @@ pub(super) fn caveats(
     caveats.extend(doubts_about_flows(profiles, chosen));
     caveats.extend(objective.and_then(|objective| unranked(profiles, chosen, objective)));
     caveats.extend(waiting_users(profiles));
-    let backlogs = cases_where(profiles, |profile| profile.outwaits_sample);
-    caveats.extend(unless_empty(backlogs).map(Caveat::BacklogInSample));
     caveats.extend(troubles(profiles, verdict, &with_goals));
     if !with_goals.contains(&Figure::Cost) {
         caveats.extend(expensive_winners(profiles, verdict));
@@ -90,6 +88,8 @@ pub(super) fn caveats(
         caveats.extend(unless_empty(forbidden).map(Caveat::NotAllowed));
         let overloaded = cases_where(profiles, |profile| profile.assessment.overloaded.is_some());
         caveats.extend(unless_empty(overloaded).map(Caveat::Overloaded));
+        let unknown = cases_where(profiles, |profile| profile.unknown_queue.is_some());
+        caveats.extend(unless_empty(unknown).map(Caveat::UnknownQueue));
     }
     caveats
 }

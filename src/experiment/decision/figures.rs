@@ -70,6 +70,8 @@ pub enum Lack {
     Incident,
     /// The goal must hold during incidents, but it has values only for the whole run.
     Phases,
+    /// The metric depends on a queue that the sample can't reproduce.
+    Queue,
 }
 
 impl Missing {
@@ -331,6 +333,12 @@ impl<'a> Figures<'a> {
     /// The figure in each selected namespace, city and phase; at least one part. Those to which the
     /// figure does not apply are left out, unless it applies to none.
     pub(super) fn parts(&self, selection: &Selection) -> Vec<FigurePart> {
+        if let Some(queue) = &self.summary.unknown_queue
+            && queue.affects(selection.figure.main_measure())
+        {
+            return vec![Err(Missing::Untested(Lack::Queue))];
+        }
+
         // Otherwise each namespace would look for them.
         let incidents = self.incidents();
         let figures = Figures {

@@ -2,6 +2,7 @@
 //! so no value of such a case says anything about a system that keeps running.
 
 use edgelag_base::LocationIx;
+use edgelag_model::case::{Reach, Resource};
 use edgelag_sim::counters::StationTally;
 
 use crate::trials::CaseTrials;
@@ -19,17 +20,21 @@ pub(super) fn overloaded_servers(outcome: &CaseTrials) -> Option<String> {
         return Some(name);
     }
 
+    if let Some(queue) = outcome.unknown_queue() {
+        return (queue.reach == Reach::Overload).then(|| queue.name.clone());
+    }
+
     let case = outcome.case;
     for (station, servers) in case.limited_stations() {
         let has_no_limit = case.stations[station].queue.is_none();
         if has_no_limit && is_growing(&outcome.station_tallies(station), servers) {
-            return Some(format!("the servers of {}", case.station_name(station)));
+            return Some(case.resource_name(Resource::Servers(station)));
         }
     }
 
     let mut locations = (0..case.bandwidths.len()).map(LocationIx::from_position);
     let at = locations.find(|&at| has_full_link(outcome, at))?;
-    Some(format!("the link of {}", case.locations[at].name))
+    Some(case.resource_name(Resource::Link(at)))
 }
 
 fn is_growing(trials: &[&StationTally], servers: u32) -> bool {

@@ -2,7 +2,8 @@
 
 use edgelag_base::{Failure, NamespaceIx};
 use edgelag_model::case::{
-    Case, Cities, Figure, Measure, MetricName, OpLabel, Period, Selection, Stat, Timing,
+    Case, Cities, Figure, Measure, MetricName, OpLabel, Period, Reach, Selection, Stat, Timing,
+    UnknownQueue,
 };
 use edgelag_model::workload::OpKind;
 use edgelag_scenario::SystemValue;
@@ -57,8 +58,8 @@ pub struct Profile {
     pub effort: Option<f64>,
     /// Whether its trials simulate only a sample of the traffic.
     pub(super) is_sampled: bool,
-    /// Whether requests wait for servers until after the stretch that they belong to.
-    pub(super) outwaits_sample: bool,
+    /// The queue that its sample can't reproduce, unless that is overloaded.
+    pub unknown_queue: Option<UnknownQueue>,
     /// See [`Case::diverts_reads`].
     pub(super) diverts_reads: bool,
     /// Whether some users wait for an answer before their next operation.
@@ -324,7 +325,10 @@ impl Profile {
                 .any(|index| case.namespaces[index].has_caches()),
             effort: case.rounds.effort(),
             is_sampled: case.sample.is_some(),
-            outwaits_sample: outwaits_sample(case, summary),
+            unknown_queue: summary
+                .unknown_queue
+                .clone()
+                .filter(|it| it.reach != Reach::Overload),
             diverts_reads: covered.any(|index| case.diverts_reads(index)),
             has_closed_loop: whole.has_closed_loop,
             offered_load: whole.offered_load,
@@ -380,6 +384,7 @@ impl Profile {
         is_measured(Figure::READ_P50)
             || is_measured(Figure::WRITE_P50)
             || self.number(Figure::Throughput) > 0.0
+            || self.assessment.overloaded.is_some()
     }
 
     /// How much of its tightest limit the case uses: 1 at the limit, 0 without goals.
@@ -449,18 +454,6 @@ fn overall_rows<'a>(
         None => summary.of_metric(metric).collect(),
     };
     rows.into_iter().filter(|row| row.is_overall())
-}
-
-/// Whether waits for servers outlast the margins of a sample, so that it misses what follows them.
-fn outwaits_sample(case: &Case, summary: &CaseSummary) -> bool {
-    let Some(sample) = &case.sample else {
-        return false;
-    };
-
-    let has_gaps = sample.periods.iter().any(|period| period.weight > 1);
-    let mut waits = summary.of_metric(MetricName::QueueWait);
-    let is_long = |row: &Row| row.estimate.value > sample.margin.as_secs_f64();
-    has_gaps && waits.any(is_long)
 }
 
 fn highest_share(

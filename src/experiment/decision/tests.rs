@@ -67,7 +67,7 @@ fn case() -> Profile {
         has_caches: false,
         effort: None,
         is_sampled: false,
-        outwaits_sample: false,
+        unknown_queue: None,
         diverts_reads: false,
         has_closed_loop: false,
         offered_load: 0.0,

@@ -26,8 +26,21 @@ pub(super) enum Detail {
     Full,
 }
 
-/// The estimates from all trials of `outcome` together. Those of phases come last.
+/// The estimates from all trials of `outcome` together, without those that an unknown queue
+/// affects. Those of phases come last.
 pub(super) fn case_rows(
+    outcome: &CaseTrials,
+    failure_metrics: &FailureMetrics,
+    detail: Detail,
+) -> Vec<Row> {
+    let mut rows = measured_rows(outcome, failure_metrics, detail);
+    if let Some(queue) = outcome.unknown_queue() {
+        rows.retain(|row| !queue.affects(row.measure()));
+    }
+    rows
+}
+
+fn measured_rows(
     outcome: &CaseTrials,
     failure_metrics: &FailureMetrics,
     detail: Detail,

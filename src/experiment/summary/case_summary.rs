@@ -2,7 +2,7 @@
 
 use rustc_hash::FxHashMap;
 
-use edgelag_model::case::{Measure, MetricName, Phase, RowSelection};
+use edgelag_model::case::{Measure, MetricName, Phase, RowSelection, UnknownQueue};
 
 use super::case_rows::{Detail, case_rows};
 use super::failures::FailureMetrics;
@@ -20,6 +20,8 @@ pub struct CaseSummary {
     pub server_timelines: Vec<ServerTimeline>,
     /// The values of single trials; empty unless they were requested.
     pub trials: Vec<TrialRows>,
+    /// The queue because of which rows are missing, if any.
+    pub(crate) unknown_queue: Option<UnknownQueue>,
     /// First the rows of the whole run, then those of phases.
     rows: Vec<Row>,
     whole_run_count: usize,
@@ -43,7 +45,7 @@ impl CaseSummary {
         let rows = all_rows(outcome, failure_metrics);
         CaseSummary {
             server_timelines: server_timelines(outcome),
-            ..CaseSummary::from_rows(&outcome.case.label, rows)
+            ..CaseSummary::from_rows(outcome, rows)
         }
     }
 
@@ -51,7 +53,7 @@ impl CaseSummary {
     /// never occurred has the value 0.
     pub(crate) fn for_goals(outcome: &CaseTrials) -> CaseSummary {
         let rows = all_rows(outcome, &FailureMetrics::all_of(outcome.case));
-        CaseSummary::from_rows(&outcome.case.label, rows)
+        CaseSummary::from_rows(outcome, rows)
     }
 
     /// Only the rows over all locations.
@@ -60,10 +62,10 @@ impl CaseSummary {
         failure_metrics: &FailureMetrics,
     ) -> CaseSummary {
         let rows = case_rows(outcome, failure_metrics, Detail::Overall);
-        CaseSummary::from_rows(&outcome.case.label, rows)
+        CaseSummary::from_rows(outcome, rows)
     }
 
-    fn from_rows(label: &str, rows: Vec<Row>) -> CaseSummary {
+    fn from_rows(outcome: &CaseTrials, rows: Vec<Row>) -> CaseSummary {
         let mut position_by_key: FxHashMap<Scope, FxHashMap<Measure, usize>> = FxHashMap::default();
         let mut positions_by_metric: FxHashMap<MetricName, Vec<usize>> = FxHashMap::default();
         for (position, row) in rows.iter().enumerate() {
@@ -78,7 +80,8 @@ impl CaseSummary {
         }
 
         CaseSummary {
-            label: label.to_owned(),
+            label: outcome.case.label.clone(),
+            unknown_queue: outcome.unknown_queue().cloned(),
             server_timelines: Vec::new(),
             trials: Vec::new(),
             whole_run_count: rows.partition_point(|row| row.scope().phase().is_none()),

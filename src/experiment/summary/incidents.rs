@@ -5,7 +5,7 @@ use edgelag_base::{Failure, Span};
 use edgelag_model::case::{Case, Measure, MetricName, OpLabel, Phase, Stage, Stat};
 use edgelag_model::workload::OpKind;
 use edgelag_sim::counters::{IncidentTally, NamespaceTally, PhaseTally, UnansweredTime};
-use edgelag_stats::{CensoredDuration, Estimate, SampledEstimate, sampled_censored, sampled_ratio};
+use edgelag_stats::{CensoredDuration, Estimate, sampled_censored, sampled_ratio};
 
 use super::durations;
 use super::failures::NamespaceFailures;
@@ -119,8 +119,10 @@ fn add_operations(
         }
     }
 
-    let throughput = per_second_of_phase(phases, |phase| phase.op(op).latency.count());
-    table.add(Measure::rate(op, MetricName::Throughput), throughput);
+    let throughput = Measure::rate(op, MetricName::Throughput);
+    add_per_second(table, throughput, phases, |phase| {
+        phase.op(op).latency.count()
+    });
 
     let stale = per_trial(&trials, |trial| trial.stale.as_pair());
     table.add_share(Measure::rate(op, MetricName::StaleRate), &stale);
@@ -136,27 +138,31 @@ fn add_origin_requests(table: &mut ScopeTable, phases: &[&PhaseTally]) {
     });
 
     if has_reads {
-        table.add(
-            Measure::rate(OpKind::Read, MetricName::OriginRequests),
-            per_second_of_phase(phases, |phase| phase.origin_requests),
-        );
+        let measure = Measure::rate(OpKind::Read, MetricName::OriginRequests);
+        add_per_second(table, measure, phases, |phase| phase.origin_requests);
     }
 }
 
-/// A count per second of a phase, whose length may differ between trials. Its `n` is the sum of
+/// Adds a count per second of a phase, whose length may differ between trials. Its `n` is the sum of
 /// the counts.
-fn per_second_of_phase(
+fn add_per_second(
+    table: &mut ScopeTable,
+    measure: Measure,
     phases: &[&PhaseTally],
     count: impl Fn(&PhaseTally) -> u64,
-) -> Option<SampledEstimate> {
+) {
     let ratios = per_trial(phases, |phase| {
         let scaled = count(phase) as f64 * NANOS_PER_SECOND;
         (scaled, phase.length.as_nanos())
     });
 
-    let mut sampled = sampled_ratio(&ratios)?;
-    sampled.estimate.n = phases.iter().map(|phase| count(phase)).sum();
-    Some(sampled)
+    let mut rate = sampled_ratio(&ratios);
+    if let Some(rate) = &mut rate {
+        rate.estimate.n = phases.iter().map(|phase| count(phase)).sum();
+    }
+
+    let seconds = phases.iter().map(|phase| phase.length.as_secs_f64()).sum();
+    table.add_rate(measure, rate, seconds);
 }
 
 /// Adds the share of failures in the second half of the time after the last incident.

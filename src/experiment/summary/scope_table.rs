@@ -100,7 +100,29 @@ impl<'a> ScopeTable<'a> {
 
     /// Adds a rate, from the counts of the whole measured time.
     pub(super) fn add_per_second<N: Copy + Into<u128>>(&mut self, measure: Measure, counts: &[N]) {
-        self.add(measure, per_second(counts, self.measured_seconds()));
+        let seconds = self.measured_seconds();
+        let rate = per_second(counts, seconds);
+        self.add_rate(measure, rate, seconds * counts.len() as f64);
+    }
+
+    /// Adds a rate of events that all trials together have counted for this many seconds.
+    pub(super) fn add_rate(
+        &mut self,
+        measure: Measure,
+        rate: Option<SampledEstimate>,
+        seconds: f64,
+    ) {
+        // Other events, such as fetches, are not thinned, so they are lighter than operations.
+        let is_weighted = self.case.sample.is_some() && measure.metric == MetricName::Throughput;
+        let weight = self.weight_of(measure.op) / seconds;
+        let weighted = |rate: SampledEstimate| {
+            if is_weighted {
+                rate.with_event_weight(weight)
+            } else {
+                rate
+            }
+        };
+        self.add(measure, rate.map(weighted));
     }
 }
 

@@ -109,6 +109,10 @@ pub(super) fn server_timelines(outcome: &CaseTrials) -> Vec<ServerTimeline> {
     let case = outcome.case;
 
     let mut timelines = Vec::new();
+    if outcome.unknown_queue().is_some() {
+        return timelines;
+    }
+
     for (index, servers) in case.limited_stations() {
         timelines.push(ServerTimeline {
             scope: Scope::from_station(case, &case.stations[index]),

@@ -1,12 +1,15 @@
 //! The finished trials of a case, from which all estimates are made.
 
+use std::cmp::Reverse;
+
 use edgelag_base::{Span, StationIx};
-use edgelag_model::case::Case;
+use edgelag_model::case::{Case, UnknownQueue};
 use edgelag_sim::Execution;
 use edgelag_sim::counters::{LocationTally, NamespaceTally, Observations, StationTally};
 use edgelag_stats::InterimAnalyses;
 
 use super::plan::Plan;
+use crate::trials::saved::empty_trial;
 
 /// The finished trials of one case, in order.
 pub struct CaseTrials<'a> {
@@ -47,6 +50,24 @@ impl<'a> CaseTrials<'a> {
             .cloned()
         {
             self.trials.fill(stopped);
+        }
+    }
+
+    /// The queue that a sample can't reproduce; of several, the first with the widest reach.
+    pub fn unknown_queue(&self) -> Option<&UnknownQueue> {
+        let queues = self
+            .trials
+            .iter()
+            .filter_map(|it| it.unknown_queue.as_ref());
+        queues.min_by_key(|queue| Reverse(queue.reach))
+    }
+
+    /// The same number of trials, in which nothing was counted.
+    pub(crate) fn emptied(&self) -> CaseTrials<'a> {
+        CaseTrials {
+            trials: vec![empty_trial(self.case); self.trials.len()],
+            numbers: self.numbers.clone(),
+            ..*self
         }
     }
 

@@ -52,8 +52,8 @@ pub fn each_trial(
                 Ok(observations) => on_finished(job, observations),
                 Err(TrialError::Cancelled) => {}
                 Err(TrialError::Overrun(overrun)) => match overrun.overloaded() {
-                    // A search for a size includes sizes that are too small.
-                    stopped_by @ Some(_) if plan.cases.len() > 1 => {
+                    // The backlog of an incident might drain, but must not abort other cases.
+                    stopped_by @ Some(_) if plan.cases.len() > 1 || case.incidents().is_empty() => {
                         let empty = empty_trial(case);
                         on_finished(
                             job,

@@ -100,6 +100,7 @@ pub(super) fn empty_trial(case: &Case) -> Observations {
         events: 0,
         faults: Vec::new(),
         stopped_by: None,
+        unknown_queue: None,
     }
 }
 

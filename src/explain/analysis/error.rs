@@ -91,6 +91,12 @@ pub enum WhyError {
         /// The number of the trial.
         trial: u32,
     },
+    /// No request has waited in the sample, so its reads are not those of the system.
+    #[error("a sample can't reproduce {queue}")]
+    UnknownQueue {
+        /// The name of the queue, followed by the reason.
+        queue: String,
+    },
     /// The query names a key that the sample of the trial does not contain.
     #[error("the weighted sample of trial {trial} has no read{criteria}")]
     NotInSample {
@@ -148,6 +154,7 @@ impl WhyError {
             WhyError::NoMatchingRead { .. } => {
                 "omit --location, --key or --namespace, or select another --trial"
             }
+            WhyError::UnknownQueue { .. } => "to simulate all traffic, add --set sample=off",
             WhyError::NotInSample { .. } => {
                 "select a more popular key, or simulate all operations for a shorter time: --set \
                  sample=off --set duration=TIME"

@@ -307,7 +307,7 @@ impl Room {
 /// The trials so far of the baseline, or of the case with one remedy.
 struct Arm<'a> {
     trials: CaseTrials<'a>,
-    /// Whether the queues of a trial exceeded their limit. Then it gets no more trials.
+    /// Whether a queue exceeded its limit, or is unknown to the sample. Then it gets no more trials.
     has_overflowed: bool,
 }
 
@@ -632,6 +632,9 @@ fn add_trials(arms: &mut [Arm], total: u32, on_progress: &OnProgress) -> Option<
 
     for ((position, trial), result) in jobs.into_iter().zip(results) {
         match result {
+            Ok(observations) if observations.unknown_queue.is_some() => {
+                arms[position].has_overflowed = true;
+            }
             Ok(observations) => arms[position].trials.add(trial, observations),
             Err(TrialError::Overrun(_)) => arms[position].has_overflowed = true,
             Err(TrialError::Cancelled) => return None,

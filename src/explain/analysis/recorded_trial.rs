@@ -123,6 +123,10 @@ impl<'a> RecordedTrial<'a> {
             record_trial(case, query.trial).map_err(|error| WhyError::Overrun {
                 message: error.to_string(),
             })?;
+        if let Some(queue) = &observations.unknown_queue {
+            let queue = format!("{} {}", queue.name, queue.reason);
+            return Err(WhyError::UnknownQueue { queue });
+        }
         let failed = FailedRead::select(&history, &selector, &observations.faults);
         let mut flows = observations.flows;
         if !query.asks_for_flows() {

@@ -204,7 +204,7 @@ impl StaleKey {
     ) -> Option<Explanation> {
         let case = &scenario.cases[position];
 
-        // To load servers and caches, a sample would have to repeat all passes of its trial.
+        // To load servers and caches, a sample would have to repeat the first pass of its trial.
         let traced = if case.sample.is_some() {
             trace_key_alone(case, self.trial, self.namespace, self.key, until)
         } else if is_affordable(case, until, operations) {

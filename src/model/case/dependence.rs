@@ -37,7 +37,6 @@ edgelag_base::named! {
         GroupedMessages = "replication",
         HybridClocks = "conflicts.hybrid-clock",
         UseCounts = "*.capacity.eviction",
-        Stampedes = "cache.*.coalesce",
         Sessions = "sessions",
         Steps = "steps",
         HedgedReads = "hedge",
@@ -85,8 +84,7 @@ impl Dependence {
             | D::MessageOrder
             | D::GroupedMessages
             | D::HybridClocks
-            | D::UseCounts
-            | D::Stampedes => &[Keys],
+            | D::UseCounts => &[Keys],
             D::ReadsInLog => &[Keys, HotReads],
             D::Steps | D::HedgedReads | D::MeasuredHedges | D::AccessDelay | D::ReadRepair => {
                 &[HotReads]
@@ -182,10 +180,6 @@ impl Dependence {
                 "evicts by a policy that depends on the very next miss of any key",
                 "set `eviction = \"s3-fifo\"` or `\"lru\"`; hits then differ by some points",
             ),
-            Dependence::Stampedes => (
-                "lets all reads of an expired entry fetch at once, and such bursts queue at servers",
-                "set `coalesce = true`; the servers then get one request instead of each burst",
-            ),
             Dependence::Sessions => (
                 "has sessions, whose guarantees are judged by all reads since the start",
                 "remove `sessions`, and test the guarantees with a shorter duration",
@@ -233,9 +227,8 @@ impl Dependence {
                 "give each fault a time with `at`; results then hold for that many faults",
             ),
             Dependence::AbsentValues => (
-                "has keys without a value, whose share depends on which writes were rejected, or \
-                 on the day at their home",
-                "remove `existing`, `expires` and deletes; all reads then find a value",
+                "has values that expire, whose share depends on the day at their home",
+                "remove `expires`; values then stay until they are deleted",
             ),
             Dependence::LostDisks => (
                 "loses disks, with writes of any age",

@@ -60,8 +60,9 @@ pub use phase_times::{ActiveTimes, ByStage, PhaseTimes, Stage};
 pub use population::{FlashCrowd, Population, PopulationKeys, Stream};
 pub use rounds::Rounds;
 pub use sample::{
-    Band, Chooser, ItemStrata, LossyPurge, Ranking, RareWrites, Sample, SampledNamespace,
-    SampledPeriod, SamplingObstacle, TypicalWeights, WeightMeans, chance_of_any,
+    Band, Chooser, ItemStrata, Load, LossyPurge, QueueModel, QueueRules, Ranking, RareWrites,
+    Reach, Resource, Sample, SampledNamespace, SampledPeriod, SamplingObstacle, TypicalWeights,
+    UnknownQueue, WeightMeans, chance_of_any,
 };
 pub use sessions::{Token, TokenScope, UserSessions, WhenBehind};
 pub use sites::{LimitedCaches, LimitedTiers, StationTable};

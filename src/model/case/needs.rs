@@ -10,11 +10,14 @@
 //! keys are absent, when hits of hot keys are thinned, and when only stretches of time are
 //! simulated. A comment that speaks only of single operations or of one key says that, too. A time
 //! for which an operation keeps acting also belongs in the margin (`scenario/sampling/margin.rs`).
+//! And a field is a [`Disturbance`] unless requests still reach each queue one by one, at a constant
+//! rate, and whatever became of earlier ones.
 
 use std::ops::BitOrAssign;
 
-use edgelag_base::Probability;
+use edgelag_base::{Probability, Time};
 
+use self::Disturbance::{Bursts, Feedback, Irregularity};
 use self::Need::{KeysTogether, KeysTogetherInCaches, TimeOrder, TimeOrderPerKey};
 use super::dependence::{Dependence, Omission};
 use super::{
@@ -22,7 +25,7 @@ use super::{
     UpperTier, UserSessions,
 };
 use crate::cache::{Capacity, EvictionSpec, PurgeBy, PurgeSpec, Tier, TierSpec};
-use crate::conflicts::{ConflictsSpec, Retries};
+use crate::conflicts::{ConflictsSpec, Retries, UpdatesSpec};
 use crate::faults::{Fault, Schedule};
 use crate::quota::QuotaSpec;
 use crate::replication::{Coupling, Policy, ReadPath};
@@ -44,6 +47,17 @@ pub(super) enum Need {
     KeysTogetherInCaches,
 }
 
+/// Why the requests to a queue are not a Poisson process that is independent of the queue.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Disturbance {
+    /// Their rate varies, or one follows another. A queue with spare servers doesn't notice.
+    Irregularity,
+    /// Long waits cause further requests. A queue with spare servers has none.
+    Feedback,
+    /// Any number of them can arrive at once.
+    Bursts,
+}
+
 /// The needs of clients whose later requests depend on when an answer arrives.
 const REACTS_TO_LATENCY: &[Need] = &[TimeOrder, KeysTogether];
 
@@ -54,6 +68,8 @@ pub(super) struct Needs {
     bits: u32,
     /// One bit for each [`Dependence`].
     dependences: u64,
+    /// For each [`Disturbance`], the first feature that causes it, in words that follow "with".
+    disturbances: [Option<&'static str>; 3],
 }
 
 impl Needs {
@@ -66,6 +82,19 @@ impl Needs {
         Dependence::ALL.into_iter().filter(move |&dependence| {
             self.dependences & (1 << dependence as u32) != 0 && dependence.rules_out(omission)
         })
+    }
+
+    pub(super) fn is_disturbed_by(self, disturbance: Disturbance) -> bool {
+        self.disturbances[disturbance as usize].is_some()
+    }
+
+    /// The feature behind the last [`Disturbance`] that applies.
+    pub(super) fn worst_disturbance(self) -> Option<&'static str> {
+        self.disturbances.into_iter().flatten().next_back()
+    }
+
+    fn disturb(&mut self, disturbance: Disturbance, feature: &'static str) {
+        self.disturbances[disturbance as usize].get_or_insert(feature);
     }
 
     fn depend_on(&mut self, dependence: Dependence) {
@@ -83,6 +112,9 @@ impl BitOrAssign for Needs {
     fn bitor_assign(&mut self, other: Needs) {
         self.bits |= other.bits;
         self.dependences |= other.dependences;
+        for (own, other) in self.disturbances.iter_mut().zip(other.disturbances) {
+            *own = own.or(other);
+        }
     }
 }
 
@@ -109,8 +141,8 @@ impl Needs {
             // `of_case` adds the needs of each.
             namespaces,
             populations: _,
-            // The population of each step has their needs.
-            flows: _,
+            // The population of each step has most of their needs.
+            flows,
             // It decides which operations arrive; see below.
             sample,
             // They only add streams to the populations.
@@ -145,6 +177,14 @@ impl Needs {
         for capacity in capacities.iter().flatten().chain(of_tiers) {
             needs |= Needs::of_capacity(*capacity);
         }
+        if flows
+            .iter()
+            .flat_map(|it| &it.steps)
+            .any(|it| it.retries.is_some())
+        {
+            needs.disturb(Feedback, "retries");
+        }
+
         for fault in faults {
             needs |= Needs::of_fault(fault);
         }
@@ -183,6 +223,10 @@ impl Needs {
         if matches!(schedule, Schedule::Drawn { .. }) {
             needs.depend_on(Dependence::RandomFaults);
         }
+        // Replicas catch up and caches refill when it ends.
+        if !matches!(schedule, Schedule::Always) {
+            needs.disturb(Bursts, "faults");
+        }
         if effect.loses_disk() {
             needs.depend_on(Dependence::LostDisks);
         }
@@ -204,10 +248,10 @@ impl Needs {
             has_faults,
             may_fail,
             catalogue,
-            // It acts only on updates, which `of_population` classifies.
-            updates: _,
-            // They make operations fail, which `may_fail` covers.
-            timeout: _,
+            updates,
+            timeout,
+            begins,
+            // It makes operations fail, which `may_fail` covers.
             write_timeout: _,
             // It acts only after faults, which `has_faults` and `may_fail` cover. The missed
             // writes of a sampled key count with its weight.
@@ -215,9 +259,8 @@ impl Needs {
             // The needs of the case cover its stations and capacities.
             stations: _,
             limited_tiers: _,
-            // They are fixed before the first operation.
+            // It is fixed before the first operation.
             placement: _,
-            begins: _,
             // They only find the namespaces and populations that name this one.
             receivers: _,
             populations: _,
@@ -255,6 +298,17 @@ impl Needs {
         if catalogue.existing() != Probability::ONE {
             needs.depend_on(Dependence::AbsentValues);
         }
+        if matches!(updates, UpdatesSpec::CompareAndSet(_)) && has_updates(case) {
+            needs.disturb(Feedback, "compare-and-set");
+        }
+        // A fetch that times out fills no cache, so the reads that would have hit fetch, too.
+        if timeout.is_some() && namespace.has_caches() {
+            needs.disturb(Feedback, "fetches that can time out");
+        }
+        if *begins == Time::ZERO && namespace.has_caches() {
+            needs.disturb(Bursts, "caches that start empty");
+        }
+
         if *may_fail {
             needs.add(&[TimeOrder]);
         }
@@ -275,6 +329,13 @@ impl Needs {
             needs.depend_on(Dependence::MeasuredHedges);
         }
 
+        if policy.hedge().is_some() {
+            needs.disturb(Feedback, "hedged reads");
+        }
+        if policy.has_opaque_lags() {
+            needs.disturb(Bursts, "a custom policy");
+        }
+
         // All keys share the measured latencies. The latencies of a sample count with their weights.
         if policy.hedges_by_quantile() {
             needs.add(&[KeysTogether]);
@@ -288,7 +349,10 @@ impl Needs {
         match policy.coupling() {
             None => {}
             // A repair concerns only the key that was read.
-            Some(Coupling::Repairs) => needs.add(&[TimeOrder]),
+            Some(Coupling::Repairs) => {
+                needs.add(&[TimeOrder]);
+                needs.disturb(Irregularity, "read repair");
+            }
             Some(
                 Coupling::SharedConfirmations
                 | Coupling::Waits
@@ -306,6 +370,10 @@ impl Needs {
                 Coupling::Ordered => Dependence::ReadsInLog,
                 Coupling::Waits | Coupling::Past => Dependence::LogPositions,
             });
+        }
+
+        if policy.coupling() == Some(Coupling::Ordered) {
+            needs.disturb(Bursts, "reads in the log");
         }
 
         match policy.read_path() {
@@ -432,6 +500,7 @@ impl Needs {
             // margins of a sample outlast the entries, and its hits keep them from becoming idle.
             ttl: _,
             sliding_ttl: _,
+            // `fetches_at_once` has the bursts of caches that expire together.
             ttl_capped: _,
             cap: _,
             ttl_from: _,
@@ -456,11 +525,12 @@ impl Needs {
             needs.add(&[KeysTogetherInCaches]);
         }
         if !coalesce {
-            needs.depend_on(Dependence::Stampedes);
+            needs.disturb(Bursts, "fetches that are not coalesced");
         }
         // Timers continue without reads, so the work of a location is not known in advance.
         if refresh_every.is_some() {
             needs.add(&[TimeOrderPerKey]);
+            needs.disturb(Bursts, "caches that refresh all entries at once");
         }
         if write_through.as_f64() > 0.0 && namespaces_share_capacity(case) {
             needs.add(&[TimeOrder]);
@@ -558,12 +628,15 @@ impl Needs {
         // The write of an update follows the read of the same key.
         if mix.share(OpKind::Update) > 0.0 {
             needs.add(&[TimeOrderPerKey]);
+            needs.disturb(Irregularity, "updates");
         }
         if hedge.is_some() {
             needs.depend_on(Dependence::HedgedReads);
+            needs.disturb(Feedback, "hedged reads");
         }
         if step.is_some() {
             needs.depend_on(Dependence::Steps);
+            needs.disturb(Irregularity, "flows");
         }
         // An answer stops a timer, or ends the step of a flow.
         if timeout.is_some() || hedge.is_some() || step.is_some() {
@@ -603,6 +676,18 @@ impl Needs {
         } = stream;
 
         let mut needs = Needs::default();
+        match process {
+            ArrivalProcess::Steady(_) => {}
+            ArrivalProcess::Pulses { .. } | ArrivalProcess::Replayed(_) => {
+                needs.disturb(Bursts, "bursts of traffic");
+            }
+            ArrivalProcess::Closed { .. } => needs.disturb(Feedback, "closed loops"),
+            ArrivalProcess::Every(_) => needs.disturb(Irregularity, "periodic requests"),
+            ArrivalProcess::Daily { .. } | ArrivalProcess::Peak { .. } => {
+                needs.disturb(Irregularity, "changing traffic");
+            }
+        }
+
         match process {
             ArrivalProcess::Closed { .. } => {
                 needs.add(REACTS_TO_LATENCY);
@@ -645,6 +730,7 @@ impl Needs {
         // A user reads and writes many keys, one after the other.
         needs.add(&[TimeOrder, KeysTogether]);
         needs.depend_on(Dependence::Sessions);
+        needs.disturb(Irregularity, "sessions");
         if *sticky && route_change.as_f64() > 0.0 {
             needs.depend_on(Dependence::StickyRoutes);
         }
@@ -686,6 +772,8 @@ impl Needs {
         } = retries;
 
         let mut needs = Needs::default();
+        needs.disturb(Feedback, "retries");
+
         // All operations of a location share the budget.
         if budget.is_some() {
             needs.add(REACTS_TO_LATENCY);

@@ -103,8 +103,15 @@ impl Case {
             2.0
         };
         let per_operation = per_read + PER_MESSAGE * messages / operations.max(f64::MIN_POSITIVE);
+        // A sample with queues may need a second pass.
+        let passes = if self.sample.is_some() && self.has_queues() {
+            2.0
+        } else {
+            1.0
+        };
+
         let tallies = (self.locations.len() + 1) * self.namespaces.len();
-        per_operation * self.simulated_operations()
+        passes * per_operation * self.simulated_operations()
             + 2.0 * PER_MESSAGE * self.simulated_polls()
             + PER_TALLY * tallies as f64
     }

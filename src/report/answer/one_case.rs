@@ -9,7 +9,7 @@ use super::simulated::faults_in_words;
 use super::statement::Statement;
 use super::text::{WIDTH, first_that_fits, list};
 use super::wording::{
-    Wording, cause_of_staleness, goal_in_brackets, spread_of_times, why_ruled_out,
+    Wording, cause_of_staleness, goal_in_brackets, spread_of_times, unknown_queue, why_ruled_out,
 };
 use crate::text::numbers::AT_LEAST;
 
@@ -22,6 +22,8 @@ pub(super) fn verdict(wording: &Wording, findings: &CaseVerdict, case: &Case) ->
         Some(status) => judgement(wording, profile, status),
         None => Vec::new(),
     };
+
+    lines.extend(unknown_queue(profile));
 
     for about in &findings.findings {
         if let Finding::Flow(position) = about.finding {

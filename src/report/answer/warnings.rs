@@ -4,7 +4,7 @@ use edgelag_experiment::Caveat;
 use edgelag_scenario::text::escape;
 
 use super::names::CaseKind;
-use super::wording::{Wording, exceeded_limit, label};
+use super::wording::{Wording, exceeded_limit, label, unknown_queue};
 use super::{assumptions, flows};
 
 /// The text that follows `Warning: `.
@@ -31,10 +31,10 @@ pub(super) fn warning(wording: &Wording, caveat: &Caveat) -> String {
             with(cases),
             wording.incidents()
         ),
-        Caveat::BacklogInSample(cases) => format!(
-            "{}the backlog outlasts the sample, so all figures but the overload are rough.",
-            with(cases)
-        ),
+        Caveat::UnknownQueue(cases) => {
+            let lines = unknown_queue(&wording.decision.profiles[cases[0]]);
+            format!("{}{}", with(cases), lines.join(" "))
+        }
         Caveat::Trouble {
             cases,
             figures,

@@ -6,7 +6,7 @@ use edgelag_base::Failure;
 use edgelag_experiment::{
     Check, Decision, Doubt, FigureValue, FlowAdvice, Incidents, Lack, MainCause, Missing, Profile,
 };
-use edgelag_model::case::{Cities, Figure, Goal, Period, Selection};
+use edgelag_model::case::{Cities, Figure, Goal, Period, Reach, Selection};
 use edgelag_scenario::text::escape;
 use edgelag_sim::oracle::Cause;
 
@@ -397,6 +397,27 @@ pub(super) fn why_ruled_out(profile: &Profile) -> Option<String> {
     ))
 }
 
+/// Why a case lacks the metrics that depend on a queue, and how to get them; empty if it doesn't.
+/// The first sentence has no capital.
+pub(super) fn unknown_queue(profile: &Profile) -> Vec<String> {
+    let Some(queue) = &profile.unknown_queue else {
+        return Vec::new();
+    };
+
+    let missing = match queue.reach {
+        Reach::Timing => "latency, errors and staleness are",
+        Reach::Traffic | Reach::Overload => "all metrics are",
+    };
+    let name = escape(&queue.name);
+    vec![
+        format!(
+            "{missing} inconclusive: a sample can't reproduce {name} {}.",
+            queue.reason
+        ),
+        "To simulate all traffic, add --set sample=off.".to_owned(),
+    ]
+}
+
 /// A sentence with the cause of stale reads, after a space; empty without stale reads.
 pub(super) fn cause_of_staleness(profile: &Profile) -> String {
     let Some(MainCause { cause, has_others }) = profile.stale_cause else {
@@ -504,6 +525,7 @@ fn lack_words(lack: Lack, figure: Figure) -> &'static str {
             _ if figure.is_of_flows() => "no measured flow begins during a fault or a peak",
             _ => "a fault or a peak meets no measured operation",
         },
+        Lack::Queue => "it depends on a queue that the sample can't reproduce",
         Lack::Phases => {
             "its value during faults and peaks is unknown; add {during=*} for the whole run"
         }

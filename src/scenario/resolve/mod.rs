@@ -150,7 +150,8 @@ fn with_times<'f>(
         return Ok(Cow::Borrowed(file));
     }
 
-    let case = CaseDraft::resolve(file, document, common)?.into_case("", common.policies)?;
+    let mut case = CaseDraft::resolve(file, document, common)?.into_case("", common.policies)?;
+    set_start(&mut case, file.start);
     let at_least = common.shared_times;
     let mut file = file.clone();
 

@@ -5,8 +5,10 @@ use std::sync::Arc;
 use edgelag_model::case::Case;
 
 use crate::sampling::advice::refusal;
-use crate::sampling::{DEFAULT_OPERATIONS, SAMPLED_ABOVE, is_off, plan};
-use crate::sizing::{MAX_OPERATIONS, SAMPLED_OPERATIONS, is_sampled_early};
+use crate::sampling::queues::queues_look_known;
+use crate::sampling::{DEFAULT_OPERATIONS, SAMPLED_ABOVE, SAMPLED_OPERATIONS, is_off, plan};
+use crate::sizing::{MAX_OPERATIONS, is_sampled_early};
+use crate::spec::OptionalValue;
 use crate::spec::file::ScenarioFile;
 use crate::text::{Diagnostic, Document};
 
@@ -28,7 +30,7 @@ pub(super) fn set_sample(
         let (sampled_above, operations) = if is_sized && is_sampled_early(case) {
             (MAX_OPERATIONS, SAMPLED_OPERATIONS)
         } else {
-            (SAMPLED_ABOVE, DEFAULT_OPERATIONS)
+            (largest_full_trial(case, file, is_sized), DEFAULT_OPERATIONS)
         };
         let is_large = case.operations() > sampled_above;
         if is_large && !is_off(document) && case.sampling_obstacle().is_none() {
@@ -51,4 +53,23 @@ pub(super) fn set_sample(
 
     case.sample = plan(case, file.start, operations as f64).map(Arc::new);
     Ok(())
+}
+
+/// The operations above which a case is sampled, although simulating all keys would tell more.
+fn largest_full_trial(case: &Case, file: &ScenarioFile, is_sized: bool) -> f64 {
+    /// The first round of such trials takes about one budget.
+    const WITHIN_BUDGET: f64 = 5e6;
+    /// This many are worth the wait if a sample would leave most metrics inconclusive.
+    const LAST_RESORT: f64 = 2e7;
+
+    if case.resources().is_empty() {
+        return SAMPLED_ABOVE;
+    }
+
+    let effort = file.effort.value().map_or(1.0, |effort| effort.max(1.0));
+    match (queues_look_known(case), is_sized) {
+        (true, true) => effort * WITHIN_BUDGET,
+        (true, false) => effort * SAMPLED_ABOVE,
+        (false, _) => effort * LAST_RESORT,
+    }
 }

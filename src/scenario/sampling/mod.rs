@@ -10,6 +10,7 @@ mod capacities;
 mod demand;
 mod margin;
 mod periods;
+pub(crate) mod queues;
 mod strata;
 mod weights;
 
@@ -29,6 +30,9 @@ use strata::Allocation;
 pub(crate) const SAMPLED_ABOVE: f64 = 1e7;
 /// The default work of a sampled trial. Five such trials give shares within about one point.
 pub(crate) const DEFAULT_OPERATIONS: f64 = 1e6;
+/// The work of a sampled trial whose duration edgelag has chosen, if it is sampled early.
+pub(crate) const SAMPLED_OPERATIONS: f64 = 100_000.0;
+
 /// A shorter stretch is not worth its few operations unless it saves this factor of the work.
 const LEAST_SAVING: f64 = 1.25;
 /// With fewer writes that matter in a trial, it pays to give rare ones stretches of their own.

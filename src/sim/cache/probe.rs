@@ -5,7 +5,8 @@ use edgelag_model::cache::Snapshot;
 use super::{CacheHandler, SharedCacheState};
 use crate::effect::{Effect, Effects, ReplicaRead};
 use crate::event::{ProbeId, Requester, Waiter};
-use crate::requests::{Probe, Request, sub_cache};
+use crate::requests::{Probe, Request};
+use crate::trial::arrival::sub_cache;
 
 impl CacheHandler<'_, '_> {
     /// Starts a probe. Unlike a client, it never fails over to another location.

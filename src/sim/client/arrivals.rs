@@ -12,7 +12,8 @@ use edgelag_model::workload::{ArrivalGenerator, ArrivalProcess, Mix, OpKind};
 use crate::client::replay::{Replay, TraceFields};
 use crate::client::selection::Selection;
 use crate::event_queue::Priority;
-use crate::requests::{Arrival, RowTtls, draw_sub_cache};
+use crate::requests::RowTtls;
+use crate::trial::arrival::{Arrival, NextArrival, draw_sub_cache};
 use crate::trial::key_choice::ClientKeys;
 use crate::trial::streams::Purpose;
 use crate::trial::writers::leads_to_write;
@@ -31,27 +32,6 @@ const MERGED_AT_ONCE: usize = 64;
 /// The label of the random stream for arrival times. Operations have their sequence number, from 0,
 /// as label.
 const ARRIVALS: u64 = u64::MAX;
-
-/// An operation that begins soon, with its population and location.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct NextArrival {
-    pub(crate) arrival: Arrival,
-    pub(crate) population: PopulationIx,
-    pub(crate) location: LocationIx,
-}
-
-const _: () = assert!(size_of::<Arrival>() <= 24);
-const _: () = assert!(size_of::<NextArrival>() <= 32);
-
-impl NextArrival {
-    /// Whether both are of the same population and use the same edge cache.
-    #[inline]
-    pub(crate) fn shares_cache_with(&self, other: &NextArrival) -> bool {
-        self.population == other.population
-            && self.location == other.location
-            && self.arrival.sub_cache == other.arrival.sub_cache
-    }
-}
 
 /// Merges the arrival streams in order of time.
 pub(crate) struct ArrivalQueue {

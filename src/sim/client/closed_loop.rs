@@ -7,10 +7,11 @@ use edgelag_model::case::Stream;
 use edgelag_model::workload::ArrivalProcess;
 
 use super::ClientHandler;
-use crate::client::arrivals::{NextArrival, OperationSampler};
+use crate::client::arrivals::OperationSampler;
 use crate::context::Context;
 use crate::event::{ClientEvent, ClosedLoopId};
 use crate::priority;
+use crate::trial::arrival::NextArrival;
 
 /// The label of the random stream for think times. Operations have their sequence number, from 0,
 /// as label.

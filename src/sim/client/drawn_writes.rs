@@ -9,12 +9,11 @@ use edgelag_base::dist::standard_exponential;
 use edgelag_model::case::Sample;
 
 use super::ClientHandler;
-use crate::client::arrivals::NextArrival;
 use crate::client::selection::Selection;
 use crate::event::ClientEvent;
 use crate::priority;
-use crate::requests::Arrival;
 use crate::trial::Trial;
+use crate::trial::arrival::{Arrival, NextArrival};
 use crate::trial::sample::DrawnSample;
 use crate::trial::writers::Writers;
 

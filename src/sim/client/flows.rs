@@ -11,7 +11,7 @@ use edgelag_model::case::{Break, Flow, FlowStep};
 use edgelag_model::workload::OpKind;
 
 use super::ClientHandler;
-use crate::client::arrivals::{NextArrival, OperationSampler};
+use crate::client::arrivals::OperationSampler;
 use crate::client::retries::backoff;
 use crate::effect::Effect;
 use crate::event::{ClientEvent, ClosedLoopId, FlowId};
@@ -19,8 +19,9 @@ use crate::flow::checker::{FlowChecker, Found, Miss, MissedKey};
 use crate::flow::{Attempt, EndedPart, RunningFlow, StepRequest};
 use crate::priority;
 use crate::request_record::{PartOfChange, PartOfStep, stream_of_key};
-use crate::requests::{Arrival, Operation, Response, RowTtls};
+use crate::requests::{Operation, Response, RowTtls};
 use crate::session::users::UserAt;
+use crate::trial::arrival::{Arrival, NextArrival};
 use crate::trial::streams::Purpose;
 
 /// What the reads of an attempt have found, over all its keys.

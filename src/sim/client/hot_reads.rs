@@ -17,12 +17,12 @@ use edgelag_model::case::{Population, SampledNamespace, Stream};
 use edgelag_model::workload::OpKind;
 
 use super::ClientHandler;
-use crate::client::arrivals::{NextArrival, stream_of_arrivals};
+use crate::client::arrivals::stream_of_arrivals;
 use crate::client::selection::Selection;
 use crate::event::{CacheId, ClientEvent, HotReadId};
 use crate::priority;
-use crate::requests::Arrival;
 use crate::trial::Trial;
+use crate::trial::arrival::{Arrival, NextArrival};
 
 /// A read counts as passive only if this share of the access delays would let it arrive in time.
 const COVERED_DELAYS: f64 = 0.9999;

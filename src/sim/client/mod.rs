@@ -19,7 +19,7 @@ use edgelag_base::NamespaceIx;
 use edgelag_model::case::Case;
 
 use crate::cache::Caches;
-use crate::client::arrivals::{ArrivalQueue, NextArrival};
+use crate::client::arrivals::ArrivalQueue;
 use crate::client::closed_loop::ClosedLoops;
 use crate::client::hot_reads::HotReads;
 use crate::client::retries::RetryBudgets;
@@ -38,6 +38,7 @@ use crate::server::station::Stations;
 use crate::session::history::Record;
 use crate::session::recorder::Recorder;
 use crate::trial::Trial;
+use crate::trial::arrival::NextArrival;
 use selection::Selection;
 
 /// All clients of a trial.

@@ -5,14 +5,14 @@ use edgelag_model::network::Leg;
 
 use super::ClientHandler;
 use crate::client::Clients;
-use crate::client::arrivals::NextArrival;
 use crate::context::Context;
 use crate::effect::{Effect, ReplicaRead};
 use crate::event::{ClientEvent, OpId, RequestId};
 use crate::faults::Dropped;
 use crate::priority;
-use crate::requests::{Arrival, Client, Operation, Phase, RowTtls, first_phase};
+use crate::requests::{Client, Operation, Phase, RowTtls, first_phase};
 use crate::trace::{RequestTrace, StepKind};
+use crate::trial::arrival::{Arrival, NextArrival};
 use crate::trial::streams::Purpose;
 
 impl ClientHandler<'_, '_> {

@@ -10,8 +10,9 @@ use edgelag_model::case::{LocationShare, Trace, TraceCounts};
 use edgelag_model::workload::{CompactReader, CompactRows, ReplayedRow, TraceRows};
 
 use crate::client::selection::Selection;
-use crate::requests::{Arrival, RowTtls, sub_cache};
+use crate::requests::RowTtls;
 use crate::trial::Trial;
+use crate::trial::arrival::{Arrival, sub_cache};
 use crate::trial::streams::Purpose;
 
 /// Why a trace is broken if its file differs from what the scenario has seen.

@@ -37,6 +37,8 @@ use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 
+use edgelag_model::case::UnknownQueue;
+
 pub use answers::SiblingTally;
 pub use bins::{AgeBins, Fraction, LogHistogram};
 pub(crate) use caches::TierOutcome;
@@ -80,6 +82,8 @@ pub struct Observations {
     pub faults: Vec<FaultPeriod>,
     /// The servers whose overload stopped the trial, which has then measured nothing.
     pub stopped_by: Option<String>,
+    /// The queue that a sample can't reproduce. No request has waited in it.
+    pub unknown_queue: Option<UnknownQueue>,
 }
 
 impl Observations {
@@ -143,6 +147,7 @@ impl Observations {
             events,
             faults: _,
             stopped_by: _,
+            unknown_queue: _,
         } = part;
 
         self.fingerprint = self.fingerprint.wrapping_add(*fingerprint);

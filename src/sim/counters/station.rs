@@ -6,7 +6,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use edgelag_base::{Span, Time, nanos};
-use edgelag_model::case::{ByStage, PhaseTimes, SLICES, slice_width};
+use edgelag_model::case::{ByStage, PhaseTimes, SLICES, Stage, slice_width};
 use edgelag_stats::{Histogram, Portion, Resolution};
 
 use super::even::{Divisible, even_out};
@@ -165,6 +165,13 @@ impl StationTally {
         self.seconds.chunks(FOLLOWED_SECONDS)
     }
 
+    /// The mean number of busy servers during the busiest incident; 0 without incidents.
+    pub(crate) fn busy_in_incident(&self) -> f64 {
+        let during = self.phases.iter().map(|it| it[Stage::During as usize]);
+        let busy = during.map(|it| it.busy as f64 / it.length.as_nanos().max(1) as f64);
+        busy.fold(0.0, f64::max)
+    }
+
     /// Counts an interval in which this number of servers were busy.
     pub(crate) fn count_busy(&mut self, from: Time, to: Time, servers: u64) {
         self.add_busy(from, to, |nanos| nanos * u128::from(servers));
@@ -179,18 +186,10 @@ impl StationTally {
         self.busy_squares = self.busy_squares.saturating_add(squares);
     }
 
-    /// Counts a time by its mean numbers of `busy` servers and `queued` requests, and by the
-    /// greatest number of the latter.
-    pub(crate) fn count_means(
-        &mut self,
-        time: &Range<Time>,
-        busy: f64,
-        queued: f64,
-        most_queued: u64,
-    ) {
-        let times = |mean: f64| move |nanos: u128| (nanos as f64 * mean) as u128;
-        self.add_busy(time.start, time.end, times(busy));
-        self.add_queued(time.start, time.end, most_queued, times(queued));
+    /// Counts a queue that has this mean length, and this greatest length, all the time.
+    pub(crate) fn count_steady_queue(&mut self, mean: f64, most: u64) {
+        let queued_in = |nanos: u128| (nanos as f64 * mean) as u128;
+        self.add_queued(Time::ZERO, self.duration, most, queued_in);
     }
 
     /// `busy_in` gives the busy time of all servers in a number of nanoseconds.

@@ -16,7 +16,8 @@ use crate::flow::log::FlowLog;
 use crate::id_slab::IdSlab;
 use crate::oracle::ClientId;
 use crate::request_record::ChangeNumber;
-use crate::requests::{Response, RowTtls, sub_cache};
+use crate::requests::{Response, RowTtls};
+use crate::trial::arrival::sub_cache;
 
 /// All flows of a trial.
 #[derive(Default)]

@@ -1,225 +1,151 @@
-//! Servers, a link and a limit of a quota as one kind of queue, and its load in an interval.
-
-use std::ops::Range;
+//! Servers and links as one kind of queue, with the load that a sample has measured.
 
 use rand::RngExt;
 
 use edgelag_base::dist::Dist;
-use edgelag_base::{Bandwidth, Rate, Rng, Span, Time};
-use edgelag_model::quota;
-use edgelag_model::station::{ServiceKind, StationSpec, ample_servers};
-use edgelag_stats::Histogram;
+use edgelag_base::{Bandwidth, Rng, Span, StationIx};
+use edgelag_model::case::{Case, Load};
+use edgelag_model::faults::{FaultEffect, Schedule};
+use edgelag_model::station::ServiceKind;
 
-use crate::trial::demand::{ByKind, KINDS};
+use crate::server::demand::{LinkDemand, StationDemand};
 
 /// Servers that take requests in order of arrival.
 pub(super) struct Queue<'a> {
     pub(super) servers: u32,
-    pub(super) limit: QueueLimit,
-    /// The service time for each kind of request; `None` for kinds that need no server.
-    services: ByKind<Option<Service<'a>>>,
-    /// The mean of each, in seconds.
-    pub(super) means: ByKind<f64>,
-    /// The highest ratio of the mean square of a service time to the square of its mean: 1 if it is
-    /// constant, 2 if it is exponential.
-    variability: f64,
+    classes: Vec<Class<'a>>,
+    /// The factor by which permanent faults multiply service times.
+    slowdown: f64,
+    /// See [`Load::error`].
+    error: f64,
 }
 
-/// When a request is refused.
-#[derive(Clone, Copy, Debug)]
-pub(super) enum QueueLimit {
-    Unlimited,
-    /// If this many wait.
-    Requests(u32),
-    /// If it would wait longer than this many seconds. Only a quota does that. Its queue is
-    /// imagined, and delays nothing.
-    Wait(f64),
-}
-
-enum Service<'a> {
-    Constant,
-    Drawn(&'a Dist<Span>),
-    /// In ascending order.
-    Counted(Vec<CumulativeCount>),
-}
-
-/// How many requests take at most a time.
-#[derive(Clone, Copy, Debug)]
-struct CumulativeCount {
+/// Requests with the same distribution of service times.
+struct Class<'a> {
+    /// The requests per second of this class and of all earlier ones.
+    cumulative_rate: f64,
     /// In seconds.
-    time: f64,
-    count: u64,
-}
-
-/// A time in which the load of a queue does not change.
-#[derive(Clone, Debug)]
-pub(super) struct Interval {
-    pub(super) time: Range<Time>,
-    /// Requests per second.
-    pub(super) rates: ByKind<f64>,
-    /// The factor by which faults multiply service times.
-    pub(super) slowdown: f64,
-    /// Whether the requests of each kind are lost as it begins, because their site goes down.
-    pub(super) loses: ByKind<bool>,
-}
-
-impl Interval {
-    /// The requests that arrive while the servers do one second of their normal work.
-    pub(super) fn unslowed_rate(&self) -> f64 {
-        self.rates.iter().sum::<f64>() * self.slowdown
-    }
-
-    /// The expected number of requests.
-    pub(super) fn requests(&self) -> f64 {
-        self.rates.iter().sum::<f64>() * self.seconds()
-    }
-
-    pub(super) fn seconds(&self) -> f64 {
-        self.time.end.since(self.time.start).as_secs_f64()
-    }
+    mean: f64,
+    /// `None` if all take the `mean`.
+    times: Option<&'a Dist<Span>>,
 }
 
 impl<'a> Queue<'a> {
-    pub(super) fn for_servers(station: &'a StationSpec, servers: u32) -> Queue<'a> {
-        let times = ServiceKind::ALL.map(|kind| station.service.of(kind));
-        let variability = |times: &Dist<Span>| {
-            times.length_biased_mean(Span::MAX) / times.clamped_mean(Span::MAX)
-        };
-        Queue {
-            servers,
-            limit: station
-                .queue
-                .map_or(QueueLimit::Unlimited, QueueLimit::Requests),
-            services: times.map(|times| times.map(Service::Drawn)),
-            means: times.map(|times| times.map_or(0.0, |times| times.mean() / 1e9)),
-            variability: times
-                .into_iter()
-                .flatten()
-                .map(variability)
-                .fold(1.0, f64::max),
+    pub(super) fn for_servers(
+        case: &'a Case,
+        index: StationIx,
+        demand: &StationDemand,
+    ) -> Queue<'a> {
+        let station = &case.stations[index];
+        let mut queue = Queue::new(station.servers.unwrap_or(u32::MAX));
+
+        let mut work = 0.0;
+        let mut variance = 0.0;
+        for (kind, requests) in ServiceKind::ALL.into_iter().zip(demand) {
+            let mean = station.mean_service[kind as usize].unwrap_or(0.0);
+            let rate = requests.sum / measured_seconds(case);
+            queue.add_class(rate, mean, station.service.of(kind));
+            work += requests.sum * mean;
+            variance += requests.squares * mean * mean;
         }
+        queue.error = variance.sqrt() / work;
+
+        for fault in &case.faults {
+            if let FaultEffect::Slow { at, factor, .. } = &fault.effect
+                && at.contains(&station.at)
+                && matches!(fault.schedule, Schedule::Always)
+            {
+                queue.slowdown *= factor;
+            }
+        }
+        queue
     }
 
-    /// A link that sends values of these sizes in bits. They all are of the first kind.
-    pub(super) fn for_link(bandwidth: Bandwidth, sizes: &Histogram) -> Queue<'a> {
-        let per_second = bandwidth.as_bits_per_second();
-        let mut times = Vec::new();
-        let mut count = 0;
-        let mut sum = 0.0;
-        let mut squares = 0.0;
-        for bucket in sizes.buckets() {
-            let bits = bucket.value as f64;
-            count += bucket.count;
-            sum += bucket.count as f64 * bits;
-            squares += bucket.count as f64 * bits * bits;
-            times.push(CumulativeCount { time: bits, count });
-        }
+    pub(super) fn for_link(case: &Case, bandwidth: Bandwidth, demand: &LinkDemand) -> Queue<'a> {
+        let LinkDemand { bits, sizes } = demand;
+        let mut queue = Queue::new(1);
+        queue.error = bits.squares.sqrt() / bits.sum;
 
         // The middles of the buckets must give the exact mean, or the load would be wrong.
-        let exact = sizes.sum() as f64;
-        for step in &mut times {
-            step.time *= exact / sum.max(1.0) / per_second;
+        let of_buckets = sizes.buckets().map(|it| it.count as f64 * it.value as f64);
+        let correction = bits.sum / of_buckets.sum::<f64>().max(1.0);
+        for bucket in sizes.buckets() {
+            let seconds = bucket.value as f64 * correction / bandwidth.as_bits_per_second();
+            queue.add_class(bucket.count as f64 / measured_seconds(case), seconds, None);
         }
+        queue
+    }
 
-        let mut services = [const { None }; KINDS];
-        services[0] = Some(Service::Counted(times));
+    fn new(servers: u32) -> Queue<'a> {
         Queue {
-            servers: 1,
-            limit: QueueLimit::Unlimited,
-            services,
-            means: [exact / count.max(1) as f64 / per_second; KINDS],
-            variability: (squares * count as f64 / (sum * sum)).max(1.0),
+            servers,
+            classes: Vec::new(),
+            slowdown: 1.0,
+            error: 0.0,
         }
     }
 
-    /// A limit of a quota, as [`Quota`](quota::Quota) applies it.
-    pub(super) fn for_quota(rate: Rate) -> Queue<'a> {
-        let service = 1.0 / rate.as_per_second();
-        Queue {
-            servers: 1,
-            limit: QueueLimit::Wait((quota::BURST.as_secs_f64() - service).max(0.0)),
-            services: [const { Some(Service::Constant) }; KINDS],
-            means: [service; KINDS],
-            variability: 1.0,
+    fn add_class(&mut self, rate: f64, mean: f64, times: Option<&'a Dist<Span>>) {
+        if rate > 0.0 {
+            self.classes.push(Class {
+                cumulative_rate: self.rate() + rate,
+                mean,
+                times,
+            });
         }
     }
 
-    /// The seconds of work in this many requests of each kind.
-    pub(super) fn work(&self, requests: &ByKind<f64>) -> f64 {
-        let kinds = requests.iter().zip(&self.means);
-        kinds.map(|(requests, mean)| requests * mean).sum()
+    /// Requests per second.
+    pub(super) fn rate(&self) -> f64 {
+        self.classes.last().map_or(0.0, |it| it.cumulative_rate)
     }
 
-    /// The share of the work of one interval that is not lost as the `next` begins.
-    pub(super) fn surviving_share(&self, earlier: &Interval, next: &Interval) -> f64 {
-        if !next.loses.contains(&true) {
-            return 1.0;
+    pub(super) fn load(&self) -> Load {
+        let mut busy = 0.0;
+        let mut squares = 0.0;
+        let mut earlier = 0.0;
+        for class in &self.classes {
+            let work = (class.cumulative_rate - earlier) * class.mean;
+            let biased_mean = class.times.map(|it| it.length_biased_mean(Span::MAX) / 1e9);
+            busy += work;
+            squares += work * biased_mean.unwrap_or(class.mean);
+            earlier = class.cumulative_rate;
         }
-        let kept = std::array::from_fn(|kind| f64::from(!next.loses[kind]) * earlier.rates[kind]);
-        self.work(&kept) / self.work(&earlier.rates).max(f64::MIN_POSITIVE)
-    }
 
-    /// The mean number of servers that the load of an interval needs.
-    pub(super) fn offered(&self, interval: &Interval) -> f64 {
-        self.work(&interval.rates) * interval.slowdown
-    }
-
-    /// Whether requests practically never wait in an interval, or a quota never rejects one.
-    pub(super) fn is_quiet(&self, interval: &Interval) -> bool {
-        self.has_room_for(self.offered(interval))
-    }
-
-    /// Whether the queue is [quiet](Self::is_quiet) under a load that needs this many servers on
-    /// average.
-    pub(super) fn has_room_for(&self, offered: f64) -> bool {
-        if offered == 0.0 {
-            return true;
-        }
-        match self.limit {
-            QueueLimit::Wait(longest) => {
-                let burst = 1.0 + longest / self.means[0];
-                ample_servers(offered * burst) <= burst
-            }
-            _ => ample_servers(offered) <= f64::from(self.servers),
+        Load {
+            busy: self.slowdown * busy,
+            busy_in_incident: 0.0,
+            service: self.slowdown * squares / busy,
+            error: self.error,
         }
     }
 
-    /// The requests after which the queue has forgotten how it began an interval: five services of
-    /// each server, and five times the relaxation time of a queue in heavy traffic, which grows as
+    /// The requests after which the queue has forgotten that it began empty: five services of each
+    /// server, and five times the relaxation time of a queue in heavy traffic, which grows as
     /// 1 / (1 − load)² (Whitt, Management Science 35, 1989).
-    pub(super) fn settling_requests(&self, interval: &Interval) -> f64 {
-        /// Reached within 1 % of the capacity, where the load is hardly known better than that.
-        const MAX_RELAXATION: f64 = 200_000.0;
+    pub(super) fn settling_requests(&self) -> u64 {
         /// Heavy tails would need any number of requests.
         const MAX_VARIABILITY: f64 = 10.0;
 
+        let load = self.load();
         let servers = f64::from(self.servers);
-        let spare = 1.0 - self.offered(interval) / servers;
-        let variability = self.variability.min(MAX_VARIABILITY);
-        let relaxation = (10.0 * variability / (spare * spare)).min(MAX_RELAXATION);
-        5.0 * variability * servers + relaxation
+        let spare = 1.0 - load.busy / servers;
+        let variability = (load.service * self.rate() / load.busy).min(MAX_VARIABILITY);
+        (variability * (5.0 * servers + 10.0 / (spare * spare))) as u64
     }
 
-    /// Draws the kind of a request of an interval, and then its normal service time in seconds.
-    pub(super) fn draw_service(&self, interval: &Interval, rng: &mut Rng) -> f64 {
-        let mut position = rng.random::<f64>() * interval.rates.iter().sum::<f64>();
-        let mut kind = 0;
-        while kind + 1 < KINDS && position >= interval.rates[kind] {
-            position -= interval.rates[kind];
-            kind += 1;
-        }
-
-        match &self.services[kind] {
-            None => 0.0,
-            Some(Service::Constant) => self.means[kind],
-            Some(Service::Drawn(times)) => times.sample(rng).as_secs_f64(),
-            Some(Service::Counted(times)) => {
-                let Some(last) = times.last() else {
-                    return 0.0;
-                };
-                let rank = rng.random_range(0..last.count);
-                times[times.partition_point(|step| step.count <= rank)].time
-            }
-        }
+    /// Draws the class of a request, and then its service time in seconds.
+    pub(super) fn draw_service(&self, rng: &mut Rng) -> f64 {
+        let position = rng.random::<f64>() * self.rate();
+        let earlier = self
+            .classes
+            .partition_point(|it| it.cumulative_rate < position);
+        let class = &self.classes[earlier];
+        let drawn = class.times.map(|times| times.sample(rng).as_secs_f64());
+        self.slowdown * drawn.unwrap_or(class.mean)
     }
+}
+
+pub(super) fn measured_seconds(case: &Case) -> f64 {
+    case.duration.since(case.warmup).as_secs_f64()
 }

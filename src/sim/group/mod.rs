@@ -49,7 +49,6 @@ use crate::group::unapplied_writes::UnappliedWrites;
 use crate::group::version_waiters::VersionWaiters;
 use crate::oracle::CommitHistory;
 use crate::trial::Trial;
-use crate::trial::demand::Requests;
 use crate::write_log::{CacheLog, NamespaceLog};
 use commits::retention::{Retention, RetentionRules};
 use commits::{Commits, Oracle};
@@ -81,8 +80,6 @@ pub(crate) struct ReplicaGroup<'a> {
     pub(crate) clocks: Option<Clocks>,
     /// The state of the request quota, if any.
     quota: Option<Quota>,
-    /// In a sampled trial, what each key has asked of its partition, without the weight of the key.
-    pub(crate) quota_demand: FxHashMap<KeyId, Requests>,
     /// Writes in progress; `None` unless updates use compare-and-set or are applied at the owner.
     pub(crate) in_flight_writes: Option<InFlightWrites>,
 
@@ -128,7 +125,6 @@ impl<'a> ReplicaGroup<'a> {
             unapplied: UnappliedWrites::default(),
             clocks: clocks(trial, spec),
             quota: spec.quota.map(Quota::new),
-            quota_demand: FxHashMap::default(),
             in_flight_writes: compares_versions.then(InFlightWrites::default),
             contacts: Contacts::default(),
             read_latencies: LatencyQuantiles::default(),

@@ -8,7 +8,7 @@ use crate::counters::weighted;
 use crate::faults::Dropped;
 use crate::message::Endpoints;
 use crate::requests::{Phase, Response, SentValue};
-use crate::server::link::LinkDemand;
+use crate::server::demand::LinkDemand;
 use crate::server::station::Stations;
 use crate::trial::sample::Copies;
 

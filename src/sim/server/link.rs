@@ -1,21 +1,11 @@
 //! The state of the outgoing link of a location.
 
 use edgelag_base::{Bytes, LocationIx, Span, Time};
-use edgelag_stats::Histogram;
+use edgelag_model::case::Resource;
 
+use crate::server::demand::LinkDemand;
 use crate::trial::Trial;
-use crate::trial::congestion::Resource;
-use crate::trial::demand::Requests;
 use crate::trial::sample::Copies;
-
-/// The full load of a limited link, as a sampled trial measures it.
-#[derive(Default)]
-pub(crate) struct LinkDemand {
-    /// The bits of the values, all of the first kind.
-    pub(crate) bits: Requests,
-    /// The size of each of those values, in bits.
-    pub(crate) sizes: Histogram,
-}
 
 /// The outgoing link of a location.
 pub(super) struct Link {
@@ -45,19 +35,16 @@ impl Link {
         size: Bytes,
         copies: Copies,
     ) -> Time {
-        let bits = size.as_u64().saturating_mul(8);
-        self.demand
-            .sizes
-            .record_times(bits, copies.weight(trial, now));
-        if let Some(full_load) = &trial.full_load {
-            let amount = bits.saturating_mul(copies.at_once(trial));
-            self.demand.bits.count(&full_load.grid, now, 0, amount);
+        if trial.case.measures(now) {
+            let bits = size.as_u64().saturating_mul(8);
+            let weight = copies.weight(trial, now);
+            self.demand.sizes.record_times(bits, weight);
+            self.demand.bits.add(bits as f64 * weight as f64);
         }
 
         // Values have no random streams, but their times tell them apart.
         let rng_stream = trial.rng_stream.substream(trial.streams.location(at));
-        let course = trial.course_of(Resource::Link(at));
-        let turn = course.and_then(|course| trial.draw_turn(course, now, rng_stream));
-        now + turn.map_or(Span::ZERO, |turn| turn.wait)
+        let queue = trial.steady_queue(Resource::Link(at));
+        now + queue.map_or(Span::ZERO, |queue| queue.draw_wait(now, rng_stream))
     }
 }

@@ -1,12 +1,12 @@
 //! Pools of servers and their queues.
 
 use std::collections::VecDeque;
-use std::ops::Range;
 
 use slab::Slab;
 
 use edgelag_base::{LocationIx, NamespaceIx, RngStream, Span, StationIx, Time};
 use edgelag_model::cache::Snapshot;
+use edgelag_model::case::Resource;
 use edgelag_model::replication::{Message, Participant};
 use edgelag_model::station::{ServiceKind, StationSpec};
 
@@ -16,12 +16,12 @@ use crate::event::{Event, FetchId, JobId, Waiter};
 use crate::event_queue::Priority;
 use crate::hold::Hold;
 use crate::oracle::AnswerSource;
+use crate::server::demand::StationDemand;
 use crate::server::link::Link;
 use crate::trial::Trial;
-use crate::trial::congestion::{Course, Resource};
-use crate::trial::demand::Requests;
+use crate::trial::full_load::SteadyQueue;
 use crate::trial::sample::Copies;
-use crate::trial_error::{Excess, Overload, TrialError};
+use crate::trial_error::{Excess, TrialError};
 
 /// A request that needs a server.
 #[derive(Clone, Copy, Debug)]
@@ -92,10 +92,10 @@ struct Station<'a> {
     /// Number of aborted jobs in `in_service`. Their servers are free.
     aborted: usize,
     tally: StationTally,
-    /// What the full load does to the servers in a sampled trial, if it can congest them.
-    course: Option<&'a Course>,
-    /// The full load by [`ServiceKind`], as a sampled trial measures it.
-    demand: Requests,
+    /// What the full load does to requests in a sampled trial, if it makes them wait.
+    steady: Option<&'a SteadyQueue>,
+    /// The full load, as a sampled trial measures it.
+    demand: StationDemand,
 }
 
 #[derive(Debug)]
@@ -117,10 +117,10 @@ struct InService {
 impl<'a> Station<'a> {
     fn new(trial: &'a Trial<'a>, index: StationIx) -> Station<'a> {
         let case = trial.case;
-        let course = trial.course_of(Resource::Servers(index));
+        let steady = trial.steady_queue(Resource::Servers(index));
         let mut tally = StationTally::new(case.warmup, case.duration, trial.phase_times.clone());
-        for stage in course.into_iter().flat_map(Course::stages) {
-            tally.count_means(&stage.time, stage.busy, stage.queued, stage.most_queued);
+        if let Some(steady) = steady {
+            tally.count_steady_queue(steady.queued, steady.most_queued);
         }
 
         Station {
@@ -132,21 +132,8 @@ impl<'a> Station<'a> {
             in_service: Slab::new(),
             aborted: 0,
             tally,
-            course,
-            demand: Requests::default(),
-        }
-    }
-
-    /// Adds a request that arrives to the demand, if the trial is sampled.
-    #[inline]
-    fn count_demand(&mut self, work: ServiceKind, at: Time, copies: Copies) {
-        if let Some(full_load) = &self.trial.full_load {
-            self.demand.count(
-                &full_load.grid,
-                at,
-                work as usize,
-                copies.at_once(self.trial),
-            );
+            steady,
+            demand: StationDemand::default(),
         }
     }
 
@@ -165,61 +152,38 @@ impl<'a> Station<'a> {
             u128::from(weight) * u128::from(copies.at_once(self.trial)),
         );
 
-        // A course has the busy time without the noise of single requests.
-        if self.course.is_none() {
-            self.tally.count_busy(from, to, weight);
-        }
+        self.tally.count_busy(from, to, weight);
     }
 
-    /// Takes a task of a sampled trial, with the wait or refusal that the full load gives it.
-    fn take_sampled(
-        &mut self,
-        context: &mut Context,
-        task: Task,
-        job: impl FnOnce() -> Job,
-    ) -> Submission {
+    /// Takes a task of a sampled trial, with the wait that the full load gives it.
+    fn take_sampled(&mut self, context: &mut Context, task: Task, job: Job) {
         let now = context.now();
-        self.count_demand(task.work, now, task.copies);
-
-        let mut begins = now;
-        let mut duration = self.service_time(task);
-        if let Some(course) = self.course {
-            let Some(turn) = self.trial.draw_turn(course, now, task.rng_stream) else {
-                let weight = task.copies.weight(self.trial, now);
-                self.tally.count_refusal(now, weight);
-                return Submission::Rejected;
-            };
-            begins = now + turn.wait;
-            duration = Span::from_nanos_f64(duration.as_nanos() as f64 * turn.slowdown);
-        } else if let Some(faults) = &context.faults {
-            duration = faults.slowed_service(self.spec.at, duration);
+        if self.trial.case.measures(now) {
+            let weight = task.copies.weight(self.trial, now);
+            self.demand[task.work as usize].add(weight as f64);
         }
 
+        let wait = self.steady.map(|it| it.draw_wait(now, task.rng_stream));
+        let begins = now + wait.unwrap_or_default();
         self.count_wait(now, begins, task.copies);
-        self.schedule_end(context, task, job(), begins..begins + duration);
-        Submission::Accepted
+        self.begin_service(context, task, job, begins);
     }
 
-    fn schedule_end(&mut self, context: &mut Context, task: Task, job: Job, time: Range<Time>) {
-        let slot = self.in_service.insert(InService {
-            job: Some(job),
-            begun: time.start,
-            copies: task.copies,
-        });
-        let done = Event::ServiceDone(self.index, JobId(slot as u32));
-        context.at(time.end, task.priority, done);
-    }
-
-    /// Starts the service of a task and draws its duration. Faults that begin later do not change
-    /// the duration.
-    fn begin_service(&mut self, context: &mut Context, task: Task, job: Job) {
+    /// Gives a task a server at this time, and draws the duration of its service. Faults that begin
+    /// later do not change the duration.
+    fn begin_service(&mut self, context: &mut Context, task: Task, job: Job, begins: Time) {
         let mut duration = self.service_time(task);
         if let Some(faults) = &context.faults {
             duration = faults.slowed_service(self.spec.at, duration);
         }
 
-        let now = context.now();
-        self.schedule_end(context, task, job, now..now + duration);
+        let slot = self.in_service.insert(InService {
+            job: Some(job),
+            begun: begins,
+            copies: task.copies,
+        });
+        let done = Event::ServiceDone(self.index, JobId(slot as u32));
+        context.at(begins + duration, task.priority, done);
     }
 
     fn has_free_server(&self) -> bool {
@@ -264,7 +228,7 @@ impl<'a> Station<'a> {
     fn serve_waiting(&mut self, context: &mut Context) -> u64 {
         let mut started = 0;
         while let Some(Waiting { task, job, .. }) = self.dequeue(context.now()) {
-            self.begin_service(context, task, job);
+            self.begin_service(context, task, job, context.now());
             started += 1;
         }
         started
@@ -354,13 +318,14 @@ impl<'a> Stations<'a> {
     ) -> Submission {
         let station = &mut self.all[index];
         if context.trial.full_load.is_some() {
-            return station.take_sampled(context, task, job);
+            station.take_sampled(context, task, job());
+            return Submission::Accepted;
         }
 
         let now = context.now();
         if station.has_free_server() || now < context.trial.case.queues_begin {
             station.count_wait(now, now, task.copies);
-            station.begin_service(context, task, job());
+            station.begin_service(context, task, job(), now);
             return Submission::Accepted;
         }
         if station.is_queue_full() {
@@ -438,17 +403,15 @@ impl<'a> Stations<'a> {
     fn describe_overflow(&self, context: &Context) -> Option<TrialError> {
         let trial = context.trial;
         let longest = self.all.iter().max_by_key(|it| it.waiting.len())?;
-        Some(trial.overrun(Excess::Load {
-            location: trial.case.station_name(longest.index),
-            cause: Overload::TooManyWaiting {
-                at: context.now(),
-                most: trial.case.limits.waiting,
-            },
+        Some(trial.overrun(Excess::Waiting {
+            at: context.now(),
+            most: trial.case.limits.waiting,
+            station: trial.case.station_name(longest.index),
         }))
     }
 
     /// Removes and returns the demand that each station has measured.
-    pub(crate) fn take_demands(&mut self) -> Vec<Requests> {
+    pub(crate) fn take_demands(&mut self) -> Vec<StationDemand> {
         let stations = self.all.iter_mut();
         stations.map(|it| std::mem::take(&mut it.demand)).collect()
     }

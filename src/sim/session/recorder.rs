@@ -9,10 +9,11 @@ use edgelag_model::workload::OpKind;
 use crate::event::RequestId;
 use crate::oracle::{Cause, Verdict};
 use crate::request_record::{HistoryIx, RequestRecords};
-use crate::requests::{Arrival, CheckedRead, Operation, Phase, first_phase};
+use crate::requests::{CheckedRead, Operation, Phase, first_phase};
 use crate::session::history::{History, Record, RecordState, Staleness, WriteProgress};
 use crate::session::users::{UserAt, Users};
 use crate::trial::Trial;
+use crate::trial::arrival::Arrival;
 
 /// The state of an operation that has just been sent.
 const SENT: RecordState = RecordState::Pending {

@@ -9,8 +9,8 @@ use edgelag_model::replication::Position;
 use edgelag_model::workload::OpKind;
 
 use crate::oracle::ClientId;
-use crate::requests::Arrival;
 use crate::session::history::Record;
+use crate::trial::arrival::Arrival;
 use crate::trial::streams::Purpose;
 
 /// The user of an operation, and the location at which the operation enters.

@@ -1,67 +1,42 @@
-//! What a sampled trial knows about the full load of its servers, links and quotas.
+//! What a sampled trial knows about the full load of its servers and links.
 
-use edgelag_base::{RngStream, Time};
-use edgelag_model::case::{Case, PhaseTimes};
+use std::collections::BTreeMap;
+
+use rand::RngExt;
+
+use edgelag_base::{RngStream, Span, Time};
+use edgelag_model::case::Resource;
 
 use crate::trial::Trial;
-use crate::trial::congestion::{Congestion, Course, Resource, Turn};
-use crate::trial::demand::Grid;
-use crate::trial::sample::DrawnSample;
 use crate::trial::streams::Purpose;
 
-/// The sampled requests are too few to queue. They only measure the load, and take their waits from
-/// what an earlier pass through the trial has measured.
-pub(crate) struct FullLoad {
-    pub(crate) grid: Grid,
-    /// Empty in the first pass.
-    pub(crate) congestion: Congestion,
+/// The queues in which requests wait. It is empty in the first pass through a trial, which only
+/// measures their load.
+pub(crate) type FullLoad = BTreeMap<Resource, SteadyQueue>;
+
+/// What the full load does to the requests of a queue.
+#[derive(Debug, Default)]
+pub(crate) struct SteadyQueue {
+    /// The mean number of waiting requests.
+    pub(crate) queued: f64,
+    pub(crate) most_queued: u64,
+    /// The waits of some of its requests, in seconds.
+    pub(crate) waits: Vec<f32>,
 }
 
-impl FullLoad {
-    /// The state before the first pass; `None` if the keys of the case share nothing.
-    pub(super) fn new(
-        case: &Case,
-        sample: &DrawnSample,
-        phase_times: Option<&PhaseTimes>,
-    ) -> Option<FullLoad> {
-        let mut quotas = case.namespaces.iter().filter_map(|it| it.quota);
-        if !case.has_stations_or_links() && !quotas.any(|quota| quota.limits_partitions()) {
-            return None;
-        }
-
-        Some(FullLoad {
-            grid: Grid::new(sample, phase_times.map_or(&[], PhaseTimes::changes)),
-            congestion: Congestion::new(),
-        })
+impl SteadyQueue {
+    /// Draws the wait of a request that arrives `now`.
+    pub(crate) fn draw_wait(&self, now: Time, request: RngStream) -> Span {
+        // A message that is sent again has the same stream, but must not have the same wait.
+        let mut rng = Purpose::Turn.of(request).substream(now.label()).rng();
+        let seconds = self.waits[rng.random_range(0..self.waits.len())];
+        Span::from_nanos_f64(1e9 * f64::from(seconds))
     }
 }
 
 impl Trial<'_> {
-    /// The course of a resource, if the trial is sampled and the full load can congest it.
-    pub(crate) fn course_of(&self, resource: Resource) -> Option<&Course> {
-        self.full_load.as_ref()?.congestion.get(&resource)
-    }
-
-    /// Draws the turn of a request that arrives `now`; `None` if it is refused.
-    pub(crate) fn draw_turn(&self, course: &Course, now: Time, request: RngStream) -> Option<Turn> {
-        let at = match &self.sample {
-            Some(sample) => sample.represented(now),
-            None => now,
-        };
-
-        // A message that is sent again has the same stream, but must not have the same fate.
-        let turn = course.draw(at, Purpose::Turn.of(request).substream(now.label()));
-
-        // A queue that stayed full without any load would make senders repeat their writes for ever.
-        if turn.is_none() && self.has_load_ended(now) {
-            return Some(Turn::AT_ONCE);
-        }
-        turn
-    }
-
-    /// Whether clients have stopped, and their last operations have had the time to end.
-    fn has_load_ended(&self, now: Time) -> bool {
-        let sample = self.sample.as_ref();
-        sample.is_some_and(|sample| now > self.case.duration + sample.plan.margin)
+    /// The queue of a resource, if the trial is sampled and requests wait there.
+    pub(crate) fn steady_queue(&self, resource: Resource) -> Option<&SteadyQueue> {
+        self.full_load.as_ref()?.get(&resource)
     }
 }

@@ -9,7 +9,7 @@ use edgelag_base::math::ln_1p;
 use edgelag_base::{KeyId, Rng, RngStream, Time};
 use edgelag_model::case::{Item, Sample, chance_of_any};
 
-use crate::client::arrivals::NextArrival;
+use crate::trial::arrival::NextArrival;
 use crate::trial::writers::{ExpectedArrivals, Writers, draw_position};
 
 /// An item of a group of namespaces.

@@ -1,8 +1,7 @@
 //! The constant data of a trial: its case, random streams and network. All simulations of the trial
 //! share it.
 
-pub(crate) mod congestion;
-pub(crate) mod demand;
+pub(crate) mod arrival;
 pub(crate) mod detours;
 pub(crate) mod full_load;
 pub(crate) mod initial_entries;
@@ -126,9 +125,7 @@ impl<'a> Trial<'a> {
             .map(|namespace| ValueSizes::new(namespace, namespace_stream(rng_stream, namespace)))
             .collect();
         let phase_times = case.phase_times(&faults).map(Arc::new);
-        let full_load = sample
-            .as_ref()
-            .and_then(|sample| FullLoad::new(case, sample, phase_times.as_deref()));
+        let has_full_load = sample.is_some() && !case.resources().is_empty();
 
         Trial {
             case,
@@ -147,7 +144,7 @@ impl<'a> Trial<'a> {
             detours: Detours::new(case),
             slowest_reads: read_times::slowest_reads(case),
             phase_times,
-            full_load,
+            full_load: has_full_load.then(FullLoad::new),
             faults,
             freeing: Freeing::Never,
             max_timers: case.max_timers(),

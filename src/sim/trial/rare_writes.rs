@@ -9,7 +9,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use edgelag_base::{NamespaceIx, Rng, RngStream, Time};
 use edgelag_model::case::{CacheGroup, Case, LossyPurge, RareWrites, Sample, chance_of_any};
 
-use crate::client::arrivals::NextArrival;
+use crate::trial::arrival::NextArrival;
 use crate::trial::item_writes::{GroupItem, Windows, draw_positive_count, round_randomly};
 use crate::trial::writers::draw_position;
 

@@ -7,10 +7,10 @@ use rand::RngExt;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use edgelag_base::{KeyId, NamespaceIx, RngStream, Span, Time};
-use edgelag_model::case::{Band, CacheGroup, Case, Item, Ranking, Sample, SampledPeriod};
+use edgelag_model::case::{Band, CacheGroup, Case, Item, Ranking, Sample};
 
-use crate::client::arrivals::NextArrival;
 use crate::trial::Trial;
+use crate::trial::arrival::NextArrival;
 use crate::trial::item_writes::{GroupItem, Windows, round_randomly};
 use crate::trial::key_choice::{ClientKeys, KeyChoice};
 use crate::trial::rare_writes::{RareItems, Splitter};
@@ -135,28 +135,6 @@ impl<'a> DrawnSample<'a> {
             .in_order
             .iter()
             .flat_map(move |&item| sampled.keys_of(item))
-    }
-
-    /// The periods, each with its stretch.
-    pub(super) fn periods(&self) -> impl Iterator<Item = (&SampledPeriod, Range<Time>)> {
-        let stretches = self.stretches.iter().map(|stretch| stretch.times.clone());
-        self.plan.periods.iter().zip(stretches)
-    }
-
-    /// The time that a simulated time stands for: a stretch is spread over its whole period, and so
-    /// is each further length of a stretch in its margins.
-    pub(super) fn represented(&self, at: Time) -> Time {
-        let begun = self.plan.periods.partition_point(|it| it.times.start <= at);
-        let position = begun.saturating_sub(1);
-        let period = &self.plan.periods[position];
-        if period.weight == 1 {
-            return at;
-        }
-
-        let since = at.signed_nanos() - self.stretches[position].times.start.signed_nanos();
-        let length = period.stretch_length().as_nanos().max(1);
-        let offset = since.rem_euclid(length.cast_signed()).cast_unsigned();
-        period.times.start + Span::from_nanos(offset * period.weight)
     }
 
     /// The share of the time with traffic that has passed at `now`, if clients start at `begins`.

@@ -8,8 +8,7 @@ use edgelag_base::{KeyId, PopulationIx, Rng, RngStream, Span, Time};
 use edgelag_model::case::{Case, Namespace, Population, Stream};
 use edgelag_model::workload::{Mix, OpKind};
 
-use crate::client::arrivals::NextArrival;
-use crate::requests::{Arrival, sub_cache};
+use crate::trial::arrival::{Arrival, NextArrival, sub_cache};
 use crate::trial::key_choice::{ClientKeys, KeyChoice};
 
 /// A rate that follows the day counts as constant for a quarter of an hour.

@@ -75,6 +75,7 @@ impl World<'_> {
             egress: self.stations.egress(),
             stations: self.stations.into_tallies(),
             stopped_by: None,
+            unknown_queue: None,
         };
         if let Some(observers) = self.observers {
             observers.report(trial, &mut observations);

@@ -7,7 +7,7 @@ use crate::cache::Caches;
 use crate::cache::tiers::KeyOrder;
 use crate::change_streams::ChangeStreams;
 use crate::client::Clients;
-use crate::client::arrivals::{ArrivalQueue, NextArrival};
+use crate::client::arrivals::ArrivalQueue;
 use crate::client::selection::Selection;
 use crate::context::Context;
 use crate::effect::Effects;
@@ -20,6 +20,7 @@ use crate::observer::Observers;
 use crate::priority;
 use crate::replica::Exchanges;
 use crate::server::station::Stations;
+use crate::trial::arrival::NextArrival;
 use crate::trial::{EVENTS_BETWEEN_CHECKS, OnProgress, Part, Trial};
 use crate::trial_error::TrialError;
 

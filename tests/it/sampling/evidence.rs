@@ -234,19 +234,45 @@ fn a_sample_has_no_history() {
     folder.edgelag(advised).run().exits(0);
 }
 
-/// About 4,000 misses a second of 1 ms each need four servers.
+/// 100,000 reads a second of 1 ms each need 100 servers.
 #[test]
 #[ignore = "slow"]
-fn a_backlog_beyond_the_margin_makes_figures_rough() {
+fn an_overloaded_sample_passes_nothing() {
     let site = "site.db = { at = 'IAD', servers = 1, service.read = '1ms' }";
-    let folder = Folder::empty().file("s.toml", format!("{site}\n{CACHED}"));
+    let folder = Folder::empty().file("s.toml", format!("{site}\n{UNIFORM}"));
 
-    let overloaded = folder.edgelag("run s.toml -o out").run().stdout();
-    assert!(overloaded.contains("the backlog outlasts the sample"));
-
-    let ample = folder
-        .edgelag("run s.toml -o out --set site.db.servers=8")
+    let overloaded = folder.edgelag("run s.toml -o out").run().exits(1);
+    assert!(
+        overloaded
+            .stdout()
+            .contains("Overloaded: the servers of IAD")
+    );
+    folder
+        .edgelag("run s.toml -o out --set site.db.servers=200")
         .run()
-        .stdout();
-    assert!(!ample.contains("backlog"));
+        .exits(0);
+}
+
+#[test]
+#[ignore = "slow"]
+fn an_unknown_queue_leaves_out_only_what_it_affects() {
+    let site = "site.db = { at = 'IAD', servers = 8, service.read = '1ms' }";
+    let text = format!("{site}\n{CACHED}");
+    let folder = Folder::empty().file("s.toml", text);
+    let run = |options: &str| {
+        let command = format!("run s.toml -o out --set cache.edge.coalesce=false {options}");
+        folder.edgelag(&command).run()
+    };
+
+    let latency = run("--require read.p99<10s").exits(3).stdout();
+    assert!(
+        latency.contains("errors and staleness are inconclusive"),
+        "{latency}"
+    );
+    let summary = folder.text("out/summary.csv");
+    assert!(!summary.contains("latency") && !summary.contains("stale_rate"));
+    assert!(!folder.at("out/timeline.csv").exists());
+
+    run("--require hit_ratio>1%").exits(0);
+    run("--require utilization<99%").exits(3);
 }

@@ -73,6 +73,8 @@ pub struct Metric {
     /// Whether it describes the flows of a client, which can span namespaces. Its locations are
     /// those of the users.
     pub is_of_flows: bool,
+    /// Whether it only counts requests or bytes, so that short waits in queues don't change it.
+    pub counts_traffic: bool,
     /// The feature without which a case has no rows for it.
     pub requires: Prerequisite,
     /// What a run needs before a threshold on it can pass.

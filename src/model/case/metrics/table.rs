@@ -91,6 +91,7 @@ const fn with_defaults(id: MetricName, name: &'static str, unit: MetricUnit) -> 
         better: Better::Neither,
         independent: Trials,
         is_of_flows: false,
+        counts_traffic: false,
         requires: Prerequisite::Nothing,
         tested_by: TestedBy::AnyTraffic,
     }
@@ -194,6 +195,13 @@ impl Metric {
     /// Sets the statistics before, during and after incidents.
     const fn in_phases(self, in_phases: &'static [Stat]) -> Metric {
         Metric { in_phases, ..self }
+    }
+
+    const fn counts_traffic(self) -> Metric {
+        Metric {
+            counts_traffic: true,
+            ..self
+        }
     }
 
     const fn less_is_better(self) -> Metric {
@@ -307,6 +315,7 @@ metrics! {
         .means("Successful operations per second")
         .requires(Nothing)
         .tested_by(AnyTraffic)
+        .counts_traffic()
         .in_phases(RATE),
 
     StaleRate = of_anomalies("stale_rate", Number, RATE, READING)
@@ -376,6 +385,7 @@ metrics! {
         )
         .requires(Caches)
         .tested_by(AnyTraffic)
+        .counts_traffic()
         .independent_events(Fetches)
         .more_is_better(),
 
@@ -389,6 +399,7 @@ metrics! {
         .means("Share of the misses of local caches that edge caches answered from an entry")
         .requires(EdgeBehindLocal)
         .tested_by(AnyTraffic)
+        .counts_traffic()
         .independent_events(Fetches)
         .more_is_better(),
 
@@ -396,6 +407,7 @@ metrics! {
         .means("Share of requests to the upper tier that were answered from an entry")
         .requires(UpperTier)
         .tested_by(AnyTraffic)
+        .counts_traffic()
         .independent_events(Fetches)
         .more_is_better(),
 
@@ -403,6 +415,7 @@ metrics! {
         .means("Reads that reached the replicas, per second")
         .requires(Nothing)
         .tested_by(AnyTraffic)
+        .counts_traffic()
         .in_phases(RATE)
         .less_is_better(),
 
@@ -419,12 +432,14 @@ metrics! {
         .means("Bytes of the answers of replicas to reads, per second, without late answers")
         .requires(Nothing)
         .tested_by(AnyTraffic)
+        .counts_traffic()
         .less_is_better(),
 
     Polls = all_locations_only("polls", PerSecond, RATE, READ)
         .means("Requests that timers sent to the replicas to ask for news, per second")
         .requires(Polling)
         .tested_by(AnyTraffic)
+        .counts_traffic()
         .less_is_better(),
 
     PrimaryReads = all_and_each_location("primary_reads", Number, RATE, READ)
@@ -500,7 +515,8 @@ metrics! {
     EdgePurges = all_locations_only("edge_purges", PerSecond, RATE, WRITE)
         .means("Purges sent to edge caches per second")
         .requires(EdgePurges)
-        .tested_by(AnyTraffic),
+        .tested_by(AnyTraffic)
+        .counts_traffic(),
 
     IncrementsKept = all_locations_only("increments_kept", Number, RATE, UPDATE)
         .means(
@@ -552,29 +568,34 @@ metrics! {
         .means("Cost of a month of 30 days with the measured load")
         .requires(Price)
         .tested_by(AnyTraffic)
+        .counts_traffic()
         .less_is_better(),
 
     ByteHitRatio = all_and_each_location("byte_hit_ratio", Number, RATE, READ)
         .means("Share of the bytes requested from edge caches that were answered from entries")
         .requires(BoundedCaches)
         .tested_by(AnyTraffic)
+        .counts_traffic()
         .independent_events(Fetches)
         .more_is_better(),
 
     Evictions = all_and_each_location("evictions", PerSecond, RATE, SITE)
         .means("Evictions from edge caches per second")
         .requires(FilledCaches)
-        .tested_by(AnyTraffic),
+        .tested_by(AnyTraffic)
+        .counts_traffic(),
 
     CacheEntries = all_and_each_location("cache_entries", Number, MEAN, SITE)
         .means("Entries in edge caches at the end of a trial")
         .requires(FilledCaches)
-        .tested_by(AnyTraffic),
+        .tested_by(AnyTraffic)
+        .counts_traffic(),
 
     CacheBytes = all_and_each_location("cache_bytes", Bytes, MEAN, SITE)
         .means("Bytes in edge caches at the end of a trial")
         .requires(FilledCaches)
-        .tested_by(AnyTraffic),
+        .tested_by(AnyTraffic)
+        .counts_traffic(),
 
     Recovered = all_locations_only("recovered", Number, RATE, SITE)
         .means(
@@ -629,6 +650,7 @@ metrics! {
         )
         .requires(Servers)
         .tested_by(AnyTraffic)
+        .counts_traffic()
         .in_phases(RATE),
 
     QueueWait = of_sites("queue_wait", Seconds, &[Mean, P50, P99])
@@ -654,6 +676,7 @@ metrics! {
         .means("Bytes sent from a location per second")
         .requires(ServersOrLink)
         .tested_by(AnyTraffic)
+        .counts_traffic()
         .less_is_better(),
 
     FlowFailures = of_flows("flow_failures", Number, FLOW_FAILURES)

@@ -17,6 +17,7 @@
 //! without replacement from a finite universe, JASA 47, 1952).
 
 mod permission;
+mod queues;
 mod rare_writes;
 mod typical_weights;
 
@@ -28,6 +29,7 @@ use super::{Case, Item};
 use crate::workload::OpKind;
 
 pub use permission::SamplingObstacle;
+pub use queues::{Load, QueueModel, QueueRules, Reach, Resource, UnknownQueue};
 pub use rare_writes::{LossyPurge, RareWrites, chance_of_any};
 pub use typical_weights::{TypicalWeights, WeightMeans};
 

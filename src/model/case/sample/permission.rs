@@ -4,7 +4,7 @@
 //! together with others, or at some values; that is decided here.
 
 use edgelag_base::words::quoted;
-use edgelag_base::{KeyId, NamespaceIx, Rate, ReplicaIx, Span, Time};
+use edgelag_base::{NamespaceIx, ReplicaIx, Span, Time};
 
 use crate::case::dependence::{Dependence, Omission};
 use crate::case::needs::Needs;
@@ -19,7 +19,7 @@ use crate::workload::OpKind;
 
 /// A lag beyond this quantile is too rare to change a figure.
 const COVERED_LAGS: f64 = 0.9999;
-/// A lag or a load is well within a limit if it usually is at most this share of it.
+/// A lag is well within a limit if it usually is at most this share of it.
 const SAFE_SHARE: f64 = 0.5;
 
 /// Why a sample cannot leave out some operations of a case.
@@ -84,10 +84,9 @@ impl Case {
     }
 
     /// Whether keys may be written more often than they truly are, if they count less for it. That
-    /// changes nothing for other keys or later times only if they share no queue, quota, cache room
+    /// changes nothing for other keys or later times only if they share no cache room
     /// or log, and if every key always has a value.
     pub fn may_split_rare_writes(&self) -> bool {
-        let mut quotas = self.namespaces.iter().filter_map(|it| it.quota);
         let shares_room = |namespace: &Namespace| {
             let mut tiers = namespace.tiers();
             !namespace.limited_tiers.is_empty()
@@ -99,9 +98,7 @@ impl Case {
         };
         let mut writers = self.namespace_indices().flat_map(|it| self.writers(it));
 
-        !self.has_queues()
-            && !quotas.any(|quota| quota.limits_partitions())
-            && !self.namespaces.iter().any(shares_room)
+        !self.namespaces.iter().any(shares_room)
             && writers.all(|clients| is_plain(self.arriving(clients)))
             && self.first_obstacle(Omission::QuietTime).is_none()
     }
@@ -210,7 +207,6 @@ impl Case {
             Dependence::AbsentValues => {
                 omission == Omission::QuietTime || self.last_writes_mislead(index)
             }
-            Dependence::Stampedes => self.has_queues(),
             Dependence::HybridClocks => self.has_clocks_that_jump(namespace),
             // A copy can fill another cache, and a quantile counts thinned reads too little.
             Dependence::HedgedReads => first_rules.is_some() || latency_depends_on_key,
@@ -239,44 +235,14 @@ impl Case {
         }
     }
 
-    /// Whether the last writes that a sample draws for a gap differ from the last ones that would
-    /// have succeeded. It draws attempts, at the rate of all cities together.
+    /// Whether the last writes that a sample draws for a gap differ from the true ones. It draws
+    /// them at the rate of all locations together.
     fn last_writes_mislead(&self, index: NamespaceIx) -> bool {
-        let mut stations = self.stations.iter().filter(|station| station.serves(index));
-        if stations.any(|station| station.queue.is_some()) || self.may_throttle_writes(index) {
-            return true;
-        }
-
         self.clients(index).any(|clients| {
             let has_homes = clients.write_keys.iter().any(|keys| keys.home.is_some());
             let follows_day = clients.streams.iter().any(|it| it.process.follows_day());
             has_homes && follows_day && clients.expires.is_some()
         })
-    }
-
-    /// Whether the usual traffic of the busiest partition comes near a limit that rejects writes.
-    fn may_throttle_writes(&self, index: NamespaceIx) -> bool {
-        let namespace = &self.namespaces[index];
-        let Some(quota) = namespace.quota else {
-            return false;
-        };
-
-        let mut reads = 0.0;
-        let mut writes = 0.0;
-        for clients in self.clients(index) {
-            let share_of_partition = |kind| {
-                let own = clients.keys_for(kind).map(|keys| &keys.popularity);
-                let popularity = own.unwrap_or(namespace.catalogue.popularity());
-                popularity.share(KeyId(0), Time::ZERO) + 1.0 / f64::from(quota.partitions)
-            };
-            reads += clients.reads_per_second() * share_of_partition(OpKind::Read);
-            writes += clients.writes_per_second() * share_of_partition(OpKind::Write);
-        }
-
-        let is_near = |load: f64, limit: Option<Rate>| {
-            limit.is_some_and(|limit| load > SAFE_SHARE * limit.as_per_second())
-        };
-        is_near(writes, quota.writes) || is_near(reads + writes, quota.requests)
     }
 
     /// Messages that have waited for the same slow one are answered or forwarded together, but the
@@ -404,7 +370,10 @@ impl Case {
     }
 
     /// The typical time in which a write travels from each replica to each other one.
-    fn trips_between_replicas(&self, namespace: &Namespace) -> impl Iterator<Item = Span> {
+    pub(super) fn trips_between_replicas(
+        &self,
+        namespace: &Namespace,
+    ) -> impl Iterator<Item = Span> {
         let replicas = &namespace.placement.at;
         replicas.iter().flat_map(move |&from| {
             let others = replicas.iter().filter(move |&&to| to != from);

@@ -13,7 +13,7 @@ use crate::client::arrivals::ArrivalStream;
 use crate::direct::access::AccessDelay;
 use crate::direct::by_location::GroupReads;
 use crate::direct::by_location::drawn_reads::{DrawnRead, KeyNumbering};
-use crate::requests::Arrival;
+use crate::trial::arrival::Arrival;
 use crate::trial::{EVENTS_BETWEEN_CHECKS, OnProgress, Trial};
 use crate::trial_error::TrialError;
 use crate::write_log::ScheduledEvent;

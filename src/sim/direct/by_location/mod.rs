@@ -107,6 +107,7 @@ fn run_writes(
         egress: Vec::new(),
         faults: Vec::new(),
         stopped_by: None,
+        unknown_queue: None,
     };
     let log = TrialLog {
         namespaces: logs,

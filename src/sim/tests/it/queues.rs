@@ -253,6 +253,13 @@ fn a_run_away_queue_is_stopped() {
     let warnings = scenario.warnings();
     assert!(warnings.contains(&warning.to_owned()), "{warnings:?}");
 
+    let outcomes = experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true).unwrap();
+    let stopped_by = outcomes[0].trials[0].stopped_by.as_deref();
+    assert_eq!(stopped_by, Some("the servers of FRA"));
+
+    // The backlog of a peak might drain, so it is no proof of an overload.
+    let text = text.table("peak.sale", "start = '0.1s', for = '0.1s', factor = 2");
+    let scenario = load(&text.text());
     let outcomes = experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true);
     let Err(RunError::Overrun(overrun)) = outcomes else {
         panic!("the run was not stopped")

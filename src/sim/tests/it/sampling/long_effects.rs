@@ -3,8 +3,7 @@
 
 use indoc::formatdoc;
 
-use edgelag_sim::{Execution, run_trial};
-use edgelag_test_support::lab::{complement, load, run, try_load};
+use edgelag_test_support::lab::{complement, load, run};
 use edgelag_test_support::sample_comparison::Comparison;
 
 /// A namespace with one replica. `rest` has its keys, its clients and all else.
@@ -27,7 +26,6 @@ fn compare(duration: &str, rest: &str) -> Comparison {
 #[ignore = "slow: full runs"]
 fn the_margin_covers_retries() {
     let of_clients = "namespace.kv.keys.count = 50
-        namespace.kv.quota.writes = '25/s'
         client.users.reads = '30/s'
         client.users.writes = '15/s'
         client.users.timeout = '150ms'
@@ -127,16 +125,7 @@ fn keys_enter_a_stretch_with_the_values_of_a_long_run() {
         client.users.day.sine = { peak = '20h', night = 0.05 }";
     let in_one_city = scenario("24h", daily_expiry).replace("'SJC', ", "");
 
-    let rejected = "namespace.kv.keys = { count = 1000, existing = 0 }
-        namespace.kv.quota.writes = '2/s'
-        client.users.reads = '60/s'
-        client.users.writes = '20/s'";
-
-    for text in [
-        scenario("2h", later_step),
-        scenario("1h", rejected),
-        in_one_city,
-    ] {
+    for text in [scenario("2h", later_step), in_one_city] {
         Comparison::run(&text, 20_000)
             .assert_alike("not found", 0.0, |it| it.read("not_found", "rate"));
     }
@@ -207,71 +196,19 @@ fn stretches_are_no_shorter_than_saves_work() {
     assert!((reads.value / 10_000.0 - 1.0).abs() < 0.05, "{reads:?}");
 }
 
-/// Runs a trial in which the servers are nine times as slow for 10 s.
-fn run_with_slowdown(site: &str, impatience: &str) -> Result<(), String> {
-    let rest = formatdoc! {"
-        sample = 20_000
-        network.rtt.constant = '1ms'
-        namespace.kv.keys.count = 1000
-        site.db = {{ at = 'IAD', service.read = '20ms', {site} }}
-        client.users.reads = '600/s'
-        fault.slow = {{ what.site-slow = {{ at = 'IAD', factor = 9 }}, start = '30s', for = '10s' }}
-        {impatience}"};
-    let case = load(&scenario("10min", &rest)).cases.remove(0);
-    match run_trial(&case, 0, Execution::Direct, 1, &|_| true) {
-        Ok(_) => Ok(()),
-        Err(error) => Err(error.to_string()),
-    }
-}
-
-/// 600 reads a second keep 12 of 20 servers busy. Retries can ask for 60, and hedges for 24.
 #[test]
-#[ignore = "slow"]
-fn a_storm_is_never_shown_as_recovered() {
-    let retries = "client.users.timeout = '200ms'
-        client.users.retries.retries = 4";
-    let hedges = "client.users.hedge.after = '200ms'";
-    let caches = "namespace.kv.timeout = '200ms'
-        namespace.kv.cache.edge.ttl = '2s'";
-
-    for (site, impatience) in [
-        ("servers = 20", retries),
-        ("servers = 20, queue = 400", retries),
-        ("servers = 20, queue = 400", hedges),
-        ("servers = 11, queue = 400", caches),
-    ] {
-        let error = run_with_slowdown(site, impatience).unwrap_err();
-        assert!(error.contains("as in a storm of retries"), "{error}");
-    }
-    assert_eq!(run_with_slowdown("servers = 80", retries), Ok(()));
-    assert_eq!(
-        run_with_slowdown("servers = 20, queue = 400", caches),
-        Ok(())
-    );
-}
-
-#[test]
-fn what_a_sample_would_smooth_is_refused_or_said() {
-    let cached = "sample = 20_000
+fn caches_that_stay_in_step_get_a_warning() {
+    let restarted = "sample = 20_000
         namespace.kv.keys.count = 100_000
         namespace.kv.cache.edge.ttl = '5s'
         client.users.reads = '1000/s'
-        client.users.writes = '10/s'\n";
-    let servers = "site.db = { at = 'IAD', servers = 40, service.read = '5ms' }\n";
-    let restart = "fault.restart = { what.site-down = { at = ['FRA'], caches_only = true }, \
-                   start = '2min', for = '5s' }\n";
-    let warnings = |rest: String| load(&scenario("1h", &rest)).warnings().join("\n");
+        client.users.writes = '10/s'
+        fault.restart.what.site-down = { at = ['FRA'], caches_only = true }
+        fault.restart.start = '2min'
+        fault.restart.for = '5s'\n";
+    let warnings = |rest: &str| load(&scenario("1h", rest)).warnings().join("\n");
 
-    assert_eq!(warnings(format!("{cached}{servers}")), "");
-    assert_eq!(warnings(format!("{cached}{restart}")), "");
-    let flood = warnings(format!("{cached}{servers}{restart}"));
-    assert!(flood.contains("can be far too short"), "{flood}");
-    let in_step = warnings(format!("{cached}{restart}require = ['staleness.p50 < 4s']"));
+    assert_eq!(warnings(restarted), "");
+    let in_step = warnings(&format!("{restarted}require = ['staleness.p50 < 4s']"));
     assert!(in_step.contains("`staleness` can be too long"), "{in_step}");
-    let rare = warnings(cached.replace("'10/s'", "'0.001/s'"));
-    assert!(rare.contains("hardly any of the writes"), "{rare}");
-
-    let stampede = format!("{cached}{servers}namespace.kv.cache.edge.coalesce = false");
-    let error = try_load(&scenario("1h", &stampede), "").unwrap_err();
-    assert!(error.contains("set `coalesce = true`"), "{error}");
 }

@@ -1,12 +1,11 @@
 //! Servers, links and quotas get the full load of a sampled trial.
 
-use std::sync::atomic::{AtomicU32, Ordering};
-
 use indoc::{formatdoc, indoc};
 
+use edgelag_model::case::{Reach, UnknownQueue};
 use edgelag_sim::{Execution, record_trial, run_trial};
 use edgelag_stats::Estimate;
-use edgelag_test_support::lab::{Finding, load, run};
+use edgelag_test_support::lab::{Finding, load, load_with, run};
 
 /// A million reads a second for ten minutes, at one replica without a cache. `rest` continues the
 /// table of the namespace.
@@ -102,47 +101,6 @@ fn waits_follow_erlang_c() {
     }
 }
 
-/// The backup refuses 99 % of its requests, and the primary repeats each write until it is taken.
-/// That must happen once the clients have stopped.
-#[test]
-fn a_trial_ends_although_a_queue_is_full_at_the_end() {
-    /// Progress is reported every 16,384 events, and the trial has about 2,000 operations.
-    const MAX_REPORTS: u32 = 1_000;
-
-    let scenario = load(indoc! {r#"
-        seed = 1
-        trials = 2
-        duration = "20s"
-        sample = 2_000
-        network.rtt.constant = "20ms"
-
-        [namespace.kv]
-        keys.count = 100
-        replicas = ["IAD", "FRA"]
-        replication.primary-backup = { primary = "IAD", read_from = "nearest", fan_out = "log" }
-
-        [client.users]
-        at = "FRA"
-        namespace = "kv"
-        reads = "1000/s"
-        writes = "10/s"
-
-        [site.backup]
-        at = "FRA"
-        servers = 1
-        queue = 2
-        service = { read = "100ms", write = "5ms" }
-    "#});
-    let case = &scenario.cases[0];
-    assert!(case.sample.is_some());
-
-    for execution in [Execution::General, Execution::Direct] {
-        let reports = AtomicU32::new(0);
-        let may_continue = |_| reports.fetch_add(1, Ordering::Relaxed) < MAX_REPORTS;
-        run_trial(case, 0, execution, 1, &may_continue).expect("it ends by itself");
-    }
-}
-
 /// A million servers never queue. A million reads of 1 ms keep 1,000 busy.
 #[test]
 fn ample_servers_count_all_work() {
@@ -152,76 +110,17 @@ fn ample_servers_count_all_work() {
     assert!(found.site("FRA", "queue_wait", "mean").value == 0.0);
 }
 
-/// In M/M/c/K, each further place in the queue is ρ times as likely to be the last one taken. So
-/// the share B ρ^K / (1 + B (ρ + … + ρ^K)) is refused.
+/// A permanent fault is a steady state. It doubles the load to 0.8, at which a request to M/M/1
+/// waits for four service times.
 #[test]
 #[ignore = "slow"]
-fn a_full_queue_refuses_as_in_m_m_c_k() {
-    for (micros, places) in [(19.0, 5), (30.0, 300)] {
-        let queue = format!("queue = {places}");
-        let found = run(&with_servers(20, &format!("{micros}us"), &queue));
-
-        let b = erlang_b(20, micros);
-        let load = micros / 20.0;
-        let queued: f64 = (1..=places).map(|place| load.powi(place)).sum();
-        let refused = b * load.powi(places) / (1.0 + b * queued);
-        agrees(
-            "refused",
-            found.site("FRA", "queue_rejections", "rate"),
-            refused,
-            0.05,
-        );
-        agrees(
-            "failed",
-            found.read("error_rate", "overloaded"),
-            refused,
-            0.05,
-        );
-    }
-}
-
-/// The load is 0.5, and 1.5 for 20 s: the backlog grows to 10 s, and is gone 20 s later. Its mean is
-/// 5 s for 40 of 600 s, and the servers complete 2 million requests in each of its seconds.
-///
-/// A peak of three times the traffic brings 60 + 20 million of 640 million reads in those 40 s. If
-/// a fault makes the servers three times as slow instead, 20 / 3 million reads remain when it ends,
-/// and are gone after 20 / 3 s.
-#[test]
-#[ignore = "slow"]
-fn a_backlog_grows_and_drains_as_a_fluid() {
-    let peak = indoc! {"
-        [peak.sale]
-        start = '2min'
-        for = '20s'
-        factor = 3"};
-    let found = run(&with_servers(1_000, "500us", peak));
-    let site = |metric, stat| found.site("FRA", metric, stat);
+fn a_permanent_slowdown_is_steady() {
+    let fault = "[fault.slow]\nwhat.site-slow = { at = 'FRA', factor = 2 }";
+    let text = with_servers(1, "400us", fault).replace("1000000/s", "1000/s");
     agrees(
-        "queue",
-        site("queue_length", "mean"),
-        2e6 * 200.0 / 600.0,
-        0.1,
-    );
-    agrees("wait", site("queue_wait", "mean"), 5.0 * 80.0 / 640.0, 0.1);
-    assert!((site("utilization", "max").value - 1.0).abs() < 1e-3);
-
-    let fault = indoc! {"
-        [fault.slow]
-        what.site-slow = { at = 'FRA', factor = 3 }
-        start = '2min'
-        for = '20s'"};
-    let found = run(&with_servers(1_000, "500us", fault));
-    let area = 20e6 / 3.0 * (20.0 + 20.0 / 3.0) / 2.0;
-    agrees(
-        "slow queue",
-        found.site("FRA", "queue_length", "mean"),
-        area / 600.0,
-        0.15,
-    );
-    agrees(
-        "slow wait",
-        found.site("FRA", "queue_wait", "mean"),
-        area / 600e6,
+        "wait",
+        run(&text).site("FRA", "queue_wait", "mean"),
+        3.2e-3,
         0.15,
     );
 }
@@ -241,122 +140,189 @@ fn a_link_is_a_queue_with_one_server() {
     agrees("egress", found.site("FRA", "egress", "rate"), 1e9, 0.01);
 }
 
-/// A partition with λ reads a second and the limit L rejects λ − L of them, if that is positive: the
-/// burst of a second evens out chance. Key k has the share 1 / (k H) of the reads.
-#[test]
-#[ignore = "slow"]
-fn each_partition_of_a_quota_has_its_own_load() {
-    let harmonic: f64 = (1..=1_000_000).map(|rank| 1.0 / f64::from(rank)).sum();
-
-    for (partitions, limit) in [
-        (1, 700_000),
-        (8, 110_000),
-        (1_000, 1_000),
-        (1_000_000, 5_000),
-    ] {
-        let quota = format!("quota = {{ reads = '{limit}/s', partitions = {partitions} }}");
-        let found = run(&million_reads(&quota));
-
-        let mut loads = vec![0.0; partitions];
-        for key in 0..1_000_000 {
-            loads[key % partitions] += 1e6 / (key + 1) as f64 / harmonic;
-        }
-        let excess = loads.iter().map(|load| (load - f64::from(limit)).max(0.0));
-        let rejected = excess.sum::<f64>() / 1e6;
-        agrees(
-            &quota,
-            found.read("error_rate", "throttled"),
-            rejected,
-            0.05,
-        );
-    }
-}
-
-/// Servers refuse a third of the attempts, and clients try once more.
-fn overloaded_with_retries() -> String {
-    let retries = "retries = { retries = 1, backoff = '50ms' }";
-    with_servers(20, "30us", "queue = 100").replace("mix =", &format!("{retries}\nmix ="))
-}
-
-/// Retries change the load, so the trial needs many passes.
 #[test]
 #[ignore = "slow"]
 fn executions_and_recordings_see_the_same_waits() {
-    let text = overloaded_with_retries().replace("sample = 100_000", "sample = 20_000");
+    let text = with_servers(20, "15us", "").replace("sample = 100_000", "sample = 20_000");
     let case = &load(&text).cases[0];
 
     let general = run_trial(case, 0, Execution::General, 1, &|_| true).unwrap();
     let direct = run_trial(case, 0, Execution::Direct, 2, &|_| true).unwrap();
     let (recorded, _history) = record_trial(case, 0).unwrap();
+
+    assert!(general.stations[0].queued > 0);
     assert!(direct.to_bytes() == general.to_bytes());
     assert!(recorded.to_bytes() == general.to_bytes());
 }
 
-/// With one retry, λ (1 + p) attempts arrive and the capacity λ / 1.5 accepts the share 1 − p. So
-/// p² = 1 / 3 of the reads fail, as without retries, but the servers refuse p = 0.577.
+/// 3,000 reads and 200 writes a second at one replica, sampled with these further settings.
+fn unknown_queue(settings: &[&str]) -> Option<UnknownQueue> {
+    let text = indoc! {"
+        trials = 2
+        duration = '10min'
+        sample = 20_000
+        network.rtt.constant = '100ms'
+        namespace.kv = { keys.count = 100_000, replicas = ['FRA'] }
+        client.users = { at = 'FRA', namespace = 'kv', reads = '3000/s', writes = '200/s' }
+        site.store = { at = 'replicas', servers = 4, service = { read = '0.7ms', write = '0.7ms' } }"};
+    let settings: Vec<String> = settings.iter().map(|&it| it.to_owned()).collect();
+
+    let case = &load_with(text, &settings).cases[0];
+    assert!(case.sample.is_some());
+    let trial = run_trial(case, 0, Execution::Direct, 1, &|_| true).unwrap();
+    trial.unknown_queue
+}
+
+const TWO_REPLICAS: &str = "namespace.kv.replicas=['IAD', 'FRA']";
+const QUORUM: &str = "namespace.kv.replication.quorum={ r = 1, w = 2 }";
+const PULLS: &str = "namespace.kv.replication.primary-backup={ fan_out.pull = '5s' }";
+const HEDGES: &str = "client.users.hedge.after='5ms'";
+const PEAK: &str = "peak.sale={ start = '1min', for = '2s', factor = 2 }";
+const FAULT: &str = "fault.down={ what.site-down.at = 'FRA', start = '1min', for = '1s' }";
+const SLOWDOWN: &str = "fault.slow={ what.site-slow = { at = 'FRA', factor = 3 }, for = '9s' }";
+const FLOW: &str = "client.jobs={ at = 'FRA', arrivals.poisson = '9/s', \
+                    steps = [{ write = 'kv' }, { read = 'kv' }] }";
+const AMPLE: &str = "site.store.servers=40";
+
+/// With each of these, waits that were drawn independently once gave a wrong verdict.
 #[test]
 #[ignore = "slow"]
-fn retries_add_to_the_load() {
-    let text = overloaded_with_retries().replace("trials = 8", "trials = 4");
-    let found = run(&text);
-    let refused = (1.0_f64 / 3.0).sqrt();
-    agrees(
-        "refused",
-        found.site("FRA", "queue_rejections", "rate"),
-        refused,
-        0.03,
+fn busy_queues_need_steady_independent_load() {
+    let refused: [(&[&str], &str, Reach); 10] = [
+        (&[HEDGES], "with hedged reads", Reach::Traffic),
+        (
+            &["client.users.retries.retries=3"],
+            "with retries",
+            Reach::Traffic,
+        ),
+        (
+            &["site.store.queue=9"],
+            "near or above the limit",
+            Reach::Traffic,
+        ),
+        (&[PEAK], "with changing traffic", Reach::Traffic),
+        (&[FAULT], "with faults", Reach::Traffic),
+        (&[SLOWDOWN], "with faults", Reach::Traffic),
+        (&[FLOW], "with flows", Reach::Timing),
+        (
+            &[TWO_REPLICAS, PULLS],
+            "with batches, purges or joint expiries",
+            Reach::Timing,
+        ),
+        (
+            &[TWO_REPLICAS, QUORUM, "network.rtt.constant='1ms'"],
+            "with replicas so close together",
+            Reach::Timing,
+        ),
+        (
+            &["site.store.servers=1"],
+            "near or above the limit",
+            Reach::Overload,
+        ),
+    ];
+    for (settings, reason, reach) in refused {
+        let queue = unknown_queue(settings).unwrap_or_else(|| panic!("{settings:?} is allowed"));
+        assert_eq!((&*queue.reason, queue.reach), (reason, reach));
+    }
+
+    assert_eq!(unknown_queue(&[]), None);
+    assert_eq!(unknown_queue(&[TWO_REPLICAS, QUORUM]), None);
+    assert_eq!(unknown_queue(&["site.store.queue=10000"]), None);
+}
+
+/// Each of these once passed a threshold on latency that a full run fails, or the reverse.
+#[test]
+#[ignore = "slow"]
+fn caches_and_links_have_bursts_of_their_own() {
+    let cached = "namespace.kv.cache.edge.ttl='1s'";
+    let polled = "namespace.kv.cache.edge.refresh_every='1s'";
+    assert_eq!(unknown_queue(&[cached]), None);
+    assert!(unknown_queue(&["namespace.kv.keys.count=1000", AMPLE, cached, polled]).is_some());
+
+    let skewed = "namespace.kv.keys.popularity.zipf=1";
+    let local = "namespace.kv.cache.local={ ttl = '1s', sub_caches = 20, ttl_capped = true }";
+    let capped = unknown_queue(&[skewed, cached, local, "site.store.servers=2"]).unwrap();
+    assert_eq!(capped.reason, "with batches, purges or joint expiries");
+
+    let coalesced = unknown_queue(&[cached, "site.store.servers=1"]).unwrap();
+    assert_eq!(coalesced.reach, Reach::Traffic);
+
+    let large_writes = [
+        AMPLE,
+        "namespace.kv.replicas=['IAD', 'FRA', 'SIN', 'NRT']",
+        QUORUM,
+        "namespace.kv.keys.size='1MB'",
+        "site.store.bandwidth='1Gbit/s'",
+        "client.users={ reads = '0/s', writes = '5/s' }",
+        "duration='10h'",
+    ];
+    let link = unknown_queue(&large_writes).unwrap();
+    assert_eq!(link.reason, "with writes that go to several replicas");
+}
+
+/// A quota rejects all that exceeds its limit, but only after its first burst.
+#[test]
+#[ignore = "slow"]
+fn a_run_outlasts_the_first_burst_of_a_quota() {
+    let text = indoc! {"
+        trials = 6
+        namespace.kv = { keys.count = 1000, replicas = ['IAD'], quota.reads = '4000/s' }
+        client.users = { at = 'IAD', reads = '5000/s' }"};
+    agrees("failed", run(text).read("error_rate", "rate"), 0.2, 0.05);
+}
+
+/// Each pull brings 1,000 writes at once.
+#[test]
+#[ignore = "slow"]
+fn quiet_queues_need_room_for_bursts() {
+    assert_eq!(unknown_queue(&[AMPLE, HEDGES, PEAK, FLOW]), None);
+    assert!(unknown_queue(&[AMPLE, FAULT]).is_some());
+    assert!(unknown_queue(&[AMPLE, TWO_REPLICAS, PULLS]).is_some());
+    assert_eq!(
+        unknown_queue(&["site.store.servers=1100", TWO_REPLICAS, PULLS]),
+        None
     );
+}
+
+/// The hottest of 100,000 keys has 1 / H = 8% of the reads, which is 250 a second.
+#[test]
+#[ignore = "slow"]
+fn a_quota_needs_room_for_its_busiest_partition() {
+    let skewed = "namespace.kv.keys.popularity.zipf=1";
+    let quota = |limit| format!("namespace.kv.quota={{ reads = '{limit}/s', partitions = 1000 }}");
+
+    assert_eq!(unknown_queue(&[&quota(250)]), None);
+    assert_eq!(unknown_queue(&[skewed, &quota(500)]), None);
+    let hot = unknown_queue(&[skewed, &quota(250)]).unwrap();
+    assert_eq!(
+        (&*hot.name, hot.reach),
+        ("the quota of `kv`", Reach::Traffic)
+    );
+}
+
+/// Retries at once meet the same full queue, and M/M/1/10 at a load of 0.8 rejects
+/// 0.2 × 0.8¹⁰ / (1 − 0.8¹¹) of the requests. A sample once let all retries succeed.
+#[test]
+#[ignore = "slow"]
+fn other_queues_are_simulated_with_all_keys() {
+    let text = indoc! {"
+        trials = 6
+        namespace.kv = { keys.count = 100_000, replicas = ['IAD'] }
+        client.users = { at = 'IAD', reads = '320000/s', retries.retries = 3 }
+        site.store = { at = 'IAD', servers = 1, queue = 9, service.read.exponential.mean = '2.5us' }"};
+    assert!(load(text).cases[0].sample.is_none());
+
+    let rejected = 0.2 * 0.8_f64.powi(10) / (1.0 - 0.8_f64.powi(11));
     agrees(
         "failed",
-        found.read("error_rate", "overloaded"),
-        1.0 / 3.0,
+        run(text).read("error_rate", "rate"),
+        rejected,
         0.05,
     );
 }
 
-fn error_of(text: &str) -> String {
-    let result = run_trial(&load(text).cases[0], 0, Execution::Direct, 1, &|_| true);
-    result.expect_err("it is refused").to_string()
-}
-
-#[test]
-fn what_a_sample_cannot_tell_is_refused() {
-    let two_limits = million_reads("quota = { requests = '500000/s', reads = '600000/s' }");
-    assert!(error_of(&two_limits).starts_with(
-        "trial 0 was stopped: the quota of kv rejects requests both by `requests` and by `reads`"
-    ));
-
-    // Each of 100 cities has 200 operations of the sample, which give its load to 7 %.
-    let cities = indoc! {"
-        seed = 1
-        trials = 8
-        duration = '10min'
-        warmup = '0s'
-        sample = 20_000
-        network.rtt.geo.profile = 'backbone'
-        [client.users]
-        at = 'edges'
-        per_location = true
-        namespace = 'kv'
-        arrivals.poisson = '10000/s'
-        mix = { read = 1 }
-        [namespace.kv]
-        keys = { count = 10, popularity.zipf = 1 }
-        replicas = ['FRA']
-        cache.edge.ttl = '1s'
-        replication.single = {}
-        [site.store]
-        at = 'edges'
-        servers = 10
-        service.hit.exponential.mean = '950us'
-        [locations]
-        edges = { top = 100 }
-    "};
-    assert!(error_of(cities).contains("the sample is too small to tell whether the load on"));
-}
-
 /// 4,000 reads a second through two caches with a TTL of 5 s, whose misses keep the origin busy.
-fn behind_caches(sample: &str, servers: u32, rest: &str) -> Finding {
+fn behind_caches(sample: &str) -> Finding {
     run(&format!(
         r#"
         seed = 1
@@ -381,9 +347,8 @@ fn behind_caches(sample: &str, servers: u32, rest: &str) -> Finding {
 
         [site.origin]
         at = "replicas"
-        servers = {servers}
+        servers = 14
         service.read.lognormal = {{ median = "10ms", sigma = 0.5 }}
-        {rest}
         "#
     ))
 }
@@ -400,9 +365,11 @@ fn assert_alike(what: &str, sampled: Estimate, full: Estimate) {
     );
 }
 
-fn compare_with_full_run(servers: u32, rest: &str) {
-    let sampled = behind_caches("150_000", servers, rest);
-    let full = behind_caches("'off'", servers, rest);
+#[test]
+#[ignore = "slow: simulates 4 million operations"]
+fn a_busy_origin_behind_caches_is_as_in_a_full_run() {
+    let sampled = behind_caches("150_000");
+    let full = behind_caches("'off'");
 
     for (metric, stat) in [
         ("utilization", "rate"),
@@ -422,21 +389,4 @@ fn compare_with_full_run(servers: u32, rest: &str) {
             full.read("latency", stat),
         );
     }
-}
-
-#[test]
-#[ignore = "slow: simulates 4 million operations"]
-fn a_busy_origin_behind_caches_is_as_in_a_full_run() {
-    compare_with_full_run(14, "");
-}
-
-#[test]
-#[ignore = "slow: simulates 4 million operations"]
-fn a_restart_of_caches_floods_the_origin_as_in_a_full_run() {
-    let restart = indoc! {"
-        [fault.restart]
-        start = '60s'
-        for = '1s'
-        what.site-down = { at = ['LHR', 'AMS'], caches_only = true }"};
-    compare_with_full_run(16, restart);
 }

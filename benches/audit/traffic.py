@@ -1,0 +1,282 @@
+"""Random scenarios with much traffic, for sampled_vs_full.py. Each is a dict of dotted keys."""
+
+import json
+import random
+
+CITIES = ["SJC", "IAD", "LHR", "FRA", "SIN", "NRT", "GRU", "SYD"]
+STORES = ["IAD", "FRA", "SIN"]
+PRESETS = """workers-kv durable-objects fastly-kv cloudfront-kvs vercel-edge-config netlify-blobs
+    vercel-blob alibaba-esa fb-memcache cdn-purge-fastly tao litefs turso-embedded postgres-async
+    postgres-sync mysql-replicas aurora-global mongodb-nearest redis-replicas elasticache-global
+    cosmos-eventual dynamo-quorum cassandra-one riak cassandra-local-quorum dynamodb dynamodb-mrec
+    dynamodb-dax corrosion deno-kv spanner-stale cockroachdb etcd-serializable consul-stale
+    zookeeper"""
+# Service times have this placeholder until the load of the servers is known.
+SERVICE = "0.0001s"
+
+
+def toml(value):
+    if isinstance(value, dict):
+        return "{ " + ", ".join(f"{key} = {toml(it)}" for key, it in value.items()) + " }"
+    if isinstance(value, list):
+        return "[" + ", ".join(map(toml, value)) + "]"
+    return json.dumps(value)
+
+
+def text_of(settings):
+    return "".join(f"{key} = {toml(value)}\n" for key, value in settings.items())
+
+
+def dotted(table, prefix=""):
+    flat = {}
+    for key, value in table.items():
+        if isinstance(value, dict) and value:
+            flat |= dotted(value, f"{prefix}{key}.")
+        else:
+            flat[prefix + key] = value
+    return flat
+
+
+def rate(per_second):
+    return f"{per_second:.4f}/s"
+
+
+def seconds(time):
+    return f"{time:.9f}".rstrip("0").rstrip(".") + "s"
+
+
+class Draft:
+    """One namespace and its users, with about this many operations in a trial."""
+
+    def __init__(self, rng, operations, durations, write_shares=(0.001, 0.01, 0.05, 0.2)):
+        self.rng, self.pick = rng, rng.choice
+        self.duration = self.pick(durations)
+        share = self.pick(write_shares)
+        self.reads = operations / self.duration / (1 + 4 * share)
+        self.writes = self.reads * share
+        self.cities = rng.sample(CITIES, self.pick([2, 3, 5]))
+        self.keys = self.pick([300, 10_000, 100_000, 1_000_000])
+        self.replicas = STORES
+        self.policy = None
+        # The utilization that the busiest servers should have; None without servers.
+        self.utilization = None
+        self.settings = {"duration": seconds(self.duration)}
+
+        hot_spot = {"hot-spot": {"keys": 0.01, "operations": 0.8}}
+        popularity = self.pick([{"zipf": 0.7}, {"zipf": 0.99}, {"zipf": 1.2}, hot_spot])
+        self.kv({"keys": {"count": self.keys, "popularity": popularity}})
+        self.users({"reads": rate(self.reads), "writes": rate(self.writes)})
+        if self.maybe(0.5):
+            self.users({"write_keys.popularity": "uniform"})
+        skew = self.pick([1, 5])
+        self.users({"at": {city: skew**i for i, city in enumerate(self.cities)}})
+
+    def maybe(self, probability):
+        return self.rng.random() < probability
+
+    def add(self, table, prefix=""):
+        self.settings |= dotted(table, prefix)
+
+    def kv(self, table):
+        self.add(table, "namespace.kv.")
+
+    def users(self, table):
+        self.add(table, "client.users.")
+
+    def store(self, policies=("single", "quorum", "primary", "multi", "consensus", "gossip")):
+        fan_out = self.pick(["per-key", "log", "log", {"pull": "2s"}, {"tree": 1}])
+        primary = {"primary": "IAD", "fan_out": fan_out}
+        if isinstance(fan_out, str):
+            primary["lag"] = {"lognormal": {"median": self.pick(["20ms", "200ms"]), "sigma": 0.7}}
+
+        self.policy = self.pick(policies)
+        if self.policy == "single":
+            self.replicas = STORES[:1]
+        replication = {
+            "single": {"single": {}},
+            "quorum": {"quorum": {"r": self.pick([1, 2]), "w": self.pick([1, 2])}},
+            "primary": {"primary-backup": primary},
+            "multi": {"multi-primary": {"fan_out": self.pick(["per-key", "log", {"pull": "2s"}])}},
+            "consensus": {"consensus": {"leader": "IAD", "reads": self.pick(["local", "lease"])}},
+            "gossip": {"gossip": {"every": "1s"}},
+        }
+        self.kv({"replicas": self.replicas, "replication": replication[self.policy]})
+
+    def cache(self, tier="edge"):
+        ttl = self.pick([2, 10, 30])
+        options = [
+            {},
+            {"stale_while_revalidate": seconds(ttl)},
+            {"refresh_ahead": seconds(ttl / 4)},
+            {"sub_caches": 4},
+            {"sliding_ttl": seconds(ttl / 2)},
+            {"stale_if_error": "20s"},
+            {"ttl": {"uniform": {"min": seconds(ttl / 2), "max": seconds(ttl)}}},
+        ]
+        at = {"at": ["FRA", "IAD"]} if tier == "upper" else {}
+        self.kv({f"cache.{tier}": {"ttl": seconds(ttl)} | self.pick(options) | at})
+
+    def peak(self, factor):
+        length = self.duration / 20
+        times = {"start": self.duration * 0.4, "for": length, "ramp": self.pick([0, length / 4])}
+        self.add({key: seconds(time) for key, time in times.items()}, "peak.sale.")
+        self.add({"peak.sale.factor": factor})
+
+    def fault(self, what, length):
+        start = seconds(self.duration * 0.3)
+        self.add({"fault.trouble": {"what": what, "start": start, "for": length}})
+
+    def servers(self, utilizations=(0.4, 0.6, 0.75, 0.85)):
+        lognormal = {"lognormal": {"median": SERVICE, "sigma": 0.6}}
+        service = self.pick([{"exponential.mean": SERVICE}, {"constant": SERVICE}, lognormal])
+        self.add({"at": "replicas", "servers": self.pick([1, 2, 4, 16])}, "site.store.")
+        self.add({"read": service, "write": service}, "site.store.service.")
+        self.utilization = self.pick(utilizations)
+
+
+def presets(rng, operations):
+    draft = Draft(rng, operations, [120, 600, 3600], (0.001, 0.01, 0.05))
+    draft.kv({"system": draft.pick(PRESETS.split())})
+    return draft
+
+
+def tiers(rng, operations):
+    draft = Draft(rng, operations, [300, 1800, 3600])
+    draft.store()
+    for tier in draft.pick(["edge", "edge upper", "local edge", "local edge upper"]).split():
+        draft.cache(tier)
+    draft.kv({"price": {"origin_requests.each_million": 0.4, "writes.each_million": 5}})
+    more = rate(draft.writes / 2)
+    draft.users(draft.pick([{}, {"deletes": more}, {"expires": "120s"}, {"updates": more}]))
+    return draft
+
+
+def bounded(rng, operations):
+    draft = Draft(rng, operations, [300, 1200], (0.001, 0.02))
+    draft.store(["single"])
+    draft.kv({"keys.count": 100_000, "cache.edge.ttl": draft.pick(["20s", "60s"])})
+    draft.kv({"keys.size.lognormal": {"median": "1kB", "sigma": draft.pick([0.5, 1])}})
+    draft.kv({"cache.edge.capacity": draft.pick([{"entries": 3000}, {"bytes": "3MB"}])})
+    draft.kv({"cache.edge.capacity.eviction": draft.pick(["lru", "lru", "fifo", "s3-fifo"])})
+    return draft
+
+
+def purges(rng, operations):
+    draft = Draft(rng, operations, [600, 3600], (0.0001, 0.001, 0.01, 0.05))
+    draft.store(["single", "primary"])
+    draft.cache()
+    options = [{}, {"loss": 0.05}, {"batch": "2s"}, {"lease": True}, {"repeat_after": "2s"}]
+    draft.kv({"cache.edge.purge": {"delay.exponential.mean": "150ms"} | draft.pick(options)})
+    if draft.maybe(0.3):
+        draft.kv({"cache.edge.write_through": 1})
+    return draft
+
+
+def peaks(rng, operations):
+    kind = rng.choice(["peak", "day", "flash", "cold"])
+    draft = Draft(rng, operations, [86400] if kind == "day" else [1800, 3600], (0.002, 0.02))
+    draft.store(["single", "quorum"])
+    draft.cache()
+    if kind == "peak":
+        draft.peak(draft.pick([3, 6]))
+    elif kind == "day":
+        draft.users({"day.sine": {"peak": "20h", "night": 0.1}})
+    elif kind == "flash":
+        crowd = {"key": draft.keys // 2, "start": "600s", "for": "60s", "factor": 8}
+        draft.users({"flash.viral": crowd})
+    else:
+        draft.add({"start": "cold"})
+    return draft
+
+
+def flows(rng, operations):
+    draft = Draft(rng, operations / 2, [300, 1200], (0.01, 0.05))
+    draft.kv({"keys.count": 100_000})
+    draft.store(["primary", "quorum", "multi"])
+    if draft.maybe(0.5):
+        draft.cache()
+    if draft.maybe(0.3):
+        draft.servers([0.01, 0.6])
+
+    read = {"read": "kv", "at": draft.cities[1], "after": draft.pick(["20ms", "300ms"])}
+    read |= draft.pick([{}, {"retries": {"retries": 2, "backoff": "200ms"}}])
+    arrivals = rate(draft.reads * draft.pick([0.01, 0.2]))
+    draft.add({"at": draft.cities[0], "arrivals.poisson": arrivals}, "client.editors.")
+    draft.add({"client.editors.steps": [{"write": "kv"}, read]})
+    return draft
+
+
+def servers(rng, operations):
+    """Steady traffic at busy servers, around the world or in the zones of one region."""
+    draft = Draft(rng, operations, [20, 60], (0.001, 0.01, 0.2))
+    draft.store(["single", "single", "quorum", "primary", "multi", "consensus"])
+    draft.servers()
+    if draft.maybe(0.3):
+        draft.add({"network.rtt.constant": "1ms"})
+    if draft.maybe(0.25):
+        draft.cache()
+    return draft
+
+
+def faults(rng, operations):
+    draft = Draft(rng, operations, [600, 1800], (0.01, 0.05, 0.2))
+    draft.store(["single", "quorum", "primary", "primary", "multi", "consensus", "gossip"])
+    if draft.maybe(0.5):
+        draft.cache()
+    if draft.policy == "primary":
+        draft.kv({"replication.primary-backup.promote_after": "5s"})
+    if draft.maybe(0.3):
+        draft.users({"retries": {"retries": 2, "backoff": "200ms"}})
+
+    at = draft.pick(draft.replicas)
+    effects = [
+        {"site-down.at": at},
+        {"partition.at": at},
+        {"replica-down.at": at},
+        {"store-errors": {"namespaces": ["kv"], "share": 0.3}},
+        {"site-slow": {"at": at, "added": "300ms"}},
+    ]
+    draft.fault(draft.pick(effects), draft.pick(["5s", "30s"]))
+    draft.kv({"timeout": "1s"})
+    return draft
+
+
+def overload(rng, operations):
+    """Servers or a quota that meet a peak, a fault, a short queue or impatient clients."""
+    draft = Draft(rng, operations, [100, 300], (0.02, 0.1))
+    draft.store(["single", "single", "quorum", "primary"])
+    draft.add({"network.rtt.constant": draft.pick(["1ms", "40ms"])})
+
+    kind = draft.pick(["peak", "queue", "hedge", "quota", "slow", "down", "steady"])
+    if kind == "quota":
+        partitions = draft.pick([1, 8])
+        limit = rate(draft.reads / partitions * draft.pick([1.2, 3, 10]))
+        draft.kv({"quota": {"reads": limit, "partitions": partitions}})
+    else:
+        draft.servers([1.1, 1.5] if kind == "steady" else [0.05, 0.2, 0.4, 0.75])
+
+    at = draft.pick(draft.replicas)
+    if kind in ("peak", "quota"):
+        draft.peak(draft.pick([1.5, 2]))
+    elif kind == "queue":
+        draft.add({"site.store.queue": draft.pick([4, 16, 1000])})
+    elif kind == "hedge":
+        draft.users({"hedge.after": draft.pick(["5ms", "50ms"])})
+    elif kind == "slow":
+        draft.fault({"site-slow": {"at": at, "factor": 2}}, "5s")
+    elif kind == "down":
+        draft.fault({"site-down.at": at}, "5s")
+    if kind in ("queue", "quota") and draft.maybe(0.6):
+        draft.users({"retries": {"retries": 2, "backoff": draft.pick(["2ms", "50ms"])}})
+    return draft
+
+
+# Over a third of the scenarios have overload, retries, quotas or faults.
+FAMILIES = [presets, tiers, faults, servers, overload, bounded, purges, faults, peaks, flows]
+FAMILIES += [overload]
+
+
+def draw(seed, number, operations):
+    """Returns the name of the family and the draft. Both depend only on the arguments."""
+    family = FAMILIES[number % len(FAMILIES)]
+    return family.__name__, family(random.Random(f"{seed}/{number}"), operations)

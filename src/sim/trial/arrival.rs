@@ -1,0 +1,68 @@
+//! An operation before it begins, as clients and samples draw it.
+
+use rand::RngExt;
+
+use edgelag_base::{KeyId, LocationIx, PopulationIx, Rng, RngStream, Time};
+use edgelag_model::case::Namespace;
+use edgelag_model::workload::OpKind;
+
+use crate::event_queue::Priority;
+use crate::priority;
+use crate::trial::streams::Purpose;
+
+/// An operation that is about to begin. Its kind, key and sub-cache are drawn from its own random
+/// stream.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Arrival {
+    pub(crate) at: Time,
+    pub(crate) rng_stream: RngStream,
+    pub(crate) key: KeyId,
+    /// The sub-cache of the first tier that it uses.
+    pub(crate) sub_cache: u16,
+    pub(crate) kind: OpKind,
+}
+
+impl Arrival {
+    /// The priority at its instant: writes begin before reads.
+    pub(crate) fn priority(&self) -> Priority {
+        match self.kind {
+            OpKind::Write | OpKind::Delete => priority::WRITE_BEGINS,
+            OpKind::Read | OpKind::Update => priority::READ_BEGINS,
+        }
+    }
+}
+
+/// An operation that begins soon, with its population and location.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct NextArrival {
+    pub(crate) arrival: Arrival,
+    pub(crate) population: PopulationIx,
+    pub(crate) location: LocationIx,
+}
+
+const _: () = assert!(size_of::<Arrival>() <= 24);
+const _: () = assert!(size_of::<NextArrival>() <= 32);
+
+impl NextArrival {
+    /// Whether both are of the same population and use the same edge cache.
+    #[inline]
+    pub(crate) fn shares_cache_with(&self, other: &NextArrival) -> bool {
+        self.population == other.population
+            && self.location == other.location
+            && self.arrival.sub_cache == other.arrival.sub_cache
+    }
+}
+
+/// Draws the sub-cache of the first tier for a read that is not an arrival, such as a probe.
+pub(crate) fn sub_cache(namespace: &Namespace, rng_stream: RngStream) -> u16 {
+    draw_sub_cache(namespace, &mut Purpose::What.of(rng_stream).rng())
+}
+
+/// Draws the sub-cache of the first tier for a read.
+#[inline]
+pub(crate) fn draw_sub_cache(namespace: &Namespace, rng: &mut Rng) -> u16 {
+    match namespace.first_rules() {
+        Some(rules) if rules.sub_caches > 1 => rng.random_range(0..rules.sub_caches),
+        _ => 0,
+    }
+}
