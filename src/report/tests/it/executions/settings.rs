@@ -146,7 +146,8 @@ fn executions_agree_on_flows() {
 }
 
 /// As [`assert_agreement`], for the stores that the generator does not write: a preset, policies
-/// without settings, and a primary with service times of its own.
+/// without settings, and a primary with service times of its own. Replicas that merge writes are
+/// here, too, because so many other settings rule them out that few random scenarios have them.
 fn assert_agreement_on_other_stores(mut on_compared: impl FnMut(&Sample)) {
     let stores = [
         "system = 'primary-backup'",
@@ -154,6 +155,9 @@ fn assert_agreement_on_other_stores(mut on_compared: impl FnMut(&Sample)) {
         "replication = 'quorum'",
         "replication = 'consensus'",
         "replication = 'multi-primary'",
+        "replication = 'multi-primary', conflicts = 'siblings'",
+        "replication = 'multi-primary', conflicts = 'counter'",
+        "replication = 'multi-primary', conflicts = 'set'",
         "replication = 'primary-backup', servers = 2, \
          service = { read = '5ms', write = '5ms', primary = { read = '9ms', write = '20ms' } }",
     ];
@@ -178,6 +182,9 @@ fn executions_agree_on_other_stores() {
         "ReplicaService.primary",
         "PrimaryService",
         "ReplicationSpec=",
+        "ConflictsSpec=\"siblings",
+        "ConflictsSpec=\"counter",
+        "ConflictsSpec=\"set",
     ];
     coverage
         .missing
