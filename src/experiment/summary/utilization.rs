@@ -166,6 +166,9 @@ fn busiest_period(case: &Case, trials: &[ServerTrial]) -> BusyPeriod {
     let mut highest_bound = busiest.lower_bound(STANDARD_ERRORS, dispersion);
     let mut periods = runs_of_slices(case, trials);
     periods.extend(runs_of_seconds(trials));
+
+    // With few requests all bounds are negative, except that of an idle period.
+    periods.retain(|period| period.utilization() > busiest.utilization());
     for period in periods {
         let bound = period.lower_bound(STANDARD_ERRORS, dispersion);
         if bound > highest_bound {

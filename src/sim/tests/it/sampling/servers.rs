@@ -2,10 +2,10 @@
 
 use indoc::{formatdoc, indoc};
 
-use edgelag_model::case::{Reach, UnknownQueue};
+use edgelag_model::case::{Measure, Reach, UnknownQueue};
 use edgelag_sim::{Execution, record_trial, run_trial};
 use edgelag_stats::Estimate;
-use edgelag_test_support::lab::{Finding, load, load_with, run};
+use edgelag_test_support::lab::{Finding, load, load_with, rows, run};
 
 /// A million reads a second for ten minutes, at one replica without a cache. `rest` continues the
 /// table of the namespace.
@@ -388,5 +388,28 @@ fn a_busy_origin_behind_caches_is_as_in_a_full_run() {
             sampled.read("latency", stat),
             full.read("latency", stat),
         );
+    }
+}
+
+/// The sample has hardly any writes, each with a large weight, so most periods are idle.
+#[test]
+fn the_peak_utilization_is_never_below_the_mean() {
+    for seed in 1..=5 {
+        let rows = rows(&format!(
+            "seed = {seed}
+             trials = 4
+             duration = '10min'
+             sample = 5_000
+             namespace.kv = {{ keys = 1_000_000, replicas = ['IAD'], servers = 4, service = '1ms' }}
+             namespace.other = {{ keys = 1_000_000, replicas = ['FRA'] }}
+             client.writers = {{ at = 'IAD', namespace = 'kv', writes = '0.3/s' }}
+             client.readers = {{ at = 'FRA', namespace = 'other', reads = '1000/s' }}"
+        ));
+
+        let utilization = |measure| {
+            let row = rows.iter().find(|row| row.measure() == measure);
+            row.expect("the primary has servers").estimate.value
+        };
+        assert!(utilization(Measure::PEAK_UTILIZATION) >= utilization(Measure::UTILIZATION));
     }
 }
