@@ -93,7 +93,11 @@ impl<'a> ScopeTable<'a> {
 
     /// Adds the mean number of events per operation, from the numbers of both. Unlike
     /// [`ScopeTable::add_mean`], it gives an upper bound for events that never occurred.
-    pub(super) fn add_per_operation(&mut self, measure: Measure, counts: &[(u64, u64)]) {
+    pub(super) fn add_per_operation<N: Copy + Into<u128>>(
+        &mut self,
+        measure: Measure,
+        counts: &[(N, u64)],
+    ) {
         let sample = self.sample.of_metric(measure.op, measure.metric);
         self.add(measure, sample.sampled_mean(measure.metric, counts));
     }

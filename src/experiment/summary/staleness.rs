@@ -17,8 +17,8 @@ pub(super) fn add_staleness(table: &mut ScopeTable, op: OpKind, tallies: &[&Loca
     let ahead = per_trial(&verdicts, |judged| (judged.ahead, judged.reads));
     table.add_share(Measure::rate(op, MetricName::AheadRate), &ahead);
 
-    let behind = per_trial(&verdicts, |judged| (judged.behind as f64, judged.reads));
-    table.add_mean(Measure::mean(op, MetricName::Behind), &behind);
+    let behind = per_trial(&verdicts, |judged| (judged.behind, judged.reads));
+    table.add_per_operation(Measure::mean(op, MetricName::Behind), &behind);
 }
 
 /// Adds the share of reads that found no value.

@@ -231,10 +231,12 @@ impl EffectiveSample {
         let operations: u128 = counts.iter().map(|&(_, total)| total.into()).sum();
         let chances = self.count(metric.definition().independent, operations as f64);
 
+        let follows_writes = matches!(metric, MetricName::StaleRate | MetricName::Behind);
+
         // `as` saturates, so infinity becomes the greatest integer.
         let mut share = sampled_share(counts, chances as u64)?;
         if let Some(writes) = self.effective_writes
-            && metric == MetricName::StaleRate
+            && follows_writes
         {
             share = share.with_expected_events(writes);
         }
@@ -243,23 +245,21 @@ impl EffectiveSample {
         }
 
         // Stale reads follow writes, and a sample may have far more than its share of such times.
-        let enrichment = if metric == MetricName::StaleRate {
-            self.enrichment
-        } else {
-            1.0
-        };
+        let enrichment = if follows_writes { self.enrichment } else { 1.0 };
         Some(share.with_effective_count((enrichment * operations as f64 / self.weight()) as u64))
     }
 
     /// Estimates the mean number of events per operation, from the events and operations of each
     /// trial. A mean below 1 gets the interval of a share, because operations with several events
     /// are then rare.
-    pub(crate) fn sampled_mean(
+    pub(crate) fn sampled_mean<N: Copy + Into<u128>>(
         &self,
         metric: MetricName,
-        counts: &[(u64, u64)],
+        counts: &[(N, u64)],
     ) -> Option<SampledEstimate> {
-        let sums = per_trial(counts, |&(events, operations)| (events as f64, operations));
+        let sums = per_trial(counts, |&(events, operations)| {
+            (events.into() as f64, operations)
+        });
         let mean = sampled_ratio(&sums)?;
 
         let highest = match mean.estimate.interval {
@@ -267,7 +267,8 @@ impl EffectiveSample {
             None => mean.estimate.value,
         };
         if highest < 1.0 {
-            self.sampled_share(metric, counts)
+            let widen = |&(events, operations): &(N, u64)| (events.into(), u128::from(operations));
+            self.sampled_share(metric, &per_trial(counts, widen))
         } else {
             Some(mean)
         }

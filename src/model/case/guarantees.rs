@@ -35,7 +35,9 @@ impl Case {
     pub fn rules_out(&self, index: NamespaceIx, measure: Measure) -> bool {
         let namespace = &self.namespaces[index];
         match measure.metric {
-            MetricName::StaleRate | MetricName::Staleness => self.is_never_stale(index),
+            MetricName::StaleRate | MetricName::Behind | MetricName::Staleness => {
+                self.is_never_stale(index)
+            }
             MetricName::ErrorRate | MetricName::FailedAfter => !namespace.may_fail,
             MetricName::LostWrites => self.keeps_all_writes(namespace),
             MetricName::LostUpdates => {

@@ -110,6 +110,14 @@ fn a_namespace_without_a_write_does_not_leave_the_goal_to_the_others() {
     answer_to(&with_limit("5s"), "--set duration=off --set trials=off", 1);
 }
 
+/// By hand: 1 write an hour leaves 30 s of reads one version behind, so the mean is 0.008.
+#[test]
+fn trials_without_a_write_do_not_show_that_reads_are_up_to_date() {
+    let rare = SHOP.replace("12/h", "1/h").replace("5min", "10s");
+    let goal = r#"require = ['read.behind{namespace="flags"} < 0.001']"#;
+    answer_to(&format!("{goal}\n{rare}"), "", 3);
+}
+
 /// The followers of Spanner lag, but their reads wait.
 #[test]
 fn a_few_writes_suffice_for_a_store_that_is_never_stale() {

@@ -343,6 +343,7 @@ metrics! {
         .means("Mean number of committed versions that a read is behind")
         .requires(Nothing)
         .tested_by(Writes)
+        .independent_events(Writes)
         .less_is_better(),
 
     Staleness = all_and_each_location("staleness", Seconds, STALE_TIMES, READ)

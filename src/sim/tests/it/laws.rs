@@ -389,17 +389,22 @@ fn an_additional_location_does_not_affect_others() {
         let after = before.with(&format!("locations.edges = {edges:?}"));
         assert_same_rows(before, &after, |row| {
             row.location().is_some_and(|location| location != "BOM")
-                && ![MetricName::Staleness, MetricName::StaleRate].contains(&row.metric())
+                && ![
+                    MetricName::Staleness,
+                    MetricName::StaleRate,
+                    MetricName::Behind,
+                ]
+                .contains(&row.metric())
         });
 
-        // The intervals of these two rest on all locations, so their observations are compared.
+        // The intervals of these three rest on all locations, so their observations are compared.
         for location in &edges[1..] {
             assert_eq!(stale_times(before, location), stale_times(&after, location));
         }
     });
 }
 
-/// What each trial has observed of `staleness` at a location, as text.
+/// What each trial has observed of stale reads and their times at a location, as text.
 fn stale_times(sample: &Sample, name: &str) -> Vec<String> {
     let mut locations = sample.case().locations.iter();
     let position = locations.position(|location| location.name == name);
@@ -408,7 +413,8 @@ fn stale_times(sample: &Sample, name: &str) -> Vec<String> {
     let mut texts = Vec::new();
     for trial in sample.trials() {
         let tally = trial.namespaces[0].locations[position].as_ref();
-        texts.push(format!("{:?}", tally.map(|tally| &tally.stale_times)));
+        let observed = tally.map(|tally| (&tally.stale_times, tally.op(OpKind::Read).judged));
+        texts.push(format!("{observed:?}"));
     }
     texts
 }
