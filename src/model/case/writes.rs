@@ -5,7 +5,7 @@ use edgelag_base::{KeyId, NamespaceIx, Span, Time};
 
 use super::{Case, Namespace, Population, Sample, WRITE_KINDS};
 use crate::network::Leg;
-use crate::workload::{ArrivalProcess, OpKind};
+use crate::workload::OpKind;
 
 /// Keys whose ranks are within this factor count as equally popular.
 const RANK_STEP: f64 = 1.25;
@@ -48,11 +48,8 @@ impl Case {
 
     fn effective_rate_in(&self, index: NamespaceIx, sample: Option<&Sample>) -> Option<f64> {
         let namespace = &self.namespaces[index];
-        let is_random = |clients: &Population| {
-            let is_periodic = |it: &super::Stream| matches!(it.process, ArrivalProcess::Every(_));
-            let arriving = self.arriving(clients);
-            arriving.trace.is_none() && !arriving.streams.iter().any(is_periodic)
-        };
+        // Periodic writes have a random phase.
+        let is_random = |clients: &Population| self.arriving(clients).trace.is_none();
         if !self.writers(index).any(is_random) {
             return None;
         }

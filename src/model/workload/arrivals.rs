@@ -239,6 +239,14 @@ impl ArrivalProcess {
         }
     }
 
+    /// The interval between periodic arrivals; `None` for all others.
+    pub fn period(&self) -> Option<Span> {
+        match self {
+            ArrivalProcess::Every(period) => Some(*period),
+            _ => None,
+        }
+    }
+
     /// Whether the operations come from a trace or from a stream of changes.
     pub fn is_replayed(&self) -> bool {
         matches!(self, ArrivalProcess::Replayed(_))

@@ -17,7 +17,6 @@ mod weights;
 use edgelag_base::{NamespaceIx, Span};
 use edgelag_model::case::{Case, Sample};
 use edgelag_model::hedge_delay::HedgeAfter;
-use edgelag_model::workload::ArrivalProcess;
 
 use crate::spec::file::StartSpec;
 use crate::text::{Document, Node};
@@ -71,6 +70,7 @@ pub(crate) fn plan(case: &Case, start: StartSpec, operations: f64) -> Option<Sam
             .pairs_for_rare_writes()
             .and_then(|it| planner.sample(it))
         && !crowds_logs(case, &paired)
+        && !repeats_writes(case, &paired)
     {
         return Some(paired);
     }
@@ -177,6 +177,15 @@ fn has_few_writes(case: &Case, sample: &Sample) -> bool {
     rates.any(|rate| rate * seconds < FEW_WRITES)
 }
 
+/// Whether a periodic writer could write twice in a window. A sample draws at most one such write.
+fn repeats_writes(case: &Case, sample: &Sample) -> bool {
+    let window = sample.rare_writes.map_or(0.0, |it| it.window);
+    let writers = case.namespace_indices().flat_map(|it| case.writers(it));
+    let streams = writers.flat_map(|it| &case.arriving(it).streams);
+    let mut periods = streams.filter_map(|it| it.process.period());
+    periods.any(|period| period.as_secs_f64() < 2.0 * window)
+}
+
 /// Whether the additional writes of a sample would often wait for one another in a log.
 fn crowds_logs(case: &Case, sample: &Sample) -> bool {
     /// The share of the writes that may follow another one within the p99 of the jitter.
@@ -201,7 +210,7 @@ fn work_without_sample(case: &Case) -> f64 {
 
     let seconds = case.simulated_span().as_secs_f64();
     for stream in case.populations.iter().flat_map(|clients| &clients.streams) {
-        if matches!(stream.process, ArrivalProcess::Every(_)) {
+        if stream.process.period().is_some() {
             work += stream.per_second * seconds;
         }
     }

@@ -15,6 +15,7 @@ use crate::event_queue::Priority;
 use crate::requests::RowTtls;
 use crate::trial::arrival::{Arrival, NextArrival, draw_sub_cache};
 use crate::trial::key_choice::ClientKeys;
+use crate::trial::sample::DrawnSample;
 use crate::trial::streams::Purpose;
 use crate::trial::writers::leads_to_write;
 use crate::trial::{EVENTS_BETWEEN_CHECKS, Part, Trial};
@@ -330,9 +331,8 @@ impl ArrivalStream {
                 self.draw_sampled_operations(trial, &mix, batch);
             } else {
                 self.draw_operations(trial, selection, batch);
-                if trial.sample.is_some() {
-                    self.block
-                        .retain(|arrival| trial.key_weight(namespace, arrival.key) > 0);
+                if let Some(sample) = &trial.sample {
+                    self.retain_sampled(trial, sample);
                 }
             }
             if selection.depends_on_key() {
@@ -353,6 +353,16 @@ impl ArrivalStream {
             self.block
                 .sort_by_key(|arrival| (arrival.at, arrival.priority()));
         }
+    }
+
+    /// Drops the operations on other keys from the block, and the writes that were drawn in advance.
+    fn retain_sampled(&mut self, trial: &Trial, sample: &DrawnSample) {
+        let clients = &trial.case.populations[self.population];
+        self.block.retain(|&Arrival { key, kind, .. }| {
+            let is_drawn_in_advance = leads_to_write(trial.case, clients, kind)
+                && sample.draws_periodic_writes_of(clients.namespace, key);
+            trial.key_weight(clients.namespace, key) > 0 && !is_drawn_in_advance
+        });
     }
 
     /// Whether the next operation may begin at the same instant as the last one of the block.

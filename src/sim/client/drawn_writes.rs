@@ -25,7 +25,7 @@ impl ClientHandler<'_, '_> {
             return;
         };
 
-        let all_writers = Writers::all(trial.case, &trial.keys);
+        let all_writers = Writers::poisson(trial.case, &trial.keys);
         let last = all_writers
             .iter()
             .flat_map(|writers| last_writes(trial, sample, writers));

@@ -1,5 +1,6 @@
 //! Draws the writes of one item in some windows of time, in place of the arrivals of its clients.
 
+use std::mem;
 use std::ops::Range;
 
 use rand::RngExt;
@@ -40,7 +41,8 @@ struct WritersInWindows<'a> {
     expected: Vec<ExpectedArrivals>,
 }
 
-/// The Poisson process of the writes of one item in one or more windows.
+/// The writes of one item in one or more windows, as a Poisson process. A periodic writer has at most
+/// one write in a window, so only the first of its events counts.
 pub(super) struct ItemWrites<'a> {
     sources: Vec<Source<'a>>,
 }
@@ -87,7 +89,7 @@ impl<'a> Windows<'a> {
                 writers,
                 expected,
                 key,
-                mean: share * expected.total(),
+                mean: mean_events(writers, share * expected.total()),
             }));
         }
         ItemWrites { sources }
@@ -130,19 +132,34 @@ impl ItemWrites<'_> {
     fn place(&self, count: u64, parent: RngStream) -> Vec<NextArrival> {
         let mut rng = parent.named("places").rng();
         let mut writes = Vec::new();
+        let mut has_written = vec![false; self.sources.len()];
         for nth in 0..count {
-            let means = self.sources.iter().map(|source| source.mean);
+            let position = draw_position(self.sources.iter().map(|source| source.mean), &mut rng);
             let Source {
                 writers,
                 expected,
                 key,
                 ..
-            } = self.sources[draw_position(means, &mut rng)];
+            } = self.sources[position];
+            if writers.is_periodic() && mem::replace(&mut has_written[position], true) {
+                continue;
+            }
+
             if let Some(at) = expected.time_before(rng.random::<f64>() * expected.total()) {
                 writes.push(writers.draw(key, at, parent.substream(nth), &mut rng));
             }
         }
         writes.sort_by_key(|write| write.arrival.at);
+        writes
+    }
+}
+
+/// The mean of a [`Source`] that expects these writes. For a periodic one, they are the probability of
+/// any event.
+fn mean_events(writers: &Writers, writes: f64) -> f64 {
+    if writers.is_periodic() {
+        -ln_1p(-writes)
+    } else {
         writes
     }
 }

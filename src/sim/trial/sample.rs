@@ -72,7 +72,7 @@ impl<'a> DrawnSample<'a> {
         let plan = case.sample.as_deref()?;
         let rng_stream = trial.named("sample");
 
-        let writers = Writers::all(case, keys);
+        let mut writers = Writers::poisson(case, keys);
         let in_flight = Windows::new(plan, &writers, &plan.writes_in_flight);
         let draw_items = |group| DrawnItems::draw(plan, group, keys, &in_flight, rng_stream);
         let items = (0..plan.items.len()).map(draw_items).collect();
@@ -88,6 +88,7 @@ impl<'a> DrawnSample<'a> {
 
         if let Some(rule) = plan.rare_writes {
             let times: Vec<_> = sample.traffic.iter().map(|it| it.times.clone()).collect();
+            writers.extend(Writers::periodic(case, keys));
             let windows = Windows::new(plan, &writers, &times);
             let mut splitter =
                 Splitter::new(case, plan, rule, &times, windows, rng_stream.named("rare"));
@@ -107,7 +108,12 @@ impl<'a> DrawnSample<'a> {
         self.rare.writes.iter().chain(in_flight)
     }
 
-    /// Whether [`DrawnSample::drawn_writes`] takes the place of the regular writes of a key at a time.
+    /// Whether [`DrawnSample::drawn_writes`] takes the place of the periodic writes of a key.
+    pub(crate) fn draws_periodic_writes_of(&self, namespace: NamespaceIx, key: KeyId) -> bool {
+        self.rare.contains(self.item_of(namespace, key))
+    }
+
+    /// Whether [`DrawnSample::drawn_writes`] takes the place of the Poisson writes of a key at a time.
     pub(crate) fn draws_writes_of(&self, namespace: NamespaceIx, key: KeyId, at: Time) -> bool {
         let item = self.item_of(namespace, key);
         let is_in_flight = self.plan.writes_in_flight.iter().any(|it| it.contains(&at));

@@ -16,7 +16,8 @@ const STEP_OF_A_DAY: Span = Span::from_nanos(900_000_000_000);
 /// Times of more than ten days have longer steps.
 const MAX_STEPS: u64 = 1_000;
 
-/// Clients whose regular Poisson arrivals include writes, or flows that write.
+/// Clients whose regular arrivals include writes, or flows that write. They are either all Poisson
+/// arrivals of a population, or its periodic ones at one location.
 #[derive(Clone)]
 pub(crate) struct Writers<'a> {
     population: PopulationIx,
@@ -31,19 +32,44 @@ pub(crate) struct Writers<'a> {
 }
 
 impl<'a> Writers<'a> {
-    /// Those of a case. `keys` has the choices of all populations.
-    pub(crate) fn all(case: &'a Case, keys: &[ClientKeys<'a>]) -> Vec<Writers<'a>> {
-        let populations = (0..case.populations.len()).map(PopulationIx::from_position);
-        populations
-            .filter_map(|population| Writers::new(case, population, &keys[population]))
-            .collect()
+    /// Those of a case with Poisson arrivals. `keys` has the choices of all populations.
+    pub(crate) fn poisson(case: &'a Case, keys: &[ClientKeys<'a>]) -> Vec<Writers<'a>> {
+        let is_poisson = |it: &&Stream| it.is_regular() && it.process.is_poisson();
+
+        let mut all = Vec::new();
+        for (position, clients) in case.populations.iter().enumerate() {
+            let population = PopulationIx::from_position(position);
+            let streams = clients.streams.iter().filter(is_poisson);
+            all.extend(Writers::new(case, population, streams, &keys[population]));
+        }
+        all
     }
 
-    fn new(case: &'a Case, population: PopulationIx, keys: &ClientKeys<'a>) -> Option<Writers<'a>> {
+    /// Those of a case with periodic arrivals.
+    pub(crate) fn periodic(case: &'a Case, keys: &[ClientKeys<'a>]) -> Vec<Writers<'a>> {
+        let is_periodic = |it: &&Stream| it.process.period().is_some();
+
+        let mut all = Vec::new();
+        for (position, clients) in case.populations.iter().enumerate() {
+            let population = PopulationIx::from_position(position);
+            for stream in clients.streams.iter().filter(is_periodic) {
+                all.extend(Writers::new(case, population, [stream], &keys[population]));
+            }
+        }
+        all
+    }
+
+    fn new(
+        case: &'a Case,
+        population: PopulationIx,
+        streams: impl IntoIterator<Item = &'a Stream>,
+        keys: &ClientKeys<'a>,
+    ) -> Option<Writers<'a>> {
         let clients = &case.populations[population];
-        let has_arrivals =
-            |it: &&Stream| it.is_regular() && it.process.is_poisson() && it.per_second > 0.0;
-        let streams: Vec<&Stream> = clients.streams.iter().filter(has_arrivals).collect();
+        let streams: Vec<_> = streams
+            .into_iter()
+            .filter(|it| it.per_second > 0.0)
+            .collect();
         if streams.is_empty() || clients.follows_a_step() {
             return None;
         }
@@ -62,6 +88,10 @@ impl<'a> Writers<'a> {
             share: shares.iter().sum(),
             kinds: clients.mix.reweighted(writes)?,
         })
+    }
+
+    pub(crate) fn is_periodic(&self) -> bool {
+        self.streams[0].process.period().is_some()
     }
 
     /// The share of all their arrivals that lead to a write of this key.

@@ -8,7 +8,7 @@ use edgelag_base::{NamespaceIx, ReplicaIx, Span, Time};
 
 use crate::case::dependence::{Dependence, Omission};
 use crate::case::needs::Needs;
-use crate::case::{Case, Namespace, Population};
+use crate::case::{Case, Namespace, Population, Stream};
 use crate::case::{FlowStep, StepRef};
 use crate::conflicts::ConflictsSpec;
 use crate::faults::{Fault, FaultEffect, LinkImpairment};
@@ -21,6 +21,10 @@ use crate::workload::OpKind;
 const COVERED_LAGS: f64 = 0.9999;
 /// A lag is well within a limit if it usually is at most this share of it.
 const SAFE_SHARE: f64 = 0.5;
+
+/// A write can restart the cycle of a cached entry, which changes the fetches until the next write
+/// by at most half of one. With this many TTLs between writes, that is 1%.
+const MIN_TTLS_BETWEEN_WRITES: f64 = 50.0;
 
 /// Why a sample cannot leave out some operations of a case.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -93,8 +97,10 @@ impl Case {
                 && tiers.any(|it| it.purge.is_some() || it.write_through.as_f64() > 0.0)
         };
         let is_plain = |clients: &Population| {
-            let mut streams = clients.streams.iter();
-            streams.all(|it| it.is_regular() && it.process.is_poisson()) && !clients.has_home_keys()
+            let is_regular = |it: &Stream| {
+                it.is_regular() && (it.process.is_poisson() || it.process.period().is_some())
+            };
+            clients.streams.iter().all(is_regular) && !clients.has_home_keys()
         };
         let mut writers = self.namespace_indices().flat_map(|it| self.writers(it));
 
@@ -127,7 +133,11 @@ impl Case {
         let obstacle = |dependence| SamplingObstacle::in_table("client", &clients.name, dependence);
 
         for dependence in Needs::of_population(clients).against(omission) {
-            let is_harmless = dependence == Dependence::Steps && self.has_passive_steps(clients);
+            let is_harmless = match dependence {
+                Dependence::Steps => self.has_passive_steps(clients),
+                Dependence::UnevenArrivals => self.writes_seldom(clients),
+                _ => false,
+            };
             if !is_harmless && self.matters(dependence, clients.namespace, omission) {
                 return Some(obstacle(dependence));
             }
@@ -165,6 +175,36 @@ impl Case {
         steps.iter().all(is_plain_read)
             && steps[0].retries.is_none()
             && !steps[1..].iter().any(meets_cache)
+    }
+
+    /// Whether periodic clients only write, and so seldom that one write has nothing to do with the
+    /// next. Then each stretch can draw their phase anew, and the writes in the gaps do not matter.
+    fn writes_seldom(&self, clients: &Population) -> bool {
+        let only_writes = match clients.step {
+            Some(step) => self.flows[step.flow]
+                .steps
+                .iter()
+                .all(|it| it.kind == OpKind::Write),
+            None => clients.mix.share(OpKind::Write) == 1.0,
+        };
+
+        let tiers = self.namespaces.iter().flat_map(Namespace::tiers);
+        let ttls = tiers.map(|tier| tier.lifetimes().mean_until_renewal().as_secs_f64());
+        let min_period = MIN_TTLS_BETWEEN_WRITES * ttls.fold(0.0, f64::max);
+        let is_seldom = |stream: &Stream| match stream.process.period() {
+            Some(period) => period.as_secs_f64() >= min_period,
+            None => stream.process.is_steady(),
+        };
+
+        let has_all_values = |it: &Namespace| it.catalogue.existing().as_f64() == 1.0;
+        let removes_values =
+            |it: &Population| it.expires.is_some() || it.mix.share(OpKind::Delete) > 0.0;
+
+        only_writes
+            && clients.streams.iter().all(is_seldom)
+            && self.faults.is_empty()
+            && self.namespaces.iter().all(has_all_values)
+            && !self.populations.iter().any(removes_values)
     }
 
     fn obstacle_of_namespace(

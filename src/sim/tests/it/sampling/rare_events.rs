@@ -86,6 +86,26 @@ fn rare_writes_give_stale_reads_but_keep_their_rate() {
     }
 }
 
+/// After each write, the entry is stale for the rest of its TTL, which is half of it on average.
+#[test]
+#[ignore = "slow"]
+fn rare_periodic_writes_give_stale_reads_but_keep_their_rate() {
+    for (keys, at, hours) in [
+        (1, "'IAD'", 8.0),
+        (1, "['IAD', 'SIN']", 1.0),
+        (20, "'IAD'", 168.0),
+    ] {
+        let editors =
+            format!("client.editors = {{ at = {at}, arrivals.every = '{hours}h', mix.write = 1 }}");
+        let found = lab::run(&cached(keys, 0.0, &editors));
+
+        let writes = 1.0 / (3_600.0 * hours);
+        let stale = writes / f64::from(keys) * TTL / 2.0;
+        assert_agrees("stale", found.read("stale_rate", "rate"), stale, 0.2);
+        assert_agrees("writes", found.write("throughput", "rate"), writes, 0.15);
+    }
+}
+
 /// Reads and writes both follow 1 + a sin t, so they meet 1 + a² / 2 times as often as at their means.
 #[test]
 #[ignore = "slow"]
@@ -126,24 +146,26 @@ fn rarely_lost_purges_give_stale_reads() {
 #[test]
 #[ignore = "slow"]
 fn rare_deployments_break_some_of_many_visits() {
-    let rows = lab::rows(
-        "trials = 40
-         network.rtt.constant = '0ms'
-         namespace.pages = { keys = 1, replicas = ['IAD'], cache.edge.ttl = '60s' }
-         namespace.assets = { keys = 1, replicas = ['IAD'] }
-         client.deploy = { at = 'IAD', arrivals.poisson = '2/day', \
-                           steps = [{ write = 'assets' }, { write = 'pages' }] }
-         client.visitors = { at = 'FRA', arrivals.poisson = '5000/s', \
-                             steps = [{ read = 'pages' }, { read = 'assets', keep = '6s' }] }",
-    );
+    for arrivals in ["poisson = '2/day'", "every = '12h'"] {
+        let rows = lab::rows(&format!(
+            "trials = 40
+             network.rtt.constant = '0ms'
+             namespace.pages = {{ keys = 1, replicas = ['IAD'], cache.edge.ttl = '60s' }}
+             namespace.assets = {{ keys = 1, replicas = ['IAD'] }}
+             client.deploy = {{ at = 'IAD', arrivals.{arrivals}, \
+                 steps = [{{ write = 'assets' }}, {{ write = 'pages' }}] }}
+             client.visitors = {{ at = 'FRA', arrivals.poisson = '5000/s', \
+                 steps = [{{ read = 'pages' }}, {{ read = 'assets', keep = '6s' }}] }}"
+        ));
 
-    let mut failures = rows.iter().filter(|row| {
-        row.metric() == MetricName::FlowFailures && row.stat() == Stat::Rate && row.is_overall()
-    });
-    let of_visitors = failures.find(|row| *row.scope() == Scope::of_flow("visitors"));
+        let mut failures = rows.iter().filter(|row| {
+            row.metric() == MetricName::FlowFailures && row.stat() == Stat::Rate && row.is_overall()
+        });
+        let of_visitors = failures.find(|row| *row.scope() == Scope::of_flow("visitors"));
 
-    let expected = READS * (54.0 - mean_survival(2.0 / DAY, 54.0)) / (1.0 + READS * TTL);
-    assert_agrees("failures", of_visitors.unwrap().estimate, expected, 0.2);
+        let expected = READS * (54.0 - mean_survival(2.0 / DAY, 54.0)) / (1.0 + READS * TTL);
+        assert_agrees(arrivals, of_visitors.unwrap().estimate, expected, 0.2);
+    }
 }
 
 /// A failover loses the writes of the last 100 ms, which are 10 on average. Reads change nothing about
