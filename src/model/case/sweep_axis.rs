@@ -14,14 +14,6 @@ pub struct SweepAxis {
     pub numbers: Vec<f64>,
     /// The base unit: `s`, `1/s`, `B` or `1`.
     pub unit: &'static str,
-}
-
-impl SweepAxis {
-    /// The index in `values` of this key's value in a case.
-    ///
-    /// Cases are numbered like an odometer, with the last axis turning fastest.
-    /// `later_combinations` is the product of the numbers of values of all later axes.
-    pub fn position(&self, case: usize, later_combinations: usize) -> usize {
-        (case / later_combinations.max(1)) % self.values.len().max(1)
-    }
+    /// For each case of the scenario, the index of its value in `values`.
+    pub indices: Vec<usize>,
 }

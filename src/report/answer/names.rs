@@ -378,13 +378,8 @@ impl CaseName {
         }
 
         let mut settings = Vec::new();
-        let mut later_combinations = 1;
-        for axis in scenario.axes.iter().rev() {
-            if axis.values.len() > 1 {
-                let index = axis.position(position, later_combinations);
-                settings.insert(0, SettingName::of(axis, index, case));
-            }
-            later_combinations *= axis.values.len();
+        for axis in scenario.axes.iter().filter(|axis| axis.values.len() > 1) {
+            settings.push(SettingName::of(axis, axis.indices[position], case));
         }
 
         CaseName {

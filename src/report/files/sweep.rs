@@ -20,11 +20,8 @@ pub(super) fn cells_by_case<'r>(report: &Report<'r>) -> IndexMap<&'r str, Line> 
 /// `case` is a position among all cases of the scenario, also those without results.
 fn cells(axes: &[SweepAxis], case: usize) -> Line {
     let mut line = Line::default();
-    for (index, axis) in axes.iter().enumerate() {
-        let later_axes = &axes[index + 1..];
-        let later_combinations = later_axes.iter().map(|later| later.values.len()).product();
-        let position = axis.position(case, later_combinations);
-
+    for axis in axes {
+        let position = axis.indices[case];
         line = match axis.numbers.get(position) {
             Some(&number) => line.number(number),
             None => line.name(&axis.values[position]),

@@ -85,6 +85,8 @@ struct ResolvedCases {
     system_values: Vec<Vec<SystemValue>>,
     variants: Vec<Variant>,
     case_settings: Vec<Vec<String>>,
+    /// The [`SweepPoint::indices`] of each case.
+    indices: Vec<Vec<usize>>,
     titles: IndexSet<String>,
     /// The limits of the first case.
     limits: Option<LimitsSpec>,
@@ -130,6 +132,7 @@ impl ResolvedCases {
                 });
             } else {
                 self.case_settings.push(settings_of_point(&point));
+                self.indices.push(point.indices.clone());
             }
         }
 
@@ -213,8 +216,10 @@ impl ResolvedCases {
         let mut axes = Vec::new();
         let mut merged_toml = String::new();
         if let [draft] = drafts {
-            let to_axis = |axis: &Axis| axis.to_axis(short_name(axis, &draft.axes));
-            axes = draft.axes.iter().map(to_axis).collect();
+            for (position, axis) in draft.axes.iter().enumerate() {
+                let indices = self.indices.iter().map(|it| it[position]).collect();
+                axes.push(axis.to_axis(short_name(axis, &draft.axes), indices));
+            }
             merged_toml = draft.to_toml();
         } else {
             notes.extend(overridden_key_note("seed", &self.cases, &self.seeds));

@@ -24,6 +24,8 @@ pub(super) struct SweepPoint {
     /// Names each axis with its value at this point, such as `r=1 w=2`.
     pub(super) label: String,
     pub(super) patch: Patch,
+    /// The index of the value of each axis.
+    pub(super) indices: Vec<usize>,
 }
 
 /// All combinations of the values of the axes; the last axis varies fastest. Without axes, there is
@@ -39,6 +41,7 @@ pub(super) fn points(axes: &[Axis], label: impl Fn(&Axis, usize) -> String) -> V
                 SweepPoint {
                     label: join_labels(&point.label, &label(axis, index)),
                     patch,
+                    indices: [&point.indices[..], &[index]].concat(),
                 }
             })
             .collect();
@@ -145,8 +148,8 @@ impl Axis {
         Entry::new(&self.path, node(Value::Table(table)))
     }
 
-    /// The axis for tables and charts, which call it `name`.
-    pub(super) fn to_axis(&self, name: &str) -> SweepAxis {
+    /// The axis for tables and charts, which call it `name`. See [`SweepAxis::indices`].
+    pub(super) fn to_axis(&self, name: &str, indices: Vec<usize>) -> SweepAxis {
         let quantities: Option<Vec<BaseQuantity>> =
             self.values.iter().map(BaseQuantity::read).collect();
         let quantities = quantities.unwrap_or_default();
@@ -165,6 +168,7 @@ impl Axis {
             values: self.value_names.clone(),
             numbers,
             unit,
+            indices,
         }
     }
 

@@ -130,7 +130,7 @@ fn point(source: &Source, case: usize, selection: &Selection) -> Option<SettingP
     Some(SettingPoint {
         at: *axis
             .numbers
-            .get(profile.position)
+            .get(axis.indices[profile.position])
             .filter(|at| at.is_finite())?,
         name: source.wording.names.after_another(case),
         value: source.value(selection, value),
