@@ -249,9 +249,9 @@ impl Needs {
             may_fail,
             catalogue,
             updates,
-            timeout,
             begins,
-            // It makes operations fail, which `may_fail` covers.
+            // They make operations fail, which `may_fail` covers.
+            timeout: _,
             write_timeout: _,
             // It acts only after faults, which `has_faults` and `may_fail` cover. The missed
             // writes of a sampled key count with its weight.
@@ -300,10 +300,6 @@ impl Needs {
         }
         if matches!(updates, UpdatesSpec::CompareAndSet(_)) && has_updates(case) {
             needs.disturb(Feedback, "compare-and-set");
-        }
-        // A fetch that times out fills no cache, so the reads that would have hit fetch, too.
-        if timeout.is_some() && namespace.has_caches() {
-            needs.disturb(Feedback, "fetches that can time out");
         }
         if *begins == Time::ZERO && namespace.has_caches() {
             needs.disturb(Bursts, "caches that start empty");

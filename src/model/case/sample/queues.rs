@@ -8,7 +8,7 @@
 use serde::{Deserialize, Serialize};
 
 use edgelag_base::dist::Dist;
-use edgelag_base::math::{hypot, pow};
+use edgelag_base::math::{hypot, ln, pow};
 use edgelag_base::{KeyId, LocationIx, NamespaceIx, Rate, Span, StationIx, Time};
 
 use crate::cache::TtlFrom;
@@ -152,11 +152,16 @@ impl<'a> QueueRules<'a> {
 
         let error = hypot(load.error, self.error_of_sizes(resource));
         let is_near_capacity = highest * (1.0 + ERRORS_TO_CAPACITY * error) >= size.servers;
-        let mean_wait = waiting * load.service / (2.0 * (size.servers - load.busy));
+        let wait_if_any = load.service / (2.0 * (size.servers - load.busy));
+        let mean_wait = waiting * wait_if_any;
+        // Waits have an exponential tail, so this is the one that is as rare as any in a quiet queue.
+        let rare_wait = wait_if_any * ln(waiting / MAX_WAITING);
         let reason = if let Some(feature) = self.needs.worst_disturbance() {
             format!("with {feature}")
         } else if is_near_capacity || may_reject {
             "near or above the limit".to_owned()
+        } else if rare_wait > NEGLIGIBLE_WAIT * self.shortest_fetch_timeout() {
+            "with fetches that can time out".to_owned()
         } else if burst > NEGLIGIBLE_BURST * size.servers.sqrt() {
             "with batches, purges or joint expiries".to_owned()
         } else if holds_up_copies {
@@ -221,6 +226,14 @@ impl<'a> QueueRules<'a> {
             && !is_behind_caches
             && !self.needs.is_disturbed_by(Disturbance::Bursts)
             && at_least > size.servers * self.case.highest_factor()
+    }
+
+    /// In seconds; infinite if no fetch can time out. One that does fills no cache, so the reads that
+    /// would have hit fetch, too.
+    fn shortest_fetch_timeout(&self) -> f64 {
+        let cached = self.case.namespaces.iter().filter(|it| it.has_caches());
+        let shortest = cached.filter_map(|it| it.timeout).min();
+        shortest.map_or(f64::INFINITY, Span::as_secs_f64)
     }
 
     fn waits_change_traffic(&self) -> bool {

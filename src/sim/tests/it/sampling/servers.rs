@@ -260,6 +260,17 @@ fn caches_and_links_have_bursts_of_their_own() {
     assert_eq!(link.reason, "with writes that go to several replicas");
 }
 
+/// Hardly any request waits for more than 2 ms.
+#[test]
+#[ignore = "slow"]
+fn timeouts_of_fetches_matter_only_if_waits_come_near_them() {
+    let cached = "namespace.kv.cache.edge.ttl='1s'";
+    assert_eq!(unknown_queue(&[cached, "namespace.kv.timeout='1s'"]), None);
+
+    let tight = unknown_queue(&[cached, "namespace.kv.timeout='10ms'"]).unwrap();
+    assert_eq!(tight.reason, "with fetches that can time out");
+}
+
 /// A quota rejects all that exceeds its limit, but only after its first burst.
 #[test]
 #[ignore = "slow"]
