@@ -180,5 +180,5 @@
 pub use edgelag_api::{
     Change, CostPart, Diagnosis, Effect, Error, Estimate, GoalCheck, Metric, Mistake, NameKind, Op,
     Operation, Options, Query, ReadQuorum, Remedy, ReplicationPolicy, Results, ScenarioError,
-    Stage, Stat, Status, Story, WhyError, WhyQuery, run, why,
+    SolvedValue, Stage, Stat, Status, Story, WhyError, WhyQuery, run, why,
 };

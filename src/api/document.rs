@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use edgelag_experiment::{Compared, Decision, FigureValue, Missing, Profile, Status};
+use edgelag_experiment::{Compared, Decision, FigureValue, Missing, Profile, SolvedValue, Status};
 use edgelag_model::case::Selection;
 use edgelag_report::{Bundle, Extent, Statement};
 
@@ -36,6 +36,10 @@ pub struct ResultsDocument<'a> {
     outcome: Option<Status>,
     /// Labels of the cases that the verdict recommends: none, one, or several that tie.
     chosen: Vec<String>,
+    /// The value that a search has found for each system, variant or point of a sweep; only if the
+    /// objective is a setting.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    solved: Vec<SolvedValue>,
     /// The main metrics of each case, the best case first or in the order of the number that
     /// varies.
     metrics: Vec<MetricEntry>,
@@ -96,6 +100,7 @@ impl<'a> ResultsDocument<'a> {
             warnings: answer.warnings,
             outcome: decision.outcome,
             chosen: decision.verdict.chosen().iter().map(label).collect(),
+            solved: decision.solved_values(),
             metrics: MetricEntry::all(&decision),
             notes: bundle.warnings,
             partial: bundle.partial,

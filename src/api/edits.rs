@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use edgelag_report::{seed_and_trials, shell_quote};
 use edgelag_scenario::text::escape;
-use edgelag_scenario::{Scenario, Setting};
+use edgelag_scenario::{Scenario, SearchValue, Setting};
 
 /// The changes to a scenario. Each field holds the values of the option with its name.
 #[derive(Clone, Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -21,9 +21,9 @@ pub struct Edits {
     pub vary: Vec<String>,
     /// Goals, such as `stale_rate < 1%`.
     pub require: Vec<String>,
-    /// The figure whose lowest value is sought.
+    /// The metric or setting whose lowest value is sought.
     pub minimize: Option<String>,
-    /// The figure whose highest value is sought.
+    /// The metric or setting whose highest value is sought.
     pub maximize: Option<String>,
     /// The simulated time of a trial, with its unit.
     pub duration: Option<String>,
@@ -35,6 +35,8 @@ pub struct Edits {
     pub trials: Option<u32>,
     /// The factor by which the budget of each case is scaled.
     pub effort: Option<String>,
+    /// The values of one step of a search. No option sets them.
+    pub search_values: Vec<SearchValue>,
 }
 
 impl Edits {
@@ -73,7 +75,17 @@ impl Edits {
         if !self.on.is_empty() {
             settings.push(Setting::on(&self.on));
         }
+        settings.extend(self.search_values.iter().map(Setting::from_search));
         settings
+    }
+
+    /// The same changes for a step of a search.
+    #[must_use]
+    pub fn with_search_values(&self, values: &[SearchValue]) -> Edits {
+        Edits {
+            search_values: values.to_vec(),
+            ..self.clone()
+        }
     }
 
     /// The name of the results of the scenario `name`. Other cases than those of the file get

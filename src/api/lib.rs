@@ -19,7 +19,7 @@ mod why;
 pub use document::results_schema;
 #[doc(hidden)]
 pub use document::{RESULTS_SCHEMA, ResultsDocument};
-pub use edgelag_experiment::Status;
+pub use edgelag_experiment::{SolvedValue, Status};
 pub use edgelag_explain::Story;
 pub use edgelag_explain::{Effect, NameKind, WhyError, WhyQuery};
 pub use edgelag_model::case::Stage;

@@ -79,8 +79,8 @@ impl<'a> Options<'a> {
         self
     }
 
-    /// Searches the case that meets all goals with the lowest value of a metric, such as `cost`.
-    /// Replaces any other objective.
+    /// Chooses the passing case with the lowest value of a metric, such as `cost`, or
+    /// [solves](crate::Results::solved) for a setting, such as `servers`. Replaces any other objective.
     #[must_use]
     pub fn minimize(mut self, metric: impl Into<String>) -> Self {
         self.edits.minimize = Some(metric.into());
@@ -88,8 +88,8 @@ impl<'a> Options<'a> {
         self
     }
 
-    /// Searches the case that meets all goals with the highest value of a metric, such as
-    /// `throughput`. Replaces any other objective.
+    /// As [`Options::minimize`], for the highest value of a metric or a setting, such as `hit_ratio`,
+    /// `ttl` or `traffic`.
     #[must_use]
     pub fn maximize(mut self, metric: impl Into<String>) -> Self {
         self.edits.maximize = Some(metric.into());

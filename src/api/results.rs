@@ -5,7 +5,7 @@ use std::sync::OnceLock;
 
 use serde::ser::{Serialize, Serializer};
 
-use edgelag_experiment::{Decision, Summary};
+use edgelag_experiment::{Decision, SolvedValue, Summary};
 use edgelag_report::{Bundle, Chart, ResultFile, ScenarioInput};
 use edgelag_scenario::Scenario;
 
@@ -82,6 +82,11 @@ impl Results {
     /// `edgelag run` says; `None` without goals.
     pub fn status(&self) -> Option<Status> {
         self.findings.results.decide(&self.scenario).outcome
+    }
+
+    /// If the objective is a setting: its value for each system, variant or point of a sweep.
+    pub fn solved(&self) -> Vec<SolvedValue> {
+        self.findings.results.decide(&self.scenario).solved_values()
     }
 
     /// Warnings and notes about the scenario, such as a warm-up that is too short.

@@ -5,14 +5,14 @@ use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
 
 use edgelag_base::SourceFile;
-use edgelag_experiment::Plan;
 use edgelag_report::{InputContent, ScenarioInput};
-use edgelag_scenario::{Scenario, is_scenario_file, load_with_policies};
+use edgelag_scenario::{Files, Scenario, SearchValue, is_scenario_file, load_with_policies};
 use edgelag_sim::Execution;
 
+use crate::edits::Edits;
 use crate::error::Error;
 use crate::options::Options;
-use crate::pipeline::{Detail, MemoryStore, Pipeline};
+use crate::pipeline::{Detail, MemoryStore, MemoryTrials, Pipeline, solve};
 use crate::results::Results;
 
 /// Runs the scenario in `text`, as `edgelag run` does.
@@ -27,18 +27,36 @@ pub fn run(text: &str, options: &Options) -> Result<Results, Error> {
     let Loaded { scenario, inputs } = load(text, options)?;
 
     let threads = options.thread_count();
-    let pipeline = Pipeline::new(&scenario, Execution::Direct, threads)?;
-    let progress = Progress::new(options, &pipeline.plan());
+    let start = Pipeline::new(&scenario, Execution::Direct, threads)?;
+    let progress = Progress::new(options, &scenario);
     let on_progress = |fraction| progress.add(fraction);
-    let mut store = MemoryStore::new(pipeline.plan(), threads, &on_progress);
+    let trials = MemoryTrials::default();
 
+    let load_step = |values: &[SearchValue]| {
+        let edits = options.edits.with_search_values(values);
+        let open = |name: &str| options.file_named(name);
+        load_scenario(text, options, &edits, &open)
+    };
+    let assess = |step: &Scenario| {
+        let mut store = MemoryStore::new(step, &trials, threads, &on_progress);
+        Ok(start.for_step(step).assess(&mut store)?)
+    };
+    let solved = solve(&scenario, load_step, assess)?;
+
+    let pipeline = start.for_step(solved.as_ref().unwrap_or(&scenario));
+    let mut store = MemoryStore::new(pipeline.scenario(), &trials, threads, &on_progress);
     let allotment = pipeline.allot(&mut store)?;
     if allotment.trial_count() == 0 {
         return Err(Error::Stopped);
     }
     let findings = pipeline.findings(&allotment, &store, Detail::Estimates)?;
     drop(store);
-    Ok(Results::new(options, scenario, findings, inputs))
+    Ok(Results::new(
+        options,
+        solved.unwrap_or(scenario),
+        findings,
+        inputs,
+    ))
 }
 
 /// A scenario, and what `run.json` stores of the files that it names.
@@ -55,13 +73,7 @@ pub(crate) fn load(text: &str, options: &Options) -> Result<Loaded, Error> {
         opened.borrow_mut().insert(name.to_owned(), file.clone());
         Ok(file)
     };
-    let scenario = load_with_policies(
-        &options.file_name(),
-        text.as_bytes(),
-        &options.edits.settings(),
-        &open,
-        &options.policies,
-    )?;
+    let scenario = load_scenario(text, options, &options.edits, &open)?;
 
     let mut inputs = Vec::new();
     for (name, file) in opened.into_inner() {
@@ -82,6 +94,23 @@ pub(crate) fn load(text: &str, options: &Options) -> Result<Loaded, Error> {
     Ok(Loaded { scenario, inputs })
 }
 
+fn load_scenario(
+    text: &str,
+    options: &Options,
+    edits: &Edits,
+    files: &Files,
+) -> Result<Scenario, Error> {
+    let name = options.file_name();
+    let settings = edits.settings();
+    Ok(load_with_policies(
+        &name,
+        text.as_bytes(),
+        &settings,
+        files,
+        &options.policies,
+    )?)
+}
+
 /// Reports progress from all threads to the caller's function.
 pub(crate) struct Progress<'a> {
     options: &'a Options<'a>,
@@ -99,9 +128,13 @@ struct ProgressState {
 }
 
 impl<'a> Progress<'a> {
-    fn new(options: &'a Options<'a>, plan: &Plan) -> Progress<'a> {
-        let trials = plan.cases.iter().map(|case| case.rounds.last());
-        Progress::of_trials(options, trials.map(f64::from).sum())
+    fn new(options: &'a Options<'a>, scenario: &Scenario) -> Progress<'a> {
+        /// The values that a search usually tries.
+        const SEARCH_STEPS: f64 = 10.0;
+
+        let steps = scenario.search.as_ref().map_or(1.0, |_| SEARCH_STEPS);
+        let trials = scenario.cases.iter().map(|case| case.rounds.last());
+        Progress::of_trials(options, steps * trials.map(f64::from).sum::<f64>())
     }
 
     pub(crate) fn of_trials(options: &'a Options<'a>, trials: f64) -> Progress<'a> {

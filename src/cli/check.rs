@@ -4,6 +4,7 @@ use std::cmp::Ordering;
 
 use edgelag_model::case::{Case, Population, Rounds};
 use edgelag_report::{exact_time, sample_in_words, with_separators};
+use edgelag_scenario::text::escape;
 
 use crate::args::CheckArgs;
 use crate::failure::CliError;
@@ -28,6 +29,12 @@ pub(super) fn check(args: &CheckArgs) -> Result<(), CliError> {
     lines.push(size_of_run(&scenario.cases));
     lines.push(planned_work(&scenario.cases));
     lines.extend(size_of_sample(&scenario.cases));
+    if let Some(search) = &scenario.search {
+        let setting = escape(&search.setting);
+        lines.push(format!(
+            "this is the first of about ten steps of the search for `{setting}`"
+        ));
+    }
 
     for case in scenario.cases.iter().filter(|case| !case.label.is_empty()) {
         lines.push(format!("  {}", case.label));

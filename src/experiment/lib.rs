@@ -30,6 +30,7 @@ pub use decision::flow_times::{TimeSetting, TimeToChoose};
 pub use decision::profile::{Incidents, MainCause, Profile};
 pub use decision::rounding::{Bound, MAX_EXTRA_DIGITS, Rounded, TimeUnit};
 pub use decision::rounds::{Standing, next_round};
+pub use decision::search::{Attempt, SearchProgress, Solution, Solutions, SolvedValue, Tested};
 pub use decision::shown::Shown;
 pub use decision::verdict::Verdict;
 pub use faults::Faults;

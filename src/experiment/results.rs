@@ -197,8 +197,8 @@ impl Results {
             (Some(axis), None) => !axis.numbers.is_empty() && scenario.variants.is_empty(),
             _ => false,
         };
-        let decision = Decision::of(&cases, is_one_number);
-        if scenario.has_several_files && decision.objective.is_none() {
+        let decision = Decision::of(scenario, &cases, is_one_number);
+        if scenario.has_several_files && decision.objective.is_none() && scenario.search.is_none() {
             return decision.requiring_each();
         }
         decision

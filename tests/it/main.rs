@@ -18,6 +18,8 @@ mod edgelag;
 
 /// The answer with which a command begins.
 mod answers;
+/// Faults that strike each location in turn.
+mod any_of;
 /// What `run` and `why` say about caches.
 mod cache;
 /// Measurements as a part of a scenario.
@@ -72,6 +74,8 @@ mod sampling;
 mod serve;
 /// Runs that end when their estimates are precise enough.
 mod sizing;
+/// Searches for the value of a setting.
+mod solve;
 /// Causes, stories and remedies of stale reads in replicated stores.
 mod stores;
 /// Sweeps: stored trials, shares and resuming.

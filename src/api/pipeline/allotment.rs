@@ -1,7 +1,7 @@
 //! The one loop of a run: rounds of trials, until no case needs more or the budget is spent.
 
 use edgelag_base::parallel;
-use edgelag_experiment::{CaseTrials, Standing, TrialId, next_round};
+use edgelag_experiment::{Assessment, CaseTrials, Standing, TrialId, next_round};
 use edgelag_sim::counters::Observations;
 use edgelag_stats::InterimAnalyses;
 
@@ -12,6 +12,8 @@ use super::{Pipeline, TrialStore};
 pub struct Allotment {
     /// The trials of each case that has any, in order.
     pub(super) trials: Vec<Vec<TrialId>>,
+    /// The standings of the last round that was analyzed, which need not be the last one.
+    standings: Vec<Standing>,
     /// Whether trials are missing that the run has asked for.
     pub is_partial: bool,
 }
@@ -54,16 +56,37 @@ impl<'a> Pipeline<'a> {
                 .any(|(case, &count)| count < case.rounds.last())
             {
                 standings = self.analyze(&trials, &standings, store)?;
-                next = next_round(cases, &standings);
+                next = next_round(self.scenario, &standings);
             }
             let Some(next) = next else {
                 return Ok(Allotment {
                     trials,
+                    standings,
                     is_partial: false,
                 });
             };
             counts = next;
         }
+    }
+
+    /// Runs the trials that the scenario needs, and checks each case against its thresholds; `None`
+    /// if trials are missing.
+    ///
+    /// # Errors
+    /// The errors of the store.
+    pub fn assess<S: TrialStore>(
+        &self,
+        store: &mut S,
+    ) -> Result<Option<Vec<Assessment>>, S::Error> {
+        let allotment = self.allot(store)?;
+        if allotment.is_partial {
+            return Ok(None);
+        }
+
+        let standings = self.analyze(&allotment.trials, &allotment.standings, store)?;
+        Ok(Some(
+            standings.into_iter().map(|it| it.assessment).collect(),
+        ))
     }
 
     /// The standing of each case. Those without new trials keep their `earlier` one.
@@ -75,7 +98,13 @@ impl<'a> Pipeline<'a> {
     ) -> Result<Vec<Standing>, S::Error> {
         let standing = |trials: &Vec<TrialId>| match earlier.get(trials[0].case) {
             Some(known) if known.assessment.trials as usize == trials.len() => Ok(known.clone()),
-            _ => Ok(Standing::new(&self.read_case(trials, store)?)),
+            _ => {
+                let standing = Standing::new(&self.read_case(trials, store)?);
+                match self.scenario.search {
+                    Some(_) => Ok(standing.for_verdict_only()),
+                    None => Ok(standing),
+                }
+            }
         };
         let standings = self.on_threads(|| parallel::map(trials, standing));
         standings.into_iter().collect()
@@ -97,6 +126,7 @@ impl<'a> Pipeline<'a> {
         trials.retain(|finished| !finished.is_empty());
         Allotment {
             trials,
+            standings: Vec::new(),
             is_partial: true,
         }
     }

@@ -15,7 +15,10 @@
 
 mod allotment;
 mod findings;
+mod search;
 mod store;
+
+use std::sync::Arc;
 
 use edgelag_base::parallel::Pool;
 use edgelag_experiment::{Plan, RunError};
@@ -26,13 +29,15 @@ use crate::error::Error;
 
 pub use allotment::Allotment;
 pub use findings::{Detail, Findings};
-pub use store::{MemoryStore, TrialStore};
+pub use search::solve;
+pub use store::TrialStore;
+pub(crate) use store::{MemoryStore, MemoryTrials};
 
 /// A scenario that is ready to run.
 pub struct Pipeline<'a> {
     scenario: &'a Scenario,
     plan: Plan<'a>,
-    pool: Pool,
+    pool: Arc<Pool>,
 }
 
 impl<'a> Pipeline<'a> {
@@ -52,8 +57,25 @@ impl<'a> Pipeline<'a> {
                 cases: &scenario.cases,
                 execution,
             },
-            pool: Pool::new(threads).map_err(RunError::from)?,
+            pool: Arc::new(Pool::new(threads).map_err(RunError::from)?),
         })
+    }
+
+    /// The same for a step of the scenario's search.
+    pub fn for_step<'s>(&self, step: &'s Scenario) -> Pipeline<'s> {
+        Pipeline {
+            scenario: step,
+            plan: Plan {
+                cases: &step.cases,
+                execution: self.plan.execution,
+            },
+            pool: Arc::clone(&self.pool),
+        }
+    }
+
+    /// The scenario that it runs.
+    pub fn scenario(&self) -> &'a Scenario {
+        self.scenario
     }
 
     /// The cases and their trials.
@@ -68,7 +90,7 @@ impl<'a> Pipeline<'a> {
 
     /// Whether the cases are compared trial by trial.
     fn pairs_trials(&self) -> bool {
-        !self.scenario.variants.is_empty()
+        !self.scenario.variants.is_empty() && self.scenario.search.is_none()
     }
 }
 

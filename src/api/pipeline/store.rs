@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use edgelag_experiment::{Plan, RunError, TrialId, each_trial};
-use edgelag_sim::OnProgress;
+use edgelag_experiment::{CaseId, Plan, RunError, TrialId, each_trial};
+use edgelag_scenario::Scenario;
 use edgelag_sim::counters::Observations;
+use edgelag_sim::{Execution, OnProgress};
 
 /// Runs trials and keeps them.
 pub trait TrialStore: Sync {
@@ -37,30 +38,47 @@ pub trait TrialStore: Sync {
     }
 }
 
+/// Finished trials, by their case and number. All steps of a search share them.
+pub(crate) type MemoryTrials = Mutex<BTreeMap<(CaseId, u32), Observations>>;
+
 /// Runs trials in this process and keeps them in memory.
-pub struct MemoryStore<'a> {
+pub(crate) struct MemoryStore<'a> {
     plan: Plan<'a>,
+    case_ids: Vec<CaseId>,
     threads: usize,
     on_progress: &'a OnProgress<'a>,
-    trials: Mutex<BTreeMap<TrialId, Observations>>,
+    trials: &'a MemoryTrials,
 }
 
 const ONLY_FINISHED: &str = "only finished trials are read";
 
 impl<'a> MemoryStore<'a> {
-    /// An empty store. All threads call `on_progress` with small increments of progress, in trials;
-    /// no further trial finishes once it returns `false`.
-    pub fn new(plan: Plan<'a>, threads: usize, on_progress: &'a OnProgress<'a>) -> MemoryStore<'a> {
+    /// A store for the cases of a scenario. All threads call `on_progress` with small increments of
+    /// progress, in trials; no further trial finishes once it returns `false`.
+    pub(crate) fn new(
+        scenario: &'a Scenario,
+        trials: &'a MemoryTrials,
+        threads: usize,
+        on_progress: &'a OnProgress<'a>,
+    ) -> MemoryStore<'a> {
         MemoryStore {
-            plan,
+            plan: Plan {
+                cases: &scenario.cases,
+                execution: Execution::Direct,
+            },
+            case_ids: CaseId::all(scenario),
             threads,
             on_progress,
-            trials: Mutex::default(),
+            trials,
         }
     }
 
-    fn trials(&self) -> MutexGuard<'_, BTreeMap<TrialId, Observations>> {
+    fn trials(&self) -> MutexGuard<'_, BTreeMap<(CaseId, u32), Observations>> {
         self.trials.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn key(&self, id: TrialId) -> (CaseId, u32) {
+        (self.case_ids[id.case], id.trial)
     }
 }
 
@@ -72,20 +90,24 @@ impl TrialStore for MemoryStore<'_> {
         missing.retain(|&trial| !self.has(trial));
 
         let keep = |trial, observations| {
-            self.trials().insert(trial, observations);
+            self.trials().insert(self.key(trial), observations);
         };
         each_trial(&self.plan, &missing, self.threads, self.on_progress, &keep)
     }
 
     fn has(&self, trial: TrialId) -> bool {
-        self.trials().contains_key(&trial)
+        self.trials().contains_key(&self.key(trial))
     }
 
     fn read(&self, trial: TrialId) -> Result<Observations, RunError> {
-        Ok(self.trials().get(&trial).expect(ONLY_FINISHED).clone())
+        Ok(self
+            .trials()
+            .get(&self.key(trial))
+            .expect(ONLY_FINISHED)
+            .clone())
     }
 
     fn take(&self, trial: TrialId) -> Result<Observations, RunError> {
-        Ok(self.trials().remove(&trial).expect(ONLY_FINISHED))
+        Ok(self.trials().remove(&self.key(trial)).expect(ONLY_FINISHED))
     }
 }

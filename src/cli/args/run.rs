@@ -11,6 +11,7 @@ use super::shard::ShardArg;
 pub(super) const RUN_HELP: &str = "\
 Examples:
   edgelag run my.toml --on workers-kv,dynamodb-mrec --regions FRA,IAD
+  edgelag run my.toml --require 'staleness.p99 < 30s' --maximize ttl
   edgelag run my.toml --vary ttl=30s,60s,5min --require 'stale_rate < 1%' --minimize cost
 
 Exit codes:

@@ -91,18 +91,19 @@ pub(crate) struct CasesArgs {
     /// They add to the goals of the scenario. `edgelag list metrics` shows the names.
     #[arg(long, value_name = "GOAL")]
     require: Vec<String>,
-    /// Choose the lowest: cost, stale_rate, read.p99
+    /// Solve for a setting (servers, keep), or choose by a metric (cost, read.p99)
     ///
-    /// Cases that miss a goal, or are clearly worse than one that meets all, get fewer trials.
+    /// A setting is searched for its lowest value that passes --require. A metric chooses among the
+    /// cases that pass.
     #[arg(
         long,
         alias = "minimise",
-        value_name = "METRIC",
+        value_name = "NAME",
         conflicts_with = "maximize"
     )]
     minimize: Option<String>,
-    /// Choose the highest: throughput, hit_ratio
-    #[arg(long, alias = "maximise", value_name = "METRIC")]
+    /// The same for the highest value: ttl, traffic, hit_ratio
+    #[arg(long, alias = "maximise", value_name = "NAME")]
     maximize: Option<String>,
     /// Simulated time of each trial: 10min [default: from the scenario's time scales]
     #[arg(long, value_name = "TIME", help_heading = CHANGES)]

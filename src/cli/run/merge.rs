@@ -7,9 +7,10 @@ use std::process::ExitCode;
 
 use itertools::Itertools;
 
-use edgelag_api::pipeline::{Pipeline, TrialStore};
+use edgelag_api::pipeline::{Pipeline, TrialStore, solve};
 use edgelag_experiment::{Plan, TrialId};
 use edgelag_model::case::Case;
+use edgelag_scenario::{Scenario, SearchValue};
 use edgelag_sim::Execution;
 use edgelag_sim::counters::Observations;
 
@@ -41,15 +42,17 @@ pub(crate) fn has_saved_trials(path: &Path) -> bool {
 
 /// Writes the results of the trials in these folders; they are partial if trials are missing.
 pub(crate) fn merge(folders: &[PathBuf], args: &OutputArgs) -> Result<ExitCode, CliError> {
-    let journals = open_all(folders)?;
+    let mut journals = open_all(folders)?;
     check_same_run(&journals)?;
 
-    let first = &journals[0];
-    let header = first.header();
-    let loaded = header.load(&display_path(&first.path()))?;
-    let pipeline = Pipeline::new(&loaded.scenario, Execution::Direct, cores())?;
+    let header = journals[0].header().clone();
+    let loaded = header.load(&display_path(&journals[0].path()))?;
+    let start = Pipeline::new(&loaded.scenario, Execution::Direct, cores())?;
+    let solved = replay_search(&start, &mut journals)?;
+    let pipeline = start.for_step(solved.as_ref().unwrap_or(&loaded.scenario));
 
-    let mut store = SavedTrials::new(&journals, &loaded.scenario.cases)?;
+    let first = &journals[0];
+    let mut store = SavedTrials::new(&journals, pipeline.plan().cases)?;
     let allotment = pipeline.allot(&mut store)?;
     let how_to_complete = how_to_complete(first, &pipeline.plan(), &store);
     if allotment.trial_count() == 0 {
@@ -87,6 +90,28 @@ pub(crate) fn merge(folders: &[PathBuf], args: &OutputArgs) -> Result<ExitCode, 
         "warning: the results are partial: {finished} of {planned} trials\n{how_to_complete}"
     ));
     Ok(ExitCode::from(PARTIAL))
+}
+
+/// Follows a search as far as its trials are saved, and turns the journals to all its values.
+fn replay_search(start: &Pipeline, journals: &mut [Journal]) -> Result<Option<Scenario>, CliError> {
+    let header = journals[0].header().clone();
+    let load = |values: &[SearchValue]| header.request()?.load_step(values);
+    let assess = |step: &Scenario| {
+        for journal in &mut *journals {
+            journal.set_cases(step);
+        }
+        start
+            .for_step(step)
+            .assess(&mut SavedTrials::new(journals, &step.cases)?)
+    };
+    let solved = solve(start.scenario(), load, assess)?;
+
+    if let Some(solved) = &solved {
+        for journal in journals {
+            journal.set_cases(solved);
+        }
+    }
+    Ok(solved)
 }
 
 /// The trials of several journals. It runs none.

@@ -16,9 +16,10 @@ mod writer;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use edgelag_api::pipeline::{Pipeline, TrialStore};
-use edgelag_experiment::{Plan, TrialId};
+use edgelag_api::pipeline::{Pipeline, TrialStore, solve};
+use edgelag_experiment::TrialId;
 use edgelag_model::case::Case;
+use edgelag_scenario::{Scenario, SearchValue};
 
 use crate::args::{RunArgs, Shard, ShardArg};
 use crate::execution;
@@ -28,7 +29,7 @@ use crate::output::{display_path, pluralize, print, print_message};
 use crate::progress::{LiveTable, Progress};
 use crate::signals::Signals;
 use crate::source::{Loaded, Request, rerun};
-use journal::{PlannedCase, ReadOn, StoredText};
+use journal::{ReadOn, StoredText};
 use resume::open_journal;
 use trials::{Runner, Simulator, Stop};
 use writer::ResultsWriter;
@@ -40,6 +41,10 @@ pub(crate) fn run(args: &RunArgs) -> Result<ExitCode, CliError> {
     let request = Request::of(&args.cases)?;
     let loaded = request.load()?;
 
+    if args.shard.is_some() && loaded.scenario.search.is_some() {
+        let error = CliError::user("--shard needs all cases in advance, so it cannot search");
+        return Err(error.with_help("list the values with --vary, or use an executor in Python"));
+    }
     let is_fixed = |case: &Case| case.rounds.fixed_trials().is_some();
     if args.shard.is_some() && !loaded.scenario.cases.iter().all(is_fixed) {
         let error = CliError::user("--shard needs a fixed number of trials");
@@ -51,7 +56,7 @@ pub(crate) fn run(args: &RunArgs) -> Result<ExitCode, CliError> {
     let pipeline = Pipeline::new(&loaded.scenario, execution, threads)?;
     let plan = pipeline.plan();
 
-    let header = header(args, &request, &loaded, &plan)?;
+    let header = header(args, &request, &loaded)?;
     let folder = results_path(args, &loaded.name)?;
     let mut writer = ResultsWriter::open(&loaded, header.command.clone(), &args.results, &folder)?;
     let signals = Signals::listen()?.with_max_memory(loaded.scenario.max_memory);
@@ -62,12 +67,12 @@ pub(crate) fn run(args: &RunArgs) -> Result<ExitCode, CliError> {
         executor::send_plan(&header)?;
     }
     let foreign_files = ForeignFiles::from_force(args.results.force);
-    let journal = open_journal(writer.folder.directory(), header, foreign_files)?;
+    let mut journal = open_journal(writer.folder.directory(), header, foreign_files)?;
 
     let progress = Progress::new(0, args.results.progress_display());
     let mut runner = Runner {
         plan,
-        journal,
+        journal: &mut journal,
         simulator,
         signals: &signals,
         progress: &progress,
@@ -82,18 +87,16 @@ pub(crate) fn run(args: &RunArgs) -> Result<ExitCode, CliError> {
 
     let outcome = match args.shard {
         Some(ShardArg { shard, .. }) => run_shard(&mut runner, shard, args),
+        None if loaded.scenario.search.is_some() => {
+            run_search(&request, &pipeline, &mut runner, &mut writer)
+        }
         None => run_whole(&pipeline, &mut runner, &mut writer),
     };
     progress.finish();
     outcome.or_else(|stop| end_early(stop, &runner))
 }
 
-fn header(
-    args: &RunArgs,
-    request: &Request,
-    loaded: &Loaded,
-    plan: &Plan,
-) -> Result<JournalHeader, CliError> {
+fn header(args: &RunArgs, request: &Request, loaded: &Loaded) -> Result<JournalHeader, CliError> {
     let mut command = rerun::command(
         "run",
         &args.cases.scenarios,
@@ -114,15 +117,17 @@ fn header(
         .iter()
         .map(|source| StoredText::of(source, read_on));
 
-    Ok(JournalHeader {
+    let mut header = JournalHeader {
         version: env!("CARGO_PKG_VERSION").to_owned(),
         scenario: loaded.name.clone(),
         command,
         texts: texts.collect::<Result<_, _>>()?,
         edits: request.edits.clone(),
         shard: args.shard.map(|arg| arg.shard),
-        cases: PlannedCase::all_of(loaded, plan),
-    })
+        cases: Vec::new(),
+    };
+    header.set_cases(&loaded.scenario);
+    Ok(header)
 }
 
 /// The folder of the results, or of the shard.
@@ -161,6 +166,24 @@ fn run_shard(runner: &mut Runner, shard: Shard, args: &RunArgs) -> Result<ExitCo
         ))?;
     }
     Ok(ExitCode::SUCCESS)
+}
+
+/// Runs the steps of a search from its `start`, and writes the results of all values together.
+fn run_search(
+    request: &Request,
+    start: &Pipeline,
+    runner: &mut Runner,
+    writer: &mut ResultsWriter,
+) -> Result<ExitCode, Stop> {
+    let load = |values: &[SearchValue]| Ok(request.load_step(values)?);
+    let assess = |step: &Scenario| {
+        let pipeline = start.for_step(step);
+        pipeline.assess(&mut runner.for_step(&pipeline)?)
+    };
+    let solved = solve(start.scenario(), load, assess)?;
+
+    let pipeline = start.for_step(solved.as_ref().unwrap_or(start.scenario()));
+    run_whole(&pipeline, &mut runner.for_step(&pipeline)?, writer)
 }
 
 fn run_whole(

@@ -9,8 +9,9 @@ use std::io;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use edgelag_api::pipeline::TrialStore;
+use edgelag_api::pipeline::{Pipeline, TrialStore};
 use edgelag_experiment::{Plan, TrialId, each_trial};
+use edgelag_model::case::Case;
 use edgelag_sim::OnProgress;
 use edgelag_sim::counters::Observations;
 
@@ -50,7 +51,7 @@ impl From<CliError> for Stop {
 /// The trials of a run in its journal.
 pub(super) struct Runner<'a> {
     pub(super) plan: Plan<'a>,
-    pub(super) journal: Journal,
+    pub(super) journal: &'a mut Journal,
     pub(super) simulator: Simulator,
     pub(super) signals: &'a Signals,
     pub(super) progress: &'a Progress,
@@ -61,16 +62,29 @@ impl Runner<'_> {
     /// How many trials are saved: `3 of 10 trials`.
     pub(super) fn saved_count(&self) -> String {
         let saved = self.journal.trial_count();
-        if self
-            .plan
-            .cases
-            .iter()
-            .any(|case| case.rounds.fixed_trials().is_none())
-        {
+        let is_fixed = |case: &Case| case.rounds.fixed_trials().is_some();
+        if self.journal.header().is_search() || !self.plan.cases.iter().all(is_fixed) {
             return pluralize(saved, "trial");
         }
         let planned = self.journal.index().trials().count();
         format!("{saved} of {}", pluralize(planned, "trial"))
+    }
+
+    /// The runner of a step of the search.
+    pub(super) fn for_step<'s>(&'s mut self, step: &Pipeline<'s>) -> Result<Runner<'s>, CliError> {
+        self.journal.set_cases(step.scenario());
+        if let Simulator::Executor = self.simulator {
+            executor::send_plan(self.journal.header())?;
+        }
+
+        Ok(Runner {
+            plan: step.plan(),
+            journal: self.journal,
+            simulator: self.simulator,
+            signals: self.signals,
+            progress: self.progress,
+            live_table: LiveTable::new(self.progress, &step.plan()),
+        })
     }
 
     pub(super) fn check_signals(&self) -> Result<(), Stop> {
@@ -90,7 +104,7 @@ impl TrialStore for Runner<'_> {
         self.progress.begin_round(missing.len());
 
         let index = self.journal.index().clone();
-        let writer = TrialWriter::new(&mut self.journal);
+        let writer = TrialWriter::new(self.journal);
         let on_progress = |fraction: f64| {
             self.progress.add(fraction);
             // Only the start of a trial asks the writer, whose lock may be held by a slow disk.

@@ -87,7 +87,7 @@ impl<'a> ResultsWriter<'a> {
             warnings: &self.loaded.warnings,
             inputs: &inputs,
             command: &self.command,
-            ..findings.bundle(&self.loaded.scenario)
+            ..findings.bundle(pipeline.scenario())
         };
         let (files, manifest) = pipeline.on_threads(|| findings.files(&bundle, self.args.png));
 

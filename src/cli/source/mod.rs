@@ -10,7 +10,7 @@ use edgelag_model::case::Case;
 use edgelag_report::ScenarioInput;
 use edgelag_scenario::text::{LoadError, escape};
 use edgelag_scenario::{
-    Scenario, SourceText, Workloads, is_scenario_file, load, load_side_by_side,
+    Scenario, SearchValue, SourceText, Workloads, is_scenario_file, load, load_side_by_side,
     merged_toml_with_sources,
 };
 
@@ -151,6 +151,15 @@ impl Request {
         }
     }
 
+    /// Loads a step of the search, without printing anything.
+    pub(crate) fn load_step(&self, values: &[SearchValue]) -> Result<Scenario, CliError> {
+        let edits = self.edits.with_search_values(values);
+        match &self.sources[..] {
+            [source] => load_quietly(source, &edits),
+            several => load_several_quietly(several, &edits, self.workloads),
+        }
+    }
+
     /// The merged scenarios, each value with its source.
     pub(crate) fn resolved(&self) -> Result<String, CliError> {
         let settings = self.edits.settings();
@@ -176,11 +185,11 @@ fn load_quietly(source: &Source, edits: &Edits) -> Result<Scenario, CliError> {
         .map_err(|errors| load_failure(&errors, std::slice::from_ref(source)))
 }
 
-fn load_several(
+fn load_several_quietly(
     sources: &[Source],
     edits: &Edits,
     workloads: Workloads,
-) -> Result<Loaded, CliError> {
+) -> Result<Scenario, CliError> {
     let names = distinct_names(sources);
     let openers: Vec<_> = sources
         .iter()
@@ -196,8 +205,17 @@ fn load_several(
             files: &openers[index],
         });
     }
-    let scenario = load_side_by_side(&texts, &edits.settings(), workloads)
-        .map_err(|errors| load_failure(&errors, sources))?;
+    load_side_by_side(&texts, &edits.settings(), workloads)
+        .map_err(|errors| load_failure(&errors, sources))
+}
+
+fn load_several(
+    sources: &[Source],
+    edits: &Edits,
+    workloads: Workloads,
+) -> Result<Loaded, CliError> {
+    let scenario = load_several_quietly(sources, edits, workloads)?;
+    let names = distinct_names(sources);
 
     let mut files = Vec::new();
     for (source, name) in sources.iter().zip(&names) {

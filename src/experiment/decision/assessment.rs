@@ -1,5 +1,7 @@
 //! How one case does against all its goals, its objective and the limits of its system.
 
+use std::cmp::Ordering;
+
 use edgelag_base::NamespaceIx;
 use edgelag_model::case::{Case, Objective};
 use edgelag_scenario::{ExceededLimit, exceeded_limits};
@@ -124,6 +126,36 @@ impl Assessment {
     /// goals.
     pub fn tightest(&self) -> Option<&Check> {
         self.checks.iter().max_by(|a, b| a.by_gravity(b))
+    }
+
+    /// Takes over whatever is worse in a case that has the same thresholds and objective.
+    pub(super) fn take_worse(&mut self, other: &Assessment) {
+        for (own, other) in self.checks.iter_mut().zip(&other.checks) {
+            if other.by_gravity(own).is_gt() {
+                own.clone_from(other);
+            }
+        }
+        if let (Some(objective), Some(own), Some(other)) = (
+            &self.objective_definition,
+            &mut self.objective,
+            &other.objective,
+        ) {
+            *own = worst_part(vec![own.clone(), other.clone()], objective);
+        }
+        if self.overloaded.is_none() {
+            self.overloaded.clone_from(&other.overloaded);
+        }
+    }
+
+    /// The greater one is ruled out, or else has the graver check.
+    pub(super) fn by_gravity(&self, other: &Assessment) -> Ordering {
+        let by_check = match (self.tightest(), other.tightest()) {
+            (Some(own), Some(other)) => own.by_gravity(other),
+            _ => Ordering::Equal,
+        };
+        self.is_ruled_out()
+            .cmp(&other.is_ruled_out())
+            .then(by_check)
     }
 
     /// The value of the objective, if there is one and it is known.

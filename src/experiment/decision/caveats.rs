@@ -6,7 +6,7 @@ use edgelag_model::case::{Figure, Objective};
 
 use super::assumed::{Aspect, Assuming};
 use super::checks::Status;
-use super::choice::{figures_with_goals, with_status};
+use super::choice::{Choice, figures_with_goals, with_status};
 use super::figures::FigureValue;
 use super::flow_advice::FlowDoubt;
 use super::profile::Profile;
@@ -87,7 +87,10 @@ pub(super) fn caveats(
         let forbidden = cases_where(profiles, |profile| profile.assessment.is_forbidden());
         caveats.extend(unless_empty(forbidden).map(Caveat::NotAllowed));
         let overloaded = cases_where(profiles, |profile| profile.assessment.overloaded.is_some());
-        caveats.extend(unless_empty(overloaded).map(Caveat::Overloaded));
+        // A search overshoots on purpose.
+        if !matches!(verdict, Verdict::Choice(Choice::Solved(_))) {
+            caveats.extend(unless_empty(overloaded).map(Caveat::Overloaded));
+        }
         let unknown = cases_where(profiles, |profile| profile.unknown_queue.is_some());
         caveats.extend(unless_empty(unknown).map(Caveat::UnknownQueue));
     }

@@ -6,6 +6,7 @@ use super::checks::Status;
 use super::differences::drawback;
 use super::profile::Profile;
 use super::ranking::Ranking;
+use super::search::Solutions;
 
 /// A verdict names at most this many cases of a tie, and counts more.
 pub const MAX_NAMED: usize = 3;
@@ -14,6 +15,8 @@ pub const MAX_NAMED: usize = 3;
 /// positions in the list of profiles, in ascending order.
 #[derive(Clone, PartialEq, Debug)]
 pub enum Choice {
+    /// The cases are the values that a search has tried.
+    Solved(Solutions),
     /// No case is known to meet the goals but some may, or one that may would be the best.
     Undecided {
         /// These cases.
@@ -251,7 +254,7 @@ impl Choice {
     /// The cases that the user should choose; empty if the verdict recommends none.
     pub(crate) fn chosen(&self) -> &[usize] {
         match self {
-            Choice::HighestLoad { chosen, .. } => chosen,
+            Choice::Solved(Solutions { chosen, .. }) | Choice::HighestLoad { chosen, .. } => chosen,
             Choice::Only(pick) | Choice::Best(pick) => &pick.chosen,
             Choice::Undecided { .. }
             | Choice::BestUndecided { .. }
@@ -263,7 +266,7 @@ impl Choice {
     /// The miss that the verdict names.
     pub fn miss(&self) -> Option<&Miss> {
         match self {
-            Choice::Undecided { .. } | Choice::BestUndecided { .. } => None,
+            Choice::Solved(_) | Choice::Undecided { .. } | Choice::BestUndecided { .. } => None,
             Choice::NoneMeets { closest, .. } => closest.as_ref(),
             Choice::HighestLoad { first_miss, .. } => first_miss.as_ref(),
             Choice::Only(pick) | Choice::Best(pick) => pick.rejected.as_ref(),

@@ -1,15 +1,18 @@
 //! All that is decided about a run, as data without words.
 
 use edgelag_model::case::{Cities, Figure, Goal, Objective, Selection};
+use edgelag_scenario::Scenario;
 
 use super::affected_namespace::{figures_by_namespace, show_affected_namespace};
 use super::assumed::assumed_aspects;
 use super::caveats::{Caveat, caveats};
 use super::checks::Status;
+use super::choice::Choice;
 use super::figures::FigureValue;
 use super::profile::{CaseResults, Incidents, Profile};
 use super::ranking::Ranking;
 use super::rounding::digits_to_distinguish;
+use super::search::{Solutions, SolvedValue};
 use super::shown::{Basis, Shown};
 use super::verdict::Verdict;
 
@@ -44,7 +47,7 @@ pub struct Decision {
 
 impl Decision {
     /// `is_ordered` says whether the cases are the values of one number, such as a TTL.
-    pub(crate) fn of(cases: &[CaseResults], is_ordered: bool) -> Decision {
+    pub(crate) fn of(scenario: &Scenario, cases: &[CaseResults], is_ordered: bool) -> Decision {
         let objective = cases
             .iter()
             .find_map(|results| results.case.objective.clone());
@@ -61,25 +64,49 @@ impl Decision {
             }
         }
 
-        let by_namespace = match cases {
-            [first, _, ..] => figures_by_namespace(first.case),
+        let alternatives = alternatives(scenario, cases);
+        let is_only = alternatives.len() == 1 && scenario.search.is_none();
+        let by_namespace = match cases.first() {
+            Some(first) if !is_only => figures_by_namespace(first.case),
             _ => Vec::new(),
         };
         selections.extend_from_slice(&by_namespace);
 
-        let profiles = match cases {
-            &[only] => vec![Profile::of_only_case(only, &selections)],
-            _ => cases
-                .iter()
-                .map(|&results| Profile::of_case(results, &selections))
-                .collect(),
+        let profile_of = |results: CaseResults| {
+            if is_only {
+                Profile::of_only_case(results, &selections)
+            } else {
+                Profile::of_case(results, &selections)
+            }
         };
-        let mut decision = Decision::about(profiles, objective, is_ordered);
+        let mut profiles = Vec::new();
+        for alternative in &alternatives {
+            let mut profile = profile_of(alternative[0]);
+            for &other in &alternative[1..] {
+                profile.take_worse(&profile_of(other));
+            }
+            profiles.push(profile);
+        }
+        let cases: Vec<CaseResults> = alternatives.iter().map(|it| it[0]).collect();
+
+        let assessed = |case: usize| {
+            let position = profiles
+                .binary_search_by_key(&case, |it| it.position)
+                .ok()?;
+            Some((position, &profiles[position].assessment))
+        };
+        let mut decision = match Solutions::new(scenario, assessed) {
+            Some(solutions) => {
+                let verdict = Verdict::Choice(Choice::Solved(solutions));
+                Decision::with_verdict(profiles, verdict, None, is_ordered)
+            }
+            None => Decision::about(profiles, objective, is_ordered),
+        };
         show_affected_namespace(&mut decision.shown, &decision.profiles, &by_namespace);
 
         // These are about the figures of the verdict, so they stand next to it.
         let objective = decision.objective.as_ref();
-        let assumed = assumed_aspects(cases, &decision.profiles, &decision.verdict, objective);
+        let assumed = assumed_aspects(&cases, &decision.profiles, &decision.verdict, objective);
         let caveats = assumed
             .into_iter()
             .map(|(aspect, groups)| Caveat::Assumed { aspect, groups });
@@ -94,8 +121,17 @@ impl Decision {
     ) -> Decision {
         // A single case leaves nothing to choose.
         let objective = if profiles.len() > 1 { objective } else { None };
-        let goals = shown_goals(&profiles);
         let verdict = Verdict::of(&profiles, objective.as_ref(), is_ordered);
+        Decision::with_verdict(profiles, verdict, objective, is_ordered)
+    }
+
+    fn with_verdict(
+        profiles: Vec<Profile>,
+        verdict: Verdict,
+        objective: Option<Objective>,
+        is_ordered: bool,
+    ) -> Decision {
+        let goals = shown_goals(&profiles);
         let basis = Basis {
             profiles: &profiles,
             verdict: &verdict,
@@ -116,6 +152,14 @@ impl Decision {
             objective,
             is_ordered,
             verdict,
+        }
+    }
+
+    /// The values that a search has found; none without a search.
+    pub fn solved_values(&self) -> Vec<SolvedValue> {
+        match &self.verdict {
+            Verdict::Choice(Choice::Solved(solutions)) => solutions.values(),
+            _ => Vec::new(),
         }
     }
 
@@ -154,6 +198,21 @@ impl Decision {
         let needed = goals.map(|goal| digits_to_distinguish(selection.figure, value, goal.limit));
         needed.max().unwrap_or(0)
     }
+}
+
+/// The cases that stand or fall together, the one with the gravest verdict first. Without `any_of`,
+/// each case is alone.
+fn alternatives<'a>(scenario: &Scenario, cases: &[CaseResults<'a>]) -> Vec<Vec<CaseResults<'a>>> {
+    let are_together = |a: &CaseResults, b: &CaseResults| {
+        let group = scenario.any_of_at(a.position);
+        group.is_some_and(|it| it.cases.contains(&b.position))
+    };
+
+    let mut alternatives: Vec<Vec<_>> = cases.chunk_by(are_together).map(Vec::from).collect();
+    for alternative in &mut alternatives {
+        alternative.sort_by(|a, b| b.assessment.by_gravity(a.assessment));
+    }
+    alternatives
 }
 
 fn takes_worst_incident(profile: &Profile) -> bool {

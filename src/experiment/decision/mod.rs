@@ -20,6 +20,7 @@ pub(crate) mod profile;
 mod ranking;
 pub(crate) mod rounding;
 pub(crate) mod rounds;
+pub(crate) mod search;
 pub(crate) mod shown;
 #[cfg(test)]
 mod tests;

@@ -2,8 +2,8 @@
 
 use edgelag_base::{Failure, NamespaceIx};
 use edgelag_model::case::{
-    Case, Cities, Figure, Measure, MetricName, OpLabel, Period, Reach, Selection, Stat, Timing,
-    UnknownQueue,
+    Better, Case, Cities, Figure, Measure, MetricName, OpLabel, Period, Reach, Selection, Stat,
+    Timing, UnknownQueue,
 };
 use edgelag_model::workload::OpKind;
 use edgelag_scenario::SystemValue;
@@ -189,6 +189,21 @@ impl Incidents {
 }
 
 impl Reading {
+    /// A value that is unknown may be the worse one.
+    fn take_worse(&mut self, other: Result<&FigureValue, Missing>) {
+        let sign = match self.selection.figure.better() {
+            Better::Higher => -1.0,
+            Better::Lower | Better::Neither => 1.0,
+        };
+        self.value = match (self.value.clone(), other.cloned()) {
+            (Ok(own), Ok(other)) => {
+                FigureValue::worst(vec![own, other], |it| sign * it).ok_or(Missing::NotSimulated)
+            }
+            (Err(missing), known) | (known, Err(missing)) if missing.is_inapplicable() => known,
+            (Err(missing), _) | (_, Err(missing)) => Err(missing),
+        };
+    }
+
     /// The values that decided the checks of a case, and that of its objective.
     pub(super) fn of_assessment(assessment: &Assessment) -> Vec<Reading> {
         let mut readings = Vec::new();
@@ -343,6 +358,46 @@ impl Profile {
         profile.read_failure = profile.find_failure(summary, Figure::ReadErrorRate);
         profile.write_failure = profile.find_failure(summary, Figure::WriteErrorRate);
         profile
+    }
+
+    /// Takes over each value that is worse in another case of the same `any_of`, with its cause.
+    pub(super) fn take_worse(&mut self, other: &Profile) {
+        let is_worse = |figure| other.number(figure) > self.number(figure);
+        let [stale, reads, writes, flows] = [
+            Figure::StaleRate,
+            Figure::ReadErrorRate,
+            Figure::WriteErrorRate,
+            Figure::FlowFailures,
+        ]
+        .map(is_worse);
+        if stale {
+            self.stale_cause = other.stale_cause;
+        }
+        if reads {
+            self.read_failure = other.read_failure;
+        }
+        if writes {
+            self.write_failure = other.write_failure;
+        }
+        if flows {
+            self.flows.clone_from(&other.flows);
+        }
+        if self.unknown_queue.is_none() {
+            self.unknown_queue.clone_from(&other.unknown_queue);
+        }
+
+        for reading in &mut self.readings {
+            reading.take_worse(other.reading(&reading.selection));
+        }
+        self.assessment.take_worse(&other.assessment);
+        if self.namespace.is_none() {
+            self.readings
+                .splice(..0, Reading::of_assessment(&self.assessment));
+        }
+
+        for (own, other) in self.namespaces.iter_mut().zip(&other.namespaces) {
+            own.take_worse(other);
+        }
     }
 
     /// The value of a figure. A goal's value is the one that decided its check.

@@ -4,7 +4,8 @@
 //! Merely narrowing its main metrics is worth only a part of the budget.
 
 use edgelag_base::Span;
-use edgelag_model::case::{Case, Figure, Goal, Tail, Unit};
+use edgelag_model::case::{Figure, Goal, Tail, Unit};
+use edgelag_scenario::Scenario;
 
 use super::assessment::Assessment;
 use super::checks::{Check, Doubt, Status};
@@ -32,7 +33,10 @@ const SHARE_FOR_PRECISION: f64 = 0.25;
 pub struct Standing {
     /// How it does against its thresholds and its objective.
     pub assessment: Assessment,
+    /// For its thresholds.
     need: Need,
+    /// Whether its main metrics are worth more trials.
+    is_imprecise: bool,
 }
 
 /// How much more work is worthwhile.
@@ -51,30 +55,51 @@ impl Standing {
         let assessment = Assessment::from_figures(outcome, &figures);
 
         let mut need = Need::Nothing;
-        if !MAIN_FIGURES.into_iter().all(|it| is_precise(it, &figures)) {
-            need = Need::PartOfBudget;
-        }
         if assessment.status() == Status::Undecided {
             let checks = assessment.checks.iter();
             need = checks.fold(need, |need, check| need.max(need_of(check, &figures)));
         }
-        if assessment.is_ruled_out() {
-            need = Need::Nothing;
+        let is_precise = MAIN_FIGURES.into_iter().all(|it| is_precise(it, &figures));
+        Standing {
+            is_imprecise: !is_precise && !assessment.is_ruled_out(),
+            assessment,
+            need,
         }
-        Standing { assessment, need }
+    }
+
+    /// The same for a case of which only the verdict matters, such as a step of a search.
+    #[must_use]
+    pub fn for_verdict_only(self) -> Standing {
+        Standing {
+            is_imprecise: false,
+            ..self
+        }
+    }
+
+    fn need(&self) -> Need {
+        if self.is_imprecise {
+            return self.need.max(Need::PartOfBudget);
+        }
+        self.need
     }
 }
 
 /// The number of trials that each case should have after the next round; `None` if the run is over.
-/// `standings` has one element for each case.
-pub fn next_round(cases: &[Case], standings: &[Standing]) -> Option<Vec<u32>> {
-    let mut needs: Vec<Need> = standings.iter().map(|standing| standing.need).collect();
+/// `standings` has one element for each case of the scenario.
+pub fn next_round(scenario: &Scenario, standings: &[Standing]) -> Option<Vec<u32>> {
+    let cases = &scenario.cases;
+    let mut standings = standings.to_vec();
+    for group in &scenario.any_of {
+        share_the_worst(&mut standings[group.cases.clone()]);
+    }
+
+    let mut needs: Vec<Need> = standings.iter().map(Standing::need).collect();
     if cases.len() > 1 {
-        focus_on_objective(standings, &mut needs);
+        focus_on_objective(&standings, &mut needs);
     }
 
     let mut trials = Vec::new();
-    for ((case, standing), need) in cases.iter().zip(standings).zip(needs) {
+    for ((case, standing), need) in cases.iter().zip(&standings).zip(needs) {
         let so_far = standing.assessment.trials;
         let most = match need {
             Need::Nothing => 0.0,
@@ -90,6 +115,19 @@ pub fn next_round(cases: &[Case], standings: &[Standing]) -> Option<Vec<u32>> {
 
     let so_far = standings.iter().map(|standing| standing.assessment.trials);
     so_far.ne(trials.iter().copied()).then_some(trials)
+}
+
+/// The cases of one `any_of` stand or fall together. Once one fails, no other needs a verdict.
+fn share_the_worst(group: &mut [Standing]) {
+    let assessments: Vec<Assessment> = group.iter().map(|it| it.assessment.clone()).collect();
+    for standing in group {
+        for other in &assessments {
+            standing.assessment.take_worse(other);
+        }
+        if standing.assessment.status() == Status::Misses {
+            standing.need = Need::Nothing;
+        }
+    }
 }
 
 /// Stops the cases that cannot be the best one, and continues those that may still overtake it.

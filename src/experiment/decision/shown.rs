@@ -5,11 +5,12 @@ use std::cmp::Ordering;
 use edgelag_model::case::{Figure, Goal, Objective, Selection};
 
 use super::checks::Status;
-use super::choice::{MAX_NAMED, covers_all};
+use super::choice::{Choice, MAX_NAMED, covers_all};
 use super::figures::FigureValue;
 use super::profile::{Incidents, Profile, divert_reads};
 use super::ranking::Ranking;
 use super::rounding::{RESOLUTION, Rounded};
+use super::search::Solution;
 use super::verdict::Verdict;
 
 /// With goals, only the cases near the top matter, so a long table is cut early.
@@ -235,6 +236,12 @@ impl Basis<'_> {
     /// The cases that the verdict names, and others: the first ones if there is a choice to make,
     /// or else some that show the range.
     fn short_list(&self, order: &[usize]) -> Vec<usize> {
+        if let Verdict::Choice(Choice::Solved(solutions)) = self.verdict
+            && !self.is_ordered
+        {
+            return solutions.all.iter().filter_map(Solution::case).collect();
+        }
+
         let is_cut_early = !self.goals.is_empty() && !self.is_ordered;
         let most = if is_cut_early {
             MAX_ROWS_WITH_GOALS

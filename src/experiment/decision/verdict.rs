@@ -73,6 +73,7 @@ impl Verdict {
         }
 
         match self {
+            Verdict::Choice(Choice::Solved(solutions)) => Some(solutions.status()),
             Verdict::Choice(Choice::Undecided { .. }) => Some(Status::Undecided),
             Verdict::Choice(Choice::NoneMeets { .. }) => Some(Status::Misses),
             Verdict::Choice(_) => Some(Status::Meets),

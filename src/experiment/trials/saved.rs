@@ -1,6 +1,7 @@
 //! Serialises finished trials, so that a run can be resumed.
 
 use std::io::Read;
+use std::ops::Range;
 use std::sync::Arc;
 
 use flate2::Compression;
@@ -9,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
 use edgelag_model::case::Case;
-use edgelag_scenario::ContentHash;
+use edgelag_scenario::{ContentHash, Scenario};
 use edgelag_sim::counters::{FlowTally, NamespaceTally, Observations, StationTally};
 
 /// Identifies a case by a hash of the scenario, the case number and the program version. Cases with
@@ -18,8 +19,24 @@ use edgelag_sim::counters::{FlowTally, NamespaceTally, Observations, StationTall
 pub struct CaseId([u8; 32]);
 
 impl CaseId {
-    /// The id of the case at this position in a scenario with this content.
-    pub fn of(content: ContentHash, position: usize) -> CaseId {
+    /// The ids of the cases of a scenario. Those of a search are the same in each of its steps.
+    pub fn all(scenario: &Scenario) -> Vec<CaseId> {
+        let Some(search) = &scenario.search else {
+            let positions = 0..scenario.cases.len();
+            return positions
+                .map(|it| CaseId::new(scenario.content, it))
+                .collect();
+        };
+
+        let mut ids = Vec::new();
+        for point in search.series.iter().flat_map(|series| &series.points) {
+            let count = point.cases.as_ref().map_or(0, Range::len);
+            ids.extend((0..count).map(|position| CaseId::new(point.content, position)));
+        }
+        ids
+    }
+
+    fn new(content: ContentHash, position: usize) -> CaseId {
         let mut hash = Sha256::new_with_prefix(content.0);
         hash.update(format!("{} {position}", env!("CARGO_PKG_VERSION")));
         CaseId(hash.finalize().into())

@@ -7,6 +7,7 @@ use edgelag_experiment::{
 };
 use edgelag_model::case::{Cities, Figure, Objective, Unit};
 
+use super::solutions;
 use super::statement::Statement;
 use super::text::{WIDTH, list};
 use super::wording::{Wording, goal_in_brackets};
@@ -14,6 +15,7 @@ use crate::text::format::capitalised;
 
 pub(super) fn verdict(wording: &Wording, choice: &Choice) -> Vec<Statement> {
     let lines = match choice {
+        Choice::Solved(all) => solutions::lines(wording, all),
         Choice::Undecided {
             candidates,
             favourite,

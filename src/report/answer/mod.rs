@@ -19,6 +19,7 @@ pub(crate) mod sample;
 pub(crate) mod setting_grid;
 mod several_cases;
 mod simulated;
+mod solutions;
 mod statement;
 mod table;
 mod tables;
@@ -144,7 +145,7 @@ impl Answer {
             symbols: symbols(&tables.blocks, &remarks),
             tables: tables.blocks,
             remarks,
-            simulated: simulated::facts(&wording, &cases, extent),
+            simulated: simulated::facts(&wording, run.scenario, &cases, extent),
             accuracy: simulated::accuracy(&cases),
             suggests_why: matches!(&decision.profiles[..], [only] if is_explainable(only)),
         }

@@ -113,7 +113,7 @@ impl Names {
 
         // Two regions can lie in one city, and two rates can round to the same digits.
         if !cases.iter().map(|name| &name.text).all_unique() {
-            let label = |position: usize| CaseName::label(&scenario.cases[position].label);
+            let label = |position: usize| CaseName::label(label_of(scenario, position));
             cases = positions().map(label).collect();
         }
 
@@ -365,7 +365,7 @@ impl CaseName {
     fn of(scenario: &Scenario, position: usize, kind: CaseKind) -> CaseName {
         let case = &scenario.cases[position];
         if kind == CaseKind::System
-            && let Some(text) = preset_with_settings(&case.label)
+            && let Some(text) = preset_with_settings(label_of(scenario, position))
         {
             return CaseName {
                 text,
@@ -374,7 +374,7 @@ impl CaseName {
             };
         }
         if !scenario.variants.is_empty() {
-            return CaseName::label(&case.label);
+            return CaseName::label(label_of(scenario, position));
         }
 
         let mut settings = Vec::new();
@@ -453,6 +453,26 @@ fn preset_with_settings(label: &str) -> Option<String> {
     Some(text)
 }
 
+/// The label of a row. That of an `any_of` stands for all its cases, so it names no lost location.
+fn label_of(scenario: &Scenario, position: usize) -> &str {
+    match scenario.any_of_at(position) {
+        Some(group) => &group.label,
+        None => &scenario.cases[position].label,
+    }
+}
+
+/// The name of a series of a search, from its label.
+pub(super) fn series_name(label: &str) -> String {
+    preset_with_settings(label).unwrap_or_else(|| escape(label))
+}
+
+/// The words for the last key of a setting, such as `TTL`.
+pub(super) fn setting_name(key: &str) -> String {
+    words_before_value(key)
+        .trim_end_matches(['=', ' '])
+        .to_owned()
+}
+
 fn last_key(axis: &SweepAxis) -> &str {
     axis.path.rsplit('.').next().unwrap_or_default()
 }
@@ -478,7 +498,7 @@ fn words_before_value(name: &str) -> String {
 }
 
 /// `60 s` for `60s`. Other values stay as they are.
-fn with_space_before_unit(value: &str) -> String {
+pub(super) fn with_space_before_unit(value: &str) -> String {
     let digits = value.trim_end_matches(|c: char| c.is_ascii_alphabetic() || c == '%');
     let is_multiple = value[digits.len()..] == *"x";
     if digits.len() == value.len() || is_multiple || digits.parse::<f64>().is_err() {

@@ -18,6 +18,7 @@ use edgelag_model::price::{CostItem, Price};
 use edgelag_model::replication::PolicyKind;
 use edgelag_model::topology;
 use edgelag_model::workload::ArrivalProcess;
+use edgelag_scenario::{AnyOf, Scenario};
 
 use super::names::{
     CaseKind, arriving_clients, clients, key_of_step, place, quoted, regular_rate,
@@ -65,7 +66,12 @@ impl Fact {
 }
 
 /// `cases` are those of the decision, in its order.
-pub(super) fn facts(wording: &Wording, cases: &[&Case], extent: Extent) -> Vec<Fact> {
+pub(super) fn facts(
+    wording: &Wording,
+    scenario: &Scenario,
+    cases: &[&Case],
+    extent: Extent,
+) -> Vec<Fact> {
     if cases.is_empty() {
         return Vec::new();
     }
@@ -88,7 +94,8 @@ pub(super) fn facts(wording: &Wording, cases: &[&Case], extent: Extent) -> Vec<F
         }
     }
 
-    facts.push(Fact::new("Fault", faults_in_words(cases)));
+    let faults = faults_in_turn(scenario).unwrap_or_else(|| faults_in_words(cases));
+    facts.push(Fact::new("Fault", faults));
     facts.push(Fact::new("Peak", in_all_cases(cases, peaks)));
     facts.push(Fact::new("Cost", unpriced_traffic(wording, cases)));
     facts.extend(within_allowance(wording, cases).map(|text| Fact::new("Cost", text)));
@@ -468,6 +475,17 @@ pub(super) fn faults_in_words(cases: &[&Case]) -> String {
     in_all_cases(cases, faults)
 }
 
+/// The faults of a scenario with `any_of`; `None` without.
+fn faults_in_turn(scenario: &Scenario) -> Option<String> {
+    const RULE: &str = "one at a time, and the worst value counts";
+
+    let describe = |group: &AnyOf| faults_of_any(&scenario.cases[group.cases.clone()]).join("; ");
+    match scenario.any_of.iter().map(describe).all_equal_value() {
+        Ok(faults) => Some(format!("{faults}; {RULE}")),
+        Err(_) => (!scenario.any_of.is_empty()).then(|| RULE.to_owned()),
+    }
+}
+
 /// The incidents that all cases have, and a remark if some have others.
 fn in_all_cases(cases: &[&Case], describe: fn(&Case) -> Vec<String>) -> String {
     let mut parts = common_to(cases, describe);
@@ -490,14 +508,20 @@ fn in_all_cases(cases: &[&Case], describe: fn(&Case) -> Vec<String>) -> String {
 }
 
 fn faults(case: &Case) -> Vec<String> {
+    faults_of_any(std::slice::from_ref(case))
+}
+
+fn faults_of_any(cases: &[Case]) -> Vec<String> {
     // Faults of one kind at one time are one fault in several places.
     let mut grouped: IndexMap<(FaultKind, String), Vec<String>> = IndexMap::new();
-    for incident in case.incidents() {
-        if let IncidentKind::Fault(kind) = incident.kind {
-            let places = grouped
-                .entry((kind, when(case, &incident.timing)))
-                .or_default();
-            places.extend(fault_places(case, &incident));
+    for case in cases {
+        for incident in case.incidents() {
+            if let IncidentKind::Fault(kind) = incident.kind {
+                let places = grouped
+                    .entry((kind, when(case, &incident.timing)))
+                    .or_default();
+                places.extend(fault_places(case, &incident));
+            }
         }
     }
 

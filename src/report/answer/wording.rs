@@ -283,6 +283,11 @@ impl<'a> Wording<'a> {
 
     /// What an undecided check of a case says: the interval, the limit, and what can decide it.
     pub(super) fn inconclusive(&self, case: usize, check: &Check) -> String {
+        format!("Inconclusive: {}", self.doubt(case, check))
+    }
+
+    /// [`Self::inconclusive`] without its first word.
+    pub(super) fn doubt(&self, case: usize, check: &Check) -> String {
         let selection = &check.goal.selection;
         let figure = selection.figure;
         let subject = self.label_with_period(selection);
@@ -292,7 +297,7 @@ impl<'a> Wording<'a> {
             Ok(value) => value,
             Err(missing) => {
                 let reason = why_missing(*missing, figure);
-                return format!("Inconclusive: {subject} unknown {goal}. {reason}");
+                return format!("{subject} unknown {goal}. {reason}");
             }
         };
 
@@ -312,7 +317,7 @@ impl<'a> Wording<'a> {
             }
             _ => self.more_effort(case),
         };
-        format!("Inconclusive: {subject} {interval} {goal}. {advice}")
+        format!("{subject} {interval} {goal}. {advice}")
     }
 
     /// How to give a case four times as much work, which halves its intervals.

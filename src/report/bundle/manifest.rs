@@ -34,6 +34,9 @@ impl Bundle<'_> {
         manifest["details"] = json!(Details::of(self.decided(decision)));
         manifest["illustrations"] = json!(illustrations);
         manifest["chosen"] = labels.collect();
+        if self.scenario.search.is_some() {
+            manifest["solved"] = json!(decision.solved_values());
+        }
         manifest
     }
 

@@ -10,6 +10,7 @@ use edgelag_base::limits::{COUNTED_IN_CASE, COUNTED_IN_TRIAL};
 use edgelag_model::case::Case;
 use edgelag_model::replication::CustomPolicies;
 
+use super::any_of::{AnyOf, losses};
 use super::comparison::{
     check_comparable, check_same_objective, different_times_note, equal_variant_warnings,
     overridden_key_note, uncompared_namespaces_note,
@@ -18,10 +19,13 @@ use super::content::{ContentHash, FileHashes};
 use super::drafts::{Draft, add_case_help};
 use super::misspelt_tables::suggest_names;
 use super::patch::Edit;
+use super::search::{Search, SearchPoint, SearchValue, Series, Unknown};
+use super::settings::Setting;
 use super::step_errors::clarify_step_errors;
 use super::sweep::{Axis, SweepPoint, combinations, join_labels, points, short_name};
 use super::system_values::{SystemValue, values_of_case};
 use super::{SWEEP, Scenario, Variant};
+use crate::check::system_limits::exceeded_limits;
 use crate::check::warnings::flows::flow_warnings;
 use crate::check::warnings::percentiles::unsure_percentiles;
 use crate::resolve::unknown_names::with_unknown_names;
@@ -35,27 +39,33 @@ use crate::text::{Diagnostic, Diagnostics, Document, LoadError, dotted};
 /// the variants of a comparison. There must be at least one draft.
 pub(super) fn resolve_drafts(
     drafts: &[Draft],
+    settings: &[Setting],
     policies: &CustomPolicies,
 ) -> Result<Scenario, LoadError> {
-    let scenario = resolve_with_times(drafts, policies, Times::default())?;
+    let values: Vec<SearchValue> = settings.iter().filter_map(Setting::search_value).collect();
+    let scenario = resolve_with_times(drafts, &values, policies, Times::default())?;
 
-    // Timelines can only be compared if they cover the same time.
+    // Timelines can only be compared if they cover the same time. But a case of a search must be
+    // the same in each step, whichever others are loaded with it.
     let timelines = scenario.cases.iter().filter(|case| has_timeline(case));
     let times = timelines.map(Times::from_case);
-    if times.clone().all_equal() {
+    if scenario.search.is_some() || times.clone().all_equal() {
         return Ok(scenario);
     }
-    resolve_with_times(drafts, policies, times.fold(Times::default(), Times::max))
+    let longest = times.fold(Times::default(), Times::max);
+    resolve_with_times(drafts, &values, policies, longest)
 }
 
 /// Resolves the drafts. The times that they leave out are at least `shared_times`.
 fn resolve_with_times(
     drafts: &[Draft],
+    search_values: &[SearchValue],
     policies: &CustomPolicies,
     shared_times: Times,
 ) -> Result<Scenario, LoadError> {
     let mut resolved = ResolvedCases {
         is_comparison: drafts.len() > 1,
+        search_values: search_values.to_vec(),
         ..ResolvedCases::default()
     };
 
@@ -70,7 +80,7 @@ fn resolve_with_times(
 
         for draft in neighbors {
             let first_case = resolved.cases.len();
-            resolved.add_draft(draft, &mut common)?;
+            resolved.add_draft(draft, &file_hashes, &mut common)?;
             hashes.push(file_hashes.content_hash(&draft.to_toml(), &resolved.cases[first_case..]));
         }
     }
@@ -81,6 +91,9 @@ fn resolve_with_times(
 #[derive(Default)]
 struct ResolvedCases {
     is_comparison: bool,
+    search_values: Vec<SearchValue>,
+    search: Option<Search>,
+    any_of: Vec<AnyOf>,
     cases: Vec<Case>,
     system_values: Vec<Vec<SystemValue>>,
     variants: Vec<Variant>,
@@ -100,8 +113,33 @@ struct ResolvedCases {
     warnings: IndexSet<String>,
 }
 
+/// Where a case comes from. The label of the point is that of the case.
+#[derive(Clone)]
+struct CaseOrigin<'d, 'f> {
+    draft: &'d Draft<'f>,
+    point: SweepPoint,
+}
+
+impl CaseOrigin<'_, '_> {
+    /// The errors of the case, with what its whole document adds to them.
+    fn failure(&self, errors: Diagnostics, document: &Document) -> LoadError {
+        let errors = with_unknown_names(errors, document);
+        let errors = suggest_names(errors, document);
+        let mut errors = clarify_step_errors(errors, document);
+        if self.draft.axes.iter().any(Axis::has_combinations) {
+            errors = combinations::add_help_for_roles(errors, document);
+        }
+        document.failure(add_case_help(errors, &self.point.label))
+    }
+}
+
 impl ResolvedCases {
-    fn add_draft(&mut self, draft: &Draft, common: &mut CommonInputs) -> Result<(), LoadError> {
+    fn add_draft(
+        &mut self,
+        draft: &Draft,
+        file_hashes: &FileHashes,
+        common: &mut CommonInputs,
+    ) -> Result<(), LoadError> {
         let label = |axis: &Axis, index: usize| {
             format!(
                 "{}={}",
@@ -109,35 +147,179 @@ impl ResolvedCases {
                 axis.value_names[index]
             )
         };
-        for point in points(&draft.axes, label) {
-            let label = join_labels(&draft.name, &point.label);
+        for mut point in points(&draft.axes, label) {
+            point.label = join_labels(&draft.name, &point.label);
+            let in_case = |error: Diagnostic| add_case_help(error.into(), &point.label);
             let mut document = draft
                 .at_point(&point)
-                .map_err(|error| draft.document.failure(add_case_help(error.into(), &label)))?;
+                .map_err(|error| draft.document.failure(in_case(error)))?;
 
-            self.add_case(&mut document, &label, common)
-                .map_err(|errors| {
-                    let mut errors = complete_errors(errors, &document);
-                    if draft.axes.iter().any(Axis::has_combinations) {
-                        errors = combinations::add_help_for_roles(errors, &document);
-                    }
-                    document.failure(add_case_help(errors, &label))
-                })?;
-
-            if self.is_comparison {
-                self.variants.push(Variant {
-                    is_in_table: label == draft.variant,
-                    name: label,
-                    merged_toml: document.to_toml(),
-                });
-            } else {
-                self.case_settings.push(settings_of_point(&point));
-                self.indices.push(point.indices.clone());
+            let unknown = Unknown::take(&mut document, &draft.axes)
+                .and_then(|unknown| self.begin_series(unknown, &point.label, &document))
+                .map_err(|error| document.failure(in_case(error)))?;
+            let origin = CaseOrigin { draft, point };
+            match unknown {
+                Some(unknown) => {
+                    self.add_series(&origin, &unknown, &document, file_hashes, common)?;
+                }
+                None => self.add_point(&origin, document, common)?,
             }
         }
 
         self.warnings
             .extend(unsure_percentiles(draft.with_sweep().root(), ""));
+        Ok(())
+    }
+
+    /// Adds an empty series for a point that has an unknown. Either all points have the same one, or
+    /// none has any.
+    fn begin_series(
+        &mut self,
+        unknown: Option<Unknown>,
+        label: &str,
+        document: &Document,
+    ) -> Result<Option<Unknown>, Diagnostic> {
+        let Some(unknown) = unknown else {
+            let Some(search) = &self.search else {
+                return Ok(None);
+            };
+            let message = format!("there is no `{}` to search for", search.setting);
+            return Err(Diagnostic::unlabelled(
+                message,
+                document.place_of(search.key()),
+            ));
+        };
+
+        let minimize = unknown.key == "minimize";
+        let search = self.search.get_or_insert_with(|| Search {
+            setting: unknown.setting.clone(),
+            minimize,
+            series: Vec::new(),
+        });
+        let follows_other_cases = search.series.is_empty() && !self.cases.is_empty();
+        if follows_other_cases || search.setting != unknown.setting || search.minimize != minimize {
+            let message = "the cases have different objectives";
+            let help = "set `minimize` or `maximize` once, for all cases";
+            return Err(Diagnostic::new_with_help(message, unknown.place, help));
+        }
+
+        search.series.push(Series {
+            label: label.to_owned(),
+            scale: unknown.scale.clone(),
+            start: unknown.start.clone(),
+            points: Vec::new(),
+        });
+        Ok(Some(unknown))
+    }
+
+    /// Adds a case for each requested value of the latest series.
+    fn add_series(
+        &mut self,
+        origin: &CaseOrigin,
+        unknown: &Unknown,
+        document: &Document,
+        file_hashes: &FileHashes,
+        common: &mut CommonInputs,
+    ) -> Result<(), LoadError> {
+        let position = self.search.as_ref().map_or(0, |it| it.series.len() - 1);
+
+        let mut points = Vec::new();
+        for value in unknown.values_of(position, &self.search_values) {
+            let mut document = document.clone();
+            let patch = unknown
+                .set(&value, &mut document)
+                .map_err(|errors| document.failure(errors))?;
+
+            let mut origin = origin.clone();
+            origin.point.label = join_labels(&origin.point.label, &unknown.label(&value));
+            origin.point.patch.extend(&patch);
+            let text = document.to_toml();
+
+            // Only the user's own value is an error. Any other one merely limits the search.
+            let first = self.cases.len();
+            let refusal = if value == unknown.start {
+                None
+            } else {
+                refusal_of(&document, common)
+            };
+            if refusal.is_none() {
+                self.add_point(&origin, document, common)?;
+            }
+
+            let content = file_hashes.content_hash(&text, &self.cases[first..]);
+            points.push(SearchPoint {
+                value,
+                cases: refusal.map_or(Ok(first..self.cases.len()), Err),
+                content: content.with_label(&origin.point.label),
+            });
+        }
+
+        if let Some(search) = &mut self.search {
+            search.series[position].points = points;
+        }
+        Ok(())
+    }
+
+    /// Adds the case of a point, or one for each location of `any_of`.
+    fn add_point(
+        &mut self,
+        origin: &CaseOrigin,
+        document: Document,
+        common: &mut CommonInputs,
+    ) -> Result<(), LoadError> {
+        let first = self.cases.len();
+        let counted = if self.search_values.is_empty() {
+            first
+        } else {
+            0
+        };
+        let losses = losses(&document, counted, common)
+            .map_err(|errors| origin.failure(errors, &document))?;
+        if losses.is_empty() {
+            return self.add_labeled_case(origin, document, common);
+        }
+
+        for loss in losses {
+            let mut origin = origin.clone();
+            origin.point.label = join_labels(&origin.point.label, &loss.label);
+            origin.point.patch.extend(&loss.patch);
+
+            let mut document = document.clone();
+            let applied = loss.patch.apply(document.root_mut());
+            applied.map_err(|error| origin.failure(error.into(), &document))?;
+            self.add_labeled_case(&origin, document, common)?;
+        }
+        self.any_of.push(AnyOf {
+            label: origin.point.label.clone(),
+            cases: first..self.cases.len(),
+        });
+        Ok(())
+    }
+
+    fn add_labeled_case(
+        &mut self,
+        origin: &CaseOrigin,
+        mut document: Document,
+        common: &mut CommonInputs,
+    ) -> Result<(), LoadError> {
+        let CaseOrigin { draft, point } = origin;
+        let label = &point.label;
+        self.add_case(&mut document, label, common)
+            .map_err(|errors| origin.failure(errors, &document))?;
+
+        if self.is_comparison {
+            self.variants.push(Variant {
+                is_in_table: *label == draft.variant,
+                name: label.clone(),
+                merged_toml: document.to_toml(),
+            });
+            return Ok(());
+        }
+
+        let mut settings = settings_of_point(point);
+        settings.extend(self.search.as_ref().map(|it| format!("{}=off", it.key())));
+        self.case_settings.push(settings);
+        self.indices.push(point.indices.clone());
         Ok(())
     }
 
@@ -151,7 +333,7 @@ impl ResolvedCases {
         check_systems_are_merged(&file)?;
         self.seeds.push(file.seed);
         self.states_duration |= file.duration.is_some();
-        if self.is_comparison && self.share_seed(document)? {
+        if self.pairs_trials() && self.share_seed(document)? {
             file = document.deserialize()?;
         }
 
@@ -187,6 +369,11 @@ impl ResolvedCases {
         Ok(())
     }
 
+    /// Whether the cases are compared trial by trial.
+    fn pairs_trials(&self) -> bool {
+        self.is_comparison && self.search.is_none()
+    }
+
     /// Gives the latest case the seed of the first one, so that their trials form pairs. Returns
     /// whether that has changed its document.
     fn share_seed(&self, document: &mut Document) -> Result<bool, Diagnostics> {
@@ -207,7 +394,10 @@ impl ResolvedCases {
     ) -> Result<Scenario, LoadError> {
         let limits = self.limits.unwrap_or_default();
         finish_cases(&mut self.cases);
-        if let Some((_, document)) = &self.largest {
+        // The limit holds for each step of a search, not for all of them together.
+        if let Some((_, document)) = &self.largest
+            && self.search_values.is_empty()
+        {
             check_operations(&self.cases, limits.operations, document)
                 .map_err(|error| document.failure(error))?;
         }
@@ -220,8 +410,9 @@ impl ResolvedCases {
                 let indices = self.indices.iter().map(|it| it[position]).collect();
                 axes.push(axis.to_axis(short_name(axis, &draft.axes), indices));
             }
+            axes.extend(self.search.as_ref().map(Search::to_axis));
             merged_toml = draft.to_toml();
-        } else {
+        } else if self.pairs_trials() {
             notes.extend(overridden_key_note("seed", &self.cases, &self.seeds));
             if self.states_duration {
                 notes.extend(different_times_note(&self.cases));
@@ -239,6 +430,8 @@ impl ResolvedCases {
             assumed_earlier: BTreeMap::new(),
             axes,
             variants: self.variants,
+            any_of: self.any_of,
+            search: self.search,
             has_several_files: false,
             merged_toml,
             case_settings: self.case_settings,
@@ -249,6 +442,30 @@ impl ResolvedCases {
             max_memory: limits.memory,
             max_operations: limits.operations,
         })
+    }
+}
+
+/// Why a case cannot be run, or exceeds a limit of its system; `None` if it is allowed.
+fn refusal_of(document: &Document, common: &mut CommonInputs) -> Option<String> {
+    let mut resolve_alone = || -> Result<Case, Diagnostics> {
+        let file: ScenarioFile = document.deserialize()?;
+        let case = resolve(&file, document, "", common)?;
+        check_operations(
+            std::slice::from_ref(&case),
+            file.limits.operations,
+            document,
+        )?;
+        Ok(case)
+    };
+
+    match resolve_alone() {
+        Ok(case) => {
+            let mut limits = case
+                .namespace_indices()
+                .flat_map(|it| exceeded_limits(&case, it));
+            limits.next().map(|limit| limit.text)
+        }
+        Err(errors) => errors.iter().next().map(|error| error.message.clone()),
     }
 }
 
@@ -301,13 +518,6 @@ fn check_systems_are_merged(file: &ScenarioFile) -> Result<(), Diagnostic> {
         )),
         None => Ok(()),
     }
-}
-
-/// The errors of a case, with what its whole document adds to them.
-fn complete_errors(errors: Diagnostics, document: &Document) -> Diagnostics {
-    let errors = with_unknown_names(errors, document);
-    let errors = suggest_names(errors, document);
-    clarify_step_errors(errors, document)
 }
 
 /// Completes the cases of a scenario once all of them are resolved: equal traces are stored only

@@ -16,6 +16,12 @@ use crate::text::Files;
 pub struct ContentHash(pub [u8; 32]);
 
 impl ContentHash {
+    /// Tells apart cases that differ only in their label.
+    pub(super) fn with_label(self, label: &str) -> ContentHash {
+        let hash = Sha256::new_with_prefix(self.0).chain_update(label);
+        ContentHash(hash.finalize().into())
+    }
+
     /// The hash of several scenarios in this order.
     pub(super) fn of_all(parts: &[ContentHash]) -> ContentHash {
         let mut hash = Sha256::new();

@@ -1,6 +1,7 @@
 //! Loads a scenario: merges its systems, parent files, variants, sweep and flags, each of which is a
 //! `Patch`, and resolves its cases.
 
+mod any_of;
 mod cases;
 mod comparison;
 mod content;
@@ -14,6 +15,7 @@ mod play;
 mod provenance;
 mod quantity;
 mod regions;
+mod search;
 mod settings;
 mod shape;
 mod short_keys;
@@ -39,10 +41,13 @@ use cases::resolve_drafts;
 use drafts::Layers;
 use system_values::assumed_among;
 
+pub use any_of::AnyOf;
 pub use content::ContentHash;
 pub use extends::is_scenario_file;
 pub use play::PlaySetting;
 pub use provenance::merged_toml_with_sources;
+pub use quantity::Scale;
+pub use search::{Search, SearchNumber, SearchPoint, SearchValue, Series};
 pub use settings::Setting;
 pub use single_case::SingleCase;
 pub use system_values::{AssumedValues, SystemValue, values_of_preset};
@@ -71,6 +76,10 @@ pub struct Scenario {
     pub axes: Vec<SweepAxis>,
     /// The variants, in the order of `cases`; empty if nothing is compared.
     pub variants: Vec<Variant>,
+    /// The groups of cases that come from `any_of` in a fault, in order.
+    pub any_of: Vec<AnyOf>,
+    /// The search for a setting, if the objective names one.
+    pub search: Option<Search>,
     /// Whether the variants come from separate scenario files.
     pub has_several_files: bool,
     /// The scenario as one TOML text, with its systems, parent files and settings merged into it.
@@ -103,6 +112,14 @@ impl Scenario {
         }
         all.retain(|_, assumed| !assumed.is_empty());
         all
+    }
+
+    /// The group of `any_of` to which the case at this index belongs, if any.
+    pub fn any_of_at(&self, index: usize) -> Option<&AnyOf> {
+        let group = self.any_of.partition_point(|it| it.cases.end <= index);
+        self.any_of
+            .get(group)
+            .filter(|it| it.cases.contains(&index))
     }
 
     /// The name of the variant that is the case at this index; empty without variants.
@@ -150,7 +167,7 @@ pub fn load_with_policies(
 ) -> Result<Scenario, LoadError> {
     let layers = Layers::read(&SourceText::new(name, bytes, files), settings)?;
     let drafts = layers.drafts("", files)?;
-    let mut scenario = resolve_drafts(&drafts, policies)?;
+    let mut scenario = resolve_drafts(&drafts, settings, policies)?;
 
     if let Some(table) = &layers.play {
         let document = &drafts[0].typical_document();
@@ -218,7 +235,7 @@ pub fn load_side_by_side(
         equal_workloads::check_equal_workloads(&firsts)?;
     }
 
-    let mut scenario = resolve_drafts(&drafts, &CustomPolicies::new())?;
+    let mut scenario = resolve_drafts(&drafts, settings, &CustomPolicies::new())?;
     scenario.has_several_files = texts.len() > 1;
     Ok(scenario)
 }

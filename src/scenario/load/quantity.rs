@@ -32,6 +32,14 @@ impl BaseQuantity {
         }
     }
 
+    /// Reads a plain number, or else as [`BaseQuantity::read`] reads a string.
+    pub(super) fn parse_any(text: &str) -> Option<BaseQuantity> {
+        match text.parse() {
+            Ok(number) => Some(Self::new(number, DIMENSIONLESS)),
+            Err(_) => Self::parse(text),
+        }
+    }
+
     fn parse(text: &str) -> Option<BaseQuantity> {
         if let Some(digits) = text.trim().strip_suffix('%')
             && let Ok(percent) = digits.trim().parse::<f64>()
@@ -156,6 +164,72 @@ impl WrittenQuantity {
             target.notation.clone(),
         ))
     }
+}
+
+/// How the values of a numeric setting are written.
+#[derive(Clone, PartialEq, Debug)]
+pub enum Scale {
+    /// As whole numbers.
+    Integer,
+    /// As durations, each in the unit that suits its length.
+    Duration,
+    /// In the unit of the scenario.
+    Unit {
+        /// What follows the number, such as `k/s` or `%`; may be empty.
+        suffix: String,
+        /// The size of the unit in the base unit.
+        size: f64,
+    },
+}
+
+impl Scale {
+    /// The scale of a key that has this value.
+    pub(super) fn from_example(text: &str, is_integer: bool) -> Option<Scale> {
+        let (_, suffix) = split_number(text)?;
+        if BaseQuantity::parse_any(text)?.unit == SECONDS {
+            return Some(Scale::Duration);
+        }
+        if is_integer && suffix.is_empty() {
+            return Some(Scale::Integer);
+        }
+
+        // A single unit could be rounded to whole bytes.
+        let thousand = BaseQuantity::parse_any(&format!("1000{suffix}"))?;
+        Some(Scale::Unit {
+            suffix: suffix.to_owned(),
+            size: thousand.number / 1e3,
+        })
+    }
+
+    /// Writes the roundest value that is within a factor of `tolerance` of a number in the base
+    /// unit, or else the nearest one.
+    pub fn write_near(&self, number: f64, tolerance: f64) -> String {
+        const MAX_DIGITS: usize = 4;
+
+        let (size, suffix) = match self {
+            Scale::Integer => (1.0, ""),
+            Scale::Duration if number < 1.0 => (1e-3, "ms"),
+            Scale::Duration if number < 600.0 => (1.0, "s"),
+            Scale::Duration if number < 7_200.0 => (60.0, "min"),
+            Scale::Duration => (3_600.0, "h"),
+            Scale::Unit { suffix, size } => (*size, suffix.as_str()),
+        };
+        let exact = number / size;
+        let with_digits = |digits| match self {
+            Scale::Integer => round_to_digits(exact, digits).round(),
+            _ => round_to_digits(exact, digits),
+        };
+
+        let is_near = |rounded: &f64| (exact / tolerance..=exact * tolerance).contains(rounded);
+        let roundest = (1..MAX_DIGITS).map(with_digits).find(is_near);
+        format!("{}{suffix}", roundest.unwrap_or(with_digits(MAX_DIGITS)))
+    }
+}
+
+/// Rounds through decimal text, so that the result is also printed with at most `digits` digits.
+pub(super) fn round_to_digits(number: f64, digits: usize) -> f64 {
+    let decimals = digits - 1;
+    format!("{number:.decimals$e}").parse().unwrap_or(number)
 }
 
 /// Splits a text after the longest prefix that is a finite number.

@@ -3,6 +3,7 @@
 use itertools::Itertools;
 
 use super::patch::{Edit, Patch};
+use super::search::SearchValue;
 use super::sweep::AxisSource;
 use crate::text::{Diagnostic, Diagnostics, Document, LoadError, Node, Value, split_assignment};
 
@@ -28,6 +29,8 @@ enum SettingKind {
     Values,
     /// `place,place,…`: where the replicas are.
     Regions,
+    /// A value for the series of a search at this position.
+    SearchValue(usize),
 }
 
 impl Setting {
@@ -86,6 +89,22 @@ impl Setting {
         }
     }
 
+    /// A value that a search tries. With any such setting, a scenario has only the cases of these.
+    pub fn from_search(value: &SearchValue) -> Setting {
+        Setting {
+            kind: SettingKind::SearchValue(value.series),
+            ..Setting::new("the search", &value.text)
+        }
+    }
+
+    pub(super) fn search_value(&self) -> Option<SearchValue> {
+        let SettingKind::SearchValue(series) = self.kind else {
+            return None;
+        };
+        let text = self.assignment.clone();
+        Some(SearchValue { series, text })
+    }
+
     /// The option `--regions`: moves the replicas of all namespaces to these places.
     pub fn regions(places: &[String]) -> Setting {
         Setting {
@@ -135,6 +154,7 @@ impl<'s> Flags<'s> {
                 }
                 SettingKind::Values => flags.vary.push(setting.parse_axis(document)?),
                 SettingKind::Regions => flags.regions = Some((origin, &setting.assignment)),
+                SettingKind::SearchValue(_) => {}
             }
         }
 

@@ -100,6 +100,17 @@ impl Shape {
         self.is_known(key) && self.forms_with(&[key]).next().is_none()
     }
 
+    /// Whether a number here must be whole.
+    pub(super) fn is_integer(&self) -> bool {
+        let allows = |name: &str| {
+            self.forms.iter().any(|form| match &form["type"] {
+                Json::Array(names) => names.iter().any(|it| it == name),
+                only => only == name,
+            })
+        };
+        allows("integer") && !allows("number")
+    }
+
     /// Whether the value can only be a list.
     pub(super) fn is_list(&self) -> bool {
         self.table_forms().next().is_none()

@@ -49,6 +49,16 @@ pub(super) fn full_paths(written: &[Segment], root: &Node) -> Result<Vec<KeyPath
     Ok(paths)
 }
 
+/// Whether `written` begins with a key that the scenario has, or that one of its tables could have.
+pub(super) fn has_key(written: &[Segment], root: &Node) -> bool {
+    let mut keys = Vec::new();
+    collect_keys(root, &Shape::scenario(), &[], &mut keys);
+
+    // A lone name, such as that of a namespace, is no setting.
+    let is_setting = |key: &&Key| key.kind != KeyKind::Name || written.len() > 1;
+    best_matches(written, &keys).iter().any(is_setting)
+}
+
 /// A key that a short path can begin with.
 struct Key {
     path: Vec<String>,

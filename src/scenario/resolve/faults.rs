@@ -37,6 +37,8 @@ const MAX_DRIFT_PPM: f64 = 1e6;
 /// faults can be large, so they are built only if the case has no errors.
 pub(super) struct FaultDrafts {
     drafts: Vec<FaultDraft>,
+    /// The locations that `any_of` names. The draft of its fault has only the first one.
+    pub(super) any_of: Vec<LocationIx>,
 }
 
 /// One `[fault.NAME]` table, with its names resolved.
@@ -87,6 +89,7 @@ impl FaultDrafts {
         let used_count = locations.count();
 
         let mut drafts = Vec::new();
+        let mut any_of = Vec::new();
         for (name, spec) in &file.fault {
             let what = spec.what.get_ref();
             if let Err(problem) = check_parameters(what) {
@@ -99,7 +102,17 @@ impl FaultDrafts {
                 used_count,
                 errors,
             };
-            let effect = resolver.resolve_effect(what);
+            let mut effect = resolver.resolve_effect(what);
+            if let Some(names) = what.any_of() {
+                if !any_of.is_empty() {
+                    let message = "only one fault can have `any_of`";
+                    errors.push(Diagnostic::new_with_help(message, names.span(), "use `at`"));
+                }
+                any_of = effect.independent_locations().to_vec();
+                if let Some(&first) = any_of.first() {
+                    effect = effect.only_at(first);
+                }
+            }
             let schedule = resolve_schedule(spec, file).map_err(|error| errors.push(error));
             check_unused_options(spec, errors);
             check_missing_times(spec, errors);
@@ -116,7 +129,7 @@ impl FaultDrafts {
                 });
             }
         }
-        FaultDrafts { drafts }
+        FaultDrafts { drafts, any_of }
     }
 
     /// The faults that may affect a namespace. Those of other namespaces' replicas cannot.
@@ -293,7 +306,9 @@ impl EffectResolver<'_, '_> {
                 DraftEffect::Partition(self.resolve_locations(&cut.at))
             }
             FaultKindSpec::SiteDown(site) => DraftEffect::Resolved(FaultEffect::Site {
-                at: self.resolve_locations(&site.at),
+                at: (site.at.iter().chain(&site.any_of))
+                    .flat_map(|names| self.resolve_locations(names))
+                    .collect(),
                 disk: site.disk,
                 clients: site.clients,
                 caches_only: site.caches_only,
@@ -350,7 +365,8 @@ impl EffectResolver<'_, '_> {
     /// Selects the replicas that are at one of the locations, and belong to one of the namespaces.
     fn resolve_replicas(&mut self, spec: &ReplicaDownSpec) -> FaultEffect {
         let earlier_errors = self.errors.len();
-        let named = spec.at.as_ref().map(|names| self.resolve_locations(names));
+        let names = spec.at.as_ref().or(spec.any_of.as_ref());
+        let named = names.map(|names| self.resolve_locations(names));
         let candidates = match &spec.namespaces {
             Some(names) => self.resolve_namespaces(names),
             None => self.file.namespace_indices().collect(),
@@ -367,7 +383,7 @@ impl EffectResolver<'_, '_> {
             }
         }
 
-        if let Some(names) = &spec.at
+        if let Some(names) = names
             && at.is_empty()
             && !candidates.is_empty()
             && self.errors.len() == earlier_errors
@@ -411,6 +427,22 @@ fn check_parameters(what: &FaultKindSpec) -> Result<(), Problem> {
         FaultKindSpec::LinkSlow(link) => check_slowdown("link", link.added, link.factor),
         FaultKindSpec::SiteSlow(site) => check_slowdown("site", site.added, site.factor),
         FaultKindSpec::Clock(clock) => check_clock(clock),
+        FaultKindSpec::SiteDown(SiteDownSpec {
+            at: Some(_),
+            any_of: Some(_),
+            ..
+        })
+        | FaultKindSpec::ReplicaDown(ReplicaDownSpec {
+            at: Some(_),
+            any_of: Some(_),
+            ..
+        }) => Err(Problem::new("`at` and `any_of` cannot be combined")
+            .help("use `at` for locations that fail together, or `any_of` for one at a time")),
+        FaultKindSpec::SiteDown(SiteDownSpec {
+            at: None,
+            any_of: None,
+            ..
+        }) => Err(Problem::new("`site-down` needs `at` or `any_of`").help("set at = \"FRA\"")),
         FaultKindSpec::SiteDown(site) if site.caches_only && site.disk == Disk::Lost => {
             let message = "`disk` has no effect with `caches_only`: replicas keep their data";
             Err(Problem::new(message).help("remove `disk`"))

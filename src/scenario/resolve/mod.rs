@@ -138,6 +138,23 @@ pub(crate) fn resolve(
     Ok(case)
 }
 
+/// The names of the locations and nodes that `any_of` stands for in the fault that has it.
+///
+/// # Errors
+/// Those of the first stage.
+pub(crate) fn locations_of_any_of(
+    file: &ScenarioFile,
+    document: &Document,
+    common: &mut CommonInputs,
+) -> Result<Vec<String>, Diagnostics> {
+    check_step_count(file)?;
+    check_receiver_count(file)?;
+
+    let draft = CaseDraft::resolve(file, document, common)?;
+    let name = |&at| draft.locations.name(at).to_owned();
+    Ok(draft.faults.any_of.iter().map(name).collect())
+}
+
 /// The file with the warm-up and the duration that it leaves out. They follow from the case, so that
 /// is resolved once without them.
 fn with_times<'f>(

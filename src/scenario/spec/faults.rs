@@ -95,6 +95,15 @@ impl FaultKindSpec {
         }
     }
 
+    /// The locations of which each is tried in turn, if it has any.
+    pub(crate) fn any_of(&self) -> Option<&Spanned<LocationNames>> {
+        match self {
+            FaultKindSpec::SiteDown(SiteDownSpec { any_of, .. })
+            | FaultKindSpec::ReplicaDown(ReplicaDownSpec { any_of, .. }) => any_of.as_ref(),
+            _ => None,
+        }
+    }
+
     /// Whether requests can switch to another location once this kind of fault is detected
     /// (`detection_time`).
     pub(crate) fn causes_failover(&self) -> bool {
@@ -181,7 +190,12 @@ pub(crate) struct PlacesSpec {
 pub(crate) struct SiteDownSpec {
     /// The locations: one, a list, or a group: `"edges"`, `"replicas"` or a region such as
     /// `"europe"`.
-    pub(crate) at: Spanned<LocationNames>,
+    #[schemars(extend("x-replaces" = ["any_of"]))]
+    pub(crate) at: Option<Spanned<LocationNames>>,
+    /// Instead of `at`: tries each entry of a list, or each member of a group such as `"replicas"`, in
+    /// turn. The worst result counts.
+    #[schemars(extend("x-replaces" = ["at"]))]
+    pub(crate) any_of: Option<Spanned<LocationNames>>,
     /// What happens to the data of replicas there.
     #[serde(default)]
     pub(crate) disk: Disk,
@@ -237,7 +251,12 @@ pub(crate) struct PausedChangesSpec {
 pub(crate) struct ReplicaDownSpec {
     /// The locations of the replicas: one, a list, or a group such as `"europe"`. All replicas by
     /// default.
+    #[schemars(extend("x-replaces" = ["any_of"]))]
     pub(crate) at: Option<Spanned<LocationNames>>,
+    /// Instead of `at`: tries each entry of a list, or each member of a group such as `"replicas"`, in
+    /// turn. The worst result counts.
+    #[schemars(extend("x-replaces" = ["at"]))]
+    pub(crate) any_of: Option<Spanned<LocationNames>>,
     /// The namespaces whose replicas are down; all by default.
     pub(crate) namespaces: Option<Vec<Spanned<String>>>,
     /// What happens to the data of the replicas; kept by default.

@@ -79,12 +79,12 @@ pub(crate) struct ScenarioFile {
     /// each fault and peak.
     #[serde(default)]
     pub(crate) require: Vec<Spanned<String>>,
-    /// The objective: of the cases that meet all goals, choose the one in which this figure is
-    /// lowest, such as `"cost"` or `"read.p99"`.
+    /// The objective. A metric, such as `"cost"`, chooses among the cases that pass all thresholds.
+    /// A numeric setting, such as `"servers"`, is searched for its lowest value that passes them.
     #[schemars(extend("x-replaces" = ["maximize"]))]
     pub(crate) minimize: Option<Spanned<String>>,
-    /// The objective, instead of `minimize`: choose the case in which this figure is highest, such
-    /// as `"throughput"` or `"hit_ratio"`.
+    /// As `minimize`, for the highest value of a metric, such as `"hit_ratio"`, or of a setting,
+    /// such as `"ttl"` or `"traffic"`.
     #[schemars(extend("x-replaces" = ["minimize"]))]
     pub(crate) maximize: Option<Spanned<String>>,
     /// Limits on the size of a run.

@@ -48,9 +48,9 @@ def run(
             key becomes a column of the tables, under its full path, with numbers in seconds, bytes
             or 1/s.
         require: Goals, such as `["staleness.max < 5s"]`. They add to those of the scenario.
-        minimize: Searches the case that meets the goals with the lowest value of this metric, such
-            as "cost".
-        maximize: The same for the highest value, such as that of "throughput".
+        minimize: A metric, such as "cost", by which to choose among the cases that pass; or a
+            setting, such as "servers", whose lowest passing value is then in `solved`.
+        maximize: The same for the highest value, such as that of "hit_ratio" or "ttl".
         set: Changes by key: `{"trials": 20, "ttl": "30s"}`. The end of a key is enough if only one
             key has it. Quantities are texts with a unit, durations also `timedelta`. A dict
             replaces a whole table. `None` removes an optional key.

@@ -61,6 +61,14 @@ class Results:
         return list(self.manifest.get("chosen", []))
 
     @property
+    def solved(self) -> list[dict[str, Any]]:
+        """If the objective is a setting: its `value` for each system, variant or varied `case`.
+
+        The value is in seconds, bytes or per second, and None unless one passes the thresholds.
+        """
+        return list(self.manifest.get("solved", []))
+
+    @property
     def best(self) -> dict[str, Any] | None:
         """The row of `goals` with the objective and the varied keys of the chosen case.
 

@@ -82,6 +82,12 @@ class Executors(InFolder):
         edgelag.run("plan.toml", options=options, executor=Unreliable(), tasks=2, out="results")
         self.assert_same_as_program("results", "run", "plan.toml", *options)
 
+    def test_a_search_runs_on_an_executor(self):
+        options = ["--set=sweep={}", "--maximize=ttl", "--trials=4"]
+        results = edgelag.run("plan.toml", options=options, executor=Unreliable(), out="results")
+        self.assertEqual(results.chosen, [f"ttl={results.solved[0]['text']}"])
+        self.assert_same_as_program("results", "run", "plan.toml", *options)
+
     def test_an_executor_runs_only_the_trials_of_the_rounds(self):
         executor = Unreliable()
         results = edgelag.run("plan.toml", options=ROUNDS, executor=executor, tasks=1)

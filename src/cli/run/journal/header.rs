@@ -8,9 +8,8 @@ use serde::{Deserialize, Serialize};
 
 use edgelag_api::Edits;
 use edgelag_base::SourceFile;
-use edgelag_experiment::{CaseId, Plan, TrialId};
-use edgelag_scenario::{Workloads, is_scenario_file};
-use edgelag_sim::Execution;
+use edgelag_experiment::{CaseId, TrialId};
+use edgelag_scenario::{Scenario, Search, Workloads, is_scenario_file};
 
 use crate::args::Shard;
 use crate::failure::CliError;
@@ -89,23 +88,34 @@ impl JournalHeader {
         !self.texts.is_empty() && self.shard.is_none_or(Shard::is_valid)
     }
 
-    /// Loads the cases again. `origin` names the header in errors.
-    pub(crate) fn load(&self, origin: &str) -> Result<Loaded, CliError> {
+    /// Whether the run searches for a setting, so that its cases change from step to step.
+    pub(crate) fn is_search(&self) -> bool {
+        !self.edits.search_values.is_empty()
+    }
+
+    /// Describes the cases of this scenario, which is that of the run or a step of its search.
+    pub(crate) fn set_cases(&mut self, scenario: &Scenario) {
+        self.edits.search_values = scenario.search.iter().flat_map(Search::values).collect();
+        self.cases = PlannedCase::all_of(scenario);
+    }
+
+    /// What the cases are loaded from.
+    pub(crate) fn request(&self) -> Result<Request, CliError> {
         let sources = self.texts.iter().map(StoredText::to_source);
-        let request = Request {
+        Ok(Request {
             sources: sources.collect::<Result<_, _>>()?,
             edits: self.edits.clone(),
             // They were checked when the header was written.
             workloads: Workloads::Any,
-        };
-        let mut loaded = request.load()?;
+        })
+    }
+
+    /// Loads the cases again. `origin` names the header in errors.
+    pub(crate) fn load(&self, origin: &str) -> Result<Loaded, CliError> {
+        let mut loaded = self.request()?.load()?;
         loaded.name.clone_from(&self.scenario);
 
-        let plan = Plan {
-            cases: &loaded.scenario.cases,
-            execution: Execution::Direct,
-        };
-        let planned = PlannedCase::all_of(&loaded, &plan);
+        let planned = PlannedCase::all_of(&loaded.scenario);
         let loaded_ids = planned.iter().map(|case| case.id);
         let saved_ids = self.cases.iter().map(|case| case.id);
         if !loaded_ids.eq(saved_ids) {
@@ -120,13 +130,11 @@ impl JournalHeader {
 }
 
 impl PlannedCase {
-    pub(crate) fn all_of(loaded: &Loaded, plan: &Plan) -> Vec<PlannedCase> {
+    fn all_of(scenario: &Scenario) -> Vec<PlannedCase> {
         let mut planned = Vec::new();
-        for (index, case) in plan.cases.iter().enumerate() {
-            planned.push(PlannedCase {
-                id: CaseId::of(loaded.scenario.content, index),
-                max_trials: case.rounds.last(),
-            });
+        for (id, case) in CaseId::all(scenario).into_iter().zip(&scenario.cases) {
+            let max_trials = case.rounds.last();
+            planned.push(PlannedCase { id, max_trials });
         }
         planned
     }

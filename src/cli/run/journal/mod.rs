@@ -9,8 +9,9 @@ use std::io::{self, BufReader, Cursor, ErrorKind, Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 
-use edgelag_experiment::{DecodedTrial, TrialId, decode, encode, matches_case};
+use edgelag_experiment::{CaseId, DecodedTrial, TrialId, decode, encode, matches_case};
 use edgelag_model::case::Case;
+use edgelag_scenario::Scenario;
 use edgelag_sim::counters::Observations;
 
 use crate::failure::CliError;
@@ -19,7 +20,7 @@ use crate::output::display_path;
 use entries::{EntryReader, frame};
 
 pub use header::JournalHeader;
-pub(crate) use header::{PlannedCase, StoredText};
+pub(crate) use header::StoredText;
 pub(super) use header::{ReadOn, TrialIndex};
 
 /// An open file of saved trials.
@@ -30,8 +31,8 @@ pub(super) struct Journal {
     file: Mutex<PlainFile>,
     header: JournalHeader,
     index: TrialIndex,
-    /// The offset of each saved trial.
-    offsets: BTreeMap<TrialId, u64>,
+    /// The offset of each saved trial, by its case and number. A search has those of all its steps.
+    offsets: BTreeMap<(CaseId, u32), u64>,
     /// The offset of the next entry, after the last complete one.
     end: u64,
 }
@@ -104,8 +105,10 @@ impl Journal {
         let mut offsets = BTreeMap::new();
         let mut end = first.end();
         while let Some(entry) = reader.next_entry()? {
-            if let Some(trial) = identify(&index, &entry.content) {
-                offsets.insert(trial, entry.start);
+            if let Some(DecodedTrial { case, trial, .. }) = decode(&entry.content)
+                && (header.is_search() || index.find(case, trial).is_some())
+            {
+                offsets.insert((case, trial), entry.start);
                 end = entry.end();
             }
         }
@@ -141,9 +144,20 @@ impl Journal {
         &self.index
     }
 
-    /// The saved trials, ordered by case.
+    /// Turns to a step of the search. The file keeps the header of the first one.
+    pub(super) fn set_cases(&mut self, step: &Scenario) {
+        self.header.set_cases(step);
+        self.index = TrialIndex::of(&self.header);
+    }
+
+    /// The saved trials of the current cases.
     pub(super) fn trials(&self) -> impl Iterator<Item = TrialId> {
-        self.offsets.keys().copied()
+        let saved = self.offsets.keys();
+        saved.filter_map(|&(case, trial)| self.index.find(case, trial))
+    }
+
+    fn key(&self, id: TrialId) -> (CaseId, u32) {
+        (self.index.case_id(id), id.trial)
     }
 
     pub(super) fn trial_count(&self) -> usize {
@@ -151,7 +165,7 @@ impl Journal {
     }
 
     pub(super) fn has(&self, trial: TrialId) -> bool {
-        self.offsets.contains_key(&trial)
+        self.offsets.contains_key(&self.key(trial))
     }
 
     /// Appends an entry of [`encode_entry`]. Overwrites an incomplete entry at the end.
@@ -160,7 +174,7 @@ impl Journal {
         file.as_file().seek(SeekFrom::Start(self.end))?;
         file.write_all(entry)?;
 
-        self.offsets.insert(trial, self.end);
+        self.offsets.insert(self.key(trial), self.end);
         self.end += entry.len() as u64;
         Ok(())
     }
@@ -194,7 +208,7 @@ impl Journal {
 
     /// Reads an encoded trial; `None` if it is not saved, or no longer intact.
     pub(super) fn content_of(&self, trial: TrialId) -> Result<Option<Vec<u8>>, CliError> {
-        let Some(&offset) = self.offsets.get(&trial) else {
+        let Some(&offset) = self.offsets.get(&self.key(trial)) else {
             return Ok(None);
         };
         self.content_at(offset)

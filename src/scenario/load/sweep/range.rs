@@ -4,7 +4,7 @@ use std::ops::RangeInclusive;
 
 use edgelag_base::math::pow;
 
-use crate::load::quantity::{Notation, WrittenQuantity};
+use crate::load::quantity::{Notation, WrittenQuantity, round_to_digits};
 use crate::text::{Diagnostic, Diagnostics, Node, SourceRange, Table, Value};
 
 const KEYS: [&str; 4] = ["from", "to", "steps", "scale"];
@@ -373,12 +373,6 @@ impl NumberRange {
             numbers.is_sorted_by(|earlier, later| earlier > later)
         }
     }
-}
-
-/// Rounds through decimal text, so that the result is also printed with at most `digits` digits.
-fn round_to_digits(number: f64, digits: usize) -> f64 {
-    let decimals = digits - 1;
-    format!("{number:.decimals$e}").parse().unwrap_or(number)
 }
 
 #[cfg(test)]

@@ -14,13 +14,14 @@ use edgelag_base::Spanned;
 use edgelag_model::case::{Case, Goal, Objective, Selection};
 
 use crate::spec::file::ScenarioFile;
-use crate::text::{Diagnostic, Diagnostics, Document, Node, SourceRange};
+use crate::text::{Diagnostic, Diagnostics, Document, SourceRange};
 use comparison::parse_comparison;
-use names::{is_known, label_error};
+use names::label_error;
 use subject::{parse_subject, parse_whole_subject};
 use syntax::{GoalError, Scanner, collapse_spaces, remove_spaces};
 
 pub(crate) use labels::GoalContext;
+pub(crate) use names::is_metric;
 
 /// Gives a case the goals and the objective of its file.
 ///
@@ -96,27 +97,6 @@ fn parse_goal(text: &str, context: &GoalContext) -> Result<Vec<Goal>, GoalError>
     Ok(goals.collect())
 }
 
-/// Refuses a key of the scenario as the objective, as in `--vary ttl=1s,9s --minimize ttl`.
-fn check_is_no_setting(text: &Spanned<String>, document: &Document) -> Result<(), Diagnostic> {
-    let name = text.get_ref().trim();
-    let last_key = name.rsplit('.').next().unwrap_or(name);
-    if is_known(name) || !has_value_named(document.root(), last_key) {
-        return Ok(());
-    }
-
-    let message = format!("`{}` is a setting, not a metric", name.escape_debug());
-    let help = "remove this objective; sweep the setting, and see which cases pass `require`";
-    Err(Diagnostic::new_with_help(message, text.span(), help))
-}
-
-/// Whether a key with this name has a value other than a table, at any depth.
-fn has_value_named(node: &Node, key: &str) -> bool {
-    node.as_table().into_iter().flatten().any(|entry| {
-        let is_match = entry.key == key && entry.node.as_table().is_none();
-        is_match || has_value_named(&entry.node, key)
-    })
-}
-
 fn resolve_objective(
     file: &ScenarioFile,
     document: &Document,
@@ -134,7 +114,6 @@ fn resolve_objective(
             );
         }
     };
-    check_is_no_setting(text, document)?;
 
     let selection = parse_objective(text.get_ref(), context)
         .map_err(|error| error.into_diagnostic(text, document))?;

@@ -118,7 +118,7 @@ pub(super) fn label_error(text: &str, context: &GoalContext) -> Option<GoalError
     let label = text.split(['<', '>', '=', '!', '{']).next()?.trim_end();
     if let Some((namespace, figure)) = label.split_once('.')
         && context.namespaces.contains(&namespace)
-        && !is_known(namespace)
+        && !is_metric(namespace)
     {
         let error = GoalError::new(
             0..namespace.len(),
@@ -136,14 +136,15 @@ pub(super) fn label_error(text: &str, context: &GoalContext) -> Option<GoalError
     let name = match figure_with_label(&spaced) {
         Some(figure) => figure.name(),
         // A valid name before the error, as in `stale 1%`, needs no translation.
-        None if is_known(words[0]) || help_for_complement(&spaced).is_some() => return None,
+        None if is_metric(words[0]) || help_for_complement(&spaced).is_some() => return None,
         None => probable_name(&spaced.replace(' ', "_"))?,
     };
     let error = GoalError::new(0..label.len(), format!("unknown metric `{label}`"));
     Some(error.help(format!("write it as `{name}`")))
 }
 
-pub(super) fn is_known(word: &str) -> bool {
+/// Whether a word begins with the name of a metric or of an operation.
+pub(crate) fn is_metric(word: &str) -> bool {
     let name = word.split('.').next().unwrap_or(word);
     operation_named(name).is_some() || Metric::from_name(name).is_some()
 }

@@ -159,7 +159,7 @@ fn likely_mistakes_in_options_lead_to_the_right_form() {
 
     let settings = [Setting::vary("ttl=30s,60s"), Setting::minimize("ttl")];
     let varied_key = loaded(text, &settings).unwrap_err();
-    assert!(varied_key.contains("sweep the setting"), "{varied_key}");
+    assert!(varied_key.contains("remove its list"), "{varied_key}");
 }
 
 /// The locations of the replicas of the first case, each once.

@@ -10,7 +10,8 @@ use edgelag_test_support::lab;
 
 /// Runs rounds until no case needs more, and assesses each case with the trials that it got.
 fn search(goals: &[&str], text: &str) -> Vec<Assessment> {
-    let cases = &lab::load(&requiring(goals, text)).cases;
+    let scenario = lab::load(&requiring(goals, text));
+    let cases = &scenario.cases;
     let execution = Execution::Direct;
     let plan = Plan { cases, execution };
     let mut outcomes: Vec<_> = cases.iter().map(|it| CaseTrials::new(it, &plan)).collect();
@@ -26,7 +27,7 @@ fn search(goals: &[&str], text: &str) -> Vec<Assessment> {
         }
 
         let standings: Vec<Standing> = outcomes.iter().map(Standing::new).collect();
-        match next_round(cases, &standings) {
+        match next_round(&scenario, &standings) {
             Some(next) => counts = next,
             None => return standings.into_iter().map(|it| it.assessment).collect(),
         }

@@ -367,6 +367,8 @@ const NOT_COMPARED: &[&str] = &[
     ".compare",
     ".variant",
     ".skip_bad_rows",
+    "ReplicaDownSpec.any_of",
+    "SiteDownSpec.any_of",
     "NamespaceSpec.limits",
     "CacheSpec.lists",
     "PriceSpec",

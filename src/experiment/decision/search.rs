@@ -1,0 +1,607 @@
+//! Solves for a setting: brackets the limit from the scenario's own value, then bisects.
+//!
+//! Each value runs as an ordinary case, so a solution has always been simulated, and has passed.
+//! "Better" means in the direction of the objective; thresholds usually pass on the other side.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use edgelag_model::case::Case;
+use edgelag_scenario::{Scale, Scenario, Search, SearchNumber, SearchValue, Series};
+
+use super::assessment::Assessment;
+use super::checks::Status;
+
+/// Bisection ends when two values are within this factor.
+const RESOLUTION: f64 = 1.02;
+
+/// How far the search moves from its start, as a factor. Beyond the limit, values tend to get
+/// expensive, while on the safe side they are the only chance of an answer.
+const REACH_OF_BETTER: f64 = 4_096.0;
+const REACH_OF_WORSE: f64 = 1e6;
+
+/// The first step is short, because the scenario's value is usually a good guess.
+const MIN_STEP: f64 = 2.0;
+const MAX_STEP: f64 = 4.0;
+/// The factor by which a step may miss its target, so that it ends on a round number.
+const STEP_TOLERANCE: f64 = 1.1;
+
+/// After this many values that stay inconclusive with their whole budget, the limit is as well known
+/// as the effort allows.
+const MAX_EXHAUSTED: usize = 3;
+const MAX_VALUES: usize = 40;
+
+/// A value of the setting, and how it fared.
+#[derive(Clone, PartialEq, Debug)]
+pub struct Attempt {
+    /// The value.
+    pub value: SearchNumber,
+    /// Its result, or why the scenario or its system does not allow it.
+    pub outcome: Result<Tested, String>,
+}
+
+/// The result of a value that was simulated.
+#[derive(Clone, PartialEq, Debug)]
+pub struct Tested {
+    /// Its case; of several, the worst.
+    pub case: usize,
+    /// Whether it passes all thresholds.
+    pub status: Status,
+    /// The thresholds that it does not pass, as the user wrote them, and `None` if it is overloaded.
+    unmet: Vec<Option<String>>,
+    /// See [`Check::used`](super::checks::Check::used).
+    used: f64,
+    /// Whether it is inconclusive although it has spent its whole budget.
+    is_exhausted: bool,
+}
+
+impl Attempt {
+    fn tested(&self) -> Option<&Tested> {
+        self.outcome.as_ref().ok()
+    }
+
+    /// Whether it was simulated, with this result.
+    pub fn has_status(&self, status: Status) -> bool {
+        self.tested().is_some_and(|it| it.status == status)
+    }
+}
+
+impl Tested {
+    /// `position` is what the result calls the case. Fails if its system does not allow it.
+    fn new(position: usize, case: &Case, assessment: &Assessment) -> Result<Tested, String> {
+        if let Some(limit) = assessment.exceeded_limits.first() {
+            return Err(limit.text.clone());
+        }
+
+        let status = assessment.status();
+        let checks = assessment
+            .checks
+            .iter()
+            .filter(|it| it.status != Status::Meets);
+        let mut unmet: Vec<_> = checks.map(|check| Some(check.goal.text.clone())).collect();
+        unmet.extend(assessment.overloaded.as_ref().map(|_| None));
+
+        let used = match assessment.tightest() {
+            Some(check) if !assessment.is_ruled_out() => check.used,
+            _ => f64::INFINITY,
+        };
+        Ok(Tested {
+            case: position,
+            status,
+            unmet,
+            used,
+            is_exhausted: status == Status::Undecided
+                && case.rounds.fixed_trials().is_none()
+                && assessment.trials == case.rounds.last(),
+        })
+    }
+
+    /// Whether both fail, but this one fails another threshold, too, or by far more.
+    fn is_clearly_worse(&self, other: &Tested) -> bool {
+        /// Steps change a setting by a factor of at least 2, so less than this may be chance.
+        const FACTOR: f64 = 1.5;
+
+        let both_fail = self.status == Status::Misses && other.status == Status::Misses;
+        let fails_more = self.unmet.iter().any(|it| !other.unmet.contains(it));
+        both_fail && (fails_more || self.used > FACTOR * other.used)
+    }
+}
+
+/// The assessment of a case, with the position by which results refer to it.
+pub(super) type Assessed<'a> = (usize, &'a Assessment);
+
+/// All values that one series has tried, from the worst to the best.
+#[derive(Clone, Debug)]
+struct Trail {
+    minimize: bool,
+    scale: Scale,
+    /// The start of the search, or 1 if that is zero.
+    reference: f64,
+    attempts: Vec<Attempt>,
+}
+
+/// A side of a [`Trail`].
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Side {
+    Worse,
+    Better,
+}
+
+impl Trail {
+    fn new(search: &Search, series: &Series) -> Trail {
+        let start = series.start.number;
+        Trail {
+            minimize: search.minimize,
+            scale: series.scale.clone(),
+            reference: if start > 0.0 { start } else { 1.0 },
+            attempts: Vec::new(),
+        }
+    }
+
+    /// Adds the points of a series that are refused or have results. `assessed` finds those of a case.
+    fn add<'a>(
+        &mut self,
+        series: &Series,
+        cases: &[Case],
+        assessed: impl Fn(usize) -> Option<Assessed<'a>>,
+    ) {
+        for point in &series.points {
+            let outcome = match point.cases.clone() {
+                Err(reason) => Err(reason),
+                Ok(own) => {
+                    let known = own.filter_map(|case| Some((&cases[case], assessed(case)?)));
+                    let Some((case, (position, assessment))) =
+                        known.max_by(|(_, (_, a)), (_, (_, b))| a.by_gravity(b))
+                    else {
+                        continue;
+                    };
+                    Tested::new(position, case, assessment)
+                }
+            };
+
+            let value = point.value.clone();
+            self.insert(Attempt { value, outcome });
+        }
+    }
+
+    fn insert(&mut self, attempt: Attempt) {
+        let is_worse = |it: &Attempt| (it.value.number < attempt.value.number) != self.minimize;
+        let position = self.attempts.partition_point(is_worse);
+        self.attempts.insert(position, attempt);
+    }
+
+    /// The position of the best value that passes.
+    fn best(&self) -> Option<usize> {
+        self.attempts
+            .iter()
+            .rposition(|it| it.has_status(Status::Meets))
+    }
+
+    /// The value to try next; `None` if the search is over.
+    fn next_value(&self) -> Option<String> {
+        let tested = self.attempts.iter().filter_map(Attempt::tested);
+        let exhausted = tested.filter(|it| it.is_exhausted).count();
+        if exhausted >= MAX_EXHAUSTED || self.attempts.len() >= MAX_VALUES {
+            return None;
+        }
+
+        match self.best() {
+            Some(best) => self.next_to(best, Side::Better),
+            None => self.towards_a_pass(),
+        }
+    }
+
+    /// The next value while none has passed.
+    fn towards_a_pass(&self) -> Option<String> {
+        let numbered = self.attempts.iter().enumerate();
+        let tested: Vec<(usize, &Tested)> = numbered
+            .filter_map(|(position, it)| Some((position, it.tested()?)))
+            .collect();
+        let (Some(&(first, worst)), Some(&(last, best))) = (tested.first(), tested.last()) else {
+            return self
+                .step_to(Side::Worse)
+                .or_else(|| self.step_to(Side::Better));
+        };
+
+        let between = |is_promising: fn(&Tested, &Tested) -> bool| {
+            let mut pairs = tested
+                .windows(2)
+                .filter(|pair| is_promising(pair[0].1, pair[1].1));
+            pairs.find_map(|pair| self.next_to(pair[0].0, Side::Better))
+        };
+        let beyond = |position, end: &Tested, inner: Option<&(usize, &Tested)>, side| {
+            if inner.is_some_and(|(_, inner)| end.is_clearly_worse(inner)) {
+                return None;
+            }
+            self.next_to(position, side)
+        };
+
+        // Opposing thresholds, such as on hits and on stale reads, can pass in between.
+        between(|a, b| !a.unmet.iter().any(|it| b.unmet.contains(it)))
+            .or_else(|| beyond(first, worst, tested.get(1), Side::Worse))
+            .or_else(|| between(|a, b| a.status != b.status))
+            .or_else(|| beyond(last, best, tested.iter().nth_back(1), Side::Better))
+    }
+
+    /// A new value on one side of an attempt: halfway to its neighbor, or a step further if it has
+    /// none. `None` if there is no room.
+    fn next_to(&self, position: usize, side: Side) -> Option<String> {
+        let neighbor = match side {
+            Side::Worse => position.checked_sub(1),
+            Side::Better => Some(position + 1),
+        };
+        let Some(neighbor) = neighbor.and_then(|it| self.attempts.get(it)) else {
+            return self.step_to(side);
+        };
+
+        let (a, b) = (self.attempts[position].value.number, neighbor.value.number);
+        let (low, high) = (a.min(b), a.max(b));
+        if high <= RESOLUTION * low || (self.scale == Scale::Integer && high - low <= 1.0) {
+            return None;
+        }
+        if low == 0.0 && high <= self.reference / REACH_OF_BETTER {
+            return None;
+        }
+        if low == 0.0 {
+            return self.new_value(high / MAX_STEP, STEP_TOLERANCE);
+        }
+
+        // Anywhere in the middle quarter is nearly as good as the geometric mean.
+        self.new_value((low * high).sqrt(), (high / low).sqrt().sqrt().sqrt())
+    }
+
+    /// A value beyond all attempts on one side; `None` if that is out of reach.
+    fn step_to(&self, side: Side) -> Option<String> {
+        let (end, reach) = match side {
+            Side::Worse => (self.attempts.first()?, REACH_OF_WORSE),
+            Side::Better => (self.attempts.last()?, REACH_OF_BETTER),
+        };
+        let end = end.value.number;
+        let goes_down = self.minimize == (side == Side::Better);
+
+        let distance = if goes_down {
+            self.reference / end
+        } else {
+            end / self.reference
+        };
+        let step = distance.clamp(MIN_STEP, MAX_STEP);
+        let target = match goes_down {
+            _ if distance * MIN_STEP > reach => return None,
+            true if self.scale == Scale::Integer && end <= 1.0 => 0.0,
+            true => end / step,
+            false if end == 0.0 => self.reference,
+            false => end * step,
+        };
+        self.new_value(target, STEP_TOLERANCE)
+    }
+
+    /// A round value near a number; `None` if it has been tried.
+    fn new_value(&self, number: f64, tolerance: f64) -> Option<String> {
+        let text = self.scale.write_near(number, tolerance);
+        let is_new = self.attempts.iter().all(|it| it.value.text != text);
+        (is_new && number.is_finite()).then_some(text)
+    }
+
+    /// `None` without any attempt.
+    fn into_solution(self, series: &Series) -> Option<Solution> {
+        let attempts = &self.attempts;
+        let best = self.best();
+        let closest = attempts.iter().enumerate().filter_map(|(position, it)| {
+            let tested = it.tested()?;
+            Some((position, tested.status, tested.used))
+        });
+        let closest = closest.min_by(|a, b| a.1.cmp(&b.1).then(a.2.total_cmp(&b.2)));
+
+        let (obstacle, on_worse_side) = match (best, closest) {
+            (Some(best), _) => {
+                let mut worse = attempts[..best].iter();
+                let failure = worse.rfind(|it| it.has_status(Status::Misses));
+                (attempts.get(best + 1), failure)
+            }
+            (None, Some((closest, ..))) => {
+                let refusal = attempts[..closest].iter().rfind(|it| it.outcome.is_err());
+                (attempts.get(closest), refusal)
+            }
+            (None, None) => (attempts.iter().find(|it| it.value == series.start), None),
+        };
+
+        let better = best.map_or(&[][..], |best| &attempts[best + 1..]).iter();
+        let open = better.take_while(|it| it.has_status(Status::Undecided));
+
+        let allowed = attempts
+            .iter()
+            .filter(|it| closest.is_none() || it.outcome.is_ok());
+        let by_number = |a: &&Attempt, b: &&Attempt| a.value.number.total_cmp(&b.value.number);
+        Some(Solution {
+            series: series.label.clone(),
+            status: closest.map_or(Status::Misses, |(_, status, _)| status),
+            best: best.map(|best| attempts[best].clone()),
+            obstacle: obstacle.cloned(),
+            last_inconclusive: open.skip(1).last().map(|it| it.value.clone()),
+            on_worse_side: on_worse_side.cloned(),
+            lowest: allowed.clone().min_by(by_number)?.value.clone(),
+            highest: allowed.max_by(by_number)?.value.clone(),
+        })
+    }
+}
+
+/// A search between its steps.
+#[derive(Debug)]
+pub struct SearchProgress {
+    /// One for each series.
+    trails: Vec<Trail>,
+}
+
+impl SearchProgress {
+    /// A search that has tried nothing yet.
+    pub fn new(search: &Search) -> SearchProgress {
+        let trails = search.series.iter().map(|it| Trail::new(search, it));
+        SearchProgress {
+            trails: trails.collect(),
+        }
+    }
+
+    /// Adds the results of a step, with one assessment for each of its cases.
+    pub fn add(&mut self, step: &Scenario, assessments: &[Assessment]) {
+        let all_series = step.search.iter().flat_map(|search| &search.series);
+        for (trail, series) in self.trails.iter_mut().zip(all_series) {
+            trail.add(series, &step.cases, |case| {
+                Some((case, assessments.get(case)?))
+            });
+        }
+    }
+
+    /// One value for each series that is not solved yet.
+    pub fn next_values(&self) -> Vec<SearchValue> {
+        let mut values = Vec::new();
+        for (series, trail) in self.trails.iter().enumerate() {
+            values.extend(trail.next_value().map(|text| SearchValue { series, text }));
+        }
+        values
+    }
+}
+
+/// What a search has found. Its cases are positions in the list of profiles.
+#[derive(Clone, PartialEq, Debug)]
+pub struct Solutions {
+    /// The last key of the setting, such as `ttl`.
+    pub name: String,
+    /// Whether the lowest value was sought; otherwise the highest was.
+    pub minimize: bool,
+    /// One for each series that has results.
+    pub all: Vec<Solution>,
+    /// The cases of the best values, in ascending order.
+    pub(super) chosen: Vec<usize>,
+}
+
+/// What a search has found for one system, variant or point of a sweep.
+#[derive(Clone, PartialEq, Debug)]
+pub struct Solution {
+    /// See [`Series::label`].
+    pub series: String,
+    /// Whether some value passes, may pass, or none does.
+    pub status: Status,
+    /// The best value that passes.
+    pub best: Option<Attempt>,
+    /// The next better value; `None` if the search found no limit. If no value passes, the one that
+    /// comes closest.
+    pub obstacle: Option<Attempt>,
+    /// If the obstacle is inconclusive: the last of the further inconclusive values that follow it.
+    pub last_inconclusive: Option<SearchNumber>,
+    /// A value that is worse than the best one and yet fails. If no value passes, one that might but
+    /// is not allowed.
+    pub on_worse_side: Option<Attempt>,
+    /// The lowest value that was simulated or, if none was allowed, tried.
+    pub lowest: SearchNumber,
+    /// The highest such value.
+    pub highest: SearchNumber,
+}
+
+impl Solution {
+    /// The case that a table shows for it.
+    pub(super) fn case(&self) -> Option<usize> {
+        let attempt = self.best.as_ref().or(self.obstacle.as_ref())?;
+        Some(attempt.tested()?.case)
+    }
+}
+
+impl Solutions {
+    /// `None` if the scenario has no search. `assessed` finds the results of a case.
+    pub(super) fn new<'a>(
+        scenario: &Scenario,
+        assessed: impl Fn(usize) -> Option<Assessed<'a>>,
+    ) -> Option<Solutions> {
+        let search = scenario.search.as_ref()?;
+
+        let mut all = Vec::new();
+        for series in &search.series {
+            let mut trail = Trail::new(search, series);
+            trail.add(series, &scenario.cases, &assessed);
+            all.extend(trail.into_solution(series));
+        }
+
+        let solved = all.iter().filter(|it| it.best.is_some());
+        Some(Solutions {
+            name: search.name().to_owned(),
+            minimize: search.minimize,
+            chosen: solved.filter_map(Solution::case).collect(),
+            all,
+        })
+    }
+
+    /// The series are alternatives, so the best one counts.
+    pub(super) fn status(&self) -> Status {
+        let statuses = self.all.iter().map(|solution| solution.status);
+        statuses.min().unwrap_or(Status::Undecided)
+    }
+
+    /// The solutions as files and the library give them.
+    pub fn values(&self) -> Vec<SolvedValue> {
+        let value = |solution: &Solution| {
+            let best = solution.best.as_ref().map(|it| &it.value);
+            let next = best.and(solution.obstacle.as_ref());
+            SolvedValue {
+                case: solution.series.clone(),
+                setting: self.name.clone(),
+                status: solution.status,
+                text: best.map(|it| it.text.clone()),
+                value: best.map(|it| it.number),
+                next_value: next.map(|it| it.value.number),
+                unit: solution.lowest.unit,
+            }
+        };
+        self.all.iter().map(value).collect()
+    }
+}
+
+/// The lowest or highest value of a setting that passes all thresholds.
+#[derive(Clone, PartialEq, Debug, Serialize, JsonSchema)]
+#[non_exhaustive]
+pub struct SolvedValue {
+    /// The system, variant or point of a sweep that it holds for; empty if there is only one.
+    pub case: String,
+    /// The last key of the setting, such as `ttl`.
+    pub setting: String,
+    /// Whether some value passes, may pass, or none does.
+    pub status: Status,
+    /// The value as `--set` takes it, such as `29.8s`; absent unless one passes.
+    pub text: Option<String>,
+    /// The same as a number in `unit`.
+    pub value: Option<f64>,
+    /// The nearest tested value beyond it, which fails, is inconclusive or is not allowed. If there
+    /// is none, the search has found no limit.
+    pub next_value: Option<f64>,
+    /// `s`, `1/s`, `B` or `1`.
+    pub unit: &'static str,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Searches with an oracle that has the thresholds `used < 1`, or `None` for a refused value.
+    fn search(
+        minimize: bool,
+        scale: &Scale,
+        start: f64,
+        oracle: impl Fn(f64) -> Option<[f64; 2]>,
+    ) -> Trail {
+        let mut trail = Trail {
+            minimize,
+            scale: scale.clone(),
+            reference: if start > 0.0 { start } else { 1.0 },
+            attempts: Vec::new(),
+        };
+
+        let mut next = Some(start.to_string());
+        while let Some(text) = next {
+            let number = text.parse().unwrap();
+            let unit = "1";
+            trail.insert(Attempt {
+                value: SearchNumber { text, number, unit },
+                outcome: oracle(number).map(tested).ok_or_else(String::new),
+            });
+            next = trail.next_value();
+        }
+        trail
+    }
+
+    fn tested(used: [f64; 2]) -> Tested {
+        let failed = (0..2).filter(|&threshold| used[threshold] >= 1.0);
+        let unmet: Vec<_> = failed
+            .map(|threshold| Some(threshold.to_string()))
+            .collect();
+        Tested {
+            case: 0,
+            status: if unmet.is_empty() {
+                Status::Meets
+            } else {
+                Status::Misses
+            },
+            unmet,
+            used: used[0].max(used[1]),
+            is_exhausted: false,
+        }
+    }
+
+    fn plain() -> Scale {
+        Scale::Unit {
+            suffix: String::new(),
+            size: 1.0,
+        }
+    }
+
+    fn solved(trail: &Trail) -> Option<f64> {
+        Some(trail.attempts[trail.best()?].value.number)
+    }
+
+    const STARTS: [f64; 7] = [0.0, 0.37, 1.0, 12.0, 29.9, 600.0, 86_400.0];
+
+    #[test]
+    fn any_start_finds_a_limit_from_its_safe_side() {
+        for start in STARTS {
+            for limit in [25.0, 30.0, 77.7, 700.0] {
+                let highest = search(false, &plain(), start, |it| Some([it / limit, 0.0]));
+                let found = solved(&highest).unwrap();
+                assert!(
+                    found < limit && RESOLUTION * found >= limit,
+                    "{start} {limit}"
+                );
+                assert!(highest.attempts.len() <= 16, "{highest:#?}");
+
+                let lowest = search(true, &plain(), start, |it| Some([limit / it, 0.0]));
+                let found = solved(&lowest).unwrap();
+                assert!(
+                    found > limit && found <= RESOLUTION * limit,
+                    "{start} {limit}"
+                );
+            }
+        }
+    }
+
+    #[test]
+    fn small_counts_are_exact() {
+        for start in [0.0, 1.0, 2.0, 7.0, 1_000.0] {
+            for needed in 0..45 {
+                let needed = f64::from(needed);
+                let oracle = |it: f64| Some([(needed + 0.5) / (it + 1.0), 0.0]);
+                let trail = search(true, &Scale::Integer, start, oracle);
+                assert_eq!(solved(&trail), Some(needed), "from {start}");
+            }
+        }
+    }
+
+    #[test]
+    fn a_narrow_range_between_opposing_thresholds_is_found() {
+        for start in STARTS {
+            let oracle = |it: f64| Some([50.0 / it, it / 55.0]);
+            let found = solved(&search(false, &plain(), start, oracle));
+            assert!(found.is_some_and(|it| it > 53.9), "{start}: {found:?}");
+        }
+    }
+
+    /// Servers behind short TTLs are all equally saturated.
+    #[test]
+    fn a_pass_is_found_beyond_a_plateau_and_against_the_objective() {
+        let saturated = |it: f64| Some([(30.0 / it).min(1.4), it / 60.0]);
+        let found = solved(&search(false, &plain(), 1.0, saturated));
+        assert!(found.is_some_and(|it| it > 58.0), "{found:?}");
+
+        let reversed = search(true, &plain(), 60.0, |it| Some([it / 5.0, 0.0]));
+        assert!(solved(&reversed).is_some());
+        assert!(reversed.attempts.iter().all(|it| it.value.number <= 120.0));
+    }
+
+    #[test]
+    fn refused_values_are_walls_on_either_side() {
+        for start in STARTS {
+            let within = |limit: f64| {
+                let oracle = |it: f64| (30.0..=500.0).contains(&it).then_some([it / limit, 0.0]);
+                solved(&search(false, &plain(), start, oracle))
+            };
+            assert_eq!(within(29.0), None, "{start}");
+            assert!(within(32.0).is_some_and(|it| it > 31.3), "{start}");
+            assert!(within(1e4).is_some_and(|it| it > 490.0), "{start}");
+        }
+    }
+}

@@ -1,0 +1,88 @@
+//! `any_of` in a fault: one case for each location that may be lost.
+
+use std::ops::Range;
+
+use edgelag_model::topology::locations_named;
+
+use super::patch::{Edit, Patch};
+use crate::resolve::{CommonInputs, locations_of_any_of};
+use crate::spec::file::ScenarioFile;
+use crate::spec::locations::LocationNames;
+use crate::text::{Diagnostic, Diagnostics, Document, Node, Value, parse_quoted_path, quoted};
+
+/// The cases that differ only in the location that is lost. They are one alternative, whose worst
+/// result counts.
+#[derive(Clone, Debug)]
+pub struct AnyOf {
+    /// The label that they have in common.
+    pub label: String,
+    /// Their positions in the scenario.
+    pub cases: Range<usize>,
+}
+
+/// The loss of one location.
+pub(super) struct Loss {
+    /// The name of the fault with that of the location, such as `outage=FRA`.
+    pub(super) label: String,
+    /// Replaces `any_of` by `at`.
+    pub(super) patch: Patch,
+}
+
+/// The losses that a case asks for; none without `any_of`. `earlier_cases` count against the limit.
+pub(super) fn losses(
+    document: &Document,
+    earlier_cases: usize,
+    common: &mut CommonInputs,
+) -> Result<Vec<Loss>, Diagnostics> {
+    if document.get("fault").is_none() {
+        return Ok(Vec::new());
+    }
+    let file: ScenarioFile = document.deserialize()?;
+    let mut faults = file.fault.iter().filter_map(|(name, fault)| {
+        let what = fault.what.get_ref();
+        Some((name.get_ref(), what.name(), what.any_of()?))
+    });
+    let Some((fault, kind, any_of)) = faults.next() else {
+        return Ok(Vec::new());
+    };
+
+    // Only a group is taken apart. A location is lost with all its nodes.
+    let is_location = |name: &str| {
+        let mut own = file.locations.own.keys();
+        !locations_named(name).is_empty() || own.any(|it| it.get_ref() == name)
+    };
+    let members = locations_of_any_of(&file, document, common)?;
+    let names = match any_of.get_ref() {
+        LocationNames::Several(list) => list.iter().map(|it| it.get_ref().clone()).collect(),
+        LocationNames::One(name) if is_location(name) => vec![name.clone()],
+        LocationNames::One(_) => members,
+    };
+
+    let place = any_of.span();
+    let limit = file.limits.cases;
+    if (earlier_cases + names.len()) as u64 > limit {
+        let message = format!("with `any_of`, the run has more than {limit} cases");
+        let help = "name fewer locations, or raise the limit: [limits] cases = …";
+        return Err(Diagnostic::new_with_help(message, place, help).into());
+    }
+
+    let edit = |key: &str, value: &str| -> Result<Edit, Diagnostic> {
+        let path = format!("fault.{}.what.{kind}.{key}", quoted(fault));
+        Ok(Edit {
+            path: parse_quoted_path(&path, &place)?,
+            value: Node {
+                place: place.clone(),
+                value: Value::String(value.to_owned()),
+            },
+        })
+    };
+    let mut losses = Vec::new();
+    for name in names {
+        let edits = vec![edit("any_of", "off")?, edit("at", &name)?];
+        losses.push(Loss {
+            label: format!("{fault}={name}"),
+            patch: Patch { edits },
+        });
+    }
+    Ok(losses)
+}

@@ -1,0 +1,108 @@
+//! `any_of` in a fault: the result holds whichever location is lost.
+
+use edgelag_test_support::snapshot::{Transcript, stored};
+
+use crate::edgelag::Folder;
+
+/// The users of each location keep 3, 2 and 1 servers busy. Those of a lost replica turn to the nearest
+/// one, so the worst load is 3 + 2, if `a` or `b` is lost. Only `a` accepts writes.
+const REGIONS: &str = r#"trials = 4
+locations.own = { a = {}, b = {}, c = {} }
+network.rtt.between = { a = { b = "10ms", c = "50ms" }, b.c = "40ms" }
+[namespace.kv]
+keys = 100
+replicas = ["c", "b", "a"]
+replication.primary-backup.primary = "a"
+servers = 10
+service = "10ms"
+[client.users]
+at = { a = 3, b = 2, c = 1 }
+reads = "600/s"
+writes = "1/s"
+[fault.lost]
+what.replica-down.any_of = "replicas"
+"#;
+
+fn folder() -> Folder {
+    Folder::empty().file("s.toml", REGIONS)
+}
+
+#[test]
+fn a_threshold_must_hold_for_each_location() {
+    for (options, code) in [
+        ("--require utilization<60%", 0),
+        ("--require utilization<40%", 1),
+        ("--require utilization<40% --set replica-down.at=c", 0),
+        ("--require write.error_rate<50%", 1),
+        ("--require write.error_rate<50% --set any_of=['b','c']", 0),
+    ] {
+        folder()
+            .edgelag(&format!("run s.toml {options}"))
+            .run()
+            .exits(code);
+    }
+}
+
+#[test]
+fn a_search_plans_for_the_worst_location() {
+    let command = "run s.toml --require utilization<70% --minimize servers --format json";
+    let results = folder().edgelag(command).run().exits(0).json();
+    assert_eq!(results["solved"][0]["value"], 8.0);
+}
+
+/// No threshold asks about the writes, which fail with only one of the three losses.
+#[test]
+fn the_summary_has_the_worst_value_of_each_metric() {
+    for options in ["", "--require read.p99<1s", "--vary servers=10,20"] {
+        let ran = folder().edgelag(&format!("run s.toml {options}")).run();
+        assert!(
+            ran.sentences().contains("100 % of writes fail"),
+            "{}",
+            ran.stdout()
+        );
+    }
+}
+
+#[test]
+fn an_objective_chooses_only_among_cases_that_survive_each_loss() {
+    let command =
+        "run s.toml --vary servers=6,10,20 --require utilization<70% --maximize utilization";
+    let ran = folder()
+        .edgelag(&format!("{command} --format json"))
+        .run()
+        .exits(0);
+    assert!(
+        ran.json()["chosen"][0]
+            .as_str()
+            .unwrap()
+            .starts_with("servers=10 ")
+    );
+}
+
+/// The values of a row come from different losses, so nothing may blame one of them.
+#[test]
+fn the_summary_names_all_locations_or_none() {
+    let variants = "[variant.small]\n[variant.large]\nservers = 20\n";
+    let folder = Folder::empty().file("s.toml", format!("{REGIONS}{variants}"));
+    let text = folder.edgelag("run s.toml").run().sentences();
+    assert!(!text.contains("lost="), "{text}");
+    assert!(
+        text.contains(r#"replica in "c", "b" and "a" down"#),
+        "{text}"
+    );
+}
+
+#[test]
+fn ambiguous_faults_are_refused() {
+    let mut messages = Transcript::default();
+    for more in [
+        "what.replica-down.at = 'a'",
+        "[fault.second]\nwhat.site-down.any_of = ['a', 'b']",
+        "[fault.second]\nwhat.site-down = {}",
+    ] {
+        let folder = Folder::empty().file("s.toml", format!("{REGIONS}{more}\n"));
+        let ran = folder.edgelag("check s.toml").run();
+        ran.exits(2).add_stderr_to(&mut messages, more);
+    }
+    messages.assert_eq(stored("any_of/ambiguous_faults_are_refused"));
+}

@@ -1,0 +1,195 @@
+//! `--minimize` and `--maximize` of a setting. `benches/audit/solve.py` has random questions.
+
+use edgelag::{Options, Status};
+use edgelag_test_support::snapshot::{Transcript, stored};
+
+use crate::edgelag::{Folder, Ran, interrupted};
+
+/// One key behind a TTL, with 2 reads/s and 0.1 writes/s. With a TTL of 4 s, 15.63% of reads are stale
+/// (closed form A1). Without delays, no value is stale for longer than the TTL.
+const TTL: &str = r#"network.rtt.constant = "0s"
+[namespace.kv]
+keys = 1
+replicas = ["IAD"]
+cache.edge.ttl = "60s"
+[client.users]
+at = "SIN"
+reads = "2/s"
+writes = "0.1/s"
+"#;
+
+/// The load keeps 6 servers busy.
+const QUEUE: &str = r#"require = ["utilization < 70%"]
+network.rtt.constant = "0s"
+[namespace.kv]
+keys = 100
+replicas = ["IAD"]
+servers = 20
+service = "10ms"
+[client.users]
+at = "IAD"
+reads = "600/s"
+"#;
+
+fn run(scenario: &str, options: &str) -> Ran {
+    let folder = Folder::empty().file("s.toml", scenario);
+    folder.edgelag(&format!("run s.toml {options}")).run()
+}
+
+/// The solved value of each series.
+fn solved(scenario: &str, options: &str) -> Vec<f64> {
+    let results = run(scenario, &format!("{options} --format json"))
+        .exits(0)
+        .json();
+    let all = results["solved"].as_array().unwrap().iter();
+    all.map(|it| it["value"].as_f64().unwrap()).collect()
+}
+
+/// The lines before the table.
+fn summary(ran: &Ran) -> String {
+    let text = ran.stdout();
+    let lines = text.lines().take_while(|line| !line.is_empty());
+    lines.collect::<Vec<_>>().join(" ")
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_longest_ttl_agrees_with_the_closed_form() {
+    let ttl = solved(
+        TTL,
+        "--require stale_rate<15.63% --maximize ttl --effort 0.1",
+    )[0];
+    assert!((3.8..=4.08).contains(&ttl), "{ttl}");
+}
+
+#[test]
+fn the_fewest_servers_are_exact() {
+    let ran = run(QUEUE, "--minimize servers").exits(0);
+    let expected = "Fewest servers that pass: 9. 8 fails: peak server load 75 % (goal < 70 %).";
+    assert_eq!(summary(&ran), expected);
+}
+
+/// Each server carries 70 reads/s.
+#[test]
+#[ignore = "slow"]
+fn each_case_of_a_sweep_is_solved() {
+    let found = solved(QUEUE, "--maximize traffic --vary servers=5,20 --effort 0.1");
+    for (found, servers) in found.into_iter().zip([5.0, 20.0]) {
+        let share = found * 600.0 / (70.0 * servers);
+        assert!((0.95..=1.005).contains(&share), "{servers}: {found}");
+    }
+}
+
+#[test]
+fn each_variant_is_solved() {
+    let variants = "[variant.slow]\nservice = '20ms'\n[variant.fast]\n";
+    let found = solved(
+        &format!("{QUEUE}{variants}"),
+        "--minimize servers --trials 4",
+    );
+    assert_eq!(found, [18.0, 9.0]);
+}
+
+#[test]
+fn a_wait_is_solved_without_the_cached_miss_that_it_prevents() {
+    let upload = r#"require = ["flow_failures < 1%"]
+        minimize = "after"
+        trials = 4
+        duration = "10min"
+        network.rtt.constant = "100ms"
+        [namespace.files]
+        keys = { count = 10_000_000, existing = 0 }
+        replicas = ["IAD", "FRA"]
+        replication.primary-backup.lag = "2s"
+        cache.edge.ttl = "1d"
+        [client.upload]
+        at = "IAD"
+        arrivals.poisson = "1/s"
+        steps = [{ write = "files" }, { read = "files", at = "FRA", after = "0s" }]
+    "#;
+    let wait = solved(upload, "--set start=cold")[0];
+    assert!((2.05..2.1).contains(&wait), "{wait}");
+}
+
+#[test]
+fn the_limits_of_a_preset_hold() {
+    let on_preset = TTL.replace(
+        "replicas = [\"IAD\"]\ncache.edge.ttl = \"60s\"",
+        "system = 'workers-kv'",
+    );
+    let ran = run(
+        &on_preset,
+        "--require stale_rate<1% --maximize ttl --trials 4 --duration 10min",
+    );
+    let summary = summary(&ran.exits(1));
+    assert!(
+        summary.starts_with("No tested value of TTL from 30 s to"),
+        "{summary}"
+    );
+    assert!(summary.contains("the minimum is 30s"), "{summary}");
+}
+
+#[test]
+fn a_search_says_if_nothing_passes_or_everything_does() {
+    let options = "--minimize servers --trials 4 --require";
+    let ran = run(QUEUE, &format!("{options} read.p50<5ms")).exits(1);
+    assert!(
+        summary(&ran).starts_with("No tested value of servers"),
+        "{}",
+        ran.stdout()
+    );
+
+    let ran = run(QUEUE, "--maximize servers --trials 4").exits(0);
+    assert!(
+        summary(&ran).starts_with("No limit found"),
+        "{}",
+        ran.stdout()
+    );
+}
+
+#[test]
+fn questions_that_cannot_be_searched_are_refused() {
+    let folder = Folder::empty().file("s.toml", QUEUE);
+    let mut messages = Transcript::default();
+    for options in [
+        "--minimize servers --set require=[]",
+        "--minimize servers --vary servers=4,8",
+        "--minimize timeout",
+        "--minimize replicas",
+        "--minimize seed",
+        "--minimize servers --trials 4 --shard 1/2",
+    ] {
+        let ran = folder.edgelag(&format!("run s.toml {options}")).run();
+        ran.exits(2).add_stderr_to(&mut messages, options);
+    }
+    messages.assert_eq(stored(
+        "solve/questions_that_cannot_be_searched_are_refused",
+    ));
+}
+
+#[test]
+fn the_library_finds_the_same_value() {
+    let options = Options::new().minimize("servers").trials(4);
+    let results = edgelag::run(QUEUE, &options).unwrap();
+
+    let solved = &results.solved()[0];
+    assert_eq!(solved.status, Status::Meets);
+    assert_eq!((solved.value, solved.next_value), (Some(9.0), Some(8.0)));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_search_resumes_with_the_same_results() {
+    let command = "run s.toml --require stale_rate<15.63% --maximize ttl --effort 0.1 -o";
+    let folder = Folder::empty().file("s.toml", TTL);
+    folder
+        .edgelag(&format!("{command} whole --threads 1"))
+        .run()
+        .exits(0);
+
+    let resumed = || folder.edgelag(&format!("{command} resumed"));
+    interrupted(resumed, "-INT", "rerun the command to resume");
+    folder.edgelag("report resumed -o partial").run().exits(5);
+    resumed().run().exits(0);
+    assert!(folder.results("whole") == folder.results("resumed"));
+}
