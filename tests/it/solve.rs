@@ -80,6 +80,7 @@ fn each_case_of_a_sweep_is_solved() {
     }
 }
 
+/// The load keeps 12 slow or 6 fast servers busy. Divided by 70%, that is 17.1 and 8.6.
 #[test]
 fn each_variant_is_solved() {
     let variants = "[variant.slow]\nservice = '20ms'\n[variant.fast]\n";
@@ -90,6 +91,7 @@ fn each_variant_is_solved() {
     assert_eq!(found, [18.0, 9.0]);
 }
 
+/// A write reaches FRA after the lag of 2 s and half a round trip: 2.05 s.
 #[test]
 fn a_wait_is_solved_without_the_cached_miss_that_it_prevents() {
     let upload = r#"require = ["flow_failures < 1%"]

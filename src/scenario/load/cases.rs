@@ -394,7 +394,7 @@ impl ResolvedCases {
     ) -> Result<Scenario, LoadError> {
         let limits = self.limits.unwrap_or_default();
         finish_cases(&mut self.cases);
-        // The limit holds for each step of a search, not for all of them together.
+        // The limit holds for each value of a search, not for all of them together.
         if let Some((_, document)) = &self.largest
             && self.search_values.is_empty()
         {
