@@ -1,22 +1,14 @@
 //! Words the answer of a run, and creates its files: tables, charts and the report page.
 
-mod answer;
 mod bundle;
 pub mod charts;
 mod contents;
 mod files;
 mod page;
 mod part;
+mod summary;
 pub mod text;
 
-pub use answer::assumptions::depends_on;
-pub use answer::illustration::Illustrations;
-pub use answer::illustration::STORY;
-pub use answer::live_figures::live_figures;
-pub use answer::sample::sample_in_words;
-pub use answer::{
-    Answer, Extent, Fact, Leaders, Mark, Statement, Table, TableCell, TableColumn, TableRow,
-};
 pub use bundle::Bundle;
 pub use bundle::checksums::Checksums;
 pub use bundle::manifest::manifest_json;
@@ -28,6 +20,14 @@ pub use files::history::{HistoryColumns, WriteEnd, write_history};
 pub use files::scenario_input::{InputContent, ScenarioInput};
 pub use page::{Excerpt, PAGE, PageContent, PageError, THEME, csp_hash, head};
 pub use part::Part;
+pub use summary::assumptions::depends_on;
+pub use summary::illustration::Illustrations;
+pub use summary::illustration::STORY;
+pub use summary::live_figures::live_figures;
+pub use summary::sample::sample_in_words;
+pub use summary::{
+    Answer, Extent, Fact, Leaders, Mark, Statement, Table, TableCell, TableColumn, TableRow,
+};
 pub use text::format::with_unit;
 pub use text::numbers::{amount, exact_time, interval, limit, value_text, with_separators};
 pub use text::shell::{seed_and_trials, shell_quote};
@@ -53,5 +53,5 @@ pub fn is_explanation(name: &str) -> bool {
 
 fn is_chart(file: &str) -> bool {
     let name = file.strip_suffix(".svg").or(file.strip_suffix(".png"));
-    name.is_some_and(|name| answer::illustration::CHART_NAMES.contains(&name))
+    name.is_some_and(|name| summary::illustration::CHART_NAMES.contains(&name))
 }

@@ -8,9 +8,9 @@ use edgelag_model::case::{Case, Population, TraceCounts};
 use edgelag_scenario::Variant;
 
 use super::Bundle;
-use crate::answer::Extent;
-use crate::answer::details::Details;
-use crate::answer::illustration::Illustrations;
+use crate::summary::Extent;
+use crate::summary::details::Details;
+use crate::summary::illustration::Illustrations;
 
 impl Bundle<'_> {
     /// The content of `run.json`. It does not depend on time, thread count or machine.

@@ -6,13 +6,13 @@ pub(crate) mod manifest;
 use edgelag_experiment::{Comparison, Decision, Results};
 use edgelag_scenario::Scenario;
 
-use crate::answer::illustration::Illustrations;
-use crate::answer::junit::junit;
-use crate::answer::{Answer, DecidedRun, Extent};
 use crate::contents::{Report, ResultFile};
 use crate::files;
 use crate::files::scenario_input::ScenarioInput;
 use crate::page::{PAGE, PageContent};
+use crate::summary::illustration::Illustrations;
+use crate::summary::junit::junit;
+use crate::summary::{Answer, DecidedRun, Extent};
 use checksums::Checksums;
 use manifest::manifest_json;
 

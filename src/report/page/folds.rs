@@ -6,9 +6,9 @@ use serde::Deserialize;
 
 use super::tables::{Intervals, joined, legend, table};
 use crate::TABLES;
-use crate::answer::Table;
-use crate::answer::details::AllFigures;
 use crate::charts::Chart;
+use crate::summary::Table;
+use crate::summary::details::AllFigures;
 
 /// The texts of further variants are only in `run.json`.
 const MAX_VARIANTS: usize = 20;

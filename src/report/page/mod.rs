@@ -14,11 +14,11 @@ use maud::{DOCTYPE, Markup, PreEscaped, html};
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
-use crate::answer::Answer;
-use crate::answer::details::Details;
-use crate::answer::illustration::Illustrations;
 use crate::charts::{self, Chart};
 use crate::part::Part;
+use crate::summary::Answer;
+use crate::summary::details::Details;
+use crate::summary::illustration::Illustrations;
 use crate::text::grid::shorten;
 use folds::VariantText;
 pub use head::{csp_hash, head};

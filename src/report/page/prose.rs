@@ -2,7 +2,7 @@
 
 use maud::{Markup, html};
 
-use crate::answer::unbreakable_pieces;
+use crate::summary::unbreakable_pieces;
 
 const NO_BREAK: &str = "\u{a0}";
 

@@ -3,8 +3,8 @@
 use maud::{Markup, html};
 
 use super::prose::{heading, unbroken, with_code};
-use crate::answer::details::Details;
-use crate::answer::{Answer, Fact};
+use crate::summary::details::Details;
+use crate::summary::{Answer, Fact};
 use crate::text::format::capitalised;
 
 /// `notes` are the warnings about the scenario.

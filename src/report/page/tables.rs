@@ -7,9 +7,9 @@ use maud::{Markup, html};
 use unicode_width::UnicodeWidthStr;
 
 use super::prose::{heading, unbroken};
-use crate::answer::setting_grid::{GridCell, SettingGrid};
-use crate::answer::{Mark, Table, TableCell, TableColumn, TableRow};
 use crate::charts::Tone;
+use crate::summary::setting_grid::{GridCell, SettingGrid};
+use crate::summary::{Mark, Table, TableCell, TableColumn, TableRow};
 use crate::text::format::capitalised;
 use crate::text::grid::Grid;
 

@@ -4,7 +4,7 @@ use maud::{Markup, html};
 use unicode_width::UnicodeWidthStr;
 
 use super::prose::unbroken;
-use crate::answer::{Answer, Leaders, Statement, sentence_and_rest};
+use crate::summary::{Answer, Leaders, Statement, sentence_and_rest};
 use crate::text::grid::shorten;
 
 /// A longer title or question loses its middle, so that it cannot push the answer off the screen.

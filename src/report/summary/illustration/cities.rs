@@ -6,10 +6,10 @@ use edgelag_model::topology;
 use edgelag_stats::TrialVariation;
 
 use super::source::{Shown, Source};
-use crate::answer::names::replica_locations;
-use crate::answer::wording::label;
 use crate::charts::bars::{Bar, Bars};
 use crate::charts::{Chart, Plot, Tone};
+use crate::summary::names::replica_locations;
+use crate::summary::wording::label;
 use crate::text::format::capitalised;
 use crate::text::numbers::range;
 

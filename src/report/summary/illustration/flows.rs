@@ -5,10 +5,10 @@ use edgelag_experiment::{Effect, Incidents, TimeSetting, TimeToChoose};
 use edgelag_model::case::{Figure, Period, Selection};
 
 use super::source::Source;
-use crate::answer::flows::FlowWording;
 use crate::charts::needed_time::{NeededTime, TimeMark};
 use crate::charts::values::{Limit, Sample, for_drawing};
 use crate::charts::{Chart, Plot};
+use crate::summary::flows::FlowWording;
 use crate::text::numbers::exact_time;
 
 pub(super) const NAMES: [&str; 2] = ["flow-time-1", "flow-time-2"];

@@ -8,11 +8,11 @@ use edgelag_experiment::{Decision, Status, unbeaten};
 use edgelag_model::case::{Figure, Goal, Selection};
 
 use super::source::Source;
-use crate::answer::names::CaseKind;
-use crate::answer::wording::label;
 use crate::charts::trade_off::{Dimension, NamedDot, TradeOff};
 use crate::charts::values::Quantity;
 use crate::charts::{Chart, Plot, Tone};
+use crate::summary::names::CaseKind;
+use crate::summary::wording::label;
 
 /// The chart by the figures of the verdict, and the one by the median in place of read p99.
 pub(super) const NAMES: [&str; 2] = ["trade-off", "trade-off-median"];

@@ -4,11 +4,11 @@ use edgelag_experiment::{Incidents, TimelineMetric, TimelinePoint};
 use edgelag_model::case::{Figure, Timing};
 
 use super::source::{Shown, Source};
-use crate::answer::sample::omits_time;
-use crate::answer::simulated::incidents_in_words;
 use crate::charts::timeline::{Course, Line, Timeline};
 use crate::charts::values::{Quantity, for_drawing};
 use crate::charts::{Chart, Plot, Tone};
+use crate::summary::sample::omits_time;
+use crate::summary::simulated::incidents_in_words;
 use crate::text::numbers::exact_time;
 
 pub(super) const FAILURES: &str = "timeline";

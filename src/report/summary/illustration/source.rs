@@ -3,10 +3,10 @@
 use edgelag_experiment::{CaseSummary, Curves, FigureValue, Figures, Profile};
 use edgelag_model::case::{Case, Figure, Goal, Selection, Unit};
 
-use crate::answer::DecidedRun;
-use crate::answer::wording::Wording;
 use crate::charts::Chart;
 use crate::charts::values::{Limit, Value, for_drawing};
+use crate::summary::DecidedRun;
+use crate::summary::wording::Wording;
 use crate::text::format::capitalised;
 use crate::text::numbers::{PER_MONTH, interval, limit};
 

@@ -5,13 +5,13 @@ use edgelag_model::case::{Figure, Selection};
 use edgelag_stats::Estimate;
 
 use super::source::{Shown, Source};
-use crate::answer::names::quoted;
-use crate::answer::wording::cause_in_words;
 use crate::charts::bars::{Bar, Bars};
 use crate::charts::latency::{Class, Histogram, Latency};
 use crate::charts::values::{Sample, Value, for_drawing};
 use crate::charts::visibility::Visibility;
 use crate::charts::{Chart, Plot, Tone};
+use crate::summary::names::quoted;
+use crate::summary::wording::cause_in_words;
 use crate::text::format::capitalised;
 use crate::text::numbers::{AT_LEAST, exact_time, percent, range};
 
