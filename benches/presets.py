@@ -56,7 +56,7 @@ def measure(edgelag, preset, rates):
         if code not in (0, 1, 3):
             return "**refused**"
         output.seek(0)
-        summary = " ".join(json.load(output)["verdict"])
+        summary = " ".join(json.load(output)["summary"])
 
     seconds = usage.ru_utime + usage.ru_stime
     parts = [f"**{seconds:.0f}**" if seconds > MAX_SECONDS else f"{seconds:.1f}"]

@@ -106,13 +106,13 @@ def interval(row):
 
 
 def says(results, words):
-    return any(words in line for line in results["verdict"])
+    return any(words in line for line in results["summary"])
 
 
 def differences(full, sampled):
     """The estimates that differ, by their name and the direction of the difference."""
     found = {}
-    if says(sampled, "Overloaded") and not says(full, "Overloaded"):
+    if says(sampled, "overload") and not says(full, "overload"):
         found["overloaded", True] = "only the sample is overloaded"
 
     others = estimates(sampled)
@@ -142,7 +142,7 @@ def compare(edgelag, family, settings):
     if not sampled.get("sample"):
         return Result(family, "not sampled")
 
-    outcome = "inconclusive" if says(sampled, "inconclusive: a sample") else "agrees"
+    outcome = "inconclusive" if says(sampled, "a sample can't reproduce") else "agrees"
     if outcome == "inconclusive" and not sampled["estimates"]:
         return Result(family, outcome)
 

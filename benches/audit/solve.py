@@ -172,7 +172,7 @@ def ask(edgelag, seed, family, number):
     code, output, cpu_seconds = run(edgelag, question)
     name = f"--seed {seed} --show {family}:{number}"
     if code != 0:
-        reason = json.loads(output)["verdict"] if code in (1, 3) else output.strip()[:200]
+        reason = json.loads(output)["summary"] if code in (1, 3) else output.strip()[:200]
         return Result(family, "unsolved", cpu_seconds, f"{name}: {reason}")
 
     value = json.loads(output)["solved"][0]["value"]

@@ -1,18 +1,21 @@
 //! The JSON document that `--format json` prints, and its schema.
 
+use itertools::Itertools;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use edgelag_experiment::{Compared, Decision, FigureValue, Missing, Profile, SolvedValue, Status};
-use edgelag_model::case::Selection;
-use edgelag_report::{Bundle, Extent, Statement};
+use edgelag_experiment::{
+    Candidate, Compared, Decision, FigureValue, Missing, SolvedValue, Status,
+};
+use edgelag_model::case::{Figure, Selection};
+use edgelag_report::{Bundle, Extent, sample_in_words};
 
 use crate::estimate::Estimate;
 use crate::goal_check::GoalCheck;
 
 /// The version of the format. New fields do not change it; removing a field or changing its meaning
 /// does.
-const VERSION: u32 = 2;
+const VERSION: u32 = 3;
 
 /// Results of `edgelag run` or `edgelag report`.
 ///
@@ -21,27 +24,26 @@ const VERSION: u32 = 2;
 /// are beyond the end of the trial.
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct ResultsDocument<'a> {
-    /// Version of this format: 2. New fields may appear in the same version.
+    /// Version of this format: 3. New fields may appear in the same version.
     version: u32,
     /// Name of the scenario, from its file name.
     scenario: &'a str,
     /// Title of the scenario; may be empty.
     title: &'a str,
-    /// The lines of the verdict, as in the terminal and on the report page.
-    verdict: Vec<String>,
-    /// The warnings below the verdict.
-    warnings: Vec<String>,
+    /// The lines of the summary, as in the terminal and on the report page.
+    summary: Vec<String>,
     /// Whether some case meets the goals (exit code 0), none does (1), or the trials cannot decide
     /// (3); null without goals.
     outcome: Option<Status>,
-    /// Labels of the cases that the verdict recommends: none, one, or several that tie.
+    /// Labels of the cases that pass and are the best in the objective: none, one, or several that
+    /// tie.
     chosen: Vec<String>,
     /// The value that a search has found for each system, variant or point of a sweep; only if the
     /// objective is a setting.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     solved: Vec<SolvedValue>,
-    /// The main metrics of each case, the best case first or in the order of the number that
-    /// varies.
+    /// The main statistics of each metric, case by case. Those of thresholds, the objective and
+    /// `show` come first.
     metrics: Vec<MetricEntry>,
     /// Warnings about the scenario, to read before trusting the results.
     #[serde(skip_serializing_if = "<[String]>::is_empty")]
@@ -75,8 +77,7 @@ impl<'a> ResultsDocument<'a> {
     /// The document of results.
     pub fn new(bundle: &Bundle<'a>) -> Self {
         let decision = bundle.decision();
-        let answer = bundle.answer(&decision, Extent::Usual);
-        let label = |&case: &usize| decision.profiles[case].assessment.case.clone();
+        let label = |&case: &usize| decision.candidates[case].assessment.case.clone();
 
         let report = bundle.report();
         let case_runs = &bundle.results.case_runs;
@@ -95,11 +96,10 @@ impl<'a> ResultsDocument<'a> {
             version: VERSION,
             scenario: report.scenario,
             title: report.title,
-            verdict: answer.verdict.iter().map(Statement::to_sentence).collect(),
-            sample: answer.sample().map(str::to_owned),
-            warnings: answer.warnings,
+            summary: bundle.summary(&decision, Extent::Usual).lines,
+            sample: sample_in_words(&Vec::from_iter(&bundle.scenario.cases)),
             outcome: decision.outcome,
-            chosen: decision.verdict.chosen().iter().map(label).collect(),
+            chosen: decision.chosen.iter().map(label).collect(),
             solved: decision.solved_values(),
             metrics: MetricEntry::all(&decision),
             notes: bundle.warnings,
@@ -118,7 +118,7 @@ impl<'a> ResultsDocument<'a> {
     }
 }
 
-/// One metric of one case, as in the table of the answer.
+/// One metric of one case, as in the table of the summary.
 #[derive(Debug, Serialize, JsonSchema)]
 #[schemars(rename = "Metric")]
 struct MetricEntry {
@@ -149,28 +149,28 @@ struct MetricEntry {
 
 impl MetricEntry {
     fn all(decision: &Decision) -> Vec<MetricEntry> {
-        let shown = &decision.shown;
-        let selections = [&shown.required[..], &shown.optional, &shown.further].concat();
+        let objective = decision.objective.map(|it| &it.selection);
+        let goals = decision.goals().into_iter().map(|goal| &goal.selection);
+        let asked = goals.chain(objective).chain(decision.shown()).cloned();
 
-        let mut entries = Vec::new();
-        for &case in &shown.all_cases {
-            let profile = &decision.profiles[case];
-            entries.extend(
-                selections
-                    .iter()
-                    .map(|selection| MetricEntry::of(profile, selection)),
-            );
-        }
-        entries
+        let candidates = &decision.candidates;
+        let is_known = |&figure: &Figure| candidates.iter().any(|it| it.value(figure).is_ok());
+        let others = Figure::all().filter(is_known).map(Selection::of);
+        let selections: Vec<Selection> = asked.chain(others).unique().collect();
+
+        let pairs = candidates.iter().cartesian_product(&selections);
+        pairs
+            .map(|(candidate, it)| MetricEntry::new(candidate, it))
+            .collect()
     }
 
-    fn of(profile: &Profile, selection: &Selection) -> MetricEntry {
-        let reading = profile.reading(selection);
-        let value = reading.ok();
+    fn new(candidate: &Candidate, selection: &Selection) -> MetricEntry {
+        let reading = candidate.value(selection);
+        let value = reading.as_ref().ok();
         let interval = value.and_then(|value| value.estimate.interval);
 
         MetricEntry {
-            case: profile.assessment.case.clone(),
+            case: candidate.assessment.case.clone(),
             metric: selection.figure.name(),
             namespace: value.and_then(FigureValue::namespace_in_files),
             location: value.and_then(|value| value.location.clone()),
@@ -180,7 +180,7 @@ impl MetricEntry {
             ci_lo: interval.map(|(low, _)| low),
             ci_hi: interval.map(|(_, high)| high),
             at_least: value.is_some_and(|value| value.is_at_least),
-            missing: reading.err().map(Missing::name),
+            missing: reading.as_ref().err().copied().map(Missing::name),
         }
     }
 }

@@ -25,6 +25,8 @@ pub struct Edits {
     pub minimize: Option<String>,
     /// The metric or setting whose highest value is sought.
     pub maximize: Option<String>,
+    /// The metrics that the summary leads with.
+    pub show: Vec<String>,
     /// The simulated time of a trial, with its unit.
     pub duration: Option<String>,
     /// Whether invalid rows of traces are skipped.
@@ -70,6 +72,9 @@ impl Edits {
         }
         settings.extend(self.minimize.as_deref().map(Setting::minimize));
         settings.extend(self.maximize.as_deref().map(Setting::maximize));
+        if !self.show.is_empty() {
+            settings.push(Setting::show(&self.show));
+        }
 
         settings.extend(self.vary.iter().map(Setting::vary));
         if !self.on.is_empty() {
@@ -125,6 +130,7 @@ impl Edits {
             ("--require", &self.require[..]),
             ("--minimize", self.minimize.as_slice()),
             ("--maximize", self.maximize.as_slice()),
+            ("--show", &self.show[..]),
             ("--duration", self.duration.as_slice()),
             ("--effort", self.effort.as_slice()),
             ("--set", &self.set[..]),

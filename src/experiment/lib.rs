@@ -14,25 +14,15 @@ pub use curves::{
     TimelinePoint, VisibilityPoint, curves,
 };
 pub use decision::assessment::Assessment;
-pub use decision::assumed::{Aspect, Assuming};
-pub use decision::caveats::Caveat;
+pub use decision::candidate::{Candidate, CaseResults, MainCause};
 pub use decision::checks::{Check, Doubt, Status};
-pub use decision::choice::{Choice, Drawback, MAX_NAMED, Miss, Pick};
 pub use decision::compare::{Compared, Comparison, DifferenceVerdict, compare};
 pub use decision::conclusion::Decision;
-pub use decision::decisive_values::Assumption;
-pub use decision::decisive_values::{Staleness, SystemValues};
-pub use decision::differences::{Extremes, Trend, TrendStep, is_clearly_worse, unbeaten};
+pub use decision::difference::{are_different, has_gap};
 pub use decision::figures::{FigureValue, Figures, Lack, Missing};
-pub use decision::findings::{CaseVerdict, Finding, NamespaceFinding};
-pub use decision::flow_advice::{Effect, FlowAdvice, FlowDoubt, StepBreaks};
-pub use decision::flow_times::{TimeSetting, TimeToChoose};
-pub use decision::profile::{Incidents, MainCause, Profile};
-pub use decision::rounding::{Bound, MAX_EXTRA_DIGITS, Rounded, TimeUnit};
+pub use decision::rounding::{Bound, MAX_EXTRA_DIGITS, Rounded, TimeUnit, digits_to_distinguish};
 pub use decision::rounds::{Standing, next_round};
 pub use decision::search::{Attempt, SearchProgress, Solution, Solutions, SolvedValue, Tested};
-pub use decision::shown::Shown;
-pub use decision::verdict::Verdict;
 pub use faults::Faults;
 pub use faults::intervals::fault_locations;
 pub use faults::intervals::{FaultInterval, fault_label};

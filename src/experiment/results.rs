@@ -10,11 +10,10 @@ use edgelag_sim::Execution;
 
 use crate::curves::{Curves, FlowCurve, curves, flow_curves};
 use crate::decision::assessment::Assessment;
+use crate::decision::candidate::CaseResults;
 use crate::decision::checks::Check;
 use crate::decision::compare::{Comparison, Side, compare_sides};
 use crate::decision::conclusion::Decision;
-use crate::decision::flow_advice::FlowAdvice;
-use crate::decision::profile::CaseResults;
 use crate::faults::Faults;
 use crate::summary::{CaseSummary, FailureMetrics, Summary};
 use crate::trials::CaseTrials;
@@ -30,8 +29,6 @@ pub struct Results {
     pub curves: Vec<Curves>,
     /// The curves of flows, by case, client and step.
     pub flow_curves: Vec<FlowCurve>,
-    /// What each case says about its flows, in the order of `case_runs`.
-    pub(crate) flow_advice: Vec<Vec<FlowAdvice>>,
     /// The faults, by case and namespace.
     pub faults: Vec<Faults>,
     /// How each case does against its goals, in the order of `case_runs`.
@@ -106,7 +103,6 @@ impl Results {
                 curves.timeline.clear();
             }
         }
-        let flow_advice = FlowAdvice::of_case(known, &case_summary);
 
         let mut summary = Summary::default();
         summary.push(case_summary);
@@ -116,7 +112,6 @@ impl Results {
             summary,
             curves,
             flow_curves: flow_curves(known),
-            flow_advice: vec![flow_advice],
             faults: Faults::of(known),
             assessments: vec![Assessment::new(outcome)],
         }
@@ -138,7 +133,6 @@ impl Results {
         self.summary.append(more.summary);
         self.curves.extend(more.curves);
         self.flow_curves.extend(more.flow_curves);
-        self.flow_advice.extend(more.flow_advice);
         self.faults.extend(more.faults);
         self.assessments.extend(more.assessments);
     }
@@ -172,11 +166,11 @@ impl Results {
     ///
     /// # Panics
     /// If a case of the results is not one of the scenario.
-    pub fn decide(&self, scenario: &Scenario) -> Decision {
+    pub fn decide<'a>(&'a self, scenario: &'a Scenario) -> Decision<'a> {
         let labels = scenario.cases.iter().map(|case| case.label.as_str());
         let position_by_label: FxHashMap<&str, usize> = labels.zip(0..).collect();
         let mut curves = self.curves.chunk_by(|a, b| a.case == b.case);
-        let mut flows = self.flow_advice.iter();
+        let mut faults = self.faults.chunk_by(|a, b| a.case == b.case);
 
         let mut cases = Vec::new();
         for (summary, assessment) in self.summary.cases().iter().zip(&self.assessments) {
@@ -184,24 +178,13 @@ impl Results {
             cases.push(CaseResults {
                 position,
                 case: &scenario.cases[position],
-                values: &scenario.system_values[position],
                 summary,
                 assessment,
                 curves: curves.next().unwrap_or_default(),
-                flows: flows.next().map_or(&[], Vec::as_slice),
+                faults: faults.next().unwrap_or_default(),
             });
         }
-
-        let mut varied = scenario.axes.iter().filter(|axis| axis.values.len() > 1);
-        let is_one_number = match (varied.next(), varied.next()) {
-            (Some(axis), None) => !axis.numbers.is_empty() && scenario.variants.is_empty(),
-            _ => false,
-        };
-        let decision = Decision::of(scenario, &cases, is_one_number);
-        if scenario.has_several_files && decision.objective.is_none() && scenario.search.is_none() {
-            return decision.requiring_each();
-        }
-        decision
+        Decision::new(scenario, &cases)
     }
 
     /// The expected number of simulated operations in all finished trials.

@@ -1,4 +1,4 @@
-//! Words the answer of a run, and creates its files: tables, charts and the report page.
+//! Words the summary of a run, and creates its files: tables, charts and the report page.
 
 mod bundle;
 pub mod charts;
@@ -20,14 +20,11 @@ pub use files::history::{HistoryColumns, WriteEnd, write_history};
 pub use files::scenario_input::{InputContent, ScenarioInput};
 pub use page::{Excerpt, PAGE, PageContent, PageError, THEME, csp_hash, head};
 pub use part::Part;
-pub use summary::assumptions::depends_on;
 pub use summary::illustration::Illustrations;
 pub use summary::illustration::STORY;
 pub use summary::live_figures::live_figures;
 pub use summary::sample::sample_in_words;
-pub use summary::{
-    Answer, Extent, Fact, Leaders, Mark, Statement, Table, TableCell, TableColumn, TableRow,
-};
+pub use summary::{Extent, Fact, Mark, RunSummary, Table, TableCell, TableColumn, TableRow};
 pub use text::format::with_unit;
 pub use text::numbers::{amount, exact_time, interval, limit, value_text, with_separators};
 pub use text::shell::{seed_and_trials, shell_quote};

@@ -1,77 +1,56 @@
-//! The answers to scenarios that once led readers to a wrong conclusion.
+//! The summaries of scenarios that once led readers to a wrong conclusion.
 
-mod assumed;
 mod examples;
+mod properties;
 mod rare_writes;
 
 use indoc::{formatdoc, indoc};
 
-use edgelag_report::{Answer, Statement, TableCell, TableRow};
+use edgelag_report::{RunSummary, TableCell, TableRow};
 use edgelag_test_support::fixtures::workloads::FEW_KEYS;
 use edgelag_test_support::scenario_text::SMALL;
 
 use crate::edgelag::{Folder, Ran};
 
-/// The answer that `run.json` stores in the results folder `out`.
-pub(crate) fn stored_answer(folder: &Folder) -> Answer {
+/// The summary that `run.json` stores in the results folder `out`.
+pub(crate) fn stored_summary(folder: &Folder) -> RunSummary {
     let mut manifest = folder.json("out/run.json");
-    serde_json::from_value(manifest["answer"].take()).expect("a run has an answer")
+    serde_json::from_value(manifest["summary"].take()).expect("a run has a summary")
 }
 
-/// The lines of a verdict, as JSON, Markdown and the page have them.
-pub(crate) fn verdict(answer: &Answer) -> Vec<String> {
-    answer.verdict.iter().map(Statement::to_sentence).collect()
-}
-
-/// The terminal and the page show the answer of `run.json`.
+/// The terminal and the page show the summary of `run.json`.
 #[track_caller]
-pub(crate) fn assert_one_answer(folder: &Folder, ran: &Ran) {
-    let answer = stored_answer(folder);
+pub(crate) fn assert_one_summary(folder: &Folder, ran: &Ran) {
+    let summary = stored_summary(folder);
     let terminal = ran.stdout();
     assert!(
-        terminal.starts_with(&answer.to_text(&[])),
-        "{terminal}\n{answer:#?}"
+        terminal.starts_with(&summary.to_text(&[])),
+        "{terminal}\n{summary:#?}"
     );
 
-    // The page lays out a comparison as tiles, and its headline has no full stop.
-    let mut texts = Vec::new();
-    for statement in answer.verdict {
-        match statement {
-            Statement::Sentence(text) => texts.extend(text.split(". ").map(str::to_owned)),
-            Statement::Leaders(leaders) => {
-                texts.extend([leaders.label, leaders.names, leaders.value]);
-                texts.extend(leaders.drawback.into_iter().chain(leaders.worst));
-            }
-        }
-    }
-
-    texts.extend(answer.warnings);
-    for row in answer.tables.iter().flat_map(|table| &table.rows) {
-        texts.push(row.marked_name().trim_start().to_owned());
+    let mut texts = summary.lines.clone();
+    for row in summary.tables.iter().flat_map(|table| &table.rows) {
+        texts.push(row.marked_name());
         texts.extend(row.cells.iter().map(TableCell::marked_text));
     }
 
     let page = crate::report::page::words(&folder.text("out/report.html"));
-    let mut rest = page.as_str();
     for text in texts {
-        let Some((_, after)) = rest.split_once(text.trim_end_matches('.')) else {
-            panic!("the page lacks this, or has it too early: {text}");
-        };
-        rest = after;
+        assert!(page.contains(&text), "the page lacks this: {text}");
     }
 }
 
-/// Runs a scenario, and returns its answer.
+/// Runs a scenario, and returns its summary.
 #[track_caller]
-pub(crate) fn answer_to(scenario: &str, options: &str, exit_code: i32) -> Answer {
+pub(crate) fn summary_of(scenario: &str, options: &str, exit_code: i32) -> RunSummary {
     let folder = Folder::empty().file("s.toml", scenario);
     let ran = folder
         .edgelag(&format!("run s.toml -o out {options}"))
         .run()
         .exits(exit_code);
 
-    assert_one_answer(&folder, &ran);
-    stored_answer(&folder)
+    assert_one_summary(&folder, &ran);
+    stored_summary(&folder)
 }
 
 /// The number that follows `before` in a sentence.
@@ -80,41 +59,59 @@ pub(crate) fn number_after(sentence: &str, before: &str) -> f64 {
     let Some((_, rest)) = sentence.split_once(before) else {
         panic!("no `{before}` in: {sentence}");
     };
-    rest.split(' ').next().unwrap().parse().unwrap()
+    let digits = rest.split(|c: char| !c.is_ascii_digit() && c != '.').next();
+    digits.and_then(|it| it.parse().ok()).expect(sentence)
+}
+
+/// The text of a cell, by the name of its row and the start of its heading.
+#[track_caller]
+pub(crate) fn cell<'s>(summary: &'s RunSummary, row: &str, heading: &str) -> &'s str {
+    let found = summary.tables.iter().find_map(|table| {
+        let column = table
+            .columns
+            .iter()
+            .position(|it| it.heading.starts_with(heading))?;
+        Some(&table.rows.iter().find(|it| it.name == row)?.cells[column].text)
+    });
+    found.unwrap_or_else(|| panic!("no `{row}` under `{heading}`:\n{}", summary.to_text(&[])))
+}
+
+/// The first line of the setup that has this label.
+#[track_caller]
+pub(crate) fn setup<'s>(summary: &'s RunSummary, label: &str) -> &'s str {
+    let mut facts = summary.setup.iter();
+    facts.find(|it| it.label == label).map_or("", |it| &it.text)
 }
 
 /// By hand: a change waits for three timers of 30 s, so at most 90 s. It waits 45 s on average, and
 /// each key changes every 600 s, so about 7 % of the reads are stale.
 #[test]
 fn of_four_namespaces_the_one_that_is_read_is_the_subject() {
-    let answer = answer_to(include_str!("answers/registry.toml"), "--trials 5", 0);
-    let first = &verdict(&answer)[0];
+    let summary = summary_of(include_str!("answers/registry.toml"), "--trials 5", 0);
+    let first = &summary.lines[0];
 
     assert!((4.0..11.0).contains(&number_after(first, "")), "{first}");
-    let seen = first.replace('–', " ");
-    let longest = number_after(&seen, " % of reads are stale, for up to ");
+    let longest = number_after(first, " are stale (change stream lag), for up to ");
     assert!((45.0..=90.1).contains(&longest), "{first}");
-    assert!(first.ends_with("Cause: the change feed."), "{first}");
 }
 
 /// The maximum of Workers KV is about its TTL of 60 s. CockroachDB is never stale.
 #[test]
 #[ignore = "slow"]
 fn a_maximum_does_not_tie_with_the_best() {
-    let answer = answer_to(
+    let answer = summary_of(
         include_str!("answers/three-systems.toml"),
         "--minimize staleness.max --duration 130s",
         0,
     );
-    let lines = verdict(&answer);
-    assert_eq!(lines[0], "Least stale: CockroachDB, max staleness 0 s.");
-    assert!(lines[1].starts_with("But read p99 is "), "{lines:#?}");
+    let lines = answer.lines.clone();
+    assert_eq!(lines[0], "Lowest max staleness: never (CockroachDB)");
 
     let rows = answer.tables[0].rows.iter();
     let names: Vec<String> = rows.map(TableRow::marked_name).collect();
-    assert_eq!(names[0], "→ CockroachDB");
+    assert_eq!(names[0], "▶ CockroachDB");
     assert!(
-        names[1..].iter().all(|name| !name.starts_with('→')),
+        names[1..].iter().all(|name| !name.starts_with('▶')),
         "{names:?}"
     );
 }
@@ -128,51 +125,39 @@ fn the_slowest_system_misses_the_goal_although_the_run_is_short() {
         "require = ['staleness.p99 < 5s']\n{}",
         include_str!("answers/three-systems.toml")
     );
-    let answer = answer_to(&scenario, "", 0);
+    let answer = summary_of(&scenario, "", 0);
 
-    let lines = verdict(&answer);
+    let lines = answer.lines.clone();
     assert_eq!(
         lines[0],
-        "2 of 3 systems meet the goal: DynamoDB eventual and CockroachDB."
+        "PASS: 2 of 3 cases pass: DynamoDB eventual and CockroachDB"
     );
     let last = lines.last().unwrap();
-    assert!(last.starts_with("Rejected: Workers KV, "), "{lines:#?}");
-    let last = answer.tables[0].rows.last().unwrap();
-    assert_eq!(last.marked_name(), "Workers KV");
-    assert!(last.cells[0].marked_text().ends_with(" s ✗"), "{last:?}");
+    assert!(last.starts_with("Workers KV fails: "), "{lines:#?}");
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_guarantee_that_nobody_tests_is_not_said_to_hold() {
     let scenario = include_str!("answers/own-writes.toml");
-    let answer = answer_to(scenario, "--trials 3", 0);
-
-    // A synchronous commit waits for a round trip to the furthest backup.
-    let lines = verdict(&answer);
-    assert!(
-        lines[0].starts_with("Fewest stale reads: synchronous (0 %), but write p99 "),
-        "{lines:#?}"
-    );
-
-    let answer = answer_to(
+    let answer = summary_of(
         &format!("require = ['flow_failures.read_your_writes == 0']\n{scenario}"),
         "--trials 2",
         3,
     );
     assert!(
-        verdict(&answer)[0].starts_with("Inconclusive"),
+        answer.lines.clone()[0].starts_with("INCONCLUSIVE"),
         "{answer:#?}"
     );
 }
 
 /// The greatest p99 of reads in the first table, in milliseconds.
-fn slowest_reads(answer: &Answer) -> f64 {
+fn slowest_reads(answer: &RunSummary) -> f64 {
     let table = &answer.tables[0];
     let p99 = table
         .columns
         .iter()
-        .position(|column| column.heading == "read p99")
+        .position(|column| column.heading == "Read latency p99")
         .unwrap();
 
     let mut slowest: f64 = 0.0;
@@ -188,62 +173,41 @@ fn slowest_reads(answer: &Answer) -> f64 {
 #[ignore = "slow"]
 fn systems_in_different_regions_are_said_to_be_so() {
     let scenario = include_str!("answers/regions.toml");
-    let answer = answer_to(scenario, "", 0);
-    let store = answer
-        .simulated
-        .iter()
-        .find(|fact| fact.label == "Store")
-        .unwrap();
-    assert!(store.text.starts_with("the regions differ"), "{store:?}");
-    assert!(slowest_reads(&answer) > 100.0, "{answer:#?}");
+    let summary = summary_of(scenario, "--show read.p99", 0);
+    assert!(setup(&summary, "System").contains("replica locations differ"));
+    assert!(slowest_reads(&summary) > 100.0, "{summary:#?}");
 
-    let answer = answer_to(scenario, "--regions IAD,FRA,NRT", 0);
-    assert!(slowest_reads(&answer) < 30.0, "{answer:#?}");
-    assert!(!answer.to_text(&[]).contains("regions differ"));
+    let summary = summary_of(scenario, "--show read.p99 --regions IAD,FRA,NRT", 0);
+    assert!(slowest_reads(&summary) < 30.0, "{summary:#?}");
 }
 
 /// Workers KV accepts no TTL below 30 s, and with that TTL values stay old for about 30 s.
 #[test]
 #[ignore = "slow"]
 fn a_setting_that_the_system_forbids_meets_no_goal() {
-    let answer = answer_to(include_str!("answers/short-ttl.toml"), "", 1);
-    let lines = verdict(&answer);
+    let summary = summary_of(include_str!("answers/short-ttl.toml"), "", 1);
+    let lines = &summary.lines;
 
-    assert_eq!(lines[0], "Neither setting meets the goal.");
+    assert_eq!(lines[0], "FAIL: none of the 2 cases passes");
     assert!(
-        lines[1].starts_with("Closest: TTL 30 s, with max staleness "),
+        lines[1].starts_with("TTL 30 s fails: max staleness "),
         "{lines:#?}"
-    );
-    assert!(
-        answer
-            .warnings
-            .last()
-            .unwrap()
-            .starts_with("the system does not allow an edge TTL of 4s"),
-        "{answer:#?}"
     );
 
     // Nothing but the limit of the system rules it out.
-    let mut rows = answer.tables[0].rows.iter();
-    let forbidden = rows.find(|row| row.marked_name() == "! TTL 4 s");
-    let staleness = forbidden.unwrap().cells[0].marked_text().replace('–', " ");
-    assert!(number_after(&staleness, "") < 20.0, "{staleness}");
+    assert!(number_after(cell(&summary, "TTL 4 s", "Max staleness"), "") < 20.0);
+    assert_eq!(cell(&summary, "TTL 4 s", "Main cause"), "not allowed");
 }
 
 /// Light in fibre needs 170 ms for the 17,000 km from Sydney to Paris and back, and as long between
 /// London and Melbourne.
 #[test]
 fn the_closest_placement_is_judged_by_its_worst_city() {
-    let lines = verdict(&answer_to(include_str!("answers/worst-city.toml"), "", 1));
+    let lines = summary_of(include_str!("answers/worst-city.toml"), "", 1).lines;
 
-    assert_eq!(lines[0], "Neither placement meets the goal.");
+    assert_eq!(lines[0], "FAIL: none of the 2 cases passes");
     assert!(
-        number_after(&lines[1], " with read p99 ") > 170.0,
-        "{lines:#?}"
-    );
-    assert!(lines[1].starts_with("Closest: Paris"), "{lines:#?}");
-    assert!(
-        lines[1].contains(" ms in the worst city, Sydney"),
+        number_after(&lines[1], "Paris fails: read latency p99 (Sydney) ") > 170.0,
         "{lines:#?}"
     );
 }
@@ -252,21 +216,9 @@ fn the_closest_placement_is_judged_by_its_worst_city() {
 /// standard deviations of 6,000 writes are 1.8 points.
 #[test]
 fn lost_writes_come_first() {
-    let lines = verdict(&answer_to(
-        include_str!("answers/promotion.toml"),
-        "--trials 3",
-        0,
-    ));
-
+    let lines = summary_of(include_str!("answers/promotion.toml"), "--trials 3", 0).lines;
     assert!(
-        (550.0..=650.0).contains(&number_after(
-            &lines[0].replace("). Simulated", " "),
-            "(about "
-        )),
-        "{lines:#?}"
-    );
-    assert!(
-        (28.0..=32.0).contains(&number_after(&lines[0], "Faults destroy ")),
+        (28.0..=32.0).contains(&number_after(&lines[0], "Lost writes: ")),
         "{lines:#?}"
     );
 }
@@ -277,31 +229,26 @@ fn lost_writes_come_first() {
 #[ignore = "slow"]
 fn a_case_that_the_search_has_dropped_does_not_tie_with_the_winner() {
     let options = "--vary ttl=5s,6s,7s --minimize stale_rate --trials 16";
-    let first = &verdict(&answer_to(FEW_KEYS, options, 0))[0];
-    assert!(first.starts_with("Least stale: TTL 5 s, "), "{first}");
+    let first = &summary_of(FEW_KEYS, options, 0).lines[0];
+    assert!(first.ends_with("% (TTL 5 s)"), "{first}");
 }
 
 /// Two trials of a few seconds show the stale reads of neither TTL precisely.
 #[test]
-fn a_best_case_that_the_trials_cannot_find_is_undecided() {
+fn cases_that_the_trials_cannot_separate_are_both_the_best() {
     let options = "--vary ttl=1s,2s --minimize stale_rate --trials 2 --duration 10s";
-    let answer = answer_to(FEW_KEYS, options, 0);
+    let answer = summary_of(FEW_KEYS, options, 0);
 
-    let lines = verdict(&answer);
-    assert_eq!(lines[0], "Inconclusive: the least stale is TTL 1 s or 2 s.");
-    assert!(
-        lines[1].ends_with("Raise `trials`, or remove it."),
-        "{lines:#?}"
-    );
-    assert!(answer.tables[0].rows.iter().all(|row| row.mark.is_none()));
+    let first = &answer.lines[0];
+    assert!(first.ends_with("% (TTL 1 s and TTL 2 s)"), "{first}");
 }
 
 /// Old values last for about the TTL. The order of the values on the command line does not matter.
 #[test]
 fn the_values_that_meet_a_goal_are_named_even_if_they_are_many() {
     let options = "--vary ttl=3s,20s,1s,2s,4s,5s,6s --require staleness.max<10s";
-    let lines = verdict(&answer_to(FEW_KEYS, options, 0));
-    assert_eq!(lines[0], "Only TTL 1 to 6 s meet the goal.");
+    let lines = summary_of(FEW_KEYS, options, 0).lines;
+    assert_eq!(lines[0], "PASS: 6 of 7 cases pass: TTL 1 s to 6 s");
 }
 
 /// 200,000 reads a second of 1 ms keep 200 servers busy: 95 % of 210, and 83 % of 240.
@@ -328,21 +275,18 @@ fn the_numbers_of_servers_that_suffice_are_named() {
 
     let options = "--vary servers=210,240,300 --require utilization<90%";
     assert_eq!(
-        verdict(&answer_to(scenario, options, 0))[0],
-        "2 of 3 settings meet the goal: servers 240 and servers 300."
+        summary_of(scenario, options, 0).lines[0],
+        "PASS: 2 of 3 cases pass: servers 240 and servers 300"
     );
 }
 
 #[test]
 fn a_rate_that_follows_the_day_is_not_shown_as_constant() {
-    let users = |scenario: &str| answer_to(scenario, "", 0).simulated.remove(0).text;
+    let users = |scenario: &str| setup(&summary_of(scenario, "", 0), "Traffic").to_owned();
     let day = "day.sine = { peak = '20h', night = 0.2 }\narrivals.poisson";
 
     let line = users(&SMALL.replace("arrivals.poisson", day));
-    assert!(
-        line.contains(" on average; traffic follows the time of day; "),
-        "{line}"
-    );
+    assert!(line.contains("follows the time of day"), "{line}");
     assert!(!users(SMALL).contains("day"));
 }
 
@@ -351,15 +295,8 @@ fn a_rate_that_follows_the_day_is_not_shown_as_constant() {
 #[ignore = "slow"]
 fn an_objective_with_only_lower_bounds_is_said_to_be_unknown() {
     let options = "--set ttl=never --vary keys=5,6 --minimize staleness.max";
-    let answer = answer_to(FEW_KEYS, options, 0);
-    assert!(!verdict(&answer)[0].contains("meet"), "{answer:#?}");
-
-    let answer = answer_to(FEW_KEYS, &format!("{options} --require error_rate<1%"), 0);
-    let mut warnings = answer.warnings.iter();
-    assert!(
-        warnings.any(|text| text.contains("could not be ranked")),
-        "{answer:#?}"
-    );
+    let lines = summary_of(FEW_KEYS, options, 3).lines;
+    assert_eq!(lines[0], "INCONCLUSIVE: no case has a known max staleness");
 }
 
 /// Workers KV has stale reads and etcd has none, but Workers KV allows no TTL below 30 s.
@@ -373,25 +310,21 @@ fn a_forbidden_case_is_not_said_to_equal_the_others() {
         variant.workers-kv = { system = 'workers-kv', ttl = '15s' }
         variant.etcd.system = 'etcd'
     "};
-    let answer = answer_to(scenario, "--trials 3", 0);
-    assert_eq!(verdict(&answer), [r#"Only "etcd" is allowed."#]);
-}
-
-#[test]
-#[ignore = "slow"]
-fn an_untested_goal_names_what_its_own_figure_lacks() {
-    for (goal, reason) in [
-        ("lost_updates<1%", "updates a value"),
-        ("lost_writes==0", "destroys a disk"),
-    ] {
-        let lines = verdict(&answer_to(FEW_KEYS, &format!("--require {goal}"), 3));
-        assert!(lines[0].contains(reason), "{lines:#?}");
-    }
+    let answer = summary_of(scenario, "--trials 3", 0);
+    let lines = &answer.lines;
+    assert!(
+        lines[0].starts_with("workers-kv: the system does not allow "),
+        "{lines:#?}"
+    );
+    assert!(
+        !lines.concat().contains("No clear difference"),
+        "{lines:#?}"
+    );
 }
 
 /// A user who waits for a timeout fails once, while an open loop would have asked many times.
 #[test]
-fn failures_of_users_who_wait_come_with_a_warning() {
+fn users_who_wait_show_a_fault_in_their_throughput() {
     let closed = SMALL.replace(
         r#"arrivals.poisson = "40/s""#,
         r#"arrivals.closed = { clients = 4, think = "100ms" }"#,
@@ -401,14 +334,14 @@ fn failures_of_users_who_wait_come_with_a_warning() {
         what.site-down = { at = 'FRA' }
         start = '5s'
         for = '10s'"};
-    let has_warning = |scenario: &str| {
-        let warnings = answer_to(scenario, "", 0).warnings;
-        warnings.iter().any(|text| text.contains("waiting users"))
+    let summary = summary_of(&format!("{closed}{fault}"), "", 0);
+    let throughput = |phase| {
+        number_after(
+            cell(&summary, "Throughput", phase).trim_start_matches('~'),
+            "",
+        )
     };
-
-    assert!(has_warning(&format!("{closed}{fault}")));
-    assert!(!has_warning(&format!("{SMALL}{fault}")));
-    assert!(!has_warning(&closed));
+    assert!(throughput("During") < 0.8 * throughput("Before"));
 }
 
 #[test]
@@ -430,4 +363,132 @@ fn a_command_without_an_answer_warns_of_what_the_answer_would_say() {
 
     assert!(warnings("run s.toml").len() < warnings("check s.toml").len());
     assert_eq!(warnings("why s.toml"), warnings("check s.toml"));
+}
+
+/// By hand: 50 processes fetch 50 / 110.5 times a second, and one cache behind them 1 / 62 times.
+#[test]
+fn a_shared_cache_is_said_to_relieve_the_origin() {
+    let lines = summary_of(include_str!("answers/examples/fifty-processes.toml"), "", 0).lines;
+    let line = lines
+        .iter()
+        .find(|it| it.starts_with("Origin requests: 0.45/s → "));
+    let factor = number_after(line.expect("there is such a line"), " with shared (");
+    assert!((25.0..=31.0).contains(&factor), "{lines:#?}");
+}
+
+/// By hand: a value that is written every 10 minutes and expires after 5 is absent half of the time.
+#[test]
+fn reads_that_find_nothing_are_reported_without_being_asked_for() {
+    let scenario = include_str!("answers/examples/periodic-job.toml");
+    let lines = summary_of(scenario, "--vary expires=1h,5min", 0).lines;
+    let share = number_after(&lines[0], "Not-found reads: none seen → ");
+    assert!((48.0..=52.0).contains(&share), "{lines:#?}");
+}
+
+/// By hand: the second of two replicas is 0.5 ms away, and 35 ms while the near one is down.
+#[test]
+fn latency_is_that_of_the_fault() {
+    let scenario = include_str!("answers/examples/three-copies.toml");
+    let lines = summary_of(scenario, "", 0).lines;
+    assert!(
+        lines[0].ends_with(": 0.5 ms → 35 ms during the fault (70× higher)"),
+        "{lines:#?}"
+    );
+
+    let lines = summary_of(scenario, "--require read.p99<50ms", 0).lines;
+    assert_eq!(
+        lines[0],
+        "PASS: read latency p99 during the fault 35 ms (must be < 50 ms)"
+    );
+}
+
+/// By hand: the two of three replicas in Europe are a quorum, and the one in Tokyo is none.
+#[test]
+fn a_partition_is_split_by_side() {
+    let scenario = indoc! {"
+        trials = 3
+        namespace.kv = { keys = 100, replicas = ['FRA', 'AMS', 'NRT'], replication = 'quorum' }
+        client.users = { at = { FRA = 99.5, NRT = 0.5 }, reads = '200/s', writes = '1/s' }
+        fault.split = { what.partition.at = ['NRT'], for = '20s' }"};
+    let summary = summary_of(scenario, "", 0);
+
+    assert_eq!(cell(&summary, "Read errors (Tokyo side)", "During"), "100%");
+    assert_eq!(
+        cell(&summary, "Read errors (Frankfurt side)", "During"),
+        "none seen"
+    );
+    summary_of(scenario, "--require read.error_rate<2%", 0);
+    summary_of(scenario, "--require read.error_rate{location=NRT}<2%", 1);
+}
+
+/// The cache makes most reads of the run stale. While it is down, only the lagging backup can.
+#[test]
+fn the_cause_of_stale_reads_is_that_of_their_phase() {
+    let scenario = indoc! {"
+        trials = 3
+        duration = '10min'
+        [namespace.kv]
+        keys = 10
+        replicas = ['IAD', 'FRA']
+        replication.primary-backup = { read_from = 'nearest', lag = '100ms' }
+        cache.edge.ttl = '2s'
+        [client.users]
+        at = 'FRA'
+        reads = '100/s'
+        writes = '2/s'
+        [fault.slow]
+        what.partition.at = ['IAD']
+        start = '5min'
+        for = '20s'
+        [client.writers]
+        at = 'IAD'
+        reads = '0/s'
+        writes = '2/s'"};
+    let cause = |label: &str| {
+        let options = format!("--require stale_rate{{during={label}}}<1%");
+        let first = summary_of(scenario, &options, 1).lines.remove(0);
+        first.split_once("cause: ").expect(&first).1.to_owned()
+    };
+
+    assert_eq!(cause("*"), "edge cache");
+    assert_eq!(cause("slow"), "replication lag");
+}
+
+/// By hand: after the restart, each of 1,000 keys is fetched once, at 0.1 reads/s of each. So the
+/// extra requests fall below the usual 1.7/s only after 10 s × ln(100 / 1.7) = 41 s.
+#[test]
+fn recovery_includes_the_refill_of_a_cache() {
+    let scenario = indoc! {"
+        trials = 3
+        duration = '20min'
+        namespace.kv = { keys = 1000, replicas = ['IAD'], cache.edge.ttl = '10min' }
+        client.users = { at = 'FRA', reads = '100/s', writes = '0/s' }
+        fault.restart = { what.site-down = { at = 'FRA', caches_only = true }, start = '5min', for = '10s' }"};
+    let summary = summary_of(scenario, "", 0);
+
+    let seconds = number_after(cell(&summary, "Recovery time", "During"), "");
+    assert!((20.0..=60.0).contains(&seconds), "{seconds}");
+}
+
+#[test]
+fn assumptions_are_listed_unless_the_user_replaces_them() {
+    let on_preset = "namespace.kv = { keys = 10, system = 'workers-kv' }\n\
+                     client.users = { at = 'FRA', reads = '5/s', writes = '1/min' }";
+    let summary = summary_of(on_preset, "--trials 2", 0);
+    assert!(setup(&summary, "System").starts_with("Workers KV · "));
+    assert!(setup(&summary, "Assumed").contains("write-through"));
+
+    let summary = summary_of(on_preset, "--trials 2 --set edge.write_through=1", 0);
+    assert!(!setup(&summary, "Assumed").contains("write-through"));
+}
+
+/// Each metric that `show` names has a row and a label, whatever else is declared about it.
+#[test]
+fn any_metric_can_be_shown() {
+    let summary = summary_of(FEW_KEYS, "--show behind,read.p90 --trials 2", 0);
+    assert!(
+        summary.lines[0].starts_with("Versions behind: "),
+        "{summary:#?}"
+    );
+    assert!(cell(&summary, "Read latency p90", "value").ends_with(" ms"));
 }

@@ -56,7 +56,7 @@ fn the_summary_has_the_worst_value_of_each_metric() {
     for options in ["", "--require read.p99<1s", "--vary servers=10,20"] {
         let ran = folder().edgelag(&format!("run s.toml {options}")).run();
         assert!(
-            ran.sentences().contains("100 % of writes fail"),
+            ran.sentences().contains("Write errors: 100%"),
             "{}",
             ran.stdout()
         );
@@ -86,10 +86,7 @@ fn the_summary_names_all_locations_or_none() {
     let folder = Folder::empty().file("s.toml", format!("{REGIONS}{variants}"));
     let text = folder.edgelag("run s.toml").run().sentences();
     assert!(!text.contains("lost="), "{text}");
-    assert!(
-        text.contains(r#"replica in "c", "b" and "a" down"#),
-        "{text}"
-    );
+    assert!(text.contains("replica in c, b, or a down"), "{text}");
 }
 
 #[test]

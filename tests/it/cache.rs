@@ -11,7 +11,10 @@ fn the_answer_states_the_load_on_a_failing_origin() {
     let folder = Folder::empty().file("s.toml", FAILING_ORIGIN);
     let answer = folder.edgelag("run s.toml").run().exits(0).stdout();
 
-    assert!(answer.contains("origin reads rise"), "{answer}");
+    assert!(
+        answer.contains("Origin requests: 0.076/s → 18/s"),
+        "{answer}"
+    );
     assert!(answer.contains("store returns errors"), "{answer}");
 }
 
@@ -75,6 +78,6 @@ fn the_answer_and_the_limits_see_the_ttl_that_was_set() {
     let folder = Folder::empty().file("s.toml", twenty_keys(caches, 0.5, 0.05, 60).text());
     let answer = folder.edgelag("run s.toml").run().exits(0).stdout();
 
-    assert!(answer.contains("edge TTL 10 min"), "{answer}");
+    assert!(answer.contains("edge cache (TTL 10 min"), "{answer}");
     assert!(!answer.contains("edge TTL of 30s"), "{answer}");
 }

@@ -78,7 +78,7 @@ fn identical_variants_have_no_difference() {
         }
 
         assert!(
-            ran.stdout().contains(" show no clear difference.\n"),
+            ran.stdout().contains("Summary\n  No clear difference in "),
             "{}",
             ran.stdout()
         );
@@ -191,9 +191,9 @@ fn verdicts_appear_in_text_tables_and_json() {
     let output = ran.stdout();
 
     for line in [
-        "strict (0 %), but read p99 80 ms\n",
-        "Run:    4 trials of 22 s\n",
-        "Report: results/q/report.html\n",
+        "Stale reads: 1.4% → never with strict\n",
+        "Run      4 trials of 22 s\n",
+        "Report   results/q/report.html\n",
     ] {
         assert!(output.contains(line), "`{line}` is not in:\n{output}");
     }
@@ -399,7 +399,7 @@ fn settings_apply_to_all_files() {
         .exits(0);
     assert_eq!(ran.stderr(), "");
     assert!(
-        ran.stdout().contains("Run:    2 trials of ")
+        ran.stdout().contains("Run      2 trials of ")
             && folder.text("out/run.json").contains("\"seed\": 3"),
         "{}",
         ran.stdout()
@@ -455,11 +455,8 @@ fn small_differences_are_left_to_the_table() {
     "#};
 
     for (far, answer) in [
-        ("104ms", "The 2 variants show no clear difference."),
-        (
-            "106ms",
-            "Lowest read p99:  near (100 ms); worst far (106 ms)",
-        ),
+        ("104ms", "No clear difference in read latency"),
+        ("106ms", "100 ms → 106 ms with far"),
     ] {
         let folder = Folder::empty().file("case.toml", text.replace("FAR", far));
         let ran = folder.edgelag("run case.toml").run().exits(0);

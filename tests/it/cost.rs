@@ -40,7 +40,10 @@ fn costs_are_reported_and_compared() {
         .exits(0)
         .sentences();
 
-    assert!(told.contains("=as it is (0.01 %), but cost "), "{told}");
+    assert!(
+        told.contains("=as it is") && told.contains("$25,100"),
+        "{told}"
+    );
     let rows = folder.text("out/comparison.csv");
     let row = rows
         .lines()

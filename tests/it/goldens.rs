@@ -15,7 +15,7 @@ use sha2::{Digest, Sha256};
 use edgelag_test_support::pictures;
 use edgelag_test_support::repository::{assert_generated, root};
 
-use crate::answers::{assert_one_answer, stored_answer, verdict};
+use crate::answers::{assert_one_summary, stored_summary};
 use crate::edgelag::{Folder, Ran};
 
 /// Runs a scenario of `scenarios/`, and writes its results to `out` in the folder.
@@ -72,7 +72,7 @@ fn assert_reproduced(scenario: &str) {
 
     assert_generated(&format!("tests/it/goldens/{scenario}.txt"), &fingerprints);
 
-    assert_one_answer(&folder, &ran);
+    assert_one_summary(&folder, &ran);
 }
 
 /// The first 16 digits of what `sha256sum` prints.
@@ -89,12 +89,12 @@ fn assert_formats_have_the_answer(scenario: &str) {
 
     let folder = Folder::empty();
     let json = run(scenario, "--format json", &folder).stdout();
-    let answer = stored_answer(&folder);
+    let answer = stored_summary(&folder);
     assert!(published.starts_with(&answer.to_text(&[])), "{published}");
-    let answer = verdict(&answer);
+    let answer = answer.lines.clone();
 
     let json: Value = serde_json::from_str(&json).unwrap();
-    assert_eq!(json["verdict"], Value::from(answer.clone()));
+    assert_eq!(json["summary"], Value::from(answer.clone()));
 
     let folder = Folder::empty();
     let markdown = run(scenario, "--format markdown", &folder).stdout();
@@ -103,7 +103,6 @@ fn assert_formats_have_the_answer(scenario: &str) {
         .lines()
         .skip_while(|line| !line.starts_with("- "))
         .map_while(|line| line.strip_prefix("- "))
-        .filter(|item| !item.starts_with("**Warning"))
         .map(|item| item.replace('\\', ""))
         .collect();
     assert_eq!(first_list, answer);
@@ -171,7 +170,7 @@ fn the_readme_shows_the_current_output() {
         .exits(0);
     let readme = fs::read_to_string(root().join("README.md")).unwrap();
     let printed = ran.stdout();
-    let (verdict, _) = printed.split_once("\n\n").unwrap();
+    let verdict = printed.split("\n\n").nth(1).unwrap();
 
     assert!(
         readme.contains(verdict),
@@ -193,7 +192,7 @@ fn the_guide_shows_the_current_verdicts() {
         .says_nothing()
         .stdout();
 
-    let end = printed.find("\n\nUsers:").unwrap();
+    let end = printed.find("\n\nSystem ").unwrap();
     let page = fs::read_to_string(root().join("docs/src/how-to/compare-policies.md")).unwrap();
     assert!(
         page.contains(&printed[..end]),

@@ -15,19 +15,13 @@ fn a_system_beyond_its_limits_is_not_ranked() {
         .run()
         .exits(0)
         .stdout();
-    let answer = text.split("\n\n").next().unwrap().replace("\n  ", " ");
-    assert!(
-        answer
-            .contains("CloudFront KVS is not allowed: it has 50 MB of values; the limit is 5 MB."),
-        "{text}"
-    );
+    let summary = text.split("\n\n").nth(1).unwrap();
+    let lines: Vec<&str> = summary.lines().skip(1).map(str::trim).collect();
 
-    let ranked: Vec<&str> = answer
-        .lines()
-        .filter(|line| line.starts_with("Fewest") || line.starts_with("Lowest"))
-        .collect();
+    let refusal = "CloudFront KVS: the system does not allow 50 MB of values; the limit is 5 MB";
+    assert_eq!(lines[0], refusal);
     assert!(
-        !ranked.is_empty() && !ranked.concat().contains("CloudFront"),
+        lines.len() > 1 && !lines[1..].concat().contains("CloudFront"),
         "{text}"
     );
 }

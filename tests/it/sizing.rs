@@ -144,12 +144,12 @@ fn a_close_call_spends_the_budget_and_asks_for_more_effort() {
     };
     let (summary, results) = run(1);
 
-    let first_line = summary.lines().next().unwrap();
+    let first_line = summary.lines().nth(3).unwrap();
     assert!(
-        first_line.starts_with("Inconclusive: stale reads 15."),
+        first_line.starts_with("  INCONCLUSIVE: stale reads 15."),
         "{summary}"
     );
-    assert!(first_line.ends_with("Try --effort 0.2."), "{summary}");
+    assert!(first_line.ends_with("try --effort 0.2"), "{summary}");
 
     let rounds = &folder.json("out/run.json")["cases"][0]["rounds"];
     assert_eq!((&rounds[0], &rounds[1]), (&10.into(), &40.into()));
@@ -186,10 +186,7 @@ fn an_overloaded_case_is_a_failed_row() {
     let command = "run s.toml -o out --vary reads=50/s,110/s,900/s --require read.p99<1h \
                    --maximize throughput";
     let summary = folder.edgelag(command).run().exits(0).sentences();
-    assert!(
-        summary.contains("the queue grows without bound"),
-        "{summary}"
-    );
+    assert!(summary.contains("110 reads/s fails: overload"), "{summary}");
 
     let goals = folder.table("out/goals.csv");
     let reasons = goals.iter().filter(|row| row["kind"] == "require");

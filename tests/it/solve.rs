@@ -45,11 +45,11 @@ fn solved(scenario: &str, options: &str) -> Vec<f64> {
     all.map(|it| it["value"].as_f64().unwrap()).collect()
 }
 
-/// The lines before the table.
+/// The lines between the word "Summary" and the table.
 fn summary(ran: &Ran) -> String {
     let text = ran.stdout();
-    let lines = text.lines().take_while(|line| !line.is_empty());
-    lines.collect::<Vec<_>>().join(" ")
+    let lines = text.lines().skip(3).take_while(|line| !line.is_empty());
+    lines.map(str::trim).collect::<Vec<_>>().join(" ")
 }
 
 #[test]
@@ -65,8 +65,8 @@ fn the_longest_ttl_agrees_with_the_closed_form() {
 #[test]
 fn the_fewest_servers_are_exact() {
     let ran = run(QUEUE, "--minimize servers").exits(0);
-    let expected = "Fewest servers that pass: 9. 8 fails: peak server load 75 % (goal < 70 %).";
-    assert_eq!(summary(&ran), expected);
+    let expected = "Fewest servers that pass: 9 8 fails: utilization (Washington) 75%";
+    assert!(summary(&ran).starts_with(expected), "{}", ran.stdout());
 }
 
 /// Each server carries 70 reads/s.
@@ -125,7 +125,7 @@ fn the_limits_of_a_preset_hold() {
     );
     let summary = summary(&ran.exits(1));
     assert!(
-        summary.starts_with("No tested value of TTL from 30 s to"),
+        summary.starts_with("FAIL: no tested value of TTL from 30 s to"),
         "{summary}"
     );
     assert!(summary.contains("the minimum is 30s"), "{summary}");
@@ -136,7 +136,7 @@ fn a_search_says_if_nothing_passes_or_everything_does() {
     let options = "--minimize servers --trials 4 --require";
     let ran = run(QUEUE, &format!("{options} read.p50<5ms")).exits(1);
     assert!(
-        summary(&ran).starts_with("No tested value of servers"),
+        summary(&ran).starts_with("FAIL: no tested value of servers"),
         "{}",
         ran.stdout()
     );

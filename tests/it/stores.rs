@@ -129,11 +129,7 @@ fn writes_that_a_wrong_clock_discards_are_lost_and_missed() {
 #[test]
 fn the_answer_begins_with_the_writes_that_a_wrong_clock_discards() {
     let answer = said(&wrong_clock("ahead = '2s'"), "run", "--trials 5");
-    assert!(
-        answer.starts_with("12 % of the run's acknowledged writes"),
-        "{answer}"
-    );
-    assert_says(&answer, "Cause: wrong clocks.");
+    assert_says(&answer, "Summary Lost writes: 12% (clock skew)");
 }
 
 /// With right clocks and round trips of 200 ms, many writes overlap, and one of them wins.
@@ -271,7 +267,7 @@ fn the_remedy_for_reads_of_the_past_is_the_present() {
     let text = reads_of_the_past("10s", "10ms");
     assert_says(
         &said(&text, "run", "--trials 3"),
-        "Cause: reads of the past.",
+        "are stale (snapshot reads)",
     );
 
     let answer = why(&text, "--trials 4");

@@ -28,7 +28,7 @@ fn width(line: &str) -> usize {
 
 #[track_caller]
 fn assert_narrow(text: &str) {
-    let wide: Vec<&str> = text.lines().filter(|line| width(line) > 80).collect();
+    let wide: Vec<&str> = text.lines().filter(|line| width(line) > 100).collect();
     assert!(wide.is_empty(), "{}\nin\n{text}", wide.join("\n"));
 }
 
@@ -89,12 +89,7 @@ fn failures_come_before_stale_reads() {
     let folder = Folder::empty().file("s.toml", format!("{SMALL}{fault}{variants}"));
     let text = folder.edgelag("run s.toml").run().exits(0).stdout();
 
-    let first = text.lines().nth(1).unwrap();
-    assert!(
-        first.starts_with("  Fewest failed writes:")
-            && text.contains("primary (0 %), but failed writes "),
-        "{text}"
-    );
+    assert!(text.contains("Summary\n  Write errors during"), "{text}");
     assert_text(text, stored("terminal/two_variants"));
 }
 

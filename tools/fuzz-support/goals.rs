@@ -21,7 +21,7 @@ pub(crate) fn goal(rng: &mut Rng) -> String {
     let metric = one_of(METRICS, rng);
     let labels = labels(rng);
     let name = if rng.random_bool(0.5) {
-        one_of(&Figure::LISTED, rng).name()
+        one_of(&Figure::all().collect::<Vec<_>>(), rng).name()
     } else {
         metric.name.to_owned()
     };

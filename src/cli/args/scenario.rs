@@ -105,6 +105,9 @@ pub(crate) struct CasesArgs {
     /// The same for the highest value: ttl, traffic, hit_ratio
     #[arg(long, alias = "maximise", value_name = "NAME")]
     maximize: Option<String>,
+    /// Metrics for the summary to lead with: hit_ratio,read.p99
+    #[arg(long, value_name = "METRIC,...", value_delimiter = ',')]
+    show: Vec<String>,
     /// Simulated time of each trial: 10min [default: from the scenario's time scales]
     #[arg(long, value_name = "TIME", help_heading = CHANGES)]
     duration: Option<String>,
@@ -124,6 +127,7 @@ impl CasesArgs {
             require: self.require.clone(),
             minimize: self.minimize.clone(),
             maximize: self.maximize.clone(),
+            show: self.show.clone(),
             duration: self.duration.clone(),
             ..self.overrides.to_edits()
         }

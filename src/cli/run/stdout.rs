@@ -5,11 +5,11 @@ use std::process::ExitCode;
 
 use edgelag_api::ResultsDocument;
 use edgelag_experiment::Status;
-use edgelag_report::{Answer, Bundle, Extent, Fact, PAGE, shell_quote};
+use edgelag_report::{Bundle, Extent, Fact, PAGE};
 
 use crate::args::{OutputArgs, ResultFormat};
 use crate::failure::{CliError, FAILED, UNDECIDED};
-use crate::output::{display_path, print_document, print_json, print_message, print_results};
+use crate::output::{display_path, print_document, print_json, print_message};
 
 /// The answer of a run in the requested format.
 pub(crate) struct Printout {
@@ -32,13 +32,18 @@ impl Printout {
 
         let text = match args.format {
             ResultFormat::Human if args.quiet => String::new(),
-            ResultFormat::Human => for_people(&bundle.answer(&decision, extent), folder),
+            ResultFormat::Human => {
+                let report = Fact::new("Report", display_path(&folder.join(PAGE)));
+                bundle.summary(&decision, extent).to_text(&[report])
+            }
             ResultFormat::Json => {
                 let json = serde_json::to_string_pretty(&ResultsDocument::new(bundle));
                 json.expect("results are valid JSON") + "\n"
             }
             ResultFormat::Junit => bundle.junit(&decision),
-            ResultFormat::Markdown => bundle.markdown(&decision, extent),
+            ResultFormat::Markdown => bundle
+                .summary(&decision, extent)
+                .to_markdown(bundle.warnings),
         };
         Printout {
             format: args.format,
@@ -56,9 +61,10 @@ impl Printout {
             );
         }
         match self.format {
-            ResultFormat::Human => print_results(&self.text)?,
             ResultFormat::Json => print_json(&self.text)?,
-            ResultFormat::Junit | ResultFormat::Markdown => print_document(&self.text)?,
+            ResultFormat::Human | ResultFormat::Junit | ResultFormat::Markdown => {
+                print_document(&self.text)?;
+            }
         }
 
         Ok(match self.outcome {
@@ -67,17 +73,4 @@ impl Printout {
             Some(Status::Undecided) => ExitCode::from(UNDECIDED),
         })
     }
-}
-
-/// The answer, and where to find more.
-fn for_people(answer: &Answer, folder: &Path) -> String {
-    let mut further = vec![Fact::new("Report", display_path(&folder.join(PAGE)))];
-    if answer.suggests_why {
-        let folder = shell_quote(&display_path(folder));
-        further.push(Fact::new(
-            "Next",
-            format!("`edgelag why {folder}` finds remedies"),
-        ));
-    }
-    answer.to_text(&further)
 }

@@ -1,12 +1,14 @@
 //! Stale reads by cause.
 
+use edgelag_base::Span;
 use edgelag_model::case::MetricName;
 use edgelag_model::workload::OpKind;
 use edgelag_sim::counters::LocationTally;
 use edgelag_sim::oracle::Cause;
 
-use super::CausePoint;
-use crate::trials::EffectiveSample;
+use super::{CausePoint, StalestRead};
+use crate::trials::phases::PhaseTrials;
+use crate::trials::{EffectiveSample, per_trial};
 
 /// These causes need features that few scenarios have, so they are listed only if they occurred.
 const RARE_CAUSES: [Cause; 8] = [
@@ -20,11 +22,22 @@ const RARE_CAUSES: [Cause; 8] = [
     Cause::PastRead,
 ];
 
+/// The reads of one trial.
+struct Counts<'a> {
+    /// Stale ones, in the order of [`Cause::ALL`].
+    by_cause: &'a [u64; Cause::ALL.len()],
+    all: u64,
+}
+
 /// The causes over all locations, also the common ones that did not occur; none without reads.
 pub(super) fn everywhere(tallies: &[&LocationTally], sample: &EffectiveSample) -> Vec<CausePoint> {
+    let trials = per_trial(tallies, |tally| Counts {
+        by_cause: &tally.causes,
+        all: tally.op(OpKind::Read).judged.reads,
+    });
     Cause::ALL
         .into_iter()
-        .filter_map(|cause| point(cause, tallies, sample))
+        .filter_map(|cause| point(cause, &trials, sample))
         .filter(|point| point.count > 0 || !RARE_CAUSES.contains(&point.cause))
         .collect()
 }
@@ -36,22 +49,38 @@ pub(super) fn of_location(tallies: &[&LocationTally], sample: &EffectiveSample) 
     points
 }
 
-fn point(cause: Cause, tallies: &[&LocationTally], sample: &EffectiveSample) -> Option<CausePoint> {
-    let mut of_reads = Vec::with_capacity(tallies.len());
-    let mut of_stale = Vec::with_capacity(tallies.len());
-    let mut total = 0;
-    for tally in tallies {
-        let count = tally.causes[cause as usize];
-        let judged = tally.op(OpKind::Read).judged;
-        of_reads.push((count, judged.reads));
-        of_stale.push((count, judged.stale));
-        total += count;
-    }
+/// The causes that occurred in one phase, over all locations.
+pub(super) fn in_phase(phase: &PhaseTrials) -> Vec<CausePoint> {
+    let trials = per_trial(&phase.tallies, |tally| Counts {
+        by_cause: &tally.causes,
+        all: tally.outcomes(None, OpKind::Read).stale.of,
+    });
+    Cause::ALL
+        .into_iter()
+        .filter_map(|cause| point(cause, &trials, &phase.sample))
+        .filter(|point| point.count > 0)
+        .collect()
+}
+
+/// The stale read that came longest after the write that it missed.
+pub(super) fn stalest_read(tallies: &[&LocationTally]) -> Option<StalestRead> {
+    let of_trials = tallies
+        .iter()
+        .flat_map(|it| it.max_overdue_by_cause.into_iter().zip(Cause::ALL));
+    let (nanos, cause) = of_trials.max().filter(|&(nanos, _)| nanos > 0)?;
+    let seconds = Span::from_nanos(nanos).as_secs_f64();
+    Some(StalestRead { seconds, cause })
+}
+
+fn point(cause: Cause, trials: &[Counts], sample: &EffectiveSample) -> Option<CausePoint> {
+    let count = |trial: &Counts| trial.by_cause[cause as usize];
+    let of_reads = per_trial(trials, |trial| (count(trial), trial.all));
+    let of_stale = per_trial(trials, |trial| (count(trial), trial.by_cause.iter().sum()));
 
     Some(CausePoint {
         cause,
         of_reads: sample.share(MetricName::StaleRate, &of_reads)?,
         of_stale: sample.share(MetricName::StaleRate, &of_stale),
-        count: total,
+        count: trials.iter().map(count).sum(),
     })
 }

@@ -4,7 +4,6 @@
 
 use itertools::izip;
 
-use edgelag_base::FlowIx;
 use edgelag_model::case::{Break, Flow, MetricName};
 use edgelag_sim::counters::FlowTally;
 use edgelag_stats::{Histogram, Resolution, SampledEstimate};
@@ -52,44 +51,36 @@ pub(crate) fn flow_curves(outcome: &CaseTrials) -> Vec<FlowCurve> {
 }
 
 /// What the trials of a case have counted for one flow.
-pub(crate) struct FlowCounts<'a> {
-    pub(crate) outcome: &'a CaseTrials<'a>,
-    pub(crate) index: FlowIx,
-    pub(crate) flow: &'a Flow,
-    pub(crate) tallies: Vec<&'a FlowTally>,
-    /// The changes that put it to the test, in all trials; `None` if it compares nothing that
-    /// changes.
-    pub(crate) changes: Option<u64>,
+struct FlowCounts<'a> {
+    outcome: &'a CaseTrials<'a>,
+    flow: &'a Flow,
+    tallies: Vec<&'a FlowTally>,
     /// For each trial, the number of broken flows.
-    pub(crate) broken: Vec<u64>,
+    broken: Vec<u64>,
     /// For each trial, the number of all flows.
     flows: Vec<u64>,
     sample: EffectiveSample,
 }
 
 /// The times that flows needed at one step.
-pub(crate) struct NeededTimes<'a> {
-    pub(crate) step: usize,
-    pub(crate) time: StepTime,
+struct NeededTimes<'a> {
+    step: usize,
+    time: StepTime,
     /// In nanoseconds, for each trial.
     histograms: Vec<&'a Histogram>,
     /// For each trial, the flows that broke because the present time is too short.
-    pub(crate) broken: Vec<u64>,
-    /// The broken flows for which the time is not known, in all trials. They are not in `broken`.
-    pub(crate) unknown: u64,
+    broken: Vec<u64>,
 }
 
 impl<'a> FlowCounts<'a> {
     /// One for each flow that results have figures of.
-    pub(crate) fn all(outcome: &'a CaseTrials<'a>) -> impl Iterator<Item = FlowCounts<'a>> {
+    fn all(outcome: &'a CaseTrials<'a>) -> impl Iterator<Item = FlowCounts<'a>> {
         outcome.case.indexed_flows().map(move |(index, flow)| {
             let tallies = per_trial(&outcome.trials, |trial| &trial.flows[index]);
             let changes = changes_per_trial(outcome, flow).map(|counts| counts.iter().sum());
             FlowCounts {
                 outcome,
-                index,
                 flow,
-                changes,
                 broken: per_trial(&tallies, |tally| tally.outcomes().all_broken()),
                 flows: per_trial(&tallies, |tally| tally.outcomes().count()),
                 tallies,
@@ -99,7 +90,7 @@ impl<'a> FlowCounts<'a> {
     }
 
     /// The share of all flows that these numbers of each trial are; `None` without flows.
-    pub(crate) fn share(&self, broken: &[u64]) -> Option<SampledEstimate> {
+    fn share(&self, broken: &[u64]) -> Option<SampledEstimate> {
         // A flow that reads several keys can need both times, but breaks only once.
         let counts: Vec<(u64, u64)> = izip!(broken, &self.flows)
             .map(|(&broken, &flows)| (broken.min(flows), flows))
@@ -108,7 +99,7 @@ impl<'a> FlowCounts<'a> {
     }
 
     /// The times of each step that requires a version: the wait, and `keep` if it applies.
-    pub(crate) fn needed_times(&self) -> Vec<NeededTimes<'a>> {
+    fn needed_times(&self) -> Vec<NeededTimes<'a>> {
         let mut all = Vec::new();
         for (step, spec) in self.flow.steps.iter().enumerate() {
             let Some(requirement) = spec.requirement else {
@@ -121,7 +112,6 @@ impl<'a> FlowCounts<'a> {
                 time: StepTime::FurtherWait,
                 histograms: tallies.iter().map(|&it| &it.wait_needed).collect(),
                 broken: per_trial(&tallies, |tally| tally.wait_needed.count()),
-                unknown: tallies.iter().map(|tally| tally.wait_unknown).sum(),
             });
             if requirement.keep.is_some() {
                 all.push(NeededTimes {
@@ -129,7 +119,6 @@ impl<'a> FlowCounts<'a> {
                     time: StepTime::Keep,
                     histograms: tallies.iter().map(|&it| &it.keep_needed).collect(),
                     broken: per_trial(&tallies, |tally| tally.broken[Break::TooNew as usize]),
-                    unknown: 0,
                 });
             }
         }
@@ -138,7 +127,7 @@ impl<'a> FlowCounts<'a> {
 
     /// The share of flows that break with each of the ascending times, in nanoseconds. Between the
     /// ends of the histograms' buckets, it errs on the high side.
-    pub(crate) fn shares_with(&self, needed: &NeededTimes, times: &[u64]) -> Vec<SampledEstimate> {
+    fn shares_with(&self, needed: &NeededTimes, times: &[u64]) -> Vec<SampledEstimate> {
         let others = izip!(&self.broken, &needed.broken).map(|(all, &now)| all.saturating_sub(now));
         self.shares_beside(&others.collect::<Vec<u64>>(), needed, times)
     }
@@ -190,7 +179,7 @@ impl<'a> FlowCounts<'a> {
 
 impl NeededTimes<'_> {
     /// The longest one in any trial; `None` if no flow needed any.
-    pub(crate) fn longest_nanos(&self) -> Option<u64> {
+    fn longest_nanos(&self) -> Option<u64> {
         self.histograms.iter().filter_map(|trial| trial.max()).max()
     }
 }

@@ -11,15 +11,16 @@ mod staleness;
 mod timeline;
 mod visibility;
 
-use edgelag_model::case::MetricUnit;
+use edgelag_model::case::{MetricUnit, Phase};
 use edgelag_model::workload::OpKind;
 use edgelag_sim::counters::NamespaceTally;
 use edgelag_sim::oracle::Cause;
 use edgelag_stats::Estimate;
 
 use crate::scope::Scope;
+use crate::trials::phases::phase_trials;
 use crate::trials::{CaseTrials, EffectiveSample, per_trial};
-pub(crate) use flows::{FlowCounts, NeededTimes, flow_curves};
+pub(crate) use flows::flow_curves;
 pub use flows::{FlowCurve, StepTime};
 pub use latency_classes::LatencyClass;
 use propagation::Propagation;
@@ -48,6 +49,10 @@ pub struct Curves {
     pub propagation: Vec<CurvePoint>,
     /// Stale reads by cause.
     pub causes: Vec<CausePoint>,
+    /// The same before, during and after faults and peaks; empty for single locations.
+    pub causes_by_phase: Vec<(Phase, Vec<CausePoint>)>,
+    /// `None` if no read was stale.
+    pub(crate) stalest_read: Option<StalestRead>,
     /// Metrics over simulated time.
     pub timeline: Vec<TimelinePoint>,
     /// The curves of each location with data; their own `locations` are empty.
@@ -84,6 +89,13 @@ pub struct VisibilityPoint {
     pub at: f64,
     /// Probability that a read is fresh.
     pub fresh: Estimate,
+}
+
+/// The stale read that came longest after the write that it missed.
+#[derive(Clone, Copy, PartialEq, Debug)]
+pub(crate) struct StalestRead {
+    pub(crate) seconds: f64,
+    pub(crate) cause: Cause,
 }
 
 /// Stale reads of one cause.
@@ -196,6 +208,7 @@ impl<'a> CurveSource<'a> {
         let totals = per_trial(tallies, |tally| &tally.all);
         let sample = &self.sample;
 
+        let phases = phase_trials(self.outcome, self.index);
         let locations = (0..case.locations.len()).filter_map(|location| self.of_location(location));
 
         Curves {
@@ -209,6 +222,11 @@ impl<'a> CurveSource<'a> {
             visibility: visibility::everywhere(namespace, tallies, sample),
             propagation: self.propagation.of_pairs(sample),
             causes: causes::everywhere(&totals, sample),
+            causes_by_phase: phases
+                .iter()
+                .map(|it| (it.phase.clone(), causes::in_phase(it)))
+                .collect(),
+            stalest_read: causes::stalest_read(&totals),
             timeline: timeline::everywhere(tallies, sample),
             locations: locations.collect(),
         }
@@ -232,6 +250,8 @@ impl<'a> CurveSource<'a> {
             visibility: visibility::of_location(namespace, &tallies, &sample),
             propagation: self.propagation.of_location(location, &sample),
             causes: causes::of_location(&tallies, &sample),
+            causes_by_phase: Vec::new(),
+            stalest_read: causes::stalest_read(&tallies),
             timeline: timeline::of_location(&tallies, &self.tallies[0].timeline, &sample),
             locations: Vec::new(),
         })

@@ -78,18 +78,6 @@ impl Assessment {
         self.tightest().map_or(Status::Meets, |check| check.status)
     }
 
-    /// The missed goals besides the tightest, each once as the user wrote it.
-    pub fn further_misses(&self) -> Vec<&Check> {
-        let mut misses = Vec::from_iter(self.tightest());
-        for check in &self.checks {
-            let is_new = misses.iter().all(|it| it.goal.text != check.goal.text);
-            if check.status == Status::Misses && is_new {
-                misses.push(check);
-            }
-        }
-        misses.into_iter().skip(1).collect()
-    }
-
     /// The status of one of its checks, as files and tests report it: a case that is ruled out misses each
     /// of its goals.
     pub fn status_of(&self, check: &Check) -> Status {

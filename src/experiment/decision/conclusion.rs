@@ -1,238 +1,167 @@
-//! All that is decided about a run, as data without words.
+//! Whether a run passes, and which of its cases is the best.
 
-use edgelag_model::case::{Cities, Figure, Goal, Objective, Selection};
+use itertools::Itertools;
+
+use edgelag_model::case::{Goal, Objective, Selection};
 use edgelag_scenario::Scenario;
 
-use super::affected_namespace::{figures_by_namespace, show_affected_namespace};
-use super::assumed::assumed_aspects;
-use super::caveats::{Caveat, caveats};
+use super::candidate::{Candidate, CaseResults};
 use super::checks::Status;
-use super::choice::Choice;
+use super::difference::are_different;
 use super::figures::FigureValue;
-use super::profile::{CaseResults, Incidents, Profile};
-use super::ranking::Ranking;
-use super::rounding::digits_to_distinguish;
-use super::search::{Solutions, SolvedValue};
-use super::shown::{Basis, Shown};
-use super::verdict::Verdict;
+use super::search::{Solution, Solutions, SolvedValue};
 
-/// What a run answers. Everywhere in it, a case is a position in `profiles`.
+/// What a run answers, as data. Its numbers of cases are positions in `candidates`.
 #[derive(Clone, Debug)]
-pub struct Decision {
+pub struct Decision<'a> {
     /// The cases that have results, in the order of the scenario.
-    pub profiles: Vec<Profile>,
-    /// The goals that the user has stated.
-    pub goals: Vec<Goal>,
-    /// What to optimise; `None` without an objective, or with a single case.
-    pub objective: Option<Objective>,
-    /// Whether the cases are the values of one number, such as a TTL.
-    pub is_ordered: bool,
-    /// What the figures "during" refer to.
-    pub incidents: Incidents,
-    /// Whether each of these figures is that of the worst of several incidents. Otherwise it covers
-    /// all of them together.
-    pub takes_worst_incident: bool,
-    /// What the run says first.
-    pub verdict: Verdict,
-    /// What the reader has to know besides.
-    pub caveats: Vec<Caveat>,
-    /// The rows and columns of the table.
-    pub shown: Shown,
-    /// Whether some case meets the goals, may meet them, or none does; `None` if nothing was
-    /// required.
+    pub candidates: Vec<Candidate<'a>>,
+    /// The metric by which to choose.
+    pub objective: Option<&'a Objective>,
+    /// What a search for a setting has found.
+    pub solutions: Option<Solutions>,
+    /// The solutions of a search, or else the cases that pass and tie for the best objective.
+    pub chosen: Vec<usize>,
+    /// Whether the run passes; `None` if it has neither thresholds nor an objective.
     pub outcome: Option<Status>,
-    /// Whether the cases are separate checks and no alternatives, so that the worst is the outcome.
+    /// Whether the cases are separate checks, so that the worst is the outcome. Otherwise they are
+    /// alternatives, and the best is.
     pub each_must_pass: bool,
 }
 
-impl Decision {
-    /// `is_ordered` says whether the cases are the values of one number, such as a TTL.
-    pub(crate) fn of(scenario: &Scenario, cases: &[CaseResults], is_ordered: bool) -> Decision {
-        let objective = cases
-            .iter()
-            .find_map(|results| results.case.objective.clone());
-
-        // Variants can have goals of their own, and each goal is a column for all of them.
-        let checks = cases.iter().flat_map(|results| &results.assessment.checks);
-        let stated = cases.iter().flat_map(|results| &results.case.goals);
-        let goals = stated.chain(checks.map(|check| &check.goal));
-        let of_objective = objective.iter().map(|objective| &objective.selection);
-        let mut selections: Vec<Selection> = Vec::new();
-        for selection in goals.map(|goal| &goal.selection).chain(of_objective) {
-            if !selections.contains(selection) {
-                selections.push(selection.clone());
-            }
-        }
-
-        let alternatives = alternatives(scenario, cases);
-        let is_only = alternatives.len() == 1 && scenario.search.is_none();
-        let by_namespace = match cases.first() {
-            Some(first) if !is_only => figures_by_namespace(first.case),
-            _ => Vec::new(),
+impl<'a> Decision<'a> {
+    pub(crate) fn new(scenario: &Scenario, cases: &[CaseResults<'a>]) -> Decision<'a> {
+        let are_together = |a: &CaseResults, b: &CaseResults| {
+            let group = scenario.any_of_at(a.position);
+            group.is_some_and(|it| it.cases.contains(&b.position))
         };
-        selections.extend_from_slice(&by_namespace);
+        let candidates: Vec<_> = cases.chunk_by(are_together).map(Candidate::new).collect();
 
-        let profile_of = |results: CaseResults| {
-            if is_only {
-                Profile::of_only_case(results, &selections)
-            } else {
-                Profile::of_case(results, &selections)
-            }
-        };
-        let mut profiles = Vec::new();
-        for alternative in &alternatives {
-            let mut profile = profile_of(alternative[0]);
-            for &other in &alternative[1..] {
-                profile.take_worse(&profile_of(other));
-            }
-            profiles.push(profile);
-        }
-        let cases: Vec<CaseResults> = alternatives.iter().map(|it| it[0]).collect();
+        let solutions = Solutions::new(scenario, |case| {
+            let found = candidates.binary_search_by_key(&case, Candidate::position);
+            found.ok().map(|at| (at, &candidates[at].assessment))
+        });
+        let objective = cases.iter().find_map(|it| it.case.objective.as_ref());
 
-        let assessed = |case: usize| {
-            let position = profiles
-                .binary_search_by_key(&case, |it| it.position)
-                .ok()?;
-            Some((position, &profiles[position].assessment))
+        let mut decision = Decision {
+            each_must_pass: scenario.has_several_files && objective.is_none(),
+            candidates,
+            objective,
+            solutions,
+            chosen: Vec::new(),
+            outcome: None,
         };
-        let mut decision = match Solutions::new(scenario, assessed) {
-            Some(solutions) => {
-                let verdict = Verdict::Choice(Choice::Solved(solutions));
-                Decision::with_verdict(profiles, verdict, None, is_ordered)
-            }
-            None => Decision::about(profiles, objective, is_ordered),
-        };
-        show_affected_namespace(&mut decision.shown, &decision.profiles, &by_namespace);
-
-        // These are about the figures of the verdict, so they stand next to it.
-        let objective = decision.objective.as_ref();
-        let assumed = assumed_aspects(&cases, &decision.profiles, &decision.verdict, objective);
-        let caveats = assumed
-            .into_iter()
-            .map(|(aspect, groups)| Caveat::Assumed { aspect, groups });
-        decision.caveats.splice(..0, caveats);
+        decision.chosen = decision.choose();
+        decision.outcome = decision.conclude();
         decision
     }
 
-    pub(super) fn about(
-        profiles: Vec<Profile>,
-        objective: Option<Objective>,
-        is_ordered: bool,
-    ) -> Decision {
-        // A single case leaves nothing to choose.
-        let objective = if profiles.len() > 1 { objective } else { None };
-        let verdict = Verdict::of(&profiles, objective.as_ref(), is_ordered);
-        Decision::with_verdict(profiles, verdict, objective, is_ordered)
+    /// The thresholds of all cases, each once. Variants can have their own.
+    pub fn goals(&self) -> Vec<&'a Goal> {
+        let mut goals = Vec::new();
+        for goal in self.candidates.iter().flat_map(|it| &it.case().goals) {
+            if !goals.contains(&goal) {
+                goals.push(goal);
+            }
+        }
+        goals
     }
 
-    fn with_verdict(
-        profiles: Vec<Profile>,
-        verdict: Verdict,
-        objective: Option<Objective>,
-        is_ordered: bool,
-    ) -> Decision {
-        let goals = shown_goals(&profiles);
-        let basis = Basis {
-            profiles: &profiles,
-            verdict: &verdict,
-            goals: &goals,
-            objective: objective.as_ref(),
-            is_ordered,
-        };
-
-        Decision {
-            shown: basis.shown(),
-            caveats: caveats(&profiles, &verdict, objective.as_ref()),
-            outcome: verdict.outcome(&profiles),
-            each_must_pass: false,
-            incidents: Incidents::of_all(&profiles),
-            takes_worst_incident: profiles.iter().any(takes_worst_incident),
-            profiles,
-            goals,
-            objective,
-            is_ordered,
-            verdict,
-        }
+    /// The metrics of `show` in all cases, each once.
+    pub fn shown(&self) -> Vec<&'a Selection> {
+        let all = self.candidates.iter().flat_map(|it| &it.case().shown);
+        all.unique().collect()
     }
 
     /// The values that a search has found; none without a search.
     pub fn solved_values(&self) -> Vec<SolvedValue> {
-        match &self.verdict {
-            Verdict::Choice(Choice::Solved(solutions)) => solutions.values(),
-            _ => Vec::new(),
-        }
+        self.solutions.iter().flat_map(Solutions::values).collect()
     }
 
-    /// The same decision about cases of which each must pass.
-    pub(crate) fn requiring_each(mut self) -> Decision {
-        let worst = self.profiles.iter().map(|it| it.assessment.status()).max();
-        if self.outcome.is_some() || worst == Some(Status::Misses) {
-            self.outcome = worst;
-        }
-        self.each_must_pass = true;
-        self
+    /// The cases with this status.
+    pub fn with_status(&self, status: Status) -> Vec<usize> {
+        let candidates = self.candidates.iter();
+        candidates
+            .positions(|it| it.assessment.status() == status)
+            .collect()
     }
 
-    /// The value of the only case in its worst city, if that is clearly worse than the total.
-    pub fn worst_city(&self, figure: Figure) -> Option<&FigureValue> {
-        let [profile] = &self.profiles[..] else {
-            return None;
+    /// The cases that would be chosen in place of the chosen ones, if only they passed.
+    pub fn rivals(&self) -> Vec<usize> {
+        let is_ahead_of_chosen = |&case: &usize| {
+            let mut chosen = self.chosen.iter();
+            chosen.all(|&best| self.is_ahead(case, best))
         };
-        let worst = profile.value(Selection::of(figure).in_cities(Cities::Each))?;
-
-        // Of the many cities with too few operations for an interval, one has had bad luck.
-        if profile.is_sampled && worst.estimate.interval.is_none() {
-            return None;
-        }
-        let is_worse = Ranking::by(figure).is_worse(worst, profile.value(figure)?);
-        is_worse.then_some(worst)
+        let cases = 0..self.candidates.len();
+        cases
+            .filter(|&case| self.candidates[case].assessment.status() != Status::Meets)
+            .filter(is_ahead_of_chosen)
+            .collect()
     }
 
-    /// The digits that a value needs beyond the usual ones, so that it does not read the same as
-    /// the limit of a goal from which it differs.
-    pub fn extra_digits(&self, selection: &Selection, value: f64) -> u8 {
-        let goals = self
-            .goals
+    /// The objective of a case, negated if it is maximized; `None` if it may be arbitrarily bad.
+    pub fn cost(&self, case: usize) -> Option<f64> {
+        Some(self.objective?.cost(self.ranked_value(case)?.value()))
+    }
+
+    fn ranked_value(&self, case: usize) -> Option<&FigureValue> {
+        let value = self.candidates[case].assessment.objective_value()?;
+        let is_open_ended = self.objective?.minimize && value.is_unbounded();
+        (!is_open_ended).then_some(value)
+    }
+
+    /// Whether a case has a clearly better objective than another.
+    fn is_ahead(&self, case: usize, other: usize) -> bool {
+        let values = self.ranked_value(case).zip(self.ranked_value(other));
+        values.zip(self.objective).is_some_and(|((a, b), it)| {
+            it.cost(a.value()) < it.cost(b.value()) && are_different(it.selection.figure, a, b)
+        })
+    }
+
+    fn choose(&self) -> Vec<usize> {
+        if let Some(solutions) = &self.solutions {
+            let solved = solutions.all.iter().filter(|it| it.best.is_some());
+            return solved.filter_map(Solution::case).collect();
+        }
+
+        let mut passing = self.with_status(Status::Meets);
+        passing.retain(|&case| self.cost(case).is_some());
+
+        let cost = |&case: &usize| self.cost(case).unwrap_or(f64::INFINITY);
+        let best = passing
             .iter()
-            .filter(|goal| goal.selection == *selection);
-        let needed = goals.map(|goal| digits_to_distinguish(selection.figure, value, goal.limit));
-        needed.max().unwrap_or(0)
+            .copied()
+            .min_by(|a, b| cost(a).total_cmp(&cost(b)));
+        passing.retain(|&case| best.is_some_and(|best| !self.is_ahead(best, case)));
+        passing
     }
-}
 
-/// The cases that stand or fall together, the one with the gravest verdict first. Without `any_of`,
-/// each case is alone.
-fn alternatives<'a>(scenario: &Scenario, cases: &[CaseResults<'a>]) -> Vec<Vec<CaseResults<'a>>> {
-    let are_together = |a: &CaseResults, b: &CaseResults| {
-        let group = scenario.any_of_at(a.position);
-        group.is_some_and(|it| it.cases.contains(&b.position))
-    };
+    fn conclude(&self) -> Option<Status> {
+        let statuses: Vec<Status> = match &self.solutions {
+            Some(solutions) => solutions.all.iter().map(|it| it.status).collect(),
+            None => self
+                .candidates
+                .iter()
+                .map(|it| it.assessment.status())
+                .collect(),
+        };
+        let status = if self.each_must_pass {
+            statuses.into_iter().max()
+        } else {
+            statuses.into_iter().min()
+        }?;
 
-    let mut alternatives: Vec<Vec<_>> = cases.chunk_by(are_together).map(Vec::from).collect();
-    for alternative in &mut alternatives {
-        alternative.sort_by(|a, b| b.assessment.by_gravity(a.assessment));
-    }
-    alternatives
-}
-
-fn takes_worst_incident(profile: &Profile) -> bool {
-    let values = Profile::FAILED
-        .into_iter()
-        .filter_map(|figure| profile.value(figure));
-    values
-        .filter_map(|value| value.phase.as_ref())
-        .any(|phase| phase.incident.is_some())
-}
-
-fn shown_goals(profiles: &[Profile]) -> Vec<Goal> {
-    let mut goals = Vec::new();
-    for check in profiles
-        .iter()
-        .flat_map(|profile| &profile.assessment.checks)
-    {
-        if !goals.contains(&check.goal) {
-            goals.push(check.goal.clone());
+        // What is overloaded or not allowed fails without any threshold.
+        let has_question = self.objective.is_some() || !self.goals().is_empty();
+        if status != Status::Meets || self.objective.is_none() {
+            return (has_question || status == Status::Misses).then_some(status);
         }
+
+        let is_open =
+            |&case: &usize| self.candidates[case].assessment.status() == Status::Undecided;
+        if self.chosen.is_empty() || self.rivals().iter().any(is_open) {
+            return Some(Status::Undecided);
+        }
+        Some(Status::Meets)
     }
-    goals
 }

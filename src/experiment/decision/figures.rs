@@ -1,7 +1,8 @@
 //! The figures of a case, computed from the rows of its summary.
 
 use std::borrow::Cow;
-use std::ops::Range;
+
+use indexmap::IndexMap;
 
 use edgelag_base::NamespaceIx;
 use edgelag_model::case::{
@@ -100,7 +101,7 @@ impl Missing {
 pub(super) type FigurePart = Result<FigureValue, Missing>;
 
 impl FigureValue {
-    fn new(sampled: SampledEstimate, scope: &Scope) -> FigureValue {
+    pub(super) fn new(sampled: SampledEstimate, scope: &Scope) -> FigureValue {
         let estimate = sampled.estimate;
         FigureValue {
             estimate,
@@ -127,10 +128,14 @@ impl FigureValue {
         }
     }
 
-    /// Whether it has the namespace and the location of a scope.
-    pub fn is_at(&self, scope: &Scope) -> bool {
-        self.namespace.as_deref() == scope.namespace()
-            && self.location.as_deref() == scope.location()
+    /// The namespace or flow, the location and the phase that it covers.
+    pub fn scope(&self) -> Scope {
+        let subject = match (&self.flow, &self.namespace) {
+            (Some(client), _) => Scope::of_flow(client),
+            (None, Some(name)) => Scope::of_namespace(name),
+            (None, None) => Scope::ALL,
+        };
+        narrowed(subject, self.location.as_deref(), self.phase.as_ref())
     }
 
     /// Whether nothing limits how far above the value the truth lies.
@@ -208,22 +213,20 @@ pub struct Figures<'a> {
     /// Whether the case has faults at fixed times, or peaks. Random faults do not count: how much
     /// of the time they take is a part of the result.
     has_incidents: bool,
-    /// The one namespace that they cover, if not all.
-    only: Option<NamespaceIx>,
     /// The incidents of the case, if they are known already.
     incidents: Option<&'a CaseIncidents>,
 }
 
 /// The incidents of a case. Finding them reads all its clients.
 #[derive(Clone, Debug)]
-pub(super) struct CaseIncidents {
+struct CaseIncidents {
     all: Vec<Incident>,
     /// See [`incident_phases`].
     phases: Vec<Phase>,
 }
 
 impl CaseIncidents {
-    pub(super) fn of(case: &Case) -> CaseIncidents {
+    fn of(case: &Case) -> CaseIncidents {
         CaseIncidents {
             all: case.incidents(),
             phases: incident_phases(case),
@@ -238,30 +241,7 @@ impl<'a> Figures<'a> {
             case,
             summary,
             has_incidents: !case.fixed_incidents().is_empty(),
-            only: None,
             incidents: None,
-        }
-    }
-
-    /// The figures of one namespace alone, given the incidents of the case. They take no longer
-    /// if the case has many namespaces.
-    pub(super) fn of_namespace(
-        self,
-        index: NamespaceIx,
-        incidents: &'a CaseIncidents,
-    ) -> Figures<'a> {
-        Figures {
-            only: Some(index),
-            incidents: Some(incidents),
-            ..self
-        }
-    }
-
-    /// The positions of the namespaces that they cover.
-    pub(super) fn namespaces(&self) -> Range<usize> {
-        match self.only {
-            Some(index) => index.index()..index.index() + 1,
-            None => 0..self.case.namespaces.len(),
         }
     }
 
@@ -301,8 +281,7 @@ impl<'a> Figures<'a> {
         }
     }
 
-    /// The figure in each city that has a value, in the order of the case's locations. Cities have
-    /// figures only for the whole run.
+    /// The figure in each city that has a value, in the order of the case's locations.
     pub fn by_city(&self, selection: impl Into<Selection>) -> Vec<FigureValue> {
         let selection = selection.into();
         let mut values = Vec::new();
@@ -353,6 +332,10 @@ impl<'a> Figures<'a> {
             }
         }
 
+        if matches!(selection.cities, Cities::Side(_)) {
+            parts = pooled(parts);
+        }
+
         let applies = |part: &FigurePart| !matches!(part, Err(why) if why.is_inapplicable());
         if parts.iter().any(applies) {
             parts.retain(applies);
@@ -376,6 +359,7 @@ impl<'a> Figures<'a> {
                     .collect()
             }
             Cities::One(code) => vec![Some(code)],
+            Cities::Side(codes) => codes.iter().map(|code| Some(code.as_str())).collect(),
             Cities::Together if !selection.figure.is_of_sites() => vec![None],
             Cities::Together | Cities::Each => self
                 .case
@@ -430,14 +414,6 @@ impl<'a> Figures<'a> {
             && !selection.has_phases()
     }
 
-    /// Whether the selection names no period, and so stands for the worst incident.
-    pub(super) fn is_taken_during_incidents(&self, selection: &Selection) -> bool {
-        self.has_incidents
-            && selection.period == Period::Usual
-            && selection.figure.is_taken_during_incidents()
-            && selection.cities == Cities::Together
-    }
-
     fn incidents(&self) -> Cow<'a, CaseIncidents> {
         match self.incidents {
             Some(known) => Cow::Borrowed(known),
@@ -448,7 +424,7 @@ impl<'a> Figures<'a> {
     /// Each incident by itself: in all of them together, a long peak would dilute a short outage.
     fn usual_phases(&self, selection: &Selection) -> Vec<Option<Phase>> {
         let mut phases = Vec::new();
-        if self.is_taken_during_incidents(selection) {
+        if self.has_incidents && selection.is_taken_during_incidents() {
             phases.clone_from(&self.incidents().phases);
         }
 
@@ -488,8 +464,7 @@ impl<'a> Figures<'a> {
         }
 
         let mut parts = Vec::new();
-        for position in self.namespaces() {
-            let namespace = &self.case.namespaces[position];
+        for (position, namespace) in self.case.namespaces.iter().enumerate() {
             if selection
                 .namespace
                 .as_ref()
@@ -505,14 +480,7 @@ impl<'a> Figures<'a> {
             ));
         }
 
-        let is_additive = matches!(
-            figure.main_measure().metric,
-            MetricName::Throughput
-                | MetricName::OriginRequests
-                | MetricName::OriginBytes
-                | MetricName::Cost
-        );
-        if is_additive && parts.len() > 1 {
+        if figure.is_additive() && parts.len() > 1 {
             return vec![total(parts)];
         }
         parts
@@ -608,8 +576,7 @@ impl<'a> Figures<'a> {
             let name = &case.namespaces[*position].name;
             selection.namespace.as_ref().is_none_or(|it| it == name)
         };
-        let selected: Vec<NamespaceIx> = self
-            .namespaces()
+        let selected: Vec<NamespaceIx> = (0..case.namespaces.len())
             .filter(is_selected)
             .map(NamespaceIx::from_position)
             .collect();
@@ -712,7 +679,7 @@ impl<'a> Figures<'a> {
 
     /// Whether the measure is about staleness, and the scenario never writes to the namespace.
     fn lacks_writes(&self, scope: &Scope, measure: Measure) -> bool {
-        let mut namespaces = self.namespaces().map(NamespaceIx::from_position);
+        let mut namespaces = (0..self.case.namespaces.len()).map(NamespaceIx::from_position);
         let is_named =
             |&index: &NamespaceIx| Some(&*self.case.namespaces[index].name) == scope.namespace();
         measure.definition().tested_by.needs_writes()
@@ -841,6 +808,31 @@ fn narrowed(mut scope: Scope, location: Option<&str>, phase: Option<&Phase>) -> 
         scope = scope.in_phase(phase.clone());
     }
     scope
+}
+
+/// The share over all locations, in each namespace and phase. A location without a value has no
+/// operations to add.
+fn pooled(parts: Vec<FigurePart>) -> Vec<FigurePart> {
+    if parts.iter().all(Result::is_err) {
+        return parts;
+    }
+
+    let mut pools: IndexMap<Scope, FigureValue> = IndexMap::new();
+    for mut value in parts.into_iter().flatten() {
+        value.location = None;
+        let Some(pool) = pools.get_mut(&value.scope()) else {
+            pools.insert(value.scope(), value);
+            continue;
+        };
+
+        // A guarantee holds for the whole namespace.
+        if !pool.is_guaranteed {
+            let both = pool.sampled().pooled_with(&value.sampled());
+            pool.estimate = both.estimate;
+            pool.variation = both.variation;
+        }
+    }
+    pools.into_values().map(Ok).collect()
 }
 
 /// The sum of rates or costs. What is not simulated adds nothing, but a missing price makes the

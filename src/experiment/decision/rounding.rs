@@ -123,25 +123,10 @@ impl Rounded {
 }
 
 /// The extra digits that a value needs, so that it does not read the same as its limit.
-pub(super) fn digits_to_distinguish(figure: Figure, value: f64, limit: f64) -> u8 {
+pub fn digits_to_distinguish(figure: Figure, value: f64, limit: f64) -> u8 {
     let differ_with =
         |&digits: &u8| Rounded::of(figure, value, digits) != Rounded::of(figure, limit, digits);
     (0..=MAX_EXTRA_DIGITS).find(differ_with).unwrap_or(0)
-}
-
-/// The least time of two significant digits in its natural unit that is not shorter than this one,
-/// and at least 1 ms. Both are in seconds.
-pub(super) fn round_up_time(seconds: f64) -> f64 {
-    const LEAST_SECONDS: f64 = 1e-3;
-    /// A round time may exceed its digits by an error of floating-point arithmetic.
-    const TOLERANCE: f64 = 1e-14;
-
-    let seconds = seconds.max(LEAST_SECONDS);
-    let unit = TimeUnit::suiting(seconds);
-    let number = seconds / unit.seconds;
-
-    let last_digit = pow(10.0, log10(number).floor() - 1.0);
-    (number / last_digit * (1.0 - TOLERANCE)).ceil() * last_digit * unit.seconds
 }
 
 fn round(number: f64, extra_digits: u8) -> f64 {

@@ -4,13 +4,13 @@
 //! Merely narrowing its main metrics is worth only a part of the budget.
 
 use edgelag_base::Span;
-use edgelag_model::case::{Figure, Goal, Tail, Unit};
+use edgelag_model::case::{Figure, Goal, Selection, Tail, Unit};
 use edgelag_scenario::Scenario;
 
 use super::assessment::Assessment;
 use super::checks::{Check, Doubt, Status};
+use super::difference::{are_different, may_differ};
 use super::figures::{FigureValue, Figures, Lack, Missing};
-use super::ranking::{are_different, may_differ};
 use super::untested::namespace_index;
 use crate::summary::CaseSummary;
 use crate::trials::CaseTrials;
@@ -59,7 +59,14 @@ impl Standing {
             let checks = assessment.checks.iter();
             need = checks.fold(need, |need, check| need.max(need_of(check, &figures)));
         }
-        let is_precise = MAIN_FIGURES.into_iter().all(|it| is_precise(it, &figures));
+
+        // The interval of a maximum ends at a bound, which no trial moves.
+        let shown = outcome.case.shown.iter();
+        let mut main = shown
+            .filter(|it| !it.figure.is_maximum())
+            .cloned()
+            .chain(MAIN_FIGURES.map(Selection::of));
+        let is_precise = main.all(|it| is_precise(&it, &figures));
         Standing {
             is_imprecise: !is_precise && !assessment.is_ruled_out(),
             assessment,
@@ -161,14 +168,14 @@ fn focus_on_objective(standings: &[Standing], needs: &mut [Need]) {
     }
 }
 
-fn is_precise(figure: Figure, figures: &Figures) -> bool {
-    let mut values = figures.parts(&figure.into()).into_iter().flatten();
+fn is_precise(selection: &Selection, figures: &Figures) -> bool {
+    let mut values = figures.parts(selection).into_iter().flatten();
     values.all(|value| {
         let Some((low, high)) = value.estimate.interval else {
             return false;
         };
         let margin = (high - value.value()).max(value.value() - low);
-        let is_tiny = figure.unit() == Unit::Share && high < SMALLEST_SHARE;
+        let is_tiny = selection.figure.unit() == Unit::Share && high < SMALLEST_SHARE;
         is_tiny || margin <= PRECISION * value.value()
     })
 }

@@ -112,7 +112,7 @@ pub(super) type Assessed<'a> = (usize, &'a Assessment);
 
 /// All values that one series has tried, from the worst to the best.
 #[derive(Clone, Debug)]
-struct Trail {
+struct TriedValues {
     minimize: bool,
     scale: Scale,
     /// The start of the search, or 1 if that is zero.
@@ -120,17 +120,17 @@ struct Trail {
     attempts: Vec<Attempt>,
 }
 
-/// A side of a [`Trail`].
+/// A side of a [`TriedValues`].
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Side {
     Worse,
     Better,
 }
 
-impl Trail {
-    fn new(search: &Search, series: &Series) -> Trail {
+impl TriedValues {
+    fn new(search: &Search, series: &Series) -> TriedValues {
         let start = series.start.number;
-        Trail {
+        TriedValues {
             minimize: search.minimize,
             scale: series.scale.clone(),
             reference: if start > 0.0 { start } else { 1.0 },
@@ -187,12 +187,12 @@ impl Trail {
 
         match self.best() {
             Some(best) => self.next_to(best, Side::Better),
-            None => self.towards_a_pass(),
+            None => self.next_without_a_pass(),
         }
     }
 
     /// The next value while none has passed.
-    fn towards_a_pass(&self) -> Option<String> {
+    fn next_without_a_pass(&self) -> Option<String> {
         let numbered = self.attempts.iter().enumerate();
         let tested: Vec<(usize, &Tested)> = numbered
             .filter_map(|(position, it)| Some((position, it.tested()?)))
@@ -305,9 +305,6 @@ impl Trail {
             (None, None) => (attempts.iter().find(|it| it.value == series.start), None),
         };
 
-        let better = best.map_or(&[][..], |best| &attempts[best + 1..]).iter();
-        let open = better.take_while(|it| it.has_status(Status::Undecided));
-
         let allowed = attempts
             .iter()
             .filter(|it| closest.is_none() || it.outcome.is_ok());
@@ -317,7 +314,6 @@ impl Trail {
             status: closest.map_or(Status::Misses, |(_, status, _)| status),
             best: best.map(|best| attempts[best].clone()),
             obstacle: obstacle.cloned(),
-            last_inconclusive: open.skip(1).last().map(|it| it.value.clone()),
             on_worse_side: on_worse_side.cloned(),
             lowest: allowed.clone().min_by(by_number)?.value.clone(),
             highest: allowed.max_by(by_number)?.value.clone(),
@@ -329,23 +325,23 @@ impl Trail {
 #[derive(Debug)]
 pub struct SearchProgress {
     /// One for each series.
-    trails: Vec<Trail>,
+    tried: Vec<TriedValues>,
 }
 
 impl SearchProgress {
     /// A search that has tried nothing yet.
     pub fn new(search: &Search) -> SearchProgress {
-        let trails = search.series.iter().map(|it| Trail::new(search, it));
+        let tried = search.series.iter().map(|it| TriedValues::new(search, it));
         SearchProgress {
-            trails: trails.collect(),
+            tried: tried.collect(),
         }
     }
 
     /// Adds the results of a step, with one assessment for each of its cases.
     pub fn add(&mut self, step: &Scenario, assessments: &[Assessment]) {
         let all_series = step.search.iter().flat_map(|search| &search.series);
-        for (trail, series) in self.trails.iter_mut().zip(all_series) {
-            trail.add(series, &step.cases, |case| {
+        for (tried, series) in self.tried.iter_mut().zip(all_series) {
+            tried.add(series, &step.cases, |case| {
                 Some((case, assessments.get(case)?))
             });
         }
@@ -354,8 +350,8 @@ impl SearchProgress {
     /// One value for each series that is not solved yet.
     pub fn next_values(&self) -> Vec<SearchValue> {
         let mut values = Vec::new();
-        for (series, trail) in self.trails.iter().enumerate() {
-            values.extend(trail.next_value().map(|text| SearchValue { series, text }));
+        for (series, tried) in self.tried.iter().enumerate() {
+            values.extend(tried.next_value().map(|text| SearchValue { series, text }));
         }
         values
     }
@@ -370,8 +366,6 @@ pub struct Solutions {
     pub minimize: bool,
     /// One for each series that has results.
     pub all: Vec<Solution>,
-    /// The cases of the best values, in ascending order.
-    pub(super) chosen: Vec<usize>,
 }
 
 /// What a search has found for one system, variant or point of a sweep.
@@ -386,8 +380,6 @@ pub struct Solution {
     /// The next better value; `None` if the search found no limit. If no value passes, the one that
     /// comes closest.
     pub obstacle: Option<Attempt>,
-    /// If the obstacle is inconclusive: the last of the further inconclusive values that follow it.
-    pub last_inconclusive: Option<SearchNumber>,
     /// A value that is worse than the best one and yet fails. If no value passes, one that might but
     /// is not allowed.
     pub on_worse_side: Option<Attempt>,
@@ -399,7 +391,7 @@ pub struct Solution {
 
 impl Solution {
     /// The case that a table shows for it.
-    pub(super) fn case(&self) -> Option<usize> {
+    pub fn case(&self) -> Option<usize> {
         let attempt = self.best.as_ref().or(self.obstacle.as_ref())?;
         Some(attempt.tested()?.case)
     }
@@ -415,24 +407,16 @@ impl Solutions {
 
         let mut all = Vec::new();
         for series in &search.series {
-            let mut trail = Trail::new(search, series);
-            trail.add(series, &scenario.cases, &assessed);
-            all.extend(trail.into_solution(series));
+            let mut tried = TriedValues::new(search, series);
+            tried.add(series, &scenario.cases, &assessed);
+            all.extend(tried.into_solution(series));
         }
 
-        let solved = all.iter().filter(|it| it.best.is_some());
         Some(Solutions {
             name: search.name().to_owned(),
             minimize: search.minimize,
-            chosen: solved.filter_map(Solution::case).collect(),
             all,
         })
-    }
-
-    /// The series are alternatives, so the best one counts.
-    pub(super) fn status(&self) -> Status {
-        let statuses = self.all.iter().map(|solution| solution.status);
-        statuses.min().unwrap_or(Status::Undecided)
     }
 
     /// The solutions as files and the library give them.
@@ -485,8 +469,8 @@ mod tests {
         scale: &Scale,
         start: f64,
         oracle: impl Fn(f64) -> Option<[f64; 2]>,
-    ) -> Trail {
-        let mut trail = Trail {
+    ) -> TriedValues {
+        let mut tried = TriedValues {
             minimize,
             scale: scale.clone(),
             reference: if start > 0.0 { start } else { 1.0 },
@@ -497,13 +481,13 @@ mod tests {
         while let Some(text) = next {
             let number = text.parse().unwrap();
             let unit = "1";
-            trail.insert(Attempt {
+            tried.insert(Attempt {
                 value: SearchNumber { text, number, unit },
                 outcome: oracle(number).map(tested).ok_or_else(String::new),
             });
-            next = trail.next_value();
+            next = tried.next_value();
         }
-        trail
+        tried
     }
 
     fn tested(used: [f64; 2]) -> Tested {
@@ -531,8 +515,8 @@ mod tests {
         }
     }
 
-    fn solved(trail: &Trail) -> Option<f64> {
-        Some(trail.attempts[trail.best()?].value.number)
+    fn solved(tried: &TriedValues) -> Option<f64> {
+        Some(tried.attempts[tried.best()?].value.number)
     }
 
     const STARTS: [f64; 7] = [0.0, 0.37, 1.0, 12.0, 29.9, 600.0, 86_400.0];
@@ -565,8 +549,8 @@ mod tests {
             for needed in 0..45 {
                 let needed = f64::from(needed);
                 let oracle = |it: f64| Some([(needed + 0.5) / (it + 1.0), 0.0]);
-                let trail = search(true, &Scale::Integer, start, oracle);
-                assert_eq!(solved(&trail), Some(needed), "from {start}");
+                let tried = search(true, &Scale::Integer, start, oracle);
+                assert_eq!(solved(&tried), Some(needed), "from {start}");
             }
         }
     }

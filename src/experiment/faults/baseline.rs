@@ -1,5 +1,5 @@
-//! Measures, for each fault of a trial, how long failures and stale reads take to return to their
-//! baseline.
+//! Measures, for each fault of a trial, how long errors, stale reads, latency and origin requests take
+//! to return to their baseline.
 //!
 //! The baseline is the time before a fault, from the end of the warm-up or of the previous fault.
 //! The recovery period lasts until the next fault or the duration. A fault is ignored if another
@@ -20,6 +20,10 @@ const WINDOW: usize = FineTimeline::PER_SLICE;
 /// A rate is back at its baseline if it exceeds it by at most this many standard errors.
 const STANDARD_ERRORS: f64 = 2.0;
 
+/// Latency and origin requests are back at their baseline if they exceed its highest window by at
+/// most this factor. Their noise has no simple formula, but the baseline shows it.
+const TOLERANCE: f64 = 1.05;
+
 /// The recovery of one namespace from one occurrence of a fault.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub(super) struct FaultRecovery {
@@ -29,6 +33,9 @@ pub(super) struct FaultRecovery {
     pub(super) failures: CensoredDuration,
     /// The same for the rate of stale reads.
     pub(super) stale: CensoredDuration,
+    /// The same for the mean latency and the requests to the replicas, which are high while queues
+    /// drain and caches fill.
+    load: CensoredDuration,
     /// `None` if the baseline is shorter than a window.
     pub(super) origin_peaks: Option<OriginPeaks>,
 }
@@ -41,14 +48,15 @@ pub(super) struct OriginPeaks {
 }
 
 impl FaultRecovery {
-    /// The time until both rates are back to the baseline.
+    /// The time until everything is back to the baseline.
     pub(super) fn time(&self) -> CensoredDuration {
-        match (self.failures, self.stale) {
-            (CensoredDuration::Complete(failures), CensoredDuration::Complete(stale)) => {
-                CensoredDuration::Complete(failures.max(stale))
+        let later = |a, b| match (a, b) {
+            (CensoredDuration::Complete(a), CensoredDuration::Complete(b)) => {
+                CensoredDuration::Complete(a.max(b))
             }
             (censored, CensoredDuration::Complete(_)) | (_, censored) => censored,
-        }
+        };
+        later(later(self.failures, self.stale), self.load)
     }
 }
 
@@ -106,10 +114,24 @@ fn recovery_from(
         return None;
     }
 
+    let time_of_share = |share: fn(&FineSlice) -> Fraction| {
+        time_until(after, |window| {
+            is_at_baseline(share(window), share(&baseline), weights)
+        })
+    };
+    let highest = |measure: fn(&FineSlice) -> f64| {
+        let windows = before.windows(WINDOW).map(|window| measure(&sum(window)));
+        TOLERANCE * windows.reduce(f64::max).unwrap_or(f64::INFINITY)
+    };
+    let (usual_latency, usual_requests) = (highest(mean_latency), highest(origin_requests));
+
     Some(FaultRecovery {
         fault: usize::from(period.fault),
-        failures: time_to_baseline(after, &baseline, weights, failed_share),
-        stale: time_to_baseline(after, &baseline, weights, stale_share),
+        failures: time_of_share(failed_share),
+        stale: time_of_share(stale_share),
+        load: time_until(after, |window| {
+            mean_latency(window) <= usual_latency && origin_requests(window) <= usual_requests
+        }),
         origin_peaks: origin_peaks(before, after, weights),
     })
 }
@@ -147,18 +169,21 @@ fn stale_share(counts: &FineSlice) -> Fraction {
     }
 }
 
-/// The start of the first window in which a share is at its baseline. Times count from the first
-/// slice, which can start slightly after the end of the fault. `after` has at least one window.
-fn time_to_baseline(
-    after: &[StartedSlice],
-    baseline: &FineSlice,
-    weights: TypicalWeights,
-    share: fn(&FineSlice) -> Fraction,
-) -> CensoredDuration {
+fn mean_latency(counts: &FineSlice) -> f64 {
+    counts.latency as f64 / counts.answered.max(1) as f64
+}
+
+fn origin_requests(counts: &FineSlice) -> f64 {
+    counts.origin as f64
+}
+
+/// The start of the first window that is normal. Times count from the first slice, which can start
+/// slightly after the end of the fault. `after` has at least one window.
+fn time_until(after: &[StartedSlice], is_normal: impl Fn(&FineSlice) -> bool) -> CensoredDuration {
     let mut seconds = 0.0;
     for window in after.windows(WINDOW) {
         seconds = window[0].start.since(after[0].start).as_secs_f64();
-        if is_at_baseline(share(&sum(window)), share(baseline), weights) {
+        if is_normal(&sum(window)) {
             return CensoredDuration::Complete(seconds);
         }
     }

@@ -17,7 +17,7 @@ edgelag_base::named! {
     pub enum RecoveryMetric {
         /// The share of faults with a complete recovery.
         Recovered = "recovered",
-        /// The time until both failures and stale reads are back to the baseline.
+        /// The time until failures, stale reads, latency and origin requests are back to the baseline.
         Time = "recovery",
         /// The time until failures are back to the baseline.
         TimeOfFailures = "recovery_failures",

@@ -66,10 +66,9 @@ fn measured_rows(
     rows.extend(flows::location_rows(outcome));
     rows.extend(servers::rows(outcome));
 
-    let phases = incidents::phases(outcome.case);
     for (index, namespace) in outcome.case.namespaces.iter().enumerate() {
         let reported = failure_metrics.of_namespace(&namespace.name);
-        rows.extend(incidents::phase_rows(outcome, index, &phases, reported));
+        rows.extend(incidents::phase_rows(outcome, index, reported));
     }
     rows.extend(flows::phase_rows(outcome));
     rows.extend(servers::phase_rows(outcome));

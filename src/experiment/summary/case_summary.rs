@@ -117,24 +117,6 @@ impl CaseSummary {
         Some(&self.rows[position])
     }
 
-    /// The estimates of a metric in one scope, in the order of the rows. This reads no other scope.
-    pub(crate) fn in_scope(&self, scope: &Scope, metric: MetricName) -> Vec<&Row> {
-        let mut positions: Vec<usize> = self
-            .position_by_key
-            .get(scope)
-            .into_iter()
-            .flatten()
-            .filter(|(measure, _)| measure.metric == metric)
-            .map(|(_, &position)| position)
-            .collect();
-
-        positions.sort_unstable();
-        positions
-            .iter()
-            .map(|&position| &self.rows[position])
-            .collect()
-    }
-
     /// The estimates of a metric over the whole run, for all operations and statistics. Like the
     /// following methods, it keeps the order of [`CaseSummary::rows`] and reads no other metric.
     pub fn of_metric(&self, metric: MetricName) -> impl Iterator<Item = &Row> {

@@ -7,10 +7,10 @@ use edgelag_sim::counters::{FlowOutcomes, FlowTally};
 use edgelag_stats::Estimate;
 
 use super::durations;
-use super::incidents::{CountedPhase, phase_lengths, phases};
 use super::row::Row;
 use super::scope_table::ScopeTable;
 use crate::scope::Scope;
+use crate::trials::phases::{CountedPhase, phase_lengths, phases};
 use crate::trials::{CaseTrials, EffectiveSample, changes_per_trial, per_trial};
 
 /// The rows of all flows over all locations.

@@ -2,9 +2,9 @@
 //! long after the last incident, and the longest time without an answer.
 
 use edgelag_base::{Failure, Span};
-use edgelag_model::case::{Case, Measure, MetricName, OpLabel, Phase, Stage, Stat};
+use edgelag_model::case::{Case, Measure, MetricName, OpLabel, Stat};
 use edgelag_model::workload::OpKind;
-use edgelag_sim::counters::{IncidentTally, NamespaceTally, PhaseTally, UnansweredTime};
+use edgelag_sim::counters::{NamespaceTally, PhaseTally, UnansweredTime};
 use edgelag_stats::{CensoredDuration, Estimate, sampled_censored, sampled_ratio};
 
 use super::durations;
@@ -12,95 +12,61 @@ use super::failures::NamespaceFailures;
 use super::row::Row;
 use super::scope_table::{NANOS_PER_SECOND, ScopeTable};
 use crate::scope::Scope;
-use crate::trials::{CaseTrials, EffectiveSample, is_clearly_longer, per_trial};
+use crate::trials::phases::{PhaseTrials, incident_tallies, phase_trials};
+use crate::trials::{CaseTrials, is_clearly_longer, per_trial};
 
-/// A phase of a case, and where tallies have its counts.
-pub(super) struct CountedPhase {
-    pub(super) phase: Phase,
-    /// The position of its group of incidents.
-    pub(super) group: usize,
-}
-
-/// All phases of a case, in the order of `summary.csv`; none without incidents.
-pub(super) fn phases(case: &Case) -> Vec<CountedPhase> {
-    let mut phases = Vec::new();
-    for (group, incident) in case.phase_groups().into_iter().enumerate() {
-        for stage in Stage::ALL {
-            let incident = incident.clone();
-            let phase = Phase { incident, stage };
-            phases.push(CountedPhase { phase, group });
-        }
-    }
-    phases
-}
-
-/// How long a stage of a group of incidents lasted in each trial, after the warm-up.
-pub(super) fn phase_lengths(outcome: &CaseTrials, group: usize, stage: Stage) -> Vec<Span> {
-    // All namespaces have the same phases.
-    per_trial(&outcome.namespace_tallies(0), |tally| {
-        let stages = tally
-            .incidents
-            .as_ref()
-            .and_then(|all| all.groups.get(group));
-        stages.map_or(Span::ZERO, |stages| stages[stage as usize].length)
-    })
-}
-
-fn incident_tallies<'t>(tallies: &[&'t NamespaceTally]) -> Vec<&'t IncidentTally> {
-    let incidents = tallies.iter().map(|tally| tally.incidents.as_deref());
-    incidents.flatten().collect()
-}
-
-/// The rows of the namespace at this position in all [`phases`], over all locations.
+/// The rows of the namespace at this position in all phases: over all locations, then for each.
 pub(super) fn phase_rows(
     outcome: &CaseTrials,
     namespace: usize,
-    phases: &[CountedPhase],
     reported: NamespaceFailures,
 ) -> Vec<Row> {
     let case = outcome.case;
-    let tallies = incident_tallies(&outcome.namespace_tallies(namespace));
-    if tallies.is_empty() {
-        return Vec::new();
-    }
-    let sample = EffectiveSample::of(outcome, namespace);
-    let measured_seconds = case.duration.since(case.warmup).as_secs_f64() * tallies.len() as f64;
-
     let mut rows = Vec::new();
-    for CountedPhase { phase, group } in phases {
-        // A trial in which a random fault does not occur says nothing about the time during it.
-        let trials: Vec<&PhaseTally> = tallies
-            .iter()
-            .filter_map(|tally| tally.groups.get(*group))
-            .map(|stages| &stages[phase.stage as usize])
-            .filter(|trial| trial.length > Span::ZERO)
-            .collect();
-        let seconds: f64 = trials.iter().map(|trial| trial.length.as_secs_f64()).sum();
+    for PhaseTrials {
+        phase,
+        tallies,
+        sample,
+    } in phase_trials(outcome, namespace)
+    {
+        let scope = Scope::of_namespace(&case.namespaces[namespace].name).in_phase(phase);
 
-        let sample = sample
-            .during(seconds / measured_seconds)
-            .in_stage(phase.stage);
-        let scope = Scope::of_namespace(&case.namespaces[namespace].name).in_phase(phase.clone());
-        let mut table = ScopeTable::new(case, scope, sample);
+        let mut table = ScopeTable::new(case, scope.clone(), sample);
         for op in OpKind::ALL {
-            add_operations(&mut table, op, &trials, reported);
+            add_outcomes(&mut table, op, None, &tallies, reported);
+            let latencies = per_trial(&tallies, |tally| tally.latency(op));
+            durations::add_distribution(
+                &mut table,
+                OpLabel::Op(op),
+                MetricName::Latency,
+                &latencies,
+            );
         }
-        durations::add_latency_of_all_writes(&mut table, &trials, |it, op| &it.op(op).latency);
-        add_origin_requests(&mut table, &trials);
-
+        durations::add_latency_of_all_writes(&mut table, &tallies, |it, op| it.latency(op));
+        add_origin_requests(&mut table, &tallies);
         rows.extend(table.into_rows());
+
+        for (position, location) in case.locations.iter().enumerate() {
+            let mut table = ScopeTable::new(case, scope.clone().at(&location.name), sample);
+            for op in OpKind::ALL {
+                add_outcomes(&mut table, op, Some(position), &tallies, reported);
+            }
+            rows.extend(table.into_rows());
+        }
     }
     rows
 }
 
-/// Adds the rows of one kind of operation in a phase.
-fn add_operations(
+/// Adds the errors, the throughput and the stale reads of one kind of operation in a phase, at the
+/// location with this position or at all.
+fn add_outcomes(
     table: &mut ScopeTable,
     op: OpKind,
+    location: Option<usize>,
     phases: &[&PhaseTally],
     reported: NamespaceFailures,
 ) {
-    let trials = per_trial(phases, |phase| phase.op(op));
+    let trials = per_trial(phases, |phase| phase.outcomes(location, op));
     if trials.iter().all(|trial| trial.started() == 0) {
         return;
     }
@@ -121,19 +87,17 @@ fn add_operations(
 
     let throughput = Measure::rate(op, MetricName::Throughput);
     add_per_second(table, throughput, phases, |phase| {
-        phase.op(op).latency.count()
+        phase.outcomes(location, op).answered
     });
 
     let stale = per_trial(&trials, |trial| trial.stale.as_pair());
     table.add_share(Measure::rate(op, MetricName::StaleRate), &stale);
-
-    let latencies = per_trial(&trials, |trial| &trial.latency);
-    durations::add_distribution(table, OpLabel::Op(op), MetricName::Latency, &latencies);
 }
 
 fn add_origin_requests(table: &mut ScopeTable, phases: &[&PhaseTally]) {
     let has_reads = phases.iter().any(|phase| {
-        let reads = phase.op(OpKind::Read).started() + phase.op(OpKind::Update).started();
+        let started = |op| phase.outcomes(None, op).started();
+        let reads = started(OpKind::Read) + started(OpKind::Update);
         reads + phase.origin_requests > 0
     });
 

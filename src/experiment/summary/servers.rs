@@ -7,9 +7,10 @@ use edgelag_stats::{Estimate, ratio};
 
 use super::row::Row;
 use super::scope_table::{NANOS_PER_SECOND, ScopeTable};
-use super::{durations, incidents, utilization};
+use super::{durations, utilization};
 use crate::curves::{TimelineMetric, TimelinePoint};
 use crate::scope::Scope;
+use crate::trials::phases::phases;
 use crate::trials::{CaseTrials, EffectiveSample, per_trial};
 
 /// The load of the servers of one station over simulated time.
@@ -52,7 +53,7 @@ pub(super) fn rows(outcome: &CaseTrials) -> Vec<Row> {
 /// The utilization of all stations with limited servers in each phase.
 pub(super) fn phase_rows(outcome: &CaseTrials) -> Vec<Row> {
     let case = outcome.case;
-    let phases = incidents::phases(case);
+    let phases = phases(case);
     let sample = EffectiveSample::of_trials(outcome.trials.len());
 
     let mut rows = Vec::new();

@@ -17,8 +17,8 @@ use edgelag_model::case::{Case, Measure, SLICES, Stage};
 use edgelag_sim::counters::StationTally;
 use edgelag_stats::{SampledEstimate, sampled_ratio};
 
-use super::incidents::CountedPhase;
 use super::scope_table::{NANOS_PER_SECOND, ScopeTable};
+use crate::trials::phases::CountedPhase;
 use crate::trials::{CaseTrials, per_trial};
 
 /// The lengths of the periods that compete for the peak, in slices of the timeline or in seconds.

@@ -97,17 +97,6 @@ impl TimeLimit {
         })
     }
 
-    /// This limit with the longest staleness that a run has measured in place of that of the
-    /// scenario.
-    pub(crate) fn with_measured(self, stale: Span) -> TimeLimit {
-        TimeLimit {
-            stale,
-            network: Span::ZERO,
-            is_complete: false,
-            ..self
-        }
-    }
-
     fn new(case: &Case) -> TimeLimit {
         TimeLimit {
             stale: Span::ZERO,

@@ -1,10 +1,8 @@
 //! The explanation of one stale read, and the trial that it belongs to.
 
 use edgelag_base::SourceFile;
-use edgelag_experiment::{Assumption, Staleness, SystemValues};
 use edgelag_model::case::Case;
 use edgelag_scenario::SingleCase;
-use edgelag_sim::oracle::Cause;
 use edgelag_sim::{History, HypotheticalRead, Question, Record, ask, trace_key};
 
 use super::facts::ReadHistory;
@@ -81,25 +79,6 @@ impl Explanation {
             facts: ReadHistory::of(context.case, context.single_case, history, read, steps),
             elsewhere: probe_other_locations(context, read),
         }
-    }
-
-    /// The values that a preset only assumes, and that decide for how long such reads are stale.
-    pub(crate) fn assumptions(&self, context: &TrialContext) -> Vec<Assumption> {
-        let facts = &self.facts;
-        let namespace = &context.case.namespaces[facts.read.namespace];
-        let has_purges = namespace.tiers().any(|tier| tier.purge.is_some());
-
-        let all = context.single_case.system_values();
-        let mut found = SystemValues::new(&all, Some(&namespace.name)).of_staleness(Staleness {
-            seconds: facts.overdue.as_secs_f64(),
-            // Stale reads mostly meet the long delays.
-            quantile: 0.99,
-            // Without purges, an entry stays until it expires, however early this read has come.
-            is_at_least: facts.cause != Cause::ReplicaBehind && !has_purges,
-            cause: Some(facts.cause),
-        });
-        found.sort_unstable();
-        found
     }
 }
 

@@ -90,10 +90,8 @@ impl Target {
     pub(super) fn is_subject_of(&self, case: &Case, selection: &Selection) -> bool {
         match self {
             Target::StaleReads(namespace) => {
-                let is_staleness = matches!(
-                    selection.figure,
-                    Figure::StaleRate | Figure::Staleness(_) | Figure::MonotonicReadsViolations
-                );
+                let is_staleness =
+                    matches!(selection.figure, Figure::StaleRate | Figure::Staleness(_));
                 let named = selection.namespace.as_ref();
                 is_staleness && named.is_none_or(|name| *name == case.namespaces[*namespace].name)
             }

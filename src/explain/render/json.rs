@@ -216,7 +216,7 @@ fn ranking_entry(why: &Why, ranking: &Ranking) -> Value {
     let tested = ranking.tested.iter().map(|one| remedy_entry(one, &share));
     json!({
         kind: subject,
-        "verdict": why.verdict_on(ranking),
+        "verdict": why.verdict(),
         "trials": ranking.trials,
         &share: ranking.share.as_ref().map(estimate_entry),
         "tested": tested.collect::<Vec<_>>(),

@@ -21,11 +21,10 @@ pub(crate) use not_stale::{without_broken_flows, without_stale_reads};
 pub use remedies::label as remedy_label;
 pub use typical::TypicalStory;
 
-use edgelag_experiment::Aspect;
 use edgelag_report::charts::Chart;
-use edgelag_report::text::format::{capitalised, csv_text};
+use edgelag_report::text::format::csv_text;
 use edgelag_report::text::names::city;
-use edgelag_report::{Part, ResultFile, WHY_TABLE, csv, depends_on};
+use edgelag_report::{Part, ResultFile, WHY_TABLE, csv};
 
 use crate::analysis::{Effect, Explanation, FlowExplanation, Ranking, TrialContext};
 use flow_context::FlowContext;
@@ -78,22 +77,7 @@ pub struct RemedyLine {
 impl Why<'_> {
     /// The share of stale reads and the best remedy; `None` if remedies were not tested.
     pub fn verdict(&self) -> Option<String> {
-        Some(self.verdict_on(self.remedies?))
-    }
-
-    /// It ends with the assumptions of a preset that decide the staleness of the first read.
-    fn verdict_on(&self, ranking: &Ranking) -> String {
-        let verdict = remedies::verdict(self.trial_context.case, ranking);
-        let assumptions = match self.reads.first() {
-            Some(read) => read.assumptions(&self.trial_context),
-            None => Vec::new(),
-        };
-        if assumptions.is_empty() {
-            return verdict;
-        }
-
-        let clause = depends_on(Aspect::Staleness, &assumptions);
-        format!("{verdict} {}.", capitalised(&clause))
+        Some(remedies::verdict(self.trial_context.case, self.remedies?))
     }
 
     /// A sentence for each tested remedy, the best first, and then for what was left out.
@@ -298,7 +282,11 @@ impl Why<'_> {
                 namespace: namespace.map_or("", |namespace| &case.namespaces[namespace].name),
                 ..TableRow::default()
             };
-            rows.push(of_all.cells(&case.label, "verdict", &self.verdict_on(ranking)));
+            rows.push(of_all.cells(
+                &case.label,
+                "verdict",
+                &remedies::verdict(self.trial_context.case, ranking),
+            ));
             for line in self.remedy_lines() {
                 let of_remedy = TableRow {
                     effect: line.effect,

@@ -48,7 +48,7 @@ impl TypicalStory {
 
         let scenario = bundle.scenario;
         let operations = bundle.results.operations(scenario);
-        let is_one_case = decision.profiles.len() == 1;
+        let is_one_case = decision.candidates.len() == 1;
         let has_story = is_one_case
             && illustrations.add_broken_flow(|| {
                 let flow = self

@@ -1,18 +1,16 @@
 //! A metric with an operation and a statistic, as summaries and thresholds use it: `read.p99`.
 
-use super::{Better, Measure, MetricName, MetricUnit, OpLabel, Stat};
+use super::{Better, Harm, METRICS, Measure, Metric, MetricName, MetricUnit, OpLabel, Stat};
 use crate::workload::OpKind;
 
 /// The kinds of operations that count as *writes* in figures.
 pub const WRITE_KINDS: [OpKind; 3] = [OpKind::Write, OpKind::Update, OpKind::Delete];
 
-/// A number that describes how a case does. Figures are ordered by gravity, the gravest first.
+/// A number that describes how a case does.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Figure {
     /// The share of acknowledged writes that are lost with a replica, or to a wrong clock.
     LostWrites,
-    /// The share of operations that still fail in the second half of the time after the incidents.
-    FailedAfter,
     /// The share of reads without an answer.
     ReadErrorRate,
     /// The share of writes, updates and deletes without an answer.
@@ -27,8 +25,6 @@ pub enum Figure {
     StaleRate,
     /// A statistic of the time after a commit for which the old value could still be read.
     Staleness(Stat),
-    /// The share of the reads of sessions that return an older version than an earlier read.
-    MonotonicReadsViolations,
     /// The share of committed updates that another update undid.
     LostUpdates,
     /// A statistic of the time of whole, unbroken flows.
@@ -45,8 +41,6 @@ pub enum Figure {
     HitRatio,
     /// The reads per second that reach the replicas.
     OriginRequests,
-    /// The requests per second that timers send to the replicas.
-    Polls,
     /// Among the reads that reach the replicas, the share that waits for one to catch up.
     WaitingReads,
     /// Among the reads that reach the replicas, the share that goes to the primary or leader.
@@ -107,49 +101,70 @@ impl Figure {
     /// The 99th percentile of the latency of writes.
     pub const WRITE_P99: Figure = Figure::Write(Stat::P99);
 
-    /// The figures that answers show without being asked, the gravest first.
-    pub const LISTED: [Figure; 24] = [
+    /// The longest time from the end of a fault until the system is back to normal.
+    pub const RECOVERY: Figure =
+        Figure::Other(Measure::of_all_ops(MetricName::Recovery, Stat::Max));
+
+    /// What a summary shows if the scenario asks for nothing, as far as a case has them.
+    pub const DEFAULTS: [Figure; 10] = [
+        Figure::FlowFailures,
+        Figure::StaleRate,
+        Figure::READ_P50,
+        Figure::READ_P99,
+        Figure::WRITE_P99,
+        Figure::HitRatio,
+        Figure::OriginRequests,
+        Figure::Utilization,
+        Figure::Cost,
+        Figure::MAX_STALENESS,
+    ];
+
+    /// The variants that have neither a statistic nor a measure of their own.
+    const NAMED: [Figure; 15] = [
         Figure::LostWrites,
-        Figure::FailedAfter,
         Figure::ReadErrorRate,
         Figure::WriteErrorRate,
         Figure::LongestOutage,
         Figure::Utilization,
         Figure::FlowFailures,
         Figure::StaleRate,
-        Figure::MAX_STALENESS,
-        Figure::MonotonicReadsViolations,
         Figure::LostUpdates,
-        Figure::FLOW_P50,
-        Figure::FLOW_P99,
         Figure::FlowRetries,
-        Figure::READ_P50,
-        Figure::READ_P99,
-        Figure::WRITE_P50,
-        Figure::WRITE_P99,
         Figure::Cost,
         Figure::HitRatio,
         Figure::OriginRequests,
-        Figure::Polls,
         Figure::WaitingReads,
         Figure::PrimaryReads,
+        Figure::Throughput,
     ];
 
-    /// The figures that describe a steady state, and are one row of the summary each.
-    pub const USUAL: [Figure; 8] = [
-        Figure::FlowFailures,
-        Figure::StaleRate,
-        Figure::READ_P50,
-        Figure::READ_P99,
-        Figure::WRITE_P50,
-        Figure::WRITE_P99,
-        Figure::Cost,
-        Figure::HitRatio,
-    ];
+    /// The figures of all metrics, in the order of their table.
+    pub fn all() -> impl Iterator<Item = Figure> {
+        METRICS.iter().flat_map(Figure::from_metric)
+    }
 
-    /// [`Figure::LISTED`] and the throughput.
-    pub fn all_named() -> impl Iterator<Item = Figure> {
-        Figure::LISTED.into_iter().chain([Figure::Throughput])
+    /// The main statistics of a metric, for reads and for writes if it has both.
+    fn from_metric(metric: &Metric) -> Vec<Figure> {
+        let ops = match metric.ops {
+            _ if metric.id == MetricName::Throughput => vec![OpLabel::All],
+            [OpLabel::READ, OpLabel::WRITE, ..] => vec![OpLabel::READ, OpLabel::AllWrites],
+            ops => ops[..1].to_vec(),
+        };
+
+        let mut stats = vec![Stat::P50, Stat::P99, Stat::Max];
+        stats.retain(|stat| metric.stats_at(None).contains(stat));
+        if !stats.contains(&metric.default_stat(None)) {
+            stats.insert(0, metric.default_stat(None));
+        }
+
+        let mut figures = Vec::new();
+        for op in ops {
+            for &stat in &stats {
+                let metric = metric.id;
+                figures.push(Figure::from_measure(Measure { op, metric, stat }));
+            }
+        }
+        figures
     }
 
     /// The figure that shows a measure; see [`Figure::Other`] for its operation.
@@ -166,9 +181,20 @@ impl Figure {
             (MetricName::Latency, OpLabel::AllWrites) => Figure::Write(measure.stat),
             (MetricName::Staleness, _) => Figure::Staleness(measure.stat),
             (MetricName::FlowTime, _) => Figure::FlowTime(measure.stat),
-            _ => Figure::all_named()
+            _ => Figure::NAMED
+                .into_iter()
                 .find(|figure| figure.measures() == measures)
                 .unwrap_or(Figure::Other(measure)),
+        }
+    }
+
+    /// Another statistic of the same metric and operations.
+    #[must_use]
+    pub fn with_stat(self, stat: Stat) -> Figure {
+        match self {
+            Figure::Write(_) => Figure::Write(stat),
+            Figure::Other(measure) => Figure::from_measure(measure.with_stat(stat)),
+            _ => Figure::from_measure(self.main_measure().with_stat(stat)),
         }
     }
 
@@ -187,34 +213,39 @@ impl Figure {
         }
     }
 
-    /// Its name for people, such as `max staleness`.
+    /// Its name for people, such as `max staleness` or `read latency p99`.
     pub fn label(self) -> String {
-        let label = match self {
-            Figure::LostWrites => "lost writes",
-            Figure::FailedAfter => "failures afterwards",
-            Figure::ReadErrorRate => "failed reads",
-            Figure::WriteErrorRate => "failed writes",
-            Figure::LongestOutage => "longest time without an answer",
-            Figure::Utilization => "peak server load",
-            Figure::FlowFailures => "broken flows",
-            Figure::StaleRate => "stale reads",
-            Figure::Staleness(stat) => return format!("{stat} staleness"),
-            Figure::MonotonicReadsViolations => "reads that went back",
-            Figure::LostUpdates => "lost updates",
-            Figure::FlowTime(stat) => return format!("flow {stat}"),
-            Figure::FlowRetries => "retries per flow",
-            Figure::Read(stat) => return format!("read {stat}"),
-            Figure::Write(stat) => return format!("write {stat}"),
-            Figure::Cost => "cost",
-            Figure::HitRatio => "cache hits",
-            Figure::OriginRequests => "origin reads",
-            Figure::Polls => "polls",
-            Figure::WaitingReads => "reads that wait",
-            Figure::PrimaryReads => "reads at the primary",
-            Figure::Throughput => "load",
-            Figure::Other(measure) => return measure.name_in_tables().replace('_', " "),
+        let Measure { metric, stat, .. } = self.main_measure();
+        let subject = self.label_without_stat();
+        let is_implied = match metric {
+            MetricName::Utilization | MetricName::LongestOutage | MetricName::Recovery => {
+                stat == Stat::Max
+            }
+            _ => stat == Stat::Rate || metric.definition().stats_at(None) == [stat],
         };
-        label.to_owned()
+
+        match stat {
+            _ if is_implied => subject,
+            Stat::Rate | Stat::Mean => format!("mean {subject}"),
+            Stat::Max => format!("max {subject}"),
+            cause if cause.is_cause() => format!("{subject} ({})", cause.label()),
+            percentile => format!("{subject} {percentile}"),
+        }
+    }
+
+    /// The name for people of its metric and its operations, such as `read latency`.
+    pub fn label_without_stat(self) -> String {
+        let measures = self.measures();
+        let metric = measures[0].definition();
+        let has_op = |op| measures.iter().any(|measure| measure.op == op);
+        let has_both = metric.ops.contains(&OpLabel::READ) && metric.ops.contains(&OpLabel::WRITE);
+
+        match measures[0].op {
+            OpLabel::Cost(item) => format!("{} ({})", metric.label, item.name().replace('_', " ")),
+            _ if has_op(OpLabel::READ) && has_op(OpLabel::WRITE) => metric.label.to_owned(),
+            op if op == metric.ops[0] && !has_both => metric.label.to_owned(),
+            op => format!("{op} {}", metric.label),
+        }
     }
 
     /// The rows of `summary.csv` that it is computed from; at least one.
@@ -222,7 +253,6 @@ impl Figure {
         let of_reads = |metric| vec![Measure::rate(OpKind::Read, metric)];
         match self {
             Figure::LostWrites => vec![Measure::rate(OpKind::Write, MetricName::LostWrites)],
-            Figure::FailedAfter => vec![Measure::FAILED_AFTER],
             Figure::ReadErrorRate => of_reads(MetricName::ErrorRate),
             Figure::WriteErrorRate => for_kinds(&WRITE_KINDS, MetricName::ErrorRate, Stat::Rate),
             Figure::LongestOutage => for_kinds(
@@ -236,7 +266,6 @@ impl Figure {
             Figure::Staleness(stat) => {
                 vec![Measure::new(OpKind::Read, MetricName::Staleness, stat)]
             }
-            Figure::MonotonicReadsViolations => of_reads(MetricName::MonotonicReadsViolations),
             Figure::LostUpdates => vec![Measure::rate(OpKind::Update, MetricName::LostUpdates)],
             Figure::FlowTime(stat) => vec![Measure::of_all_ops(MetricName::FlowTime, stat)],
             Figure::FlowRetries => vec![Measure::FLOW_RETRIES],
@@ -245,7 +274,6 @@ impl Figure {
             Figure::Cost => vec![Measure::MONTHLY_COST],
             Figure::HitRatio => vec![Measure::HIT_RATIO],
             Figure::OriginRequests => of_reads(MetricName::OriginRequests),
-            Figure::Polls => of_reads(MetricName::Polls),
             Figure::WaitingReads => of_reads(MetricName::WaitingReads),
             Figure::PrimaryReads => of_reads(MetricName::PrimaryReads),
             Figure::Throughput => for_kinds(&OpKind::ALL, MetricName::Throughput, Stat::Rate),
@@ -279,57 +307,47 @@ impl Figure {
         }
     }
 
-    /// The value up to which differences between cases do not matter, in its unit.
-    pub fn floor(self) -> f64 {
-        const ONE_PERCENT: f64 = 0.01;
-        const ONE_MILLISECOND: f64 = 0.001;
-        /// Above this utilization, the waiting time in a queue grows steeply.
-        const SATURATION: f64 = 0.9;
+    /// From which value it is a harm; `None` if no value is.
+    pub fn harm(self) -> Option<Harm> {
+        // The whole share or the peak is at least as high.
+        let measure = self.main_measure();
+        if measure.stat.is_cause() || measure == Measure::UTILIZATION {
+            return None;
+        }
+        measure.definition().harm
+    }
 
-        match self {
-            Figure::FailedAfter
-            | Figure::ReadErrorRate
-            | Figure::WriteErrorRate
-            | Figure::MonotonicReadsViolations
-            | Figure::LostUpdates => ONE_PERCENT,
-            Figure::Utilization => SATURATION,
-            Figure::LongestOutage
-            | Figure::Staleness(_)
-            | Figure::FlowTime(_)
-            | Figure::Read(_)
-            | Figure::Write(_) => ONE_MILLISECOND,
-            Figure::LostWrites
-            | Figure::FlowFailures
-            | Figure::StaleRate
-            | Figure::FlowRetries
-            | Figure::Cost
-            | Figure::HitRatio
-            | Figure::OriginRequests
-            | Figure::Polls
-            | Figure::WaitingReads
-            | Figure::PrimaryReads
-            | Figure::Throughput
-            | Figure::Other(_) => 0.0,
+    /// The value up to which differences between cases hardly matter, in its unit.
+    pub fn floor(self) -> f64 {
+        const ONE_MILLISECOND: f64 = 0.001;
+
+        match (self.harm(), self.unit()) {
+            (Some(harm), _) => harm.least(),
+            (None, Unit::Seconds) => ONE_MILLISECOND,
+            (None, _) => 0.0,
         }
     }
 
     /// Whether lower or higher values are better.
     pub fn better(self) -> Better {
-        match self {
-            Figure::HitRatio | Figure::Throughput => Better::Higher,
-            Figure::Other(measure) => measure.definition().better,
-            _ => Better::Lower,
-        }
+        self.main_measure().definition().better
     }
 
     /// Whether a case with a fault or a peak reports it for the time of that incident. Over the
     /// whole run, it would depend on how long the run is.
     pub fn is_taken_during_incidents(self) -> bool {
-        self.counts_broken_flows()
-            || matches!(
-                self.main_measure().metric,
-                MetricName::ErrorRate | MetricName::StaleRate | MetricName::OriginRequests
-            )
+        self.has_phases() && self.is_diluted_by_calm() && self != Figure::Utilization
+    }
+
+    /// Whether the value of several namespaces is their sum. Otherwise it is the worst of them.
+    pub fn is_additive(self) -> bool {
+        matches!(
+            self.main_measure().metric,
+            MetricName::Throughput
+                | MetricName::OriginRequests
+                | MetricName::OriginBytes
+                | MetricName::Cost
+        )
     }
 
     /// Whether it is an average or a percentile over time, so that calm times dilute an incident.
@@ -353,6 +371,11 @@ impl Figure {
     pub fn has_phases(self) -> bool {
         let measure = self.main_measure();
         self == Figure::Utilization || measure.definition().in_phases.contains(&measure.stat)
+    }
+
+    /// Whether single locations have such values, too.
+    pub fn has_phases_at_locations(self) -> bool {
+        self.has_phases() && self.main_measure().definition().has_phases_at_locations
     }
 
     /// Whether it describes the flows of a client, which belong to no single namespace.

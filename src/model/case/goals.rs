@@ -3,7 +3,7 @@
 use super::Figure;
 
 /// A figure with the part of a case for which it is taken.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Selection {
     /// What is measured.
     pub figure: Figure,
@@ -19,7 +19,7 @@ pub struct Selection {
 }
 
 /// The locations for which a figure is taken. For the load of servers, they are sites.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub enum Cities {
     /// The operations of all locations form one sample.
     Together,
@@ -27,11 +27,13 @@ pub enum Cities {
     Each,
     /// The location with this code, such as `FRA`.
     One(String),
+    /// The locations on one side of a partition form one sample. Only for shares of operations.
+    Side(Vec<String>),
 }
 
 /// The time for which a figure is taken. An *incident* is a fault at a fixed time, or a peak of
 /// traffic.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub enum Period {
     /// During the worst incident, if the case has incidents and
     /// [`Figure::is_taken_during_incidents`]; otherwise the whole run.
@@ -60,9 +62,17 @@ impl Selection {
         }
     }
 
-    /// Whether it has values before, during and after incidents. Of single locations, only sites do.
+    /// Whether it has values before, during and after incidents.
     pub fn has_phases(&self) -> bool {
-        self.figure.has_phases() && (self.cities == Cities::Together || self.figure.is_of_sites())
+        match self.cities {
+            Cities::Together => self.figure.has_phases(),
+            _ => self.figure.has_phases_at_locations(),
+        }
+    }
+
+    /// Whether it stands for the worst incident in a case that has any.
+    pub fn is_taken_during_incidents(&self) -> bool {
+        self.period == Period::Usual && self.has_phases() && self.figure.is_taken_during_incidents()
     }
 
     /// Restricts the selection to the namespace with this name.
@@ -99,7 +109,7 @@ impl Selection {
     pub fn single_city(&self) -> Option<&str> {
         match &self.cities {
             Cities::One(code) => Some(code),
-            Cities::Together | Cities::Each => None,
+            Cities::Together | Cities::Each | Cities::Side(_) => None,
         }
     }
 }

@@ -10,7 +10,7 @@ use thiserror::Error;
 use edgelag_base::{LocationIx, Time};
 
 use super::phase_times::{ActiveTimes, PhaseTimes, Stage};
-use super::{Case, Population};
+use super::{Case, Cities, Population};
 use crate::faults::{Fault, FaultEffect, FaultKind, Occurrence, Schedule};
 use crate::workload::ArrivalProcess;
 
@@ -150,6 +150,33 @@ impl Case {
             |incident| matches!(&incident.timing, Timing::Fixed(periods) if !periods.is_empty()),
         );
         distinct_names(&incidents).into_iter().collect()
+    }
+
+    /// The clients on the two sides of a partition, the side that the fault names first; `None`
+    /// unless the case has exactly one partition, at a fixed time and with clients on both sides.
+    pub fn sides(&self) -> Option<[Cities; 2]> {
+        let is_partition = |it: &Incident| it.kind == IncidentKind::Fault(FaultKind::Partition);
+        let partitions: Vec<Incident> = self.incidents().into_iter().filter(is_partition).collect();
+        let [
+            Incident {
+                places,
+                timing: Timing::Fixed(_),
+                ..
+            },
+        ] = &partitions[..]
+        else {
+            return None;
+        };
+
+        let clients: IndexSet<_> = self.populations.iter().flat_map(|it| &it.at).collect();
+        let (inside, outside): (Vec<_>, Vec<_>) =
+            clients.into_iter().partition(|at| places.contains(at));
+        if inside.is_empty() || outside.is_empty() {
+            return None;
+        }
+
+        let name = |&at: &LocationIx| self.locations[at].name.clone();
+        Some([inside, outside].map(|side| Cities::Side(side.into_iter().map(name).collect())))
     }
 
     fn fault_incident(&self, parts: &[Fault]) -> Incident {

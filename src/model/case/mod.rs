@@ -52,8 +52,8 @@ pub use guarantees::Tail;
 pub use incidents::{Incident, IncidentKind, Phase, Timing, UnknownPhase};
 pub use key_mix::KeyMix;
 pub use metrics::{
-    Better, EACH_LOCATION, Independent, METRICS, Measure, Metric, MetricName, MetricUnit, OpLabel,
-    Prerequisite, RowSelection, Stat, TestedBy,
+    Better, EACH_LOCATION, Harm, Independent, METRICS, Measure, Metric, MetricName, MetricUnit,
+    OpLabel, Prerequisite, RowSelection, Stat, TestedBy,
 };
 pub use namespace::{Adjustable, CacheGroup, Namespace, SystemLimits, UpperTier, VisibilityPlan};
 pub use phase_times::{ActiveTimes, ByStage, PhaseTimes, Stage};
@@ -117,6 +117,8 @@ pub struct Case {
     pub goals: Vec<Goal>,
     /// What decides among the cases that meet their goals; the same in all cases of a scenario.
     pub objective: Option<Objective>,
+    /// The metrics that the summary leads with, after those of the objective and the thresholds.
+    pub shown: Vec<Selection>,
 }
 
 impl Case {

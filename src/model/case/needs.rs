@@ -162,6 +162,7 @@ impl Needs {
             label: _,
             goals: _,
             objective: _,
+            shown: _,
         } = case;
 
         let mut needs = Needs::default();

@@ -9,8 +9,10 @@ use edgelag_scenario::Variant;
 
 use super::Bundle;
 use crate::summary::Extent;
-use crate::summary::details::Details;
 use crate::summary::illustration::Illustrations;
+
+/// Those of more cases are only in `summary.csv`, so that a page stays small enough to send.
+const MAX_CASES_WITH_ALL_METRICS: usize = 30;
 
 impl Bundle<'_> {
     /// The content of `run.json`. It does not depend on time, thread count or machine.
@@ -22,16 +24,15 @@ impl Bundle<'_> {
         illustrations: &Illustrations,
         files: &[String],
     ) -> Value {
-        let labels = decision
-            .verdict
-            .chosen()
-            .iter()
-            .map(|&case| decision.profiles[case].assessment.case.as_str());
+        let chosen = decision.chosen.iter();
+        let labels = chosen.map(|&case| decision.candidates[case].assessment.case.as_str());
 
         let mut manifest = self.description(&self.scenario.cases);
         manifest["files"] = json!(files);
-        manifest["answer"] = json!(self.answer(decision, Extent::Usual));
-        manifest["details"] = json!(Details::of(self.decided(decision)));
+        manifest["summary"] = json!(self.summary(decision, Extent::Usual));
+        if decision.candidates.len() <= MAX_CASES_WITH_ALL_METRICS {
+            manifest["all_metrics"] = json!(self.summary(decision, Extent::Everything).tables);
+        }
         manifest["illustrations"] = json!(illustrations);
         manifest["chosen"] = labels.collect();
         if self.scenario.search.is_some() {

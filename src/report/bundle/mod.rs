@@ -12,7 +12,7 @@ use crate::files::scenario_input::ScenarioInput;
 use crate::page::{PAGE, PageContent};
 use crate::summary::illustration::Illustrations;
 use crate::summary::junit::junit;
-use crate::summary::{Answer, DecidedRun, Extent};
+use crate::summary::{DecidedRun, Extent, RunSummary};
 use checksums::Checksums;
 use manifest::manifest_json;
 
@@ -52,37 +52,18 @@ impl<'a> Bundle<'a> {
     }
 
     /// What the results answer, as data.
-    pub fn decision(&self) -> Decision {
+    pub fn decision(&self) -> Decision<'a> {
         self.results.decide(self.scenario)
     }
 
-    /// The answer in words. `decision` must be [`Bundle::decision`].
-    pub fn answer(&self, decision: &Decision, extent: Extent) -> Answer {
-        Answer::new(self.decided(decision), extent)
+    /// The summary in words. `decision` must be [`Bundle::decision`].
+    pub fn summary(&self, decision: &Decision, extent: Extent) -> RunSummary {
+        RunSummary::new(&self.decided(decision), extent)
     }
 
-    /// The answer as Markdown, below the title of the scenario.
-    pub fn markdown(&self, decision: &Decision, extent: Extent) -> String {
-        let title = match self.scenario.title.as_str() {
-            "" => self.name,
-            title => title,
-        };
-        self.answer(decision, extent)
-            .to_markdown(title, self.warnings)
-    }
-
-    /// The goals as JUnit XML. Its tests fail exactly if the outcome of the decision does.
+    /// The thresholds as JUnit XML. Its tests fail exactly if the outcome of the decision does.
     pub fn junit(&self, decision: &Decision) -> String {
-        junit(self.decided(decision), self.name)
-    }
-
-    fn decided(&self, decision: &'a Decision) -> DecidedRun<'a> {
-        DecidedRun {
-            scenario: self.scenario,
-            results: self.results,
-            decision,
-            is_partial: self.partial,
-        }
+        junit(&self.decided(decision))
     }
 
     /// The content of tables and charts.
@@ -133,7 +114,17 @@ impl<'a> Bundle<'a> {
 
     /// The charts that follow from the results alone. `decision` must be [`Bundle::decision`].
     pub fn illustrations(&self, decision: &Decision) -> Illustrations {
-        Illustrations::of(self.decided(decision))
+        Illustrations::of(&self.decided(decision))
+    }
+
+    fn decided<'d>(&'d self, decision: &'d Decision) -> DecidedRun<'d> {
+        DecidedRun::new(
+            self.name,
+            self.scenario,
+            self.results,
+            decision,
+            self.partial,
+        )
     }
 }
 

@@ -232,7 +232,7 @@ impl TickUnit {
         let time_unit = Rounded::new(Unit::Seconds, top, 1).time_unit;
         let (size, suffix) = match (quantity, time_unit) {
             (Quantity::Seconds, Some(unit)) => (unit.seconds, format!(" {}", unit.symbol)),
-            (Quantity::Share, _) => (0.01, " %".to_owned()),
+            (Quantity::Share, _) => (0.01, "%".to_owned()),
             _ => (1.0, String::new()),
         };
         TickUnit { size, suffix }

@@ -232,7 +232,7 @@ impl<B: DrawingBackend> Canvas<B> {
 
             let share = |share: f64| percent(share.clamp(0.0, 1.0));
             let text = format!(
-                "{} (95 % interval: {})",
+                "{} (95% CI: {})",
                 describe(sample.x.max(0.0), &share(sample.y)),
                 range(&share(sample.low), &share(sample.high))
             );

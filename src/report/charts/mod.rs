@@ -11,7 +11,6 @@ mod document;
 pub mod fit;
 pub(crate) mod latency;
 mod layout;
-pub(crate) mod needed_time;
 #[cfg(feature = "png")]
 mod raster;
 pub(crate) mod setting;
@@ -52,7 +51,6 @@ pub enum Plot {
     Bars(bars::Bars),
     Timeline(timeline::Timeline),
     Setting(setting::Setting),
-    NeededTime(needed_time::NeededTime),
     TradeOff(trade_off::TradeOff),
     Fit(fit::Fit),
     Story(story::Story),
@@ -128,7 +126,6 @@ impl Draw for Plot {
             Plot::Bars(plot) => plot.height(),
             Plot::Timeline(plot) => plot.height(),
             Plot::Setting(plot) => plot.height(),
-            Plot::NeededTime(plot) => plot.height(),
             Plot::TradeOff(plot) => plot.height(),
             Plot::Fit(plot) => plot.height(),
             Plot::Story(plot) => plot.height(),
@@ -142,7 +139,6 @@ impl Draw for Plot {
             Plot::Bars(plot) => plot.draw(canvas),
             Plot::Timeline(plot) => plot.draw(canvas),
             Plot::Setting(plot) => plot.draw(canvas),
-            Plot::NeededTime(plot) => plot.draw(canvas),
             Plot::TradeOff(plot) => plot.draw(canvas),
             Plot::Fit(plot) => plot.draw(canvas),
             Plot::Story(plot) => plot.draw(canvas),

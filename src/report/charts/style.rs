@@ -56,16 +56,9 @@ impl Tone {
     /// The colour of the bars and lines of a figure.
     pub(crate) fn of(figure: Figure) -> Tone {
         match figure {
-            Figure::LostWrites
-            | Figure::FailedAfter
-            | Figure::ReadErrorRate
-            | Figure::WriteErrorRate
-            | Figure::LongestOutage
-            | Figure::FlowFailures
-            | Figure::LostUpdates => Tone::Failed,
-            Figure::StaleRate | Figure::Staleness(_) | Figure::MonotonicReadsViolations => {
-                Tone::Old
-            }
+            Figure::StaleRate | Figure::Staleness(_) => Tone::Old,
+            Figure::Utilization => Tone::Neutral,
+            _ if figure.harm().is_some() => Tone::Failed,
             _ => Tone::Neutral,
         }
     }

@@ -91,7 +91,7 @@ impl Value {
         if self.interval.is_empty() {
             return self.text.clone();
         }
-        format!("{} (95 % interval: {})", self.text, self.interval)
+        format!("{} (95% CI: {})", self.text, self.interval)
     }
 }
 

@@ -176,6 +176,7 @@ pub static TABLES: &[TableFile] = &[
             &column("share_of_stale", "Their share of all stale reads, 0 to 1"),
             &column("share_of_reads", "Their share of all reads, 0 to 1"),
             SAMPLE,
+            PHASE,
         ],
     },
     TableFile {

@@ -66,13 +66,23 @@ pub(super) fn visibility(report: &Report) -> CsvTable {
 pub(super) fn causes(report: &Report) -> CsvTable {
     let mut table = CsvTable::new("causes.csv");
     for curves in all_curves(report) {
-        for point in &curves.causes {
-            let line = key_of(report, curves)
-                .plain(point.cause.name())
-                .plain(point.count)
-                .optional_number(point.of_stale.map(|share| share.value))
-                .estimate(&point.of_reads, format_of(curves));
-            table.add(line);
+        let phases = curves.causes_by_phase.iter();
+        let by_phase =
+            phases.map(|(phase, points)| (curves.scope().in_phase(phase.clone()), points));
+
+        for (scope, points) in [(curves.scope(), &curves.causes)]
+            .into_iter()
+            .chain(by_phase)
+        {
+            for point in points {
+                let line = key_of(report, curves)
+                    .plain(point.cause.name())
+                    .plain(point.count)
+                    .optional_number(point.of_stale.map(|share| share.value))
+                    .estimate(&point.of_reads, format_of(curves))
+                    .name(&scope.phase_or_star());
+                table.add(line);
+            }
         }
     }
     table

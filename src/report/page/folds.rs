@@ -1,14 +1,13 @@
-//! The folds at the end of the page: flows, all figures, the scenario, and the files.
+//! The folds at the end of the page: all metrics, the scenario, and the files.
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 use maud::{Markup, html};
 use serde::Deserialize;
 
-use super::tables::{Intervals, joined, legend, table};
+use super::tables::{Intervals, blocks, table};
 use crate::TABLES;
 use crate::charts::Chart;
 use crate::summary::Table;
-use crate::summary::details::AllFigures;
 
 /// The texts of further variants are only in `run.json`.
 const MAX_VARIANTS: usize = 20;
@@ -20,25 +19,12 @@ pub(super) struct VariantText {
     resolved: String,
 }
 
-pub(super) fn flows(tables: &[Table]) -> Markup {
+pub(super) fn all_metrics(tables: &[Table]) -> Markup {
     html! {
         @if !tables.is_empty() {
-            details #flows {
-                summary { "Each flow: breaks by step and cause, time and retries" }
-                p .soft { "Over the whole run. Times and retries are those of unbroken flows." }
-                @for block in tables { (table(block, Intervals::InTooltips)) }
-            }
-        }
-    }
-}
-
-pub(super) fn all_figures(all: &AllFigures) -> Markup {
-    html! {
-        @if !all.tables.is_empty() || !all.remarks.is_empty() {
             details #all-figures {
-                summary { "All figures, with 95\u{a0}% intervals" }
-                @for block in &joined(&all.tables) { (table(block, Intervals::BelowValues)) }
-                (legend(&all.remarks, &all.symbols))
+                summary { "All metrics, with 95% confidence intervals" }
+                @for block in &blocks(tables) { (table(block, Intervals::BelowValues)) }
             }
         }
     }

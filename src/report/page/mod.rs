@@ -16,9 +16,8 @@ use thiserror::Error;
 
 use crate::charts::{self, Chart};
 use crate::part::Part;
-use crate::summary::Answer;
-use crate::summary::details::Details;
 use crate::summary::illustration::Illustrations;
+use crate::summary::{RunSummary, Table};
 use crate::text::grid::shorten;
 use folds::VariantText;
 pub use head::{csp_hash, head};
@@ -42,7 +41,7 @@ fn style() -> String {
 /// Each belongs into an element of the class `report`.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize)]
 pub struct Excerpt {
-    /// The verdict with its warnings, in the words of the terminal.
+    /// The lines of the summary, in the words of the terminal.
     pub(crate) verdict: String,
     /// The charts, the tables, and what was simulated.
     pub(crate) evidence: String,
@@ -74,9 +73,9 @@ pub struct PageContent {
     warnings: Vec<String>,
     command: String,
     /// `None` in a folder that only `why` has written.
-    answer: Option<Answer>,
+    summary: Option<RunSummary>,
     #[serde(default)]
-    details: Details,
+    all_metrics: Vec<Table>,
     #[serde(default)]
     illustrations: Illustrations,
     parts: Vec<Part>,
@@ -120,22 +119,21 @@ impl PageContent {
 
     /// The answer and its evidence. It is empty for a folder that only `why` has written.
     pub fn excerpt(&self) -> Excerpt {
-        let Some(answer) = &self.answer else {
+        let Some(summary) = &self.summary else {
             return Excerpt::default();
         };
 
         let charts: Vec<&Chart> = self.illustrations.charts.iter().collect();
         let evidence = html! {
-            (self.evidence(answer, &[]))
+            (self.evidence(summary, &[]))
             div .folds {
-                (folds::flows(&self.details.flows))
-                (folds::all_figures(&self.details.all_figures))
+                (folds::all_metrics(&self.all_metrics))
                 (folds::chart_downloads(&charts))
             }
         };
 
         Excerpt {
-            verdict: verdict::verdict(answer, &self.name(), "").into_string(),
+            verdict: verdict::verdict(summary, "").into_string(),
             evidence: evidence.into_string(),
             notes: self.warnings.clone(),
         }
@@ -154,35 +152,32 @@ impl PageContent {
         let name = self.name();
         let of_parts = self.parts.iter().filter_map(|part| part.chart.as_ref());
         let charts: Vec<&Chart> = self.illustrations.charts.iter().chain(of_parts).collect();
-        let is_sampled = self.answer.as_ref().and_then(Answer::sample).is_some();
 
         html! {
             main {
                 header {
                     p .brand {
                         "Simulated by " b { "edgelag" }
-                        @if is_sampled { " from a sample of the traffic" }
                         " · " bdi { (name) }
                     }
-                    @if let Some(answer) = &self.answer {
-                        (verdict::verdict(answer, &name, &self.question))
+                    @if let Some(summary) = &self.summary {
+                        (verdict::verdict(summary, &self.question))
                     } @else {
                         (verdict::headline(&name))
                         @for note in &self.warnings { p .warning { (with_code(note)) } }
                     }
                 }
-                @if let Some(answer) = &self.answer { (self.evidence(answer, &self.warnings)) }
+                @if let Some(summary) = &self.summary { (self.evidence(summary, &self.warnings)) }
                 @for section in &self.parts { (part(section)) }
                 div .folds {
-                    (folds::flows(&self.details.flows))
-                    (folds::all_figures(&self.details.all_figures))
+                    (folds::all_metrics(&self.all_metrics))
                     (folds::scenario(&self.resolved, &self.variants))
                     (folds::downloads(&self.files, &charts))
                 }
                 footer {
                     p {
                         "Simulated with edgelag " (self.edgelag) ". "
-                        "Bands in charts are 95\u{a0}% confidence intervals."
+                        "Bands in charts are 95% confidence intervals."
                     }
                     p { "Repeat: " code { (self.command) } }
                 }
@@ -191,11 +186,10 @@ impl PageContent {
     }
 
     /// The charts, the table, and what was simulated, in two columns. `notes` end the last of these.
-    fn evidence(&self, answer: &Answer, notes: &[String]) -> Markup {
-        let details = &self.details;
+    fn evidence(&self, summary: &RunSummary, notes: &[String]) -> Markup {
         let Illustrations { charts, sentences } = &self.illustrations;
-        let blocks = tables::joined(&answer.tables);
-        let has_table = !blocks.is_empty() || !details.remarks.is_empty();
+        let blocks = tables::blocks(&summary.tables);
+        let has_table = !blocks.is_empty();
         let is_narrow = has_table && blocks.iter().all(tables::is_narrow);
 
         // A narrow table stands beside the last chart if that has no neighbour, or else beside what
@@ -206,7 +200,6 @@ impl PageContent {
             html! { @for sentence in sentences { p .sentence { (unbroken(sentence)) } } };
 
         html! {
-            @if let Some(grid) = &details.grid { (tables::setting_grid(grid)) }
             div .columns {
                 @for (position, chart) in charts.iter().enumerate() {
                     @let is_last = position + 1 == charts.len();
@@ -219,15 +212,15 @@ impl PageContent {
                 @if !has_gap { div .wide { (sentences) } }
                 @if has_table {
                     section #table .wide[!is_narrow] {
-                        (heading(&details.title, &details.subtitle))
+                        (heading("Results", ""))
                         @for block in &blocks {
                             (tables::table(block, Intervals::InTooltips))
                         }
-                        (tables::legend(&details.remarks, &answer.symbols))
+                        p .legend { (summary.legend.join(" · ")) }
                     }
                 }
                 section .wide[!is_narrow || fills_gap] {
-                    (simulated::simulated(answer, details, notes))
+                    (simulated::simulated(summary, notes))
                 }
             }
         }

@@ -1,4 +1,4 @@
-//! Tables in HTML: cases with bars, the figures of one case, and the grid of two settings.
+//! Tables in HTML: cases with bars, and the metrics of one case.
 //!
 //! The Content Security Policy forbids `style` attributes, so lengths are attributes of `col` and
 //! `svg` elements.
@@ -6,9 +6,8 @@
 use maud::{Markup, html};
 use unicode_width::UnicodeWidthStr;
 
-use super::prose::{heading, unbroken};
+use super::prose::unbroken;
 use crate::charts::Tone;
-use crate::summary::setting_grid::{GridCell, SettingGrid};
 use crate::summary::{Mark, Table, TableCell, TableColumn, TableRow};
 use crate::text::format::capitalised;
 use crate::text::grid::Grid;
@@ -27,27 +26,15 @@ pub(super) enum Intervals {
     BelowValues,
 }
 
-/// Joins the blocks into which a table was split for the terminal, as far as a page has room.
-pub(super) fn joined(blocks: &[Table]) -> Vec<Table> {
-    let mut tables: Vec<Table> = Vec::new();
-    for block in blocks {
-        let Some(table) = tables.last_mut().filter(|table| can_join(table, block)) else {
-            tables.push(block.clone());
-            continue;
-        };
-
-        table.columns.extend_from_slice(&block.columns);
-        for (row, continuation) in table.rows.iter_mut().zip(&block.rows) {
-            row.cells.extend_from_slice(&continuation.cells);
+/// The tables, each in as many blocks as a page needs for its columns.
+pub(super) fn blocks(tables: &[Table]) -> Vec<Table> {
+    let mut blocks = Vec::new();
+    for table in tables {
+        for start in (0..table.columns.len()).step_by(MAX_COLUMNS) {
+            blocks.push(table.select(start..start + MAX_COLUMNS));
         }
     }
-    tables
-}
-
-fn can_join(left: &Table, right: &Table) -> bool {
-    let left_names = left.rows.iter().map(|row| &row.name);
-    let right_names = right.rows.iter().map(|row| &row.name);
-    left_names.eq(right_names) && left.columns.len() + right.columns.len() <= MAX_COLUMNS
+    blocks
 }
 
 pub(super) fn table(table: &Table, intervals: Intervals) -> Markup {
@@ -61,7 +48,7 @@ pub(super) fn table(table: &Table, intervals: Intervals) -> Markup {
         {
             @if is_of_cases { colgroup { col width=(width_of_names(table)); } }
             thead { (periods(&table.columns)) (headings(table)) }
-            tbody { @for case in &table.rows { (row(case, &table.columns, intervals)) } }
+            tbody { @for case in &table.rows { (row(case, table, intervals)) } }
         }
     }
 }
@@ -105,7 +92,7 @@ fn headings(table: &Table) -> Markup {
     // with a hyphen.
     let text = |column: &TableColumn| {
         if table.has_cases_as_rows {
-            capitalised(&column.heading).replace("staleness", "stale\u{ad}ness")
+            column.heading.replace("staleness", "stale\u{ad}ness")
         } else {
             column.heading.clone()
         }
@@ -113,43 +100,46 @@ fn headings(table: &Table) -> Markup {
 
     html! {
         tr .headings {
-            td {}
+            td { (unbroken(&table.corner)) }
             @for column in &table.columns {
-                th scope="col" .interval[column.has_intervals] {
+                th scope="col" .words[column.is_text] {
                     (text(column))
                     @if !column.period.is_empty() { small .period { (column.period) } }
-                    @if !column.goal.is_empty() { small { "goal " (unbroken(&column.goal)) } }
+                    @if !column.goal.is_empty() { small { (unbroken(&column.goal)) } }
                 }
             }
         }
     }
 }
 
-fn row(row: &TableRow, columns: &[TableColumn], intervals: Intervals) -> Markup {
+fn row(row: &TableRow, table: &Table, intervals: Intervals) -> Markup {
     html! {
         tr class=[row.mark.map(class_of_mark)] {
-            th scope="row" .indented[row.name.starts_with(' ')] {
+            th scope="row" {
                 @if let Some(mark) = row.mark { span .mark { (mark.symbol()) } " " }
-                bdi { (unbroken(row.name.trim_start())) }
+                bdi { (unbroken(&row.name)) }
             }
-            @for (value, column) in row.cells.iter().zip(columns) {
-                (cell(value, column, intervals))
+            @for (position, (value, column)) in row.cells.iter().zip(&table.columns).enumerate() {
+                @let highest = table.cells(position).filter_map(|it| it.number).fold(0.0, f64::max);
+                (cell(value, column, highest, intervals))
             }
         }
     }
 }
 
-fn cell(cell: &TableCell, column: &TableColumn, intervals: Intervals) -> Markup {
+/// `highest` is the value of the longest bar in the column.
+fn cell(cell: &TableCell, column: &TableColumn, highest: f64, intervals: Intervals) -> Markup {
     let tone = column.tone.unwrap_or_default();
     let class = match cell.mark {
         Some(mark) => Some(class_of_mark(mark)),
-        None if column.has_intervals => Some("interval"),
-        None if cell.bar == Some(0.0) && tone == Tone::Old => Some("fresh"),
+        None if column.is_text => Some("words"),
+        None if cell.number == Some(0.0) && tone == Tone::Old => Some("fresh"),
         None => None,
     };
     let bar = cell
-        .bar
-        .filter(|&length| length > 0.0 && intervals == Intervals::InTooltips);
+        .number
+        .filter(|&it| it > 0.0 && column.tone.is_some() && intervals == Intervals::InTooltips)
+        .map(|number| number / highest);
 
     html! {
         td class=[class] title=[tooltip(cell)] {
@@ -172,7 +162,7 @@ fn tooltip(cell: &TableCell) -> Option<String> {
     if cell.interval.is_empty() {
         return None;
     }
-    Some(format!("95 % interval: {}", cell.interval))
+    Some(format!("95% CI: {}", cell.interval))
 }
 
 fn class_of_mark(mark: Mark) -> &'static str {
@@ -181,7 +171,6 @@ fn class_of_mark(mark: Mark) -> &'static str {
         Mark::Meets => "meets",
         Mark::Misses => "misses",
         Mark::Undecided => "undecided",
-        Mark::NotAllowed => "not-allowed",
     }
 }
 
@@ -191,59 +180,6 @@ fn class_of_tone(tone: Tone) -> &'static str {
         Tone::New => "new",
         Tone::Failed => "failed",
         Tone::Neutral => "neutral",
-    }
-}
-
-/// What a table leaves out, and what its symbols mean.
-pub(super) fn legend(remarks: &[String], symbols: &[String]) -> Markup {
-    html! {
-        div .legend {
-            @for remark in remarks { p { (unbroken(remark)) } }
-            @if !symbols.is_empty() { p { (symbols.join(" · ")) } }
-        }
-    }
-}
-
-pub(super) fn setting_grid(grid: &SettingGrid) -> Markup {
-    let cells = grid.rows.iter().flat_map(|row| &row.cells).flatten();
-    let has_grey = cells
-        .filter_map(|cell| cell.mark)
-        .any(|mark| !matches!(mark, Mark::Best | Mark::Meets));
-    let subtitle = if has_grey {
-        "Grey settings miss a goal, are undecided, or are not allowed."
-    } else {
-        ""
-    };
-
-    html! {
-        section {
-            (heading(&capitalised(&grid.figure.full_heading()), subtitle))
-            table .settings .crowded[grid.columns.len() > 4] {
-                thead { tr {
-                    td {}
-                    @for name in &grid.columns { th scope="col" { (unbroken(name)) } }
-                } }
-                tbody {
-                    @for row in &grid.rows {
-                        tr {
-                            th scope="row" { (unbroken(&row.name)) }
-                            @for cell in &row.cells {
-                                @if let Some(cell) = cell { (grid_cell(cell)) } @else { td {} }
-                            }
-                        }
-                    }
-                }
-            }
-        }
-    }
-}
-
-fn grid_cell(cell: &GridCell) -> Markup {
-    html! {
-        td class=(cell.mark.map_or("plain", class_of_mark)) title=[tooltip(&cell.value)] {
-            span { (unbroken(&cell.value.text)) }
-            @if !cell.note.is_empty() { small { (unbroken(&cell.note)) } }
-        }
     }
 }
 

@@ -2,11 +2,11 @@
 
 use maud::{Markup, PreEscaped, html};
 
-use edgelag_experiment::{Check, Profile, Status};
+use edgelag_experiment::{Assessment, Check, Status};
 use edgelag_scenario::text::escape;
 
-use super::wording::{Wording, goal_in_brackets, label, why_ruled_out};
-use super::{Answer, DecidedRun, Extent};
+use super::verdict::{check_in_words, obstacle};
+use super::{DecidedRun, Extent, RunSummary};
 
 /// One test of the document.
 struct Test {
@@ -16,24 +16,33 @@ struct Test {
     message: String,
 }
 
-/// The document, with the whole answer as its output. `name` is that of the scenario.
+/// The document, with the whole summary as its output.
 ///
 /// It has a test for each goal of the cases that decide the outcome, so it fails exactly if the
 /// exit code does: a case that misses a goal is no failure if another one can be chosen. An
 /// undecided goal is an error, and so are missing trials.
-pub(crate) fn junit(run: DecidedRun, name: &str) -> String {
-    let wording = run.wording();
+pub(crate) fn junit(run: &DecidedRun) -> String {
+    let name = run.name;
     let mut tests = Vec::new();
-    for (case, profile) in run.decision.profiles.iter().enumerate() {
-        let assessment = &profile.assessment;
-        if !run.decision.each_must_pass && Some(assessment.status()) != run.decision.outcome {
+    for (case, candidate) in run.decision.candidates.iter().enumerate() {
+        let assessment = &candidate.assessment;
+        if !decides_outcome(run, case) {
             continue;
         }
 
-        let checks = assessment.checks.iter();
-        tests.extend(checks.map(|check| Test::of(&wording, name, case, check)));
-        if assessment.checks.is_empty() {
-            tests.extend(Test::of_limits(name, profile));
+        tests.extend(
+            assessment
+                .checks
+                .iter()
+                .map(|check| Test::from_check(run, case, check)),
+        );
+        if assessment.checks.is_empty() && assessment.is_ruled_out() {
+            tests.push(Test {
+                class: class(name, assessment),
+                name: "limits of the system".to_owned(),
+                status: Status::Misses,
+                message: obstacle(run, case).unwrap_or_default(),
+            });
         }
     }
 
@@ -56,7 +65,7 @@ pub(crate) fn junit(run: DecidedRun, name: &str) -> String {
                     "\n"
                 }
                 @for test in &tests { (test.to_markup()) "\n" }
-                system-out { "\n" (Answer::new(run, Extent::Usual).to_text(&[])) }
+                system-out { "\n" (RunSummary::new(run, Extent::Usual).to_text(&[])) }
                 "\n"
             }
             "\n"
@@ -66,42 +75,35 @@ pub(crate) fn junit(run: DecidedRun, name: &str) -> String {
     document.into_string()
 }
 
+fn decides_outcome(run: &DecidedRun, case: usize) -> bool {
+    let decision = run.decision;
+    let is_result = match &decision.solutions {
+        Some(solutions) => solutions.all.iter().any(|it| it.case() == Some(case)),
+        None => true,
+    };
+    let status = run.candidate(case).assessment.status();
+    is_result && (decision.each_must_pass || Some(status) == decision.outcome)
+}
+
 impl Test {
-    fn of(wording: &Wording, scenario: &str, case: usize, check: &Check) -> Test {
-        let profile = &wording.decision.profiles[case];
-        let assessment = &profile.assessment;
+    fn from_check(run: &DecidedRun, case: usize, check: &Check) -> Test {
+        let assessment = &run.candidate(case).assessment;
         let goal = &check.goal;
-        let value = match &check.value {
-            Ok(_) => wording.labelled(&[profile], &goal.selection),
-            Err(_) => label(&goal.selection),
-        };
-        let mut message = format!("{value} {}.", goal_in_brackets(goal));
-        if let Some(reason) = why_ruled_out(profile) {
-            message += &format!(" {reason}");
-        } else if check.status == Status::Undecided {
-            message = wording.inconclusive(case, check);
-        }
+        let ruled_out = assessment
+            .is_ruled_out()
+            .then(|| obstacle(run, case))
+            .flatten();
 
         Test {
-            class: class(scenario, profile),
+            class: class(run.name, assessment),
             name: escape(&format!(
                 "{} ({})",
                 goal.text,
                 goal.selection.figure.label()
             )),
             status: assessment.status_of(check),
-            message,
+            message: ruled_out.unwrap_or_else(|| check_in_words(run, case, check)),
         }
-    }
-
-    /// A case without goals fails only if it is forbidden or overloaded.
-    fn of_limits(scenario: &str, profile: &Profile) -> Option<Test> {
-        Some(Test {
-            class: class(scenario, profile),
-            name: "limits of the system".to_owned(),
-            status: Status::Misses,
-            message: why_ruled_out(profile)?,
-        })
     }
 
     fn to_markup(&self) -> Markup {
@@ -117,8 +119,8 @@ impl Test {
     }
 }
 
-fn class(scenario: &str, profile: &Profile) -> String {
-    match profile.assessment.case.as_str() {
+fn class(scenario: &str, assessment: &Assessment) -> String {
+    match assessment.case.as_str() {
         "" => escape(scenario),
         case => escape(&format!("{scenario}.{case}")),
     }

@@ -46,7 +46,7 @@ fn rows(case: &CaseTrials, summary: &CaseSummary) -> Vec<[String; 4]> {
     let mut title = title(case);
 
     let mut rows = Vec::new();
-    for figure in Figure::USUAL {
+    for figure in Figure::DEFAULTS {
         if let Ok(value) = figures.get(figure) {
             rows.push([
                 std::mem::take(&mut title),

@@ -1,26 +1,21 @@
-//! The answer as Markdown, for the summary of a CI job or a comment on a pull request.
+//! The summary as Markdown, for a CI job or a comment on a pull request.
 
 use itertools::Itertools;
 
-use super::Answer;
-use super::simulated::Fact;
-use super::table::{Table, TableCell, TableColumn};
+use super::{Fact, RunSummary, Table, TableCell, TableColumn};
 use crate::text::format::capitalised;
 use crate::text::grid::escape_markdown;
 
-impl Answer {
-    /// The answer below a title. `notes` are the warnings about the scenario.
-    pub fn to_markdown(&self, title: &str, notes: &[String]) -> String {
-        let mut top = Vec::new();
-        for statement in &self.verdict {
-            top.push(format!("- {}", escape_markdown(&statement.to_sentence())));
-        }
-        for warning in &self.warnings {
-            top.push(format!("- **Warning:** {}", escape_markdown(warning)));
-        }
+impl RunSummary {
+    /// `notes` are the warnings about the scenario.
+    pub fn to_markdown(&self, notes: &[String]) -> String {
+        let lines = self.lines.iter();
+        let top = lines
+            .map(|line| format!("- {}", escape_markdown(line)))
+            .join("\n");
 
         let mut facts = Vec::new();
-        for Fact { label, text } in &self.simulated {
+        for Fact { label, text } in &self.setup {
             let text = escape_markdown(&capitalised(text));
             facts.push(format!("- **{}:** {text}", escape_markdown(label)));
         }
@@ -28,10 +23,9 @@ impl Answer {
             facts.push(format!("- **Note:** {}", escape_markdown(note)));
         }
 
-        let mut paragraphs = vec![format!("## {}", escape_markdown(title)), top.join("\n")];
+        let mut paragraphs = vec![format!("## {}", escape_markdown(&self.title)), top];
         paragraphs.extend(self.tables.iter().map(table));
-        paragraphs.extend(self.remarks.iter().map(|remark| escape_markdown(remark)));
-        paragraphs.push(escape_markdown(&self.symbols.join(" · ")));
+        paragraphs.push(escape_markdown(&self.legend.join(" · ")));
         paragraphs.push(facts.join("\n"));
         paragraphs.retain(|paragraph| !paragraph.is_empty());
         paragraphs.join("\n\n") + "\n"
@@ -41,7 +35,7 @@ impl Answer {
 fn table(table: &Table) -> String {
     let headings = table.columns.iter().map(TableColumn::full_heading);
     let mut lines = vec![
-        table_line("", headings),
+        table_line(&table.corner, headings),
         format!("|---|{}", "---:|".repeat(table.columns.len())),
     ];
     for row in &table.rows {

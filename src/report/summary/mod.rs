@@ -1,180 +1,181 @@
-//! The answer of a run in words: verdict, warnings, one table, and what was simulated.
+//! The summary of a run: a few lines, a table, and the setup.
 //!
-//! Nothing is decided here. [`Answer::new`] words a [`Decision`]; terminal, Markdown, JUnit and the
-//! page only lay the answer out, so they cannot differ.
+//! It does not guess the question. The scenario says what it asks, and the declarations of the
+//! metrics supply the rest. All values go into a `Sheet` first. Lines and tables are both read from
+//! it, so they can't disagree; the terminal, Markdown, JSON, JUnit and the page only lay them out.
 
-pub(crate) mod assumptions;
-mod choice;
-pub(crate) mod details;
-mod flow_tables;
-mod flows;
+mod findings;
 pub(crate) mod illustration;
 pub(crate) mod junit;
-mod legend;
+mod labels;
 pub(crate) mod live_figures;
 mod markdown;
 mod names;
-mod one_case;
 pub(crate) mod sample;
-pub(crate) mod setting_grid;
-mod several_cases;
-mod simulated;
-mod solutions;
-mod statement;
+mod setup;
+mod sheet;
 mod table;
 mod tables;
 mod terminal;
 mod text;
-mod warnings;
-mod wording;
+mod verdict;
 
 use serde::{Deserialize, Serialize};
 
-use edgelag_experiment::{Decision, Profile, Results, Verdict};
-use edgelag_model::case::{Case, Figure};
+use edgelag_experiment::{Candidate, Decision, Results};
+use edgelag_model::case::{Case, Goal};
 use edgelag_scenario::Scenario;
+use edgelag_scenario::text::escape;
 
-use legend::symbols;
+use labels::Incidents;
 use names::Names;
-pub use simulated::Fact;
-pub use statement::{Leaders, Statement};
+pub use setup::Fact;
+use sheet::Sheet;
 pub use table::{Mark, Table, TableCell, TableColumn, TableRow};
-pub use tables::Extent;
-pub(crate) use text::{sentence_and_rest, unbreakable_pieces};
-use wording::Wording;
+pub(crate) use text::unbreakable_pieces;
+
+/// The summary has at most this many lines, apart from a notice that trials are missing.
+const MAX_LINES: usize = 3;
 
 /// What a run says to its reader. `run.json` stores it for the page.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
-pub struct Answer {
-    /// The conclusion, in a few lines. If trials are missing, the first line says so.
-    pub verdict: Vec<Statement>,
-    /// What else could change the reader's decision; each text follows the word "Warning:".
-    pub warnings: Vec<String>,
-    /// The table, in several blocks if one is too wide or if its figures cover different times.
+pub struct RunSummary {
+    /// The title of the scenario, or else its name.
+    pub title: String,
+    /// The verdict, the worst harm, and the main findings, in this order.
+    pub lines: Vec<String>,
+    /// The values behind the lines.
     pub tables: Vec<Table>,
-    /// Sentences about what the table leaves out.
-    pub(crate) remarks: Vec<String>,
-    /// Each symbol that occurs in the table, with its meaning.
-    pub symbols: Vec<String>,
-    /// Users, store, faults and trials.
-    pub simulated: Vec<Fact>,
+    /// What the marks in the tables mean.
+    pub legend: Vec<String>,
+    /// What was simulated.
+    pub setup: Vec<Fact>,
     /// How far the round trips of the model are from real ones, for the page; `None` if the
     /// scenario states them.
     pub(crate) accuracy: Option<String>,
-    /// Whether the run is a single case with stale reads or broken flows, which `edgelag why` can
-    /// explain.
-    pub suggests_why: bool,
 }
 
-/// What an answer is about.
-#[derive(Clone, Copy, Debug)]
+/// How much the tables have.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Extent {
+    /// The metrics that the scenario asks for or else the main ones, and all harms.
+    Usual,
+    /// All metrics of all cases.
+    Everything,
+}
+
+/// A run with its decision and the names of its cases. Cases are positions among the candidates of
+/// the decision.
 pub(crate) struct DecidedRun<'a> {
-    pub(crate) scenario: &'a Scenario,
-    pub(crate) results: &'a Results,
-    pub(crate) decision: &'a Decision,
+    name: &'a str,
+    scenario: &'a Scenario,
+    results: &'a Results,
+    decision: &'a Decision<'a>,
     /// Whether trials are missing.
-    pub(crate) is_partial: bool,
+    is_partial: bool,
+    /// See [`Decision::goals`].
+    goals: Vec<&'a Goal>,
+    names: Names,
+    incidents: Incidents,
 }
 
 impl<'a> DecidedRun<'a> {
-    fn wording(&self) -> Wording<'a> {
-        Wording {
-            decision: self.decision,
-            names: Names::of(self.scenario, self.decision),
+    pub(crate) fn new(
+        name: &'a str,
+        scenario: &'a Scenario,
+        results: &'a Results,
+        decision: &'a Decision<'a>,
+        is_partial: bool,
+    ) -> DecidedRun<'a> {
+        DecidedRun {
+            name,
+            scenario,
+            results,
+            decision,
+            is_partial,
+            goals: decision.goals(),
+            names: Names::new(scenario, decision),
+            incidents: Incidents::new(decision),
         }
     }
 
-    /// The cases of the decision, in its order.
+    fn candidate(&self, case: usize) -> &'a Candidate<'a> {
+        &self.decision.candidates[case]
+    }
+
     fn cases(&self) -> Vec<&'a Case> {
-        self.decision
-            .profiles
-            .iter()
-            .map(|profile| &self.scenario.cases[profile.position])
-            .collect()
+        let candidates = self.decision.candidates.iter();
+        candidates.map(Candidate::case).collect()
+    }
+
+    /// Whether it has one case, and nothing to compare it with.
+    fn is_single(&self) -> bool {
+        self.decision.candidates.len() == 1 && self.decision.solutions.is_none()
+    }
+
+    /// Whether the scenario has no objective, no thresholds, and no `show`.
+    fn asks_nothing(&self) -> bool {
+        let decision = self.decision;
+        decision.objective.is_none() && self.goals.is_empty() && decision.shown().is_empty()
     }
 
     fn partial_notice(&self) -> Option<String> {
         if !self.is_partial {
             return None;
         }
-        let finished: u64 = self
-            .results
-            .case_runs
-            .iter()
-            .map(|run| u64::from(run.trials))
-            .sum();
+        let runs = self.results.case_runs.iter();
+        let finished: u64 = runs.map(|run| u64::from(run.trials)).sum();
         let cases = self.scenario.cases.iter();
         let fixed: Option<u64> = cases
             .map(|it| it.rounds.fixed_trials().map(u64::from))
             .sum();
 
         Some(match fixed {
-            Some(all) => format!("Partial results: only {finished} of {all} trials have finished."),
-            None => format!("Partial results: the run was interrupted after {finished} trials."),
+            Some(all) => format!("Partial results: only {finished} of {all} trials have finished"),
+            None => format!("Partial results: the run was interrupted after {finished} trials"),
         })
     }
 }
 
-impl Answer {
-    pub(crate) fn new(run: DecidedRun, extent: Extent) -> Answer {
-        let decision = run.decision;
-        let wording = run.wording();
-        let cases = run.cases();
+impl RunSummary {
+    pub(crate) fn new(run: &DecidedRun, extent: Extent) -> RunSummary {
+        let sheet = Sheet::new(run, Extent::Usual);
+        let breakdown = sheet.breakdown(run);
+        let lines = lines(run, &sheet, breakdown.as_ref());
 
-        let mut verdict = Vec::from_iter(run.partial_notice().map(Statement::Sentence));
-        verdict.extend(verdict_in_words(&wording, &cases));
+        let tables = match extent {
+            Extent::Usual => tables::usual(run, &sheet, breakdown.as_ref()),
+            Extent::Everything => tables::everything(run, &Sheet::new(run, extent)),
+        };
+        let title = match run.scenario.title.as_str() {
+            "" => run.name,
+            title => title,
+        };
 
-        // What limits the verdict itself comes before what is wrong with single cases.
-        let mut warnings = simulated::unequal_terms(&wording, &cases);
-        for caveat in &decision.caveats {
-            warnings.push(warnings::warning(&wording, caveat));
+        RunSummary {
+            title: escape(title),
+            lines,
+            legend: tables::legend(&tables),
+            tables,
+            setup: setup::facts(run),
+            accuracy: setup::accuracy(&run.cases()),
         }
-
-        let tables = tables::tables(&wording, extent, usize::MAX);
-
-        let mut remarks = Vec::new();
-        if tables.hidden > 0 {
-            let hidden = wording.names.count(tables.hidden);
-            remarks.push(format!("Not shown: {hidden}; -v prints all."));
-        }
-        remarks.extend(tables.remarks);
-
-        Answer {
-            verdict,
-            warnings,
-            symbols: symbols(&tables.blocks, &remarks),
-            tables: tables.blocks,
-            remarks,
-            simulated: simulated::facts(&wording, run.scenario, &cases, extent),
-            accuracy: simulated::accuracy(&cases),
-            suggests_why: matches!(&decision.profiles[..], [only] if is_explainable(only)),
-        }
-    }
-
-    /// The part of the traffic that the trials have simulated; `None` if they had all of it.
-    pub fn sample(&self) -> Option<&str> {
-        let fact = self
-            .simulated
-            .iter()
-            .find(|fact| fact.label == simulated::SAMPLE)?;
-        Some(&fact.text)
     }
 }
 
-fn is_explainable(profile: &Profile) -> bool {
-    profile.number(Figure::StaleRate) > 0.0
-        || profile.flows.iter().any(|advice| !advice.breaks.is_empty())
-}
+fn lines(run: &DecidedRun, sheet: &Sheet, breakdown: Option<&Sheet>) -> Vec<String> {
+    let harm = findings::worst_harm(run, sheet);
 
-fn verdict_in_words(wording: &Wording, cases: &[&Case]) -> Vec<Statement> {
-    match &wording.decision.verdict {
-        Verdict::NoResults => {
-            let text = "No results: no operation started after the warm-up.";
-            vec![Statement::Sentence(text.to_owned())]
-        }
-        Verdict::OneCase(findings) => one_case::verdict(wording, findings, cases[0]),
-        Verdict::Trends(all) => several_cases::trends(wording, all),
-        Verdict::Differences(all) => several_cases::differences(wording, all),
-        Verdict::Choice(choice) => choice::verdict(wording, choice),
+    let mut lines = verdict::lines(run);
+    lines.truncate(MAX_LINES - usize::from(harm.is_some()));
+    lines.extend(harm.map(|series| findings::statement(run, sheet, series)));
+
+    let room = MAX_LINES - lines.len();
+    lines.extend(findings::lines(run, sheet, breakdown, harm, room));
+    if lines.is_empty() {
+        lines.push("No results: no operation started after the warm-up".to_owned());
     }
+
+    lines.splice(..0, run.partial_notice());
+    lines
 }

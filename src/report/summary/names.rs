@@ -1,43 +1,44 @@
-//! The reader's names for cases and places: "Workers KV", "TTL 60 s", "Frankfurt".
+//! The reader's names for cases and locations: "Workers KV", "TTL 60 s", "Frankfurt".
 
 use std::collections::BTreeMap;
 
+use indexmap::IndexSet;
 use itertools::Itertools;
 
-use edgelag_experiment::{Decision, MAX_NAMED};
-use edgelag_model::case::{Case, FlowStep, Population, Stream, SweepAxis};
-use edgelag_model::topology::{self, Location};
+use edgelag_experiment::{Candidate, Decision};
+use edgelag_model::case::{Case, Namespace, Population, Stream, SweepAxis};
+use edgelag_model::replication::PolicyKind;
+use edgelag_model::topology::Location;
+use edgelag_scenario::Scenario;
 use edgelag_scenario::text::escape;
-use edgelag_scenario::{Scenario, preset_named};
 
-use super::text::{counted, list_with};
+use super::text::list;
 use crate::text::names::city;
-use crate::text::numbers::{number, range, with_separators};
+use crate::text::numbers::number;
 
-/// The names of the cases of a decision, by their position in it.
+/// A line names up to this many cases of a group.
+const MAX_NAMED: usize = 3;
+
+/// The names of the candidates of a decision, by their position in it.
 pub(super) struct Names {
-    kind: CaseKind,
     cases: Vec<CaseName>,
     /// The locations of all cases, by canonical name. The first spelling counts.
-    locations: BTreeMap<String, Location>,
-}
-
-/// What distinguishes the cases of a run.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum CaseKind {
-    System,
-    Variant,
-    /// Only the places of the replicas.
-    Placement,
-    Setting,
+    locations: BTreeMap<String, String>,
 }
 
 struct CaseName {
     text: String,
-    /// Whether the user chose the name, so that a sentence has to quote it.
-    is_label: bool,
     /// The values of the keys that vary; empty for systems and variants.
     settings: Vec<SettingName>,
+}
+
+/// The cases of a run in which two numbers vary.
+pub(super) struct CaseGrid {
+    /// The values of the first setting, such as `R=1`.
+    pub(super) rows: Vec<String>,
+    pub(super) columns: Vec<String>,
+    /// By row and column; `None` if a case has no results.
+    pub(super) cases: Vec<Vec<Option<usize>>>,
 }
 
 /// A value with the words around it, such as `TTL 60 s` or `1,600 operations/s`.
@@ -49,27 +50,32 @@ struct SettingName {
     number: Option<f64>,
 }
 
-/// A location in a sentence. The name of one that is not built in is quoted.
-pub(super) fn place(location: &Location) -> String {
-    match location.region {
-        Some(_) => city(location),
-        None => quoted(&location.label),
+/// How a namespace replicates, and whether it caches, such as `strict quorum` or `primary + cache`.
+pub(super) fn mechanism(namespace: &Namespace) -> String {
+    let cache = if namespace.has_caches() {
+        " + cache"
+    } else {
+        ""
+    };
+    format!("{}{cache}", policy_name(namespace))
+}
+
+pub(super) fn policy_name(namespace: &Namespace) -> &'static str {
+    match namespace.policy.kind() {
+        _ if namespace.placement.count() == 1 => "single copy",
+        PolicyKind::Quorum(quorum) => match quorum.sizes() {
+            Some(sizes) if sizes.r + sizes.w > sizes.n => "strict quorum",
+            Some(_) => "partial quorum",
+            None => "regional quorum",
+        },
+        PolicyKind::PrimaryBackup(_) => "primary",
+        PolicyKind::MultiPrimary(_) => "multi-primary",
+        PolicyKind::Consensus(_) => "consensus",
+        PolicyKind::Gossip(_) => "gossip",
+        PolicyKind::Single(_) => "single copy",
+        PolicyKind::Stores(_) => "independent stores",
+        PolicyKind::Custom(_) => "custom policy",
     }
-}
-
-/// Like [`place`], for a canonical name whose spelling in the scenario is not at hand.
-pub(super) fn place_named(name: &str) -> String {
-    topology::find(name).map_or_else(|| quoted(name), |location| location.label().to_owned())
-}
-
-pub(super) fn quoted(name: &str) -> String {
-    format!("\"{}\"", escape(name))
-}
-
-/// The key that a step uses, in quotes: its own name, or else that of its namespace.
-pub(super) fn key_of_step(case: &Case, step: &FlowStep) -> String {
-    let namespace = &case.namespaces[step.namespace].name;
-    quoted(step.key_name.as_ref().unwrap_or(namespace))
 }
 
 /// The traffic that the scenario states, with a population for each step of a flow. It leaves out
@@ -104,297 +110,172 @@ pub(super) fn replica_locations(case: &Case) -> impl Iterator<Item = &Location> 
 }
 
 impl Names {
-    pub(super) fn of(scenario: &Scenario, decision: &Decision) -> Names {
-        let kind = CaseKind::of(scenario);
-        let positions = || decision.profiles.iter().map(|profile| profile.position);
-        let mut cases: Vec<CaseName> = positions()
-            .map(|position| CaseName::of(scenario, position, kind))
-            .collect();
+    pub(super) fn new(scenario: &Scenario, decision: &Decision) -> Names {
+        let positions = || decision.candidates.iter().map(Candidate::position);
+        let mut cases: Vec<CaseName> = positions().map(|it| CaseName::new(scenario, it)).collect();
 
         // Two regions can lie in one city, and two rates can round to the same digits.
         if !cases.iter().map(|name| &name.text).all_unique() {
-            let label = |position: usize| CaseName::label(label_of(scenario, position));
-            cases = positions().map(label).collect();
+            for (name, position) in cases.iter_mut().zip(positions()) {
+                name.text = escape(label_of(scenario, position));
+                name.settings.clear();
+            }
         }
 
         let mut locations = BTreeMap::new();
         for location in positions().flat_map(|position| &scenario.cases[position].locations) {
             if !locations.contains_key(&location.name) {
-                locations.insert(location.name.clone(), location.clone());
+                locations.insert(location.name.clone(), city(location));
             }
         }
-        Names {
-            kind,
-            cases,
-            locations,
-        }
+        Names { cases, locations }
     }
 
-    /// The location with this canonical name, as a label.
-    pub(super) fn city(&self, name: &str) -> String {
-        self.locations.get(name).map_or_else(|| escape(name), city)
+    /// The location with this canonical name.
+    pub(super) fn location(&self, name: &str) -> String {
+        self.locations
+            .get(name)
+            .cloned()
+            .unwrap_or_else(|| escape(name))
     }
 
-    /// The location with this canonical name, in a sentence.
-    pub(super) fn place(&self, name: &str) -> String {
-        self.locations.get(name).map_or_else(|| quoted(name), place)
+    pub(super) fn name(&self, case: usize) -> String {
+        self.cases[case].text.clone()
     }
 
-    pub(super) fn kind(&self) -> CaseKind {
-        self.kind
+    /// Whether the cases are the values of one number, such as a TTL.
+    pub(super) fn is_ordered(&self) -> bool {
+        self.cases.len() > 1 && self.cases.iter().all(|it| it.only_number().is_some())
     }
 
-    /// The name in a table.
-    pub(super) fn plain(&self, case: usize) -> &str {
-        &self.cases[case].text
+    /// The value of the one number that varies, in its base unit and as the user wrote it.
+    pub(super) fn value(&self, case: usize) -> Option<(f64, &str)> {
+        let setting = self.cases[case].only_number()?;
+        Some((setting.number?, &setting.value))
     }
 
-    /// The name in a sentence.
-    pub(super) fn called(&self, case: usize) -> String {
-        let name = &self.cases[case];
-        if name.is_label {
-            format!("\"{}\"", name.text)
-        } else if self.kind == CaseKind::Placement && name.text.contains(", ") {
-            format!("[{}]", name.text)
-        } else if let Some((system, settings)) = self.system_and_settings(case) {
-            format!("{system} ({settings})")
-        } else {
-            name.text.clone()
-        }
+    /// The words around the values of the one number that varies, such as `TTL` or `reads/s`.
+    pub(super) fn varied_setting(&self) -> Option<String> {
+        let setting = self.cases.first()?.only_number()?;
+        let before = setting.before.trim_end_matches(['=', ' ']);
+        Some(format!("{before}{}", setting.after).trim().to_owned())
     }
 
-    /// The two parts of a name such as `Workers KV, TTL 30 s`.
-    fn system_and_settings(&self, case: usize) -> Option<(&str, &str)> {
-        let name = &self.cases[case];
-        if self.kind != CaseKind::System || name.is_label {
-            return None;
-        }
-        name.text.split_once(", ")
+    /// The first and the last value of the one number that varies, such as `TTL 1 s → 5 min`.
+    pub(super) fn ends(&self) -> Option<String> {
+        self.span(0, self.cases.len().checked_sub(1)?, "→")
     }
 
-    /// The name in a sentence that has already named another value of the same key: `300 s`.
-    pub(super) fn after_another(&self, case: usize) -> String {
-        match &self.cases[case].settings[..] {
-            [only] if self.kind == CaseKind::Setting => only.value.clone(),
-            _ => self.called(case),
-        }
-    }
-
-    /// The words around the values of the only key that varies, such as `TTL` or `operations/s`.
-    pub(super) fn varied_setting(&self) -> String {
-        let mut settings = self.cases.iter().flat_map(|case| &case.settings);
-        match settings.next() {
-            Some(setting) => {
-                let before = setting.before.trim_end_matches(['=', ' ']);
-                format!("{before}{}", setting.after).trim().to_owned()
-            }
-            None => String::new(),
-        }
-    }
-
-    /// The value of each key that varies, with its words; empty for systems and variants.
-    pub(super) fn settings(&self, case: usize) -> Vec<String> {
-        self.cases[case]
-            .settings
+    /// Such as `TTL 1 s to 6 s`; `None` unless the cases are all that lie between two numbers.
+    fn range(&self, cases: &[usize]) -> Option<String> {
+        let number = |case: usize| self.value(case).map_or(f64::NAN, |(number, _)| number);
+        let ends = cases
             .iter()
-            .map(SettingName::text)
-            .collect()
-    }
+            .minmax_by(|&&a, &&b| number(a).total_cmp(&number(b)));
+        let (&low, &high) = ends.into_option()?;
 
-    /// A number of cases, such as `7 systems`.
-    pub(super) fn count(&self, count: usize) -> String {
-        counted(&with_separators(count as f64), self.noun())
-    }
-
-    /// The start of a sentence about all cases, such as `All 7 systems`.
-    pub(super) fn all(&self) -> String {
-        match self.cases.len() {
-            2 => format!("Both {}s", self.noun()),
-            count => format!("All {}", self.count(count)),
-        }
-    }
-
-    /// The start of a sentence about no case, such as `None of the 7 systems`.
-    pub(super) fn none(&self) -> String {
-        match self.cases.len() {
-            2 => format!("Neither {}", self.noun()),
-            count => format!("None of the {}", self.count(count)),
-        }
-    }
-
-    /// What a case is, such as `system`.
-    pub(super) fn noun(&self) -> &'static str {
-        let has_settings = |case| self.system_and_settings(case).is_some();
-        match self.kind {
-            CaseKind::System if (0..self.cases.len()).any(has_settings) => "setup",
-            CaseKind::System => "system",
-            CaseKind::Variant => "variant",
-            CaseKind::Placement => "placement",
-            CaseKind::Setting => "setting",
-        }
-    }
-
-    /// All of a few cases with a `conjunction` such as `or`, or the number of more. It never names
-    /// only some of them.
-    pub(super) fn group(&self, cases: &[usize], conjunction: &str) -> String {
-        if cases.len() > MAX_NAMED {
-            let all = if cases.len() == self.cases.len() {
-                "all "
-            } else {
-                ""
-            };
-            return format!("{all}{}", self.count(cases.len()));
-        }
-        if let Some(name) = self.joint_name(cases, conjunction) {
-            return name;
-        }
-        if let Some(name) = self.setups_of_one_system(cases, conjunction) {
-            return name;
-        }
-
-        let names: Vec<String> = cases.iter().map(|&case| self.called(case)).collect();
-        if names.iter().any(|name| name.contains(", ")) {
-            return names.join(&format!(" {conjunction} "));
-        }
-        list_with(&names, conjunction)
-    }
-
-    /// Such as `TTL 5 to 60 s`; `None` unless only one number varies, and the cases have all its
-    /// values between two ends.
-    pub(super) fn span(&self, cases: &[usize]) -> Option<String> {
-        let mut by_number = Vec::new();
-        for (case, name) in self.cases.iter().enumerate() {
-            let [setting] = &name.settings[..] else {
-                return None;
-            };
-            by_number.push((setting.number?, case, setting));
-        }
-        by_number.sort_by(|a, b| a.0.total_cmp(&b.0));
-
-        let is_named = |&(_, case, _): &(f64, usize, &SettingName)| cases.contains(&case);
-        let first = by_number.iter().position(is_named)?;
-        let last = by_number.iter().rposition(is_named)?;
-        if last - first + 1 != cases.len() {
+        let between =
+            (0..self.cases.len()).filter(|&it| (number(low)..=number(high)).contains(&number(it)));
+        if between.count() != cases.len() {
             return None;
         }
-
-        let (_, _, low) = by_number[first];
-        let (_, _, high) = by_number[last];
-        let values = range(&low.value, &high.value);
-        Some(format!("{}{values}{}", low.before, low.after))
+        self.span(low, high, "to")
     }
 
-    /// A [`Names::group`] as an entry of a list, without quotes.
-    pub(super) fn entry(&self, cases: &[usize]) -> String {
-        let are_words = matches!(self.kind, CaseKind::System | CaseKind::Variant);
-        let has_commas = cases.iter().any(|&case| self.plain(case).contains(", "));
-        if are_words && !has_commas && cases.len() <= MAX_NAMED {
-            cases.iter().map(|&case| self.plain(case)).join(", ")
-        } else {
-            self.group(cases, "or")
-        }
-    }
-
-    /// Such as `Workers KV (TTL 30 s or TTL 60 s)`; `None` unless all cases have the same system.
-    fn setups_of_one_system(&self, cases: &[usize], conjunction: &str) -> Option<String> {
-        let (system, _) = self.system_and_settings(*cases.first()?)?;
-
-        let mut all_settings = Vec::new();
-        for &case in cases {
-            let (own_system, settings) = self.system_and_settings(case)?;
-            if own_system != system || settings.contains(", ") {
-                return None;
-            }
-            all_settings.push(settings.to_owned());
-        }
+    fn span(&self, first: usize, last: usize, link: &str) -> Option<String> {
+        let first = self.cases[first].only_number()?;
+        let last = self.cases[last].only_number()?;
         Some(format!(
-            "{system} ({})",
-            list_with(&all_settings, conjunction)
+            "{}{} {link} {}{}",
+            first.before, first.value, last.value, last.after
         ))
     }
 
-    /// One name for cases that differ in a single setting, such as `R=1 or 2, W=1`.
-    fn joint_name(&self, cases: &[usize], conjunction: &str) -> Option<String> {
-        let first = &self.cases[*cases.first()?].settings;
-        if self.kind != CaseKind::Setting || first.is_empty() {
-            return None;
-        }
-
-        let mut parts = Vec::new();
-        let mut differing = 0;
-        for (index, setting) in first.iter().enumerate() {
-            let values: Vec<String> = cases
-                .iter()
-                .map(|&case| self.cases[case].settings[index].value.clone())
-                .unique()
-                .collect();
-            differing += usize::from(values.len() > 1);
-
-            // Between several settings, commas must separate only those.
-            let values = match first.len() {
-                1 => list_with(&values, conjunction),
-                _ => values.join(&format!(" {conjunction} ")),
+    /// `None` unless exactly two numbers vary.
+    pub(super) fn grid(&self) -> Option<CaseGrid> {
+        let mut rows = IndexSet::new();
+        let mut columns = IndexSet::new();
+        let mut cells = Vec::new();
+        for case in &self.cases {
+            let [row, column] = &case.settings[..] else {
+                return None;
             };
-            parts.push(format!("{}{values}{}", setting.before, setting.after));
+            row.number.and(column.number)?;
+            cells.push((
+                rows.insert_full(row.text()).0,
+                columns.insert_full(column.text()).0,
+            ));
         }
 
-        (differing <= 1).then(|| parts.join(", "))
+        let mut cases = vec![vec![None; columns.len()]; rows.len()];
+        for (case, (row, column)) in cells.into_iter().enumerate() {
+            cases[row][column] = Some(case);
+        }
+        Some(CaseGrid {
+            rows: rows.into_iter().collect(),
+            columns: columns.into_iter().collect(),
+            cases,
+        })
     }
-}
 
-impl CaseKind {
-    fn of(scenario: &Scenario) -> CaseKind {
-        if !scenario.variants.is_empty() {
-            let are_whole_systems = !scenario.variants[0].is_in_table;
-            return if are_whole_systems {
-                CaseKind::System
-            } else {
-                CaseKind::Variant
-            };
+    /// The name of some cases, which are in ascending order: the setting that only they have, their
+    /// range, or their own names.
+    pub(super) fn group(&self, cases: &[usize]) -> String {
+        let [first, _, ..] = *cases else {
+            return cases.iter().map(|&case| self.name(case)).collect();
+        };
+
+        for (position, setting) in self.cases[first].settings.iter().enumerate() {
+            let all = self.cases.iter().map(|it| &it.settings[position].value);
+            if all
+                .positions(|it| *it == setting.value)
+                .eq(cases.iter().copied())
+            {
+                return setting.text();
+            }
         }
 
-        let mut varied = scenario.axes.iter().filter(|axis| axis.values.len() > 1);
-        match (varied.next(), varied.next()) {
-            (Some(axis), None) if last_key(axis) == "replicas" => CaseKind::Placement,
-            _ => CaseKind::Setting,
+        if cases.len() > 2
+            && let Some(range) = self.range(cases)
+        {
+            return range;
         }
+
+        if cases.len() > MAX_NAMED {
+            return format!("{} and {} others", self.name(first), cases.len() - 1);
+        }
+        let names: Vec<String> = cases.iter().map(|&case| self.name(case)).collect();
+        if names.iter().any(|name| name.contains(", ")) {
+            return names.join("; ");
+        }
+        list(&names)
     }
 }
 
 impl CaseName {
-    fn of(scenario: &Scenario, position: usize, kind: CaseKind) -> CaseName {
-        let case = &scenario.cases[position];
-        if kind == CaseKind::System
-            && let Some(text) = preset_with_settings(label_of(scenario, position))
-        {
+    fn new(scenario: &Scenario, position: usize) -> CaseName {
+        if !scenario.variants.is_empty() {
             return CaseName {
-                text,
-                is_label: false,
+                text: series_name(scenario, label_of(scenario, position)),
                 settings: Vec::new(),
             };
         }
-        if !scenario.variants.is_empty() {
-            return CaseName::label(label_of(scenario, position));
-        }
 
+        let case = &scenario.cases[position];
         let mut settings = Vec::new();
         for axis in scenario.axes.iter().filter(|axis| axis.values.len() > 1) {
-            settings.push(SettingName::of(axis, axis.indices[position], case));
+            settings.push(SettingName::new(axis, axis.indices[position], case));
         }
-
         CaseName {
             text: settings.iter().map(SettingName::text).join(", "),
-            is_label: false,
             settings,
         }
     }
 
-    fn label(text: &str) -> CaseName {
-        CaseName {
-            text: escape(text),
-            is_label: true,
-            settings: Vec::new(),
-        }
+    /// Its setting, if it has only one and that is a number.
+    fn only_number(&self) -> Option<&SettingName> {
+        let only = self.settings.iter().exactly_one().ok()?;
+        only.number.and(Some(only))
     }
 }
 
@@ -404,7 +285,7 @@ impl SettingName {
     }
 
     /// The name of the value that `axis` has at `index`.
-    fn of(axis: &SweepAxis, index: usize, case: &Case) -> SettingName {
+    fn new(axis: &SweepAxis, index: usize, case: &Case) -> SettingName {
         let in_base_unit = axis.numbers.get(index).copied();
         let total = |rate: fn(&Stream) -> f64, after| SettingName {
             before: String::new(),
@@ -441,16 +322,23 @@ impl SettingName {
     }
 }
 
-/// `Workers KV, TTL 30 s` for the label `workers-kv ttl=30s`; `None` if it is that of no preset.
-fn preset_with_settings(label: &str) -> Option<String> {
-    let mut words = label.split(' ');
-    let mut text = preset_named(words.next()?)?.title.to_owned();
-    for setting in words {
-        let (key, value) = setting.split_once('=')?;
-        let value = with_space_before_unit(&escape(value));
-        text += &format!(", {}{value}", words_before_value(key));
+/// `Workers KV, TTL 30 s` for the label `workers-kv ttl=30s`, and likewise for other variants.
+pub(super) fn series_name(scenario: &Scenario, label: &str) -> String {
+    // A variant can have the name of a preset without using it.
+    let preset_named = |name: &str| {
+        let mut presets = scenario.presets.iter().flat_map(BTreeMap::values);
+        presets.find(|preset| preset.name == name)
+    };
+
+    let mut parts = Vec::new();
+    for (position, word) in label.split(' ').enumerate() {
+        parts.push(match word.split_once('=') {
+            Some((key, value)) => words_before_value(key) + &with_space_before_unit(&escape(value)),
+            None if position > 0 => return escape(label),
+            None => preset_named(word).map_or_else(|| escape(word), |it| it.title.to_owned()),
+        });
     }
-    Some(text)
+    parts.join(", ")
 }
 
 /// The label of a row. That of an `any_of` stands for all its cases, so it names no lost location.
@@ -459,11 +347,6 @@ fn label_of(scenario: &Scenario, position: usize) -> &str {
         Some(group) => &group.label,
         None => &scenario.cases[position].label,
     }
-}
-
-/// The name of a series of a search, from its label.
-pub(super) fn series_name(label: &str) -> String {
-    preset_with_settings(label).unwrap_or_else(|| escape(label))
 }
 
 /// The words for the last key of a setting, such as `TTL`.
@@ -499,7 +382,7 @@ fn words_before_value(name: &str) -> String {
 
 /// `60 s` for `60s`. Other values stay as they are.
 pub(super) fn with_space_before_unit(value: &str) -> String {
-    let digits = value.trim_end_matches(|c: char| c.is_ascii_alphabetic() || c == '%');
+    let digits = value.trim_end_matches(|c: char| c.is_ascii_alphabetic());
     let is_multiple = value[digits.len()..] == *"x";
     if digits.len() == value.len() || is_multiple || digits.parse::<f64>().is_err() {
         return value.to_owned();

@@ -4,23 +4,7 @@ use itertools::Itertools;
 
 use edgelag_model::case::{Case, Figure};
 
-use crate::text::numbers::{amount, count, range};
-
-/// What each trial of these cases simulates, such as `210,000 keys over 9 min of each trial
-/// stand for all traffic`; `None` if no case is sampled.
-pub fn sample_in_words(cases: &[&Case]) -> Option<String> {
-    describe(cases, "case")
-}
-
-/// Like [`sample_in_words`], for the answer of a run. `noun` is its word for a case, and `trials`
-/// is the lowest number of trials of any case.
-pub(super) fn sample_of_run(cases: &[&Case], noun: &str, trials: u32) -> Option<String> {
-    let sample = describe(cases, noun)?;
-    Some(match trials {
-        1 => format!("{sample}; one trial cannot show the sampling error"),
-        _ => format!("{sample}; the intervals include the sampling error"),
-    })
-}
+use crate::text::numbers::{amount, number, range};
 
 /// Whether the trials of a case measure only stretches of the duration.
 pub(super) fn omits_time(case: &Case) -> bool {
@@ -30,7 +14,9 @@ pub(super) fn omits_time(case: &Case) -> bool {
         .any(|period| period.weight > 1)
 }
 
-fn describe(cases: &[&Case], noun: &str) -> Option<String> {
+/// What each trial of these cases simulates, such as `210,000 keys over 9 min of each trial
+/// stand for all traffic`; `None` if no case is sampled.
+pub fn sample_in_words(cases: &[&Case]) -> Option<String> {
     let mut keys = Vec::new();
     let mut seconds = Vec::new();
     let mut omits_keys = false;
@@ -43,8 +29,8 @@ fn describe(cases: &[&Case], noun: &str) -> Option<String> {
 
     let (fewest, most) = keys.iter().minmax().into_option()?;
     let (shortest, longest) = seconds.iter().minmax().into_option()?;
-    let fewest = count(*fewest);
-    let most = count(*most);
+    let fewest = number(*fewest);
+    let most = number(*most);
     let shortest = rough_time(*shortest);
     let longest = rough_time(*longest);
     let some_keys = format!("{} keys", range(&fewest, &most));
@@ -60,10 +46,10 @@ fn describe(cases: &[&Case], noun: &str) -> Option<String> {
 
     let mut text = format!("{part} stand for all traffic");
     if keys.len() < cases.len() {
-        text += &format!(" in {} of {} {noun}s", keys.len(), cases.len());
+        text += &format!(" in {} of {} cases", keys.len(), cases.len());
     }
     if (omits_keys && fewest != most) || (omits_time && shortest != longest) {
-        text = format!("depending on the {noun}, {text}");
+        text = format!("depending on the case, {text}");
     }
     Some(text)
 }

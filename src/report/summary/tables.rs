@@ -1,560 +1,471 @@
-//! The table of the answer: cases as rows, or the figures of a single case.
+//! Lays a sheet out as tables.
 
+use indexmap::IndexSet;
 use itertools::Itertools;
 
-use edgelag_experiment::{FigureValue, Incidents, Profile, Shown, Status, Verdict};
-use edgelag_model::case::{Figure, Period, Selection};
-use edgelag_scenario::text::escape;
+use edgelag_experiment::{FigureValue, Missing, Solution, Status};
+use edgelag_model::case::{Figure, MetricName, Period, Selection, Stat};
 
-use super::flow_tables::TimeColumn;
+use super::DecidedRun;
+use super::sheet::{Axis, Cell, Role, Series, Sheet};
 use super::table::{Mark, Table, TableCell, TableColumn, TableRow};
-use super::wording::{Wording, label, remark_on_namespaces, whose_flows};
+use super::verdict::used;
 use crate::charts::Tone;
-use crate::charts::values::for_drawing;
-use crate::text::numbers::{PER_MONTH, UNCERTAIN, interval, is_uncertain, limit};
+use crate::text::format::capitalised;
+use crate::text::numbers::{UNCERTAIN, interval, is_uncertain, limit};
 
-/// How much of the results a table shows.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Extent {
-    /// The cases and figures that matter, in 80 columns.
-    Usual,
-    /// Every case and every figure.
-    Everything,
-}
+/// Of more cases, a table lists only the best [`ROWS_IF_CUT`].
+const MAX_ROWS: usize = 30;
+const ROWS_IF_CUT: usize = 20;
 
-/// The table, in several blocks if need be, and the sentences that complete it.
-#[derive(Default)]
-pub(super) struct Tables {
-    pub(super) blocks: Vec<Table>,
-    /// The number of cases that have no row.
-    pub(super) hidden: usize,
-    /// The sentences about the figures that all cases share, and about namespaces.
-    pub(super) remarks: Vec<String>,
-}
+/// Two settings with more values each are listed, not crossed.
+const MAX_GRID_SIDE: usize = 10;
+/// Each metric takes a grid of its own, so with more of them, the cases are listed.
+const MAX_GRIDS: usize = 3;
 
-/// Cases beyond `max_rows` are hidden.
-pub(super) fn tables(wording: &Wording, extent: Extent, max_rows: usize) -> Tables {
-    let decision = wording.decision;
-    match &decision.verdict {
-        Verdict::NoResults => Tables::default(),
-        Verdict::OneCase(_) => Tables {
-            blocks: of_one_case(wording, &decision.profiles[0], extent),
-            ..Tables::default()
-        },
-        _ => of_cases(wording, extent, max_rows),
-    }
-}
+const PERCENTILES: [Stat; 5] = [Stat::P50, Stat::P90, Stat::P99, Stat::P99_9, Stat::Max];
 
-fn of_cases(wording: &Wording, extent: Extent, max_rows: usize) -> Tables {
-    let shown = &wording.decision.shown;
-    let (cases, mut required, mut optional) = match extent {
-        Extent::Usual => (&shown.cases, shown.required.clone(), shown.optional.clone()),
-        Extent::Everything => (&shown.all_cases, figures(shown, extent), Vec::new()),
-    };
-    let cases = &cases[..cases.len().min(max_rows)];
+/// Follows the name of a latency if many requests fail.
+const FOOTNOTE: char = '*';
 
-    let mut constant = Vec::new();
-    for selections in [&mut required, &mut optional] {
-        constant.extend(selections.extract_if(.., |selection| is_constant(wording, selection)));
+/// The tables of a run. `breakdown` must be that of the sheet.
+pub(super) fn usual(run: &DecidedRun, sheet: &Sheet, breakdown: Option<&Sheet>) -> Vec<Table> {
+    let layout = Layout::new(run, sheet);
+    if sheet.axis == Axis::Cases {
+        return layout
+            .grids()
+            .unwrap_or_else(|| vec![layout.by_subject(&rows(run, sheet))]);
     }
 
-    let profiles = &wording.decision.profiles;
-    let times = TimeColumn::all(profiles);
-    let (constant_times, varying_times): (Vec<_>, Vec<_>) = times
-        .iter()
-        .partition(|time| profiles.iter().map(|case| time.text(case)).all_equal());
-
-    let table = |columns: &[Selection]| {
-        let mut table = table_of_cases(wording, cases, columns);
-        let position = position_of_times(wording, columns);
-        for time in varying_times.iter().rev() {
-            let texts = wording
-                .profiles(cases)
-                .into_iter()
-                .map(|profile| time.text(profile));
-            insert_column(&mut table, position, time.heading(&times), texts);
-        }
-        table
-    };
-
-    let mut columns = required;
-    for selection in optional {
-        columns.push(selection);
-        if !table(&arranged(wording, &columns)).fits() {
-            columns.pop();
-            break;
+    let is_broken_down = |it: &Series| breakdown.is_some_and(|by| by.find(&it.selection).is_some());
+    let mut listed = Vec::new();
+    let mut times = Vec::new();
+    for series in &sheet.series {
+        match series.role {
+            Role::Objective | Role::Threshold(_) => listed.push(series),
+            _ if series.has_harm() => listed.push(series),
+            _ if is_broken_down(series) => {}
+            Role::Default if has_percentiles(run, series) => times.push(series),
+            _ => listed.push(series),
         }
     }
 
-    // There is a second block only if what must be shown does not fit.
-    let columns = arranged(wording, &columns);
-    let blocks = split(&table(&columns));
-
-    let mut remarks = Vec::new();
-    if !constant.is_empty() || !constant_times.is_empty() {
-        let first = &profiles[0];
-        let constant = arranged(wording, &constant);
-        let of_figures = constant.iter().map(|selection| {
-            let value = cell(wording, first, selection).marked_text();
-            let period = wording.period(selection).map(|period| format!(" {period}"));
-            format!("{} {value}{}", label(selection), period.unwrap_or_default())
-        });
-        let of_times = constant_times
-            .iter()
-            .map(|time| format!("{} {}", time.heading(&times), time.text(first)));
-        let mut values = of_times.chain(of_figures);
-        let all = if blocks.is_empty() {
-            "In all cases"
-        } else {
-            "In all rows"
+    let mut tables = vec![layout.by_metric(&listed), layout.percentiles(&times)];
+    if let Some(breakdown) = breakdown {
+        let layout = Layout {
+            sheet: breakdown,
+            ..layout
         };
-        remarks.push(format!("{all}: {}.", values.join(", ")));
+        let table = match breakdown.axis {
+            Axis::Phases => layout.by_phase(),
+            _ => layout.by_subject(&(0..breakdown.subjects.len()).collect_vec()),
+        };
+        tables.insert(0, table);
     }
-    let all_shown = [columns, constant].concat();
-    remarks.extend(remark_on_namespaces(&wording.profiles(cases), &all_shown));
+    tables.retain(|table| !table.rows.is_empty());
+    tables
+}
 
-    Tables {
-        blocks,
-        hidden: shown.all_cases.len() - cases.len(),
-        remarks,
+/// All metrics of all cases.
+pub(super) fn everything(run: &DecidedRun, sheet: &Sheet) -> Vec<Table> {
+    let layout = Layout::new(run, sheet);
+    if sheet.axis == Axis::Cases {
+        return vec![layout.by_subject(&(0..sheet.subjects.len()).collect_vec())];
     }
-}
 
-/// The times stand beside the broken flows, unless a period covers the columns there.
-fn position_of_times(wording: &Wording, columns: &[Selection]) -> usize {
-    let broken = columns
-        .iter()
-        .rposition(|it| it.figure == Figure::FlowFailures);
-    match wording.decision.incidents {
-        Incidents::None => broken.map_or(0, |position| position + 1),
-        _ => columns.len(),
+    let mut tables = vec![layout.by_metric(&sheet.series.iter().collect_vec())];
+    if let Some(phases) = sheet.breakdown(run).filter(|it| it.axis == Axis::Phases) {
+        tables.push(
+            Layout {
+                sheet: &phases,
+                ..layout
+            }
+            .by_phase(),
+        );
     }
+    tables
 }
 
-fn insert_column(
-    table: &mut Table,
-    position: usize,
-    heading: String,
-    texts: impl Iterator<Item = String>,
-) {
-    table.columns.insert(position, TableColumn::titled(heading));
-    for (row, text) in table.rows.iter_mut().zip(texts) {
-        row.cells.insert(position, TableCell::plain(text));
-    }
-}
-
-/// Blocks that fit a terminal. Their bars keep the scales of the whole, as the page joins them.
-fn split(whole: &Table) -> Vec<Table> {
-    let block = |start: usize, end: usize| {
-        let mut block = whole.clone();
-        block.columns = whole.columns[start..end].to_vec();
-        for row in &mut block.rows {
-            row.cells = row.cells[start..end].to_vec();
-        }
-        block
-    };
-
-    let mut blocks = Vec::new();
-    let mut start = 0;
-    while start < whole.columns.len() {
-        let fitting = (start + 2..=whole.columns.len()).take_while(|&end| block(start, end).fits());
-        let end = fitting.last().unwrap_or(start + 1);
-        blocks.push(block(start, end));
-        start = end;
-    }
-    blocks
-}
-
-fn figures(shown: &Shown, extent: Extent) -> Vec<Selection> {
-    let mut figures = [&shown.required[..], &shown.optional[..]].concat();
-    if extent == Extent::Everything {
-        figures.extend_from_slice(&shown.further);
-    }
-    figures
-}
-
-pub(super) fn is_constant(wording: &Wording, selection: &Selection) -> bool {
-    wording
-        .decision
-        .profiles
-        .iter()
-        .map(|case| cell(wording, case, selection).marked_text())
-        .all_equal()
-}
-
-/// Figures of a part of the run first; then those of goals; then the gravest.
-fn arranged(wording: &Wording, selections: &[Selection]) -> Vec<Selection> {
-    let decision = wording.decision;
-    let has_goals = !decision.goals.is_empty() || decision.objective.is_some();
-    let subjects = if has_goals {
-        &decision.shown.subjects[..]
-    } else {
-        &[]
-    };
-
-    let place = |selection: &Selection| {
-        let period = wording.period(selection);
-        let among_subjects = subjects.iter().position(|subject| subject == selection);
-        let among_subjects = among_subjects.unwrap_or(subjects.len());
-        (period.is_none(), period, among_subjects, selection.figure)
-    };
-    let mut selections = selections.to_vec();
-    selections.sort_by_cached_key(place);
-    selections
-}
-
-pub(super) fn table_of_cases(
-    wording: &Wording,
-    cases: &[usize],
-    selections: &[Selection],
-) -> Table {
-    let decision = wording.decision;
-    let full_bars: Vec<f64> = selections
-        .iter()
-        .map(|selection| full_bar(&wording.profiles(cases), selection.figure, selections))
+/// The meaning of each mark that occurs.
+pub(super) fn legend(tables: &[Table]) -> Vec<String> {
+    let rows = || tables.iter().flat_map(|table| &table.rows);
+    let cells = rows().flat_map(|row| &row.cells);
+    let marks: Vec<Mark> = rows()
+        .filter_map(|it| it.mark)
+        .chain(cells.filter_map(|it| it.mark))
         .collect();
 
-    let mut rows = Vec::new();
-    for &case in cases {
-        let profile = &decision.profiles[case];
-        let mut cells = Vec::new();
-        for (selection, full_bar) in selections.iter().zip(&full_bars) {
-            let mut cell = if decision.shown.subjects.contains(selection) {
-                cell_without_interval(wording, profile, selection)
-            } else {
-                cell(wording, profile, selection)
-            };
-            cell.text = cell.text.replace(PER_MONTH, "");
-            cell.bar = profile
-                .value(selection)
-                .map(|value| for_drawing((value.value() / full_bar).clamp(0.0, 1.0)));
-            cells.push(cell);
-        }
-
-        rows.push(TableRow {
-            mark: mark_of_case(wording, case),
-            name: wording.names.plain(case).to_owned(),
-            cells,
-        });
+    let mut legend = Vec::new();
+    for mark in Mark::ALL.into_iter().filter(|it| marks.contains(it)) {
+        legend.push(format!("{} {}", mark.symbol(), mark.meaning()));
     }
 
-    Table {
-        has_cases_as_rows: true,
-        columns: selections
+    if rows()
+        .flat_map(|row| &row.cells)
+        .any(|it| it.text.starts_with(UNCERTAIN))
+    {
+        legend.push(format!("{UNCERTAIN} uncertain by more than half"));
+    }
+
+    let headings = tables
+        .iter()
+        .flat_map(|it| &it.columns)
+        .map(|it| &it.heading);
+    let mut labels = headings.chain(rows().map(|row| &row.name));
+    if labels.any(|label| label.ends_with(FOOTNOTE)) {
+        legend.push(format!("{FOOTNOTE} successful requests only"));
+    }
+    legend
+}
+
+/// The cases that a table lists, in its order.
+pub(super) fn rows(run: &DecidedRun, sheet: &Sheet) -> Vec<usize> {
+    let decision = run.decision;
+    let mut cases: Vec<usize> = match &decision.solutions {
+        Some(solutions) if solutions.all.len() > 1 => {
+            solutions.all.iter().filter_map(Solution::case).collect()
+        }
+        _ => (0..sheet.subjects.len()).collect(),
+    };
+
+    let cost = |case: usize| decision.cost(case).unwrap_or(f64::INFINITY);
+    if cases.len() > MAX_ROWS {
+        // Without a question, the first metric says which cases are the best.
+        let by_first = sheet
+            .series
+            .first()
+            .map(|it| it.ranked(&cases))
+            .unwrap_or_default();
+        let ranked: IndexSet<usize> = by_first
             .iter()
-            .map(|selection| column(wording, selection))
-            .collect(),
-        rows,
-    }
-}
-
-/// The value that fills a column with its bar. Columns that readers compare with each other have
-/// one scale, and values below the floor of their figure never look large.
-fn full_bar(profiles: &[&Profile], figure: Figure, columns: &[Selection]) -> f64 {
-    let has_same_scale = |other: Figure| match (figure, other) {
-        (Figure::Read(_), Figure::Read(_))
-        | (Figure::Write(_), Figure::Write(_))
-        | (Figure::ReadErrorRate, Figure::WriteErrorRate)
-        | (Figure::WriteErrorRate, Figure::ReadErrorRate) => true,
-        _ => figure == other,
-    };
-
-    let mut largest = figure.floor().max(f64::MIN_POSITIVE);
-    for column in columns
-        .iter()
-        .filter(|column| has_same_scale(column.figure))
-    {
-        let values = profiles.iter().filter_map(|profile| profile.value(column));
-        let finite = values
-            .map(FigureValue::value)
-            .filter(|number| number.is_finite());
-        largest = finite.fold(largest, f64::max);
-    }
-    largest
-}
-
-fn column(wording: &Wording, selection: &Selection) -> TableColumn {
-    let decision = wording.decision;
-    let heading = if *selection == Selection::of(Figure::Cost) {
-        "USD per month".to_owned()
-    } else {
-        let profiles: Vec<&Profile> = decision.profiles.iter().collect();
-        label(selection) + &whose_flows(&profiles, selection)
-    };
-    let period = match wording.period(selection) {
-        Some(period) => period,
-        None if decision.incidents == Incidents::None => String::new(),
-        None if selection.figure == Figure::FailedAfter => String::new(),
-        None => "whole run".to_owned(),
-    };
-
-    let mut wishes = Vec::new();
-    for goal in decision
-        .goals
-        .iter()
-        .filter(|goal| goal.selection == *selection)
-    {
-        wishes.push(limit(goal).replace(PER_MONTH, ""));
-    }
-    if let Some(objective) = &decision.objective
-        && objective.selection == *selection
-    {
-        wishes.push(
-            if objective.minimize {
-                "lowest"
-            } else {
-                "highest"
-            }
-            .to_owned(),
-        );
-    }
-
-    TableColumn {
-        period,
-        goal: wishes.join(", "),
-        tone: Some(Tone::of(selection.figure)),
-        ..TableColumn::titled(heading)
-    }
-}
-
-fn mark_of_case(wording: &Wording, case: usize) -> Option<Mark> {
-    let decision = wording.decision;
-    let assessment = &decision.profiles[case].assessment;
-    if assessment.is_forbidden() {
-        return Some(Mark::NotAllowed);
-    }
-    if decision.verdict.chosen().binary_search(&case).is_ok() {
-        return Some(Mark::Best);
-    }
-
-    match assessment.status() {
-        Status::Meets if !decision.goals.is_empty() => Some(Mark::Meets),
-        Status::Undecided => Some(Mark::Undecided),
-        Status::Meets | Status::Misses => None,
-    }
-}
-
-/// A value, marked if it is why its case does not meet the goals.
-fn cell(wording: &Wording, profile: &Profile, selection: &Selection) -> TableCell {
-    let own_checks = profile
-        .assessment
-        .checks
-        .iter()
-        .filter(|check| check.goal.selection == *selection);
-    let mark = if profile.namespace.is_some() {
-        None
-    } else {
-        match own_checks.map(|check| check.status).max() {
-            Some(Status::Misses) => Some(Mark::Misses),
-            // More trials would not help a case that misses another goal.
-            Some(Status::Undecided) if profile.assessment.status() == Status::Undecided => {
-                Some(Mark::Undecided)
-            }
-            _ => None,
-        }
-    };
-
-    let value = profile.value(selection);
-    TableCell {
-        text: wording.reading(profile, selection),
-        mark,
-        interval: value.map_or_else(String::new, |value| interval(selection.figure, value)),
-        bar: None,
-    }
-}
-
-/// A [`cell`] for a table that shows no intervals.
-fn cell_without_interval(wording: &Wording, profile: &Profile, selection: &Selection) -> TableCell {
-    let mut cell = cell(wording, profile, selection);
-    let value = profile.value(selection);
-    if value.is_some_and(|value| is_uncertain(selection.figure, value)) {
-        cell.text.insert_str(0, UNCERTAIN);
-    }
-    cell
-}
-
-fn of_one_case(wording: &Wording, profile: &Profile, extent: Extent) -> Vec<Table> {
-    let shown = &wording.decision.shown;
-    let selections = arranged(wording, &figures(shown, extent));
-
-    let mut blocks = Vec::new();
-    let mut rest = selections.clone();
-    if !profile.namespaces.is_empty() {
-        let of_flows: Vec<Selection> = rest.extract_if(.., |it| it.figure.is_of_flows()).collect();
-        blocks.push(table_of_figures(wording, profile, &of_flows));
-
-        let by_namespace = |namespaces| table_of_namespaces(wording, namespaces, &selections);
-        let all = &profile.namespaces;
-        let fits = |&count: &usize| all.chunks(count).all(|chunk| by_namespace(chunk).fits());
-        let per_block = (2..=all.len()).take_while(fits).last().unwrap_or(1);
-        blocks.extend(all.chunks(per_block).map(by_namespace));
-
-        // What no namespace has, such as the load of servers, still needs a row.
-        rest.retain(|selection| shown.subjects.contains(selection) || !has_value(all, selection));
-    } else if wording.decision.incidents != Incidents::None {
-        let is_phased = |selection: &mut Selection| {
-            *selection == Selection::of(selection.figure) && wording.period(selection).is_some()
+            .map(|&(case, _)| case)
+            .chain(cases)
+            .collect();
+        let standing = |case: usize| {
+            let status = run.candidate(case).assessment.status();
+            (!decision.chosen.contains(&case), status)
         };
-        let phased: Vec<Selection> = rest.extract_if(.., is_phased).collect();
-        blocks.push(table_of_phases(wording, profile, &phased));
-    }
 
-    blocks.push(table_of_figures(wording, profile, &rest));
-    blocks.retain(|block| !block.rows.is_empty());
-    blocks
-}
-
-fn has_value(profiles: &[Profile], selection: &Selection) -> bool {
-    profiles
-        .iter()
-        .any(|profile| profile.value(selection).is_some())
-}
-
-fn row(name: String, cells: Vec<TableCell>) -> TableRow {
-    TableRow {
-        mark: None,
-        name,
-        cells,
-    }
-}
-
-fn table_of_namespaces(
-    wording: &Wording,
-    namespaces: &[Profile],
-    selections: &[Selection],
-) -> Table {
-    let mut table = Table::default();
-    for profile in namespaces {
-        let name = profile.namespace.as_deref().unwrap_or_default();
-        table.columns.push(TableColumn::titled(escape(name)));
-    }
-
-    for selection in selections
-        .iter()
-        .filter(|selection| has_value(namespaces, selection))
-    {
-        let cells = namespaces
-            .iter()
-            .map(|profile| cell_without_interval(wording, profile, selection));
-        table
-            .rows
-            .push(row(wording.label_with_period(selection), cells.collect()));
-    }
-    table
-}
-
-fn table_of_phases(wording: &Wording, profile: &Profile, selections: &[Selection]) -> Table {
-    let phases = [
-        (Period::Before, "before".to_owned()),
-        (Period::Usual, wording.during()),
-        (Period::After, "after".to_owned()),
-    ];
-
-    let mut table = Table::default();
-    for selection in selections {
-        table.rows.push(row(label(selection), Vec::new()));
-    }
-    for (period, heading) in phases {
-        let in_period = |selection: &Selection| selection.clone().in_period(period.clone());
-        let selections: Vec<Selection> = selections.iter().map(in_period).collect();
-        let is_measured = selections
-            .iter()
-            .any(|selection| profile.value(selection).is_some());
-        if !is_measured && period != Period::Usual {
-            continue;
-        }
-
-        table.columns.push(TableColumn::titled(heading));
-        for (row, selection) in table.rows.iter_mut().zip(&selections) {
-            row.cells
-                .push(cell_without_interval(wording, profile, selection));
-        }
-    }
-    table
-}
-
-/// If several clients have steps, the label says which client the value belongs to.
-fn label_of_row(wording: &Wording, profile: &Profile, selection: &Selection) -> String {
-    let client = profile.value(selection).and_then(|it| it.flow.as_deref());
-    match client {
-        Some(client) if profile.flows.len() > 1 => {
-            wording.label_with_period(&selection.clone().of_flow(client))
-        }
-        _ => wording.label_with_period(selection),
-    }
-}
-
-/// If the most broken flows are those of a writer, the readers need rows of their own.
-fn hidden_subjects(profile: &Profile, selection: &Selection) -> Vec<Selection> {
-    let worst = profile.value(selection).and_then(|it| it.flow.as_deref());
-    let subjects = profile.flows.iter().filter(|advice| advice.is_subject);
-    if *selection != Selection::of(Figure::FlowFailures)
-        || worst.is_none()
-        || subjects.clone().any(|it| worst == Some(it.client.as_str()))
-    {
-        return Vec::new();
-    }
-    subjects
-        .map(|it| selection.clone().of_flow(&it.client))
-        .collect()
-}
-
-fn table_of_figures(wording: &Wording, profile: &Profile, selections: &[Selection]) -> Table {
-    let decision = wording.decision;
-    let mut rows = Vec::new();
-    let row_of = |selection: &Selection| {
-        let mut value = cell(wording, profile, selection);
-        let range = TableCell::plain(std::mem::take(&mut value.interval));
-        row(
-            label_of_row(wording, profile, selection),
-            vec![value, range],
-        )
-    };
-    for selection in selections {
-        let figure = selection.figure;
-        let of_subjects = hidden_subjects(profile, selection);
-        rows.extend(
-            of_subjects
-                .iter()
-                .filter(|it| !selections.contains(it))
-                .map(row_of),
-        );
-        rows.push(row_of(selection));
-
-        if *selection == Selection::of(figure)
-            && let Some(worst) = decision.worst_city(figure)
-            && let Some(location) = &worst.location
-        {
-            let texts = [wording.value(selection, worst), interval(figure, worst)];
-            let cells = texts.map(TableCell::plain).to_vec();
-            rows.push(row(format!("  in {}", wording.names.city(location)), cells));
-        }
-    }
-
-    let is_whole_run = selections
-        .iter()
-        .all(|selection| wording.period(selection).is_none());
-    let has_incidents = decision.incidents != Incidents::None;
-    let heading = if has_incidents && is_whole_run {
-        "whole run"
-    } else {
-        ""
-    };
-    let mut columns = vec![TableColumn::titled(heading)];
-
-    if rows.iter().all(|row| row.cells[1].text.is_empty()) {
-        for row in &mut rows {
-            row.cells.pop();
-        }
-    } else {
-        columns.push(TableColumn {
-            has_intervals: true,
-            ..TableColumn::titled("95 % interval")
+        cases = ranked.into_iter().collect();
+        cases.sort_by(|&a, &b| {
+            let by_cost = cost(a).total_cmp(&cost(b));
+            let by_limits = used(run, a).total_cmp(&used(run, b));
+            standing(a).cmp(&standing(b)).then(by_cost).then(by_limits)
         });
+        cases.truncate(ROWS_IF_CUT);
+        cases.sort_unstable();
     }
-    Table {
-        has_cases_as_rows: false,
-        columns,
-        rows,
+
+    if !run.names.is_ordered() {
+        cases.sort_by(|&a, &b| cost(a).total_cmp(&cost(b)));
+    }
+    cases
+}
+
+fn has_percentiles(run: &DecidedRun, series: &Series) -> bool {
+    let stats = series.figure().main_measure().definition().stats;
+    stats.contains(&Stat::P50) && run.candidate(0).value(with_stat(series, Stat::P50)).is_ok()
+}
+
+fn with_stat(series: &Series, stat: Stat) -> Selection {
+    Selection {
+        figure: series.figure().with_stat(stat),
+        ..series.selection.clone()
+    }
+}
+
+#[derive(Clone, Copy)]
+struct Layout<'a> {
+    run: &'a DecidedRun<'a>,
+    sheet: &'a Sheet<'a>,
+    /// Whether so many requests fail that latencies leave out a part of the truth.
+    has_errors: bool,
+}
+
+impl<'a> Layout<'a> {
+    fn new(run: &'a DecidedRun<'a>, sheet: &'a Sheet<'a>) -> Layout<'a> {
+        let is_harmful_error_rate = |series: &Series| {
+            let figure = series.figure();
+            figure.main_measure().metric == MetricName::ErrorRate
+                && series.values().any(|it| it.value() >= figure.floor())
+        };
+        let has_errors = sheet.series.iter().any(is_harmful_error_rate);
+        Layout {
+            run,
+            sheet,
+            has_errors,
+        }
+    }
+
+    /// A row for each metric of the only case, with its interval, threshold and main cause.
+    fn by_metric(&self, all: &[&Series]) -> Table {
+        let mut rows = Vec::new();
+        for series in all {
+            let cell = &series.cells[0];
+            let value = cell.value.as_ref().ok();
+            let texts = [
+                self.run.cell_text(cell),
+                value
+                    .map(|it| interval(series.figure(), it))
+                    .unwrap_or_default(),
+                self.requirement(series),
+                self.run
+                    .cause(0, &cell.selection)
+                    .unwrap_or_default()
+                    .to_owned(),
+            ];
+            rows.push(TableRow {
+                mark: cell.status.map(Mark::from),
+                name: self.heading(series.figure(), &self.run.title(&cell.selection, value)),
+                cells: texts.map(TableCell::plain).to_vec(),
+            });
+        }
+
+        let columns = vec![
+            TableColumn::titled("value"),
+            TableColumn::titled("95% CI"),
+            TableColumn::titled("threshold"),
+            TableColumn::of_text("main cause"),
+        ];
+        Table::new(columns, rows).without_empty_columns()
+    }
+
+    /// A row for each kind of time of the only case.
+    fn percentiles(&self, all: &[&Series]) -> Table {
+        let mut rows = Vec::new();
+        for series in all.iter().unique_by(|it| with_stat(it, Stat::P50)) {
+            let cells = PERCENTILES.map(|stat| {
+                let selection = with_stat(series, stat);
+                self.cell(&Cell {
+                    value: self.run.candidate(0).value(&selection),
+                    selection,
+                    status: None,
+                })
+            });
+            let label = series.figure().label_without_stat()
+                + &self.run.qualifiers(&series.selection, None);
+            rows.push(TableRow {
+                mark: None,
+                name: self.heading(series.figure(), &label),
+                cells: cells.to_vec(),
+            });
+        }
+        Table::new(
+            PERCENTILES
+                .map(|it| TableColumn::titled(it.name()))
+                .to_vec(),
+            rows,
+        )
+    }
+
+    /// A row for each metric, and a column for each phase.
+    fn by_phase(&self) -> Table {
+        let cell = |cell: &Cell| match cell.value {
+            Err(Missing::NotSimulated) => TableCell::default(),
+            _ => self.cell(cell),
+        };
+        let rows = self.sheet.series.iter().map(|series| TableRow {
+            mark: None,
+            name: self.heading(series.figure(), &self.run.label(&series.selection, None)),
+            cells: series.cells.iter().map(cell).collect(),
+        });
+
+        let phases = self.sheet.subjects.iter();
+        let columns =
+            phases.map(|it| TableColumn::titled(capitalised(&it.name.replace(" the ", " "))));
+        Table::new(columns.collect(), rows.collect()).without_empty_columns()
+    }
+
+    /// A row for each of these subjects, and a column for each metric.
+    fn by_subject(&self, subjects: &[usize]) -> Table {
+        let all = &self.sheet.subjects;
+        let has_mechanisms = !all.iter().map(|it| &it.mechanism).all_equal();
+
+        let mut rows = Vec::new();
+        for &subject in subjects {
+            let mechanism = if has_mechanisms {
+                &all[subject].mechanism
+            } else {
+                ""
+            };
+            let mut cells = vec![TableCell::plain(mechanism.to_owned())];
+            cells.extend(
+                self.sheet
+                    .series
+                    .iter()
+                    .map(|it| self.cell_of_subject(it, subject)),
+            );
+            cells.push(TableCell::plain(self.main_problem(subject).to_owned()));
+
+            rows.push(TableRow {
+                mark: self.mark(subject),
+                name: all[subject].name.clone(),
+                cells,
+            });
+        }
+
+        let mut columns = vec![TableColumn::of_text("")];
+        columns.extend(self.sheet.series.iter().map(|it| self.column(it)));
+        columns.push(TableColumn::of_text("Main cause"));
+
+        let mut table = Table::new(columns, rows).without_empty_columns();
+        table.has_cases_as_rows = true;
+        if subjects.len() < all.len() && self.run.decision.solutions.is_none() {
+            table.corner = format!("Best {} of {}", subjects.len(), all.len());
+        }
+        table
+    }
+
+    /// A grid for each metric; `None` unless two numbers vary, and few metrics do.
+    fn grids(&self) -> Option<Vec<Table>> {
+        let grid = self.run.names.grid()?;
+        let is_small = grid.rows.len().max(grid.columns.len()) <= MAX_GRID_SIDE;
+        if !is_small || self.sheet.series.len() > MAX_GRIDS || self.run.decision.solutions.is_some()
+        {
+            return None;
+        }
+
+        let mut tables = Vec::new();
+        for (position, series) in self.sheet.series.iter().enumerate() {
+            let cell = |case: &Option<usize>| {
+                let mut cell = self.cell_of_subject(series, (*case)?);
+                // The first grid has the verdict of each case.
+                if position == 0 {
+                    cell.mark = self.mark((*case)?);
+                }
+                Some(cell)
+            };
+            let rows = grid
+                .rows
+                .iter()
+                .zip(&grid.cases)
+                .map(|(name, cases)| TableRow {
+                    mark: None,
+                    name: name.clone(),
+                    cells: cases
+                        .iter()
+                        .map(|it| cell(it).unwrap_or_default())
+                        .collect(),
+                });
+
+            let columns = grid.columns.iter().map(TableColumn::titled);
+            let mut table = Table::new(columns.collect(), rows.collect());
+            table.corner = self.column(series).full_heading();
+            tables.push(table);
+        }
+        Some(tables)
+    }
+
+    fn column(&self, series: &Series) -> TableColumn {
+        TableColumn {
+            period: self
+                .run
+                .when(&series.selection, None)
+                .unwrap_or_default()
+                .replace(" the ", " "),
+            goal: self.requirement(series),
+            tone: Some(Tone::of(series.figure())),
+            ..TableColumn::titled(
+                self.heading(series.figure(), &self.run.label(&series.selection, None)),
+            )
+        }
+    }
+
+    fn heading(&self, figure: Figure, label: &str) -> String {
+        let mut heading = capitalised(label);
+        if self.has_errors && figure.main_measure().metric == MetricName::Latency {
+            heading.push(FOOTNOTE);
+        }
+        heading
+    }
+
+    /// Such as `< 5 s` or `minimize`; may be empty.
+    fn requirement(&self, series: &Series) -> String {
+        match (series.role, self.run.decision.objective) {
+            (Role::Threshold(goal), _) => limit(goal),
+            (Role::Objective, Some(objective)) => objective.sense().to_owned(),
+            _ => String::new(),
+        }
+    }
+
+    /// A value, with its interval if that contains its limit, or a mark if it is very wide.
+    fn cell(&self, cell: &Cell) -> TableCell {
+        let figure = cell.selection.figure;
+        let mut shown = TableCell::plain(self.run.cell_text(cell));
+        if let Ok(value) = &cell.value {
+            shown.interval = interval(figure, value);
+            if cell.status == Some(Status::Undecided) && !shown.interval.is_empty() {
+                shown.text += &format!(" ({})", shown.interval);
+            } else if cell.status.is_none() && is_uncertain(figure, value) {
+                shown.text.insert_str(0, UNCERTAIN);
+            }
+        }
+        shown
+    }
+
+    fn cell_of_subject(&self, series: &Series, subject: usize) -> TableCell {
+        let cell = &series.cells[subject];
+        let mut shown = self.cell(cell);
+
+        // A threshold can fail at another time than its column stands for.
+        let when = self.run.when(&cell.selection, None);
+        let is_during = matches!(cell.selection.period, Period::During | Period::Incident(_));
+        if cell.status.is_some() && !is_during && when != self.run.when(&series.selection, None) {
+            shown.text += &format!(" {}", when.as_deref().unwrap_or("overall"));
+        }
+
+        let fails = self.mark(subject) == Some(Mark::Misses);
+        shown.mark = match cell.status {
+            Some(Status::Misses) => Some(Mark::Misses),
+            Some(Status::Undecided) if !fails => Some(Mark::Undecided),
+            _ => None,
+        };
+        shown.number = cell
+            .value
+            .iter()
+            .map(FigureValue::value)
+            .find(|it| it.is_finite());
+        shown
+    }
+
+    fn mark(&self, subject: usize) -> Option<Mark> {
+        let assessment = &self
+            .run
+            .candidate(self.sheet.subjects[subject].case)
+            .assessment;
+        if self.sheet.axis != Axis::Cases {
+            None
+        } else if self.run.decision.chosen.contains(&subject) {
+            Some(Mark::Best)
+        } else if assessment.checks.is_empty() && !assessment.is_ruled_out() {
+            None
+        } else {
+            Some(assessment.status().into())
+        }
+    }
+
+    /// Why a subject is ruled out, or else the cause of a failed threshold or of its worst harm.
+    fn main_problem(&self, subject: usize) -> &'static str {
+        let case = self.sheet.subjects[subject].case;
+        let candidate = self.run.candidate(case);
+        if candidate.assessment.is_forbidden() {
+            return "not allowed";
+        }
+        if candidate.assessment.overloaded.is_some() {
+            return "overload";
+        }
+        if candidate.unknown_queue().is_some() {
+            return "needs sample=off";
+        }
+
+        let gravity = |cell: &Cell| match cell.status {
+            Some(Status::Misses) => Some(f64::INFINITY),
+            _ => cell.harm(),
+        };
+        let cells = self.sheet.series.iter().rev().map(|it| &it.cells[subject]);
+        let causes =
+            cells.filter_map(|it| Some((gravity(it)?, self.run.cause(case, &it.selection)?)));
+        let gravest = causes.max_by(|(a, _), (b, _)| a.total_cmp(b));
+        gravest.map_or("", |(_, cause)| cause)
     }
 }

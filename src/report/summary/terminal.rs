@@ -1,82 +1,140 @@
-//! The answer for a terminal.
+//! The summary for a terminal.
 
+use comfy_table::{CellAlignment, LineStyle, TableStyle};
+use itertools::Itertools;
 use unicode_width::UnicodeWidthStr;
 
-use super::Answer;
-use super::simulated::Fact;
-use super::statement::Statement;
-use super::table::Table;
-use super::text::{fill, hang, wrap};
+use super::text::{WIDTH, fill, unbreakable_pieces};
+use super::{Fact, Mark, RunSummary, Table, TableColumn};
+use crate::text::grid::shorten;
 
-/// The room for the label of a fact, with its colon and a space.
-const LABEL_WIDTH: usize = 8;
+/// The room for the label of a line of the setup.
+const LABEL_WIDTH: usize = 9;
+/// Longer names of rows lose their middle, so that there is room for values.
+const MAX_NAME_WIDTH: usize = 56;
+/// A heading wraps if it is wider than both this and its values.
+const MIN_HEADING_WIDTH: usize = 12;
 
-impl Answer {
-    /// The answer in lines of at most 80 columns, as far as its names allow. The `further` facts
-    /// end it, and are never broken, so that they can hold paths.
+const STYLE: TableStyle = TableStyle::new().header_separator(LineStyle::none().fill('─'));
+
+impl RunSummary {
+    /// The summary in lines of at most 100 columns. The `further` facts end it, and are never
+    /// broken, so that they can hold paths.
     pub fn to_text(&self, further: &[Fact]) -> String {
-        let mut top = verdict_lines(&self.verdict);
-        for warning in &self.warnings {
-            top.extend(wrap(&format!("Warning: {warning}"), "  "));
+        let mut summary = vec!["Summary".to_owned()];
+        for line in &self.lines {
+            summary.extend(fill(&unbreakable_pieces(line), " ", "  ", "    "));
         }
 
-        let mut legend = Vec::new();
-        for remark in &self.remarks {
-            legend.extend(wrap(remark, "  "));
+        let mut setup = Vec::new();
+        let indent = " ".repeat(LABEL_WIDTH);
+        for Fact { label, text } in &self.setup {
+            let label = format!("{label:LABEL_WIDTH$}");
+            let phrases = text.split(Fact::SEPARATOR).map(str::to_owned).collect_vec();
+            setup.extend(fill(&phrases, Fact::SEPARATOR, &label, &indent));
         }
-        legend.extend(fill(&self.symbols, "   ", ""));
-
-        let mut facts = Vec::new();
-        for fact in &self.simulated {
-            facts.extend(wrap(&fact_line(fact), &" ".repeat(LABEL_WIDTH)));
+        for Fact { label, text } in further {
+            setup.push(format!("{label:LABEL_WIDTH$}{text}"));
         }
-        facts.extend(further.iter().map(fact_line));
 
-        let mut paragraphs = vec![top];
-        paragraphs.extend(self.tables.iter().map(Table::to_lines));
-        paragraphs.extend([legend, facts]);
-        paragraphs.retain(|lines| !lines.is_empty());
+        let title = fill(&unbreakable_pieces(&self.title), " ", "", "");
+        let mut paragraphs = vec![title.join("\n"), summary.join("\n")];
+        paragraphs.extend(self.tables.iter().map(Table::to_text));
+        paragraphs.push(fill(&self.legend, "   ", "  ", "  ").join("\n"));
+        paragraphs.push(setup.join("\n"));
 
-        let paragraphs: Vec<String> = paragraphs.iter().map(|lines| lines.join("\n")).collect();
+        paragraphs.retain(|paragraph| !paragraph.is_empty());
         paragraphs.join("\n\n") + "\n"
     }
 }
 
-fn fact_line(Fact { label, text }: &Fact) -> String {
-    format!(
-        "{:<width$} {text}",
-        format!("{label}:"),
-        width = LABEL_WIDTH - 1
-    )
-}
+impl Table {
+    /// The table in aligned columns. Those that don't fit follow below, again with the names.
+    pub fn to_text(&self) -> String {
+        let fits = |text: &str| text.lines().all(|line| line.width() <= WIDTH);
 
-fn verdict_lines(verdict: &[Statement]) -> Vec<String> {
-    let label_width = verdict
-        .iter()
-        .map(|statement| match statement {
-            Statement::Sentence(_) => 0,
-            Statement::Leaders(leaders) => leaders.label.width() + ":".len(),
-        })
-        .max()
-        .unwrap_or(0);
+        let mut blocks = Vec::new();
+        let mut start = 0;
+        while start < self.columns.len() {
+            let longer = (start + 2..=self.columns.len())
+                .take_while(|&end| fits(&self.select(start..end).to_block()));
+            let end = longer.last().unwrap_or(start + 1);
 
-    let mut lines = Vec::new();
-    let mut current_period = "";
-    for statement in verdict {
-        match statement {
-            Statement::Sentence(text) => lines.extend(wrap(text, "")),
-            Statement::Leaders(leaders) => {
-                if leaders.period != current_period {
-                    lines.push(leaders.period.clone());
-                    current_period = &leaders.period;
-                }
+            blocks.push(self.select(start..end).to_block());
+            start = end;
+        }
+        blocks.join("\n\n")
+    }
 
-                let indent = if current_period.is_empty() { "" } else { "  " };
-                let label = format!("{}:", leaders.label);
-                let start = format!("{indent}{label:<label_width$}  ");
-                lines.extend(hang(&start, &leaders.clauses()));
+    fn to_block(&self) -> String {
+        let names = self.rows.iter().map(|row| {
+            let mark = row.mark.map_or(' ', Mark::symbol);
+            format!("{mark} {}", narrowed(&row.name))
+        });
+        let corner = format!("  {}", narrowed(&self.corner));
+        let mut columns = vec![(vec![corner], names.collect_vec())];
+        for (position, column) in self.columns.iter().enumerate() {
+            columns.push(self.column_texts(position, column));
+        }
+
+        // Headings are aligned at the bottom.
+        let height = columns
+            .iter()
+            .map(|(lines, _)| lines.len())
+            .max()
+            .unwrap_or(0);
+        let heading = |lines: &[String]| "\n".repeat(height - lines.len()) + &lines.join("\n");
+
+        let mut table = comfy_table::Table::new();
+        table.load_style(STYLE);
+        table.set_header(columns.iter().map(|(lines, _)| heading(lines)));
+        for row in 0..self.rows.len() {
+            table.add_row(columns.iter().filter_map(|(_, cells)| cells.get(row)));
+        }
+        for laid_out in table.column_iter_mut() {
+            let column = laid_out.index.checked_sub(1).map(|it| &self.columns[it]);
+            laid_out.set_padding((if column.is_some() { 2 } else { 0 }, 0));
+            if column.is_some_and(|it| !it.is_text) {
+                laid_out.set_cell_alignment(CellAlignment::Right);
             }
         }
+        table.trim_fmt()
     }
-    lines
+
+    /// The lines of the heading of a column, and its cells.
+    fn column_texts(&self, position: usize, column: &TableColumn) -> (Vec<String>, Vec<String>) {
+        // Digits stay in line if only some values have a mark.
+        let has_marks = self.cells(position).any(|cell| cell.mark.is_some());
+        let no_mark = if has_marks { "  " } else { "" };
+        let cells = self.cells(position).map(|cell| match cell.mark {
+            Some(_) => cell.marked_text(),
+            None => format!("{}{no_mark}", cell.text),
+        });
+
+        let widest = self.cells(position).map(|cell| cell.text.width()).max();
+        let options = textwrap::Options::new(widest.unwrap_or(0).max(MIN_HEADING_WIDTH))
+            .break_words(false)
+            .word_splitter(textwrap::WordSplitter::NoHyphenation);
+        let parts = [&column.heading, &column.period, &column.goal];
+        let lines = parts
+            .into_iter()
+            .filter(|part| !part.is_empty())
+            .flat_map(|part| textwrap::wrap(part, &options))
+            .map(|line| format!("{line}{no_mark}"));
+
+        let mut lines = lines.collect_vec();
+        if lines.is_empty() {
+            lines.push(String::new());
+        }
+        (lines, cells.collect())
+    }
+}
+
+/// A name of at most [`MAX_NAME_WIDTH`] columns. Some characters take two.
+fn narrowed(name: &str) -> String {
+    let shortened = shorten(name, MAX_NAME_WIDTH);
+    if shortened.width() <= MAX_NAME_WIDTH {
+        return shortened;
+    }
+    shorten(name, MAX_NAME_WIDTH / 2)
 }

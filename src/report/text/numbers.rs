@@ -4,12 +4,8 @@ use edgelag_experiment::{Bound, FigureValue, MAX_EXTRA_DIGITS, Missing, Rounded}
 use edgelag_model::case::{Figure, Goal, Operator, Unit};
 use edgelag_stats::Estimate;
 
-/// What follows an amount of money.
-pub(crate) const PER_MONTH: &str = " USD/month";
 /// Stands before a time of which only a lower bound is known.
 pub(crate) const AT_LEAST: &str = "≥";
-/// Stands between the time that was seen and the longest that is possible.
-pub(crate) const BETWEEN: &str = "–";
 /// Stands before a value whose interval is very wide.
 pub const UNCERTAIN: &str = "~";
 /// Stands for a figure that the case does not simulate.
@@ -34,11 +30,6 @@ pub fn percent(share: f64) -> String {
     with_unit(Rounded::new(Unit::Share, share, 0), Unit::Share)
 }
 
-/// A number of things, rounded like other values.
-pub(crate) fn count(number: f64) -> String {
-    with_unit(Rounded::new(Unit::Count, number, 0), Unit::Count)
-}
-
 /// A time that the user has set, with all the digits that it is likely to have.
 pub fn exact_time(seconds: f64) -> String {
     let rounded = Rounded::new(Unit::Seconds, seconds, 1);
@@ -46,7 +37,7 @@ pub fn exact_time(seconds: f64) -> String {
 }
 
 /// A value of a figure, marked if it is only a lower bound. If rare operations leave a time
-/// open between two bounds, it has both, such as `4.8–15 s`.
+/// open between two bounds, it has both, such as `4.8 s (≤ 15 s)`.
 pub fn value_text(figure: Figure, value: &FigureValue, extra_digits: u8) -> String {
     let text = amount_with(figure, value.value(), extra_digits);
     if !value.is_at_least || value.value().is_infinite() {
@@ -57,7 +48,7 @@ pub fn value_text(figure: Figure, value: &FigureValue, extra_digits: u8) -> Stri
     if highest.is_infinite() {
         return format!("{AT_LEAST}{text}");
     }
-    range(&text, &amount_with(figure, highest, extra_digits)).replace(" to ", BETWEEN)
+    format!("{text} (≤ {})", amount_with(figure, highest, extra_digits))
 }
 
 /// Stands for a value that exists, but is not known.
@@ -69,16 +60,16 @@ pub(crate) fn missing_text(missing: Missing) -> &'static str {
         Missing::NotSimulated => NOT_SIMULATED,
         Missing::NoPrice => UNKNOWN,
         Missing::Untested(_) => "untested",
-        Missing::NoAnswers => "no answers",
+        Missing::NoAnswers => "all failed",
     }
 }
 
 /// Whether a value that matters is so unsure that a table without intervals has to mark it.
 pub(crate) fn is_uncertain(figure: Figure, value: &FigureValue) -> bool {
-    !value.is_at_least && has_wide_interval(figure, &value.estimate)
+    !value.is_at_least && !figure.is_maximum() && has_wide_interval(figure, &value.estimate)
 }
 
-/// Whether the interval is wider than ± 50 % of a value that is shown with digits of its own.
+/// Whether the interval is wider than ± 50% of a value that is shown with digits of its own.
 pub fn has_wide_interval(figure: Figure, estimate: &Estimate) -> bool {
     let Some((low, high)) = estimate.interval else {
         return false;
@@ -89,30 +80,35 @@ pub fn has_wide_interval(figure: Figure, estimate: &Estimate) -> bool {
     is_shown && high > figure.floor() && half_width > estimate.value / 2.0
 }
 
-/// The interval of a value, such as `24 to 26 %`; empty if it is unknown or within rounding.
+/// The interval of a value, such as `24–26%`; empty if it is unknown or within rounding.
 pub fn interval(figure: Figure, value: &FigureValue) -> String {
     let Some((low, high)) = value.estimate.interval else {
         return String::new();
     };
     let low = amount(figure, low.max(0.0));
-    if value.is_at_least || high.is_infinite() || low == amount(figure, high) {
+    if value.is_at_least || figure.is_maximum() || high.is_infinite() || low == amount(figure, high)
+    {
         return String::new();
     }
-
-    let text = range(&low, &amount(figure, high));
-    text.replace(PER_MONTH, " USD")
+    range(&low, &amount(figure, high))
 }
 
-/// Two values with their unit once, such as `243 to 253 ms`; only one if they read the same.
+/// Two values with their unit once, such as `243–253 ms`; only one if they read the same.
 pub(crate) fn range(low: &str, high: &str) -> String {
-    // "Below 0.01 %" includes zero.
+    // "Below 0.01%" includes zero.
     if low == high || high.starts_with('<') {
         return high.to_owned();
     }
 
-    let unit = high.trim_start_matches(|c: char| c != ' ' && c != '/');
-    let low = low.strip_suffix(unit).unwrap_or(low);
-    format!("{low} to {high}")
+    let is_digit = |c: char| c.is_ascii_digit() || c == '.' || c == ',';
+    let high_digits = high.trim_start_matches('$');
+    let unit = high_digits.trim_start_matches(is_digit);
+    match low.strip_suffix(unit) {
+        Some(low) if low.trim_start_matches('$').chars().all(is_digit) => {
+            format!("{low}–{high_digits}")
+        }
+        _ => format!("{low} to {high}"),
+    }
 }
 
 /// The limit of a goal, such as `< 5 s`.
@@ -121,14 +117,17 @@ pub fn limit(goal: &Goal) -> String {
     let limit = with_unit(Rounded::new(unit, goal.limit, MAX_EXTRA_DIGITS), unit);
     match goal.operator {
         Operator::Equal => limit,
-        operator => format!("{} {limit}", operator.symbol()),
+        Operator::Less => format!("< {limit}"),
+        Operator::LessOrEqual => format!("≤ {limit}"),
+        Operator::Greater => format!("> {limit}"),
+        Operator::GreaterOrEqual => format!("≥ {limit}"),
     }
 }
 
 fn with_unit(rounded: Rounded, unit: Unit) -> String {
     if rounded.number.is_infinite() {
         let word = if unit == Unit::Seconds {
-            "forever"
+            "no end seen"
         } else {
             "infinite"
         };
@@ -146,9 +145,9 @@ fn with_unit(rounded: Rounded, unit: Unit) -> String {
     }
 
     let suffix = match unit {
-        Unit::Share => " %",
+        Unit::Share => "%",
         Unit::PerSecond => "/s",
-        Unit::Dollars => PER_MONTH,
+        Unit::Dollars => return format!("${digits}"),
         Unit::Bytes => " B",
         Unit::BytesPerSecond => " B/s",
         Unit::Seconds | Unit::Count => "",
@@ -176,14 +175,14 @@ mod tests {
     #[test]
     fn values_have_two_digits_and_three_from_100_on() {
         let examples = [
-            (Figure::StaleRate, 0.0, "0 %"),
-            (Figure::StaleRate, 0.000_04, "<0.01 %"),
-            (Figure::StaleRate, 0.000_87, "0.087 %"),
-            (Figure::StaleRate, 0.2549, "25 %"),
-            (Figure::StaleRate, 0.9934, "99.3 %"),
-            (Figure::StaleRate, 0.999_72, "99.97 %"),
-            (Figure::StaleRate, 0.999_99, ">99.99 %"),
-            (Figure::StaleRate, 1.0, "100 %"),
+            (Figure::StaleRate, 0.0, "0%"),
+            (Figure::StaleRate, 0.000_04, "<0.01%"),
+            (Figure::StaleRate, 0.000_87, "0.087%"),
+            (Figure::StaleRate, 0.2549, "25%"),
+            (Figure::StaleRate, 0.9934, "99.3%"),
+            (Figure::StaleRate, 0.999_72, "99.97%"),
+            (Figure::StaleRate, 0.999_99, ">99.99%"),
+            (Figure::StaleRate, 1.0, "100%"),
             (Figure::READ_P50, 0.0, "<0.1 ms"),
             (Figure::READ_P50, 0.004_76, "4.8 ms"),
             (Figure::READ_P50, 0.0997, "100 ms"),
@@ -194,9 +193,9 @@ mod tests {
             (Figure::MAX_STALENESS, 3_600.0, "60 min"),
             (Figure::MAX_STALENESS, 86_400.0, "24 h"),
             (Figure::MAX_STALENESS, 1e6, "12 days"),
-            (Figure::MAX_STALENESS, f64::INFINITY, "forever"),
-            (Figure::Cost, 4_268.0, "4,270 USD/month"),
-            (Figure::Cost, 1_234_567.0, "1,230,000 USD/month"),
+            (Figure::MAX_STALENESS, f64::INFINITY, "no end seen"),
+            (Figure::Cost, 4_268.0, "$4,270"),
+            (Figure::Cost, 1_234_567.0, "$1,230,000"),
             (Figure::OriginRequests, 0.264, "0.26/s"),
         ];
         for (figure, value, expected) in examples {
@@ -206,9 +205,10 @@ mod tests {
 
     #[test]
     fn a_range_has_its_unit_once() {
-        assert_eq!(range("243 ms", "253 ms"), "243 to 253 ms");
+        assert_eq!(range("243 ms", "253 ms"), "243–253 ms");
         assert_eq!(range("900 ms", "1.2 s"), "900 ms to 1.2 s");
-        assert_eq!(range("817/s", "874/s"), "817 to 874/s");
-        assert_eq!(range("0 %", "<0.01 %"), "<0.01 %");
+        assert_eq!(range("817/s", "874/s"), "817–874/s");
+        assert_eq!(range("$318", "$330"), "$318–330");
+        assert_eq!(range("0%", "<0.01%"), "<0.01%");
     }
 }

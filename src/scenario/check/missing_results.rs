@@ -64,7 +64,7 @@ pub fn why_no_value(case: &Case, selection: &Selection) -> Option<String> {
 
     let location = match &selection.cities {
         Cities::Together => None,
-        Cities::Each => Some(EACH_LOCATION.to_owned()),
+        Cities::Each | Cities::Side(_) => Some(EACH_LOCATION.to_owned()),
         Cities::One(code) => Some(code.clone()),
     };
 

@@ -28,6 +28,7 @@ use super::{SWEEP, Scenario, Variant};
 use crate::check::system_limits::exceeded_limits;
 use crate::check::warnings::flows::flow_warnings;
 use crate::check::warnings::percentiles::unsure_percentiles;
+use crate::presets::Preset;
 use crate::resolve::unknown_names::with_unknown_names;
 use crate::resolve::{CommonInputs, resolve, traces};
 use crate::sampling::advice::{explain_size, size_warning};
@@ -96,6 +97,7 @@ struct ResolvedCases {
     any_of: Vec<AnyOf>,
     cases: Vec<Case>,
     system_values: Vec<Vec<SystemValue>>,
+    presets: Vec<BTreeMap<String, &'static Preset>>,
     variants: Vec<Variant>,
     case_settings: Vec<Vec<String>>,
     /// The [`SweepPoint::indices`] of each case.
@@ -306,6 +308,7 @@ impl ResolvedCases {
         let label = &point.label;
         self.add_case(&mut document, label, common)
             .map_err(|errors| origin.failure(errors, &document))?;
+        self.presets.push(draft.systems.presets());
 
         if self.is_comparison {
             self.variants.push(Variant {
@@ -427,6 +430,7 @@ impl ResolvedCases {
             question: question.ok().cloned().flatten().unwrap_or_default(),
             cases: self.cases,
             system_values: self.system_values,
+            presets: self.presets,
             assumed_earlier: BTreeMap::new(),
             axes,
             variants: self.variants,

@@ -35,6 +35,7 @@ use edgelag_base::Bytes;
 use edgelag_model::case::{Case, SweepAxis};
 use edgelag_model::replication::CustomPolicies;
 
+use crate::presets::Preset;
 use crate::spec::file::LimitsSpec;
 use crate::text::{Diagnostics, Document, Files, LoadError};
 use cases::resolve_drafts;
@@ -69,6 +70,8 @@ pub struct Scenario {
     pub cases: Vec<Case>,
     /// The values of the system of each case; none for a case that builds on no preset.
     pub system_values: Vec<Vec<SystemValue>>,
+    /// For each case, the preset of each namespace that has one, by the name of the namespace.
+    pub presets: Vec<BTreeMap<String, &'static Preset>>,
     /// What the presets assumed from which the text was merged, if it is that of an earlier run:
     /// the [`Scenario::assumed_values`] of that run.
     pub assumed_earlier: BTreeMap<String, AssumedValues>,

@@ -66,6 +66,11 @@ impl Setting {
         Setting::of_option("maximize", &toml::Value::from(figure))
     }
 
+    /// The metrics of the option `--show`. They replace those of the scenario.
+    pub fn show(metrics: &[String]) -> Setting {
+        Setting::of_option("show", &toml::Value::from(metrics.to_vec()))
+    }
+
     /// The assignment of an option that has the name of its key.
     fn of_option(key: &str, value: &toml::Value) -> Setting {
         Setting::new(format!("--{key}"), format!("{key}={value}"))

@@ -13,7 +13,7 @@ use super::patch::{Edit, Patch, merge_namespace};
 use super::shape::Shape;
 use super::workloads::namespace_paths;
 use crate::check::size_limits::check_counts;
-use crate::presets::{PRESET_PREFIX, preset_named, suggest_preset};
+use crate::presets::{PRESET_PREFIX, Preset, preset_named, suggest_preset};
 use crate::text::{
     Diagnostic, Document, Entry, Files, LoadError, Node, Segment, SourceRange, Table, quoted,
 };
@@ -79,6 +79,13 @@ impl Systems {
             systems.namespaces.clear();
         }
         Ok(systems)
+    }
+
+    /// The preset of each namespace that has one, by the name of the namespace.
+    pub(super) fn presets(&self) -> BTreeMap<String, &'static Preset> {
+        let all = self.namespaces.iter();
+        all.filter_map(|it| Some((it.namespace.key.clone(), preset_named(&it.name)?)))
+            .collect()
     }
 
     /// Applies an edit to a scenario whose namespaces begin as their systems.

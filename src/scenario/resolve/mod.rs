@@ -354,6 +354,7 @@ impl<'f> CaseDraft<'f> {
             capacities: self.sites.capacities,
             goals: Vec::new(),
             objective: None,
+            shown: Vec::new(),
         };
         set_stations(&mut case, file, &self.sites.servers);
         case.divide_capacities();

@@ -87,6 +87,11 @@ pub(crate) struct ScenarioFile {
     /// such as `"ttl"` or `"traffic"`.
     #[schemars(extend("x-replaces" = ["minimize"]))]
     pub(crate) maximize: Option<Spanned<String>>,
+    /// The metrics that the summary leads with, named as in `require`: `["hit_ratio", "read.p99"]`.
+    /// By default, a summary has only those of `require`, `minimize` and `maximize`, or else the
+    /// main ones.
+    #[serde(default)]
+    pub(crate) show: Vec<Spanned<String>>,
     /// Limits on the size of a run.
     #[serde(default)]
     pub(crate) limits: LimitsSpec,

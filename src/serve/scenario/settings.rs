@@ -21,9 +21,15 @@ pub(super) fn outside_clients(namespace: &str) -> String {
 /// values come from outside.
 pub(super) fn settings(scenario: &Scenario, args: &ServeArgs) -> Vec<String> {
     let case = &scenario.cases[0];
-    let mut settings: Vec<String> = ["start=cold", "warmup=0s", "trials=1", "require=[]"]
-        .map(str::to_owned)
-        .into();
+    let mut settings: Vec<String> = [
+        "start=cold",
+        "warmup=0s",
+        "trials=1",
+        "require=[]",
+        "show=[]",
+    ]
+    .map(str::to_owned)
+    .into();
     settings.push(format!("duration={}s", args.duration.as_secs_f64()));
     // An operation from outside can name any key at any time.
     settings.push("sample=off".to_owned());

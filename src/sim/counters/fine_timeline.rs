@@ -6,11 +6,10 @@ use serde::{Deserialize, Serialize};
 
 use edgelag_base::{Span, Time, nanos};
 use edgelag_model::case::SLICES;
-use edgelag_model::workload::OpKind;
 use edgelag_stats::Portion;
 
 use super::even::{Divisible, even_out};
-use super::{CompletedRead, merge_fields};
+use super::{CompletedRead, merge_fields, weighted};
 
 /// Divides each slice of the [`Timeline`](super::Timeline) into ten fine slices.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -101,6 +100,8 @@ pub struct FineSlice {
     pub stale: u64,
     /// Read requests sent to the replicas in this slice.
     pub origin: u64,
+    /// The sum of the latencies of `answered`, in nanoseconds.
+    pub latency: u128,
 }
 
 merge_fields!(FineSlice {
@@ -108,15 +109,22 @@ merge_fields!(FineSlice {
     failed,
     reads,
     stale,
-    origin
+    origin,
+    latency
 });
 
 impl FineSlice {
     #[inline]
+    pub(super) fn count_answer(&mut self, latency: Span, weight: u64) {
+        self.answered += weight;
+        self.latency += weighted(latency.as_nanos(), weight);
+    }
+
+    #[inline]
     pub(super) fn count_read(&mut self, read: &CompletedRead) {
         // An update is answered only after its put.
-        if read.kind == OpKind::Read {
-            self.answered += read.weight;
+        if let Some(latency) = read.latency {
+            self.count_answer(latency, read.weight);
         }
 
         self.reads += read.weight;
@@ -132,6 +140,7 @@ impl Divisible for FineSlice {
             reads: portion.of(self.reads),
             stale: portion.of(self.stale),
             origin: portion.of(self.origin),
+            latency: portion.of_sum(self.latency, self.answered),
         }
     }
 }

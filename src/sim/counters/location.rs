@@ -39,6 +39,8 @@ pub struct LocationTally {
     pub sessions: SessionTally,
     /// Stale reads by cause, in the order of [`Cause::ALL`].
     pub causes: [u64; Cause::ALL.len()],
+    /// For each of these causes, the greatest age of such a read, in nanoseconds.
+    pub max_overdue_by_cause: [u64; Cause::ALL.len()],
     /// Stale reads by the number of missed versions. Index 0 is unused. The index
     /// [`MAX_VERSIONS_BEHIND`] also counts all greater numbers.
     by_missed_versions: Vec<u64>,
@@ -76,6 +78,7 @@ impl LocationTally {
             routing: RoutingTally::default(),
             sessions: SessionTally::default(),
             causes: [0; Cause::ALL.len()],
+            max_overdue_by_cause: [0; Cause::ALL.len()],
             by_missed_versions: Vec::new(),
             overdue: LogHistogram::default(),
             by_age: AgeBins::default(),
@@ -152,7 +155,10 @@ impl LocationTally {
         weight: u64,
     ) {
         self.causes[cause as usize] += weight;
-        self.overdue.record_times(verdict.overdue(invoked), weight);
+        let overdue = verdict.overdue(invoked);
+        self.overdue.record_times(overdue, weight);
+        let longest = &mut self.max_overdue_by_cause[cause as usize];
+        *longest = overdue.as_nanos().max(*longest);
 
         let missed = (verdict.behind as usize).min(MAX_VERSIONS_BEHIND);
         if missed >= self.by_missed_versions.len() {
@@ -201,6 +207,7 @@ impl LocationTally {
             routing,
             sessions,
             causes,
+            max_overdue_by_cause,
             by_missed_versions,
             overdue,
             by_age,
@@ -233,6 +240,13 @@ impl LocationTally {
         self.routing.merge(routing);
         self.sessions.merge(sessions);
         self.causes.merge(causes);
+        for (own, &other) in self
+            .max_overdue_by_cause
+            .iter_mut()
+            .zip(max_overdue_by_cause)
+        {
+            *own = other.max(*own);
+        }
         self.by_missed_versions.merge(by_missed_versions);
         self.overdue.merge(overdue);
         self.by_age.merge(by_age);

@@ -50,7 +50,7 @@ pub use merge::Merge;
 use merge::merge_fields;
 pub use namespace::{FurtherUnits, NamespaceTally};
 pub(crate) use operation::{CompletedRead, EndedOperation};
-pub use phases::{IncidentTally, PhaseOpTally, PhaseTally};
+pub use phases::{IncidentTally, PhaseOutcomes, PhaseTally};
 pub use routing::RoutingTally;
 pub use sessions::{GuaranteeTally, SessionTally};
 pub use spread::{SpreadSample, SpreadWrite};

@@ -280,7 +280,8 @@ impl NamespaceTally {
 
         self.timeline.slice_at_mut(write.invoked).writes += write.weight;
         if let Some(fine_timeline) = &mut self.fine_timeline {
-            fine_timeline.slice_at_mut(write.invoked).answered += write.weight;
+            let slice = fine_timeline.slice_at_mut(write.invoked);
+            slice.count_answer(now.since(write.invoked), write.weight);
         }
 
         if write.measured {

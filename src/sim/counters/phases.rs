@@ -11,7 +11,8 @@ use edgelag_model::workload::OpKind;
 use edgelag_stats::{Histogram, Resolution};
 
 use super::unanswered::{Outcome, UnansweredTally, Wait};
-use super::{CompletedRead, EndedOperation, Fraction, merge_fields};
+use super::{CompletedRead, EndedOperation, Fraction, Merge, merge_fields};
+use crate::oracle::Cause;
 
 /// What incidents did to the operations of a namespace in one trial.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -70,8 +71,13 @@ impl IncidentTally {
     #[inline(never)]
     pub(super) fn count_read(&mut self, location: LocationIx, read: &CompletedRead) {
         for phase in self.phases_at(read.began) {
-            let op = phase.op_mut(read.kind);
+            let op = phase.outcomes_mut(location, read.kind);
             op.stale.count_times(read.verdict.is_stale(), read.weight);
+            if let Some(cause) = read.cause
+                && read.kind == OpKind::Read
+            {
+                phase.causes[cause as usize] += read.weight;
+            }
         }
 
         // An update is answered only after its put.
@@ -91,8 +97,10 @@ impl IncidentTally {
     pub(super) fn count_answer(&mut self, operation: EndedOperation, now: Time) {
         let latency = now.since(operation.invoked);
         for phase in self.phases_at(operation.invoked) {
-            let op = phase.op_mut(operation.kind);
-            op.latency
+            phase
+                .outcomes_mut(operation.location, operation.kind)
+                .answered += operation.weight;
+            phase.latencies[operation.kind as usize]
                 .record_times(latency.as_nanos(), operation.weight);
         }
 
@@ -102,7 +110,9 @@ impl IncidentTally {
     /// Counts an operation that fails for good `now`.
     pub(super) fn count_failure(&mut self, operation: EndedOperation, failure: Failure, now: Time) {
         for phase in self.phases_at(operation.invoked) {
-            phase.op_mut(operation.kind).failed[failure as usize] += operation.weight;
+            phase
+                .outcomes_mut(operation.location, operation.kind)
+                .failed[failure as usize] += operation.weight;
         }
 
         self.count_end(operation, now, Outcome::Failed);
@@ -149,14 +159,14 @@ impl IncidentTally {
 
     /// Whether `other` has the same groups, so that both tallies can be combined.
     pub(super) fn is_compatible_with(&self, other: &IncidentTally) -> bool {
-        let mut ops = self.groups.iter().flatten().flat_map(|phase| &phase.ops);
+        let mut latencies = self.groups.iter().flatten().flat_map(|it| &it.latencies);
 
         self.groups.len() == other.groups.len()
-            && ops.all(|op| op.latency.is_valid_for(Resolution::Fine))
+            && latencies.all(|latency| latency.is_valid_for(Resolution::Fine))
     }
 }
 
-/// The operations that began in one phase, over all locations.
+/// The operations that began in one phase.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct PhaseTally {
     /// How long the phase lasted after the warm-up.
@@ -164,15 +174,21 @@ pub struct PhaseTally {
     pub length: Span,
     /// Reads forwarded to the replicas in this phase.
     pub origin_requests: u64,
+    /// Stale reads by cause, in the order of [`Cause::ALL`].
+    pub causes: [u64; Cause::ALL.len()],
     /// In the order of [`OpKind::ALL`].
-    ops: [PhaseOpTally; OpKind::ALL.len()],
+    latencies: [Histogram; OpKind::ALL.len()],
+    /// By location, up to the last one with any operation, and then in the order of [`OpKind::ALL`].
+    outcomes: Vec<[PhaseOutcomes; OpKind::ALL.len()]>,
 }
 
 // All parts of a trial have the same phases, so the length stays as it is.
 merge_fields!(
     PhaseTally {
         origin_requests,
-        ops
+        causes,
+        latencies,
+        outcomes
     },
     keep { length }
 );
@@ -182,40 +198,60 @@ impl PhaseTally {
         PhaseTally {
             length,
             origin_requests: 0,
-            ops: Default::default(),
+            causes: [0; Cause::ALL.len()],
+            latencies: Default::default(),
+            outcomes: Vec::new(),
         }
     }
 
-    /// The operations of one kind.
-    pub fn op(&self, kind: OpKind) -> &PhaseOpTally {
-        &self.ops[kind as usize]
+    /// The times from the start of the first attempt to the response, in nanoseconds.
+    pub fn latency(&self, kind: OpKind) -> &Histogram {
+        &self.latencies[kind as usize]
     }
 
-    fn op_mut(&mut self, kind: OpKind) -> &mut PhaseOpTally {
-        &mut self.ops[kind as usize]
+    /// The operations of one kind at the location with this position or, with `None`, at all.
+    pub fn outcomes(&self, location: Option<usize>, kind: OpKind) -> PhaseOutcomes {
+        let locations = match location {
+            Some(position) => self.outcomes.get(position..=position).unwrap_or_default(),
+            None => &self.outcomes,
+        };
+
+        let mut sum = PhaseOutcomes::default();
+        for ops in locations {
+            sum.merge(&ops[kind as usize]);
+        }
+        sum
+    }
+
+    fn outcomes_mut(&mut self, location: LocationIx, kind: OpKind) -> &mut PhaseOutcomes {
+        if location.index() >= self.outcomes.len() {
+            self.outcomes
+                .resize(location.index() + 1, Default::default());
+        }
+        &mut self.outcomes[location.index()][kind as usize]
     }
 }
 
-/// The operations of one kind that began in one phase.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub struct PhaseOpTally {
-    /// Time from the start of the first attempt to the answer, in nanoseconds.
-    pub latency: Histogram,
+/// What became of the operations of one kind that began in one phase.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+pub struct PhaseOutcomes {
+    /// Successful operations.
+    pub answered: u64,
     /// Failed operations, in the order of [`Failure::ALL`].
     pub failed: [u64; Failure::ALL.len()],
     /// The stale versions among those that the operations read.
     pub stale: Fraction,
 }
 
-merge_fields!(PhaseOpTally {
-    latency,
+merge_fields!(PhaseOutcomes {
+    answered,
     failed,
     stale
 });
 
-impl PhaseOpTally {
-    /// Number of operations that started: answered and failed ones.
+impl PhaseOutcomes {
+    /// The number of operations that started: successful and failed ones.
     pub fn started(&self) -> u64 {
-        self.latency.count() + self.failed.iter().sum::<u64>()
+        self.answered + self.failed.iter().sum::<u64>()
     }
 }

@@ -1,4 +1,4 @@
-//! The whole output for one example of each kind of run.
+//! The whole output for one example of each kind of run that `results/published/` lacks.
 //!
 //! The snapshots show that a text has changed, not that its numbers are right. Read a changed one
 //! as a hurried new user would: the verdict has to agree with the table.
@@ -24,11 +24,6 @@ fn assert_output(name: &str, folder: &str, arguments: &str, exit_code: i32) {
         .stdout_eq(stored(&format!("answers/{name}")));
 }
 
-#[test]
-fn one_run() {
-    assert_output("one_run", "scenarios", "quickstart.toml --trials 10", 0);
-}
-
 /// The arguments of [`assert_output`].
 const EXAMPLES: &[(&str, &str, &str, i32)] = &[
     (
@@ -42,12 +37,6 @@ const EXAMPLES: &[(&str, &str, &str, i32)] = &[
         MODELS,
         "four-systems.toml --trials 3 --on \
          dynamodb-mrec,cassandra-local-quorum,cockroachdb,workers-kv",
-        0,
-    ),
-    (
-        "seventeen_systems",
-        "scenarios",
-        "policies-side-by-side.toml --trials 5",
         0,
     ),
     (
@@ -66,37 +55,45 @@ const EXAMPLES: &[(&str, &str, &str, i32)] = &[
     ),
     ("one_run_with_faults", MODELS, "patroni.toml --trials 3", 0),
     (
-        "variants_with_a_fault",
-        "scenarios",
-        "partition.toml --trials 5",
-        0,
-    ),
-    (
         "one_setting_with_a_fault",
         MODELS,
         "peak-region-down.toml --trials 2",
         0,
     ),
-    (
-        "one_setting",
-        "scenarios",
-        "cost-of-ttl.toml --trials 10",
-        0,
-    ),
-    ("capacity", "scenarios", "capacity-plan.toml --trials 20", 0),
     ("too_few_trials", MODELS, "peak-steady.toml --trials 3", 3),
-    (
-        "the_cheapest_pair",
-        "scenarios",
-        "capacity-plan-cheapest.toml --trials 5",
-        0,
-    ),
     (
         "no_placement_meets_the_goal",
         MODELS,
         "regions.toml --trials 5",
         1,
     ),
+    (
+        "failed_flows",
+        "scenarios",
+        "chunk-load-error.toml --trials 3",
+        0,
+    ),
+    (
+        "own_write",
+        "scenarios",
+        "job-cannot-find-row.toml --trials 3",
+        0,
+    ),
+    ("no_recovery", "scenarios", "retry-storm.toml --trials 3", 0),
+    (
+        "not_found",
+        MODELS,
+        "periodic-job.toml --vary expires=1h,5min",
+        0,
+    ),
+    ("two_cases", MODELS, "fifty-processes.toml --seed 1", 0),
+    (
+        "latency_in_a_fault",
+        MODELS,
+        "three-copies.toml --seed 1",
+        0,
+    ),
+    ("closed_loop", MODELS, "benchmark.toml --seed 1", 0),
 ];
 
 #[test]

@@ -2,7 +2,7 @@
 
 use indoc::indoc;
 
-use super::{answer_to, verdict};
+use super::summary_of;
 use crate::edgelag::Folder;
 
 /// All trials together have about four writes of a flag. Flags come from a cache; settings come
@@ -44,7 +44,7 @@ fn seeds_that_meet(goal: &str, scenario: &str) -> Vec<u32> {
         let ran = folder.edgelag(&format!("run s.toml --seed {seed}")).run();
         let answer = ran.stdout();
         assert!(!answer.is_empty(), "{}", ran.stderr());
-        if answer.starts_with("Goal met") {
+        if answer.contains("PASS: ") {
             seeds.push(seed);
         }
     }
@@ -104,10 +104,10 @@ fn the_ttls_of_two_tiers_add_up() {
 fn a_namespace_without_a_write_does_not_leave_the_goal_to_the_others() {
     let rare = SHOP.replace("12/h", "1/h").replace("5min", "10s");
     let with_limit = |limit| format!("require = ['staleness.max < {limit}']\n{rare}");
-    answer_to(&with_limit("2min"), "", 0);
+    summary_of(&with_limit("2min"), "", 0);
 
-    answer_to(&with_limit("5s"), "", 3);
-    answer_to(&with_limit("5s"), "--set duration=off --set trials=off", 1);
+    summary_of(&with_limit("5s"), "", 3);
+    summary_of(&with_limit("5s"), "--set duration=off --set trials=off", 1);
 }
 
 /// By hand: 1 write an hour leaves 30 s of reads one version behind, so the mean is 0.008.
@@ -115,7 +115,7 @@ fn a_namespace_without_a_write_does_not_leave_the_goal_to_the_others() {
 fn trials_without_a_write_do_not_show_that_reads_are_up_to_date() {
     let rare = SHOP.replace("12/h", "1/h").replace("5min", "10s");
     let goal = r#"require = ['read.behind{namespace="flags"} < 0.001']"#;
-    answer_to(&format!("{goal}\n{rare}"), "", 3);
+    summary_of(&format!("{goal}\n{rare}"), "", 3);
 }
 
 /// The followers of Spanner lag, but their reads wait.
@@ -124,37 +124,35 @@ fn a_few_writes_suffice_for_a_store_that_is_never_stale() {
     let workload = SHOP
         .replace("replicas = [\"FRA\"]", "")
         .replace("cache.edge.ttl = \"60s\"", "");
-    answer_to(&workload, "--on spanner --require staleness.max<=0s", 0);
+    summary_of(&workload, "--on spanner --require staleness.max<=0s", 0);
 }
 
 #[test]
 fn each_missed_goal_is_named_with_its_namespace() {
     let goals = "require = ['read.p50 < 100ms', 'read.p90 < 50ms', 'staleness.max < 1ms']";
-    let lines = verdict(&answer_to(&format!("{goals}\n{SHOP}"), "", 1));
+    let lines = summary_of(&format!("{goals}\n{SHOP}"), "", 1).lines;
 
-    assert!(lines[0].contains(r#" in "flags" (goal"#), "{lines:#?}");
-    assert_eq!(
-        lines[1],
-        "Also missed: read p50 200 ms in \"settings\" (goal < 100 ms) \
-         and read p90 200 ms in \"settings\" (goal < 50 ms)."
+    assert!(
+        lines[0].starts_with("FAIL: max staleness (flags) "),
+        "{lines:#?}"
     );
-}
-
-#[test]
-fn a_comparison_says_that_it_shows_the_worst_namespace() {
-    let answer = answer_to(SHOP, "--vary ttl=10s,60s", 0);
-    let text = answer.to_text(&[]);
-    assert!(text.contains("that of the worst namespace"), "{text}");
+    assert_eq!(
+        lines[1..],
+        [
+            "FAIL: read latency p90 (settings) 200 ms (must be < 50 ms)",
+            "FAIL: read latency p50 (settings) 200 ms (must be < 100 ms)"
+        ]
+    );
 }
 
 /// By hand: the cache fetches the flag 2 / (1 + 2 T) times a second, which is 0.67 and 0.095. All 2
 /// reads of settings reach the origin, so that namespace is the worst.
 #[test]
 fn the_table_shows_the_namespace_that_a_setting_changes() {
-    let answer = answer_to(SHOP, "--vary ttl=1s,10s --set network.rtt.constant=1ms", 0);
+    let answer = summary_of(SHOP, "--vary ttl=1s,10s --set network.rtt.constant=1ms", 0);
     let table = &answer.tables[0];
     let mut headings = table.columns.iter().map(|column| &column.heading);
-    let column = headings.position(|it| it == r#"origin reads in "flags""#);
+    let column = headings.position(|it| it == "Origin requests (flags)");
     let column = column.unwrap_or_else(|| panic!("{}", answer.to_text(&[])));
 
     for (row, expected) in table.rows.iter().zip([0.667, 0.095]) {

@@ -13,7 +13,7 @@ fn a_cost_of_zero_is_explained() {
     let answer = folder.edgelag(command).run().exits(0).stdout();
 
     assert!(
-        answer.contains("within the plan's allowance for D1 replicas;"),
+        answer.contains("within the plan's allowance, and its fee is excluded for D1 replicas"),
         "{answer}"
     );
 }

@@ -67,10 +67,10 @@ fn a_ttl_below_the_minimum_is_a_row_that_is_not_allowed() {
 
     let forbidden: Vec<&str> = answer
         .lines()
-        .filter(|line| line.starts_with("! TTL"))
+        .filter(|line| line.starts_with("✗ TTL"))
         .collect();
     assert_eq!(forbidden.len(), 1, "{answer}");
-    assert!(forbidden[0].starts_with("! TTL 5 s"), "{answer}");
+    assert!(forbidden[0].starts_with("✗ TTL 5 s"), "{answer}");
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Terminal, page, JSON and Markdown name the same best systems in the same words.
+//! Terminal, page, JSON and Markdown have the same summary.
 
 use serde_json::Value;
 use unicode_width::UnicodeWidthStr;
@@ -6,7 +6,7 @@ use unicode_width::UnicodeWidthStr;
 use edgelag_test_support::generator::part::{Part, all, fields, maybe, number, one_of, set};
 use edgelag_test_support::generator::{Context, Feature, Sample, Scenarios, policy};
 
-use crate::answers::{self, stored_answer, verdict};
+use crate::answers::{self, stored_summary};
 use crate::edgelag::Folder;
 
 /// Two to four random systems for the same small workload, some with faults, caches or prices.
@@ -51,9 +51,9 @@ fn system(context: &Context) -> Part {
     set("namespace.kv", namespace)
 }
 
-/// The answer of a comparison in all forms. Returns whether it names a winner.
+/// The answer of a comparison in all forms. Returns whether anything differs.
 #[track_caller]
-fn assert_one_answer(sample: &Sample) -> bool {
+fn assert_one_summary(sample: &Sample) -> bool {
     let folder = Folder::empty().file("case.toml", sample.text());
     let compare = |format: &str| {
         let command = format!("run case.toml -o out --format {format}");
@@ -61,42 +61,44 @@ fn assert_one_answer(sample: &Sample) -> bool {
     };
 
     let terminal = compare("human");
-    answers::assert_one_answer(&folder, &terminal);
+    answers::assert_one_summary(&folder, &terminal);
     let terminal = terminal.stdout();
     assert!(
-        terminal.lines().all(|line| line.width() <= 80),
+        terminal.lines().all(|line| line.width() <= 100),
         "{terminal}"
     );
 
-    let verdict = verdict(&stored_answer(&folder));
+    let verdict = stored_summary(&folder).lines;
     let json = compare("json").json();
-    assert_eq!(json["verdict"], Value::from(verdict.clone()));
+    assert_eq!(json["summary"], Value::from(verdict.clone()));
 
     let markdown = compare("markdown").stdout().replace('\\', "");
     let items = markdown.lines().filter_map(|line| line.strip_prefix("- "));
     assert_eq!(items.take(verdict.len()).collect::<Vec<_>>(), verdict);
 
-    verdict.iter().any(|line| line.contains("; worst "))
+    verdict
+        .iter()
+        .any(|line| !line.starts_with("No clear difference"))
 }
 
-/// Returns the number of comparisons with a winner.
-fn assert_one_answer_to(cases: usize) -> usize {
-    let mut with_winner = 0;
+/// Returns the number of comparisons with a difference.
+fn assert_one_summary_of(cases: usize) -> usize {
+    let mut with_difference = 0;
     comparisons().check(cases, |sample| {
-        with_winner += usize::from(assert_one_answer(sample));
+        with_difference += usize::from(assert_one_summary(sample));
     });
-    with_winner
+    with_difference
 }
 
 #[test]
 #[ignore = "slow"]
 fn all_forms_give_one_answer() {
-    assert!(assert_one_answer_to(8) > 0);
+    assert!(assert_one_summary_of(8) > 0);
 }
 
 #[test]
 #[ignore = "slow"]
 fn all_forms_give_one_answer_to_100_comparisons() {
-    let with_winner = assert_one_answer_to(100);
-    assert!(with_winner > 33, "{with_winner} have a winner");
+    let with_difference = assert_one_summary_of(100);
+    assert!(with_difference > 33, "{with_difference} have a difference");
 }

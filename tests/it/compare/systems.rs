@@ -105,7 +105,7 @@ fn check_accepts_systems() {
         check.stdout()
     );
     assert!(
-        compare.stdout().contains("\nReport: "),
+        compare.stdout().contains("\nReport "),
         "{}",
         compare.stdout()
     );

@@ -29,16 +29,19 @@ fn answer(goals: &[&str], text: &str, code: i32) -> String {
 fn writes_that_miss_the_fault_are_untested() {
     let said = answer(&["error_rate == 0"], &with_rare_writes(), 3);
     assert!(
-        said.contains("failed writes during the fault unknown"),
+        said.contains("write errors during the fault unknown"),
         "{said}"
     );
-    assert!(said.contains("meets no measured write"), "{said}");
+    assert!(said.contains("no such operation was measured"), "{said}");
 }
 
 #[test]
 fn without_writes_the_answer_does_not_call_reads_fresh() {
     let said = answer(&[], &with_cache(&EXACT.replace(MIX, ""), "5s"), 0);
-    assert!(said.contains("Stale reads are untested"), "{said}");
+    assert!(
+        said.contains("no writes") && !said.to_lowercase().contains("stale"),
+        "{said}"
+    );
 }
 
 /// The reads show all 10 s of the outage. The rare writes show less, and may hide up to 10 s.
@@ -78,8 +81,8 @@ fn an_outage_does_not_hide_stale_reads() {
 
     let folder = Folder::empty().file("s.toml", text);
     let said = folder.edgelag("run s.toml").run().exits(1).stdout();
-    assert!(said.contains("Goal missed: stale reads"), "{said}");
-    assert!(said.contains(" the fault (goal < 4 %)"), "{said}");
+    assert!(said.contains("FAIL: stale reads after the fault"), "{said}");
+    assert!(said.contains("must be < 4%"), "{said}");
 }
 
 /// A folder in which `run s.toml` searches for the longest TTL that meets a goal.

@@ -5,7 +5,7 @@ use serde_json::Value;
 
 use edgelag_test_support::pictures;
 
-use crate::answers::{stored_answer, verdict};
+use crate::answers::stored_summary;
 use crate::edgelag::Folder;
 
 /// One store whose reads take an exponential time of 10 ms on average, and whose writes take 30 ms.
@@ -84,7 +84,7 @@ fn the_classes_of_latency_have_the_shares_of_its_distribution() {
     );
 
     let mut classes = items(&writes["classes"]).iter();
-    let all_writes = classes.find(|class| class["share"]["text"] == "100 %");
+    let all_writes = classes.find(|class| class["share"]["text"] == "100%");
     assert_eq!(all_writes.unwrap()["up_to"], "50 ms");
 }
 
@@ -124,9 +124,9 @@ fn old_values_fade_in_a_straight_line_on_a_linear_axis() {
 #[test]
 fn a_cache_does_not_look_slow() {
     let scenario = include_str!("illustrations/cache-looks-slow.toml");
-    let lines = verdict(&stored_answer(&run(scenario, "")));
+    let lines = stored_summary(&run(scenario, "")).lines;
     assert!(
-        lines[1].starts_with("Lowest read p50: cached (4."),
+        lines[1].starts_with("Read latency p50: ") && lines[1].contains(" 4."),
         "{lines:#?}"
     );
 
@@ -166,7 +166,7 @@ fn a_timeline_has_failed_reads_and_failed_writes_apart() {
     assert_eq!(course["incidents"], serde_json::json!([[60.0, 120.0]]));
     let lines = items(&course["lines"]);
     let line_names: Vec<&Value> = lines.iter().map(|line| &line["name"]).collect();
-    assert_eq!(line_names, ["failed writes", "failed reads"]);
+    assert_eq!(line_names, ["write errors", "read errors"]);
 
     for point in lines.iter().flat_map(|line| items(&line["points"])) {
         match point[0].as_f64().unwrap() {
@@ -175,32 +175,6 @@ fn a_timeline_has_failed_reads_and_failed_writes_apart() {
             _ => {}
         }
     }
-}
-
-/// By hand: one copy is never stale, and reads are the faster the nearer it is. So the variant with the
-/// store in the users' own city is the best in both.
-#[test]
-fn a_trade_off_claims_no_conflict_if_there_is_none() {
-    let (scenario, _) = include_str!("illustrations/cache-looks-slow.toml")
-        .split_once("[variant")
-        .unwrap();
-    let variants = indoc! {"
-        [variant.near]
-        'namespace.kv.replicas' = ['SYD']
-        [variant.twin]
-        'namespace.kv.replicas' = ['SYD']
-        [variant.far]
-        [variant.cached]
-        'namespace.kv.cache.edge.ttl' = '10s'
-        [variant.longer]
-        'namespace.kv.cache.edge.ttl' = '15s'
-    "};
-    let all = illustrations(&run(&format!("{scenario}{variants}"), ""));
-
-    assert_eq!(
-        all["charts"][0]["title"],
-        r#"Best in both stale reads and read p99: "near" and "twin""#
-    );
 }
 
 /// By hand: no old value lasts an hour, but only the store in the users' own city answers in 50 ms.
@@ -220,7 +194,7 @@ fn a_trade_off_shows_the_goal_that_rejects_cases() {
 
     assert_eq!(
         all["charts"][0]["title"],
-        "The variants by read p99 and write p99"
+        "The cases by read latency p99 and write latency p99"
     );
 }
 
@@ -238,7 +212,7 @@ fn a_setting_has_room_for_each_value_and_the_limit_that_decides() {
         "10 s",
         "1 h",
         "TTL, logarithmic",
-        "goal < 5 s",
+        "must be < 5 s",
     ] {
         assert!(words.contains(expected), "{expected}: {words}");
     }

@@ -87,27 +87,20 @@ fn a_comparison_has_a_page() {
     folder.edgelag("report both").run().exits(0);
     assert!(folder.bytes("both/report.html") == written);
     let page = folder.text("both/report.html");
-    assert!(words(&page).contains("The 2 systems"));
+    assert!(words(&page).contains("Read latency"));
     assert!(page.contains("edgelag run small.toml other.toml --seed 7 --trials 4"));
 }
 
 /// The reader of a page has no terminal, and finds the other cases in a fold.
 #[test]
-fn two_settings_have_a_grid_and_a_fold_with_all_cases() {
+fn two_settings_have_a_fold_with_all_cases() {
     let folder = Folder::with_small();
     let command = "run small.toml -q -o out --vary ttl=1s,2s,4s,8s --vary r=1,2,3 --require \
                    staleness.max<3s --minimize origin_requests";
     folder.edgelag(command).run().exits(0);
     let page = folder.text("out/report.html");
 
-    let [grid] = between(&page, "<table class=\"settings", "</table>")[..] else {
-        panic!("there is one grid")
-    };
-    assert_eq!(grid.matches("<td class=").count(), 4 * 3);
-    assert_eq!(grid.matches("<td class=\"misses").count(), 2 * 3);
-
-    let words = words(&page);
-    assert!(words.contains(r#"see "All figures" below"#) && !words.contains("-v "));
+    assert!(!words(&page).contains("-v "));
     let fold = between(&page, r#"id="all-figures""#, "</table>")[0];
     assert_eq!(fold.matches(r#"scope="row""#).count(), 4 * 3);
 }
@@ -162,9 +155,8 @@ fn only_the_preset_of_the_store_lends_its_assumptions_and_those_of_its_bases() {
     folder.edgelag(command).run().exits(0);
 
     let manifest = folder.json("out/run.json");
-    let [fact] = &manifest["details"]["assumptions"].as_array().unwrap()[..] else {
-        panic!("{}", manifest["details"]["assumptions"])
-    };
+    let setup = manifest["summary"]["setup"].as_array().unwrap();
+    let fact = setup.iter().find(|it| it["label"] == "Assumed").unwrap();
     assert!(fact["text"].as_str().unwrap().contains("replica locations"));
 
     // The places are those of `etcd`, which `etcd-serializable` extends.

@@ -3,9 +3,8 @@
 use indoc::indoc;
 
 use edgelag_test_support::lab;
-use edgelag_test_support::scenario_text::SMALL;
 
-use crate::answers::{answer_to, stored_answer};
+use crate::answers::{cell, setup, stored_summary, summary_of};
 use crate::edgelag::Folder;
 use crate::report::page;
 
@@ -74,68 +73,48 @@ fn all_formats_say_what_was_sampled() {
         .edgelag("run s.toml -o out --format json")
         .run()
         .exits(0);
-    let answer = stored_answer(&folder);
-    let line = answer.sample().unwrap();
-    let (sample, error) = line.split_once("; ").unwrap();
-    assert!(
-        sample.contains(" keys over ")
-            && sample.ends_with(" s of each trial stand for all traffic"),
-        "{line}"
-    );
-    assert!(sample.starts_with(|c: char| c.is_ascii_digit()), "{line}");
-    assert_eq!(error, "the intervals include the sampling error");
-
     let document = ran.json();
-    assert_eq!(document["sample"], line);
-    assert!(answer.to_markdown("", &[]).contains(error));
-    let page = page::words(&folder.text("out/report.html"));
-    assert!(page.starts_with("Simulated by edgelag from a sample"));
-    assert!(page.contains(error));
+    let sample = document["sample"].as_str().unwrap();
+    assert!(sample.contains(" keys over "), "{sample}");
+    assert!(
+        sample.ends_with(" s of each trial stand for all traffic"),
+        "{sample}"
+    );
+
+    let summary = stored_summary(&folder);
+    assert!(summary.to_markdown(&[]).contains(sample));
+    assert!(page::words(&folder.text("out/report.html")).contains(sample));
 
     let checked = folder.edgelag("check s.toml").run().exits(0);
     assert!(checked.stdout().contains(sample), "{}", checked.stdout());
 }
 
 #[test]
-fn one_trial_claims_no_error_and_a_full_run_no_sample() {
-    let answer = answer_to(CACHED, "--trials 1", 0);
-    assert!(
-        answer
-            .sample()
-            .unwrap()
-            .ends_with("; one trial cannot show the sampling error")
-    );
-    assert_eq!(answer_to(SMALL, "", 0).sample(), None);
-}
-
-#[test]
 fn a_range_of_samples_is_said_to_be_over_the_cases() {
-    let answer = answer_to(CACHED, "--vary ttl=1s,20s --trials 2", 0);
-    let line = answer.sample().unwrap();
-    assert!(line.starts_with("depending on the setting, "), "{line}");
+    let answer = summary_of(CACHED, "--vary ttl=1s,20s --trials 2", 0);
+    let line = setup(&answer, "Run");
+    assert!(line.contains("depending on the case, "), "{line}");
 }
 
 /// With clocks, nothing bounds the staleness that a sample misses. With an exponential lag, one of
 /// all writes takes far longer than any in the sample. Neither has to do with the end of the run.
 #[test]
-fn the_legend_explains_the_bounds_of_a_sample() {
+fn the_longest_staleness_of_a_sample_has_its_bounds() {
     let with_clocks = CACHED.replace(
         "replication.single = {}",
         "replication.single = {}\nconflicts.clock.skew.normal = '1ms'",
     );
-    assert_eq!(
-        answer_to(&with_clocks, "", 0).symbols,
-        ["≥ at least (nothing limits it)"]
-    );
+    let longest = |scenario: &str| {
+        let summary = summary_of(scenario, "--show staleness.max", 0);
+        cell(&summary, "Max staleness", "value").to_owned()
+    };
+    assert!(longest(&with_clocks).starts_with('≥'));
 
     let backup = "primary-backup = { primary = 'IAD', lag.exponential.mean = '1s' }";
     let with_lag = CACHED
         .replace(r#"["IAD"]"#, "['IAD', 'FRA']")
         .replace("single = {}", backup);
-    assert_eq!(
-        answer_to(&with_lag, "", 0).symbols,
-        ["x–y longest time seen, and longest possible"]
-    );
+    assert!(longest(&with_lag).contains(" (≤ "));
 }
 
 #[test]

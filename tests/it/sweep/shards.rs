@@ -314,11 +314,11 @@ fn each_format_says_that_results_are_partial() {
     folder.edgelag("run s.toml --shard 1/2").run().exits(0);
 
     let notice = "Partial results: only 6 of 12 trials have finished";
-    assert!(report_of_half(&folder, "human").starts_with(notice));
+    assert!(report_of_half(&folder, "human").contains(&format!("Summary\n  {notice}")));
     assert!(report_of_half(&folder, "markdown").contains(&format!("\n\n- {notice}")));
 
     let json: serde_json::Value = serde_json::from_str(&report_of_half(&folder, "json")).unwrap();
-    assert!(json["partial"] == true && json["verdict"][0] == format!("{notice}."));
+    assert!(json["partial"] == true && json["summary"][0] == notice);
     let junit = report_of_half(&folder, "junit");
     assert!(
         junit.contains(r#"errors="1""#) && junit.contains(&format!("message=\"{notice}")),

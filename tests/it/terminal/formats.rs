@@ -70,7 +70,7 @@ fn markdown_has_the_answer_and_tables() {
         .run()
         .exits(1)
         .stdout();
-    assert!(text.contains("\n- Goal missed: read p50 "), "{text}");
+    assert!(text.contains("\n- FAIL: read latency p50 "), "{text}");
     assert_text(text, stored("terminal/markdown"));
 }
 
@@ -162,7 +162,7 @@ fn json_results_match_the_published_schema() {
             .run()
             .exits(code);
         let results = ran.json();
-        assert_eq!(results["version"], 2);
+        assert_eq!(results["version"], 3);
         assert!(
             results.get(field).is_some() && results["estimates"].as_array().unwrap().len() > 50,
             "{args}"

@@ -113,7 +113,7 @@ fn widest_line(folder: &Folder, args: &str, columns: Option<&str>) -> usize {
         .unwrap()
 }
 
-/// Tables use the width of the terminal. Without one, lists keep whole lines, which other programs
+/// Lists use the width of the terminal. Without one, they keep whole lines, which other programs
 /// can search.
 #[test]
 fn other_widths_are_used() {
@@ -122,8 +122,7 @@ fn other_widths_are_used() {
     assert!(widest_line(&folder, "list metrics", None) > 120);
     assert!((100..=120).contains(&widest_line(&folder, "list metrics", Some("120"))));
     assert!(widest_line(&folder, "list metrics", Some("60")) <= 60);
-    assert!(widest_line(&folder, "run small.toml -v", None) <= 80);
-    assert!(widest_line(&folder, "run small.toml -v", Some("50")) <= 50);
+    assert!(widest_line(&folder, "run small.toml -v", None) <= 100);
 }
 
 /// A title that changes its own direction and hides a letter. The loader refuses control

@@ -51,9 +51,8 @@ class Results:
 
     @property
     def answer(self) -> str:
-        """The main findings in sentences, one per line."""
-        verdict = self._stored_answer().get("verdict", [])
-        return "\n".join(printable(_sentence(line)) for line in verdict)
+        """The lines of the summary: the verdict, the worst harm and the main findings."""
+        return "\n".join(printable(line) for line in self._stored_summary().get("lines", []))
 
     @property
     def chosen(self) -> list[str]:
@@ -128,20 +127,20 @@ class Results:
         after_case = list(table).index("case") + 1
         return Table(columns[:after_case] + added + columns[after_case:])
 
-    def _stored_answer(self) -> dict[str, Any]:
-        return dict(self.manifest.get("answer", {}))
+    def _stored_summary(self) -> dict[str, Any]:
+        return dict(self.manifest.get("summary", {}))
 
     def _overview_rows(self) -> list[list[str]]:
         """The first table of the answer, with its headings as the first row."""
-        tables = self._stored_answer().get("tables")
+        tables = self._stored_summary().get("tables")
         if not tables:
             return []
         overview = tables[0]
 
-        headings = [""]
+        headings = [overview.get("corner", "")]
         for column in overview["columns"]:
             parts = [column["heading"], column.get("period")]
-            headings.append(", ".join(part for part in parts if part))
+            headings.append(" ".join(part for part in parts if part))
 
         rows = [headings]
         for row in overview["rows"]:
@@ -166,14 +165,6 @@ class Results:
         for title, names in [("Tables", self.tables), ("Pictures", list(self.pictures))]:
             parts.append(f"<p><small>{title}: {html.escape(', '.join(names))}</small></p>")
         return "".join(parts)
-
-
-def _sentence(line: str | dict[str, str]) -> str:
-    """A line of the verdict: a sentence, or the best and the worst case in a figure."""
-    if isinstance(line, str):
-        return line
-    period = f" ({line['period'].lower()})" if line["period"] else ""
-    return f"{line['label']}{period}: {line['best']}; worst {line['worst']}"
 
 
 def load(folder: str | os.PathLike[str]) -> Results:

@@ -39,7 +39,7 @@ class ForeignFolder(InFolder):
             "rows": [{"name": TEXT, "cells": [{"text": TEXT}]}],
         }
         files["run.json"] = json.dumps(
-            {"files": list(files), "answer": {"verdict": [TEXT], "tables": [table]}}
+            {"files": list(files), "summary": {"lines": [TEXT], "tables": [table]}}
         )
         for name, content in files.items():
             Path(name).write_text(content, encoding="utf-8")

@@ -128,6 +128,21 @@ impl Stat {
         self.is_rate() && self != Stat::Rate
     }
 
+    /// Its name for people.
+    pub fn label(self) -> &'static str {
+        match self {
+            Stat::TimedOut => "timeout",
+            Stat::Throttled => "rate limit",
+            Stat::Overloaded => "queue full",
+            Stat::StoreError => "store error",
+            Stat::TooNew => "old version already deleted",
+            Stat::TooOld => "stale read",
+            Stat::ReadYourWrites => "own write not visible yet",
+            Stat::Error => "request error",
+            _ => self.name(),
+        }
+    }
+
     /// The statistic with this name in tables, if there is one.
     pub fn from_name(name: &str) -> Option<Stat> {
         Stat::ALL.into_iter().find(|stat| stat.name() == name)

@@ -117,21 +117,4 @@ impl Measure {
     pub fn names(self) -> [&'static str; 3] {
         [self.op.name(), self.metric.name(), self.stat.name()]
     }
-
-    /// A name for tables, such as `read latency p99`. It leaves out the operation if it is all of
-    /// them, and the statistic `rate`.
-    pub(crate) fn name_in_tables(self) -> String {
-        let mut words = Vec::new();
-        if self.op != OpLabel::All {
-            words.push(self.op.name());
-        }
-        words.push(self.metric.name());
-
-        let name = words.join(" ");
-        match self.stat {
-            Stat::Rate => name,
-            cause if cause.is_cause() => format!("{name} ({cause})"),
-            stat => format!("{name} {stat}"),
-        }
-    }
 }

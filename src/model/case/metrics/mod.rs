@@ -24,6 +24,28 @@ pub enum Better {
     Neither,
 }
 
+/// From which share a metric is a harm: something that every summary reports without being asked.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Harm {
+    /// From the first occurrence.
+    Any,
+    /// From 1%.
+    OnePercent,
+    /// From 90%, above which the wait in a queue grows steeply.
+    Saturation,
+}
+
+impl Harm {
+    /// The lowest share that is a harm, above 0 and below 1.
+    pub fn least(self) -> f64 {
+        match self {
+            Harm::Any => f64::MIN_POSITIVE,
+            Harm::OnePercent => 0.01,
+            Harm::Saturation => 0.9,
+        }
+    }
+}
+
 /// The kind of event that counts as independent for a share.
 ///
 /// One event often decides the outcome of many operations: a single slow write can cause a thousand
@@ -52,6 +74,8 @@ pub struct Metric {
     pub id: MetricName,
     /// Its name in `summary.csv`.
     pub name: &'static str,
+    /// What summaries call it, in lower case.
+    pub label: &'static str,
     /// Its definition, as a sentence without a full stop.
     pub meaning: &'static str,
     /// Unit of its values.
@@ -62,12 +86,15 @@ pub struct Metric {
     /// Statistics for single locations; empty if it exists only for all locations together.
     pub at_locations: &'static [Stat],
     /// Statistics before, during and after incidents; empty if it covers only the whole run.
-    /// Phases have rows over all locations, or for each site if the metric is one of sites.
     pub in_phases: &'static [Stat],
+    /// Whether each location has these statistics, too.
+    pub has_phases_at_locations: bool,
     /// Operations that it is reported for. See [`Metric::default_op`].
     pub ops: &'static [OpLabel],
     /// How comparisons rank its values.
     pub better: Better,
+    /// `None` if no value is a harm.
+    pub harm: Option<Harm>,
     /// For a share: the independent events behind it.
     pub independent: Independent,
     /// Whether it describes the flows of a client, which can span namespaces. Its locations are

@@ -8,7 +8,7 @@ use std::fmt;
 
 use super::Independent::{Bursts, Changes, Fetches, Operations, Trials, Writes};
 use super::Stat::{Max, Mean, P50, P90, P95, P99, P99_9, P99_99, PerMonth, Rate};
-use super::{Better, Independent, Metric, MetricUnit, OpLabel, Prerequisite, Stat, TestedBy};
+use super::{Better, Harm, Independent, Metric, MetricUnit, OpLabel, Prerequisite, Stat, TestedBy};
 use crate::price::CostItem;
 
 // Statistics. The first one of a list is the default in goals.
@@ -82,13 +82,16 @@ const fn with_defaults(id: MetricName, name: &'static str, unit: MetricUnit) -> 
     Metric {
         id,
         name,
+        label: "",
         meaning: "",
         unit,
         stats: &[],
         at_locations: &[],
         in_phases: &[],
+        has_phases_at_locations: false,
         ops: &[],
         better: Better::Neither,
+        harm: None,
         independent: Trials,
         is_of_flows: false,
         counts_traffic: false,
@@ -197,6 +200,14 @@ impl Metric {
         Metric { in_phases, ..self }
     }
 
+    /// The same for each location, too.
+    const fn in_phases_at_locations(self, stats: &'static [Stat]) -> Metric {
+        Metric {
+            has_phases_at_locations: true,
+            ..self.in_phases(stats)
+        }
+    }
+
     const fn counts_traffic(self) -> Metric {
         Metric {
             counts_traffic: true,
@@ -218,6 +229,13 @@ impl Metric {
         }
     }
 
+    const fn harm(self, from: Harm) -> Metric {
+        Metric {
+            harm: Some(from),
+            ..self.less_is_better()
+        }
+    }
+
     /// Sets the independent events behind a share.
     const fn independent_events(self, independent: Independent) -> Metric {
         Metric {
@@ -234,17 +252,22 @@ impl Metric {
         Metric { tested_by, ..self }
     }
 
+    const fn labeled(self, label: &'static str) -> Metric {
+        Metric { label, ..self }
+    }
+
     const fn means(self, meaning: &'static str) -> Metric {
         Metric { meaning, ..self }
     }
 }
 
 /// Declares the table of metrics, and an enum with a variant for each. The documentation of a
-/// variant is made from the meaning and the unit, so `.means(…)` must come first. `.requires(…)` and
+/// variant is made from the meaning and the unit, so `.means(…)` must follow the label. `.requires(…)` and
 /// `.tested_by(…)` must follow, because a wrong default would let an untested threshold pass.
 macro_rules! metrics {
     ($(
         $Variant:ident = $constructor:ident($name:expr, $unit:ident, $($argument:expr),*)
+            .labeled($label:literal)
             .means($meaning:literal)
             .requires($prerequisite:ident)
             .tested_by($tested_by:ident)
@@ -253,6 +276,7 @@ macro_rules! metrics {
         /// All metrics, in the order of `summary.csv`.
         pub static METRICS: &[Metric] = &[$(
             $constructor(MetricName::$Variant, $name, MetricUnit::$unit, $($argument),*)
+                .labeled($label)
                 .means($meaning)
                 .requires(Prerequisite::$prerequisite)
                 .tested_by(TestedBy::$tested_by)
@@ -295,51 +319,62 @@ impl fmt::Display for MetricName {
 
 metrics! {
     ErrorRate = of_failures("error_rate", Number, ERRORS, ANY)
+        .labeled("errors")
         .means("Share of operations that failed, after any retries; also by cause")
         .requires(Nothing)
         .tested_by(AnyTraffic)
-        .in_phases(ERRORS),
+        .in_phases_at_locations(ERRORS)
+        .harm(Harm::OnePercent),
 
     Retries = of_failures("retries", Number, MEAN, ANY)
+        .labeled("retries")
         .means("Mean number of retries per operation")
         .requires(Nothing)
         .tested_by(AnyTraffic),
 
     Hedges = all_and_each_location("hedges", Number, MEAN, ANY)
+        .labeled("hedged requests")
         .means("Mean number of hedged requests per operation")
         .requires(Nothing)
         .tested_by(AnyTraffic)
         .independent_events(Operations),
 
     Throughput = all_and_each_location("throughput", PerSecond, RATE, ANY)
+        .labeled("throughput")
         .means("Successful operations per second")
         .requires(Nothing)
         .tested_by(AnyTraffic)
         .counts_traffic()
-        .in_phases(RATE),
+        .in_phases_at_locations(RATE)
+        .more_is_better(),
 
     StaleRate = of_anomalies("stale_rate", Number, RATE, READING)
+        .labeled("stale reads")
         .means(
             "Share of answered reads that are stale: a newer write had committed before the read \
              started"
         )
         .requires(Nothing)
         .tested_by(Writes)
-        .in_phases(RATE),
+        .in_phases_at_locations(RATE),
 
     NotFound = all_locations_only("not_found", Number, RATE, READ)
+        .labeled("not-found reads")
         .means("Share of answered reads that found no value")
         .requires(Nothing)
         .tested_by(AnyTraffic)
-        .independent_events(Writes),
+        .independent_events(Writes)
+        .harm(Harm::OnePercent),
 
     AheadRate = all_and_each_location("ahead_rate", Number, RATE, READING)
+        .labeled("uncommitted reads")
         .means("Share of answered reads that returned a write before it had committed")
         .requires(Nothing)
         .tested_by(Writes)
         .independent_events(Writes),
 
     Behind = all_and_each_location("behind", Number, MEAN, READING)
+        .labeled("versions behind")
         .means("Mean number of committed versions that a read is behind")
         .requires(Nothing)
         .tested_by(Writes)
@@ -347,6 +382,7 @@ metrics! {
         .less_is_better(),
 
     Staleness = all_and_each_location("staleness", Seconds, STALE_TIMES, READ)
+        .labeled("staleness")
         .means(
             "Staleness window: time from the commit of a write or delete until no read can return \
              an older value. An interval up to infinity means \"at least\": old values outlived \
@@ -357,6 +393,7 @@ metrics! {
         .less_is_better(),
 
     Latency = all_locations_only("latency", Seconds, LATENCIES, ANY_OR_ALL_WRITES)
+        .labeled("latency")
         .means("Time from the intended start of an operation at the client to its answer")
         .requires(Nothing)
         .tested_by(AnyTraffic)
@@ -365,14 +402,17 @@ metrics! {
         .less_is_better(),
 
     LostUpdates = of_anomalies("lost_updates", Number, RATE, UPDATE)
+        .labeled("lost updates")
         .means(
             "Lost updates: share of committed updates based on an outdated version (merging \
              replicas: change missing)"
         )
         .requires(Nothing)
-        .tested_by(Hazards),
+        .tested_by(Hazards)
+        .harm(Harm::OnePercent),
 
     OverwrittenUpdates = of_anomalies("overwritten_updates", Number, RATE, UPDATE)
+        .labeled("overwritten updates")
         .means(
             "Share of committed updates that were overwritten by an update that had not seen them"
         )
@@ -380,6 +420,7 @@ metrics! {
         .tested_by(AnyTraffic),
 
     HitRatio = all_and_each_location("hit_ratio", Number, RATE, READ)
+        .labeled("hit ratio")
         .means(
             "Share of reads that the first tier of caches answered from an entry: the local caches, \
              or else the edge caches"
@@ -391,12 +432,14 @@ metrics! {
         .more_is_better(),
 
     CoalescedRatio = all_and_each_location("coalesced_ratio", Number, RATE, READ)
+        .labeled("coalesced requests")
         .means("Share of requests to edge caches that were coalesced with a fetch in progress")
         .requires(Caches)
         .tested_by(AnyTraffic)
         .independent_events(Fetches),
 
     EdgeHitRatio = all_and_each_location("edge_hit_ratio", Number, RATE, READ)
+        .labeled("edge hit ratio")
         .means("Share of the misses of local caches that edge caches answered from an entry")
         .requires(EdgeBehindLocal)
         .tested_by(AnyTraffic)
@@ -405,6 +448,7 @@ metrics! {
         .more_is_better(),
 
     UpperHitRatio = all_and_each_location("upper_hit_ratio", Number, RATE, READ)
+        .labeled("upper-tier hit ratio")
         .means("Share of requests to the upper tier that were answered from an entry")
         .requires(UpperTier)
         .tested_by(AnyTraffic)
@@ -413,6 +457,7 @@ metrics! {
         .more_is_better(),
 
     OriginRequests = all_and_each_location("origin_requests", PerSecond, RATE, READ)
+        .labeled("origin requests")
         .means("Reads that reached the replicas, per second")
         .requires(Nothing)
         .tested_by(AnyTraffic)
@@ -421,6 +466,7 @@ metrics! {
         .less_is_better(),
 
     OriginPeak = all_locations_only("origin_peak", PerSecond, RATE, READ)
+        .labeled("peak origin requests")
         .means(
             "Reads that reached the replicas in the busiest of 60 equal parts of a trial, per \
              second"
@@ -430,6 +476,7 @@ metrics! {
         .less_is_better(),
 
     OriginBytes = all_and_each_location("origin_bytes", BytesPerSecond, RATE, READ)
+        .labeled("origin bandwidth")
         .means("Bytes of the answers of replicas to reads, per second, without late answers")
         .requires(Nothing)
         .tested_by(AnyTraffic)
@@ -437,6 +484,7 @@ metrics! {
         .less_is_better(),
 
     Polls = all_locations_only("polls", PerSecond, RATE, READ)
+        .labeled("polls")
         .means("Requests that timers sent to the replicas to ask for news, per second")
         .requires(Polling)
         .tested_by(AnyTraffic)
@@ -444,6 +492,7 @@ metrics! {
         .less_is_better(),
 
     PrimaryReads = all_and_each_location("primary_reads", Number, RATE, READ)
+        .labeled("primary reads")
         .means(
             "Among the reads that reached the replicas, the share that went to the primary or \
              leader"
@@ -454,6 +503,7 @@ metrics! {
         .less_is_better(),
 
     WaitingReads = all_and_each_location("waiting_reads", Number, RATE, READ)
+        .labeled("waiting reads")
         .means(
             "Among the reads that reached the replicas, the share that waited for a replica to \
              catch up"
@@ -464,12 +514,14 @@ metrics! {
         .less_is_better(),
 
     ReadWait = all_and_each_location("read_wait", Seconds, MEAN, READ)
+        .labeled("read wait")
         .means("Mean time for which the reads of `waiting_reads` waited, until answer or timeout")
         .requires(LeaderOrTokens)
         .tested_by(AnyTraffic)
         .less_is_better(),
 
     ReadYourWritesViolations = of_anomalies("read_your_writes_violations", Number, RATE, READ)
+        .labeled("read-your-writes violations")
         .means(
             "Read-your-writes violations: among the reads of a key that their session has written, \
              the share that missed such a write"
@@ -478,6 +530,7 @@ metrics! {
         .tested_by(WritesAndHazards),
 
     MonotonicReadsViolations = of_anomalies("monotonic_reads_violations", Number, RATE, READ)
+        .labeled("monotonic-read violations")
         .means(
             "Monotonic-read violations: among the reads of a key of which their session has read a \
              write, the share that returned an older version"
@@ -487,6 +540,7 @@ metrics! {
 
     MonotonicWritesViolations =
         of_anomalies("monotonic_writes_violations", Number, RATE, READ_OR_WRITE)
+        .labeled("monotonic-write violations")
         .means(
             "Monotonic-write violations: among the session operations that test this guarantee, \
              the share that saw writes of a session in the wrong order"
@@ -496,6 +550,7 @@ metrics! {
 
     WritesFollowReadsViolations =
         of_anomalies("writes_follow_reads_violations", Number, RATE, READ_OR_WRITE)
+        .labeled("writes-follow-reads violations")
         .means(
             "Writes-follow-reads violations: among the session operations that test this \
              guarantee, the share that saw a write without what its writer had read"
@@ -504,6 +559,7 @@ metrics! {
         .tested_by(WritesAndHazards),
 
     Siblings = all_locations_only("siblings", Number, &[Mean, Rate, Max], READING)
+        .labeled("siblings")
         .means(
             "Number of versions that a read returned; `rate` is the share of reads that returned \
              several"
@@ -514,12 +570,14 @@ metrics! {
         .less_is_better(),
 
     EdgePurges = all_locations_only("edge_purges", PerSecond, RATE, WRITE)
+        .labeled("edge purges")
         .means("Purges sent to edge caches per second")
         .requires(EdgePurges)
         .tested_by(AnyTraffic)
         .counts_traffic(),
 
     IncrementsKept = all_locations_only("increments_kept", Number, RATE, UPDATE)
+        .labeled("increments kept")
         .means(
             "Final value of a counter as a share of its correct value, if each committed update \
              adds 1"
@@ -530,6 +588,7 @@ metrics! {
         .more_is_better(),
 
     SupersededWrites = all_locations_only("superseded_writes", Number, RATE, WRITE)
+        .labeled("superseded writes")
         .means(
             "Share of committed writes that are lost because a version with a later timestamp had \
              committed before they began; a part of `lost_writes`"
@@ -540,6 +599,7 @@ metrics! {
         .less_is_better(),
 
     LostWrites = all_locations_only("lost_writes", Number, RATE, WRITE)
+        .labeled("lost writes")
         .means(
             "Share of committed writes that the surviving history lacks, because a disk was lost, \
              a backup without them was promoted, or a wrong clock discarded them"
@@ -547,9 +607,10 @@ metrics! {
         .requires(WriteLoss)
         .tested_by(Hazards)
         .independent_events(Bursts)
-        .less_is_better(),
+        .harm(Harm::Any),
 
     FreshAtCommit = all_locations_only("fresh_at_commit", Number, RATE, READ)
+        .labeled("fresh reads at commit")
         .means(
             "Probability that a read that starts at the time of a commit returns that version or \
              a newer one"
@@ -560,12 +621,14 @@ metrics! {
         .more_is_better(),
 
     TVisibility = all_locations_only("t_visibility", Seconds, THRESHOLDS, READ)
+        .labeled("t-visibility")
         .means("Time after a commit from which a read is fresh with the given probability")
         .requires(Nothing)
         .tested_by(AnyTraffic)
         .less_is_better(),
 
     Cost = all_locations_only("cost", Dollars, &[PerMonth], COST_PARTS)
+        .labeled("monthly cost")
         .means("Cost of a month of 30 days with the measured load")
         .requires(Price)
         .tested_by(AnyTraffic)
@@ -573,6 +636,7 @@ metrics! {
         .less_is_better(),
 
     ByteHitRatio = all_and_each_location("byte_hit_ratio", Number, RATE, READ)
+        .labeled("byte hit ratio")
         .means("Share of the bytes requested from edge caches that were answered from entries")
         .requires(BoundedCaches)
         .tested_by(AnyTraffic)
@@ -581,42 +645,48 @@ metrics! {
         .more_is_better(),
 
     Evictions = all_and_each_location("evictions", PerSecond, RATE, SITE)
+        .labeled("evictions")
         .means("Evictions from edge caches per second")
         .requires(FilledCaches)
         .tested_by(AnyTraffic)
         .counts_traffic(),
 
     CacheEntries = all_and_each_location("cache_entries", Number, MEAN, SITE)
+        .labeled("cache entries")
         .means("Entries in edge caches at the end of a trial")
         .requires(FilledCaches)
         .tested_by(AnyTraffic)
         .counts_traffic(),
 
     CacheBytes = all_and_each_location("cache_bytes", Bytes, MEAN, SITE)
+        .labeled("cache size")
         .means("Bytes in edge caches at the end of a trial")
         .requires(FilledCaches)
         .tested_by(AnyTraffic)
         .counts_traffic(),
 
     Recovered = all_locations_only("recovered", Number, RATE, SITE)
+        .labeled("recovered faults")
         .means(
-            "Share of assessed faults after which failures and stale reads returned to their \
-             level before the fault"
+            "Share of assessed faults after which errors, stale reads, latency and origin requests \
+             returned to their level before the fault"
         )
         .requires(Faults)
         .tested_by(AnyTraffic)
         .more_is_better(),
 
     Recovery = all_locations_only("recovery", Seconds, RECOVERIES, SITE)
+        .labeled("recovery time")
         .means(
-            "Time from the end of a fault until failures and stale reads return to their level \
-             before it; `inf` if they did not"
+            "Time from the end of a fault until errors, stale reads, latency and origin requests \
+             return to their level before it; `inf` if they did not"
         )
         .requires(Faults)
         .tested_by(AnyTraffic)
         .less_is_better(),
 
     OriginSurge = all_locations_only("origin_surge", Number, MEAN, SITE)
+        .labeled("origin surge")
         .means(
             "Peak requests to the replicas after a fault, divided by the peak before it; 1 \
              without an effect"
@@ -626,6 +696,7 @@ metrics! {
         .less_is_better(),
 
     FailedAfter = all_locations_only("failed_after", Number, RATE, SITE)
+        .labeled("lasting errors")
         .means(
             "Share of operations that failed in the second half of the time after the last fault \
              or peak"
@@ -633,9 +704,10 @@ metrics! {
         .requires(Incidents)
         .tested_by(AnyTraffic)
         .independent_events(Operations)
-        .less_is_better(),
+        .harm(Harm::OnePercent),
 
     LongestOutage = all_locations_only("longest_outage", Seconds, &[Max, P50], READ_OR_WRITE)
+        .labeled("longest outage")
         .means(
             "Longest time in which the clients of a location asked and got no answer; only with \
              faults or peaks"
@@ -645,6 +717,7 @@ metrics! {
         .less_is_better(),
 
     Utilization = of_sites("utilization", Number, &[Rate, Max])
+        .labeled("utilization")
         .means(
             "Share of time that the servers of a location were busy; `max` is that of their \
              busiest period"
@@ -652,21 +725,25 @@ metrics! {
         .requires(Servers)
         .tested_by(AnyTraffic)
         .counts_traffic()
-        .in_phases(RATE),
+        .in_phases_at_locations(RATE)
+        .harm(Harm::Saturation),
 
     QueueWait = of_sites("queue_wait", Seconds, &[Mean, P50, P99])
+        .labeled("queue wait")
         .means("Time that a request waited for a free server")
         .requires(Servers)
         .tested_by(AnyTraffic)
         .less_is_better(),
 
     QueueLength = of_sites("queue_length", Number, &[Mean, Max])
+        .labeled("queue length")
         .means("Number of requests that waited for a free server")
         .requires(Servers)
         .tested_by(AnyTraffic)
         .less_is_better(),
 
     QueueRejections = of_sites("queue_rejections", Number, RATE)
+        .labeled("queue rejections")
         .means("Share of requests that were rejected because the queue was full")
         .requires(Servers)
         .tested_by(AnyTraffic)
@@ -674,6 +751,7 @@ metrics! {
         .less_is_better(),
 
     Egress = of_sites("egress", BytesPerSecond, RATE)
+        .labeled("egress")
         .means("Bytes sent from a location per second")
         .requires(ServersOrLink)
         .tested_by(AnyTraffic)
@@ -681,6 +759,7 @@ metrics! {
         .less_is_better(),
 
     FlowFailures = of_flows("flow_failures", Number, FLOW_FAILURES)
+        .labeled("failed flows")
         .means(
             "Share of flows that failed; also by cause: the required version was no longer kept, a \
              read found an older one, a read missed the flow's own write, or an operation failed"
@@ -690,15 +769,17 @@ metrics! {
         .at_locations(FLOW_FAILURES)
         .in_phases(FLOW_FAILURES)
         .independent_events(Changes)
-        .less_is_better(),
+        .harm(Harm::OnePercent),
 
     FlowTime = of_flows("flow_time", Seconds, FLOW_TIMES)
+        .labeled("flow time")
         .means("Time from the start of an unbroken flow to its end, with delays and retries")
         .requires(Nothing)
         .tested_by(AnyTraffic)
         .less_is_better(),
 
     FlowRetries = of_flows("flow_retries", Number, &[Mean, Max])
+        .labeled("flow retries")
         .means("Number of times that an unbroken flow repeated a step")
         .requires(FlowRetries)
         .tested_by(AnyTraffic)
@@ -706,6 +787,7 @@ metrics! {
         .less_is_better(),
 
     FlowChanges = of_flows("flow_changes", PerSecond, RATE)
+        .labeled("flow changes")
         .means("Changes per second that could have broken a flow; `n` is their number")
         .requires(FlowChanges)
         .tested_by(AnyTraffic),

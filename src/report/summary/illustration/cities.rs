@@ -1,15 +1,13 @@
 //! A figure in each city of a case.
 
-use edgelag_experiment::{FigureValue, Incidents, is_clearly_worse};
-use edgelag_model::case::{Better, Cities, Figure, Period, Selection};
+use edgelag_experiment::{FigureValue, are_different, has_gap};
+use edgelag_model::case::{Better, Cities, Figure, Selection};
 use edgelag_model::topology;
-use edgelag_stats::TrialVariation;
 
 use super::source::{Shown, Source};
 use crate::charts::bars::{Bar, Bars};
 use crate::charts::{Chart, Plot, Tone};
 use crate::summary::names::replica_locations;
-use crate::summary::wording::label;
 use crate::text::format::capitalised;
 use crate::text::numbers::range;
 
@@ -22,7 +20,7 @@ const MAX_BARS: usize = 12;
 /// `None` unless several cities have a value above zero.
 pub(super) fn by_city(source: &Source, case: usize, selection: &Selection) -> Option<Shown> {
     let figure = selection.figure;
-    let mut values = source.figures(case)?.by_city(selection.clone());
+    let mut values = source.results(case).figures().by_city(selection.clone());
     values.sort_by(|a, b| b.value().total_cmp(&a.value()));
     if figure.better() == Better::Higher {
         values.reverse();
@@ -32,13 +30,13 @@ pub(super) fn by_city(source: &Source, case: usize, selection: &Selection) -> Op
     };
 
     let name = figure_name(source, selection);
-    if !is_clearly_worse(figure, worst, best) {
+    if !are_different(figure, worst, best) {
         if worst.value() == 0.0 {
             return None;
         }
-        let text = |value| source.wording.value(selection, value);
+        let text = |value| source.run.value_text(selection.figure, value);
         let values = range(&text(best), &text(worst));
-        let sentence = if is_clearly_worse(figure, &as_exact(worst), &as_exact(best)) {
+        let sentence = if has_gap(figure, worst.value(), best.value()) {
             format!("Too few trials to tell whether the cities differ in {name} ({values}).")
         } else {
             format!("The cities do not clearly differ in {name} ({values}).")
@@ -47,8 +45,8 @@ pub(super) fn by_city(source: &Source, case: usize, selection: &Selection) -> Op
     }
 
     let mut subtitle = capitalised(&name);
-    if source.run.decision.profiles.len() > 1 {
-        subtitle += &format!(" with {}", source.wording.names.called(case));
+    if source.run.decision.candidates.len() > 1 {
+        subtitle += &format!(" with {}", source.run.names.name(case));
     }
     if selection.namespace.is_none() && source.case(case).namespaces.len() > 1 {
         subtitle += ", of the namespace that is worst in each city";
@@ -82,20 +80,16 @@ pub(super) fn by_city(source: &Source, case: usize, selection: &Selection) -> Op
     }))
 }
 
-fn as_exact(value: &FigureValue) -> FigureValue {
-    let mut exact = value.clone();
-    exact.estimate.interval = None;
-    exact.variation = TrialVariation::default();
-    exact
-}
-
-/// Cities have figures only for the whole run, which the reader has to know if the table has others.
+/// Some metrics of locations cover only the whole run, which the reader has to know if the table has
+/// those of a fault.
 fn figure_name(source: &Source, selection: &Selection) -> String {
-    let name = label(&selection.clone().in_cities(Cities::Together));
-    if source.run.decision.incidents == Incidents::None || selection.period != Period::Usual {
-        return name;
+    let run = source.run;
+    let name = run.label(&selection.clone().in_cities(Cities::Together), None);
+    match run.when(&selection.clone().in_cities(Cities::Each), None) {
+        Some(when) => format!("{name} {when}"),
+        None if run.incidents.are_timed() => format!("{name} over the whole run"),
+        None => name,
     }
-    format!("{name} over the whole run")
 }
 
 /// Names the worst city only if the next one is clearly better.
@@ -109,11 +103,11 @@ fn title(source: &Source, selection: &Selection, values: &[FigureValue]) -> Stri
         _ => return "City by city".to_owned(),
     };
 
-    let text = |value| source.wording.value(selection, value);
+    let text = |value| source.run.value_text(selection.figure, value);
     let is_alone = text(&values[0]) != text(&values[1]) && !values[0].overlaps(&values[1]);
     match &values[0].location {
         Some(location) if is_alone => {
-            let city = source.wording.names.city(location);
+            let city = source.run.names.location(location);
             format!("{} in {city}", capitalised(what))
         }
         _ => format!("Where {what}"),
@@ -122,7 +116,7 @@ fn title(source: &Source, selection: &Selection, values: &[FigureValue]) -> Stri
 
 fn bar(source: &Source, case: usize, selection: &Selection, value: &FigureValue) -> Bar {
     let location = value.location.as_deref().unwrap_or_default();
-    let name = source.wording.names.city(location);
+    let name = source.run.names.location(location);
 
     // A region and an edge have different codes, even if they lie in one city.
     let city = |name| topology::find(name).map_or(name, |built_in| built_in.city);
@@ -130,7 +124,7 @@ fn bar(source: &Source, case: usize, selection: &Selection, value: &FigureValue)
         replica_locations(source.case(case)).any(|replica| city(&replica.name) == city(location));
     Bar {
         name,
-        value: source.value(selection, value),
+        value: source.value(selection.figure, value),
         remark: if has_replica { "has a replica" } else { "" }.to_owned(),
     }
 }

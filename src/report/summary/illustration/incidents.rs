@@ -1,14 +1,14 @@
 //! The timelines of faults and peaks.
 
-use edgelag_experiment::{Incidents, TimelineMetric, TimelinePoint};
-use edgelag_model::case::{Figure, Timing};
+use edgelag_experiment::{TimelineMetric, TimelinePoint};
+use edgelag_model::case::{Figure, Period, Timing};
 
 use super::source::{Shown, Source};
 use crate::charts::timeline::{Course, Line, Timeline};
 use crate::charts::values::{Quantity, for_drawing};
 use crate::charts::{Chart, Plot, Tone};
 use crate::summary::sample::omits_time;
-use crate::summary::simulated::incidents_in_words;
+use crate::summary::setup::incidents_in_words;
 use crate::text::numbers::exact_time;
 
 pub(super) const FAILURES: &str = "timeline";
@@ -37,13 +37,9 @@ const LOADS: [(Figure, TimelineMetric); 3] = [
 pub(super) fn timelines(source: &Source) -> Vec<Shown> {
     let cases = shown_cases(source);
     let shares = shares(source, &cases);
-    let is_only_faults = matches!(
-        source.run.decision.incidents,
-        Incidents::Fault | Incidents::Faults
-    );
 
     let mut shown = Vec::new();
-    if !is_only_faults || shares.is_none() {
+    if source.run.incidents.have_peaks() || shares.is_none() {
         shown.extend(load(source, &cases).map(Shown::Chart));
     }
     if let Some(chart) = shares {
@@ -53,20 +49,12 @@ pub(super) fn timelines(source: &Source) -> Vec<Shown> {
 }
 
 fn shown_cases(source: &Source) -> Vec<usize> {
-    let decision = source.run.decision;
-    let chosen = decision.verdict.chosen();
-
-    let mut kept = decision.shown.cases.clone();
-    kept.sort_by_key(|case| !chosen.contains(case));
+    let mut kept = source.rows.clone();
+    kept.sort_by_key(|case| !source.run.decision.chosen.contains(case));
     kept.truncate(MAX_CASES);
 
-    decision
-        .shown
-        .cases
-        .iter()
-        .copied()
-        .filter(|case| kept.contains(case))
-        .collect()
+    let rows = source.rows.iter().copied();
+    rows.filter(|case| kept.contains(case)).collect()
 }
 
 /// `None` if nothing ever fails or is stale.
@@ -95,7 +83,8 @@ fn shares(source: &Source, cases: &[usize]) -> Option<Chart> {
         (false, false) => return None,
     };
 
-    let values = format!(" Numbers are means {}.", source.wording.during());
+    let when = source.run.incidents.when(&Period::Usual)?;
+    let values = format!(" Numbers are means {when}.");
     Some(Chart {
         name: FAILURES.to_owned(),
         title: title.to_owned(),
@@ -113,7 +102,7 @@ fn load(source: &Source, cases: &[usize]) -> Option<Chart> {
         for &case in cases {
             let mut lines = Vec::from_iter(line(source, case, figure, metric));
             for line in &mut lines {
-                line.name = load_name(source, figure);
+                line.name = source.run.title(&figure.into(), None);
             }
             courses.push(course(source, case, lines));
         }
@@ -139,15 +128,6 @@ fn load(source: &Source, cases: &[usize]) -> Option<Chart> {
     None
 }
 
-/// The words before the value that the table has.
-fn load_name(source: &Source, figure: Figure) -> String {
-    let name = source.wording.label_with_period(&figure.into());
-    if figure == Figure::READ_P99 {
-        return format!("{name} of the whole run");
-    }
-    name
-}
-
 fn changes(line: &Line) -> bool {
     let values = line.points.iter().map(|&(_, value)| value);
     let lowest = values.clone().fold(f64::INFINITY, f64::min);
@@ -155,13 +135,19 @@ fn changes(line: &Line) -> bool {
 }
 
 fn subtitle(source: &Source, cases: &[usize]) -> String {
-    let all = source.run.decision.profiles.len();
-    let of_cases: Vec<_> = cases.iter().map(|&case| source.case(case)).collect();
+    /// A longer list of incidents would leave no room for the rest.
+    const MAX_LENGTH: usize = 120;
 
-    let incidents = incidents_in_words(&of_cases);
+    let all = source.run.decision.candidates.len();
+    let of_cases: Vec<_> = cases
+        .iter()
+        .map(|&case| source.run.candidate(case))
+        .collect();
+
+    let incidents = incidents_in_words(&of_cases).filter(|text| text.len() <= MAX_LENGTH);
     let mut text = format!(
-        "Grey: {}.",
-        incidents.as_deref().unwrap_or(source.wording.incidents())
+        "Gray: {}.",
+        incidents.as_deref().unwrap_or("faults and peaks")
     );
     if let Some(seconds) = diluting_interval(source, cases) {
         text += &format!(
@@ -169,16 +155,12 @@ fn subtitle(source: &Source, cases: &[usize]) -> String {
             exact_time(seconds)
         );
     }
-    if of_cases.iter().any(|case| omits_time(case)) {
+    if of_cases.iter().any(|it| omits_time(it.case())) {
         text += " Calm times are sampled, and drawn as their mean.";
     }
 
     if cases.len() < all {
-        text += &format!(
-            " {} of {} are shown.",
-            cases.len(),
-            source.wording.names.count(all)
-        );
+        text += &format!(" {} of {all} cases are shown.", cases.len());
     }
     text
 }
@@ -186,7 +168,7 @@ fn subtitle(source: &Source, cases: &[usize]) -> String {
 /// The seconds that a point of a timeline covers, if that is longer than an incident.
 fn diluting_interval(source: &Source, cases: &[usize]) -> Option<f64> {
     cases.iter().find_map(|&case| {
-        let point = source.curves(case).next()?.timeline.first()?;
+        let point = source.results(case).curves.first()?.timeline.first()?;
         let interval = point.to - point.from;
         let has_shorter = course(source, case, Vec::new())
             .incidents
@@ -211,7 +193,7 @@ fn course(source: &Source, case: usize, lines: Vec<Line>) -> Course {
     }
 
     Course {
-        name: source.wording.names.plain(case).to_owned(),
+        name: source.run.names.name(case),
         incidents,
         lines,
     }
@@ -219,13 +201,14 @@ fn course(source: &Source, case: usize, lines: Vec<Line>) -> Course {
 
 /// Of the namespace, or the servers, whose value the table has. `None` if it has none.
 fn line(source: &Source, case: usize, figure: Figure, metric: TimelineMetric) -> Option<Line> {
-    let value = source.profile(case).value(figure)?;
+    let value = source.get(case, figure)?;
     let points = if figure == Figure::Utilization {
         &source
-            .summary(case)?
+            .results(case)
+            .summary
             .server_timelines
             .iter()
-            .find(|station| value.is_at(&station.scope))?
+            .find(|station| station.scope == value.scope())?
             .points
     } else {
         &source.curves_behind(case, figure)?.timeline
@@ -234,7 +217,7 @@ fn line(source: &Source, case: usize, figure: Figure, metric: TimelineMetric) ->
     let of_metric = points.iter().filter(|point| point.metric == metric);
     Some(Line {
         name: figure.label(),
-        value: Some(source.value(&figure.into(), value)),
+        value: Some(source.value(figure, &value)),
         tone: Tone::of(figure),
         is_wide: figure == Figure::WriteErrorRate,
         points: of_metric.map(at_middle).collect(),

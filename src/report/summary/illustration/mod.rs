@@ -4,7 +4,6 @@
 //! figure has one value on the page.
 
 mod cities;
-mod flows;
 mod incidents;
 mod one_case;
 mod setting;
@@ -13,7 +12,6 @@ mod trade_off;
 
 use serde::{Deserialize, Serialize};
 
-use edgelag_experiment::{Incidents, Verdict};
 use edgelag_model::case::{Cities, Figure};
 
 use super::DecidedRun;
@@ -27,9 +25,7 @@ const MAX_CHARTS: usize = 4;
 pub const STORY: &str = "story";
 
 /// The names that charts of a run can have, which are also those of their files.
-pub(crate) const CHART_NAMES: [&str; 14] = [
-    flows::NAMES[0],
-    flows::NAMES[1],
+pub(crate) const CHART_NAMES: [&str; 12] = [
     incidents::FAILURES,
     incidents::LOAD,
     one_case::VISIBILITY,
@@ -54,25 +50,18 @@ pub struct Illustrations {
 }
 
 impl Illustrations {
-    pub(crate) fn of(run: DecidedRun) -> Illustrations {
-        let source = Source::of(run);
-        let decision = run.decision;
+    pub(crate) fn of(run: &DecidedRun) -> Illustrations {
+        let source = Source::new(run);
         let mut all = Illustrations::default();
-        if decision.verdict == Verdict::NoResults {
-            return all;
-        }
 
         let mut shown = Vec::new();
-        if decision.profiles.len() == 1 {
-            shown.extend(flows::charts(&source).into_iter().map(Shown::Chart));
-        }
-        if decision.incidents != Incidents::None {
+        if run.incidents.are_timed() {
             shown.extend(incidents::timelines(&source));
         }
-        if decision.profiles.len() == 1 {
-            shown.extend(of_one_case(&source));
-        } else {
-            shown.extend(of_cases(&source));
+        match run.decision.candidates.len() {
+            0 => {}
+            1 => shown.extend(of_one_case(&source)),
+            _ => shown.extend(of_cases(&source)),
         }
 
         for item in shown {
@@ -85,13 +74,11 @@ impl Illustrations {
         all
     }
 
-    /// Adds the story of a broken flow after the charts of flows and incidents, if need be in place
+    /// Adds the story of a broken flow after the charts of incidents, if need be in place
     /// of the last chart. Returns whether it did. `explain` is only called if there is room.
     pub fn add_broken_flow(&mut self, explain: impl FnOnce() -> Option<Chart>) -> bool {
-        let comes_first = |chart: &Chart| {
-            let name = chart.name.as_str();
-            flows::NAMES.contains(&name) || [incidents::FAILURES, incidents::LOAD].contains(&name)
-        };
+        let comes_first =
+            |chart: &Chart| [incidents::FAILURES, incidents::LOAD].contains(&chart.name.as_str());
         let position = self
             .charts
             .iter()
@@ -133,27 +120,17 @@ fn of_one_case(source: &Source) -> Vec<Shown> {
 }
 
 fn of_cases(source: &Source) -> Vec<Shown> {
-    let decision = source.run.decision;
-    let mut shown = Vec::new();
-    if decision.is_ordered {
-        shown.extend(setting::charts(source).into_iter().map(Shown::Chart));
+    let charts = if source.run.names.is_ordered() {
+        setting::charts(source)
     } else {
-        shown.extend(trade_off::charts(source).into_iter().map(Shown::Chart));
-    }
+        trade_off::charts(source)
+    };
+    let mut shown: Vec<Shown> = charts.into_iter().map(Shown::Chart).collect();
 
-    let of_each_city = decision
-        .shown
-        .subjects
-        .iter()
-        .find(|subject| subject.cities == Cities::Each);
-    if let Some(of_each_city) = of_each_city
-        && let Some(&best) = decision
-            .verdict
-            .chosen()
-            .first()
-            .or(decision.shown.cases.first())
+    if let Some(of_each_city) = source.tabled().find(|it| it.cities == Cities::Each)
+        && let Some(&best) = source.run.decision.chosen.first().or(source.rows.first())
     {
-        shown.extend(cities::by_city(source, best, of_each_city));
+        shown.extend(cities::by_city(source, best, &of_each_city));
     }
     shown
 }

@@ -1,7 +1,8 @@
 //! The charts of a single case: old and new value, latency, and the causes of stale reads.
 
-use edgelag_experiment::{CurvePoint, Curves, LatencyClass, Profile};
-use edgelag_model::case::{Figure, Selection};
+use edgelag_experiment::{CurvePoint, Curves, LatencyClass};
+use edgelag_model::case::{Figure, Period, Selection};
+use edgelag_scenario::text::escape;
 use edgelag_stats::Estimate;
 
 use super::source::{Shown, Source};
@@ -10,8 +11,7 @@ use crate::charts::latency::{Class, Histogram, Latency};
 use crate::charts::values::{Sample, Value, for_drawing};
 use crate::charts::visibility::Visibility;
 use crate::charts::{Chart, Plot, Tone};
-use crate::summary::names::quoted;
-use crate::summary::wording::cause_in_words;
+use crate::summary::labels::cause_label;
 use crate::text::format::capitalised;
 use crate::text::numbers::{AT_LEAST, exact_time, percent, range};
 
@@ -19,21 +19,24 @@ pub(super) const VISIBILITY: &str = "visibility";
 pub(super) const LATENCY: &str = "latency";
 pub(super) const CAUSES: &str = "causes";
 
+/// A cause that explains this share of the stale reads needs no chart.
+const SOLE_CAUSE_SHARE: f64 = 0.9;
+
 /// The chart of latency has histograms for this many namespaces.
 const MAX_NAMESPACES: usize = 3;
 
 /// Of the namespace whose old values last longest.
 pub(super) fn visibility(source: &Source) -> Option<Shown> {
-    let longest = source.profile(0).value(Figure::MAX_STALENESS)?;
+    let longest = source.get(0, Figure::MAX_STALENESS)?;
     if longest.value() == 0.0 && !longest.is_at_least {
         // Without an answered read, there is nothing to be glad about.
-        source.profile(0).value(Figure::StaleRate)?;
+        source.get(0, Figure::StaleRate)?;
         let sentence = "In these trials, no old value was seen after a commit.";
         return Some(Shown::Sentence(sentence.to_owned()));
     }
 
     let curves = source.curves_behind(0, Figure::MAX_STALENESS)?;
-    let longest = source.value(&Figure::MAX_STALENESS.into(), longest);
+    let longest = source.value(Figure::MAX_STALENESS, &longest);
     let how_long = match longest.text.strip_prefix(AT_LEAST) {
         Some(seen) => format!("at least {seen}"),
         None if longest.number.is_none() => longest.text.clone(),
@@ -73,10 +76,11 @@ fn samples_from_zero(points: &[CurvePoint]) -> Option<Vec<Sample>> {
 
 /// `None` if no operation was answered.
 pub(super) fn latency(source: &Source) -> Option<Chart> {
-    let whole_case = source.profile(0);
     let mut histograms = Vec::new();
     let mut namespaces = source
-        .curves(0)
+        .results(0)
+        .curves
+        .iter()
         .filter(|curves| !curves.latency_classes.is_empty());
     for curves in namespaces.by_ref().take(MAX_NAMESPACES) {
         histograms.extend(histogram(source, curves, Operations::Reads));
@@ -86,27 +90,37 @@ pub(super) fn latency(source: &Source) -> Option<Chart> {
         return None;
     }
 
-    let mut subtitle = "Share of the answered operations, by the time that they take".to_owned();
+    let mut subtitle = "Latency of successful requests".to_owned();
     if namespaces.next().is_some() {
         subtitle += &format!(", in the first {MAX_NAMESPACES} namespaces");
     }
     Some(Chart {
         name: LATENCY.to_owned(),
-        title: latency_title(source, whole_case),
+        title: latency_title(source),
         subtitle,
         plot: Plot::Latency(Latency { histograms }),
     })
 }
 
-fn latency_title(source: &Source, profile: &Profile) -> String {
-    let median =
-        |figure: Figure| Some(source.wording.value(&figure.into(), profile.value(figure)?));
+fn latency_title(source: &Source) -> String {
+    let median = |figure: Figure| {
+        Some(
+            source
+                .run
+                .value_text(figure, &source.get(0, whole_run(figure))?),
+        )
+    };
     match (median(Figure::READ_P50), median(Figure::WRITE_P50)) {
         (Some(read), Some(write)) if source.case(0).namespaces.len() == 1 => {
             format!("Median read {read}, median write {write}")
         }
         _ => "How long operations take".to_owned(),
     }
+}
+
+/// Histograms cover all times, also if the table has those of a fault.
+fn whole_run(figure: Figure) -> Selection {
+    Selection::of(figure).in_period(Period::WholeRun)
 }
 
 #[derive(Clone, Copy)]
@@ -137,10 +151,9 @@ fn histogram(source: &Source, curves: &Curves, operations: Operations) -> Option
         Operations::Reads => ("Reads", Figure::READ_P50, Figure::READ_P99),
         Operations::Writes => ("Writes", Figure::WRITE_P50, Figure::WRITE_P99),
     };
-    let figures = source.figures(0)?;
     let percentile = |figure: Figure| {
-        let value = figures.get(Selection::of(figure).in_namespace(&curves.namespace));
-        Some(source.wording.value(&figure.into(), &value.ok()?))
+        let value = source.get(0, whole_run(figure).in_namespace(&curves.namespace))?;
+        Some(source.run.value_text(figure, &value))
     };
 
     Some(Histogram {
@@ -152,10 +165,6 @@ fn histogram(source: &Source, curves: &Curves, operations: Operations) -> Option
 
 /// `None` if one cause explains nearly all stale reads: the verdict says that.
 pub(super) fn causes(source: &Source) -> Option<Chart> {
-    if !source.profile(0).stale_cause?.has_others {
-        return None;
-    }
-
     let curves = source.curves_behind(0, Figure::StaleRate)?;
     let mut causes: Vec<_> = curves
         .causes
@@ -163,11 +172,14 @@ pub(super) fn causes(source: &Source) -> Option<Chart> {
         .filter(|point| point.count > 0)
         .collect();
     causes.sort_by_key(|point| std::cmp::Reverse(point.count));
+    if causes.first()?.of_stale?.value >= SOLE_CAUSE_SHARE {
+        return None;
+    }
 
     let mut bars = Vec::new();
     for point in causes {
         bars.push(Bar {
-            name: capitalised(cause_in_words(point.cause)),
+            name: capitalised(cause_label(point.cause)),
             value: share(point.of_stale.as_ref()?),
             remark: String::new(),
         });
@@ -204,5 +216,5 @@ fn in_namespace(source: &Source, curves: &Curves) -> String {
     if source.case(0).namespaces.len() == 1 {
         return String::new();
     }
-    format!(" in {}", quoted(&curves.namespace))
+    format!(" in {}", escape(&curves.namespace))
 }

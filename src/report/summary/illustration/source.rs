@@ -1,19 +1,20 @@
-//! What charts are made from: the decision with its words, and the curves of its cases.
+//! What charts are made from: the values of the table, and the curves of the cases.
 
-use edgelag_experiment::{CaseSummary, Curves, FigureValue, Figures, Profile};
+use edgelag_experiment::{CaseResults, Curves, FigureValue};
 use edgelag_model::case::{Case, Figure, Goal, Selection, Unit};
 
 use crate::charts::Chart;
 use crate::charts::values::{Limit, Value, for_drawing};
-use crate::summary::DecidedRun;
-use crate::summary::wording::Wording;
+use crate::summary::sheet::Sheet;
+use crate::summary::{DecidedRun, Extent, tables};
 use crate::text::format::capitalised;
-use crate::text::numbers::{PER_MONTH, interval, limit};
+use crate::text::numbers::{interval, limit};
 
-/// Cases are positions in the profiles of the decision.
 pub(super) struct Source<'a> {
-    pub(super) run: DecidedRun<'a>,
-    pub(super) wording: Wording<'a>,
+    pub(super) run: &'a DecidedRun<'a>,
+    pub(super) sheet: Sheet<'a>,
+    /// The cases of the table, in its order.
+    pub(super) rows: Vec<usize>,
 }
 
 /// A chart, or what is said in its place.
@@ -28,91 +29,83 @@ pub(super) enum Shown {
 }
 
 impl<'a> Source<'a> {
-    pub(super) fn of(run: DecidedRun<'a>) -> Source<'a> {
-        Source {
-            run,
-            wording: run.wording(),
+    pub(super) fn new(run: &'a DecidedRun<'a>) -> Source<'a> {
+        let sheet = Sheet::new(run, Extent::Usual);
+        let rows = tables::rows(run, &sheet);
+        Source { run, sheet, rows }
+    }
+
+    /// The metrics of the table, in its order.
+    pub(super) fn tabled(&self) -> impl Iterator<Item = Selection> {
+        self.sheet.series.iter().map(|it| it.selection.clone())
+    }
+
+    /// The value of a case, as the table has it if it has the metric.
+    pub(super) fn get(&self, case: usize, selection: impl Into<Selection>) -> Option<FigureValue> {
+        let selection = selection.into();
+        match self.sheet.find(&selection) {
+            Some(series) => series.cells[case].value.clone().ok(),
+            None => self.run.candidate(case).value(selection).ok(),
         }
     }
 
-    pub(super) fn profile(&self, case: usize) -> &'a Profile {
-        &self.run.decision.profiles[case]
+    pub(super) fn results(&self, case: usize) -> CaseResults<'a> {
+        self.run.candidate(case).cases[0]
     }
 
     pub(super) fn case(&self, case: usize) -> &'a Case {
-        &self.run.scenario.cases[self.profile(case).position]
+        self.results(case).case
     }
 
-    pub(super) fn summary(&self, case: usize) -> Option<&'a CaseSummary> {
-        self.run.results.summary.case(&self.case(case).label)
-    }
-
-    pub(super) fn figures(&self, case: usize) -> Option<Figures<'a>> {
-        Some(Figures::new(self.case(case), self.summary(case)?))
-    }
-
-    /// The curves of each namespace.
-    pub(super) fn curves(&self, case: usize) -> impl Iterator<Item = &'a Curves> {
-        let label = &self.case(case).label;
-        self.run
-            .results
-            .curves
-            .iter()
-            .filter(move |curves| curves.case == *label)
-    }
-
-    /// The curves of the namespace whose value of a figure the answer has.
+    /// The curves of the namespace whose value of a figure the summary has.
     pub(super) fn curves_behind(&self, case: usize, figure: Figure) -> Option<&'a Curves> {
-        let namespace = self.profile(case).value(figure)?.namespace.as_deref();
-        let mut curves = self.curves(case);
-        curves.find(|curves| namespace.is_none_or(|name| name == curves.namespace))
+        let namespace = self.get(case, figure)?.namespace;
+        let mut curves = self.results(case).curves.iter();
+        curves.find(|curves| {
+            namespace
+                .as_ref()
+                .is_none_or(|name| *name == curves.namespace)
+        })
     }
 
     /// A value as the table has it.
-    pub(super) fn value(&self, selection: &Selection, value: &FigureValue) -> Value {
+    pub(super) fn value(&self, figure: Figure, value: &FigureValue) -> Value {
         let number = value.value();
         Value {
             number: number.is_finite().then(|| for_drawing(number)),
             is_at_least: value.is_at_least,
-            text: self.wording.value(selection, value).replace(PER_MONTH, ""),
-            interval: interval(selection.figure, value),
+            text: self.run.value_text(figure, value),
+            interval: interval(figure, value),
         }
     }
 
     /// The name of a figure as the title of an axis, with the unit that its ticks lack.
     pub(super) fn title(&self, selection: &Selection) -> String {
         let unit = match selection.figure.unit() {
-            Unit::Dollars => " in USD per month",
+            Unit::Dollars => " in USD",
             Unit::PerSecond => " per second",
             Unit::Bytes => " in bytes",
             Unit::BytesPerSecond => " in bytes per second",
             Unit::Share | Unit::Seconds | Unit::Count => "",
         };
-        capitalised(&self.wording.label_with_period(selection)) + unit
+        capitalised(&self.run.title(selection, None)) + unit
     }
 
     /// The limit for a figure; of several, the one that most cases miss.
     pub(super) fn limit(&self, selection: &Selection) -> Option<Limit> {
-        let decision = self.run.decision;
         let misses = |goal: &&Goal| {
-            let values = decision
-                .profiles
-                .iter()
-                .filter_map(|case| case.value(selection));
+            let values = self.values(selection);
             values.filter(|value| !goal.allows(value.value())).count()
         };
 
-        let of_figure = decision
-            .goals
-            .iter()
-            .rev()
-            .filter(|goal| goal.selection == *selection && goal.limit.is_finite());
+        let goals = self.run.goals.iter().copied().rev();
+        let of_figure = goals.filter(|goal| goal.selection == *selection && goal.limit.is_finite());
         let goal = of_figure.max_by_key(misses)?;
 
         Some(Limit {
             at: goal.limit,
             is_minimum: goal.operator.sets_minimum(),
-            label: format!("goal {}", limit(goal).replace(PER_MONTH, "")),
+            label: format!("must be {}", limit(goal)),
         })
     }
 
@@ -134,16 +127,15 @@ impl<'a> Source<'a> {
 
     /// Whether at least `least` cases have a value of a figure, and these do not all read the same.
     pub(super) fn varies(&self, selection: &Selection, least: usize) -> bool {
-        let values = self
-            .run
-            .decision
-            .profiles
-            .iter()
-            .filter_map(|profile| profile.value(selection));
-        let texts: Vec<String> = values
-            .map(|value| self.wording.value(selection, value))
+        let texts: Vec<String> = self
+            .values(selection)
+            .map(|value| self.run.value_text(selection.figure, &value))
             .collect();
-
         texts.len() >= least && texts.iter().any(|text| *text != texts[0])
+    }
+
+    fn values(&self, selection: &Selection) -> impl Iterator<Item = FigureValue> {
+        let cases = 0..self.run.decision.candidates.len();
+        cases.filter_map(move |case| self.get(case, selection))
     }
 }

@@ -1,72 +1,26 @@
 //! Many systems or variants by two figures.
 
-use std::cmp::Reverse;
-
 use itertools::Itertools;
 
-use edgelag_experiment::{Decision, Status, unbeaten};
-use edgelag_model::case::{Figure, Goal, Selection};
+use edgelag_experiment::Status;
+use edgelag_model::case::{Figure, Selection};
 
 use super::source::Source;
 use crate::charts::trade_off::{Dimension, NamedDot, TradeOff};
 use crate::charts::values::Quantity;
 use crate::charts::{Chart, Plot, Tone};
-use crate::summary::names::CaseKind;
-use crate::summary::wording::label;
+use crate::summary::sheet::{Role, Series};
+use crate::summary::text::counted;
 
 /// The chart by the figures of the verdict, and the one by the median in place of read p99.
 pub(super) const NAMES: [&str; 2] = ["trade-off", "trade-off-median"];
 
 /// Fewer cases are easier to compare in the table.
 const LEAST_CASES: usize = 5;
-/// The chart has this many of the first cases of the table.
-const MAX_CASES: usize = 100;
-
-/// The cases whose names are bold, and the title that follows from them.
-struct Highlight {
-    cases: Vec<usize>,
-    meaning: &'static str,
-    title: String,
-}
-
-impl Highlight {
-    fn of(source: &Source, shown: &[usize], [x, y]: [&Selection; 2]) -> Highlight {
-        let decision = source.run.decision;
-        let names = &source.wording.names;
-        let both = format!("{} and {}", label(x), label(y));
-        if !decision.goals.is_empty() || decision.objective.is_some() {
-            return Highlight {
-                cases: decision.verdict.chosen().to_vec(),
-                meaning: "the answer",
-                title: format!("The {}s by {both}", names.noun()),
-            };
-        }
-
-        // If none of them leads in one figure, none is behind in the other.
-        let cases = unbeaten(&decision.profiles, shown, [x, y]);
-        if !cases.is_empty() && unbeaten(&decision.profiles, &cases, [x, x]) == cases {
-            return Highlight {
-                title: format!("Best in both {both}: {}", names.group(&cases, "and")),
-                meaning: "the best",
-                cases,
-            };
-        }
-
-        Highlight {
-            cases,
-            meaning: "no other is better in both",
-            title: format!("No single {} is best in both {both}", names.noun()),
-        }
-    }
-}
 
 /// None for few cases, for settings and placements, and unless two figures differ.
 pub(super) fn charts(source: &Source) -> Vec<Chart> {
-    let has_names = matches!(
-        source.wording.names.kind(),
-        CaseKind::System | CaseKind::Variant
-    );
-    if !has_names {
+    if source.run.scenario.variants.is_empty() {
         return Vec::new();
     }
     let Some((x, y)) = figures(source) else {
@@ -84,30 +38,23 @@ pub(super) fn charts(source: &Source) -> Vec<Chart> {
 }
 
 fn chart(source: &Source, name: &str, x: &Selection, y: &Selection) -> Option<Chart> {
-    let decision = source.run.decision;
-    let mut cases = decision.shown.all_cases.clone();
-    cases.retain(|&case| {
-        let profile = source.profile(case);
-        !profile.assessment.is_forbidden()
-            && profile.value(x).is_some()
-            && profile.value(y).is_some()
-    });
-    cases.truncate(MAX_CASES);
-    if cases.len() < 2 {
+    let mut cases = source.rows.clone();
+    cases.retain(|&case| !source.run.candidate(case).assessment.is_forbidden());
+    cases.sort_by_key(|case| !source.run.decision.chosen.contains(case));
+
+    let dots: Vec<NamedDot> = cases
+        .iter()
+        .filter_map(|&case| dot(source, case, [x, y]))
+        .collect();
+    if dots.len() < 2 {
         return None;
     }
 
-    let highlight = Highlight::of(source, &cases, [x, y]);
-    cases.sort_by_key(|case| !highlight.cases.contains(case));
-    let dots: Vec<NamedDot> = cases
-        .iter()
-        .filter_map(|&case| dot(source, case, [x, y], &highlight.cases))
-        .collect();
-
+    let label = |selection| source.run.label(selection, None);
     Some(Chart {
         name: name.to_owned(),
-        subtitle: subtitle(source, &dots, highlight.meaning),
-        title: highlight.title,
+        subtitle: subtitle(source, &dots),
+        title: format!("The cases by {} and {}", label(x), label(y)),
         plot: Plot::TradeOff(TradeOff {
             x: dimension(source, x),
             y: dimension(source, y),
@@ -116,38 +63,25 @@ fn chart(source: &Source, name: &str, x: &Selection, y: &Selection) -> Option<Ch
     })
 }
 
-/// The figure of the goal that rejects the most cases; the first of several such goals.
-fn figure_of_hardest_goal(decision: &Decision) -> Option<Selection> {
-    let mut missed = Vec::new();
-    for profile in &decision.profiles {
-        if !profile.assessment.is_forbidden() {
-            let checks = profile.assessment.checks.iter();
-            missed.extend(checks.filter(|check| check.status == Status::Misses));
-        }
-    }
-
-    let misses = |goal: &Goal| {
-        missed
+/// The first two metrics that vary: that of the threshold that rejects the most cases, the others
+/// that the scenario asks about, and the main ones.
+fn figures(source: &Source) -> Option<(Selection, Selection)> {
+    let asked = source
+        .sheet
+        .series
+        .iter()
+        .filter(|it| !matches!(it.role, Role::Default | Role::Harm));
+    let failures = |it: &&Series| {
+        it.cells
             .iter()
-            .filter(|it| it.goal.selection == goal.selection)
+            .filter(|it| it.status == Some(Status::Misses))
             .count()
     };
-    let hardest = decision
-        .goals
-        .iter()
-        .min_by_key(|goal| Reverse(misses(goal)))?;
-    Some(hardest.selection.clone())
-}
-
-/// The figures of the hardest goal and the objective or, without those, the first two of the verdict.
-fn figures(source: &Source) -> Option<(Selection, Selection)> {
-    let decision = source.run.decision;
-    let of_goal = figure_of_hardest_goal(decision).into_iter();
-    let of_objective = decision
-        .objective
-        .iter()
-        .map(|objective| objective.selection.clone());
-    let of_verdict = decision.shown.subjects.iter().cloned();
+    let hardest = asked
+        .clone()
+        .rev()
+        .max_by_key(failures)
+        .filter(|it| failures(it) > 0);
     let usual = [
         Figure::StaleRate,
         Figure::READ_P99,
@@ -155,9 +89,10 @@ fn figures(source: &Source) -> Option<(Selection, Selection)> {
         Figure::Cost,
     ];
 
-    let all = of_goal
-        .chain(of_objective)
-        .chain(of_verdict)
+    let all = hardest
+        .into_iter()
+        .chain(asked)
+        .map(|it| it.selection.clone())
         .chain(usual.map(Selection::of));
     source
         .two_that_vary(all, LEAST_CASES)
@@ -173,12 +108,12 @@ fn dimension(source: &Source, selection: &Selection) -> Dimension {
     }
 }
 
-fn dot(source: &Source, case: usize, [x, y]: [&Selection; 2], bold: &[usize]) -> Option<NamedDot> {
-    let profile = source.profile(case);
-    let is_rejected = profile.assessment.status() == Status::Misses;
+fn dot(source: &Source, case: usize, [x, y]: [&Selection; 2]) -> Option<NamedDot> {
+    let is_rejected = source.run.candidate(case).assessment.status() == Status::Misses;
 
     // With a fault, the share covers only that time, but max staleness covers the whole run.
-    let staleness = [Figure::StaleRate, Figure::MAX_STALENESS].map(|figure| profile.value(figure));
+    let staleness =
+        [Figure::StaleRate, Figure::MAX_STALENESS].map(|figure| source.get(case, figure));
     let tone = if is_rejected || staleness.contains(&None) {
         Tone::Neutral
     } else if staleness
@@ -192,22 +127,22 @@ fn dot(source: &Source, case: usize, [x, y]: [&Selection; 2], bold: &[usize]) ->
     };
 
     Some(NamedDot {
-        name: source.wording.names.plain(case).to_owned(),
-        x: source.value(x, profile.value(x)?),
-        y: source.value(y, profile.value(y)?),
+        name: source.run.names.name(case),
+        x: source.value(x.figure, &source.get(case, x)?),
+        y: source.value(y.figure, &source.get(case, y)?),
         tone,
-        stands_out: bold.contains(&case),
+        stands_out: source.run.decision.chosen.contains(&case),
         is_rejected,
     })
 }
 
-fn subtitle(source: &Source, dots: &[NamedDot], bold_means: &str) -> String {
+fn subtitle(source: &Source, dots: &[NamedDot]) -> String {
     let mut hints = Vec::new();
     if dots.iter().any(|dot| dot.stands_out) {
-        hints.push(format!("Bold: {bold_means}."));
+        hints.push("Bold: the best.".to_owned());
     }
     if dots.iter().any(|dot| dot.is_rejected) {
-        hints.push("Grey: rejected; the table says why.".to_owned());
+        hints.push("Gray: rejected; the table says why.".to_owned());
     }
     if dots.iter().any(|dot| dot.tone == Tone::Old) {
         hints.push("Orange: reads can be stale.".to_owned());
@@ -219,11 +154,11 @@ fn subtitle(source: &Source, dots: &[NamedDot], bold_means: &str) -> String {
         hints.push("Ring: the true value may be higher.".to_owned());
     }
 
-    let left_out = source.run.decision.profiles.len() - dots.len();
+    let left_out = source.run.decision.candidates.len() - dots.len();
     if left_out > 0 {
         hints.push(format!(
             "Not drawn: {}; see the table.",
-            source.wording.names.count(left_out)
+            counted(&left_out.to_string(), "case")
         ));
     }
     hints.join(" ")

@@ -220,20 +220,6 @@ fn setting_point(data: &mut Data) -> Value {
     })
 }
 
-fn needed_time(data: &mut Data) -> Value {
-    json!({
-        "name": data.text(),
-        "curve": data.curve("x", curve_point),
-        "limit": data.maybe(Data::limit),
-        "present": mark(data),
-        "chosen": mark(data),
-    })
-}
-
-fn mark(data: &mut Data) -> Value {
-    json!({ "at": data.number(), "label": data.text() })
-}
-
 fn trade_off(data: &mut Data) -> Value {
     json!({ "x": dimension(data), "y": dimension(data), "cases": data.list(dot) })
 }
@@ -354,12 +340,6 @@ fn timelines() {
 #[ignore = "slow"]
 fn a_figure_over_a_setting() {
     assert_holds_for_any_data("setting", setting);
-}
-
-#[test]
-#[ignore = "slow"]
-fn broken_flows_over_a_time() {
-    assert_holds_for_any_data("needed_time", needed_time);
 }
 
 #[test]

@@ -26,7 +26,7 @@ fn run(scenario: &Scenario, execution: Execution, threads: usize) -> Output {
     let bundle = Bundle::new(scenario, &results);
 
     let mut manifest = bundle.description(&scenario.cases);
-    manifest["answer"] = serde_json::json!(bundle.answer(&bundle.decision(), Extent::Usual));
+    manifest["summary"] = serde_json::json!(bundle.summary(&bundle.decision(), Extent::Usual));
     for case in manifest["cases"].as_array_mut().expect("there are cases") {
         assert_eq!(case["execution"], execution.name());
         case.as_object_mut()

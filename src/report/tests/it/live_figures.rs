@@ -73,7 +73,7 @@ fn the_table_during_a_run_has_intervals_and_fits() {
     );
     assert!(tables[0].starts_with("1 trial "), "{}", tables[0]);
     assert!(
-        !tables[0].contains(" to ") && tables[1..].iter().all(|table| table.contains(" to ")),
+        !tables[0].contains('–') && tables[1..].iter().all(|table| table.contains('–')),
         "{tables:?}"
     );
 }

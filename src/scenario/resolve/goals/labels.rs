@@ -189,12 +189,12 @@ fn check_city_has_period(
         }
         _ => true,
     };
-    if !is_during_incident || selection.figure.is_of_sites() {
+    if !is_during_incident || selection.figure.has_phases_at_locations() {
         return Ok(());
     }
 
     let message =
-        "single locations have metrics only for the whole run, not during a fault or peak";
+        "single locations have this metric only for the whole run, not during a fault or peak";
     let help = "remove `location`, or write during=\"*\" for the whole run";
     Err(GoalError::new(location.value_range.clone(), message).help(help))
 }

@@ -23,10 +23,10 @@ use syntax::{GoalError, Scanner, collapse_spaces, remove_spaces};
 pub(crate) use labels::GoalContext;
 pub(crate) use names::is_metric;
 
-/// Gives a case the goals and the objective of its file.
+/// Gives a case the goals, the objective and the metrics to show of its file.
 ///
 /// # Errors
-/// The first error of each goal; if they have none, that of the objective.
+/// The first error of each goal; if they have none, that of the objective or of `show`.
 pub(crate) fn set_goals(
     case: &mut Case,
     file: &ScenarioFile,
@@ -36,8 +36,16 @@ pub(crate) fn set_goals(
     let goals = parse_goals(&file.require, document, &context)?;
     let objective = resolve_objective(file, document, &context)?;
 
+    let mut shown = Vec::new();
+    for text in &file.show {
+        let subject = parse_whole_subject(text.get_ref(), &context)
+            .map_err(|error| error.into_diagnostic(text, document))?;
+        shown.extend(subject.selections);
+    }
+
     case.goals = goals;
     case.objective = objective;
+    case.shown = shown;
     Ok(())
 }
 

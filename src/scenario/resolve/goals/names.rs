@@ -151,20 +151,11 @@ pub(crate) fn is_metric(word: &str) -> bool {
 
 /// The figure that tables show under this label, which is in lower case and has no underscores.
 fn figure_with_label(label: &str) -> Option<Figure> {
-    let mut figures: Vec<Figure> = Figure::all_named().collect();
-    for stat in Stat::ALL {
-        figures.extend([
-            Figure::Staleness(stat),
-            Figure::FlowTime(stat),
-            Figure::Read(stat),
-            Figure::Write(stat),
-        ]);
-    }
-    if let Some(figure) = figures.into_iter().find(|figure| figure.label() == label) {
+    let has_label = |figure: Figure| figure.label().replace('-', " ") == label.replace('-', " ");
+    if let Some(figure) = Figure::all().find(|&figure| has_label(figure)) {
         return Some(figure);
     }
 
-    // Detailed tables name a row by its operation, metric and statistic.
     for metric in METRICS {
         for &op in metric.ops {
             for &stat in metric.stats {
@@ -173,7 +164,7 @@ fn figure_with_label(label: &str) -> Option<Figure> {
                     metric: metric.id,
                     stat,
                 };
-                if Figure::Other(measure).label() == label {
+                if has_label(Figure::Other(measure)) {
                     return Some(Figure::from_measure(measure));
                 }
             }

@@ -35,7 +35,7 @@ fn each_figure_is_found_by_its_name_and_by_its_label() {
         Figure::Write(Stat::Mean),
     ];
 
-    for figure in Figure::all_named().chain(percentiles) {
+    for figure in Figure::all().chain(percentiles) {
         let name = figure.name();
         assert_eq!(figures(&format!("{name} == 0"), EXACT), [figure]);
 
@@ -139,7 +139,7 @@ fn a_complement_is_translated_with_its_limit() {
 /// operation if there is one.
 #[test]
 fn thresholds_and_files_use_the_same_names() {
-    for figure in Figure::all_named() {
+    for figure in Figure::all() {
         let name = figure.name();
         let metric = figure.main_measure().metric;
         let is_short_for_latency = metric == MetricName::Latency;

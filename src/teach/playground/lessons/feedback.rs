@@ -142,7 +142,7 @@ fn consequence(lesson: &Lesson, number: f64) -> Option<String> {
 
     let mut rows = results.summary().rows();
     let row = rows.find(|row| row.is_overall() && lesson.figure.measures(row.measure()))?;
-    let figure = Figure::all_named().find(|figure| figure.main_measure() == row.measure())?;
+    let figure = Figure::all().find(|figure| figure.main_measure() == row.measure())?;
     Some(format!(
         "{} with {}: {}.",
         lesson.goals.get(&figure.name())?,

@@ -3,9 +3,9 @@
 use serde::{Deserialize, Serialize};
 
 use edgelag_api::{Options, Results};
-use edgelag_experiment::{Check, Decision, Doubt, Status};
+use edgelag_experiment::{Check, Doubt, Status, digits_to_distinguish};
 use edgelag_model::case::Operator;
-use edgelag_report::{Chart, Extent, Statement, amount, interval, limit, value_text};
+use edgelag_report::{Chart, Extent, amount, interval, limit, value_text};
 use edgelag_stats::Estimate;
 
 use super::catalogue::lesson_named;
@@ -94,10 +94,9 @@ pub(crate) fn outcome(attempt: &Attempt) -> Result<Outcome, RequestError> {
     Ok(results.with_bundle(|bundle| {
         let decision = bundle.decision();
         let checks = decision
-            .profiles
+            .candidates
             .iter()
             .flat_map(|it| &it.assessment.checks);
-        let answer = bundle.answer(&decision, Extent::Usual);
         let mut charts = results.charts(&decision).into_iter();
         let chart = charts.find(|chart| Some(&chart.name) == lesson.chart.as_ref());
 
@@ -105,11 +104,9 @@ pub(crate) fn outcome(attempt: &Attempt) -> Result<Outcome, RequestError> {
             is_solved: checks
                 .clone()
                 .all(|check| status_in_lesson(check) == Status::Meets),
-            goals: checks
-                .map(|check| GoalLine::new(lesson, &decision, check))
-                .collect(),
+            goals: checks.map(|check| GoalLine::new(lesson, check)).collect(),
             chart: chart.map(Drawing::of),
-            verdict: answer.verdict.iter().map(Statement::to_sentence).collect(),
+            verdict: bundle.summary(&decision, Extent::Usual).lines,
             formula: formula(lesson, &results),
         }
     }))
@@ -157,7 +154,7 @@ fn formula(lesson: &Lesson, results: &Results) -> Option<FormulaText> {
 }
 
 impl GoalLine {
-    fn new(lesson: &Lesson, decision: &Decision, check: &Check) -> GoalLine {
+    fn new(lesson: &Lesson, check: &Check) -> GoalLine {
         let goal = &check.goal;
         let figure = goal.selection.figure;
         let label = lesson.goals.get(&figure.name()).cloned();
@@ -172,7 +169,7 @@ impl GoalLine {
             return line;
         };
 
-        let extra_digits = decision.extra_digits(&goal.selection, value.value());
+        let extra_digits = digits_to_distinguish(figure, value.value(), goal.limit);
         line.value = value_text(figure, value, extra_digits);
         if status_in_lesson(check) == Status::Undecided {
             line.interval = interval(figure, value);

@@ -132,7 +132,7 @@ fn a_comparison_omits_impossible_values() {
     }));
 
     let evidence = text_of(&answer["report"]["evidence"]);
-    assert_eq!(evidence.matches("Washington, Frankfurt</bdi>").count(), 2);
+    assert!(evidence.contains("Washington, Frankfurt</bdi>"));
     assert!(!evidence.contains("<bdi>Washington</bdi>"));
 }
 

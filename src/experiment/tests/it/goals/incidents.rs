@@ -89,31 +89,25 @@ fn a_peak_does_not_hide_random_outages() {
     assert_eq!(check("error_rate == 0", &text).status, Status::Misses);
 }
 
-/// Each of these is within its limit over the whole run, which says nothing about the fault.
+/// The hit ratio is within its limit over the whole run, which says nothing about the fault.
 #[test]
 fn values_of_the_whole_run_do_not_pass_for_those_during_a_fault() {
     let text = OUTAGE.replace(
         "keys.count = 100",
         "keys.count = 100\ncache.edge.ttl = '60s'",
     );
-    for (goal, of_whole_run) in [
-        ("hit_ratio > 50%", "hit_ratio{during=*} > 50%"),
-        (
-            "read{location=FRA}.p50 < 1s",
-            "read{location=FRA, during=*}.p50 < 1s",
-        ),
-    ] {
-        assert_eq!(check(goal, &text).status, Status::Undecided, "{goal}");
-        assert_eq!(check(of_whole_run, &text).status, Status::Meets, "{goal}");
-    }
+    assert_eq!(check("hit_ratio > 50%", &text).status, Status::Undecided);
+    assert_eq!(
+        check("hit_ratio{during=*} > 50%", &text).status,
+        Status::Meets
+    );
 }
 
-/// The summary has no rows for a city during a fault. The goal must not be met for that reason.
+/// The fault fails all reads for a minute, which is less than 1% of the run.
 #[test]
-fn a_goal_for_a_city_must_say_that_it_covers_the_whole_run() {
-    let said =
-        lab::try_load(&requiring(&["error_rate{location=FRA} < 2%"], OUTAGE), "").unwrap_err();
-    assert!(said.contains(r#"during="*""#), "{said}");
+fn a_goal_for_a_city_is_checked_during_the_fault() {
+    let during_fault = check("error_rate{location=FRA} < 2%", OUTAGE);
+    assert_eq!(during_fault.status, Status::Misses);
 
     let check = check("error_rate{location=FRA, during=*} < 2%", OUTAGE);
     assert_eq!(check.status, Status::Meets);
@@ -127,10 +121,7 @@ fn invalid_periods_are_refused() {
             "cost{during=outage} < 1 USD",
             "`cost` is reported only for the whole run",
         ),
-        (
-            "error_rate{during=outage, location=FRA} < 1%",
-            "only for the whole run",
-        ),
+        ("read{location=FRA}.p50 < 1s", "only for the whole run"),
     ] {
         let said = lab::try_load(&requiring(&[goal], OUTAGE), "").unwrap_err();
         assert!(said.contains(expected), "{said}");

@@ -144,7 +144,8 @@ fn a_city_without_answers_leaves_the_objective_unknown() {
         start = '0s'
         for = '10s'
     "}
-    .replace("keys.count = 1", "keys.count = 1\ntimeout = '150ms'");
+    .replace("keys.count = 1", "keys.count = 1\ntimeout = '150ms'")
+    .replace("location=\"each\"", "location=\"each\", during=\"*\"");
 
     for case in search(&[], &text) {
         assert_eq!(

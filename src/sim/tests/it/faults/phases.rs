@@ -10,7 +10,7 @@ use edgelag_model::case::{
     IncidentKind, Measure, MetricName, Phase, Stage, Stat, Timing, UnknownPhase,
 };
 use edgelag_model::workload::OpKind::{self, Read, Write};
-use edgelag_sim::counters::{Merge, Observations};
+use edgelag_sim::counters::{Merge, Observations, PhaseOutcomes};
 use edgelag_sim::{Execution, run_trial};
 use edgelag_stats::Estimate;
 use edgelag_test_support::generator::{Feature, Scenarios};
@@ -407,16 +407,25 @@ fn assert_phases_add_up(trial: &Observations, measured: Span) -> u64 {
 
             for kind in OpKind::ALL {
                 let whole = tally.all.op(kind);
-                let mut sum = stages[0].op(kind).clone();
-                sum.merge(stages[1].op(kind));
-                sum.merge(stages[2].op(kind));
+                let mut sum = PhaseOutcomes::default();
+                for phase in stages {
+                    sum.merge(&phase.outcomes(None, kind));
+                }
+                let latency: u128 = stages.iter().map(|it| it.latency(kind).sum()).sum();
 
-                assert_eq!(sum.latency.count(), whole.latency.count(), "{kind:?}");
-                assert_eq!(sum.latency.sum(), whole.latency.sum(), "{kind:?}");
+                assert_eq!(sum.answered, whole.latency.count(), "{kind:?}");
+                assert_eq!(latency, whole.latency.sum(), "{kind:?}");
                 assert_eq!(sum.failed, whole.failed, "{kind:?}");
                 assert_eq!(sum.stale.hits, whole.judged.stale, "{kind:?}");
                 assert_eq!(sum.stale.of, whole.judged.reads, "{kind:?}");
-                during += stages[Stage::During as usize].op(kind).started();
+                during += stages[Stage::During as usize]
+                    .outcomes(None, kind)
+                    .started();
+            }
+
+            for cause in 0..tally.all.causes.len() {
+                let stale: u64 = stages.iter().map(|phase| phase.causes[cause]).sum();
+                assert_eq!(stale, tally.all.causes[cause]);
             }
         }
     }

@@ -6,7 +6,10 @@ use std::ops::RangeInclusive;
 
 use edgelag_base::{KeyId, Time};
 use edgelag_experiment::{self as experiment, FigureValue, Figures, Missing, Summary};
-use edgelag_model::case::{Case, Cities, Figure, Period, Sample, Selection, Stat};
+use edgelag_model::case::{
+    Case, Cities, Figure, Measure, MetricName, Period, Sample, Selection, Stat,
+};
+use edgelag_model::workload::OpKind;
 use edgelag_sim::Execution;
 use edgelag_test_support::lab::{RESOLUTION, load_with};
 use edgelag_test_support::repository;
@@ -77,10 +80,30 @@ fn selections(case: &Case) -> Vec<(String, Selection)> {
         .last()
         .expect("clients are somewhere");
     let city = &case.locations[*last].name;
-    let staleness = [Stat::P50, Stat::P99].map(Figure::Staleness);
+    let others = [
+        Figure::Staleness(Stat::P50),
+        Figure::Staleness(Stat::P99),
+        Figure::WRITE_P50,
+        Figure::FLOW_P50,
+        Figure::FLOW_P99,
+        Figure::FlowRetries,
+        Figure::LongestOutage,
+        Figure::WaitingReads,
+        Figure::PrimaryReads,
+        Figure::Throughput,
+        Figure::Other(Measure::rate(OpKind::Read, MetricName::Polls)),
+        Figure::Other(Measure::rate(
+            OpKind::Read,
+            MetricName::MonotonicReadsViolations,
+        )),
+    ];
+    let main = Figure::DEFAULTS
+        .into_iter()
+        .filter(|it| it.harm().is_none())
+        .chain(others);
 
     let mut all = Vec::new();
-    for figure in Figure::all_named().chain(staleness) {
+    for figure in Figure::all().filter(|it| it.harm().is_some()).chain(main) {
         let whole_run = Selection::of(figure).in_period(Period::WholeRun);
         let in_city = whole_run.clone().in_cities(Cities::One(city.clone()));
         all.push((figure.name(), whole_run));

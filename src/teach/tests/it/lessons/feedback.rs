@@ -100,7 +100,7 @@ fn a_wrong_ttl_is_simulated() {
     let remark = feedback["remarks"][0].as_str().unwrap();
     let share = remark
         .strip_prefix("Readers who see an old price with 20 s: ")
-        .and_then(|rest| rest.strip_suffix(" %."));
+        .and_then(|rest| rest.strip_suffix("%."));
 
     let share: f64 = share.expect(remark).parse().unwrap();
     assert!((0.22..0.32).contains(&share), "{remark}");

@@ -1,0 +1,52 @@
+//! When two values of a metric differ.
+
+use edgelag_model::case::{Better, Figure, Unit};
+use edgelag_stats::{Outcomes, difference};
+
+use super::figures::FigureValue;
+use super::rounding::RESOLUTION;
+
+/// Two values differ only if their gap exceeds this share of the smaller one.
+const MIN_GAP: f64 = 0.05;
+
+/// The one rule for whether two cases differ: the interval of their difference excludes zero, and
+/// the gap exceeds 5%.
+pub fn are_different(figure: Figure, a: &FigureValue, b: &FigureValue) -> bool {
+    let (low, high) = difference_range(a, b);
+    (low > 0.0 || high < 0.0) && has_gap(figure, a.value(), b.value())
+}
+
+/// Whether more trials may show that two values differ, although they do not so far.
+pub(super) fn may_differ(figure: Figure, a: &FigureValue, b: &FigureValue) -> bool {
+    let (low, high) = difference_range(a, b);
+    let may_have_gap = |gap: f64| has_gap(figure, a.value(), (a.value() + gap).max(0.0));
+    // The interval of a maximum ends at a bound, which no trial moves.
+    !figure.is_maximum()
+        && !are_different(figure, a, b)
+        && (may_have_gap(low) || may_have_gap(high))
+}
+
+/// The interval of `b` − `a`. Cases share their random numbers, so their trials are compared in pairs.
+/// Values that have none for each trial, such as maxima, are compared by their own intervals.
+fn difference_range(a: &FigureValue, b: &FigureValue) -> (f64, f64) {
+    let paired = difference(&a.sampled(), &b.sampled(), Outcomes::MayDiffer);
+    let (a, b) = (a.range(), b.range());
+    paired.interval.unwrap_or((b.0 - a.1, b.1 - a.0))
+}
+
+/// Whether two values are far enough apart to matter, if both are exact.
+pub fn has_gap(figure: Figure, a: f64, b: f64) -> bool {
+    let has_resolution = matches!(figure.unit(), Unit::Share | Unit::Seconds);
+    if has_resolution && a.max(b) < RESOLUTION {
+        return false;
+    }
+
+    // A hit ratio of 90% means twice as many misses as one of 95%.
+    let is_complement = figure.unit() == Unit::Share && figure.better() == Better::Higher;
+    let (a, b) = if is_complement {
+        (1.0 - a, 1.0 - b)
+    } else {
+        (a, b)
+    };
+    (a - b).abs() > MIN_GAP * a.min(b)
+}

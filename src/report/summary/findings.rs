@@ -1,0 +1,405 @@
+//! The lines of a summary that state values: the worst harm, what `show` lists, and otherwise what
+//! differs most.
+
+use std::ptr;
+
+use itertools::Itertools;
+
+use edgelag_experiment::{FigureValue, are_different};
+use edgelag_model::case::{Better, Figure, Selection, Unit};
+
+use super::DecidedRun;
+use super::sheet::{Axis, Role, Series, Sheet};
+use super::text::{list, list_with};
+use crate::text::format::capitalised;
+use crate::text::numbers::{amount, number, percent};
+
+/// A line lists different values in up to this many characters, or else the best and the worst.
+const MAX_LIST_CHARACTERS: usize = 64;
+
+/// All differences from this factor on are large, and keep the order of the table.
+const LARGE_FACTOR: f64 = 10.0;
+
+/// The series with the gravest harm among the subjects that a reader may still choose.
+pub(super) fn worst_harm<'s>(run: &DecidedRun, sheet: &'s Sheet) -> Option<&'s Series<'s>> {
+    let focus = sheet.focus(run);
+    let gravity = |series: &Series| {
+        let harms = focus.iter().filter_map(|&it| series.cells[it].harm());
+        harms.max_by(f64::total_cmp)
+    };
+
+    // Of equal ones, `max_by` takes the last.
+    let harms = sheet
+        .series
+        .iter()
+        .rev()
+        .filter_map(|it| Some((it, gravity(it)?)));
+    let (series, _) = harms.max_by(|(_, a), (_, b)| a.total_cmp(b))?;
+    Some(series)
+}
+
+/// At most `room` lines, without the `harm` that already has one.
+pub(super) fn lines(
+    run: &DecidedRun,
+    sheet: &Sheet,
+    breakdown: Option<&Sheet>,
+    harm: Option<&Series>,
+    room: usize,
+) -> Vec<String> {
+    let is_new = |series: &&Series| harm.is_none_or(|it| it.selection != series.selection);
+    let with_role = |role| sheet.series.iter().filter(move |it| it.role == role);
+
+    let mut lines = if with_role(Role::Shown).next().is_some() {
+        let shown = with_role(Role::Shown).filter(is_new).map(|series| {
+            let by_part = breakdown.and_then(|it| Some((it, it.find(&series.selection)?)));
+            by_part.unwrap_or((sheet, series))
+        });
+        statements(run, shown.collect())
+    } else if !run.asks_nothing() {
+        Vec::new()
+    } else if sheet.axis == Axis::Single && breakdown.is_none() {
+        let flows = match harm {
+            Some(harm) if harm.figure().is_of_flows() => None,
+            _ => with_role(Role::Default).find(|it| it.figure().is_of_flows()),
+        };
+        let lines = [
+            flows.map(|it| statement(run, sheet, it)),
+            staleness(run, sheet),
+            latency(run, sheet),
+        ];
+        lines.into_iter().flatten().collect()
+    } else {
+        largest_differences(run, breakdown.unwrap_or(sheet), harm, room)
+    };
+    lines.truncate(room);
+    lines
+}
+
+/// Such as `25% of reads are stale (edge cache), for up to 10 s`.
+fn staleness(run: &DecidedRun, sheet: &Sheet) -> Option<String> {
+    let (rate, share) = sheet.only_value(Figure::StaleRate)?;
+    let of = run.qualifiers(&rate.selection, Some(share));
+    if share.is_guaranteed {
+        return Some(format!("Reads{of} are never stale"));
+    }
+
+    let cause = run.cause(0, &rate.selection);
+    let mut line = match cause {
+        Some(cause) => format!(
+            "{} of reads{of} are stale ({cause})",
+            percent(share.value())
+        ),
+        None if share.estimate.interval.is_some() => {
+            format!(
+                "No stale reads{of} seen (95% CI: up to {})",
+                percent(share.range().1)
+            )
+        }
+        None => format!("No stale reads{of} seen"),
+    };
+
+    if let Some((series, longest)) = sheet.only_value(Figure::MAX_STALENESS)
+        && longest.value() > 0.0
+    {
+        let time = amount(Figure::MAX_STALENESS, longest.value());
+        let lead = if cause.is_some() {
+            ","
+        } else {
+            ", but old values lasted"
+        };
+        line += &format!("{lead} for up to {time}");
+
+        let own_cause = run
+            .cause(0, &series.selection)
+            .filter(|&it| Some(it) != cause);
+        let bound = longest.is_at_least.then(|| match longest.range() {
+            (_, f64::INFINITY) => "longer is possible".to_owned(),
+            (_, bound) => format!("{} is possible", amount(Figure::MAX_STALENESS, bound)),
+        });
+        let remarks = own_cause
+            .map(str::to_owned)
+            .into_iter()
+            .chain(bound)
+            .join("; ");
+        if !remarks.is_empty() {
+            line += &format!(" ({remarks})");
+        }
+    }
+    Some(line)
+}
+
+/// Such as `Read latency: p50 4.8 ms, p99 145 ms`; that of writes if nothing is read.
+fn latency(run: &DecidedRun, sheet: &Sheet) -> Option<String> {
+    let line = |median: Figure, tail: Figure| {
+        let (series, p99) = sheet.only_value(tail)?;
+        let of_median = Selection {
+            figure: median,
+            ..series.selection.clone()
+        };
+        let p50 = &run.candidate(0).value(of_median).ok()?;
+        Some(format!(
+            "{}{}: p50 {}, p99 {}",
+            capitalised(&median.label_without_stat()),
+            run.qualifiers(&series.selection, None),
+            run.value_text(median, p50),
+            run.value_text(tail, p99)
+        ))
+    };
+    line(Figure::READ_P50, Figure::READ_P99).or_else(|| line(Figure::WRITE_P50, Figure::WRITE_P99))
+}
+
+/// The lines of the metrics that differ most, in the order of the table.
+fn largest_differences(
+    run: &DecidedRun,
+    sheet: &Sheet,
+    harm: Option<&Series>,
+    room: usize,
+) -> Vec<String> {
+    let focus = sheet.focus(run);
+    let mut differing: Vec<&Series> = sheet
+        .series
+        .iter()
+        .filter(|it| it.differs(&focus))
+        .collect();
+    if differing.is_empty() {
+        let compared = sheet.series.iter().filter(|it| it.ranked(&focus).len() > 1);
+        let labels = compared
+            .map(|it| it.figure().label_without_stat())
+            .unique()
+            .collect_vec();
+        let line = format!("No clear difference in {}", list_with(&labels, "or"));
+        return Vec::from_iter((!labels.is_empty()).then_some(line));
+    }
+
+    differing.retain(|series| harm.is_none_or(|it| it.selection != series.selection));
+    differing.sort_by(|a, b| {
+        let by_harm = b.has_harm().cmp(&a.has_harm());
+        by_harm.then(factor(b, &focus).total_cmp(&factor(a, &focus)))
+    });
+
+    // Another percentile of the same times would add little.
+    let subject = |it: &&Series| {
+        (
+            it.figure().label_without_stat(),
+            it.selection.namespace.clone(),
+            it.selection.flow.clone(),
+            it.selection.cities.clone(),
+        )
+    };
+    let largest: Vec<&Series> = differing
+        .into_iter()
+        .unique_by(subject)
+        .take(room)
+        .collect();
+    let in_order = sheet
+        .series
+        .iter()
+        .filter(|&it| largest.iter().any(|&large| ptr::eq(large, it)));
+    statements(run, in_order.map(|series| (sheet, series)).collect())
+}
+
+/// How many times the highest value is the lowest, up to [`LARGE_FACTOR`]. A change among tiny
+/// values, such as from zero to 0.01%, is no large one.
+fn factor(series: &Series, subjects: &[usize]) -> f64 {
+    const TINY_SHARE: f64 = 0.001;
+
+    let figure = series.figure();
+    let is_share = figure.unit() == Unit::Share;
+    let values = series.ranked(subjects).into_iter().map(|(_, it)| {
+        // A hit ratio of 90% means ten times as many misses as one of 99%.
+        let is_complement = is_share && figure.better() == Better::Higher;
+        if is_complement {
+            1.0 - it.value()
+        } else {
+            it.value()
+        }
+    });
+
+    let (lowest, highest) = values.minmax().into_option().unwrap_or_default();
+    let floor = if is_share { TINY_SHARE } else { figure.floor() };
+    (highest / lowest.max(floor)).min(LARGE_FACTOR)
+}
+
+/// A line for each series, except that those which follow the one number that varies share one.
+fn statements(run: &DecidedRun, all: Vec<(&Sheet, &Series)>) -> Vec<String> {
+    let mut trends = Vec::new();
+    let mut lines = Vec::new();
+    for (sheet, series) in all {
+        match trend(run, sheet, series) {
+            Some(trend) => trends.push(trend),
+            None => lines.push(statement(run, sheet, series)),
+        }
+    }
+
+    if let Some(ends) = run.names.ends()
+        && !trends.is_empty()
+    {
+        lines.insert(0, format!("{}: {}", capitalised(&ends), trends.join(", ")));
+    }
+    lines.into_iter().unique().collect()
+}
+
+/// Such as `hit ratio 32% → 99.3%`; `None` unless the ends of the one number that varies have the
+/// best and the worst value.
+fn trend(run: &DecidedRun, sheet: &Sheet, series: &Series) -> Option<String> {
+    let focus = sheet.focus(run);
+    let is_whole_axis = sheet.axis == Axis::Cases && focus.len() == sheet.subjects.len();
+    if !is_whole_axis || !run.names.is_ordered() || !series.differs(&focus) {
+        return None;
+    }
+
+    let first = series.cells.first()?.value.as_ref().ok()?;
+    let last = series.cells.last()?.value.as_ref().ok()?;
+    let (low, high) = (
+        first.value().min(last.value()),
+        first.value().max(last.value()),
+    );
+    let is_between = |it: &FigureValue| {
+        (low..=high).contains(&it.value())
+            || series.are_alike(it, first)
+            || series.are_alike(it, last)
+    };
+
+    let text = |value| run.value_text(series.figure(), value);
+    let title = run.title(&series.selection, None);
+    series
+        .values()
+        .all(is_between)
+        .then(|| format!("{title} {} → {}", text(first), text(last)))
+}
+
+/// The line of one series.
+pub(super) fn statement(run: &DecidedRun, sheet: &Sheet, series: &Series) -> String {
+    let figure = series.figure();
+    let focus = sheet.focus(run);
+    let ranked = series.ranked(&focus);
+    let title = match (sheet.axis, &ranked[..]) {
+        (Axis::Phases | Axis::Namespaces, _) => run.label(&series.selection, None),
+        (_, [(_, only)]) => run.title(&series.selection, Some(only)),
+        _ => run.title(&series.selection, None),
+    };
+
+    let rest = match ranked[..] {
+        [] => focus
+            .first()
+            .map(|&it| run.cell_text(&series.cells[it]))
+            .unwrap_or_default(),
+        [(subject, value)] => {
+            let mut text = run.value_text(figure, value);
+            text += &match sheet.axis {
+                Axis::Single => String::new(),
+                Axis::Cases => format!(" with {}", sheet.subjects[subject].name),
+                Axis::Namespaces => format!(" in {}", sheet.subjects[subject].name),
+                Axis::Phases => format!(" {}", sheet.subjects[subject].name),
+            };
+            let cause = run.cause(
+                sheet.subjects[subject].case,
+                &series.cells[subject].selection,
+            );
+            text.extend(cause.map(|it| format!(" ({it})")));
+            text
+        }
+        _ if !series.differs(&focus) => {
+            let values = run.values_text(figure, ranked.iter().map(|&(_, value)| value));
+            format!("{values} (no clear difference)")
+        }
+        _ => change(run, sheet, series, &ranked)
+            .unwrap_or_else(|| tiers(run, sheet, series, &ranked)),
+    };
+    format!("{}: {rest}", capitalised(&title))
+}
+
+/// Such as `0.45/s → 0.016/s with shared (28× lower)`: from the first of two cases to the other, or
+/// from before a fault to the phase that is worst. `None` for other subjects.
+fn change(
+    run: &DecidedRun,
+    sheet: &Sheet,
+    series: &Series,
+    ranked: &[(usize, &FigureValue)],
+) -> Option<String> {
+    let figure = series.figure();
+    let preposition = match sheet.axis {
+        Axis::Cases if sheet.subjects.len() == 2 => "with ",
+        Axis::Phases => "",
+        _ => return None,
+    };
+
+    let from = series.cells[0].value.as_ref().ok()?;
+    let mut ends = ranked.last().into_iter().chain(ranked.first());
+    let &(subject, to) = ends.find(|(_, to)| are_different(figure, from, to))?;
+
+    let times = from.value().max(to.value()) / from.value().min(to.value());
+    let direction = if to.value() > from.value() {
+        "higher"
+    } else {
+        "lower"
+    };
+    let size = match times {
+        _ if figure.unit() == Unit::Share || !times.is_finite() => String::new(),
+        _ if from.is_at_least || to.is_at_least => String::new(),
+        2.0.. => format!(" ({}× {direction})", number(times)),
+        _ => format!(
+            " ({} {direction})",
+            percent((to.value() / from.value() - 1.0).abs())
+        ),
+    };
+
+    let (from, to) = (run.value_text(figure, from), run.value_text(figure, to));
+    Some(format!(
+        "{from} → {to} {preposition}{}{size}",
+        sheet.subjects[subject].name
+    ))
+}
+
+/// Such as `best never (every strict quorum), worst 6.2% (R=1, W=1)`.
+fn tiers(
+    run: &DecidedRun,
+    sheet: &Sheet,
+    series: &Series,
+    ranked: &[(usize, &FigureValue)],
+) -> String {
+    let mut parts = Vec::new();
+    let mut rest = ranked;
+    while let Some(&(_, best)) = rest.first() {
+        let alike = rest.iter().take_while(|(_, it)| series.are_alike(best, it));
+        let (tier, worse) = rest.split_at(alike.count().max(1));
+        rest = worse;
+
+        let subjects = tier
+            .iter()
+            .map(|&(subject, _)| subject)
+            .sorted()
+            .collect_vec();
+        let values = run.values_text(series.figure(), tier.iter().map(|&(_, value)| value));
+        parts.push(format!("{values} ({})", group_name(run, sheet, &subjects)));
+    }
+
+    let all = parts.join(", ");
+    match &parts[..] {
+        [best, _, .., worst] if all.chars().count() > MAX_LIST_CHARACTERS => {
+            match series.figure().better() {
+                Better::Neither => format!("lowest {best}, highest {worst}"),
+                Better::Lower | Better::Higher => format!("best {best}, worst {worst}"),
+            }
+        }
+        _ => all,
+    }
+}
+
+/// The name of some subjects, which are in ascending order.
+fn group_name(run: &DecidedRun, sheet: &Sheet, subjects: &[usize]) -> String {
+    let mechanism = &sheet.subjects[subjects[0]].mechanism;
+    let with_mechanism = sheet
+        .subjects
+        .iter()
+        .positions(|it| it.mechanism == *mechanism);
+    if subjects.len() > 2 && !mechanism.is_empty() && with_mechanism.eq(subjects.iter().copied()) {
+        return format!("every {mechanism}");
+    }
+    if sheet.axis == Axis::Cases {
+        return run.names.group(subjects);
+    }
+
+    let names = subjects.iter().map(|&it| sheet.subjects[it].name.clone());
+    list(&names.collect_vec())
+}

@@ -1,0 +1,630 @@
+//! What was simulated: system, traffic, flows, faults, assumptions and trials. What varies between
+//! the cases is left to their names.
+
+use std::ops::Range;
+
+use indexmap::IndexMap;
+use itertools::Itertools;
+use serde::{Deserialize, Serialize};
+
+use edgelag_base::{LocationIx, NamespaceIx, Span, Time};
+use edgelag_experiment::Candidate;
+use edgelag_model::cache::{Tier, TierSpec};
+use edgelag_model::case::{Case, Figure, Flow, FlowStep, Incident, IncidentKind, Stream, Timing};
+use edgelag_model::faults::{FaultEffect, FaultKind};
+use edgelag_model::price::{CostItem, Price};
+use edgelag_model::replication::PolicyKind;
+use edgelag_model::station::{ServerRole, StationOwner};
+use edgelag_model::topology;
+use edgelag_model::workload::{ArrivalProcess, PopularitySpec};
+use edgelag_scenario::Topic;
+use edgelag_scenario::text::escape;
+
+use super::DecidedRun;
+use super::names::{arriving_clients, clients, policy_name, regular_rate};
+use super::sample::sample_in_words;
+use super::text::{counted, list, list_with};
+use crate::text::names::city;
+use crate::text::numbers::{amount, exact_time, number, percent, range, with_separators};
+
+/// Of more locations, the text gives their number instead of their names.
+const MAX_LOCATIONS: usize = 5;
+/// Further namespaces, flows, faults and peaks are only counted.
+const MAX_ITEMS: usize = 4;
+
+/// One line of the setup.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Fact {
+    /// One word, such as `Traffic`.
+    pub label: String,
+    /// The rest of the line.
+    pub text: String,
+}
+
+impl Fact {
+    /// Stands between the phrases of a text.
+    pub(super) const SEPARATOR: &str = " · ";
+
+    /// A line that begins with `label`.
+    pub fn new(label: &str, text: String) -> Fact {
+        Fact {
+            label: label.to_owned(),
+            text,
+        }
+    }
+}
+
+pub(super) fn facts(run: &DecidedRun) -> Vec<Fact> {
+    let candidates = &run.decision.candidates;
+    if candidates.is_empty() {
+        return Vec::new();
+    }
+
+    let joined = |phrases: Vec<String>| vec![phrases.join(Fact::SEPARATOR)];
+    let lines = [
+        ("System", systems(run)),
+        ("Traffic", joined(traffic(candidates))),
+        ("Flow", at_most_few(flows(candidates))),
+        ("Fault", in_all_cases(candidates, faults)),
+        ("Peak", in_all_cases(candidates, |it| peaks(it.case()))),
+        ("Assumed", joined(assumptions(run))),
+        ("Run", joined(trials(run))),
+    ];
+
+    let mut facts = Vec::new();
+    for (label, texts) in lines {
+        let texts = texts.into_iter().filter(|text| !text.is_empty());
+        facts.extend(texts.map(|text| Fact::new(label, text)));
+    }
+    facts
+}
+
+/// The faults and peaks of these cases with their times; `None` if they differ between the cases.
+pub(super) fn incidents_in_words(candidates: &[&Candidate]) -> Option<String> {
+    let both = |it: &&Candidate| [faults(it), peaks(it.case())].concat();
+    let all = candidates.iter().map(both).all_equal_value().ok()?;
+    Some(at_most_few(all).join("; "))
+}
+
+/// The intervals cover only chance, so the reader has to learn the error of the network model.
+pub(super) fn accuracy(cases: &[&Case]) -> Option<String> {
+    let profile = cases.first()?.network.profile_in_use()?;
+    let Some(accuracy) = profile.accuracy() else {
+        return Some("Round trips are computed from distances, not measured.".to_owned());
+    };
+    Some(format!(
+        "Round trips are computed from distances, and typically differ by {} from {}. The \
+         intervals do not include this error.",
+        percent(accuracy.median_error),
+        accuracy.source
+    ))
+}
+
+/// The phrases that hold for all cases.
+fn common_to(
+    candidates: &[Candidate],
+    describe: impl Fn(&Candidate) -> Vec<String>,
+) -> Vec<String> {
+    let mut common = describe(&candidates[0]);
+    for candidate in &candidates[1..] {
+        let phrases = describe(candidate);
+        common.retain(|phrase| phrases.contains(phrase));
+    }
+    common
+}
+
+/// The lines that all cases have, and a remark if some have others.
+fn in_all_cases(candidates: &[Candidate], describe: fn(&Candidate) -> Vec<String>) -> Vec<String> {
+    let common = common_to(candidates, describe);
+    let has_others = candidates
+        .iter()
+        .any(|it| describe(it).len() > common.len());
+
+    let mut lines = at_most_few(common);
+    lines.extend(has_others.then(|| "differs between the cases".to_owned()));
+    lines
+}
+
+fn at_most_few(mut lines: Vec<String>) -> Vec<String> {
+    if lines.len() > MAX_ITEMS {
+        let more = lines.len() - (MAX_ITEMS - 1);
+        lines.truncate(MAX_ITEMS - 1);
+        lines.push(format!("and {more} more"));
+    }
+    lines
+}
+
+/// A line for each namespace.
+fn systems(run: &DecidedRun) -> Vec<String> {
+    let candidates = &run.decision.candidates;
+    let namespaces = &candidates[0].case().namespaces;
+
+    let mut lines = Vec::new();
+    for (position, namespace) in namespaces.iter().enumerate() {
+        let index = NamespaceIx::from_position(position);
+        let mut phrases = common_to(candidates, |candidate| {
+            let case = candidate.case();
+            if case
+                .namespaces
+                .get(position)
+                .is_none_or(|it| it.name != namespace.name)
+            {
+                return Vec::new();
+            }
+            let preset = run.scenario.presets[candidate.position()].get(&namespace.name);
+            let title = preset.map(|preset| preset.title.to_owned());
+            title.into_iter().chain(store(case, index)).collect()
+        });
+
+        // Latencies compare only as far as the locations do.
+        if !phrases.iter().any(|it| it.starts_with(STORED_IN)) {
+            phrases.push("replica locations differ between the cases".to_owned());
+        }
+        let text = phrases.join(Fact::SEPARATOR);
+        lines.push(match namespaces.len() {
+            1 => text,
+            _ => format!("{}: {text}", escape(&namespace.name)),
+        });
+    }
+    at_most_few(lines)
+}
+
+const STORED_IN: &str = "stored in";
+
+fn store(case: &Case, index: NamespaceIx) -> Vec<String> {
+    let namespace = &case.namespaces[index];
+    let mut policy = policy_name(namespace).to_owned();
+    if let PolicyKind::Quorum(quorum) = namespace.policy.kind()
+        && namespace.placement.count() > 1
+    {
+        let sizes = quorum.sizes_in_scope();
+        policy += &format!(" (R={}, W={})", sizes.r, sizes.w);
+    }
+
+    let replicas = namespace.placement.at.iter().copied();
+    let names = locations(case, replicas).into_iter().sorted().collect_vec();
+    let mut phrases = vec![policy, format!("{STORED_IN} {}", list_or_count(&names))];
+
+    for tier in Tier::ALL {
+        phrases.extend(namespace.tier(tier).map(|rules| cache(tier, rules)));
+    }
+    phrases.extend(servers(case, index));
+    phrases
+}
+
+/// Such as `edge cache (TTL 10 s, purges)`.
+fn cache(tier: Tier, spec: &TierSpec) -> String {
+    let time = |span: Span| exact_time(span.as_secs_f64());
+
+    let mut rules = Vec::new();
+    if !spec.ttl.is_never() {
+        rules.push(format!("TTL {}", time(spec.ttl.mean)));
+    }
+    rules.extend(
+        spec.ttl_capped
+            .then(|| "TTL capped by the next tier".to_owned()),
+    );
+    rules.extend(
+        spec.sliding_ttl
+            .map(|it| format!("sliding TTL {}", time(it))),
+    );
+    rules.extend(
+        spec.refresh_every
+            .map(|it| format!("refresh every {}", time(it))),
+    );
+    if rules.is_empty() {
+        rules.push("no TTL".to_owned());
+    }
+    rules.extend(spec.purge.as_ref().map(|purge| {
+        if purge.may_be_lost() {
+            format!("purges, {} lost", percent(purge.loss.as_f64()))
+        } else {
+            "purges".to_owned()
+        }
+    }));
+
+    let rules = rules.join(", ");
+    match spec.sub_caches {
+        ..=1 => format!("{} cache ({rules})", tier.name()),
+        count => format!("{count} {} caches per location ({rules})", tier.name()),
+    }
+}
+
+/// A phrase for each kind of pool that has a limited number of servers.
+fn servers(case: &Case, index: NamespaceIx) -> Vec<String> {
+    let mut counts: IndexMap<&str, Vec<u32>> = IndexMap::new();
+    for station in case.stations.iter().filter(|it| it.serves(index)) {
+        let owner = match station.owner {
+            StationOwner::Site => "location",
+            StationOwner::Namespace(_, ServerRole::Replicas) => "replica",
+            StationOwner::Namespace(_, ServerRole::Edge) => "edge cache",
+            StationOwner::Namespace(_, ServerRole::Upper) => "upper cache",
+        };
+        counts.entry(owner).or_default().extend(station.servers);
+    }
+
+    let phrase = |(owner, counts): (&str, Vec<u32>)| {
+        let (fewest, most) = counts.into_iter().minmax().into_option()?;
+        let count = range(&fewest.to_string(), &most.to_string());
+        Some(format!("{} per {owner}", counted(&count, "server")))
+    };
+    counts.into_iter().filter_map(phrase).collect()
+}
+
+fn traffic(candidates: &[Candidate]) -> Vec<String> {
+    common_to(candidates, |candidate| {
+        let case = candidate.case();
+        let mut phrases = Vec::new();
+
+        // The rates of a closed loop are a result.
+        if case.closed_loop_clients().next().is_some() {
+            phrases.push("closed-loop clients".to_owned());
+        } else {
+            phrases.push(rate(regular_rate(case, Stream::reads_per_second), "read"));
+            phrases.push(rate(regular_rate(case, Stream::writes_per_second), "write"));
+        }
+
+        let users = arriving_clients(case).flat_map(|it| it.at.iter().copied());
+        phrases.push(format!(
+            "from {}",
+            list_or_count(&locations(case, users.unique()))
+        ));
+        phrases.push(keys(case));
+
+        let mut streams = arriving_clients(case).flat_map(|it| &it.streams);
+        if streams.any(|stream| stream.process.follows_day()) {
+            phrases.push("follows the time of day".to_owned());
+        }
+        // The intervals then do not cover the variation of the traffic.
+        if arriving_clients(case).all(|it| it.trace.is_some()) {
+            phrases.push("the same trace in each trial".to_owned());
+        }
+        phrases
+    })
+}
+
+/// In the shortest unit of time in which something happens at least about once.
+fn rate(per_second: f64, noun: &str) -> String {
+    const UNITS: [(&str, f64); 4] = [("s", 1.0), ("min", 60.0), ("h", 3_600.0), ("day", 86_400.0)];
+
+    if per_second == 0.0 {
+        return format!("no {noun}s");
+    }
+    let fitting = UNITS
+        .into_iter()
+        .find(|(_, seconds)| per_second * seconds > 0.99);
+    let (unit, seconds) = fitting.unwrap_or(UNITS[3]);
+    format!("{}/{unit}", counted(&number(per_second * seconds), noun))
+}
+
+/// The number of keys and, if all readers agree on it, their popularity.
+fn keys(case: &Case) -> String {
+    let count = counted(&with_separators(case.declared_keys() as f64), "key");
+    let of_readers = clients(case).filter_map(|it| it.read_keys.as_ref());
+    let popularity = match of_readers.map(|it| it.popularity.spec()).all_equal_value() {
+        Ok(PopularitySpec::Uniform) if case.declared_keys() > 1 => "equally popular".to_owned(),
+        Ok(PopularitySpec::Zipf(exponent)) => format!("Zipf {exponent}"),
+        Ok(PopularitySpec::HotSpot { .. }) => "with a hot spot".to_owned(),
+        Ok(PopularitySpec::Latest { .. }) => "the latest are popular".to_owned(),
+        Ok(PopularitySpec::Uniform) | Err(_) => return count,
+    };
+    format!("{count} ({popularity})")
+}
+
+/// A line for each client with steps, with as many details as all cases share.
+fn flows(candidates: &[Candidate]) -> Vec<String> {
+    let mut lines = Vec::new();
+    for flow in &candidates[0].case().flows {
+        let forms = common_to(candidates, |candidate| {
+            let case = candidate.case();
+            let same = case.flows.iter().find(|other| other.name == flow.name);
+            same.map_or_else(Vec::new, |same| forms_of_flow(case, same))
+        });
+        let form = forms
+            .first()
+            .map_or("differs between the cases", String::as_str);
+        lines.push(format!("{}: {form}", escape(&flow.name)));
+    }
+    lines
+}
+
+/// The steps of a flow with their details, and without them.
+fn forms_of_flow(case: &Case, flow: &Flow) -> Vec<String> {
+    let steps = |describe: fn(&Case, &FlowStep) -> String| {
+        flow.steps
+            .iter()
+            .map(|step| describe(case, step))
+            .join(", then ")
+    };
+    let users = &case.populations[flow.steps[0].population].at;
+    let origin = list_or_count(&locations(case, users.iter().copied()));
+    vec![
+        format!("from {origin}, {}", steps(step_with_details)),
+        steps(bare_step),
+    ]
+}
+
+fn bare_step(case: &Case, step: &FlowStep) -> String {
+    let key = step
+        .key_name
+        .as_ref()
+        .unwrap_or(&case.namespaces[step.namespace].name);
+    format!("{} {}", step.kind.name(), escape(key))
+}
+
+/// Such as `read db in Tokyo after 200 ms (3 retries)`.
+fn step_with_details(case: &Case, step: &FlowStep) -> String {
+    let time = |span: Span| exact_time(span.as_secs_f64());
+
+    let mut text = bare_step(case, step);
+    if !step.at.is_empty() {
+        let names = locations(case, step.at.iter().copied());
+        text += &match &names[..] {
+            [only] => format!(" in {only}"),
+            _ => format!(" in one of {} locations", step.at.len()),
+        };
+    }
+    if let Some(after) = &step.after {
+        text += &match (after.least(), after.most()) {
+            (least, most) if least == most => format!(" after {}", time(most)),
+            (_, Span::MAX) => {
+                let median = amount(Figure::FLOW_P50, after.median().as_secs_f64());
+                format!(" after a random time (median {median})")
+            }
+            (least, most) => format!(" after {} to {}", time(least), time(most)),
+        };
+    }
+
+    let mut remarks = Vec::new();
+    if step.keys > 1 {
+        remarks.push(format!("{} keys", step.keys));
+    }
+    if let Some(requirement) = step.requirement {
+        let keep = requirement.keep.filter(|&keep| keep > Span::ZERO);
+        remarks.extend(keep.map(|keep| format!("old versions kept for {}", time(keep))));
+        if requirement.by_version {
+            remarks.push("by version".to_owned());
+        }
+    }
+    remarks.extend(step.retries.map(|rule| match rule.retries {
+        1 => "1 retry".to_owned(),
+        count => format!("{count} retries"),
+    }));
+
+    if remarks.is_empty() {
+        return text;
+    }
+    format!("{text} ({})", remarks.join(", "))
+}
+
+/// A line for each fault. With `any_of`, it names each location that is lost in turn.
+fn faults(candidate: &Candidate) -> Vec<String> {
+    let mut targets: IndexMap<(String, FaultKind, String), Vec<String>> = IndexMap::new();
+    for results in candidate.cases.iter().sorted_by_key(|it| it.position) {
+        let case = results.case;
+        for incident in case.incidents() {
+            if let IncidentKind::Fault(kind) = incident.kind {
+                let key = (escape(&incident.name), kind, when(case, &incident.timing));
+                let target = list_or_count(&fault_locations(case, &incident));
+                targets.entry(key).or_default().push(target);
+            }
+        }
+    }
+
+    let mut lines = Vec::new();
+    for ((name, kind, when), targets) in targets {
+        let targets = targets.into_iter().unique().collect_vec();
+        let rule = if targets.len() > 1 {
+            "; the worst counts"
+        } else {
+            ""
+        };
+        let what = fault_words(kind, &list_with(&targets, "or"));
+        lines.push(format!("{name}: {what} {when}{rule}"));
+    }
+    lines
+}
+
+fn peaks(case: &Case) -> Vec<String> {
+    let incidents = case.incidents();
+    let peaks = incidents.iter().filter(|incident| incident.kind.is_peak());
+    let texts = peaks.map(|peak| {
+        let of_all_traffic = case.peaks.iter().find(|known| known.name == peak.name);
+        let size = match of_all_traffic {
+            Some(known) if peak.kind == IncidentKind::Peak => {
+                format!("{}× the traffic", number(known.factor))
+            }
+            _ if peak.kind == IncidentKind::FlashCrowd => {
+                format!("{} more reads/s", number(added_rate(case, peak)))
+            }
+            _ => format!("bursts of {} operations/s", number(added_rate(case, peak))),
+        };
+        format!(
+            "{}: {size} {}",
+            escape(&peak.name),
+            when(case, &peak.timing)
+        )
+    });
+    texts.unique().collect()
+}
+
+/// The operations per second at the height of a flash crowd or a burst, in all locations together.
+fn added_rate(case: &Case, peak: &Incident) -> f64 {
+    let mut total = 0.0;
+    for population in clients(case) {
+        for stream in &population.streams {
+            let name = match &stream.crowd {
+                Some(crowd) => &crowd.name,
+                None => &population.name,
+            };
+            if let ArrivalProcess::Pulses { rate, .. } = stream.process
+                && *name == peak.name
+            {
+                total += rate;
+            }
+        }
+    }
+    total
+}
+
+fn fault_words(kind: FaultKind, locations: &str) -> String {
+    match kind {
+        FaultKind::ReplicaDown => format!("replica in {locations} down"),
+        FaultKind::SiteDown => format!("{locations} down"),
+        FaultKind::SiteSlow => format!("{locations} slow"),
+        FaultKind::Partition => format!("{locations} partitioned"),
+        FaultKind::LinkDown => format!("link {locations} down"),
+        FaultKind::LinkSlow => format!("link {locations} slow"),
+        FaultKind::LinkLossy => format!("link {locations} lossy"),
+        FaultKind::Clock => format!("wrong clock in {locations}"),
+        FaultKind::StoreErrors => "store returns errors".to_owned(),
+        FaultKind::ChangesPaused => "changes paused".to_owned(),
+    }
+}
+
+/// The locations of a fault or, for links, one text with both ends.
+fn fault_locations(case: &Case, incident: &Incident) -> Vec<String> {
+    let fault = case.faults.iter().find(|fault| fault.name == incident.name);
+    let Some(fault) =
+        fault.filter(|fault| fault.kind != FaultKind::Partition && fault.location.is_none())
+    else {
+        return locations(case, incident.places.iter().copied());
+    };
+    let FaultEffect::Link { ends, .. } = &fault.effect else {
+        return locations(case, incident.places.iter().copied());
+    };
+
+    let end = |is_included: &[bool]| {
+        if !is_included.contains(&false) {
+            return "anywhere".to_owned();
+        }
+        let positions = is_included.iter().positions(|&is_included| is_included);
+        list_or_count(&locations(case, positions.map(LocationIx::from_position)))
+    };
+    let arrow = if ends.one_way { "→" } else { "–" };
+    vec![format!("{} {arrow} {}", end(&ends.from), end(&ends.to))]
+}
+
+fn when(case: &Case, timing: &Timing) -> String {
+    let Timing::Fixed(periods) = timing else {
+        return "at random times".to_owned();
+    };
+    match &periods[..] {
+        [] => "after the end".to_owned(),
+        [only] => period_in_words(case, only),
+        [first, ..] => format!(
+            "{} times, first {}",
+            periods.len(),
+            period_in_words(case, first)
+        ),
+    }
+}
+
+fn period_in_words(case: &Case, Range { start, end }: &Range<Time>) -> String {
+    let from = exact_time(start.as_secs_f64());
+    match (*start > Time::ZERO, *end < case.duration) {
+        (false, false) => "throughout".to_owned(),
+        (true, false) => format!("from {from} on"),
+        (_, true) => format!(
+            "for {}, from {from}",
+            exact_time(end.since(*start).as_secs_f64())
+        ),
+    }
+}
+
+fn locations(case: &Case, all: impl Iterator<Item = LocationIx>) -> Vec<String> {
+    let all = topology::without_covered_nodes(&case.locations, &all.collect_vec());
+    all.iter()
+        .map(|&at| city(&case.locations[at]))
+        .unique()
+        .collect()
+}
+
+fn list_or_count(locations: &[String]) -> String {
+    if locations.len() > MAX_LOCATIONS {
+        format!("{} locations", locations.len())
+    } else {
+        list(locations)
+    }
+}
+
+/// What presets assume because it is not published, and what costs leave out.
+fn assumptions(run: &DecidedRun) -> Vec<String> {
+    let candidates = &run.decision.candidates;
+    let values = candidates
+        .iter()
+        .flat_map(|it| &run.scenario.system_values[it.position()]);
+    let topics = values
+        .filter(|it| it.is_assumed())
+        .map(|it| it.topic)
+        .sorted();
+    let topics = topics.map(Topic::label).unique().join(", ");
+
+    let mut phrases = Vec::new();
+    if !topics.is_empty() {
+        phrases.push(format!(
+            "{topics} (not published; see `edgelag list presets`)"
+        ));
+    }
+
+    let cost = |case: usize| {
+        candidates[case]
+            .value(Figure::Cost)
+            .ok()
+            .map(|it| it.value())
+    };
+    let prices = |case: usize| {
+        candidates[case]
+            .case()
+            .namespaces
+            .iter()
+            .flat_map(|it| &it.price)
+    };
+    let priced = (0..candidates.len())
+        .filter(|&case| cost(case).is_some())
+        .collect_vec();
+    let mut add = |text: &str, applies: &dyn Fn(usize) -> bool| {
+        let cases = priced
+            .iter()
+            .copied()
+            .filter(|&case| applies(case))
+            .collect_vec();
+        match cases.len() {
+            0 => {}
+            count if count == priced.len() => phrases.push(text.to_owned()),
+            _ => phrases.push(format!("{text} for {}", run.names.group(&cases))),
+        }
+    };
+    add("costs exclude egress", &|case| {
+        !prices(case).all(has_egress)
+    });
+    add(
+        "usage is within the plan's allowance, and its fee is excluded",
+        &|case| cost(case) == Some(0.0) && prices(case).any(Price::has_allowance),
+    );
+    phrases
+}
+
+fn has_egress(price: &Price) -> bool {
+    let mut items = price.parts.iter().map(|(item, _)| item);
+    items.any(|item| matches!(item, CostItem::Egress | CostItem::OriginBytes))
+}
+
+fn trials(run: &DecidedRun) -> Vec<String> {
+    let counts = run
+        .decision
+        .candidates
+        .iter()
+        .map(|it| it.assessment.trials);
+    let (fewest, most) = counts.minmax().into_option().unwrap_or_default();
+    let count = counted(&range(&fewest.to_string(), &most.to_string()), "trial");
+
+    let cases = run.cases();
+    let durations = cases.iter().map(|case| case.duration.as_secs_f64());
+    let (shortest, longest) = durations.minmax().into_option().unwrap_or_default();
+    let length = range(&exact_time(shortest), &exact_time(longest));
+
+    let mut phrases = vec![format!("{count} of {length}")];
+    phrases.extend(sample_in_words(&cases).map(|text| format!("sampled: {text}")));
+    phrases
+}

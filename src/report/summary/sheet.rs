@@ -1,0 +1,483 @@
+//! The values that a summary is made from: a series for each metric, with a cell for each subject.
+
+use indexmap::IndexSet;
+use itertools::Itertools;
+
+use edgelag_base::NamespaceIx;
+use edgelag_experiment::{Assessment, FigureValue, Missing, Status, are_different, has_gap};
+use edgelag_model::case::{
+    Better, Case, Cities, Figure, Goal, Namespace, OpLabel, Period, Selection, Unit,
+};
+use edgelag_scenario::text::escape;
+
+use super::names::mechanism;
+use super::{DecidedRun, Extent};
+
+/// Up to this many namespaces or flows get values of their own. Of more, the worst one counts.
+const MAX_PARTS: usize = 8;
+
+/// What every fault and peak is judged by.
+const OF_INCIDENTS: [Figure; 6] = [
+    Figure::ReadErrorRate,
+    Figure::WriteErrorRate,
+    Figure::READ_P99,
+    Figure::WRITE_P99,
+    Figure::OriginRequests,
+    Figure::RECOVERY,
+];
+
+/// Metrics by subjects.
+pub(super) struct Sheet<'a> {
+    pub(super) axis: Axis,
+    pub(super) subjects: Vec<Subject>,
+    pub(super) series: Vec<Series<'a>>,
+}
+
+/// What the subjects of a sheet are.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Axis {
+    /// The only case.
+    Single,
+    Cases,
+    /// The namespaces of the only case.
+    Namespaces,
+    /// The times before, during and after the faults and peaks of the only case.
+    Phases,
+}
+
+/// A case, or a namespace or a phase of one.
+#[derive(Default)]
+pub(super) struct Subject {
+    pub(super) case: usize,
+    pub(super) name: String,
+    /// How it replicates, such as `strict quorum`.
+    pub(super) mechanism: String,
+    namespace: Option<String>,
+    period: Option<Period>,
+}
+
+/// One metric, with a cell for each subject.
+pub(super) struct Series<'a> {
+    pub(super) selection: Selection,
+    pub(super) role: Role<'a>,
+    pub(super) cells: Vec<Cell>,
+}
+
+/// Why a sheet has a metric.
+#[derive(Clone, Copy, PartialEq, Debug)]
+pub(super) enum Role<'a> {
+    Objective,
+    Threshold(&'a Goal),
+    /// It is listed in `show`.
+    Shown,
+    /// The scenario asks for nothing.
+    Default,
+    /// Only because one of its values is a harm.
+    Harm,
+}
+
+pub(super) struct Cell {
+    /// That of the series, narrowed to the subject. A threshold has the period that decided it.
+    pub(super) selection: Selection,
+    pub(super) value: Result<FigureValue, Missing>,
+    /// Only if it was checked against a threshold.
+    pub(super) status: Option<Status>,
+}
+
+impl<'a> Sheet<'a> {
+    /// The cases of a run.
+    pub(super) fn new(run: &DecidedRun<'a>, extent: Extent) -> Sheet<'a> {
+        let subjects = run.cases().into_iter().enumerate();
+        let subjects = subjects.map(|(position, case)| Subject {
+            case: position,
+            name: run.names.name(position),
+            mechanism: case
+                .namespaces
+                .iter()
+                .map(mechanism)
+                .all_equal_value()
+                .unwrap_or_default(),
+            ..Subject::default()
+        });
+        let axis = if run.is_single() {
+            Axis::Single
+        } else {
+            Axis::Cases
+        };
+
+        let mut sheet = Sheet::fill(run, axis, subjects.collect(), metrics(run, extent));
+        if axis == Axis::Cases && extent == Extent::Usual {
+            sheet.drop_equal_defaults();
+        }
+        sheet
+    }
+
+    /// The only case by phase if it has faults or peaks, or else by namespace if clients read
+    /// several. `self` must be [`Sheet::new`].
+    pub(super) fn breakdown(&self, run: &DecidedRun<'a>) -> Option<Sheet<'a>> {
+        if self.axis != Axis::Single {
+            return None;
+        }
+
+        // Thresholds are checked for the whole case.
+        let metrics = self.series.iter().map(|series| {
+            let role = if series.role == Role::Shown {
+                Role::Shown
+            } else {
+                Role::Default
+            };
+            (series.selection.clone(), role)
+        });
+
+        let case = run.candidate(0).case();
+        if run.incidents.are_timed() {
+            let of_incidents = OF_INCIDENTS
+                .into_iter()
+                .flat_map(|it| split(&[case], it.into()));
+            let mut metrics: Vec<_> = metrics
+                .chain(of_incidents.map(|it| (it, Role::Default)))
+                .collect();
+            metrics.retain(|(it, _)| {
+                it.period == Period::Usual && (it.has_phases() || it.figure == Figure::RECOVERY)
+            });
+            return Some(Sheet::fill(run, Axis::Phases, phases(run), metrics));
+        }
+
+        let are_split = self
+            .series
+            .iter()
+            .any(|it| it.role == Role::Default && it.selection.namespace.is_some());
+        if !are_split || read_namespaces(case).count() < 2 {
+            return None;
+        }
+        let joined = metrics.filter_map(|(mut selection, role)| {
+            selection.namespace.take()?;
+            Some((selection, role))
+        });
+        Some(Sheet::fill(
+            run,
+            Axis::Namespaces,
+            namespaces(case),
+            joined.collect(),
+        ))
+    }
+
+    /// Leaves out repeated metrics, and those without anything to say that nobody asked for.
+    fn fill(
+        run: &DecidedRun<'a>,
+        axis: Axis,
+        subjects: Vec<Subject>,
+        metrics: Vec<(Selection, Role<'a>)>,
+    ) -> Sheet<'a> {
+        let mut all: Vec<Series> = Vec::new();
+        for (selection, role) in metrics {
+            let is_repeated = all.iter().any(|it| it.selection == selection);
+            if is_repeated && !matches!(role, Role::Threshold(_)) {
+                continue;
+            }
+
+            let cells = subjects
+                .iter()
+                .map(|it| Cell::new(run, it, &selection, role));
+            let series = Series {
+                cells: cells.collect(),
+                selection,
+                role,
+            };
+            let is_needed = match role {
+                Role::Objective | Role::Threshold(_) | Role::Shown => true,
+                Role::Default => series.values().next().is_some(),
+                Role::Harm => series.has_harm(),
+            };
+            all.extend(is_needed.then_some(series));
+        }
+
+        Sheet {
+            axis,
+            subjects,
+            series: all,
+        }
+    }
+
+    /// Unless all of them are equal, and so the only result.
+    fn drop_equal_defaults(&mut self) {
+        let is_telling = |it: &Series| it.role != Role::Default || it.has_harm() || it.varies();
+        if self.series.iter().any(is_telling) {
+            self.series.retain(is_telling);
+        }
+    }
+
+    /// The series of a metric. In a sheet of namespaces, that is the one for all of them.
+    pub(super) fn find(&self, selection: &Selection) -> Option<&Series<'a>> {
+        let mut selection = selection.clone();
+        if self.axis == Axis::Namespaces {
+            selection.namespace.take()?;
+        }
+        self.series.iter().find(|it| it.selection == selection)
+    }
+
+    /// The first series of a figure with its value, in a sheet of one subject.
+    pub(super) fn only_value(&self, figure: Figure) -> Option<(&Series<'a>, &FigureValue)> {
+        let series = self.series.iter().find(|it| it.figure() == figure)?;
+        Some((series, series.values().next()?))
+    }
+
+    /// The subjects that a reader may still choose: the chosen ones, or else those that don't fail.
+    pub(super) fn focus(&self, run: &DecidedRun) -> Vec<usize> {
+        let all = 0..self.subjects.len();
+        if self.axis != Axis::Cases {
+            return all.collect();
+        }
+        if !run.decision.chosen.is_empty() {
+            return run.decision.chosen.clone();
+        }
+
+        let fails = |case: usize| run.candidate(case).assessment.status() == Status::Misses;
+        let all_fail = all.clone().all(fails);
+        all.filter(|&case| all_fail || !fails(case)).collect()
+    }
+}
+
+impl Series<'_> {
+    pub(super) fn figure(&self) -> Figure {
+        self.selection.figure
+    }
+
+    pub(super) fn values(&self) -> impl Iterator<Item = &FigureValue> {
+        self.cells.iter().flat_map(|cell| &cell.value)
+    }
+
+    pub(super) fn has_harm(&self) -> bool {
+        self.cells.iter().any(|cell| cell.harm().is_some())
+    }
+
+    /// Those of the subjects that have a value, the best first.
+    pub(super) fn ranked(&self, subjects: &[usize]) -> Vec<(usize, &FigureValue)> {
+        let value_of = |&subject: &usize| Some((subject, self.cells[subject].value.as_ref().ok()?));
+        let sign = if self.figure().better() == Better::Higher {
+            -1.0
+        } else {
+            1.0
+        };
+
+        let mut ranked: Vec<_> = subjects.iter().filter_map(value_of).collect();
+        ranked.sort_by(|(_, a), (_, b)| {
+            let by_value = (sign * a.value()).total_cmp(&(sign * b.value()));
+            by_value.then(b.is_guaranteed.cmp(&a.is_guaranteed))
+        });
+        ranked
+    }
+
+    /// Whether two values would mean the same to a reader if they were exact.
+    pub(super) fn are_alike(&self, a: &FigureValue, b: &FigureValue) -> bool {
+        a.is_guaranteed == b.is_guaranteed && !has_gap(self.figure(), a.value(), b.value())
+    }
+
+    /// Whether its cells are not all alike, even if only by chance.
+    pub(super) fn varies(&self) -> bool {
+        let ranked = self.ranked(&(0..self.cells.len()).collect_vec());
+        let Some(&(_, best)) = ranked.first() else {
+            return false;
+        };
+        ranked.len() < self.cells.len() || ranked.iter().any(|(_, it)| !self.are_alike(best, it))
+    }
+
+    /// Whether any of the subjects clearly differs from the best or the worst of them.
+    pub(super) fn differs(&self, subjects: &[usize]) -> bool {
+        let ranked = self.ranked(subjects);
+        let mut ends = ranked.first().into_iter().chain(ranked.last());
+        ends.any(|(_, end)| {
+            ranked
+                .iter()
+                .any(|(_, it)| are_different(self.figure(), end, it))
+        })
+    }
+}
+
+impl Cell {
+    fn new(run: &DecidedRun, subject: &Subject, selection: &Selection, role: Role) -> Cell {
+        let candidate = run.candidate(subject.case);
+        let Assessment {
+            checks, objective, ..
+        } = &candidate.assessment;
+
+        // A variant can lack the threshold of another one.
+        if let Role::Threshold(goal) = role
+            && let Some(position) = candidate.case().goals.iter().position(|it| it == goal)
+        {
+            let check = &checks[position];
+            return Cell {
+                selection: check.goal.selection.clone(),
+                value: check.value.clone(),
+                status: Some(check.status),
+            };
+        }
+
+        let mut selection = selection.clone();
+        selection.namespace = subject.namespace.clone().or(selection.namespace);
+        selection.period = subject.period.clone().unwrap_or(selection.period);
+        let value = match objective {
+            Some(value) if role == Role::Objective => value.clone(),
+            _ => candidate.value(&selection),
+        };
+        Cell {
+            selection,
+            value,
+            status: None,
+        }
+    }
+
+    /// How many times its value is the least that is a harm; `None` if it is less, or if a
+    /// threshold says what is acceptable.
+    pub(super) fn harm(&self) -> Option<f64> {
+        let least = self.selection.figure.harm()?.least();
+        let times = self.value.as_ref().ok()?.value() / least;
+        (times >= 1.0 && self.status.is_none()).then_some(times)
+    }
+}
+
+/// The metrics that a sheet may have, in the order of the table.
+fn metrics<'a>(run: &DecidedRun<'a>, extent: Extent) -> Vec<(Selection, Role<'a>)> {
+    let decision = run.decision;
+    let cases = run.cases();
+
+    let mut metrics = Vec::new();
+    if let Some(objective) = decision.objective {
+        metrics.push((objective.selection.clone(), Role::Objective));
+    }
+    for &goal in &run.goals {
+        metrics.push((goal.selection.clone(), Role::Threshold(goal)));
+    }
+    for selection in decision.shown() {
+        let parts = split(&cases, selection.clone());
+        metrics.extend(parts.into_iter().map(|it| (it, Role::Shown)));
+    }
+
+    let defaults = match extent {
+        Extent::Everything => Figure::all().collect(),
+        Extent::Usual if run.asks_nothing() => defaults(run),
+        Extent::Usual => Vec::new(),
+    };
+    let harms = Figure::all().filter(|it| it.harm().is_some() && !defaults.contains(it));
+    let harms: Vec<_> = harms.map(|it| (it, Role::Harm)).collect();
+
+    for (figure, role) in harms
+        .into_iter()
+        .chain(defaults.into_iter().map(|it| (it, Role::Default)))
+    {
+        // A threshold on the worst namespace covers each of them.
+        if metrics.iter().all(|(it, _)| *it != figure.into()) {
+            metrics.extend(
+                split(&cases, figure.into())
+                    .into_iter()
+                    .map(|it| (it, role)),
+            );
+        }
+    }
+    metrics
+}
+
+fn defaults(run: &DecidedRun) -> Vec<Figure> {
+    let mut figures = Figure::DEFAULTS.to_vec();
+
+    // Without caches, every read is an origin request.
+    let mut namespaces = run.cases().into_iter().flat_map(|case| &case.namespaces);
+    if !namespaces.any(Namespace::has_caches) {
+        figures.retain(|&it| it != Figure::OriginRequests);
+    }
+
+    // A closed loop sends less when responses are slow, so its throughput is a result.
+    let mut closed_loops = run.cases().into_iter().flat_map(Case::closed_loop_clients);
+    if !run.is_single() || closed_loops.next().is_some() {
+        figures.push(Figure::Throughput);
+    }
+    if run.incidents.are_timed() {
+        figures.extend(OF_INCIDENTS);
+    }
+    figures.into_iter().unique().collect()
+}
+
+/// A selection for each namespace, flow and side, so that none hides the others.
+fn split(cases: &[&Case], selection: Selection) -> Vec<Selection> {
+    let parts = by_namespace_or_flow(cases, selection).into_iter();
+    parts.flat_map(|part| by_side(cases, part)).collect()
+}
+
+/// The two sides of a partition fare so differently that their mean describes neither.
+fn by_side(cases: &[&Case], selection: Selection) -> Vec<Selection> {
+    let is_share_by_location = selection.figure.unit() == Unit::Share
+        && selection.figure.has_phases_at_locations()
+        && !selection.figure.is_of_sites();
+    match cases.iter().map(|case| case.sides()).all_equal_value() {
+        Ok(Some(sides)) if is_share_by_location && selection.cities == Cities::Together => {
+            sides.map(|side| selection.clone().in_cities(side)).to_vec()
+        }
+        _ => vec![selection],
+    }
+}
+
+fn by_namespace_or_flow(cases: &[&Case], selection: Selection) -> Vec<Selection> {
+    let figure = selection.figure;
+    let is_narrowed = selection.namespace.is_some() || selection.flow.is_some();
+    let is_of_whole = matches!(figure, Figure::Cost | Figure::Throughput) || figure.is_of_sites();
+    if is_narrowed || is_of_whole {
+        return vec![selection];
+    }
+
+    let is_of_reads = figure.measures().iter().all(|it| it.op == OpLabel::READ);
+    let mut parts = IndexSet::new();
+    for case in cases {
+        if figure.is_of_flows() && case.flows.len() > 1 {
+            parts.extend(
+                case.flows
+                    .iter()
+                    .map(|it| selection.clone().of_flow(&it.name)),
+            );
+        } else if figure.is_of_flows() || case.namespaces.len() == 1 {
+            return vec![selection];
+        } else if is_of_reads {
+            parts.extend(read_namespaces(case).map(|it| selection.clone().in_namespace(it)));
+        } else {
+            parts.extend(
+                case.namespaces
+                    .iter()
+                    .map(|it| selection.clone().in_namespace(&it.name)),
+            );
+        }
+    }
+
+    if !(1..=MAX_PARTS).contains(&parts.len()) {
+        return vec![selection];
+    }
+    parts.into_iter().collect()
+}
+
+fn read_namespaces(case: &Case) -> impl Iterator<Item = &str> {
+    let indices = (0..case.namespaces.len()).map(NamespaceIx::from_position);
+    indices
+        .filter(|&index| case.clients(index).any(|it| it.reads_per_second() > 0.0))
+        .map(|index| case.namespaces[index].name.as_str())
+}
+
+fn namespaces(case: &Case) -> Vec<Subject> {
+    let subjects = case.namespaces.iter().map(|namespace| Subject {
+        name: escape(&namespace.name),
+        mechanism: mechanism(namespace),
+        namespace: Some(namespace.name.clone()),
+        ..Subject::default()
+    });
+    subjects.collect()
+}
+
+fn phases(run: &DecidedRun) -> Vec<Subject> {
+    let mut periods = vec![Period::Before];
+    periods.extend(run.incidents.periods(run.candidate(0).case()));
+    periods.push(Period::After);
+
+    let subjects = periods.into_iter().map(|period| Subject {
+        name: run.incidents.when(&period).unwrap_or_default(),
+        period: Some(period),
+        ..Subject::default()
+    });
+    subjects.collect()
+}

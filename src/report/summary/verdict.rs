@@ -1,0 +1,426 @@
+//! The lines of a summary that answer a threshold, an objective or a search.
+
+use itertools::Itertools;
+
+use edgelag_experiment::{Attempt, Check, Doubt, Lack, Missing, Solution, Solutions, Status};
+use edgelag_model::case::{Figure, Objective};
+use edgelag_scenario::SearchNumber;
+use edgelag_scenario::text::escape;
+
+use super::DecidedRun;
+use super::names::{series_name, setting_name, with_space_before_unit};
+use super::text::list;
+use crate::text::numbers::{amount_with, interval, limit, range};
+
+/// Of more solutions, only the table has the worst ones.
+const MAX_SOLUTIONS: usize = 6;
+
+/// The most important line first; none if the run asks nothing and nothing is ruled out.
+pub(super) fn lines(run: &DecidedRun) -> Vec<String> {
+    let decision = run.decision;
+    match (&decision.solutions, decision.objective) {
+        (Some(solutions), _) => of_search(run, solutions),
+        _ if run.is_single() => of_single_case(run),
+        (None, Some(objective)) if !decision.chosen.is_empty() => of_objective(run, objective),
+        _ if !run.goals.is_empty() || decision.objective.is_some() => of_thresholds(run),
+        _ => obstacles(run),
+    }
+}
+
+fn word(status: Status) -> &'static str {
+    match status {
+        Status::Meets => "PASS",
+        Status::Undecided => "INCONCLUSIVE",
+        Status::Misses => "FAIL",
+    }
+}
+
+fn of_single_case(run: &DecidedRun) -> Vec<String> {
+    let assessment = &run.candidate(0).assessment;
+    let tightest = match assessment.tightest() {
+        Some(tightest) if !assessment.is_ruled_out() => tightest,
+        _ => {
+            let word = word(if assessment.is_ruled_out() {
+                Status::Misses
+            } else {
+                Status::Undecided
+            });
+            return Vec::from_iter(obstacle(run, 0).map(|text| format!("{word}: {text}")));
+        }
+    };
+
+    let mut checks = vec![tightest];
+    let others = assessment.checks.iter().filter(|&it| it != tightest);
+    checks.extend(
+        others
+            .filter(|it| it.status != Status::Meets)
+            .sorted_by_key(|it| it.status)
+            .rev(),
+    );
+
+    let line = |check: &Check| format!("{}: {}", word(check.status), check_in_words(run, 0, check));
+    checks.into_iter().map(line).unique().collect()
+}
+
+fn of_thresholds(run: &DecidedRun) -> Vec<String> {
+    let decision = run.decision;
+    let outcome = decision.outcome.unwrap_or(Status::Undecided);
+    let passing = decision.with_status(Status::Meets);
+    let all = decision.candidates.len();
+
+    // Otherwise one of the cases that pass would be chosen.
+    if let Some(objective) = decision.objective
+        && !passing.is_empty()
+    {
+        let label = run.label(&objective.selection, None);
+        let cases = if passing.len() == all {
+            "case"
+        } else {
+            "case that passes"
+        };
+        return vec![format!("INCONCLUSIVE: no {cases} has a known {label}")];
+    }
+
+    let mut lines = vec![match passing.len() {
+        0 if outcome == Status::Misses => format!("FAIL: none of the {all} cases passes"),
+        0 => format!(
+            "{}: none of the {all} cases is known to pass",
+            word(outcome)
+        ),
+        count if count == all => format!("{}: all {all} cases pass", word(outcome)),
+        count => {
+            let verb = if count == 1 { "passes" } else { "pass" };
+            let names = run.names.group(&passing);
+            format!("{}: {count} of {all} cases {verb}: {names}", word(outcome))
+        }
+    }];
+
+    // The line after the verdict says what decided it.
+    let mut statuses = [Status::Undecided, Status::Misses];
+    statuses.sort_by_key(|&status| status != outcome);
+    for status in statuses {
+        let cases = decision.with_status(status).into_iter();
+        let closest = cases.min_by(|&a, &b| used(run, a).total_cmp(&used(run, b)));
+        lines.extend(closest.map(|case| rejection(run, &run.names.name(case), case)));
+    }
+    lines
+}
+
+/// How much of its tightest limit a case uses.
+pub(super) fn used(run: &DecidedRun, case: usize) -> f64 {
+    let assessment = &run.candidate(case).assessment;
+    match assessment.tightest() {
+        _ if assessment.is_ruled_out() => f64::INFINITY,
+        Some(check) => check.used,
+        None => 0.0,
+    }
+}
+
+fn of_objective(run: &DecidedRun, objective: &Objective) -> Vec<String> {
+    let decision = run.decision;
+    let selection = &objective.selection;
+    let superlative = if objective.minimize {
+        "Lowest"
+    } else {
+        "Highest"
+    };
+    let condition = match decision.outcome {
+        _ if run.goals.is_empty() => "",
+        Some(Status::Meets) => " that passes",
+        _ => " known to pass",
+    };
+
+    let chosen = decision.chosen.iter();
+    let values = chosen.filter_map(|&case| run.candidate(case).assessment.objective_value());
+    let mut lines = vec![format!(
+        "{superlative} {}{condition}: {} ({})",
+        run.title(selection, None),
+        run.values_text(selection.figure, values),
+        run.names.group(&decision.chosen)
+    )];
+    lines.extend(unranked(run, objective));
+
+    // Of the better cases, one that may pass matters most, and then the one that comes closest.
+    let status = |case: usize| run.candidate(case).assessment.status();
+    let rival = decision.rivals().into_iter().min_by(|&a, &b| {
+        let by_status = status(a).cmp(&status(b));
+        by_status.then(used(run, a).total_cmp(&used(run, b)))
+    });
+    lines.extend(rival.map(|case| rejection(run, &run.names.name(case), case)));
+    lines
+}
+
+/// The cases that pass, and may be the best for all that is known.
+fn unranked(run: &DecidedRun, objective: &Objective) -> Option<String> {
+    let mut cases = run.decision.with_status(Status::Meets);
+    cases.retain(|&case| run.decision.cost(case).is_none());
+    if cases.is_empty() {
+        return None;
+    }
+
+    let label = run.label(&objective.selection, None);
+    Some(format!(
+        "Not ranked, {label} unknown: {}",
+        run.names.group(&cases)
+    ))
+}
+
+/// A line for each kind of obstacle, in a comparison that asks nothing.
+fn obstacles(run: &DecidedRun) -> Vec<String> {
+    let cases = 0..run.decision.candidates.len();
+    let all: Vec<_> = cases
+        .filter_map(|it| Some((it, obstacle(run, it)?)))
+        .collect();
+
+    let line = |text: &String| {
+        let cases = all
+            .iter()
+            .filter(|(_, it)| it == text)
+            .map(|&(case, _)| case);
+        format!("{}: {text}", run.names.group(&cases.collect_vec()))
+    };
+    all.iter().take(1).map(|(_, text)| line(text)).collect()
+}
+
+fn of_search(run: &DecidedRun, solutions: &Solutions) -> Vec<String> {
+    let name = setting_name(&solutions.name);
+    let [solution] = &solutions.all[..] else {
+        return of_several_searches(run, solutions);
+    };
+
+    let mut lines = vec![match &solution.best {
+        Some(best) if has_no_limit(solutions, solution) => {
+            let direction = if solutions.minimize { "down" } else { "up" };
+            format!(
+                "No limit found: {name} passes {direction} to {}",
+                number(&best.value)
+            )
+        }
+        Some(best) => {
+            let is_open = solution
+                .obstacle
+                .iter()
+                .any(|it| it.has_status(Status::Undecided));
+            format!("{}: {}", sought(solutions, is_open), number(&best.value))
+        }
+        None => format!(
+            "{}: no tested value of {name} from {} to {} {}",
+            word(solution.status),
+            number(&solution.lowest),
+            number(&solution.highest),
+            if solution.status == Status::Misses {
+                "passes"
+            } else {
+                "is known to pass"
+            }
+        ),
+    }];
+
+    // Without a solution, the table has the closest value, but not the one that is not allowed.
+    let mut attempts = [&solution.obstacle, &solution.on_worse_side];
+    if solution.best.is_none() {
+        attempts.reverse();
+    }
+    for attempt in attempts.into_iter().flatten() {
+        lines.push(attempt_in_words(run, &number(&attempt.value), attempt));
+    }
+    lines
+}
+
+fn of_several_searches(run: &DecidedRun, solutions: &Solutions) -> Vec<String> {
+    let sign = if solutions.minimize { 1.0 } else { -1.0 };
+    let cost = |it: &Solution| {
+        it.best
+            .as_ref()
+            .map_or(f64::INFINITY, |it| sign * it.value.number)
+    };
+    let sorted = solutions
+        .all
+        .iter()
+        .sorted_by(|a, b| cost(a).total_cmp(&cost(b)));
+
+    let mut parts = Vec::new();
+    for solution in sorted.clone().take(MAX_SOLUTIONS) {
+        let value = match (&solution.best, solution.status) {
+            (Some(_), _) if has_no_limit(solutions, solution) => "no limit found".to_owned(),
+            (Some(best), _) => number(&best.value),
+            (None, Status::Misses) => "none".to_owned(),
+            (None, _) => "inconclusive".to_owned(),
+        };
+        parts.push(format!(
+            "{value} ({})",
+            series_name(run.scenario, &solution.series)
+        ));
+    }
+    if solutions.all.len() > parts.len() {
+        parts.push(format!("{} more", solutions.all.len() - parts.len()));
+    }
+
+    let obstacles = solutions.all.iter().flat_map(|it| &it.obstacle);
+    let is_open = obstacles.clone().any(|it| it.has_status(Status::Undecided));
+    let mut lines = vec![format!("{}: {}", sought(solutions, is_open), list(&parts))];
+
+    // The table has one row for each series, so it can't say why another value is no solution.
+    for solution in sorted {
+        let unsolved = match solution.best {
+            Some(_) => None,
+            None => solution.obstacle.as_ref(),
+        };
+        for attempt in unsolved.into_iter().chain(&solution.on_worse_side) {
+            let name = format!(
+                "{} at {}",
+                series_name(run.scenario, &solution.series),
+                number(&attempt.value)
+            );
+            lines.push(attempt_in_words(run, &name, attempt));
+        }
+    }
+    lines
+}
+
+fn has_no_limit(solutions: &Solutions, solution: &Solution) -> bool {
+    let is_zero = solution.best.iter().any(|it| it.value.number == 0.0);
+    solution.obstacle.is_none() && !(solutions.minimize && is_zero)
+}
+
+/// Such as `Longest TTL that passes`. `is_open` says that a better value is inconclusive.
+fn sought(solutions: &Solutions, is_open: bool) -> String {
+    let name = setting_name(&solutions.name);
+    let unit = solutions.all.first().map_or("1", |it| it.lowest.unit);
+    let is_count = unit == "1" && name.ends_with('s');
+
+    let superlative = match (unit, solutions.minimize) {
+        ("s", true) => "Shortest",
+        ("s", false) => "Longest",
+        (_, true) if is_count => "Fewest",
+        (_, false) if is_count => "Most",
+        (_, true) => "Lowest",
+        (_, false) => "Highest",
+    };
+    let condition = match (is_open, is_count) {
+        (true, _) => "known to pass",
+        (false, true) => "that pass",
+        (false, false) => "that passes",
+    };
+    format!("{superlative} {name} {condition}")
+}
+
+fn number(value: &SearchNumber) -> String {
+    with_space_before_unit(&escape(&value.text))
+}
+
+fn attempt_in_words(run: &DecidedRun, name: &str, attempt: &Attempt) -> String {
+    match &attempt.outcome {
+        Ok(tested) => rejection(run, name, tested.case),
+        Err(reason) => format!("{name} is not allowed: {}", escape(reason)),
+    }
+}
+
+/// Why a case does not pass, such as `30 s fails: max staleness 30.1 s (must be < 30 s)`.
+fn rejection(run: &DecidedRun, name: &str, case: usize) -> String {
+    let assessment = &run.candidate(case).assessment;
+    let verb = match assessment.status() {
+        Status::Misses => "fails",
+        Status::Undecided | Status::Meets => "is inconclusive",
+    };
+    let reason = match assessment.tightest() {
+        Some(check) if !assessment.is_ruled_out() => Some(check_in_words(run, case, check)),
+        _ => obstacle(run, case),
+    };
+    format!("{name} {verb}: {}", reason.unwrap_or_default())
+}
+
+/// What keeps the values of a case from counting, whatever they are; `None` for most cases.
+pub(super) fn obstacle(run: &DecidedRun, case: usize) -> Option<String> {
+    let candidate = run.candidate(case);
+    if let Some(limit) = candidate.assessment.exceeded_limits.first() {
+        return Some(format!("the system does not allow {}", escape(&limit.text)));
+    }
+    if let Some(servers) = &candidate.assessment.overloaded {
+        return Some(format!("overload, {} can't keep up", escape(servers)));
+    }
+
+    let queue = candidate.unknown_queue()?;
+    Some(format!(
+        "a sample can't reproduce {} {}; add --set sample=off",
+        escape(&queue.name),
+        queue.reason
+    ))
+}
+
+/// The deciding value with its interval and its limit; the main cause of a failure, or what can
+/// decide an inconclusive check.
+pub(super) fn check_in_words(run: &DecidedRun, case: usize, check: &Check) -> String {
+    let selection = &check.goal.selection;
+    let figure = selection.figure;
+    let title = run.title(selection, check.value.as_ref().ok());
+    let must = format!("must be {}", limit(&check.goal));
+
+    let value = match &check.value {
+        Ok(value) => value,
+        Err(Missing::Untested(Lack::Queue)) => return obstacle(run, case).unwrap_or_default(),
+        Err(missing) => {
+            return format!(
+                "{title} unknown ({must}): {}",
+                why_missing(*missing, figure)
+            );
+        }
+    };
+
+    let precisely = |number| amount_with(figure, number, 1);
+    let bounds = match (value.estimate.interval, check.status) {
+        (Some((_, high)), Status::Undecided) if figure.is_maximum() && high.is_finite() => {
+            format!("up to {} possible; ", precisely(high))
+        }
+        _ if figure.is_maximum() || value.is_at_least => String::new(),
+        (Some((low, high)), Status::Undecided) => {
+            format!("95% CI {}; ", range(&precisely(low), &precisely(high)))
+        }
+        _ => match interval(figure, value).as_str() {
+            "" => String::new(),
+            interval => format!("95% CI {interval}; "),
+        },
+    };
+
+    let remark = match (check.status, check.doubt) {
+        (Status::Misses, _) => run
+            .cause(case, selection)
+            .map(|it| format!("; cause: {it}")),
+        (_, Some(Doubt::NotGuaranteed)) if figure.is_maximum() => {
+            Some("; no run can prove a maximum, so limit a percentile".to_owned())
+        }
+        (_, Some(Doubt::NotGuaranteed)) => {
+            Some("; nothing rules it out, so allow a small share".to_owned())
+        }
+        (_, Some(_)) => Some(match run.candidate(case).case().rounds.effort() {
+            Some(effort) => format!("; try --effort {}", 4.0 * effort),
+            None => "; raise or remove `trials`".to_owned(),
+        }),
+        (_, None) => None,
+    };
+    let text = run.value_text(figure, value);
+    format!(
+        "{title} {text} ({bounds}{must}){}",
+        remark.unwrap_or_default()
+    )
+}
+
+fn why_missing(missing: Missing, figure: Figure) -> &'static str {
+    match missing {
+        Missing::NotSimulated => "the scenario does not simulate it",
+        Missing::NoPrice => "no price is known",
+        Missing::NoAnswers if figure.is_of_flows() => "every flow failed",
+        Missing::NoAnswers => "every request failed",
+        Missing::Untested(lack) => match lack {
+            Lack::Writes => "nothing is written",
+            Lack::Reads => "nothing is read, so the caches stay empty",
+            Lack::Changes => "nothing that the flows read changes after the warm-up",
+            Lack::Provocation => "nothing in the scenario puts it to the test",
+            Lack::Incident => "no such operation was measured during a fault or peak",
+            Lack::Phases => {
+                "it has no value during faults and peaks; add {during=*} for the whole run"
+            }
+            Lack::Queue => "it depends on a queue that the sample can't reproduce",
+        },
+    }
+}
