@@ -88,7 +88,7 @@
 //!
 //! # Explain a stale read
 //!
-//! [`why()`] follows a stale read to its cause, and tests remedies.
+//! [`why()`] follows a stale read to its cause, and tests fixes.
 //!
 //! ```
 //! use edgelag::{Options, WhyQuery};
@@ -96,13 +96,12 @@
 //!
 //! let query = WhyQuery {
 //!     location: Some("SIN".to_owned()),
-//!     max_trials: Some(4),
 //!     ..WhyQuery::default()
 //! };
-//! let diagnosis = edgelag::why(scenario, &query, &Options::new())?;
+//! let diagnosis = edgelag::why(scenario, &query, &Options::new().trials(8))?;
 //! println!("{diagnosis}");
 //!
-//! let best = diagnosis.best().expect("a remedy helps");
+//! let best = diagnosis.best().expect("a fix helps");
 //! assert_eq!(best.name, "purge on each write");
 //! # Ok::<(), edgelag::Error>(())
 //! ```
@@ -178,7 +177,7 @@
 
 #[doc(inline)]
 pub use edgelag_api::{
-    Change, CostPart, Diagnosis, Effect, Error, Estimate, GoalCheck, Metric, Mistake, NameKind, Op,
-    Operation, Options, Query, ReadQuorum, Remedy, ReplicationPolicy, Results, ScenarioError,
-    SolvedValue, Stage, Stat, Status, Story, WhyError, WhyQuery, run, why,
+    CostPart, Diagnosis, Error, Estimate, GoalCheck, Metric, Mistake, NameKind, Op, Operation,
+    Options, Query, ReadQuorum, ReplicationPolicy, Results, ScenarioError, SolvedValue, Stage,
+    Stat, Status, Story, TestedFix, WhyError, WhyQuery, run, why,
 };

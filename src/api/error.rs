@@ -39,7 +39,7 @@ pub enum Error {
         message: String,
     },
     /// The progress function stopped a run before its first trial ended, or
-    /// [`why`](crate::why()) before the remedies were ranked.
+    /// [`why`](crate::why()) before the fixes were tested.
     #[error("the work was stopped before it had any result")]
     Stopped,
     /// No estimate matches a query.

@@ -6,6 +6,8 @@ mod document;
 mod edits;
 mod error;
 mod estimate;
+#[doc(hidden)]
+pub mod fixes;
 mod goal_check;
 mod options;
 #[doc(hidden)]
@@ -21,7 +23,7 @@ pub use document::results_schema;
 pub use document::{RESULTS_SCHEMA, ResultsDocument};
 pub use edgelag_experiment::{SolvedValue, Status};
 pub use edgelag_explain::Story;
-pub use edgelag_explain::{Effect, NameKind, WhyError, WhyQuery};
+pub use edgelag_explain::{NameKind, TestedFix, WhyError, WhyQuery};
 pub use edgelag_model::case::Stage;
 pub use edgelag_model::case::{MetricName as Metric, Stat};
 pub use edgelag_model::price::CostItem as CostPart;
@@ -38,4 +40,4 @@ pub use options::Options;
 pub use query::Query;
 pub use results::Results;
 pub use run::run;
-pub use why::{Change, Diagnosis, Remedy, why};
+pub use why::{Diagnosis, why};

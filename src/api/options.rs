@@ -97,6 +97,13 @@ impl<'a> Options<'a> {
         self
     }
 
+    /// Adds a metric that the summary leads with, such as `staleness.p99`.
+    #[must_use]
+    pub fn show(mut self, metric: impl Into<String>) -> Self {
+        self.edits.show.push(metric.into());
+        self
+    }
+
     /// Changes a key of the scenario, such as `ttl=30s`. The end of a key is enough if only one
     /// key has it. Can be called several times.
     #[must_use]

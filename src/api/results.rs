@@ -51,6 +51,19 @@ impl Results {
         }
     }
 
+    /// The comparison of `why`, which no command of `run` repeats.
+    pub(super) fn of_fixes(scenario: Scenario, findings: Findings) -> Results {
+        Results {
+            name: "fixes".to_owned(),
+            command: String::new(),
+            png: false,
+            scenario,
+            findings,
+            inputs: Vec::new(),
+            files: OnceLock::new(),
+        }
+    }
+
     /// Starts a query for estimates of a metric.
     ///
     /// ```

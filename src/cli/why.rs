@@ -4,12 +4,13 @@ mod destination;
 
 use std::process::ExitCode;
 
-use edgelag_api::{Edits, WhyQuery};
-use edgelag_base::parallel::Pool;
-use edgelag_explain::{Explained, Inquiry, RecordedTrial, Stopped};
+use edgelag_api::fixes::{Depth, FixBench, expected_trials};
+use edgelag_api::{Edits, Error, WhyQuery};
+use edgelag_explain::{Explained, FixComparison, FixPlan, Inquiry, RecordedTrial};
+use edgelag_model::replication::CustomPolicies;
 
 use crate::args::{Format, WhyArgs};
-use crate::execution::{cores, thread_pool};
+use crate::execution::cores;
 use crate::failure::CliError;
 use crate::output::{
     display_path, pluralize, print_document, print_json, print_message, print_results,
@@ -19,7 +20,7 @@ use crate::signals::Signals;
 use crate::source::{Subject, check_traces};
 use destination::Destination;
 
-/// Ranks the remedies for stale reads or broken flows, and explains some of one trial.
+/// Explains a stale read or a failed flow of one trial, and tests fixes.
 ///
 /// # Errors
 /// The source cannot be read or is invalid, the arguments select something that it lacks, the trial
@@ -34,38 +35,43 @@ pub(crate) fn why(args: &WhyArgs) -> Result<ExitCode, CliError> {
     let subject = Subject::read(&args.source, &edits)?;
     let scenario = &subject.loaded.scenario;
 
-    let query = query(args, &subject);
+    let query = query(args);
     let inquiry = Inquiry::record(scenario, &subject.loaded.name, &query)?;
     check_traces(scenario)?;
     if edits.to_edits() == Edits::default() {
         warn_if_trial_differs(&subject, inquiry.trial());
     }
 
-    let files = |name: &str| subject.open_file(inquiry.trial().position, name);
-    let mut explained = inquiry.explain(&files);
-    if !explained.has_stories() {
-        print_answer(&explained, "", args)?;
+    let explained = inquiry.explain();
+    let Some(plan) = explained.fix_plan() else {
+        print_answer(&explained, None, "", args)?;
         return Ok(ExitCode::SUCCESS);
-    }
+    };
 
     let mut destination = Destination::open(args, &subject)?;
     let signals = Signals::listen()?.with_max_memory(scenario.max_memory);
-    let pool = thread_pool(args.threads.map_or_else(cores, usize::from))?;
-    if let Err(Stopped) = rank_remedies(&mut explained, args, &pool, &signals) {
-        destination.abandon();
-        print_message("interrupted; no results written");
-        return Ok(signals
-            .exit_code()
-            .map_or(ExitCode::FAILURE, ExitCode::from));
-    }
+    let fixes = match test_fixes(&plan, inquiry.trial(), &subject, args, &signals) {
+        Ok(fixes) => fixes,
+        Err(Error::Stopped) => {
+            destination.abandon();
+            print_message("interrupted; no results written");
+            return Ok(signals
+                .exit_code()
+                .map_or(ExitCode::FAILURE, ExitCode::from));
+        }
+        Err(error) => {
+            destination.abandon();
+            return Err(error.into());
+        }
+    };
 
-    let file_count = destination.write(&explained.why(), &subject, args)?;
+    let file_count = destination.write(&explained.why(fixes.as_ref()), &subject, args)?;
     let footer = format!(
         "\n{} written to {}\n",
         pluralize(file_count, "file"),
         display_path(destination.path())
     );
-    print_answer(&explained, &footer, args)?;
+    print_answer(&explained, fixes.as_ref(), &footer, args)?;
     Ok(ExitCode::SUCCESS)
 }
 
@@ -81,27 +87,24 @@ fn warn_if_trial_differs(subject: &Subject, trial: &RecordedTrial) {
 }
 
 /// Prints JSON, or the text for people and then `footer`.
-fn print_answer(explained: &Explained, footer: &str, args: &WhyArgs) -> Result<(), CliError> {
+fn print_answer(
+    explained: &Explained,
+    fixes: Option<&FixComparison>,
+    footer: &str,
+    args: &WhyArgs,
+) -> Result<(), CliError> {
+    let why = explained.why(fixes);
     match args.format {
-        Format::Json => print_json(&explained.why().to_json()),
+        Format::Json => print_json(&why.to_json()),
         Format::Human if args.quiet => Ok(()),
-        Format::Human => print_text(&(explained.to_text() + footer)),
-    }
-}
-
-/// Breaks long lines, but not those with a setting, which are there to be copied.
-fn print_text(text: &str) -> Result<(), CliError> {
-    for line in text.split_inclusive('\n') {
-        if line.trim_start().starts_with("--set ") {
-            print_document(line)?;
-        } else {
-            print_results(line)?;
+        Format::Human => {
+            print_results(&explained.to_text())?;
+            print_document(&(why.fixes_to_text() + footer))
         }
     }
-    Ok(())
 }
 
-fn query(args: &WhyArgs, subject: &Subject) -> WhyQuery {
+fn query(args: &WhyArgs) -> WhyQuery {
     WhyQuery {
         case: args.case.clone(),
         trial: args.trial,
@@ -112,30 +115,33 @@ fn query(args: &WhyArgs, subject: &Subject) -> WhyQuery {
         at: args.at.clone(),
         each_cause: args.each_cause,
         count: args.count.map(|count| count as usize),
-        all_remedies: args.all_remedies,
-        max_trials: args.edits.trials.or_else(|| trials_of_run(subject)),
     }
 }
 
-/// The trials of the run that is explained; `None` without a run.
-fn trials_of_run(subject: &Subject) -> Option<u32> {
-    subject.earlier_run.as_ref()?.trials()
-}
-
-/// Tests the remedies, with a progress bar, until a signal arrives.
-fn rank_remedies(
-    explained: &mut Explained,
+/// Tests the fixes, with a progress bar, until a signal arrives.
+fn test_fixes(
+    plan: &FixPlan,
+    trial: &RecordedTrial,
+    subject: &Subject,
     args: &WhyArgs,
-    pool: &Pool,
     signals: &Signals,
-) -> Result<(), Stopped> {
-    let progress = Progress::new(explained.total_trials(), args.progress_display());
-    let on_progress = |trials: f64| {
-        progress.add(trials);
-        signals.exit_code().is_none()
+) -> Result<Option<FixComparison>, Error> {
+    let progress = Progress::new(expected_trials(trial.case, plan), args.progress_display());
+    let position = trial.position;
+    let bench = FixBench {
+        case: trial.case,
+        single_case: trial.context().single_case,
+        files: &|name| subject.open_file(position, name),
+        policies: &CustomPolicies::new(),
+        depth: Depth::Run(args.edits.trials),
+        threads: args.threads.map_or_else(cores, usize::from),
+        on_progress: &|trials| {
+            progress.add(trials);
+            signals.exit_code().is_none()
+        },
     };
 
-    let ranked = explained.rank_remedies(pool, &on_progress);
+    let compared = bench.compare(plan);
     progress.finish();
-    ranked
+    Ok(compared?.map(|(fixes, _)| fixes))
 }

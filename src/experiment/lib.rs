@@ -22,7 +22,9 @@ pub use decision::difference::{are_different, has_gap};
 pub use decision::figures::{FigureValue, Figures, Lack, Missing};
 pub use decision::rounding::{Bound, MAX_EXTRA_DIGITS, Rounded, TimeUnit, digits_to_distinguish};
 pub use decision::rounds::{Standing, next_round};
-pub use decision::search::{Attempt, SearchProgress, Solution, Solutions, SolvedValue, Tested};
+pub use decision::search::{
+    Attempt, SearchProgress, Solution, Solutions, SolvedValue, Tested, TimeSearch,
+};
 pub use faults::Faults;
 pub use faults::intervals::fault_locations;
 pub use faults::intervals::{FaultInterval, fault_label};
@@ -34,8 +36,8 @@ pub use summary::{
     CaseSummary, FailureMetrics, Row, RowKey, ServerTimeline, Summary, TrialRows, summarise,
     summarise_overall,
 };
+pub use trials::per_trial;
 pub use trials::{
     CaseId, CaseTrials, DecodedTrial, Plan, RunError, TrialId, decode, each_trial, encode,
     matches_case,
 };
-pub use trials::{TimeLimit, per_trial};

@@ -1,24 +1,13 @@
-//! The way from a loaded scenario to the reasons for its stale reads or broken flows.
+//! The way from a loaded scenario to the reasons for its stale reads or failed flows.
 //!
-//! It has three steps, between which the command looks after its files and folders:
-//! [`Inquiry::record`], [`Inquiry::explain`] and [`Explained::rank_remedies`].
+//! The command looks after its files and folders between the steps: [`Inquiry::record`],
+//! [`Inquiry::explain`], and the test of [`Explained::fix_plan`].
 
-use thiserror::Error;
-
-use edgelag_base::parallel::Pool;
 use edgelag_scenario::Scenario;
-use edgelag_sim::OnProgress;
 
-use crate::analysis::{
-    Explanation, FilesOfAny, FlowExplanation, Ranking, RecordedTrial, RemedyPlan, WhyError,
-    WhyQuery,
-};
-use crate::render::{Why, without_broken_flows, without_stale_reads};
-
-/// The progress callback stopped the ranking.
-#[derive(Debug, Error)]
-#[error("stopped before the remedies were ranked")]
-pub struct Stopped;
+use crate::analysis::{Explanation, FlowExplanation, RecordedTrial, WhyError, WhyQuery};
+use crate::fixes::FixPlan;
+use crate::render::{FixComparison, Why, without_broken_flows, without_stale_reads};
 
 /// A question about stale reads or broken flows, with the trial that answers it.
 pub struct Inquiry<'a> {
@@ -52,77 +41,55 @@ impl<'a> Inquiry<'a> {
         &self.trial
     }
 
-    /// Finds out what happened to each read or flow that was picked, and which remedies are worth
-    /// a test. `files` opens the files that the case of the trial names.
-    pub fn explain(&'a self, files: &'a FilesOfAny<'a>) -> Explained<'a> {
-        let context = self.trial.context(files);
-        let reads = self.trial.explain(&context);
-        let flows = self.trial.explain_flows();
-        let plan = match (flows.first(), reads.first()) {
-            (Some(flow), _) => Some(self.trial.plan_flow_remedies(&context, flow)),
-            (None, Some(read)) => Some(self.trial.plan_remedies(&context, read)),
-            (None, None) => None,
-        };
-
+    /// Finds out what happened to each read or flow that was picked.
+    pub fn explain(&'a self) -> Explained<'a> {
         Explained {
             inquiry: self,
-            files,
-            reads,
-            flows,
-            plan,
-            ranking: None,
+            reads: self.trial.explain(&self.trial.context()),
+            flows: self.trial.explain_flows(),
         }
     }
 }
 
-/// The answer to an [`Inquiry`]. It is complete once the remedies are ranked.
+/// The answer to an [`Inquiry`].
 pub struct Explained<'a> {
     inquiry: &'a Inquiry<'a>,
-    files: &'a FilesOfAny<'a>,
     reads: Vec<Explanation>,
     flows: Vec<FlowExplanation>,
-    /// `None` without stale reads and broken flows.
-    plan: Option<RemedyPlan>,
-    ranking: Option<Ranking>,
 }
 
 impl Explained<'_> {
-    /// Whether any selected read is stale, or flow broken. If not, there is nothing to remedy.
-    pub fn has_stories(&self) -> bool {
-        !self.reads.is_empty() || !self.flows.is_empty()
-    }
-
-    /// The most trials that [`Explained::rank_remedies`] runs.
-    pub fn total_trials(&self) -> u64 {
-        self.plan.as_ref().map_or(0, RemedyPlan::total_trials)
-    }
-
-    /// Tests the remedies. All threads call `on_progress` with increments of progress, in trials.
-    ///
-    /// # Errors
-    /// `on_progress` returns `false`.
-    pub fn rank_remedies(&mut self, pool: &Pool, on_progress: &OnProgress) -> Result<(), Stopped> {
-        let Some(plan) = &self.plan else {
-            return Ok(());
-        };
-
-        let ranking = pool.install(|| plan.rank(on_progress));
-        self.ranking = Some(ranking.ok_or(Stopped)?);
-        Ok(())
+    /// The fixes for the first explained flow or read; `None` if no selected read is stale, and no
+    /// flow has failed.
+    pub fn fix_plan(&self) -> Option<FixPlan> {
+        let trial = &self.inquiry.trial;
+        let context = trial.context();
+        if let Some(flow) = self.flows.first() {
+            return Some(FixPlan::for_flow(
+                &context,
+                &trial.history,
+                flow.flow().flow,
+            ));
+        }
+        Some(FixPlan::for_read(
+            &context,
+            &trial.history,
+            self.reads.first()?,
+        ))
     }
 
     /// The data for JSON, files and the page.
-    pub fn why(&self) -> Why<'_> {
+    pub fn why<'w>(&'w self, fixes: Option<&'w FixComparison>) -> Why<'w> {
         Why {
             scenario: self.inquiry.name,
-            trial_context: self.inquiry.trial.context(self.files),
+            trial_context: self.inquiry.trial.context(),
             reads: &self.reads,
             flows: &self.flows,
-            remedies: self.ranking.as_ref(),
+            fixes,
         }
     }
 
-    /// The answer for people. Its sentences are not broken into lines.
+    /// What happened, for people. The sentences are not broken into lines.
     pub fn to_text(&self) -> String {
         let Inquiry {
             scenario,
@@ -130,10 +97,10 @@ impl Explained<'_> {
             trial,
             ..
         } = self.inquiry;
-        let answer = if self.has_stories() {
-            self.why().to_text(&scenario.title, trial)
-        } else {
+        let answer = if self.reads.is_empty() && self.flows.is_empty() {
             without_stale_reads(scenario, query, trial)
+        } else {
+            self.why(None).to_text(&scenario.title, trial)
         };
         without_broken_flows(query, trial) + &answer
     }

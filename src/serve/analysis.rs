@@ -6,19 +6,25 @@ use std::sync::{Arc, OnceLock};
 use serde::Serialize;
 use tokio::sync::{Semaphore, oneshot};
 
+use edgelag_api::Error;
+use edgelag_api::fixes::{Depth, FixBench};
+use edgelag_base::Span;
+use edgelag_cli::cores;
 use edgelag_cli::failure::CliError;
-use edgelag_cli::{cores, on_threads};
-use edgelag_explain::{Budget, Explanation, Reason, RemedyPlan, SelectedRead, TrialContext, Why};
+use edgelag_explain::{Explanation, FixPlan, Reason, SelectedRead, TrialContext, Why};
+use edgelag_model::case::Namespace;
+use edgelag_model::replication::CustomPolicies;
+use edgelag_sim::oracle::Cause;
 use edgelag_sim::{Record, TrialError, record_trial_while};
 
 use crate::scenario::{OUTSIDE, ServedScenario};
 use crate::store::{MemoryLimit, StaleRead, StoreClient, StoreError};
 
-/// Remedies are tested only if the replay has at most this many operations. Whatever their budget,
-/// they simulate it about 25 times.
-const MAX_OPERATIONS_FOR_REMEDIES: usize = 200_000;
+/// Fixes are tested only if the replay has at most this many operations. They simulate it about 25
+/// times.
+const MAX_OPERATIONS_FOR_FIXES: usize = 200_000;
 
-/// What happened to a stale read, and what each remedy does to all reads of its session.
+/// What happened to a stale read, and what each fix does to all reads of its session.
 #[derive(Debug, Serialize)]
 pub(crate) struct Analysis {
     /// The number of the read in the log.
@@ -119,8 +125,8 @@ fn analyse(
     }
 
     let case = &replay.scenario.cases[0];
-    let (observations, history) = match record_trial_while(case, 0, is_wanted) {
-        Ok(recorded) => recorded,
+    let history = match record_trial_while(case, 0, is_wanted) {
+        Ok((_, history)) => history,
         Err(TrialError::Cancelled) => return Ok(None),
         Err(error) => return Err(CliError::user(error)),
     };
@@ -148,28 +154,36 @@ fn analyse(
         case,
         single_case: &single_case,
         trial: 0,
-        files: &|name: &str| replay.files.open(name),
     };
     let mut explanation = Explanation::of(&trial_context, &history, selected);
     // The trace has another name for the key.
     explanation.facts.key_name = entry.key;
 
     let mut changes = Vec::new();
-    let mut ranking = None;
-    if history.records.len() > MAX_OPERATIONS_FOR_REMEDIES {
+    let mut verdict = None;
+    if history.records.len() > MAX_OPERATIONS_FOR_FIXES {
         changes.push(format!(
             "No other settings were tested: the session has more than \
-             {MAX_OPERATIONS_FOR_REMEDIES} operations."
+             {MAX_OPERATIONS_FOR_FIXES} operations."
         ));
     } else {
-        let plan = RemedyPlan::new(
-            &trial_context,
-            &history,
-            &explanation.facts,
-            observations.events,
-            Budget::INTERACTIVE,
-        );
-        ranking = on_threads(cores(), || plan.rank(&|_| is_wanted()))?;
+        let bench = FixBench {
+            case,
+            single_case: &single_case,
+            files: &|name| replay.files.open(name),
+            policies: &CustomPolicies::new(),
+            depth: Depth::Glance,
+            threads: cores(),
+            on_progress: &|_| is_wanted(),
+        };
+        match bench.compare(&FixPlan::for_read(&trial_context, &history, &explanation)) {
+            Ok(Some((fixes, _))) => {
+                verdict = fixes.summary.lines.first().cloned();
+                changes = fixes.rows_in_words();
+            }
+            Ok(None) | Err(Error::Stopped) => {}
+            Err(error) => return Err(error.into()),
+        }
     }
     if !is_wanted() {
         return Ok(None);
@@ -180,17 +194,48 @@ fn analyse(
         trial_context,
         reads: std::slice::from_ref(&explanation),
         flows: &[],
-        remedies: ranking.as_ref(),
+        fixes: None,
     };
     let story = why.story(&explanation);
-    changes.extend(why.remedy_lines().into_iter().map(|line| line.text));
+    let read = &history.records[record];
     Ok(Some(Analysis {
         id: entry.id,
-        verdict: why.verdict(),
+        verdict,
         heading: story.heading,
         events: story.sentences,
         changes,
-        advice: why.advice(),
+        advice: advice(&case.namespaces[read.namespace], read.cause()),
         diagram: why.diagram(&explanation),
     }))
+}
+
+/// What an application can do about the caches of a service; empty for other namespaces.
+fn advice(namespace: &Namespace, cause: Option<Cause>) -> Vec<String> {
+    if namespace.adjustable().is_none() || namespace.edge.is_none() {
+        return Vec::new();
+    }
+
+    let about_keys = if cause == Some(Cause::NegativeEntry) {
+        "Do not read a key before it exists: caches also keep \"not found\"."
+    } else {
+        "Put a version into the key, and give the reader the new key: a value that never changes \
+         is never old."
+    };
+    let mut advice = vec![
+        "After a put or a delete, use what you have just written instead of reading it again."
+            .to_owned(),
+        "Keep sessions and other data that must be current in a strongly consistent store, such \
+         as a Durable Object."
+            .to_owned(),
+        about_keys.to_owned(),
+    ];
+
+    if namespace.min_ttl() > Span::ZERO {
+        advice.push(format!(
+            "A shorter TTL makes old values disappear sooner, but the service accepts no less \
+             than {} s.",
+            namespace.min_ttl().as_secs_f64()
+        ));
+    }
+    advice
 }

@@ -2,7 +2,7 @@
 
 use indoc::indoc;
 
-use edgelag_test_support::caches::{FAILING_ORIGIN, batched, twenty_keys};
+use edgelag_test_support::caches::{FAILING_ORIGIN, twenty_keys};
 
 use crate::edgelag::Folder;
 
@@ -53,21 +53,6 @@ fn why_says_that_the_refresh_of_an_expired_entry_failed() {
             "{answer}"
         );
     }
-}
-
-/// Messages take no time here, so purges that are neither collected nor lost leave no stale read.
-#[test]
-#[ignore = "slow"]
-fn the_remedy_for_late_purges_also_ends_batches() {
-    let text = batched(2, "loss = '50%'").replace("20min", "4min");
-    let folder = Folder::empty().file("s.toml", text);
-    let ran = folder.edgelag("why s.toml --format json").run().exits(0);
-
-    let json = ran.json();
-    let mut tested = json["remedies"]["tested"].as_array().unwrap().iter();
-    let remedy = tested.find(|one| one["remedy"] == "no late or lost purge");
-    let stale = &remedy.expect("it is tested")["stale_rate"]["after"]["value"];
-    assert!(stale.as_f64().unwrap() < 0.001, "{stale}");
 }
 
 #[test]

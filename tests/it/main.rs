@@ -76,7 +76,7 @@ mod serve;
 mod sizing;
 /// Searches for the value of a setting.
 mod solve;
-/// Causes, stories and remedies of stale reads in replicated stores.
+/// Causes, stories and fixes of stale reads in replicated stores.
 mod stores;
 /// Sweeps: stored trials, shares and resuming.
 mod sweep;

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use indoc::{formatdoc, indoc};
-use serde_json::Value;
 
 use edgelag_model::case::Case;
 use edgelag_report::{HistoryColumns, WriteEnd, write_history};
@@ -17,6 +16,7 @@ use edgelag_test_support::lab::{
 };
 
 use crate::edgelag::Folder;
+use crate::why::fixes::Fixes;
 
 /// The output of a command for a scenario, on one line.
 #[track_caller]
@@ -28,39 +28,8 @@ fn said(text: &str, command: &str, options: &str) -> String {
 }
 
 #[track_caller]
-fn why(text: &str, options: &str) -> Value {
-    serde_json::from_str(&said(text, "why", &format!("--format json {options}"))).unwrap()
-}
-
-#[track_caller]
 fn assert_says(text: &str, words: &str) {
     assert!(text.contains(words), "no `{words}` in: {text}");
-}
-
-/// The tested remedy whose name begins with these words.
-#[track_caller]
-fn remedy<'a>(answer: &'a Value, name: &str) -> &'a Value {
-    let tested = answer["remedies"]["tested"].as_array().unwrap();
-    let found = tested
-        .iter()
-        .find(|one| one["remedy"].as_str().unwrap().starts_with(name));
-    found.unwrap_or_else(|| panic!("no `{name}` in {}", answer["remedies"]))
-}
-
-/// The part of a figure that remains with a remedy.
-#[track_caller]
-fn remaining(remedy: &Value, figure: &str) -> f64 {
-    let asked = remedy["asked"].as_array().unwrap();
-    let change = asked
-        .iter()
-        .chain([&remedy[figure]])
-        .find(|change| change["metric"] == figure)
-        .unwrap_or_else(|| panic!("no `{figure}` in {remedy}"));
-    change["after"]["value"].as_f64().unwrap() / change["before"]["value"].as_f64().unwrap()
-}
-
-fn verdict(answer: &Value) -> &str {
-    answer["remedies"]["verdict"].as_str().unwrap()
 }
 
 fn stale_reads(tally: &NamespaceTally) -> u64 {
@@ -212,20 +181,17 @@ fn discarded_writes_agree_with_the_exported_history() {
 
 /// All nodes have each write after 1 ms, so a hybrid clock has seen nearly every stamp.
 #[test]
-fn the_remedy_for_a_wrong_clock_is_a_hybrid_one() {
-    let answer = why(&wrong_clock("ahead = '2s'"), "--trials 4 --namespace db");
+fn the_fix_for_a_wrong_clock_is_a_hybrid_one() {
+    let fixes = Fixes::with_options(&wrong_clock("ahead = '2s'"), "--trials 4 --namespace db");
 
-    assert_eq!(answer["reads"][0]["cause"], "wrong_clock");
+    assert_eq!(fixes.json["reads"][0]["cause"], "wrong_clock");
     assert_says(
-        &answer["reads"][0].to_string(),
+        &fixes.json["reads"][0].to_string(),
         "a wrong clock had given it the later time stamp",
     );
-    assert_says(
-        verdict(&answer),
-        "of acknowledged writes are lost. Best remedy: hybrid clocks.",
-    );
-    assert!(remaining(remedy(&answer, "hybrid clocks"), "lost_writes") < 0.01);
-    assert!(remaining(remedy(&answer, "order writes by arrival"), "lost_writes") == 0.0);
+    fixes.assert_best("order writes by arrival");
+    assert!(fixes.remaining("hybrid clocks", "lost_writes") < 0.01);
+    assert!(fixes.remaining("order writes by arrival", "lost_writes") == 0.0);
 }
 
 fn reads_of_the_past(age: &str, rtt: &str) -> String {
@@ -263,19 +229,19 @@ fn reads_of_the_past_are_a_cause_of_their_own() {
 }
 
 #[test]
-fn the_remedy_for_reads_of_the_past_is_the_present() {
+fn the_fix_for_reads_of_the_past_is_the_present() {
     let text = reads_of_the_past("10s", "10ms");
     assert_says(
         &said(&text, "run", "--trials 3"),
         "are stale (snapshot reads)",
     );
 
-    let answer = why(&text, "--trials 4");
+    let fixes = Fixes::with_options(&text, "--trials 4");
     assert_says(
-        &answer["reads"][0].to_string(),
+        &fixes.json["reads"][0].to_string(),
         "Reads ask for the state of 10 s ago.",
     );
-    assert!(remaining(remedy(&answer, "read the present"), "stale_rate") == 0.0);
+    assert!(fixes.remaining("read the present", "stale_rate") == 0.0);
 }
 
 /// Changes take up to 2 s, and an older one that arrives later replaces a newer one.
@@ -377,15 +343,15 @@ fn a_later_change_with_an_earlier_stamp_overwrites_nothing() {
 
 #[test]
 #[ignore = "slow"]
-fn the_remedy_for_overwriting_changes_is_to_compare_versions() {
-    let answer = why(OVERWRITING, "");
+fn the_fix_for_overwriting_changes_is_to_compare_versions() {
+    let fixes = Fixes::with_options(OVERWRITING, "");
 
-    assert_eq!(answer["reads"][0]["cause"], "overwritten");
+    assert_eq!(fixes.json["reads"][0]["cause"], "overwritten");
     assert_says(
-        &answer["reads"][0].to_string(),
+        &fixes.json["reads"][0].to_string(),
         "because that older change arrived later",
     );
-    assert_says(verdict(&answer), "Best remedy: compare versions.");
+    fixes.assert_best("compare versions");
 }
 
 /// Backups lag by 2 s. The primary p fails at 30 s, and s takes its place at 40 s.
@@ -443,17 +409,12 @@ fn the_story_of_a_write_that_a_promotion_loses() {
 /// backups and equal lags, both have it.
 #[test]
 #[ignore = "slow"]
-fn the_remedy_for_lost_writes_is_to_wait_for_a_backup() {
+fn the_fix_for_lost_writes_is_to_wait_for_a_backup() {
     for replicas in ["['p', 's']", "['p', 's', 't']"] {
-        let answer = why(&promotion(replicas), "");
+        let fixes = Fixes::with_options(&promotion(replicas), "");
 
-        assert_says(
-            verdict(&answer),
-            "of acknowledged writes are lost. Best remedy: wait for",
-        );
-        let waiting = remedy(&answer, "wait for one backup");
-        assert_eq!(waiting["effect"], "helps");
-        assert!(remaining(waiting, "lost_writes") == 0.0);
+        fixes.assert_best("wait for one backup");
+        assert!(fixes.value("wait for one backup", "lost_writes") == 0.0);
     }
 }
 
@@ -480,19 +441,16 @@ fn read_backs(policy: &str) -> String {
 
 /// Each of them makes a read-back find its write. The time at the primary exceeds the lag of 0.8 s.
 #[test]
-fn the_remedies_for_missed_own_writes_are_all_tested() {
-    let answer = why(&read_backs("lag = '800ms'"), "--trials 4");
+fn the_fixes_for_missed_own_writes_are_all_tested() {
+    let fixes = Fixes::with_options(&read_backs("lag = '800ms'"), "--trials 4");
 
     for name in [
         "session token",
-        "primary for 1 s after a write",
+        "after a write",
         "lag bounded to",
         "wait for one backup",
     ] {
-        assert!(
-            remaining(remedy(&answer, name), "flow_failures") < 0.01,
-            "{name}"
-        );
+        assert!(fixes.remaining(name, "flow_failures") < 0.01, "{name}");
     }
 }
 
@@ -501,24 +459,20 @@ fn the_remedies_for_missed_own_writes_are_all_tested() {
 fn a_write_that_is_received_but_not_applied() {
     let policy = "mode = 'synchronous', fan_out = 'log', replay_lag = '800ms', \
                   read_from = 'random-backup'";
-    let answer = why(
-        &read_backs(policy),
-        "--namespace db --trials 4 --all-remedies",
-    );
+    let fixes = Fixes::with_options(&read_backs(policy), "--namespace db --trials 4");
 
-    let story = answer["reads"][0].to_string();
+    let story = fixes.json["reads"][0].to_string();
     assert_says(&story, "The replica in s received version");
     assert_says(&story, "but applied it only at");
     assert_says(&story, "Reads go to a random backup.");
-    let waiting = remedy(&answer, "wait until all replicas have applied");
-    assert!(remaining(waiting, "stale_rate") == 0.0);
+    assert!(fixes.value("wait until all replicas have applied", "stale_rate") == 0.0);
 }
 
 /// The primary p is cut off from 20 to 60 s, and replaced after 10 s. It loses all that it accepts
 /// in these 40 s, or in 1 s if it is fenced by then.
 #[test]
 #[ignore = "slow"]
-fn the_remedy_for_a_split_brain_is_to_fence() {
+fn the_fix_for_a_split_brain_is_to_fence() {
     let outage = "[fault.outage]\nwhat.replica-down.at = 'p'\nstart = '30s'\nfor = '30s'";
     let text = promotion("['p', 's', 't']")
         .replace(outage, "")
@@ -530,11 +484,9 @@ fn the_remedy_for_a_split_brain_is_to_fence() {
             for = '40s'
         "};
 
-    let answer = why(&text, "--trials 8");
-    assert_eq!(answer["reads"][0]["cause"], "promotion");
-    let fence = remedy(&answer, "fence after 1 s");
-    assert_eq!(fence["effect"], "helps");
-    assert!(remaining(fence, "lost_writes") < 0.1);
+    let fixes = Fixes::with_options(&text, "--trials 8");
+    assert_eq!(fixes.json["reads"][0]["cause"], "promotion");
+    assert!(fixes.remaining("fence after 1 s", "lost_writes") < 0.1);
 
     let mut stories = (55..59).map(|second| {
         said(

@@ -2,8 +2,9 @@
 
 mod command;
 mod elsewhere;
+pub(crate) mod fixes;
+mod flow_fixes;
 mod inputs;
 mod known;
 mod reasons;
-mod remedies;
 mod typical;

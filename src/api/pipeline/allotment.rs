@@ -100,10 +100,10 @@ impl<'a> Pipeline<'a> {
             Some(known) if known.assessment.trials as usize == trials.len() => Ok(known.clone()),
             _ => {
                 let standing = Standing::new(&self.read_case(trials, store)?);
-                match self.scenario.search {
-                    Some(_) => Ok(standing.for_verdict_only()),
-                    None => Ok(standing),
+                if self.is_step {
+                    return Ok(standing.for_verdict_only());
                 }
+                Ok(standing)
             }
         };
         let standings = self.on_threads(|| parallel::map(trials, standing));

@@ -38,6 +38,8 @@ pub struct Pipeline<'a> {
     scenario: &'a Scenario,
     plan: Plan<'a>,
     pool: Arc<Pool>,
+    /// Whether only the verdicts matter, and not the precision of other values.
+    is_step: bool,
 }
 
 impl<'a> Pipeline<'a> {
@@ -58,6 +60,7 @@ impl<'a> Pipeline<'a> {
                 execution,
             },
             pool: Arc::new(Pool::new(threads).map_err(RunError::from)?),
+            is_step: scenario.search.is_some(),
         })
     }
 
@@ -70,6 +73,15 @@ impl<'a> Pipeline<'a> {
                 execution: self.plan.execution,
             },
             pool: Arc::clone(&self.pool),
+            is_step: self.is_step,
+        }
+    }
+
+    /// The same for a step of a search that the scenario does not know of.
+    pub(crate) fn for_verdicts_only(self) -> Pipeline<'a> {
+        Pipeline {
+            is_step: true,
+            ..self
         }
     }
 

@@ -54,9 +54,6 @@ pub struct WhyArgs {
         value_parser = clap::value_parser!(u32).range(1..)
     )]
     pub(crate) count: Option<u32>,
-    /// Test all remedies, even if this takes much longer than a run
-    #[arg(long)]
-    pub(crate) all_remedies: bool,
     /// Number of threads; does not change the results [default: number of cores]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1024))]
     pub(crate) threads: Option<u16>,

@@ -64,16 +64,6 @@ impl Subject {
 }
 
 impl EarlierRun {
-    /// The most trials that a case had; `None` if the folder holds only an explanation.
-    pub(crate) fn trials(&self) -> Option<u32> {
-        let most = self.manifest["cases"]
-            .as_array()?
-            .iter()
-            .filter_map(|run| run["trials"].as_u64())
-            .max()?;
-        u32::try_from(most).ok()
-    }
-
     /// Whether a trial of the case with this label is known to have had another fingerprint. That
     /// needs a case with a single trial: the manifest has one fingerprint for all of them.
     pub(crate) fn contradicts(&self, label: &str, fingerprint: u64) -> bool {

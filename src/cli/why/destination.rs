@@ -226,9 +226,6 @@ fn command(subject: &Subject, args: &WhyArgs) -> String {
     if args.each_cause {
         words.push("--each-cause".to_owned());
     }
-    if args.all_remedies {
-        words.push("--all-remedies".to_owned());
-    }
     words.join(" ")
 }
 

@@ -3,10 +3,14 @@
 //! Each value runs as an ordinary case, so a solution has always been simulated, and has passed.
 //! "Better" means in the direction of the objective; thresholds usually pass on the other side.
 
+use std::ops::RangeInclusive;
+
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use edgelag_base::Span;
 use edgelag_model::case::Case;
+use edgelag_scenario::text::parse_quantity;
 use edgelag_scenario::{Scale, Scenario, Search, SearchNumber, SearchValue, Series};
 
 use super::assessment::Assessment;
@@ -117,6 +121,8 @@ struct TriedValues {
     scale: Scale,
     /// The start of the search, or 1 if that is zero.
     reference: f64,
+    /// How far it may move from there toward better values, as a factor.
+    reach: f64,
     attempts: Vec<Attempt>,
 }
 
@@ -134,6 +140,7 @@ impl TriedValues {
             minimize: search.minimize,
             scale: series.scale.clone(),
             reference: if start > 0.0 { start } else { 1.0 },
+            reach: REACH_OF_BETTER,
             attempts: Vec::new(),
         }
     }
@@ -175,6 +182,13 @@ impl TriedValues {
         self.attempts
             .iter()
             .rposition(|it| it.has_status(Status::Meets))
+    }
+
+    /// The simulated value that comes closest to a pass, with its position.
+    fn closest(&self) -> Option<(usize, &Tested)> {
+        let numbered = self.attempts.iter().enumerate();
+        let tested = numbered.filter_map(|(position, it)| Some((position, it.tested()?)));
+        tested.min_by(|(_, a), (_, b)| a.status.cmp(&b.status).then(a.used.total_cmp(&b.used)))
     }
 
     /// The value to try next; `None` if the search is over.
@@ -239,7 +253,7 @@ impl TriedValues {
         if high <= RESOLUTION * low || (self.scale == Scale::Integer && high - low <= 1.0) {
             return None;
         }
-        if low == 0.0 && high <= self.reference / REACH_OF_BETTER {
+        if low == 0.0 && high <= self.reference / self.reach {
             return None;
         }
         if low == 0.0 {
@@ -254,7 +268,7 @@ impl TriedValues {
     fn step_to(&self, side: Side) -> Option<String> {
         let (end, reach) = match side {
             Side::Worse => (self.attempts.first()?, REACH_OF_WORSE),
-            Side::Better => (self.attempts.last()?, REACH_OF_BETTER),
+            Side::Better => (self.attempts.last()?, self.reach),
         };
         let end = end.value.number;
         let goes_down = self.minimize == (side == Side::Better);
@@ -286,11 +300,7 @@ impl TriedValues {
     fn into_solution(self, series: &Series) -> Option<Solution> {
         let attempts = &self.attempts;
         let best = self.best();
-        let closest = attempts.iter().enumerate().filter_map(|(position, it)| {
-            let tested = it.tested()?;
-            Some((position, tested.status, tested.used))
-        });
-        let closest = closest.min_by(|a, b| a.1.cmp(&b.1).then(a.2.total_cmp(&b.2)));
+        let closest = self.closest();
 
         let (obstacle, on_worse_side) = match (best, closest) {
             (Some(best), _) => {
@@ -298,7 +308,7 @@ impl TriedValues {
                 let failure = worse.rfind(|it| it.has_status(Status::Misses));
                 (attempts.get(best + 1), failure)
             }
-            (None, Some((closest, ..))) => {
+            (None, Some((closest, _))) => {
                 let refusal = attempts[..closest].iter().rfind(|it| it.outcome.is_err());
                 (attempts.get(closest), refusal)
             }
@@ -311,7 +321,7 @@ impl TriedValues {
         let by_number = |a: &&Attempt, b: &&Attempt| a.value.number.total_cmp(&b.value.number);
         Some(Solution {
             series: series.label.clone(),
-            status: closest.map_or(Status::Misses, |(_, status, _)| status),
+            status: closest.map_or(Status::Misses, |(_, tested)| tested.status),
             best: best.map(|best| attempts[best].clone()),
             obstacle: obstacle.cloned(),
             on_worse_side: on_worse_side.cloned(),
@@ -357,7 +367,82 @@ impl SearchProgress {
     }
 }
 
-/// What a search has found. Its cases are positions in the list of profiles.
+/// The same search for a time that the caller puts into the scenario, at any number of keys.
+#[derive(Debug)]
+pub struct TimeSearch {
+    tried: TriedValues,
+    start: Span,
+    range: RangeInclusive<Span>,
+}
+
+impl TimeSearch {
+    /// A search for the shortest or longest time that passes. `range` must contain `start`.
+    pub fn new(minimize: bool, start: Span, range: RangeInclusive<Span>) -> TimeSearch {
+        let tried = TriedValues {
+            minimize,
+            scale: Scale::Duration,
+            reference: start.as_secs_f64(),
+            // The start is only a guess, and the range limits the search.
+            reach: f64::INFINITY,
+            attempts: Vec::new(),
+        };
+        TimeSearch {
+            tried,
+            start,
+            range,
+        }
+    }
+
+    /// The time to try next; `None` if the search is over.
+    pub fn next_time(&self) -> Option<Span> {
+        if self.tried.attempts.is_empty() {
+            return Some(self.start);
+        }
+
+        let time: Span = parse_quantity(&self.tried.next_value()?).ok()?;
+        let time = time.clamp(*self.range.start(), *self.range.end());
+        let mut tried = self.tried.attempts.iter();
+        tried.all(|it| it.value != number_of(time)).then_some(time)
+    }
+
+    /// Adds the result of a time.
+    pub fn add(&mut self, time: Span, case: &Case, assessment: &Assessment) {
+        self.tried.insert(Attempt {
+            value: number_of(time),
+            outcome: Tested::new(0, case, assessment),
+        });
+    }
+
+    /// Adds a time that the scenario does not allow.
+    pub fn refuse(&mut self, time: Span, reason: String) {
+        self.tried.insert(Attempt {
+            value: number_of(time),
+            outcome: Err(reason),
+        });
+    }
+
+    /// The best time that passes, or else the one that comes closest, or else the start.
+    pub fn answer(&self) -> Span {
+        let closest = self.tried.closest().map(|(position, _)| position);
+        match self.tried.best().or(closest) {
+            Some(best) => {
+                Span::from_nanos_f64((1e9 * self.tried.attempts[best].value.number).round())
+            }
+            None => self.start,
+        }
+    }
+}
+
+fn number_of(time: Span) -> SearchNumber {
+    let number = time.as_secs_f64();
+    SearchNumber {
+        text: Scale::Duration.write_near(number, 1.0),
+        number,
+        unit: "s",
+    }
+}
+
+/// What a search has found. Its cases are positions among the candidates of a decision.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Solutions {
     /// The last key of the setting, such as `ttl`.
@@ -471,6 +556,7 @@ mod tests {
         oracle: impl Fn(f64) -> Option<[f64; 2]>,
     ) -> TriedValues {
         let mut tried = TriedValues {
+            reach: REACH_OF_BETTER,
             minimize,
             scale: scale.clone(),
             reference: if start > 0.0 { start } else { 1.0 },

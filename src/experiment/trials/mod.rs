@@ -9,7 +9,6 @@ pub(crate) mod phases;
 mod plan;
 mod running;
 mod saved;
-mod time_limits;
 
 pub use case_trials::CaseTrials;
 pub use case_trials::per_trial;
@@ -20,4 +19,3 @@ pub(crate) use peaks::{peaks, unless_luck};
 pub use plan::{Plan, TrialId};
 pub use running::{RunError, each_trial};
 pub use saved::{CaseId, DecodedTrial, decode, encode, matches_case};
-pub use time_limits::TimeLimit;

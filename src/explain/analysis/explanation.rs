@@ -1,19 +1,11 @@
 //! The explanation of one stale read, and the trial that it belongs to.
 
-use edgelag_base::SourceFile;
 use edgelag_model::case::Case;
 use edgelag_scenario::SingleCase;
 use edgelag_sim::{History, HypotheticalRead, Question, Record, ask, trace_key};
 
 use super::facts::ReadHistory;
 use super::selection::SelectedRead;
-
-/// Remedies need dozens of trials, and only their large effects matter. So their samples have
-/// this many operations, unless no true sample is that small.
-pub(super) const SAMPLE_OF_REMEDIES: u64 = 200_000;
-
-/// Opens a file that the scenario names; callable from any thread.
-pub(crate) type FilesOfAny<'a> = dyn Fn(&str) -> Result<SourceFile, String> + Sync + 'a;
 
 /// The trial whose reads are explained.
 #[derive(Clone, Copy)]
@@ -24,31 +16,6 @@ pub struct TrialContext<'a> {
     pub single_case: &'a SingleCase,
     /// The number of the trial, from 0.
     pub trial: u32,
-    /// The files that the scenario names.
-    pub files: &'a FilesOfAny<'a>,
-}
-
-impl TrialContext<'_> {
-    /// The operations that a trial with a remedy simulates; `None` if the case is not sampled.
-    fn sample_of_remedies(&self) -> Option<u64> {
-        let wanted: Option<u64> = self.single_case.read("sample");
-        let operations = wanted.unwrap_or(u64::MAX).min(SAMPLE_OF_REMEDIES);
-        self.case.sample.is_some().then_some(operations)
-    }
-
-    /// Loads the case with further settings; `None` if they make it invalid.
-    pub(super) fn load_with(&self, settings: &[String]) -> Option<Case> {
-        let files = |name: &str| (self.files)(name);
-        let mut settings = settings.to_vec();
-        // A remedy can remove what has kept the case from being sampled.
-        settings.push(match self.sample_of_remedies() {
-            Some(operations) => format!("sample={operations}"),
-            None => "sample=off".to_owned(),
-        });
-
-        let case = self.single_case.load_with(&settings, &files).ok()?;
-        Some(case.with_start_times_of(self.case))
-    }
 }
 
 /// The story of one stale read.

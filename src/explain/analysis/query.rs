@@ -12,7 +12,7 @@ use super::error::{NameKind, WhyError};
 use super::selection::ReadSelector;
 
 /// Which stale reads or broken flows to explain. The default is a typical broken flow in the first
-/// trial of the first case that has any, or else the most overdue stale read. Remedies are ranked
+/// trial of the first case that has any, or else the most overdue stale read. Fixes are tested
 /// for the client of the first flow, or for the namespace of the first read.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct WhyQuery {
@@ -37,11 +37,6 @@ pub struct WhyQuery {
     pub each_cause: bool,
     /// How many of the selected reads are explained; by default one, or all with `each_cause`.
     pub count: Option<usize>,
-    /// Tests all remedies, even if that takes much longer than a run.
-    pub all_remedies: bool,
-    /// The most trials with which each remedy is tested; at least 4 are run, because fewer can tell
-    /// nothing apart. By default, they are added for a few seconds, or until the shares are precise.
-    pub max_trials: Option<u32>,
 }
 
 impl WhyQuery {

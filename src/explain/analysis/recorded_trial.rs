@@ -1,5 +1,5 @@
-//! From a query to its answer: repeats a trial, selects reads or flows of it, explains them, and
-//! plans the remedies. The command and the library both take this way.
+//! From a query to its answer: repeats a trial, selects reads or flows of it, and explains them.
+//! The command and the library both take this way.
 
 use edgelag_base::{FlowIx, Time};
 use edgelag_model::case::Case;
@@ -9,12 +9,11 @@ use edgelag_sim::counters::{FaultPeriod, FlowTally};
 use edgelag_sim::{History, Record, record_trial};
 
 use super::error::WhyError;
-use super::explanation::{Explanation, FilesOfAny, TrialContext};
+use super::explanation::{Explanation, TrialContext};
 use super::failed_read::FailedRead;
 use super::flow_explanation::{Evidence, FlowExplanation};
 use super::flow_selection::{SelectedFlow, most_broken, pick_flows};
 use super::query::WhyQuery;
-use super::ranking::{Budget, RemedyPlan};
 use super::selection::{ReadSelector, SelectedRead, Selection, pick};
 
 /// Memory for each operation of a trial while it is recorded, in bytes.
@@ -37,9 +36,7 @@ pub struct RecordedTrial<'a> {
     faults: Vec<FaultPeriod>,
     single_case: SingleCase,
     trial: u32,
-    history: History,
-    events: u64,
-    budget: Budget,
+    pub(crate) history: History,
 }
 
 /// What a query selects in a trial.
@@ -156,18 +153,15 @@ impl<'a> RecordedTrial<'a> {
             single_case: scenario.single_case(position),
             trial: query.trial,
             history,
-            events: observations.events,
-            budget: Budget::for_query(query),
         })
     }
 
-    /// The trial, with a way to open the files that its scenario names.
-    pub fn context<'c>(&'c self, files: &'c FilesOfAny<'c>) -> TrialContext<'c> {
+    /// The case and the number of the trial.
+    pub fn context(&self) -> TrialContext<'_> {
         TrialContext {
             case: self.case,
             single_case: &self.single_case,
             trial: self.trial,
-            files,
         }
     }
 
@@ -200,27 +194,6 @@ impl<'a> RecordedTrial<'a> {
             .cloned()
             .map(|pick| FlowExplanation::of(evidence, pick))
             .collect()
-    }
-
-    /// The remedies for the namespace of an explained read.
-    pub(crate) fn plan_remedies(&self, context: &TrialContext, read: &Explanation) -> RemedyPlan {
-        RemedyPlan::new(
-            context,
-            &self.history,
-            &read.facts,
-            self.events,
-            self.budget,
-        )
-    }
-
-    /// The remedies for the client of an explained flow.
-    pub(crate) fn plan_flow_remedies(
-        &self,
-        context: &TrialContext,
-        flow: &FlowExplanation,
-    ) -> RemedyPlan {
-        let flow = flow.flow().flow;
-        RemedyPlan::for_flow(context, &self.history, flow, self.events, self.budget)
     }
 }
 

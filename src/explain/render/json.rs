@@ -1,5 +1,4 @@
-//! Remedies and explanations as JSON. Instants are in nanoseconds since the start of the trial.
-//! Figures are shares from 0 to 1, seconds, dollars a month, or rates per second.
+//! Explanations and fixes as JSON. Instants are in nanoseconds since the start of the trial.
 
 use serde_json::{Value, json};
 
@@ -7,17 +6,15 @@ use edgelag_base::{Failure, Span, Time};
 use edgelag_model::case::Case;
 use edgelag_sim::oracle::Cause;
 use edgelag_sim::{HypotheticalRead, Record};
-use edgelag_stats::Estimate;
 
 use super::Why;
 use super::flow_context::FlowContext;
 use super::heading::{heading, pick_name};
 use super::read_context::ReadContext;
-use super::remedies::label;
 use super::sentences::sentences;
 use crate::analysis::{
-    CacheEntry, Explanation, FigureChange, FlowExplanation, Ranking, ReadHistory, Redirection,
-    RedirectionReason, Remedy, ReplicaReceipt, StepFacts, Target, TestedRemedy,
+    CacheEntry, Explanation, FlowExplanation, ReadHistory, Redirection, RedirectionReason,
+    ReplicaReceipt, StepFacts,
 };
 
 pub(super) fn json(why: &Why) -> String {
@@ -28,8 +25,9 @@ pub(super) fn json(why: &Why) -> String {
         "seed": case.seed,
         "trial": why.trial_context.trial,
         "settings_of_the_case": why.trial_context.single_case.settings,
-        "remedies": why.remedies.map(|ranking| ranking_entry(why, ranking)),
-        "advice": why.advice(),
+        "fixes": why.fixes.map_or(&[][..], |it| &it.tested),
+        "rejected_fixes": why.fixes.map_or(&[][..], |it| &it.rejected),
+        "results": why.fixes.map(|it| &it.results),
         "reads": why.reads.iter().map(|read| read_entry(case, read)).collect::<Vec<_>>(),
     });
     if !case.flows.is_empty() {
@@ -202,59 +200,5 @@ fn probe_entry(context: &ReadContext, probe: &HypotheticalRead) -> Value {
         "location": context.location_name(probe.location),
         "behind": probe.result.map(|answer| answer.verdict.behind),
         "version": probe.result.map(|answer| answer.version.number()),
-    })
-}
-
-fn ranking_entry(why: &Why, ranking: &Ranking) -> Value {
-    let case = why.trial_context.case;
-    let names = |remedies: &[Remedy]| remedies.iter().map(label).collect::<Vec<_>>();
-    let (kind, subject) = match &ranking.target {
-        Target::StaleReads(namespace) => ("namespace", &case.namespaces[*namespace].name),
-        Target::BrokenFlows(client) => ("client", client),
-    };
-    let share = ranking.target.figure().name();
-    let tested = ranking.tested.iter().map(|one| remedy_entry(one, &share));
-    json!({
-        kind: subject,
-        "verdict": why.verdict(),
-        "trials": ranking.trials,
-        &share: ranking.share.as_ref().map(estimate_entry),
-        "tested": tested.collect::<Vec<_>>(),
-        "not_allowed": ranking.not_allowed,
-        "invalid": names(&ranking.invalid),
-        "untested": names(&ranking.untested),
-    })
-}
-
-/// `share` is the name of the target's figure.
-fn remedy_entry(tested: &TestedRemedy, share: &str) -> Value {
-    let mut entry = json!({
-        "remedy": label(&tested.remedy),
-        "effect": tested.effect.name(),
-        "hypothetical": tested.remedy.is_hypothetical(),
-        "settings": tested.settings,
-        share: tested.share.as_ref().map(change_entry),
-        "asked": tested.asked.iter().map(change_entry).collect::<Vec<_>>(),
-        "costs": tested.costs.iter().map(change_entry).collect::<Vec<_>>(),
-    });
-    if let Some(figure) = tested.uncompared {
-        entry["not_compared"] = json!(figure.name());
-    }
-    entry
-}
-
-fn change_entry(change: &FigureChange) -> Value {
-    json!({
-        "metric": change.figure.name(),
-        "before": estimate_entry(&change.before),
-        "after": estimate_entry(&change.after),
-    })
-}
-
-fn estimate_entry(estimate: &Estimate) -> Value {
-    json!({
-        "value": estimate.value,
-        "ci_lo": estimate.interval.map(|(low, _)| low),
-        "ci_hi": estimate.interval.map(|(_, high)| high),
     })
 }

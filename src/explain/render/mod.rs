@@ -1,9 +1,10 @@
-//! Words and draws what `why` found: the ranking of remedies, and the story of each stale read or
-//! broken flow with its chart.
+//! Words and draws what `why` found: the story of each stale read or failed flow with its chart, and
+//! the tested fixes.
 
 mod caches;
 mod chart;
 mod detour;
+mod fixes;
 mod flow_context;
 mod flow_sentences;
 mod heading;
@@ -11,33 +12,26 @@ mod json;
 mod losses;
 mod not_stale;
 mod read_context;
-mod remedies;
 mod replicas;
 mod sentences;
 mod terminal;
 mod typical;
 
+pub use fixes::{FixComparison, RejectedFix, TestedFix};
 pub(crate) use not_stale::{without_broken_flows, without_stale_reads};
-pub use remedies::label as remedy_label;
 pub use typical::TypicalStory;
 
+use edgelag_experiment::Status;
 use edgelag_report::charts::Chart;
 use edgelag_report::text::format::csv_text;
 use edgelag_report::text::names::city;
 use edgelag_report::{Part, ResultFile, WHY_TABLE, csv};
 
-use crate::analysis::{Effect, Explanation, FlowExplanation, Ranking, TrialContext};
+use crate::analysis::{Explanation, FlowExplanation, TrialContext};
 use flow_context::FlowContext;
 use read_context::{ReadContext, format_time};
 
-/// The title of the part of the page that has the remedies.
-const REMEDIES_TITLE: &str = "Remedies for stale reads";
-const FLOW_REMEDIES_TITLE: &str = "Remedies for broken flows";
-/// For the page, which has the same figures from the run.
-const OWN_TRIALS: &str =
-    "This section rests on trials of its own, so its figures can differ a little from a run's.";
-
-/// Some stale reads or broken flows of one trial, and the remedies for all.
+/// Some stale reads or broken flows of one trial, and the fixes for all.
 #[derive(Clone, Copy)]
 pub struct Why<'a> {
     /// The scenario's name, as in its file name.
@@ -47,9 +41,9 @@ pub struct Why<'a> {
     pub reads: &'a [Explanation],
     /// The explained flows; empty if reads are explained.
     pub flows: &'a [FlowExplanation],
-    /// The remedies for the namespace of the first read, or for the client of the first flow, if
+    /// The fixes for the namespace of the first read, or for the client of the first flow, if
     /// they were tested.
-    pub remedies: Option<&'a Ranking>,
+    pub fixes: Option<&'a FixComparison>,
 }
 
 /// What happened to one read or flow. Names are as in the scenario, not escaped.
@@ -61,66 +55,7 @@ pub struct Story {
     pub sentences: Vec<String>,
 }
 
-/// A sentence about one tested remedy, or about those that were left out.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct RemedyLine {
-    /// For a tested remedy, it ends with `options` in parentheses.
-    pub text: String,
-    /// The effect of a tested remedy.
-    pub(crate) effect: Option<Effect>,
-    /// Whether the remedy helps, and is something that one can set.
-    pub is_recommended: bool,
-    /// The `--set` options that apply the remedy.
-    pub(crate) options: String,
-}
-
 impl Why<'_> {
-    /// The share of stale reads and the best remedy; `None` if remedies were not tested.
-    pub fn verdict(&self) -> Option<String> {
-        Some(remedies::verdict(self.trial_context.case, self.remedies?))
-    }
-
-    /// A sentence for each tested remedy, the best first, and then for what was left out.
-    pub fn remedy_lines(&self) -> Vec<RemedyLine> {
-        let Some(ranking) = self.remedies else {
-            return Vec::new();
-        };
-
-        let mut lines = Vec::new();
-        for tested in &ranking.tested {
-            lines.push(RemedyLine {
-                text: remedies::sentence(tested, ranking.main_figure()),
-                effect: Some(tested.effect),
-                is_recommended: tested.is_recommended(),
-                options: remedies::set_options(&tested.settings),
-            });
-        }
-        for text in remedies::left_out(ranking) {
-            lines.push(RemedyLine {
-                text,
-                effect: None,
-                is_recommended: false,
-                options: String::new(),
-            });
-        }
-        lines
-    }
-
-    /// What an application can do about the caches of a service; empty for other systems, and if
-    /// remedies were not tested.
-    pub fn advice(&self) -> Vec<String> {
-        let (Some(ranking), Some(read)) = (self.remedies, self.reads.first()) else {
-            return Vec::new();
-        };
-        let Some(namespace) = ranking.target.namespace() else {
-            return Vec::new();
-        };
-        remedies::advice(
-            &self.trial_context.case.namespaces[namespace],
-            read.facts.cause,
-        )
-    }
-
     /// The story of a read of the trial.
     pub fn story(&self, read: &Explanation) -> Story {
         let context = ReadContext::of(self.trial_context.case, &read.facts);
@@ -195,7 +130,7 @@ impl Why<'_> {
         files
     }
 
-    /// The parts of the page: each story, and the remedies. A story gets no second chart if it is
+    /// The parts of the page: each story, and the fixes. A story gets no second chart if it is
     /// among those that the page has `shown` already.
     pub fn parts(&self, shown: &[Chart]) -> Vec<Part> {
         let mut parts = Vec::new();
@@ -208,46 +143,16 @@ impl Why<'_> {
                 ..Part::default()
             });
         }
-
-        // The remedies for a flow refer to its steps, so they follow its story.
-        if let Some(remedies) = self.remedies_part() {
-            parts.insert(self.flows.len(), remedies);
-        }
+        parts.extend(self.fixes.map(FixComparison::to_part));
         parts
     }
 
-    fn remedies_part(&self) -> Option<Part> {
-        let mut lines = vec![self.verdict()?];
-        for line in self.remedy_lines() {
-            let mark = if line.is_recommended { "✓ " } else { "" };
-            let text = line.text.replace(
-                &format!("({})", line.options),
-                &format!("(`{}`)", line.options),
-            );
-            lines.push(format!("{mark}{text}"));
-        }
-        if let Some(basis) = self.remedies.and_then(remedies::basis) {
-            lines.push(format!("{basis} {OWN_TRIALS}"));
-        }
-        lines.extend(self.advice());
-
-        let title = match self.flows {
-            [] => REMEDIES_TITLE,
-            _ => FLOW_REMEDIES_TITLE,
-        };
-        Some(Part {
-            title: title.to_owned(),
-            lines,
-            ..Part::default()
-        })
-    }
-
-    /// The remedies and the stories as JSON.
+    /// The stories and the fixes as JSON.
     pub fn to_json(&self) -> String {
         json::json(self)
     }
 
-    /// One row for each sentence: the stories, then the remedies.
+    /// One row for each sentence: the stories, then the fixes.
     fn table(&self) -> ResultFile {
         let case = self.trial_context.case;
         let mut rows = Vec::new();
@@ -276,28 +181,16 @@ impl Why<'_> {
             }
         }
 
-        if let Some(ranking) = self.remedies {
-            let namespace = ranking.target.namespace();
-            let of_all = TableRow {
-                namespace: namespace.map_or("", |namespace| &case.namespaces[namespace].name),
+        for line in self.fixes.iter().flat_map(|it| &it.summary.lines) {
+            rows.push(TableRow::default().cells(&case.label, "summary", line));
+        }
+        for fix in self.fixes.iter().flat_map(|it| &it.tested) {
+            let of_fix = TableRow {
+                status: fix.status,
+                options: &fix.options().join(" "),
                 ..TableRow::default()
             };
-            rows.push(of_all.cells(
-                &case.label,
-                "verdict",
-                &remedies::verdict(self.trial_context.case, ranking),
-            ));
-            for line in self.remedy_lines() {
-                let of_remedy = TableRow {
-                    effect: line.effect,
-                    options: &line.options,
-                    ..of_all
-                };
-                rows.push(of_remedy.cells(&case.label, "remedy", &line.text));
-            }
-            for advice in self.advice() {
-                rows.push(of_all.cells(&case.label, "advice", &advice));
-            }
+            rows.push(of_fix.cells(&case.label, "fix", &fix.name));
         }
         csv(WHY_TABLE, rows)
     }
@@ -309,7 +202,7 @@ struct TableRow<'a> {
     namespace: &'a str,
     pick: &'a str,
     number: Option<usize>,
-    effect: Option<Effect>,
+    status: Option<Status>,
     options: &'a str,
 }
 
@@ -323,7 +216,7 @@ impl TableRow<'_> {
                 .map_or_else(String::new, |number| number.to_string()),
             kind.to_owned(),
             csv_text(sentence),
-            self.effect.map_or("", Effect::name).to_owned(),
+            self.status.map_or("", Status::name).to_owned(),
             csv_text(self.options),
         ]
     }

@@ -1,26 +1,30 @@
-//! The answer of `why` as text: the verdict; then the remedies and the story of each read, or the
-//! story of each flow and the remedies.
+//! The answer of `why` as text: the story of each read or flow, and then the fixes.
 
 use edgelag_report::{sample_in_words, shell_quote};
 use edgelag_scenario::text::escape;
 
+use super::Why;
 use super::not_stale::{failed_read, trial_name};
-use super::{Why, remedies};
-use crate::analysis::{Ranking, RecordedTrial};
+use crate::analysis::RecordedTrial;
 
 impl Why<'_> {
-    /// All that there is to say about the stale reads or broken flows of `trial`, under the title
-    /// of its scenario. Sentences are not broken into lines; the table fits into 80 columns.
+    /// The stories of the stale reads or failed flows of `trial`, and what was simulated. Sentences
+    /// are not broken into lines.
     pub(crate) fn to_text(self, title: &str, trial: &RecordedTrial) -> String {
-        let remedies = self.remedies.map(|ranking| self.remedies_text(ranking));
-        let remedies = remedies.unwrap_or_default();
-
-        let text = match self.flows {
-            [] => remedies + &self.stories_text() + &failed_read(trial),
-            _ => self.stories_text() + &remedies + &self.other_broken_flows(trial),
+        let others = match self.flows {
+            [] => failed_read(trial),
+            _ => self.other_broken_flows(trial),
         };
-        let verdict = self.verdict().map(|verdict| verdict + "\n\n");
-        verdict.unwrap_or_default() + &text + &self.what_was_simulated(title)
+        self.stories_text() + &others + &self.what_was_simulated(title)
+    }
+
+    /// What follows the stories, in lines of at most 100 columns; empty without stories.
+    pub fn fixes_to_text(&self) -> String {
+        match self.fixes {
+            Some(fixes) => format!("\n{}", fixes.to_text()),
+            None if self.reads.is_empty() && self.flows.is_empty() => String::new(),
+            None => "\nedgelag knows no fix that this system allows.\n".to_owned(),
+        }
     }
 
     fn stories_text(&self) -> String {
@@ -60,26 +64,6 @@ impl Why<'_> {
 
         if !text.is_empty() {
             text.push('\n');
-        }
-        text
-    }
-
-    fn remedies_text(&self, ranking: &Ranking) -> String {
-        let mut text = remedies::table(ranking);
-
-        let mut notes = remedies::without_use(ranking);
-        notes.extend(remedies::basis(ranking));
-        notes.extend(remedies::left_out(ranking));
-        if !notes.is_empty() {
-            text += &format!("{}\n\n", notes.join("\n"));
-        }
-
-        let advice = self.advice();
-        if !advice.is_empty() {
-            text += &format!(
-                "What your application can do:\n- {}\n\n",
-                advice.join("\n- ")
-            );
         }
         text
     }

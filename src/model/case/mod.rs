@@ -143,19 +143,6 @@ impl Case {
     /// before reads.
     pub const MAX_READS_BY_KEY: f64 = (1 << 21) as f64;
 
-    /// Copies the start times of the clients from `reference`, which must have the same namespaces.
-    ///
-    /// This keeps the two cases comparable. A case with a shorter TTL would otherwise start later
-    /// and omit the first writes, so all remaining writes would get lower version numbers.
-    #[must_use]
-    pub fn with_start_times_of(mut self, reference: &Case) -> Case {
-        for (namespace, reference) in self.namespaces.iter_mut().zip(&reference.namespaces) {
-            namespace.begins = reference.begins;
-        }
-        self.queues_begin = reference.queues_begin;
-        self
-    }
-
     /// Whether an operation that begins at this time is measured. Only a later step of a flow can
     /// begin after the end of the trial.
     #[inline]

@@ -306,7 +306,7 @@ pub static TABLES: &[TableFile] = &[
     TableFile {
         name: "why.csv",
         about: "Explanations of stale reads, one row per sentence. `edgelag why` writes it, \
-                with the remedies.",
+                with the fixes.",
         groups: &[
             CASE,
             NAMESPACE,
@@ -321,15 +321,14 @@ pub static TABLES: &[TableFile] = &[
             ),
             &column(
                 "kind",
-                "Of a read or flow: `heading` or `sentence`. Of all: `verdict`, `remedy` or `advice`",
+                "Of a read or flow: `heading` or `sentence`. Of all: `summary` or `fix`",
             ),
-            &column("sentence", "The sentence"),
+            &column("sentence", "The sentence, or the name of the fix"),
             &column(
                 "outcome",
-                "Effect of a tested remedy on all reads: `helps`, `fails`, `promising`, `unclear` or \
-                 `harms`",
+                "Whether the fix passes the thresholds, as in `goals.csv`; empty without any",
             ),
-            &column("settings", "The remedy, as options for the command line"),
+            &column("settings", "The fix, as options for the command line"),
         ],
     },
     TableFile {

@@ -60,6 +60,8 @@ pub struct RunSummary {
 pub enum Extent {
     /// The metrics that the scenario asks for or else the main ones, and all harms.
     Usual,
+    /// Also the main metrics that differ between the cases, whatever the scenario asks for.
+    WithTradeOffs,
     /// All metrics of all cases.
     Everything,
 }
@@ -145,6 +147,7 @@ impl RunSummary {
 
         let tables = match extent {
             Extent::Usual => tables::usual(run, &sheet, breakdown.as_ref()),
+            Extent::WithTradeOffs => tables::usual(run, &Sheet::new(run, extent), None),
             Extent::Everything => tables::everything(run, &Sheet::new(run, extent)),
         };
         let title = match run.scenario.title.as_str() {

@@ -26,6 +26,17 @@ const OF_INCIDENTS: [Figure; 6] = [
     Figure::RECOVERY,
 ];
 
+/// What a fix may cost.
+const TRADE_OFFS: [Figure; 7] = [
+    Figure::FLOW_P99,
+    Figure::READ_P50,
+    Figure::READ_P99,
+    Figure::WRITE_P99,
+    Figure::OriginRequests,
+    Figure::Utilization,
+    Figure::Cost,
+];
+
 /// Metrics by subjects.
 pub(super) struct Sheet<'a> {
     pub(super) axis: Axis,
@@ -106,7 +117,7 @@ impl<'a> Sheet<'a> {
         };
 
         let mut sheet = Sheet::fill(run, axis, subjects.collect(), metrics(run, extent));
-        if axis == Axis::Cases && extent == Extent::Usual {
+        if axis == Axis::Cases && extent != Extent::Everything {
             sheet.drop_equal_defaults();
         }
         sheet
@@ -342,7 +353,13 @@ fn metrics<'a>(run: &DecidedRun<'a>, extent: Extent) -> Vec<(Selection, Role<'a>
     let cases = run.cases();
 
     let mut metrics = Vec::new();
-    if let Some(objective) = decision.objective {
+    if let Some(objective) = decision.objective
+        && !(extent == Extent::WithTradeOffs
+            && run
+                .goals
+                .iter()
+                .any(|it| it.selection == objective.selection))
+    {
         metrics.push((objective.selection.clone(), Role::Objective));
     }
     for &goal in &run.goals {
@@ -357,6 +374,7 @@ fn metrics<'a>(run: &DecidedRun<'a>, extent: Extent) -> Vec<(Selection, Role<'a>
         Extent::Everything => Figure::all().collect(),
         Extent::Usual if run.asks_nothing() => defaults(run),
         Extent::Usual => Vec::new(),
+        Extent::WithTradeOffs => TRADE_OFFS.to_vec(),
     };
     let harms = Figure::all().filter(|it| it.harm().is_some() && !defaults.contains(it));
     let harms: Vec<_> = harms.map(|it| (it, Role::Harm)).collect();

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use edgelag_experiment::Status;
 
 use crate::charts::Tone;
+use crate::text::grid::{Cell, Grid};
 
 /// A table whose texts are ready to be shown.
 #[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
@@ -36,7 +37,7 @@ pub struct TableColumn {
     pub(crate) goal: String,
     /// Whether it has words, and not values.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub(crate) is_text: bool,
+    pub is_text: bool,
     /// The color of its bars; `None` if it has none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) tone: Option<Tone>,
@@ -125,6 +126,25 @@ impl Table {
             rows,
             ..Table::default()
         }
+    }
+
+    /// The table as plain cells, with one row of headings.
+    pub fn to_grid(&self) -> Grid {
+        let line = |name: String, cells: Vec<String>| {
+            [vec![name], cells]
+                .concat()
+                .into_iter()
+                .map(Cell::from)
+                .collect()
+        };
+        let headings = self.columns.iter().map(TableColumn::full_heading);
+
+        let mut rows = vec![line(self.corner.clone(), headings.collect())];
+        for row in &self.rows {
+            let cells = row.cells.iter().map(TableCell::marked_text);
+            rows.push(line(row.marked_name(), cells.collect()));
+        }
+        Grid::new(rows)
     }
 
     /// The names of the rows, and only these columns.

@@ -21,11 +21,6 @@ impl RunSummary {
     /// The summary in lines of at most 100 columns. The `further` facts end it, and are never
     /// broken, so that they can hold paths.
     pub fn to_text(&self, further: &[Fact]) -> String {
-        let mut summary = vec!["Summary".to_owned()];
-        for line in &self.lines {
-            summary.extend(fill(&unbreakable_pieces(line), " ", "  ", "    "));
-        }
-
         let mut setup = Vec::new();
         let indent = " ".repeat(LABEL_WIDTH);
         for Fact { label, text } in &self.setup {
@@ -38,10 +33,23 @@ impl RunSummary {
         }
 
         let title = fill(&unbreakable_pieces(&self.title), " ", "", "");
-        let mut paragraphs = vec![title.join("\n"), summary.join("\n")];
+        let mut text = title.join("\n") + "\n\n" + &self.results_to_text("Summary");
+        if !setup.is_empty() {
+            text += &format!("\n{}\n", setup.join("\n"));
+        }
+        text.trim_start_matches('\n').to_owned()
+    }
+
+    /// Only the lines under a heading, and the tables with their legend.
+    pub fn results_to_text(&self, heading: &str) -> String {
+        let mut lines = vec![heading.to_owned()];
+        for line in &self.lines {
+            lines.extend(fill(&unbreakable_pieces(line), " ", "  ", "    "));
+        }
+
+        let mut paragraphs = vec![lines.join("\n")];
         paragraphs.extend(self.tables.iter().map(Table::to_text));
         paragraphs.push(fill(&self.legend, "   ", "  ", "  ").join("\n"));
-        paragraphs.push(setup.join("\n"));
 
         paragraphs.retain(|paragraph| !paragraph.is_empty());
         paragraphs.join("\n\n") + "\n"

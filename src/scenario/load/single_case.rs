@@ -3,10 +3,13 @@
 use serde::de::DeserializeOwned;
 
 use edgelag_model::case::Case;
+use edgelag_model::replication::CustomPolicies;
 
+use super::cases::resolve_drafts;
+use super::drafts::Layers;
 use super::settings::{Flags, Setting};
 use super::system_values::{AssumedValues, SystemValue, assumed_among, system_values};
-use super::{Scenario, VARIANTS, Variant, load};
+use super::{Scenario, SourceText, VARIANTS, Variant, load};
 use crate::presets::Evidence;
 use crate::text::{Document, Files, LoadError, quoted, split_assignment};
 
@@ -71,6 +74,28 @@ impl SingleCase {
 
         let mut scenario = load("scenario", self.text.as_bytes(), &settings, files)?;
         Ok(scenario.cases.remove(0))
+    }
+
+    /// Loads a comparison of the case with itself. Each variant has a name and further assignments;
+    /// there must be at least one.
+    ///
+    /// # Errors
+    /// All errors of the first variant that has any.
+    pub fn load_variants<'v>(
+        &self,
+        variants: impl IntoIterator<Item = (&'v str, Vec<String>)>,
+        files: &Files,
+        policies: &CustomPolicies,
+    ) -> Result<Scenario, LoadError> {
+        let source = SourceText::new("scenario", self.text.as_bytes(), files);
+
+        let mut drafts = Vec::new();
+        for (name, assignments) in variants {
+            let all_assignments = self.settings.iter().chain(&assignments);
+            let settings: Vec<Setting> = all_assignments.map(Setting::from_set).collect();
+            drafts.extend(Layers::read(&source, &settings)?.drafts(name, files)?);
+        }
+        resolve_drafts(&drafts, &[], policies)
     }
 
     /// Rewrites an assignment for this case so that the user can apply it to the whole scenario. If

@@ -2,11 +2,13 @@
 
 use serde::{Deserialize, Serialize};
 
+use edgelag_api::fixes::{Depth, FixBench};
 use edgelag_base::{KeyId, LocationIx, NamespaceIx, Span, Time};
 use edgelag_explain::{
-    Budget, Explanation, ReadSelector, RemedyPlan, Selection, TrialContext, Why, pick,
+    Explanation, FixComparison, FixPlan, ReadSelector, Selection, TrialContext, Why, pick,
 };
 use edgelag_model::case::Case;
+use edgelag_model::replication::CustomPolicies;
 use edgelag_sim::{StepKind, record_trial, trace_key};
 
 use crate::playground::error::RequestError;
@@ -26,9 +28,9 @@ pub(super) struct StaleRead {
     location: String,
     /// The start of the read, in nanoseconds since the start of the trial.
     begun_ns: u64,
-    /// Whether to rank the remedies, too, which takes longer.
+    /// Whether to test fixes, too, which takes longer.
     #[serde(default)]
-    with_remedies: bool,
+    with_fixes: bool,
 }
 
 /// The explanation of a read.
@@ -38,15 +40,10 @@ pub(super) struct ExplainedRead {
     sentences: Vec<String>,
     /// The chart of the read.
     svg: String,
-    /// The share of stale reads and the best remedy, if remedies were ranked.
+    /// The best fix, if fixes were tested.
     verdict: Option<String>,
-    remedies: Vec<RemedyText>,
-}
-
-#[derive(Debug, Serialize)]
-struct RemedyText {
-    text: String,
-    is_recommended: bool,
+    /// A sentence with the results of each fix.
+    fixes: Vec<String>,
 }
 
 /// What the moving world shows.
@@ -156,21 +153,23 @@ pub(super) fn explain(read: &StaleRead) -> Result<ExplainedRead, RequestError> {
         case,
         single_case: &scenario.single_case(index),
         trial: read.trial,
-        files: &|name| read.scenario.open(name),
     };
     let explanation = Explanation::of(&trial_context, &traced.history, picks[0]);
 
-    let mut ranking = None;
-    if read.with_remedies {
-        let (observations, history) = record_trial(case, read.trial)?;
-        let plan = RemedyPlan::new(
-            &trial_context,
-            &history,
-            &explanation.facts,
-            observations.events,
-            Budget::INTERACTIVE,
-        );
-        ranking = plan.rank(&|_| true);
+    let mut fixes = None;
+    if read.with_fixes {
+        let (_, history) = record_trial(case, read.trial)?;
+        let bench = FixBench {
+            case,
+            single_case: trial_context.single_case,
+            files: &|name| read.scenario.open(name),
+            policies: &CustomPolicies::new(),
+            depth: Depth::Glance,
+            threads: 1,
+            on_progress: &|_| true,
+        };
+        let plan = FixPlan::for_read(&trial_context, &history, &explanation);
+        fixes = bench.compare(&plan)?.map(|(fixes, _)| fixes);
     }
 
     let why = Why {
@@ -181,7 +180,7 @@ pub(super) fn explain(read: &StaleRead) -> Result<ExplainedRead, RequestError> {
         },
         reads: std::slice::from_ref(&explanation),
         flows: &[],
-        remedies: ranking.as_ref(),
+        fixes: fixes.as_ref(),
     };
     Ok(ExplainedRead::new(&why, &explanation))
 }
@@ -200,17 +199,15 @@ fn with_city_names(case: &Case) -> Case {
 impl ExplainedRead {
     fn new(why: &Why, read: &Explanation) -> ExplainedRead {
         let story = why.story(read);
-        let remedies = why.remedy_lines().into_iter().map(|line| RemedyText {
-            text: line.text,
-            is_recommended: line.is_recommended,
-        });
-
         ExplainedRead {
             heading: story.heading,
             sentences: story.sentences,
             svg: why.diagram(read),
-            verdict: why.verdict(),
-            remedies: remedies.collect(),
+            verdict: why.fixes.and_then(|it| it.summary.lines.first().cloned()),
+            fixes: why
+                .fixes
+                .map(FixComparison::rows_in_words)
+                .unwrap_or_default(),
         }
     }
 }

@@ -187,7 +187,7 @@ fn an_interrupted_explanation_leaves_nothing() {
     for (name, code) in [("-HUP", 129), ("-INT", 130), ("-TERM", 143)] {
         let folder = Folder::with_small();
         let why = folder
-            .edgelag("why small.toml -o out --trials 20000 --set duration=2000s --all-remedies")
+            .edgelag("why small.toml -o out --trials 20000 --set duration=2000s")
             .start();
         until("the lock", || folder.at("out/.edgelag.lock").exists());
 

@@ -100,25 +100,6 @@ fn serve_says_how_to_do_without_too_much_traffic() {
     assert!(!message.contains("sample = "), "{message}");
 }
 
-/// With purges, each write of a hot key reaches 100 caches, and causes a fetch in most.
-#[test]
-#[ignore = "slow"]
-fn why_leaves_out_a_remedy_that_needs_a_far_larger_sample() {
-    let ran = Folder::empty()
-        .file("s.toml", format!("{CACHED}[locations]\nedges.top = 100"))
-        .edgelag("why s.toml --trials 4")
-        .set("client.users.at=edges")
-        .set("client.users.reads=1000000/s")
-        .set("client.users.writes=5000/s")
-        .cpu_limit(30)
-        .run()
-        .exits(0);
-
-    let text = ran.sentences();
-    let (_, untested) = text.split_once("Not tested").expect("some are left out");
-    assert!(untested.contains("purge on each write"), "{text}");
-}
-
 fn ask(request: &Value) -> Value {
     let answer = edgelag_teach::playground::answer(request.to_string().as_bytes());
     serde_json::from_slice(&answer).expect("answers are JSON")
@@ -142,7 +123,7 @@ fn the_playground_shows_and_explains_a_stale_read() {
     let location = &recording["locations"][position as usize];
     let mut request = json!({
         "request": "explain", "name": "s", "text": CACHED,
-        "location": location["name"], "begun_ns": read["begun_ns"], "with_remedies": true,
+        "location": location["name"], "begun_ns": read["begun_ns"], "with_fixes": true,
     });
     for key in ["case", "trial", "namespace", "key"] {
         request[key] = recording[key].clone();
@@ -150,5 +131,5 @@ fn the_playground_shows_and_explains_a_stale_read() {
 
     let answer = ask(&request);
     assert!(answer["sentences"][0].is_string(), "{answer}");
-    assert_eq!(answer["remedies"][0]["is_recommended"], true, "{answer}");
+    assert!(answer["fixes"][0].is_string(), "{answer}");
 }

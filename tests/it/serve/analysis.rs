@@ -57,7 +57,7 @@ fn a_customer_of_a_service_gets_advice_that_a_customer_can_follow() {
     let changes = why["changes"].to_string();
     let advice = why["advice"].to_string();
     assert!(
-        changes.contains("ttl=30s") && !changes.contains("purge") && !changes.contains("ttl=6s"),
+        changes.contains("TTL 30 s") && !changes.contains("purge") && !changes.contains("TTL 6 s"),
         "{changes}"
     );
     assert!(
@@ -67,7 +67,7 @@ fn a_customer_of_a_service_gets_advice_that_a_customer_can_follow() {
 }
 
 #[test]
-fn the_owner_of_a_store_gets_all_remedies_and_no_advice() {
+fn the_owner_of_a_store_gets_all_fixes_and_no_advice() {
     let why = json(&session_with_a_stale_read("").call("GET", "/edgelag/why?id=3"));
     assert!(why["changes"].to_string().contains("purge"), "{why}");
     assert_eq!(why["advice"], serde_json::json!([]));

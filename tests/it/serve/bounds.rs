@@ -243,7 +243,7 @@ fn an_explanation_cannot_fill_the_memory() {
 /// All 100 keys exist, so 11 s have about 220,000 reads.
 #[test]
 #[ignore = "slow"]
-fn a_read_of_a_long_session_is_explained_without_remedies() {
+fn a_read_of_a_long_session_is_explained_without_fixes() {
     let why = json(&explain_stale_read_after(&busy_server(), 11.0));
     let heading = why["heading"].to_string();
     assert!(heading.contains("version 1 instead of version 2"), "{why}");

@@ -68,7 +68,7 @@ fn explanations_are_part_of_the_results() {
     }
 
     let page = folder.text("results/small/report.html");
-    assert!(page.contains("✓ Purge on each write"));
+    assert!(page.contains("purge on each write: "));
     folder.edgelag("report results/small").run().exits(0);
     assert!(folder.text("results/small/report.html") == page);
 
@@ -77,7 +77,7 @@ fn explanations_are_part_of_the_results() {
     assert_all_are_listed(&folder);
 
     let page = folder.text("results/small/report.html");
-    assert_eq!(page.matches("✓ Purge on each write").count(), 1);
+    assert_eq!(page.matches("purge on each write: ").count(), 1);
 
     folder.edgelag("run small.toml -q").run().exits(0);
     assert_eq!(folder.results("results/small"), before);
@@ -100,11 +100,11 @@ fn a_scenario_is_explained_without_a_run() {
     assert_eq!(again, output);
     assert_eq!(folder.text("results/small/why.csv"), table);
 
-    // The run explains one read itself, without remedies.
+    // The run explains one read itself, without fixes.
     folder.edgelag("run small.toml -q").run().exits(0);
     assert!(!has_result(&folder, "why-2.svg"));
     let page = folder.text("results/small/report.html");
-    assert!(!page.contains("✓ Purge on each write"));
+    assert!(!page.contains("purge on each write: "));
 
     folder
         .edgelag("why small.toml --seed 8")
@@ -592,9 +592,7 @@ fn hostile_names_are_escaped() {
         .run()
         .exits(0)
         .json();
-    let setting = json["remedies"]["tested"][0]["settings"][0]
-        .as_str()
-        .unwrap();
+    let setting = json["fixes"][0]["settings"][0].as_str().unwrap();
     folder
         .edgelag("check small.toml")
         .set(setting)
@@ -611,7 +609,6 @@ fn the_number_of_explained_reads_is_limited() {
 
     assert_eq!(count(""), 1);
     assert_eq!(count("--count 2"), 2);
-    assert_eq!(count("--all-remedies"), 1);
     assert_eq!(count("--each-cause"), count("--each-cause --count 9"));
 
     folder

@@ -34,9 +34,8 @@ fn small_files_are_stored_with_the_results() {
     ]);
     assert_eq!(manifest["inputs"], inputs);
 
-    // As many trials as remedies get for the folder of this short run.
     let of_scenario = folder
-        .edgelag("why s.toml --trials 4 -o other")
+        .edgelag("why s.toml -o other")
         .run()
         .exits(0)
         .stdout();

@@ -158,9 +158,8 @@ fn the_explanation_matches_the_calculation_by_hand() {
     assert_eq!(rows[1]["pick"], "worst");
     assert_eq!(rows[1]["kind"], "sentence");
     assert_eq!(rows[8]["pick"], "");
-    assert_eq!(rows[8]["kind"], "verdict");
-    assert_eq!(rows[9]["pick"], "");
-    assert_eq!(rows[9]["kind"], "remedy");
+    assert_eq!(rows[8]["kind"], "summary");
+    assert_eq!(rows.last().unwrap()["kind"], "fix");
 }
 
 fn seed_with_fra_stale_and_gru_fresh(folder: &Folder) -> u64 {

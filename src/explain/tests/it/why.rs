@@ -31,11 +31,10 @@ fn a_run_explains_a_stale_read_under_any_policy() {
                 case: &sample.scenario().cases[read.case],
                 single_case: &sample.scenario().single_case(read.case),
                 trial: read.trial,
-                files: &|_: &str| Err("no file is needed".to_owned()),
             },
             reads: &[],
             flows: &[],
-            remedies: None,
+            fixes: None,
         };
         assert_clear_texts("the chart", &why.diagram(&read.explanation));
         explained += 1;

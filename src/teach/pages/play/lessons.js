@@ -232,9 +232,9 @@ class Lessons {
       const subject = this.lesson.map_subject.trim();
       const subtitle = `${subject} Whatever you choose, the map keeps the settings of the story.`;
 
-      // Remedies would solve the task.
+      // Fixes would solve the task.
       const ask = (request) => this.simulator.ask(request);
-      showPlayback(this.playback, { scenario: this.lesson }, ask, { hasRemedies: false, subtitle });
+      showPlayback(this.playback, { scenario: this.lesson }, ask, { hasFixes: false, subtitle });
     }
     this.onReveal();
   }

@@ -1,7 +1,7 @@
 // The panel "Playback": one key of one trial on a map, with explanations of its stale reads.
 
 /** Records a trial of a run's scenario, and shows it. `ask(request)` asks the engine. */
-async function showPlayback(panel, run, ask, { hasRemedies = true, subtitle } = {}) {
+async function showPlayback(panel, run, ask, { hasFixes = true, subtitle } = {}) {
   const { name, text } = run.scenario;
   const waiting = h("p", { class: "fine" }, "Repeating a trial and recording one of its keys…");
   panel.replaceChildren(waiting);
@@ -24,7 +24,7 @@ async function showPlayback(panel, run, ask, { hasRemedies = true, subtitle } = 
   if (!world.isConnected) return;
 
   const explain = (read) => ask({ request: "explain", name, text, ...read });
-  createWorld(world, recording, { onSelect: explainer(why, explain, hasRemedies), subtitle });
+  createWorld(world, recording, { onSelect: explainer(why, explain, hasFixes), subtitle });
 
   // In a presentation, the space bar plays.
   if (document.documentElement.dataset.step === "world") world.querySelector(".play").focus();
@@ -42,7 +42,7 @@ function untilVisible(element) {
 }
 
 /** The function that explains a selected read in an element, or empties that for `null`. */
-function explainer(element, explain, hasRemedies) {
+function explainer(element, explain, hasFixes) {
   let latest = null;
 
   return async (read) => {
@@ -50,25 +50,23 @@ function explainer(element, explain, hasRemedies) {
     element.replaceChildren();
     if (!read) return;
 
-    // First what happened, then the remedies, which takes longer.
-    for (const withRemedies of hasRemedies ? [false, true] : [false]) {
-      const answer = await explain({ ...read, with_remedies: withRemedies });
+    // First what happened, then the fixes, which takes longer.
+    for (const withFixes of hasFixes ? [false, true] : [false]) {
+      const answer = await explain({ ...read, with_fixes: withFixes });
       if (latest !== read) return;
 
       if (answer && !answer.failure) element.replaceChildren(...explained(answer));
-      if (!withRemedies) element.scrollIntoView({ block: "nearest" });
+      if (!withFixes) element.scrollIntoView({ block: "nearest" });
     }
   };
 }
 
-/** The explanation of a stale read: the chart with its title, what happened, and the remedies. */
-function explained({ heading, sentences, svg, verdict, remedies }) {
+/** The explanation of a stale read: the chart with its title, what happened, and the fixes. */
+function explained({ heading, sentences, svg, verdict, fixes }) {
   const url = URL.createObjectURL(new Blob([svg], { type: "image/svg+xml" }));
   const image = h("img", { src: url, alt: heading, onload: () => URL.revokeObjectURL(url) });
   const story = sentences.map((text) => h("p", {}, text));
   if (!verdict) return [image, ...story];
 
-  const remedy = ({ text, is_recommended }) =>
-    h("p", { class: is_recommended ? "recommended" : "" }, text);
-  return [h("h3", {}, verdict), ...remedies.map(remedy), image, ...story];
+  return [h("h3", {}, verdict), ...fixes.map((text) => h("p", {}, text)), image, ...story];
 }

@@ -165,7 +165,7 @@ fn request_to_explain() -> Value {
 
     let mut request = json!({
         "request": "explain", "name": "small", "text": SMALL,
-        "location": location["name"], "begun_ns": read["begun_ns"], "with_remedies": true,
+        "location": location["name"], "begun_ns": read["begun_ns"], "with_fixes": true,
     });
     for key in ["case", "trial", "namespace", "key"] {
         request[key] = recording[key].clone();
@@ -178,6 +178,6 @@ fn request_to_explain() -> Value {
 fn stale_reads_of_the_moving_world_are_explained() {
     let answer = ask(&request_to_explain());
     assert!(answer["sentences"][0].is_string(), "{answer}");
-    assert_eq!(answer["remedies"][0]["is_recommended"], true, "{answer}");
+    assert!(answer["fixes"][0].is_string(), "{answer}");
     assert!(text_of(&answer["svg"]).starts_with("<svg"));
 }

@@ -1,4 +1,3 @@
-//! Explanations of broken flows, and their remedies.
+//! Explanations of broken flows.
 
-mod remedies;
 mod why;

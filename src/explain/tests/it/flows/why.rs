@@ -97,10 +97,10 @@ fn explain_in(scenario: &Scenario, query: &WhyQuery) -> Vec<Explained> {
     for flow in trial.explain_flows() {
         let why = Why {
             scenario: "flows",
-            trial_context: trial.context(&|_| Err("no file is needed".to_owned())),
+            trial_context: trial.context(),
             reads: &[],
             flows: std::slice::from_ref(&flow),
-            remedies: None,
+            fixes: None,
         };
         let story = why.flow_story(&flow);
         let svg = why.charts()[0].to_svg();

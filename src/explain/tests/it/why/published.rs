@@ -272,7 +272,6 @@ fn check_writer(sentence: &str, write: &Row) {
 fn assert_explanations_hold(text: &str, settings: &[&str], cases: usize) {
     let settings: Vec<String> = settings.iter().map(|&setting| setting.to_owned()).collect();
     let scenario = load_with(text, &settings);
-    let no_files = |_: &str| Err("there are no files here".to_owned());
 
     let mut with_stale_reads = 0;
     for (position, case) in scenario.cases.iter().enumerate() {
@@ -287,7 +286,6 @@ fn assert_explanations_hold(text: &str, settings: &[&str], cases: usize) {
             case,
             single_case: &single_case,
             trial: 0,
-            files: &no_files,
         };
         let reads: Vec<Explanation> = picks
             .into_iter()
@@ -298,7 +296,7 @@ fn assert_explanations_hold(text: &str, settings: &[&str], cases: usize) {
             trial_context,
             reads: &reads,
             flows: &[],
-            remedies: None,
+            fixes: None,
         };
         check(&why, &history);
     }

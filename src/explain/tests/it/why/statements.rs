@@ -654,7 +654,6 @@ fn assert_stories_hold(sample: &Sample, counts: &mut Counts) {
         case,
         single_case: &sample.scenario().single_case(0),
         trial: 0,
-        files: &|_| Err("there are no files here".to_owned()),
     };
 
     for pick in picks {
@@ -664,7 +663,7 @@ fn assert_stories_hold(sample: &Sample, counts: &mut Counts) {
             trial_context,
             reads: &reads,
             flows: &[],
-            remedies: None,
+            fixes: None,
         };
         assert_story_holds(&why, &reads[0], counts);
     }

@@ -1,0 +1,156 @@
+//! A fix, and the form in which it is proposed while its times are still open.
+
+use std::ops::RangeInclusive;
+use std::rc::Rc;
+
+use itertools::Itertools;
+
+use edgelag_base::Span;
+use edgelag_scenario::Scale;
+
+/// A change of a scenario.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Fix {
+    /// What is changed, in words: `purge on each write`, `TTL 30 s`.
+    pub name: String,
+    /// The assignments that apply it, as for `--set`.
+    pub settings: Vec<String>,
+}
+
+impl Fix {
+    pub(super) fn new(name: impl Into<String>, settings: Vec<String>) -> Fix {
+        Fix {
+            name: name.into(),
+            // The steps of a flow are populations with the name of the same client.
+            settings: settings.into_iter().unique().collect(),
+        }
+    }
+
+    /// Several fixes at once, applied in this order.
+    pub fn combined<'a>(parts: impl IntoIterator<Item = &'a Fix>) -> Fix {
+        let parts: Vec<&Fix> = parts.into_iter().collect();
+        let name = parts.iter().map(|part| &part.name).join(" + ");
+        let settings = parts.iter().flat_map(|part| part.settings.clone());
+        Fix::new(name, settings.collect())
+    }
+}
+
+/// A fix with a time to solve for, such as a TTL or a wait.
+#[derive(Clone)]
+pub struct TimedFix {
+    /// Whether the shortest time that passes is sought, as for a wait. Otherwise the longest is.
+    pub minimize: bool,
+    /// A time that probably helps; within `range`.
+    pub guess: Span,
+    /// The times that make sense.
+    pub range: RangeInclusive<Span>,
+    apply: Rc<dyn Fn(Span) -> Fix>,
+}
+
+impl TimedFix {
+    /// The fix with this time.
+    pub fn at(&self, time: Span) -> Fix {
+        (self.apply)(time)
+    }
+}
+
+/// One change, with or without a time.
+#[derive(Clone)]
+pub enum Change {
+    /// It has nothing to solve for.
+    Fixed(Fix),
+    /// It has a time to solve for.
+    Timed(TimedFix),
+}
+
+impl Change {
+    /// A time below `current`, and at least `minimum`; `None` if there is none.
+    pub(super) fn shorter(
+        current: Span,
+        minimum: Span,
+        apply: impl Fn(Span) -> Fix + 'static,
+    ) -> Option<Change> {
+        /// Shorter intervals and TTLs help little more, and take long to simulate.
+        const SHORT: Span = Span::from_nanos(100_000_000);
+
+        let part = |divisor| rounded(Span::from_nanos(current.as_nanos() / divisor));
+        let shortest = part(100).min(SHORT).max(minimum);
+        (shortest < current).then(|| {
+            Change::Timed(TimedFix {
+                minimize: false,
+                guess: part(10).max(shortest),
+                range: shortest..=current,
+                apply: Rc::new(apply),
+            })
+        })
+    }
+
+    /// A time above `current`, probably by `margin`, and by at most `reach`.
+    pub(super) fn longer(
+        current: Span,
+        margin: Span,
+        reach: Span,
+        apply: impl Fn(Span) -> Fix + 'static,
+    ) -> Change {
+        const SHORTEST: Span = Span::from_nanos(1_000_000);
+
+        let guess = rounded(current + margin).max(current);
+        Change::Timed(TimedFix {
+            minimize: true,
+            guess,
+            range: current.max(SHORTEST).min(guess)..=rounded(current + reach).max(guess),
+            apply: Rc::new(apply),
+        })
+    }
+
+    /// The fix with the guess of its time.
+    pub fn guess(&self) -> Fix {
+        match self {
+            Change::Fixed(fix) => fix.clone(),
+            Change::Timed(timed) => timed.at(timed.guess),
+        }
+    }
+
+    /// The same change with more words after its name.
+    pub(super) fn with_suffix(self, suffix: String) -> Change {
+        let rename = move |fix: Fix| Fix::new(fix.name + &suffix, fix.settings);
+        match self {
+            Change::Fixed(fix) => Change::Fixed(rename(fix)),
+            Change::Timed(timed) => {
+                let apply = timed.apply;
+                Change::Timed(TimedFix {
+                    apply: Rc::new(move |time| rename(apply(time))),
+                    ..timed
+                })
+            }
+        }
+    }
+}
+
+/// The changes that are tested together; at least one.
+pub struct Candidate(pub Vec<Change>);
+
+impl From<Change> for Candidate {
+    fn from(change: Change) -> Candidate {
+        Candidate(vec![change])
+    }
+}
+
+/// A time as a setting has it, such as `4.8s`.
+pub(super) fn written(time: Span) -> String {
+    Scale::Duration.write_near(time.as_secs_f64(), 1.0)
+}
+
+/// A time as a name has it, such as `4.8 s`. It is never rounded further than its setting.
+pub(super) fn spoken(time: Span) -> String {
+    let mut text = written(time);
+    text.insert(text.trim_end_matches(char::is_alphabetic).len(), ' ');
+    text
+}
+
+/// A time with two significant digits.
+fn rounded(time: Span) -> Span {
+    let nanos = time.as_nanos();
+    let step = 10_u64.pow(nanos.max(1).ilog10().saturating_sub(1));
+    Span::from_nanos(nanos / step * step)
+}

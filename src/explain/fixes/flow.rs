@@ -1,0 +1,368 @@
+//! The fixes for a flow: changes of steps, alone and together, and the fixes for stale reads in the
+//! namespaces that were behind. None changes what a read requires.
+
+use std::collections::BTreeMap;
+
+use indexmap::IndexSet;
+use itertools::Itertools;
+use toml::{Table, Value};
+
+use edgelag_base::{FlowIx, Span};
+use edgelag_model::case::{Break, Case, Flow, FlowStep};
+use edgelag_model::workload::OpKind;
+use edgelag_scenario::quoted;
+use edgelag_sim::{BrokenFlow, History};
+
+use super::candidate::{Candidate, Change, Fix, spoken, written};
+use super::namespace::{self, Symptom};
+use crate::analysis::TrialContext;
+
+/// The retries that are proposed. Their waits double.
+const RETRIES: u8 = 3;
+/// The default of `retries.longest`.
+const LONGEST_BACKOFF: Span = Span::from_nanos(20_000_000_000);
+
+/// The least time by which a guess lengthens a wait.
+const MIN_MARGIN: Span = Span::from_nanos(1_000_000_000);
+
+/// The causes that waiting can remove.
+const TOO_EARLY: [Break; 2] = [Break::TooOld, Break::ReadYourWrites];
+
+/// The candidates for the causes for which a flow fails in a trial.
+pub(super) fn candidates(
+    context: &TrialContext,
+    history: &History,
+    flow: FlowIx,
+) -> Vec<Candidate> {
+    let failures = history.broken_flows.iter().filter(|it| it.flow == flow);
+    let failing = FailingFlow {
+        context,
+        history,
+        flow: &context.case.flows[flow],
+        failures: failures.collect(),
+    };
+
+    let mut changes = Vec::new();
+    let mut combinations = Vec::new();
+    if failing.has(&TOO_EARLY) {
+        changes.extend(failing.in_right_order());
+        changes.extend(failing.by_version());
+        changes.extend(failing.wait_between_writes());
+        changes.extend(failing.wait_before_read());
+        combinations = failing.combinations();
+    }
+    if failing.has(&TOO_EARLY) || failing.has(&[Break::Error]) {
+        changes.push(failing.retries());
+    }
+    if failing.has(&[Break::TooNew]) {
+        changes.extend(failing.keep(Span::ZERO));
+    }
+    changes.extend(failing.changes_of_namespaces());
+
+    let singles = changes.into_iter().map(Candidate::from);
+    singles.chain(combinations).collect()
+}
+
+/// A flow with its failures in one trial. Its methods give `None` if their change does not apply.
+struct FailingFlow<'a> {
+    context: &'a TrialContext<'a>,
+    history: &'a History,
+    flow: &'a Flow,
+    failures: Vec<&'a BrokenFlow>,
+}
+
+impl FailingFlow<'_> {
+    fn case(&self) -> &Case {
+        self.context.case
+    }
+
+    fn has(&self, causes: &[Break]) -> bool {
+        self.failures.iter().any(|it| causes.contains(&it.cause))
+    }
+
+    fn fails_at(&self, step: usize, causes: &[Break]) -> bool {
+        let mut at_step = self.failures.iter().filter(|it| it.last_step() == step);
+        at_step.any(|it| causes.contains(&it.cause))
+    }
+
+    /// A wait that outlasts the old values that most flows have met.
+    fn ample_wait(&self) -> Span {
+        let ages = self.failures.iter().filter_map(|it| it.last().overdue());
+        let ages = ages.sorted().collect_vec();
+        let age = ages.get(ages.len() * 9 / 10).copied().unwrap_or_default();
+        (age + age).max(MIN_MARGIN)
+    }
+
+    fn longer(&self, current: Span, margin: Span, apply: impl Fn(Span) -> Fix + 'static) -> Change {
+        Change::longer(current, margin, self.case().simulated_span(), apply)
+    }
+
+    /// Each change removes one cause, and may add another: after a wait between the writes, old
+    /// versions are needed longer. Not every application can put versions into keys.
+    fn combinations(&self) -> Vec<Candidate> {
+        let wait = self
+            .wait_between_writes()
+            .or_else(|| self.wait_before_read());
+
+        let mut candidates = Vec::new();
+        for against_old_values in [self.by_version(), wait].into_iter().flatten() {
+            let keep = self.keep(self.ample_wait());
+            let changes = [self.in_right_order(), Some(against_old_values), keep];
+            candidates.push(Candidate(changes.into_iter().flatten().collect()));
+        }
+        candidates.retain(|Candidate(changes)| changes.len() > 1);
+        candidates
+    }
+
+    /// The flows that write both keys of a dependent read.
+    fn write_pairs(&self) -> impl Iterator<Item = WritePair<'_>> {
+        dependent_reads(self.flow).flat_map(|read| {
+            self.case()
+                .flows
+                .iter()
+                .filter_map(move |it| WritePair::of(it, read))
+        })
+    }
+
+    /// Writes each key before the one that refers to it.
+    fn in_right_order(&self) -> Option<Change> {
+        let mut fixes = BTreeMap::new();
+        for pair in self.write_pairs().filter(|it| it.referring < it.needed) {
+            // A read between the writes would require something else afterwards.
+            let WritePair {
+                writer,
+                needed,
+                referring,
+            } = pair;
+            if writer.steps[referring..needed]
+                .iter()
+                .any(|it| it.kind == OpKind::Read)
+            {
+                continue;
+            }
+
+            let path = format!("client.{}.steps", quoted(&writer.name));
+            let mut steps: Vec<Table> = self.context.single_case.read(&path)?;
+            swap_operations(steps.get_disjoint_mut([referring, needed]).ok()?);
+
+            let name = format!(
+                "write {} before {}",
+                key_name(self.case(), &writer.steps[needed]),
+                key_name(self.case(), &writer.steps[referring])
+            );
+            let setting = format!("{path}={}", Value::from(steps));
+            fixes.entry(path).or_insert(Fix::new(name, vec![setting]));
+        }
+
+        let name = fixes.values().next()?.name.clone();
+        Some(Change::Fixed(Fix {
+            name,
+            ..Fix::combined(fixes.values())
+        }))
+    }
+
+    fn by_version(&self) -> Option<Change> {
+        let is_cached =
+            |read: &DependentRead| self.case().namespaces[read.step.namespace].has_caches();
+        let reads = dependent_reads(self.flow).filter(|it| is_cached(it) && !it.is_by_version);
+        let keys: Vec<_> = reads
+            .map(|it| step_key(self.flow, it.index, "by_version"))
+            .collect();
+        (!keys.is_empty())
+            .then(|| Change::Fixed(Fix::new("version in the key", assign(&keys, "true"))))
+    }
+
+    fn wait_between_writes(&self) -> Option<Change> {
+        let pairs = self
+            .write_pairs()
+            .filter(|it| it.writer.name != self.flow.name);
+        let steps: Vec<_> = pairs
+            .map(|it| (it.writer, it.needed.max(it.referring)))
+            .collect();
+        self.wait(&steps, "between the writes")
+    }
+
+    /// The steps after the first read that fails wait with it.
+    fn wait_before_read(&self) -> Option<Change> {
+        let read = dependent_reads(self.flow).find(|it| self.fails_at(it.index, &TOO_EARLY))?;
+        self.wait(&[(self.flow, read.index)], "before the read")
+    }
+
+    /// Gives these steps the same `after`.
+    fn wait(&self, steps: &[(&Flow, usize)], place: &'static str) -> Option<Change> {
+        let current = steps
+            .iter()
+            .map(|&(flow, index)| mean_wait(&flow.steps[index]))
+            .max()?;
+        let keys: Vec<_> = steps
+            .iter()
+            .map(|&(flow, index)| step_key(flow, index, "after"))
+            .collect();
+
+        Some(self.longer(current, self.ample_wait(), move |time| {
+            Fix::new(
+                format!("wait {} {place}", spoken(time)),
+                assign(&keys, &written(time)),
+            )
+        }))
+    }
+
+    /// Repeats the steps that fail.
+    fn retries(&self) -> Change {
+        let steps = (0..self.flow.steps.len())
+            .filter(|&it| self.fails_at(it, &TOO_EARLY) || self.fails_at(it, &[Break::Error]));
+        let keys: Vec<_> = steps.map(|it| step_key(self.flow, it, "retries")).collect();
+
+        self.longer(Span::ZERO, self.ample_wait().half(), move |backoff| {
+            let last = Span::from_nanos(backoff.as_nanos().saturating_mul(1 << (RETRIES - 1)));
+            let longest = if last > LONGEST_BACKOFF {
+                format!(", longest = \"{}\"", written(last))
+            } else {
+                String::new()
+            };
+            // With jitter, half of the flows would give up earlier.
+            let rule = format!(
+                "{{ retries = {RETRIES}, backoff = \"{}\"{longest}, jitter = false }}",
+                written(backoff)
+            );
+            Fix::new(
+                format!("{RETRIES} retries, backoff {}", spoken(backoff)),
+                assign(&keys, &rule),
+            )
+        })
+    }
+
+    /// Only for reads that require one version: `keep` would make the others require more. `delay`
+    /// is the wait that another change adds.
+    fn keep(&self, delay: Span) -> Option<Change> {
+        let reads = || dependent_reads(self.flow).filter(|read| read.keep.is_some());
+        let current = reads().filter_map(|read| read.keep).max()?;
+        let keys: Vec<_> = reads()
+            .map(|it| step_key(self.flow, it.index, "keep"))
+            .collect();
+
+        let needed = self.failures.iter().filter_map(|it| it.keep_needed).max();
+        let needed = needed.unwrap_or_default();
+        let margin = (needed + needed + delay).max(MIN_MARGIN);
+        Some(self.longer(current, margin, move |time| {
+            Fix::new(
+                format!("keep old versions for {}", spoken(time)),
+                assign(&keys, &written(time)),
+            )
+        }))
+    }
+
+    /// The fixes for the stale reads that made flows fail.
+    fn changes_of_namespaces(&self) -> Vec<Change> {
+        let mut behind = IndexSet::new();
+        for read in dependent_reads(self.flow) {
+            if self.fails_at(read.index, &TOO_EARLY) {
+                behind.insert(read.step.namespace);
+            }
+            // A version is too new because the earlier step saw an old one.
+            if read.earlier.kind == OpKind::Read && self.fails_at(read.index, &[Break::TooNew]) {
+                behind.insert(read.earlier.namespace);
+            }
+        }
+
+        let namespaces = &self.case().namespaces;
+        let mut changes = Vec::new();
+        for index in behind {
+            let suffix = match namespaces.len() {
+                1 => String::new(),
+                _ => format!(" for {}", namespaces[index].name),
+            };
+            let symptom = Symptom::of_namespace(self.history, index);
+            let of_namespace = namespace::changes(self.context, self.history, symptom);
+            changes.extend(
+                of_namespace
+                    .into_iter()
+                    .map(|it| it.with_suffix(suffix.clone())),
+            );
+        }
+        changes
+    }
+}
+
+/// A read that requires a version.
+#[derive(Clone, Copy)]
+struct DependentRead<'f> {
+    /// Its position in the flow.
+    index: usize,
+    step: &'f FlowStep,
+    /// The step whose version it requires.
+    earlier: &'f FlowStep,
+    /// `None` if a newer version will do.
+    keep: Option<Span>,
+    is_by_version: bool,
+}
+
+fn dependent_reads(flow: &Flow) -> impl Iterator<Item = DependentRead<'_>> {
+    flow.steps.iter().enumerate().filter_map(|(index, step)| {
+        let requirement = step.requirement?;
+        Some(DependentRead {
+            index,
+            step,
+            earlier: &flow.steps[requirement.step],
+            keep: requirement.keep,
+            is_by_version: requirement.by_version,
+        })
+    })
+}
+
+/// The positions of the steps with which a flow writes the two keys of a dependent read.
+#[derive(Clone, Copy)]
+struct WritePair<'f> {
+    writer: &'f Flow,
+    /// The key of the read. It should be written first.
+    needed: usize,
+    /// The key of the earlier step, which refers to the other.
+    referring: usize,
+}
+
+impl<'f> WritePair<'f> {
+    /// `None` unless the read depends on another key, and `writer` writes both.
+    fn of(writer: &'f Flow, read: DependentRead) -> Option<WritePair<'f>> {
+        let pair = WritePair {
+            writer,
+            needed: writer.step_that_writes(read.step.key)?,
+            referring: writer.step_that_writes(read.earlier.key)?,
+        };
+        (pair.needed != pair.referring).then_some(pair)
+    }
+}
+
+/// Exchanges what two steps do. Their places and waits stay.
+fn swap_operations([a, b]: [&mut Table; 2]) {
+    std::mem::swap(a, b);
+    for key in ["at", "after"] {
+        let of_a = b.remove(key).map(|value| (key.to_owned(), value));
+        let of_b = a.remove(key).map(|value| (key.to_owned(), value));
+        a.extend(of_a);
+        b.extend(of_b);
+    }
+}
+
+/// The path of a key of the step at this position.
+fn step_key(flow: &Flow, index: usize, key: &str) -> String {
+    format!("client.{}.steps.{}.{key}", quoted(&flow.name), index + 1)
+}
+
+fn assign(keys: &[String], value: &str) -> Vec<String> {
+    keys.iter()
+        .map(|key| format!("{key}={value}"))
+        .collect_vec()
+}
+
+/// Its `key`, or else its namespace.
+fn key_name<'a>(case: &'a Case, step: &'a FlowStep) -> &'a str {
+    let name = step.key_name.as_ref();
+    name.unwrap_or(&case.namespaces[step.namespace].name)
+}
+
+fn mean_wait(step: &FlowStep) -> Span {
+    match &step.after {
+        Some(after) => Span::from_nanos_f64(after.clamped_mean(Span::MAX)),
+        None => Span::ZERO,
+    }
+}

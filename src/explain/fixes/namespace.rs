@@ -1,0 +1,740 @@
+//! The fixes for the stale reads of a namespace.
+
+use edgelag_base::{NamespaceIx, Probability, Span};
+use edgelag_model::cache::{PurgeSpec, Tier, TierSpec};
+use edgelag_model::case::{Adjustable, Namespace};
+use edgelag_model::faults::FaultEffect;
+use edgelag_model::replication::{
+    Ack, Acknowledge, BackupMode, Bounds, ConsensusRead, FanOut, PolicyKind, PrimaryBackupSpec,
+    QuorumSizes, ReadFrom, ReplicaLags, ReplicationSpec,
+};
+use edgelag_scenario::{SingleCase, quoted};
+use edgelag_sim::History;
+use edgelag_sim::oracle::Cause;
+
+use super::candidate::{Change, Fix, spoken, written};
+use crate::analysis::{ReadHistory, TrialContext};
+use Owner::{Application, Customer, Vendor};
+
+const SECOND: Span = Span::from_nanos(1_000_000_000);
+
+/// A second purge has to come after a lagging replica has received the write. Lags of up to a few
+/// seconds are usual.
+const AFTER_LAG: Span = Span::from_nanos(5_000_000_000);
+
+/// A stale read, as far as it decides which fixes are worth a test.
+#[derive(Clone, Copy)]
+pub(super) struct Symptom {
+    namespace: NamespaceIx,
+    /// `None` without a stale read.
+    cause: Option<Cause>,
+    overdue: Span,
+}
+
+impl Symptom {
+    pub(super) fn of_read(read: &ReadHistory) -> Symptom {
+        Symptom {
+            namespace: read.read.namespace,
+            cause: Some(read.cause),
+            overdue: read.overdue,
+        }
+    }
+
+    /// That of the most overdue read of a namespace.
+    pub(super) fn of_namespace(history: &History, namespace: NamespaceIx) -> Symptom {
+        let reads = history
+            .records
+            .iter()
+            .filter(|it| it.namespace == namespace);
+        let worst = reads.max_by_key(|read| read.overdue());
+        Symptom {
+            namespace,
+            cause: worst.and_then(|read| read.cause()),
+            overdue: worst.and_then(|read| read.overdue()).unwrap_or_default(),
+        }
+    }
+}
+
+/// Who decides about a setting if a vendor runs the store.
+#[derive(Clone, Copy)]
+enum Owner {
+    /// The application, whatever the store.
+    Application,
+    /// The customer, if the service offers this choice.
+    Customer(Adjustable),
+    Vendor,
+}
+
+/// The changes that the users of a namespace can make against its stale reads.
+pub(super) fn changes(context: &TrialContext, history: &History, read: Symptom) -> Vec<Change> {
+    if read.cause.is_none() {
+        return Vec::new();
+    }
+
+    let mut list = ChangeList::new(context, history, read);
+    list.add_caches();
+    list.add_replication();
+    list.add_change_stream();
+    list.add_for_own_writes();
+    list.add_clocks();
+    list.add_without_hedges();
+    list.changes
+}
+
+struct ChangeList<'a> {
+    context: &'a TrialContext<'a>,
+    scenario: &'a SingleCase,
+    read: Symptom,
+    namespace: &'a Namespace,
+    /// The dotted key of the namespace in the scenario.
+    path: String,
+    /// The causes of all stale reads of the namespace in the trial.
+    causes: Vec<Cause>,
+    changes: Vec<Change>,
+}
+
+impl<'a> ChangeList<'a> {
+    fn new(context: &'a TrialContext<'a>, history: &History, read: Symptom) -> Self {
+        let namespace = &context.case.namespaces[read.namespace];
+
+        let mut causes = Vec::new();
+        for record in &history.records {
+            if record.namespace == read.namespace
+                && let Some(cause) = record.cause()
+                && !causes.contains(&cause)
+            {
+                causes.push(cause);
+            }
+        }
+
+        ChangeList {
+            context,
+            scenario: context.single_case,
+            read,
+            namespace,
+            path: format!("namespace.{}", quoted(&namespace.name)),
+            causes,
+            changes: Vec::new(),
+        }
+    }
+
+    /// All is allowed in a system that its users run themselves.
+    fn allows(&self, owner: Owner) -> bool {
+        match (self.namespace.adjustable(), owner) {
+            (None, _) | (_, Application) => true,
+            (Some(adjustable), Customer(choice)) => adjustable.contains(&choice),
+            (Some(_), Vendor) => false,
+        }
+    }
+
+    /// Adds a change, unless it is not allowed, changes nothing, or is listed already.
+    fn push(&mut self, owner: Owner, change: Change) {
+        let settings = change.guess().settings;
+        let is_new = self
+            .changes
+            .iter()
+            .all(|it| it.guess().settings != settings);
+        if self.allows(owner) && !settings.is_empty() && is_new {
+            self.changes.push(change);
+        }
+    }
+
+    fn add_all(&mut self, owner: Owner, name: &str, settings: Vec<String>) {
+        self.push(owner, Change::Fixed(Fix::new(name, settings)));
+    }
+
+    /// Adds a fix with one setting, whose key is relative to the namespace.
+    fn add(&mut self, owner: Owner, name: &str, setting: &str) {
+        self.add_all(owner, name, vec![self.below(setting)]);
+    }
+
+    /// Adds a shorter time at full keys. Its name is `name` and the time.
+    fn add_shorter(&mut self, owner: Owner, name: &'static str, keys: Vec<String>, current: Span) {
+        let apply = move |time| {
+            let settings = keys.iter().map(|key| format!("{key}={}", written(time)));
+            Fix::new(format!("{name} {}", spoken(time)), settings.collect())
+        };
+        if let Some(change) = Change::shorter(current, Span::ZERO, apply) {
+            self.push(owner, change);
+        }
+    }
+
+    /// The same for a key below the namespace, if the scenario sets it.
+    fn add_shorter_at(&mut self, owner: Owner, name: &'static str, key: &str) {
+        if let Some(current) = self.value_at(key) {
+            self.add_shorter(owner, name, vec![self.below(key)], current);
+        }
+    }
+
+    fn below(&self, key: &str) -> String {
+        format!("{}.{key}", self.path)
+    }
+
+    /// The value of a key below the namespace; `None` if the scenario does not set it.
+    fn value_at<T: serde::de::DeserializeOwned>(&self, key: &str) -> Option<T> {
+        self.scenario.read(&self.below(key))
+    }
+
+    fn toml_at(&self, key: &str) -> Option<String> {
+        self.scenario.toml_at(&self.below(key))
+    }
+
+    fn add_clocks(&mut self) {
+        if !self.causes.contains(&Cause::WrongClock) {
+            return;
+        }
+        if let Some(clock) = self.toml_at("conflicts.clock") {
+            let setting = format!("conflicts={{ hybrid-clock = {clock} }}");
+            self.add(Vendor, "hybrid clocks", &setting);
+        }
+        if !self.namespace.conflicts.uses_clocks() {
+            return;
+        }
+
+        // A fault of clocks is an error if no clock orders writes.
+        let mut settings = vec![self.below("conflicts=arrival")];
+        for fault in &self.context.case.faults {
+            if matches!(fault.effect, FaultEffect::Clock { .. }) {
+                settings.extend(self.scenario.assignment_to_remove("fault", &fault.name));
+            }
+        }
+        self.add_all(Vendor, "order writes by arrival", settings);
+    }
+
+    fn add_change_stream(&mut self) {
+        if self.value_at("source.overwrites") == Some(true) {
+            self.add(Application, "compare versions", "source.overwrites=false");
+        }
+        self.add_shorter_at(Application, "send changes every", "source.batch");
+    }
+
+    /// The usual ways to let users see their own writes.
+    fn add_for_own_writes(&mut self) {
+        if self.namespace.policy.initial_leader().is_some() {
+            self.add_token("session token", "primary");
+            self.add_primary_after_write();
+        }
+        self.add_token("session token that waits", "wait");
+    }
+
+    fn add_primary_after_write(&mut self) {
+        if !self.causes.contains(&Cause::ReplicaBehind) {
+            return;
+        }
+
+        let case = self.context.case;
+        let mut keys: Vec<String> = Vec::new();
+        for clients in case.clients(self.read.namespace) {
+            let step = clients.step;
+            if step.is_some_and(|it| case.flows[it.flow].requires_own_write(it.index)) {
+                keys.push(format!(
+                    "client.{}.primary_after_write",
+                    quoted(&clients.name)
+                ));
+            }
+        }
+
+        let times = keys.iter().filter_map(|key| self.scenario.read(key));
+        let current = times.max().unwrap_or(Span::ZERO);
+        let margin = (self.read.overdue + self.read.overdue).max(SECOND);
+        let change = Change::longer(current, margin, case.simulated_span(), move |time| {
+            let settings = keys.iter().map(|key| format!("{key}={}", written(time)));
+            Fix::new(
+                format!("primary for {} after a write", spoken(time)),
+                settings.collect(),
+            )
+        });
+        self.push(Customer(Adjustable::Reads), change);
+    }
+
+    fn add_token(&mut self, name: &str, when_behind: &str) {
+        let mut clients = self.context.case.clients(self.read.namespace);
+        let could_carry = clients.any(|it| it.sessions.is_some() || it.step.is_some());
+        if could_carry && self.toml_at("token").is_none() {
+            let setting = format!("token.when_behind={when_behind}");
+            self.add(Customer(Adjustable::Token), name, &setting);
+        }
+    }
+
+    fn add_without_hedges(&mut self) {
+        let mut settings = Vec::new();
+        for clients in self.context.case.clients(self.read.namespace) {
+            if clients.hedge.is_some() {
+                let path = format!("client.{}", quoted(&clients.name));
+                settings.extend(self.scenario.assignment_to_remove(&path, "hedge"));
+            }
+        }
+        self.add_all(Application, "no hedged reads", settings);
+    }
+}
+
+/// A tier of caches.
+#[derive(Clone)]
+struct CacheTier {
+    /// Its dotted key in the scenario.
+    path: String,
+    rules: TierSpec,
+}
+
+impl CacheTier {
+    /// The time for which its purges are collected; zero without purges.
+    fn purge_batch(&self) -> Span {
+        let purge = self.rules.purge.as_ref();
+        purge.map_or(Span::ZERO, |purge| purge.batch)
+    }
+
+    fn below(&self, key: &str) -> String {
+        format!("{}.{key}", self.path)
+    }
+
+    /// The settings for a shorter TTL. A refresh before expiry that no longer fits keeps its share
+    /// of the TTL, and "not found" is kept no longer than a value.
+    fn with_ttl(&self, ttl: Span) -> Vec<String> {
+        let mut settings = vec![self.below(&format!("ttl={}", written(ttl)))];
+
+        let refresh_ahead = self.rules.refresh_ahead;
+        if refresh_ahead > Span::ZERO && refresh_ahead >= ttl {
+            let share =
+                refresh_ahead.as_secs_f64() / self.rules.lifetimes().mean_fresh.as_secs_f64();
+            let scaled = Span::from_nanos_f64(share * ttl.as_nanos() as f64);
+            settings.push(self.below(&format!("refresh_ahead={}", written(scaled))));
+        }
+
+        if self.rules.negative_ttl > Some(ttl) {
+            settings.push(self.below(&format!("negative_ttl={}", written(ttl))));
+        }
+        settings
+    }
+}
+
+/// Caches.
+impl ChangeList<'_> {
+    fn add_caches(&mut self) {
+        self.add_purges();
+        for tier in self.tiers() {
+            if let Some(interval) = tier.rules.refresh_every {
+                let key = tier.below("refresh_every");
+                self.add_shorter(Application, "refresh interval", vec![key], interval);
+            }
+        }
+        self.add_ttls();
+        self.add_cache_rules();
+
+        if let Some(setting) = self
+            .scenario
+            .assignment_to_remove(&self.below("cache"), "upper")
+        {
+            self.add_all(
+                Customer(Adjustable::Caching),
+                "no upper cache",
+                vec![setting],
+            );
+        }
+    }
+
+    fn tier(&self, tier: Tier) -> Option<CacheTier> {
+        Some(CacheTier {
+            path: self.below(&format!("cache.{}", tier.name())),
+            rules: self.namespace.tier(tier)?.clone(),
+        })
+    }
+
+    fn tiers(&self) -> Vec<CacheTier> {
+        Tier::ALL
+            .into_iter()
+            .filter_map(|it| self.tier(it))
+            .collect()
+    }
+
+    /// A key or a setting in each tier to which it applies.
+    fn in_tiers(&self, setting: &str, applies: impl Fn(&TierSpec) -> bool) -> Vec<String> {
+        let tiers = self.tiers().into_iter().filter(|tier| applies(&tier.rules));
+        tiers.map(|tier| tier.below(setting)).collect()
+    }
+
+    /// Adds a fix that changes each existing purge that has a weakness.
+    fn add_to_purges(
+        &mut self,
+        owner: Owner,
+        name: &str,
+        setting: &str,
+        is_weak: fn(&PurgeSpec) -> bool,
+    ) {
+        let settings = self.in_tiers(setting, |it| it.purge.as_ref().is_some_and(is_weak));
+        self.add_all(owner, name, settings);
+    }
+
+    fn add_purges(&mut self) {
+        let owner = Customer(Adjustable::Purge);
+
+        let mut in_front = self
+            .tier(Tier::Local)
+            .into_iter()
+            .chain(self.tier(Tier::Edge));
+        let name = if in_front.all(|tier| tier.rules.purge.is_some()) {
+            "purge the upper cache too"
+        } else {
+            "purge on each write"
+        };
+        let settings = self.in_tiers("purge={ by = \"key\" }", |it| it.purge.is_none());
+        self.add_all(owner, name, settings);
+
+        let delay = self.delay_of_second_purge();
+        self.add_to_purges(
+            owner,
+            &format!("second purge after {}", spoken(delay)),
+            &format!("purge.repeat_after={}", written(delay)),
+            |purge| purge.repeat_after.is_none(),
+        );
+        self.add_to_purges(owner, "hard purges", "purge.soft=false", |it| it.soft);
+        self.add_to_purges(Vendor, "purges cancel fetches", "purge.lease=true", |it| {
+            !it.lease
+        });
+
+        // An edge that is purged before the upper tier fetches the old value again.
+        let is_batched = |it: &TierSpec| it.purge.as_ref().is_some_and(|it| it.batch > Span::ZERO);
+        let longest = self.tiers().iter().map(CacheTier::purge_batch).max();
+        let keys = self.in_tiers("purge.batch", is_batched);
+        self.add_shorter(
+            owner,
+            "send purges every",
+            keys,
+            longest.unwrap_or_default(),
+        );
+    }
+
+    /// A second purge helps once nothing behind the cache has the old value any more.
+    fn delay_of_second_purge(&self) -> Span {
+        let behind = self.tiers().into_iter().skip(1);
+        let unpurged = behind.filter(|tier| tier.rules.purge.is_none());
+        let longest_ttl = unpurged.map(|tier| tier.rules.lifetimes().max_fresh).max();
+        if let Some(ttl) = longest_ttl.filter(|&ttl| ttl < Span::MAX) {
+            return ttl + SECOND;
+        }
+
+        let upper_batch = self
+            .tier(Tier::Upper)
+            .map_or(Span::ZERO, |it| it.purge_batch());
+        let may_lag = self.namespace.placement.count() > 1;
+        upper_batch + if may_lag { AFTER_LAG } else { SECOND }
+    }
+
+    fn add_ttls(&mut self) {
+        self.add_ttl(Application, "local TTL", &[Tier::Local], Span::ZERO);
+
+        // The TTLs in the rows of a trace replace those of the scenario.
+        let clients = self.context.case.clients(self.read.namespace);
+        if clients
+            .filter_map(|it| it.trace.as_ref())
+            .any(|it| it.counts.with_ttl > 0)
+        {
+            return;
+        }
+
+        let minimum = self.namespace.min_ttl();
+        let caching = Customer(Adjustable::Caching);
+        if self.tiers_share_ttl() {
+            self.add_ttl(
+                Customer(Adjustable::Ttl),
+                "TTL",
+                &[Tier::Edge, Tier::Upper],
+                minimum,
+            );
+        } else {
+            self.add_ttl(Customer(Adjustable::Ttl), "TTL", &[Tier::Edge], minimum);
+            self.add_ttl(caching, "upper TTL", &[Tier::Upper], Span::ZERO);
+        }
+
+        // Elsewhere, to do without caches is too obvious to be worth a test.
+        if self.namespace.adjustable().is_some() {
+            self.add_bypass();
+        }
+        if self.causes.contains(&Cause::NegativeEntry) {
+            self.add_shorter_at(caching, "TTL of \"not found\"", "cache.edge.negative_ttl");
+        }
+    }
+
+    /// Whether one setting governs the TTLs of both tiers: if they are equal, as for `--set ttl=…`,
+    /// or if the customers of a service choose a TTL, but have no say about its tiers.
+    fn tiers_share_ttl(&self) -> bool {
+        if !self.allows(Customer(Adjustable::Caching)) {
+            return true;
+        }
+        let ttl = |tier| self.namespace.tier(tier).map(|rules| rules.ttl.mean);
+        ttl(Tier::Edge) == ttl(Tier::Upper)
+    }
+
+    /// Shortens the TTL of the first of these tiers, and those of the others to the same time.
+    fn add_ttl(&mut self, owner: Owner, name: &'static str, tiers: &[Tier], minimum: Span) {
+        let tiers: Vec<CacheTier> = tiers.iter().filter_map(|&it| self.tier(it)).collect();
+        let Some(first) = tiers.first() else { return };
+        let current = self.ttl_to_shorten(&first.rules);
+
+        let apply = move |ttl| {
+            let longer = tiers
+                .iter()
+                .filter(|it| it.rules.lifetimes().mean_fresh > ttl);
+            let settings = longer.flat_map(|tier| tier.with_ttl(ttl));
+            Fix::new(format!("{name} {}", spoken(ttl)), settings.collect())
+        };
+        if let Some(change) = Change::shorter(current, minimum, apply) {
+            self.push(owner, change);
+        }
+    }
+
+    /// The TTL of a tier. If it has none, the time that serves as a scale for one.
+    fn ttl_to_shorten(&self, rules: &TierSpec) -> Span {
+        if rules.lifetimes().mean_fresh < Span::MAX {
+            return rules.lifetimes().mean_fresh;
+        }
+        let simulated = self.context.case.simulated_span();
+        rules
+            .refresh_every
+            .or(rules.sliding_ttl)
+            .unwrap_or(simulated)
+    }
+
+    fn add_bypass(&mut self) {
+        let mut settings = Vec::new();
+        for tier in self.tiers() {
+            settings.extend(tier.with_ttl(Span::ZERO));
+            if tier.rules.stale_while_revalidate > Span::ZERO {
+                settings.push(tier.below("stale_while_revalidate=0s"));
+            }
+            // A read that joins an earlier fetch can still get an old value.
+            if tier.rules.coalesce {
+                settings.push(tier.below("coalesce=false"));
+            }
+        }
+        self.add_all(
+            Customer(Adjustable::Bypass),
+            "reads bypass the caches",
+            settings,
+        );
+    }
+
+    /// Switches off each feature of the caches that made a read stale, and switches on what may
+    /// help.
+    fn add_cache_rules(&mut self) {
+        let mut switch_off = |cause, name, setting, is_on: fn(&TierSpec) -> bool| {
+            if self.causes.contains(&cause) {
+                self.add_all(
+                    Customer(Adjustable::Caching),
+                    name,
+                    self.in_tiers(setting, is_on),
+                );
+            }
+        };
+        switch_off(
+            Cause::Revalidating,
+            "no stale-while-revalidate",
+            "stale_while_revalidate=0s",
+            |it| it.stale_while_revalidate > Span::ZERO,
+        );
+        switch_off(
+            Cause::StaleIfError,
+            "no stale-if-error",
+            "stale_if_error=0s",
+            |it| it.stale_if_error > Span::ZERO,
+        );
+        switch_off(
+            Cause::NegativeEntry,
+            "no caching of \"not found\"",
+            "negative=false",
+            |it| it.negative,
+        );
+        switch_off(
+            Cause::Coalesced,
+            "no request coalescing",
+            "coalesce=false",
+            |it| it.coalesce,
+        );
+
+        if let Some(first) = self.tiers().first()
+            && first.rules.write_through < Probability::ONE
+        {
+            self.add_all(
+                Vendor,
+                "write-through",
+                vec![first.below("write_through=1")],
+            );
+        }
+    }
+}
+
+/// Replicas.
+impl ChangeList<'_> {
+    fn add_replication(&mut self) {
+        let Some(policy) = self.value_at::<ReplicationSpec>("replication") else {
+            return;
+        };
+
+        match &policy {
+            ReplicationSpec::Quorum(_) => self.add_quorum_sizes(),
+            ReplicationSpec::PrimaryBackup(policy) => self.add_primary_backup(policy),
+            ReplicationSpec::MultiPrimary(policy) => {
+                self.add_fan_out("multi-primary", policy.fan_out);
+            }
+            ReplicationSpec::Consensus(policy) => {
+                if matches!(policy.reads, ConsensusRead::Past(_)) {
+                    let setting = "replication.consensus.reads=follower";
+                    self.add(Customer(Adjustable::Reads), "read the present", setting);
+                }
+                if matches!(policy.reads, ConsensusRead::Local | ConsensusRead::Past(_)) {
+                    self.add_reads_at_leader();
+                }
+                if matches!(policy.reads, ConsensusRead::Local) {
+                    self.add_bounds("consensus", policy.bounds);
+                }
+            }
+            ReplicationSpec::Stores(stores) => {
+                if stores.ack != Ack::All && self.namespace.placement.count() > 1 {
+                    let setting = "replication.stores.ack=all";
+                    self.add(
+                        Customer(Adjustable::Writes),
+                        "wait for all replicas",
+                        setting,
+                    );
+                }
+            }
+            ReplicationSpec::Gossip(_) => {
+                let key = "replication.gossip.every";
+                self.add_shorter_at(Customer(Adjustable::Interval), "gossip every", key);
+            }
+            ReplicationSpec::Single(_) | ReplicationSpec::Custom(_) => {}
+        }
+
+        self.add_lasting_tombstones();
+    }
+
+    /// For R and for W: the smallest value with which quorums overlap, and the next larger value.
+    fn add_quorum_sizes(&mut self) {
+        let PolicyKind::Quorum(quorum) = self.namespace.policy.kind() else {
+            return;
+        };
+        let QuorumSizes { n, r, w } = quorum.sizes_in_scope();
+
+        for size in larger_quorums(r, w, n) {
+            let setting = format!("replication.quorum.r={size}");
+            self.add(
+                Customer(Adjustable::Reads),
+                &format!("R = {size}"),
+                &setting,
+            );
+        }
+        for size in larger_quorums(w, r, n) {
+            let setting = format!("replication.quorum.w={size}");
+            self.add(
+                Customer(Adjustable::Writes),
+                &format!("W = {size}"),
+                &setting,
+            );
+        }
+    }
+
+    fn add_primary_backup(&mut self, policy: &PrimaryBackupSpec) {
+        if policy.read_from != ReadFrom::Primary && self.namespace.placement.count() > 1 {
+            let setting = "replication.primary-backup.read_from=primary";
+            self.add(Customer(Adjustable::Reads), "read at the primary", setting);
+            self.add_bounds("primary-backup", policy.bounds);
+        }
+        self.add_wait_for_replay(policy);
+        self.add_waits_for_backups(policy);
+        self.add_fan_out("primary-backup", policy.fan_out);
+        self.add_fence();
+    }
+
+    /// Backups that acknowledge on receipt can be stale, however many a write waits for.
+    fn add_wait_for_replay(&mut self, policy: &PrimaryBackupSpec) {
+        let lags = self.namespace.policy.lags();
+        if policy.acknowledge == Acknowledge::Received
+            && lags.is_some_and(ReplicaLags::delays_any_replay)
+        {
+            let settings = ["mode=synchronous", "acknowledge=applied"]
+                .map(|setting| self.below(&format!("replication.primary-backup.{setting}")));
+            let name = "wait until all replicas have applied a write";
+            self.add_all(Customer(Adjustable::Writes), name, settings.to_vec());
+        }
+    }
+
+    fn add_waits_for_backups(&mut self, policy: &PrimaryBackupSpec) {
+        let backups = self.namespace.placement.count() - 1;
+
+        // With a single backup the two fixes are the same, but a service may offer only one.
+        if policy.mode != BackupMode::Synchronous && backups > u16::from(self.allows(Vendor)) {
+            let setting = "replication.primary-backup.mode=synchronous";
+            self.add(
+                Customer(Adjustable::Writes),
+                "wait for all replicas",
+                setting,
+            );
+        }
+        if policy.mode == BackupMode::Asynchronous && backups > 0 {
+            let setting = "replication.primary-backup.mode={ semi-synchronous = 1 }";
+            self.add(Vendor, "wait for one backup", setting);
+        }
+    }
+
+    /// A primary that is cut off loses all that it accepts, so it should stop early.
+    fn add_fence(&mut self) {
+        let mut faults = self.context.case.faults_affecting(self.read.namespace);
+        if self.causes.contains(&Cause::Promotion)
+            && faults.any(|(_, fault)| matches!(fault.effect, FaultEffect::Link { .. }))
+            && let Some(promote_after) =
+                self.value_at::<Span>("replication.primary-backup.promote_after")
+        {
+            let key = "replication.primary-backup.fence_after";
+            let current = self
+                .value_at(key)
+                .unwrap_or(promote_after)
+                .min(promote_after);
+            self.add_shorter(Vendor, "fence after", vec![self.below(key)], current);
+        }
+    }
+
+    /// Bounds are only valid for reads at followers, so they go.
+    fn add_reads_at_leader(&mut self) {
+        let policy = self.below("replication.consensus");
+        let mut settings = Vec::from_iter(self.scenario.assignment_to_remove(&policy, "bounds"));
+        settings.push(format!("{policy}.reads=lease"));
+        self.add_all(Customer(Adjustable::Reads), "read at the leader", settings);
+    }
+
+    /// Bounds the lag to less than the present bound, and than the lag of the read.
+    fn add_bounds(&mut self, policy: &str, bounds: Option<Bounds>) {
+        let overdue = self.read.overdue;
+        let bound = bounds.and_then(|bounds| bounds.age).unwrap_or(overdue);
+        let keys = vec![self.below(&format!("replication.{policy}.bounds.age"))];
+        self.add_shorter(
+            Customer(Adjustable::Bounds),
+            "lag bounded to",
+            keys,
+            bound.min(overdue),
+        );
+    }
+
+    fn add_fan_out(&mut self, policy: &str, fan_out: FanOut) {
+        if let FanOut::Pull(interval) = fan_out {
+            let keys = vec![self.below(&format!("replication.{policy}.fan_out.pull"))];
+            self.add_shorter(Customer(Adjustable::Interval), "pull every", keys, interval);
+        }
+    }
+
+    fn add_lasting_tombstones(&mut self) {
+        let seconds = self.context.case.simulated_span().as_secs_f64().ceil();
+        for key in ["gossip.tombstones", "quorum.anti_entropy.tombstones"] {
+            let key = format!("replication.{key}");
+            if self.toml_at(&key).is_some() {
+                self.add(Vendor, "keep tombstones", &format!("{key}={seconds}s"));
+            }
+        }
+    }
+}
+
+/// Useful sizes above `size` for a quorum, if the other quorum has the size `other`.
+fn larger_quorums(size: u16, other: u16, copies: u16) -> impl Iterator<Item = u16> {
+    let overlapping = copies.saturating_sub(other) + 1;
+    [overlapping, size + 1]
+        .into_iter()
+        .filter(move |&larger| larger > size && larger <= copies)
+}

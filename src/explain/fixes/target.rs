@@ -1,0 +1,74 @@
+//! What fixes are to lower.
+
+use edgelag_base::FlowIx;
+use edgelag_model::case::{Case, Figure, Goal, MetricName, Selection};
+
+use crate::analysis::ReadHistory;
+
+/// The stale reads or lost writes of a namespace, or the failed flows of a client.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Target(Selection);
+
+impl Target {
+    pub(super) fn of_read(case: &Case, read: &ReadHistory) -> Target {
+        let selection = Selection::of(if read.cause.is_loss() {
+            Figure::LostWrites
+        } else {
+            Figure::StaleRate
+        });
+        if case.namespaces.len() == 1 {
+            return Target(selection);
+        }
+        Target(selection.in_namespace(&case.namespaces[read.read.namespace].name))
+    }
+
+    pub(super) fn of_flow(case: &Case, flow: FlowIx) -> Target {
+        let selection = Selection::of(Figure::FlowFailures);
+        if case.flows.len() == 1 {
+            return Target(selection);
+        }
+        Target(selection.of_flow(&case.flows[flow].name))
+    }
+
+    /// Whether it counts failed flows.
+    pub fn is_of_flows(&self) -> bool {
+        self.0.figure.is_of_flows()
+    }
+
+    /// Its metric as thresholds write it, such as `stale_rate{namespace="kv"}`.
+    pub fn metric(&self) -> String {
+        let metric = self.0.figure.name();
+        let (label, name) = match (&self.0.namespace, &self.0.flow) {
+            (Some(name), _) => ("namespace", name),
+            (_, Some(name)) => ("client", name),
+            (None, None) => return metric,
+        };
+        let name = name.replace('\\', r"\\").replace('"', r#"\""#);
+        format!("{metric}{{{label}=\"{name}\"}}")
+    }
+
+    /// Whether a threshold is about the same problem.
+    pub fn is_subject_of(&self, goal: &Goal) -> bool {
+        let selection = &goal.selection;
+        let is_of_old_values = matches!(
+            selection.figure.main_measure().metric,
+            MetricName::StaleRate
+                | MetricName::Staleness
+                | MetricName::Behind
+                | MetricName::TVisibility
+                | MetricName::LostWrites
+                | MetricName::ReadYourWritesViolations
+                | MetricName::MonotonicReadsViolations
+        );
+        let is_same_kind = if self.is_of_flows() {
+            selection.figure.counts_broken_flows()
+        } else {
+            is_of_old_values
+        };
+
+        let overlap = |a: &Option<String>, b: &Option<String>| a.is_none() || b.is_none() || a == b;
+        is_same_kind
+            && overlap(&selection.namespace, &self.0.namespace)
+            && overlap(&selection.flow, &self.0.flow)
+    }
+}

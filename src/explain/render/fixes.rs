@@ -1,0 +1,135 @@
+//! Tested fixes as text, as rows of a table, and as a part of the page.
+
+use itertools::Itertools;
+use serde::Serialize;
+
+use edgelag_experiment::Status;
+use edgelag_report::{Part, RunSummary, shell_quote};
+use edgelag_scenario::text::escape;
+
+const TITLE: &str = "Fixes";
+
+/// The fixes for one target, run side by side with the unchanged case.
+#[derive(Clone, Debug)]
+pub struct FixComparison {
+    /// Those that pass come first, and among them those that leave less of the target.
+    pub tested: Vec<TestedFix>,
+    /// Those that the scenario does not accept.
+    pub rejected: Vec<RejectedFix>,
+    /// The ordinary summary of the comparison, with the trade-offs as further columns.
+    pub summary: RunSummary,
+    /// The results of the comparison, as `edgelag run --format json` prints them.
+    pub results: serde_json::Value,
+}
+
+/// A change of the scenario, and how it did.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize)]
+#[non_exhaustive]
+pub struct TestedFix {
+    /// What is changed, in words: `purge on each write`, `TTL 30 s`. It is also the name of its case
+    /// in the results.
+    pub name: String,
+    /// The assignments for `--set` that apply it; for a variant, to this variant only.
+    pub settings: Vec<String>,
+    /// Whether it passes all thresholds; `None` without any.
+    pub status: Option<Status>,
+    /// Whether it passes, and no other fix that passes clearly leaves fewer stale reads or failed
+    /// flows. Never true unless it clearly beats the unchanged case.
+    pub is_best: bool,
+}
+
+impl TestedFix {
+    /// A fix with its verdict.
+    #[doc(hidden)]
+    pub fn new(name: String, settings: Vec<String>, status: Option<Status>, is_best: bool) -> Self {
+        TestedFix {
+            name,
+            settings,
+            status,
+            is_best,
+        }
+    }
+
+    /// Its settings as options of the command.
+    pub(super) fn options(&self) -> Vec<String> {
+        let option = |setting: &String| format!("--set {}", shell_quote(&escape(setting)));
+        self.settings.iter().map(option).collect()
+    }
+}
+
+/// A fix that could not be run.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize)]
+pub struct RejectedFix {
+    /// As [`TestedFix::name`].
+    pub name: String,
+    /// The error that the scenario has with it.
+    pub reason: String,
+}
+
+impl FixComparison {
+    /// The summary, and the options that apply the fixes. Lines must not be broken any further.
+    pub fn to_text(&self) -> String {
+        let mut text = self.summary.results_to_text(TITLE);
+
+        text.push('\n');
+        for fix in self.worth_applying() {
+            text += &format!("  {}\n", escape(&fix.name));
+            for option in fix.options() {
+                text += &format!("    {option}\n");
+            }
+        }
+        for line in self.rejections() {
+            text += &textwrap::indent(&textwrap::fill(&line, 98), "  ");
+            text.push('\n');
+        }
+        text
+    }
+
+    /// A sentence for each row of the table, for places that have no room for one.
+    pub fn rows_in_words(&self) -> Vec<String> {
+        let mut sentences = Vec::new();
+        for table in &self.summary.tables {
+            for row in &table.rows {
+                let cells = table.columns.iter().zip(&row.cells);
+                let mut values =
+                    cells
+                        .filter(|(column, _)| !column.is_text)
+                        .map(|(column, cell)| {
+                            format!("{} {}", column.heading.to_lowercase(), cell.text)
+                        });
+                sentences.push(format!("{}: {}", row.name, values.join(", ")));
+            }
+        }
+        sentences
+    }
+
+    pub(super) fn to_part(&self) -> Part {
+        let mut lines = self.summary.lines.clone();
+        for fix in self.worth_applying() {
+            lines.push(format!("{}: `{}`", fix.name, fix.options().join(" ")));
+        }
+        lines.extend(self.rejections());
+
+        Part {
+            title: TITLE.to_owned(),
+            lines,
+            table: self.summary.tables.first().map(|table| table.to_grid()),
+            chart: None,
+        }
+    }
+
+    /// The fixes that don't fail; all of them, if all do.
+    fn worth_applying(&self) -> impl Iterator<Item = &TestedFix> {
+        let fails = |fix: &TestedFix| fix.status == Some(Status::Misses);
+        let all_fail = self.tested.iter().all(fails);
+        self.tested
+            .iter()
+            .filter(move |fix| all_fail || !fails(fix))
+    }
+
+    fn rejections(&self) -> impl Iterator<Item = String> {
+        let line =
+            |fix: &RejectedFix| escape(&format!("Not tested: {} ({})", fix.name, fix.reason));
+        self.rejected.iter().map(line)
+    }
+}

@@ -1,0 +1,159 @@
+//! The fixes for failed flows. Each helps where theory says so, with the time that theory gives.
+
+use indoc::{formatdoc, indoc};
+
+use edgelag_sim::record_trial;
+use edgelag_test_support::fixtures::flows::{PAGE_FIRST, site};
+use edgelag_test_support::lab::load_with;
+
+use super::fixes::Fixes;
+
+const ASSET_FIRST: &str = indoc! {"
+    arrivals.poisson = '2/min'
+    steps = [{ write = 'assets' }, { write = 'pages' }]"};
+
+const AT_LEAST: &str = "read = 'assets', requires = 'at-least'";
+
+/// Enough to show that fewer than 0.1% of the flows fail.
+const EFFORT: &str = "--effort 0.05";
+
+/// A visit fails if its page is stale. With Poisson reads (λ = 2/s) and deployments (μ = 1/30 s),
+/// and T = 10 s, that share is λ(T − (1 − e^(−μT))/μ) / (1 + λT) = 0.1425. No page is older than T,
+/// and with `keep` = k, about 0.16 (1 − k/T)² of the visits fail: 0.1% at 9.2 s.
+#[test]
+#[ignore = "slow"]
+fn a_deleted_asset_must_be_kept_for_the_ttl_of_the_page() {
+    let text = site("cache.edge.ttl = '10s'", "", ASSET_FIRST, "read = 'assets'");
+    let fixes = Fixes::with_options(&text, EFFORT);
+    fixes.assert_agrees("no change", "flow_failures", 0.1425);
+
+    fixes.assert_passes("keep old versions for");
+    let keep = fixes.seconds("keep old versions for");
+    assert!((9.1..=10.5).contains(&keep), "{keep}");
+    fixes.assert_passes("purge on each write for pages");
+
+    // The asset is too new, so nothing helps that waits for a newer one.
+    assert!(!fixes.mentions("wait ") && !fixes.mentions("retries"));
+}
+
+/// For 2 s of every 20 s, the page names an asset that does not exist yet. The other order, and any
+/// wait of the reader for 2 s, leave no such moment.
+#[test]
+#[ignore = "slow"]
+fn the_key_that_another_refers_to_is_written_first() {
+    let fixes = Fixes::with_options(&site("", "", PAGE_FIRST, AT_LEAST), EFFORT);
+    fixes.assert_agrees("no change", "flow_failures", 0.1);
+
+    fixes.assert_passes("write assets before pages");
+    assert_eq!(
+        fixes.settings("write assets before pages"),
+        [r#"client.deploy.steps=[{ write = "assets" }, { write = "pages", after = "2s" }]"#]
+    );
+
+    fixes.assert_passes("3 retries");
+    let wait = fixes.seconds("before the read");
+    assert!((1.97..=2.2).contains(&wait), "{wait}");
+    assert_eq!(fixes.get("between the writes")["status"], "misses");
+    assert!(!fixes.mentions("keep") && !fixes.mentions(" + "));
+}
+
+/// The asset can be missing, too old in its cache, or too new for a cached page. Each of the three
+/// changes removes one of these causes. The settings can be pasted, also those for a variant.
+#[test]
+#[ignore = "slow"]
+fn mixed_pages_need_three_changes_together() {
+    let pages = "cache.edge.ttl = '7s'";
+    let assets = "cache.edge.ttl = '4s'";
+    let text =
+        site(pages, assets, PAGE_FIRST, "read = 'assets'") + "[variant.a]\n[variant.b]\nseed = 2";
+    let fixes = Fixes::with_options(&text, "--trials 16 --require flow_failures<2%");
+
+    for combined in [
+        "pages + version in the key + keep",
+        "between the writes + keep",
+    ] {
+        fixes.assert_passes(combined);
+
+        let scenario = load_with(&text, &fixes.settings(combined));
+        let (observations, history) = record_trial(&scenario.cases[0], 7).unwrap();
+        let flows = observations.flows[1].outcomes().count();
+        assert!(history.broken_flows.len() as u64 * 25 < flows, "{combined}");
+    }
+    for alone in ["write assets before pages", "version in the key"] {
+        assert_eq!(fixes.get(alone)["status"], "misses");
+    }
+}
+
+/// A job in FRA reads a row 200 ms after it was written in IAD. The row arrives after 2.04 s.
+fn job(cache: &str) -> String {
+    formatdoc! {"
+        duration = '5min'
+        network.rtt.constant = '80ms'
+        [namespace.db]
+        keys.count = 200_000
+        replicas = ['IAD', 'FRA']
+        replication.primary-backup = {{ primary = 'IAD', lag.constant = '2s', fan_out = 'log' }}
+        {cache}
+        [client.users]
+        at = 'IAD'
+        arrivals.poisson = '1/s'
+        steps = [{{ write = 'db' }}, {{ read = 'db', at = 'FRA', after = '200ms' }}]
+    "}
+}
+
+/// Three retries wait for 7 times their backoff, which must cover 1.84 s.
+#[test]
+fn a_job_waits_or_retries_for_the_lag_or_reads_at_the_primary() {
+    let fixes = Fixes::with_options(&job(""), "--trials 8");
+    assert_eq!(fixes.value("no change", "flow_failures"), 1.0);
+
+    for fix in ["before the read", "3 retries", "read at the primary"] {
+        fixes.assert_passes(fix);
+    }
+    let wait = fixes.seconds("before the read");
+    assert!((2.04..=2.14).contains(&wait), "{wait}");
+    let backoff = fixes.seconds("3 retries");
+    assert!((0.26..=0.28).contains(&backoff), "{backoff}");
+
+    assert!(fixes.value("read at the primary", "flow_time.p99") < 0.3);
+    assert!(fixes.value("before the read", "flow_time.p99") > 2.0);
+}
+
+/// The first read caches the old row for 30 s, and retries within that time only find it again. A
+/// job that waits for the lag leaves no old entry.
+#[test]
+#[ignore = "slow"]
+fn behind_a_cache_a_wait_needs_the_lag_and_retries_the_ttl() {
+    let fixes = Fixes::with_options(&job("cache.edge.ttl = '30s'"), "--trials 8");
+
+    let wait = fixes.seconds("before the read");
+    assert!((2.04..=2.14).contains(&wait), "{wait}");
+    let all_retries = 7.0 * fixes.seconds("3 retries");
+    assert!((30.0..=31.5).contains(&all_retries), "{all_retries}");
+}
+
+/// The only replica is down for 3 s, and a read fails after 1 s. No version is wrong.
+#[test]
+#[ignore = "slow"]
+fn steps_that_fail_get_retries_and_nothing_about_versions() {
+    let text = indoc! {"
+        duration = '1min'
+        [namespace.db]
+        keys.count = 100
+        replicas = ['IAD']
+        replication.single = {}
+        timeout = '1s'
+        [fault.outage]
+        what.replica-down.at = 'IAD'
+        start = '30s'
+        for = '3s'
+        [client.users]
+        at = 'IAD'
+        arrivals.poisson = '10/s'
+        steps = [{ write = 'db' }, { read = 'db' }]
+    "};
+    let fixes = Fixes::with_options(text, "--trials 8");
+
+    assert_eq!(fixes.names().len(), 1);
+    assert!(fixes.remaining("3 retries", "flow_failures") < 0.01);
+}
