@@ -1,6 +1,5 @@
 //! The scenario that `why` or `validate` examines: from a file, or as a results folder stores it.
 
-use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use serde::Deserialize;
@@ -8,7 +7,7 @@ use serde_json::Value;
 
 use edgelag_base::SourceFile;
 use edgelag_report::ScenarioInput;
-use edgelag_scenario::{AssumedValues, Workloads};
+use edgelag_scenario::Workloads;
 
 use super::text::Source;
 use super::{Loaded, load_variants};
@@ -86,8 +85,6 @@ struct StoredScenario {
     variants: Option<Vec<StoredVariant>>,
     #[serde(default)]
     inputs: Vec<ScenarioInput>,
-    #[serde(default)]
-    assumed: BTreeMap<String, AssumedValues>,
 }
 
 #[derive(Deserialize)]
@@ -118,7 +115,7 @@ fn of_results(folder: &Path, edits: &OverrideArgs) -> Result<Subject, CliError> 
     let name = stored.scenario.as_deref().unwrap_or("results").to_owned();
 
     let mut sources = Vec::new();
-    let mut loaded = if let Some(resolved) = &stored.resolved {
+    let loaded = if let Some(resolved) = &stored.resolved {
         sources.push(Source::of_results(&name, resolved, folder, stored.inputs));
         sources[0].load(edits)?
     } else {
@@ -130,7 +127,6 @@ fn of_results(folder: &Path, edits: &OverrideArgs) -> Result<Subject, CliError> 
         }
         load_variants(&sources, edits, Workloads::Any)?
     };
-    loaded.scenario.assumed_earlier = stored.assumed;
 
     Ok(Subject {
         loaded: Loaded { name, ..loaded },

@@ -37,8 +37,6 @@ pub struct FlowCurve {
     /// The share of all flows that break, for any cause, with a time of `at` seconds. The points
     /// reach from 0 to the longest time that any flow needed.
     pub points: Vec<CurvePoint>,
-    /// The same without the flows that break for other causes, or at other steps.
-    pub own_points: Vec<CurvePoint>,
 }
 
 pub(crate) fn flow_curves(outcome: &CaseTrials) -> Vec<FlowCurve> {
@@ -129,20 +127,11 @@ impl<'a> FlowCounts<'a> {
     /// ends of the histograms' buckets, it errs on the high side.
     fn shares_with(&self, needed: &NeededTimes, times: &[u64]) -> Vec<SampledEstimate> {
         let others = izip!(&self.broken, &needed.broken).map(|(all, &now)| all.saturating_sub(now));
-        self.shares_beside(&others.collect::<Vec<u64>>(), needed, times)
-    }
-
-    /// Like [`Self::shares_with`], if this many `others` of each trial break whatever the time.
-    fn shares_beside(
-        &self,
-        others: &[u64],
-        needed: &NeededTimes,
-        times: &[u64],
-    ) -> Vec<SampledEstimate> {
+        let others: Vec<u64> = others.collect();
         let too_short = per_trial(&needed.histograms, |trial| count_from(trial, times));
 
         let share_at = |position: usize| {
-            let broken: Vec<u64> = izip!(others, &too_short)
+            let broken: Vec<u64> = izip!(&others, &too_short)
                 .map(|(others, then)| others + then[position])
                 .collect();
             self.share(&broken)
@@ -164,15 +153,13 @@ impl<'a> FlowCounts<'a> {
             at: nanos as f64 / 1e9,
             estimate: share.estimate,
         };
-        let points = |shares: Vec<SampledEstimate>| times.iter().zip(shares).map(point).collect();
-        let no_others = vec![0; self.broken.len()];
+        let shares = self.shares_with(needed, &times);
         Some(FlowCurve {
             case: self.outcome.case.label.clone(),
             client: self.flow.name.clone(),
             step: needed.step,
             time: needed.time,
-            points: points(self.shares_with(needed, &times)),
-            own_points: points(self.shares_beside(&no_others, needed, &times)),
+            points: times.iter().zip(shares).map(point).collect(),
         })
     }
 }

@@ -9,8 +9,8 @@ use edgelag_model::replication::{
     QuorumSizes, ReadFrom, ReplicaLags, ReplicationSpec,
 };
 use edgelag_scenario::{SingleCase, quoted};
-use edgelag_sim::History;
 use edgelag_sim::oracle::Cause;
+use edgelag_sim::{History, Record};
 
 use super::candidate::{Change, Fix, spoken, written};
 use crate::analysis::{ReadHistory, TrialContext};
@@ -49,8 +49,8 @@ impl Symptom {
         let worst = reads.max_by_key(|read| read.overdue());
         Symptom {
             namespace,
-            cause: worst.and_then(|read| read.cause()),
-            overdue: worst.and_then(|read| read.overdue()).unwrap_or_default(),
+            cause: worst.and_then(Record::cause),
+            overdue: worst.and_then(Record::overdue).unwrap_or_default(),
         }
     }
 }

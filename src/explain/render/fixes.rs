@@ -4,7 +4,7 @@ use itertools::Itertools;
 use serde::Serialize;
 
 use edgelag_experiment::Status;
-use edgelag_report::{Part, RunSummary, shell_quote};
+use edgelag_report::{Part, RunSummary, Table, shell_quote};
 use edgelag_scenario::text::escape;
 
 const TITLE: &str = "Fixes";
@@ -113,7 +113,7 @@ impl FixComparison {
         Part {
             title: TITLE.to_owned(),
             lines,
-            table: self.summary.tables.first().map(|table| table.to_grid()),
+            table: self.summary.tables.first().map(Table::to_grid),
             chart: None,
         }
     }

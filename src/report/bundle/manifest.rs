@@ -76,10 +76,6 @@ impl Bundle<'_> {
         if !scenario.variants.is_empty() {
             manifest["variants"] = scenario.variants.iter().map(variant_json).collect();
         }
-        let assumed = scenario.assumed_values();
-        if !assumed.is_empty() {
-            manifest["assumed"] = json!(assumed);
-        }
         if !self.inputs.is_empty() {
             manifest["inputs"] = json!(self.inputs);
         }

@@ -431,7 +431,6 @@ impl ResolvedCases {
             cases: self.cases,
             system_values: self.system_values,
             presets: self.presets,
-            assumed_earlier: BTreeMap::new(),
             axes,
             variants: self.variants,
             any_of: self.any_of,

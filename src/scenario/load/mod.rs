@@ -40,7 +40,6 @@ use crate::spec::file::LimitsSpec;
 use crate::text::{Diagnostics, Document, Files, LoadError};
 use cases::resolve_drafts;
 use drafts::Layers;
-use system_values::assumed_among;
 
 pub use any_of::AnyOf;
 pub use content::ContentHash;
@@ -51,7 +50,7 @@ pub use quantity::Scale;
 pub use search::{Search, SearchNumber, SearchPoint, SearchValue, Series};
 pub use settings::Setting;
 pub use single_case::SingleCase;
-pub use system_values::{AssumedValues, SystemValue, values_of_preset};
+pub use system_values::{SystemValue, values_of_preset};
 pub use topics::Topic;
 
 // The top-level tables that this module reads and removes. `ScenarioFile` does not know them.
@@ -72,9 +71,6 @@ pub struct Scenario {
     pub system_values: Vec<Vec<SystemValue>>,
     /// For each case, the preset of each namespace that has one, by the name of the namespace.
     pub presets: Vec<BTreeMap<String, &'static Preset>>,
-    /// What the presets assumed from which the text was merged, if it is that of an earlier run:
-    /// the [`Scenario::assumed_values`] of that run.
-    pub assumed_earlier: BTreeMap<String, AssumedValues>,
     /// The swept keys, the fastest-varying one last; empty without a sweep.
     pub axes: Vec<SweepAxis>,
     /// The variants, in the order of `cases`; empty if nothing is compared.
@@ -105,29 +101,12 @@ pub struct Scenario {
 }
 
 impl Scenario {
-    /// What presets assume, which a merged text no longer shows: by the name of each variant or,
-    /// without variants, under the empty name.
-    pub fn assumed_values(&self) -> BTreeMap<String, AssumedValues> {
-        let mut all = self.assumed_earlier.clone();
-        for (index, values) in self.system_values.iter().enumerate() {
-            let of_text = all.entry(self.variant_name(index).to_owned()).or_default();
-            of_text.extend(assumed_among(values));
-        }
-        all.retain(|_, assumed| !assumed.is_empty());
-        all
-    }
-
     /// The group of `any_of` to which the case at this index belongs, if any.
     pub fn any_of_at(&self, index: usize) -> Option<&AnyOf> {
         let group = self.any_of.partition_point(|it| it.cases.end <= index);
         self.any_of
             .get(group)
             .filter(|it| it.cases.contains(&index))
-    }
-
-    /// The name of the variant that is the case at this index; empty without variants.
-    fn variant_name(&self, index: usize) -> &str {
-        self.variants.get(index).map_or("", |variant| &variant.name)
     }
 }
 

@@ -8,9 +8,7 @@ use edgelag_model::replication::CustomPolicies;
 use super::cases::resolve_drafts;
 use super::drafts::Layers;
 use super::settings::{Flags, Setting};
-use super::system_values::{AssumedValues, SystemValue, assumed_among, system_values};
 use super::{Scenario, SourceText, VARIANTS, Variant, load};
-use crate::presets::Evidence;
 use crate::text::{Document, Files, LoadError, quoted, split_assignment};
 
 /// A single case: the text of its scenario, and the settings that select this case.
@@ -23,25 +21,15 @@ pub struct SingleCase {
     pub settings: Vec<String>,
     /// The name of this case in the table `variant` of the user's scenario, if it comes from there.
     variant: Option<String>,
-    /// What presets assume; the text does not show it.
-    assumed: AssumedValues,
 }
 
 impl Scenario {
     /// Extracts the case at this index.
     pub fn single_case(&self, index: usize) -> SingleCase {
-        let mut single = match self.variants.get(index) {
+        match self.variants.get(index) {
             Some(variant) => Scenario::variant_case(variant),
             None => self.sweep_case(index),
-        };
-
-        if let Some(values) = self.system_values.get(index) {
-            single.assumed = assumed_among(values);
         }
-        if let Some(earlier) = self.assumed_earlier.get(self.variant_name(index)) {
-            single.assumed.extend(earlier.clone());
-        }
-        single
     }
 
     fn variant_case(variant: &Variant) -> SingleCase {
@@ -49,7 +37,6 @@ impl Scenario {
             text: variant.merged_toml.clone(),
             settings: Vec::new(),
             variant: variant.is_in_table.then(|| variant.name.clone()),
-            assumed: AssumedValues::new(),
         }
     }
 
@@ -58,7 +45,6 @@ impl Scenario {
             text: self.merged_toml.clone(),
             settings: self.case_settings[index].clone(),
             variant: None,
-            assumed: AssumedValues::new(),
         }
     }
 }
@@ -108,23 +94,6 @@ impl SingleCase {
             return format!("{VARIANTS}.{}.{}={value}", quoted(name), quoted(path));
         }
         assignment.to_owned()
-    }
-
-    /// The values of its system. Only those that a preset assumes have a mark.
-    pub fn system_values(&self) -> Vec<SystemValue> {
-        let Some(document) = self.document() else {
-            return Vec::new();
-        };
-
-        let mut values = system_values(&document);
-        for value in &mut values {
-            // A setting may have replaced the value since an earlier run.
-            let assumed = self.assumed.get(&value.path);
-            if assumed.is_some_and(|earlier| value.keeps_part_of(earlier)) {
-                value.evidence = Some(Evidence::Assumed);
-            }
-        }
-        values
     }
 
     /// The value at a path, as one line of TOML.

@@ -1,18 +1,12 @@
 //! The values of the system in a merged document, and which of them a preset has only assumed.
 
-use std::collections::BTreeMap;
-
 use itertools::Itertools;
-use serde::de::DeserializeOwned;
 
 use super::SourceText;
 use super::drafts::Layers;
 use super::topics::Topic;
 use crate::presets::{Evidence, PRESET_PREFIX, Preset};
 use crate::text::{Document, Node, quoted};
-
-/// Values that a preset has assumed: [`SystemValue::path`] and [`SystemValue::written`] of each.
-pub type AssumedValues = BTreeMap<String, String>;
 
 /// A value that describes the system, not its workload. A distribution is one value.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -35,42 +29,6 @@ impl SystemValue {
     pub fn is_assumed(&self) -> bool {
         self.evidence == Some(Evidence::Assumed)
     }
-
-    /// The value; `None` if it is not a `T`.
-    pub fn read<T: DeserializeOwned>(&self) -> Option<T> {
-        parse_value(&self.written)?.deserialize_at("value").ok()
-    }
-
-    /// Whether it still has a part of what was [`SystemValue::written`] `earlier`.
-    pub(super) fn keeps_part_of(&self, earlier: &str) -> bool {
-        match (parse_value(&self.written), parse_value(earlier)) {
-            (Some(now), Some(earlier)) => share_a_part(now.root(), earlier.root()),
-            _ => false,
-        }
-    }
-}
-
-/// A document with the only key `value`.
-fn parse_value(written: &str) -> Option<Document> {
-    Document::parse("value", &format!("value = {written}")).ok()
-}
-
-fn share_a_part(one: &Node, other: &Node) -> bool {
-    if one.to_inline() == other.to_inline() {
-        return true;
-    }
-    let (Some(one), Some(other)) = (one.as_table(), other.as_table()) else {
-        return false;
-    };
-
-    for entry in one {
-        for twin in other {
-            if entry.key == twin.key && share_a_part(&entry.node, &twin.node) {
-                return true;
-            }
-        }
-    }
-    false
 }
 
 /// The values of a preset, with those that it inherits, as the namespace `kv`.
@@ -97,14 +55,7 @@ pub(super) fn values_of_case(document: &Document) -> Vec<SystemValue> {
     system_values(document)
 }
 
-pub(super) fn assumed_among(values: &[SystemValue]) -> AssumedValues {
-    let assumed = values.iter().filter(|value| value.is_assumed());
-    assumed
-        .map(|value| (value.path.clone(), value.written.clone()))
-        .collect()
-}
-
-pub(super) fn system_values(document: &Document) -> Vec<SystemValue> {
+fn system_values(document: &Document) -> Vec<SystemValue> {
     let mut values = Vec::new();
     collect(document, &mut Vec::new(), document.root(), &mut values);
     values

@@ -8,7 +8,6 @@ use sha2::{Digest, Sha256};
 use snapbox::str;
 
 use edgelag_report::PageContent;
-use edgelag_scenario::{Topic, preset_named, values_of_preset};
 use edgelag_test_support::fixtures::workloads::WORKLOAD;
 use edgelag_test_support::repository::root;
 use edgelag_test_support::scenario_text::SMALL;
@@ -158,14 +157,6 @@ fn only_the_preset_of_the_store_lends_its_assumptions_and_those_of_its_bases() {
     let setup = manifest["summary"]["setup"].as_array().unwrap();
     let fact = setup.iter().find(|it| it["label"] == "Assumed").unwrap();
     assert!(fact["text"].as_str().unwrap().contains("replica locations"));
-
-    // The places are those of `etcd`, which `etcd-serializable` extends.
-    let etcd = values_of_preset(preset_named("etcd").unwrap());
-    let replicas = etcd
-        .iter()
-        .find(|value| value.topic == Topic::ReplicaPlaces);
-    let assumed = &manifest["assumed"][""]["namespace.kv.replicas"];
-    assert_eq!(assumed.as_str(), Some(&*replicas.unwrap().written));
 }
 
 #[test]
