@@ -28,7 +28,7 @@ use destination::Destination;
 pub(crate) fn why(args: &WhyArgs) -> Result<ExitCode, CliError> {
     // The scenario of a folder keeps its trials, or it would no longer belong to the folder. Zero
     // stays, to be reported as invalid.
-    let mut edits = args.edits.clone();
+    let mut edits = args.edits();
     if args.source.is_dir() && edits.trials != Some(0) {
         edits.trials = None;
     }
@@ -133,7 +133,7 @@ fn test_fixes(
         single_case: trial.context().single_case,
         files: &|name| subject.open_file(position, name),
         policies: &CustomPolicies::new(),
-        depth: Depth::Run(args.edits.trials),
+        depth: Depth::Run(args.edits().trials),
         threads: args.threads.map_or_else(cores, usize::from),
         on_progress: &|trials| {
             progress.add(trials);

@@ -313,7 +313,7 @@ fn a_forbidden_case_is_not_said_to_equal_the_others() {
     let answer = summary_of(scenario, "--trials 3", 0);
     let lines = &answer.lines;
     assert!(
-        lines[0].starts_with("workers-kv: the system does not allow "),
+        lines[0].starts_with("Workers KV: the system does not allow "),
         "{lines:#?}"
     );
     assert!(

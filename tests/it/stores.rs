@@ -189,9 +189,8 @@ fn the_fix_for_a_wrong_clock_is_a_hybrid_one() {
         &fixes.json["reads"][0].to_string(),
         "a wrong clock had given it the later time stamp",
     );
-    fixes.assert_best("order writes by arrival");
+    fixes.assert_best("hybrid clocks");
     assert!(fixes.remaining("hybrid clocks", "lost_writes") < 0.01);
-    assert!(fixes.remaining("order writes by arrival", "lost_writes") == 0.0);
 }
 
 fn reads_of_the_past(age: &str, rtt: &str) -> String {
@@ -344,7 +343,7 @@ fn a_later_change_with_an_earlier_stamp_overwrites_nothing() {
 #[test]
 #[ignore = "slow"]
 fn the_fix_for_overwriting_changes_is_to_compare_versions() {
-    let fixes = Fixes::with_options(OVERWRITING, "");
+    let fixes = Fixes::with_options(OVERWRITING, "--trials 12");
 
     assert_eq!(fixes.json["reads"][0]["cause"], "overwritten");
     assert_says(
@@ -411,7 +410,7 @@ fn the_story_of_a_write_that_a_promotion_loses() {
 #[ignore = "slow"]
 fn the_fix_for_lost_writes_is_to_wait_for_a_backup() {
     for replicas in ["['p', 's']", "['p', 's', 't']"] {
-        let fixes = Fixes::with_options(&promotion(replicas), "");
+        let fixes = Fixes::with_options(&promotion(replicas), "--trials 8");
 
         fixes.assert_best("wait for one backup");
         assert!(fixes.value("wait for one backup", "lost_writes") == 0.0);

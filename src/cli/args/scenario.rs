@@ -50,12 +50,16 @@ pub struct OverrideArgs {
     /// Skip and count invalid rows of traces, instead of reporting an error
     #[arg(long, help_heading = CHANGES, hide_short_help = true)]
     pub(crate) skip_bad_rows: bool,
+    /// Further thresholds. Only the commands that check them have an option for this.
+    #[arg(skip)]
+    pub(crate) thresholds: Vec<String>,
 }
 
 impl OverrideArgs {
     pub(crate) fn to_edits(&self) -> Edits {
         Edits {
             set: self.set.clone(),
+            require: self.thresholds.clone(),
             trials: self.trials,
             effort: self.effort.clone(),
             seed: self.seed,

@@ -17,7 +17,10 @@ pub struct WhyArgs {
     #[arg(value_name = "DIR|SCENARIO", value_hint = ValueHint::AnyPath)]
     pub(crate) source: PathBuf,
     #[command(flatten)]
-    pub(crate) edits: OverrideArgs,
+    overrides: OverrideArgs,
+    /// A limit that the fixes should meet: 'staleness.max < 5s'; repeatable
+    #[arg(long, value_name = "GOAL")]
+    require: Vec<String>,
     /// Case of a sweep or variant of a comparison [default: the first with broken flows, or
     /// else with stale reads]
     #[arg(long, value_name = "LABEL")]
@@ -76,6 +79,13 @@ pub struct WhyArgs {
 }
 
 impl WhyArgs {
+    pub(crate) fn edits(&self) -> OverrideArgs {
+        OverrideArgs {
+            thresholds: self.require.clone(),
+            ..self.overrides.clone()
+        }
+    }
+
     pub(crate) fn progress_display(&self) -> ProgressDisplay {
         ProgressDisplay::from_flags(self.quiet, self.no_progress)
     }

@@ -203,7 +203,7 @@ fn command(subject: &Subject, args: &WhyArgs) -> String {
     let mut words = vec![rerun::command(
         "why",
         &[&args.source],
-        &args.edits.to_edits(),
+        &args.edits().to_edits(),
         scenario,
     )];
 

@@ -180,25 +180,12 @@ impl<'a> ChangeList<'a> {
     }
 
     fn add_clocks(&mut self) {
-        if !self.causes.contains(&Cause::WrongClock) {
-            return;
-        }
-        if let Some(clock) = self.toml_at("conflicts.clock") {
+        if self.causes.contains(&Cause::WrongClock)
+            && let Some(clock) = self.toml_at("conflicts.clock")
+        {
             let setting = format!("conflicts={{ hybrid-clock = {clock} }}");
             self.add(Vendor, "hybrid clocks", &setting);
         }
-        if !self.namespace.conflicts.uses_clocks() {
-            return;
-        }
-
-        // A fault of clocks is an error if no clock orders writes.
-        let mut settings = vec![self.below("conflicts=arrival")];
-        for fault in &self.context.case.faults {
-            if matches!(fault.effect, FaultEffect::Clock { .. }) {
-                settings.extend(self.scenario.assignment_to_remove("fault", &fault.name));
-            }
-        }
-        self.add_all(Vendor, "order writes by arrival", settings);
     }
 
     fn add_change_stream(&mut self) {

@@ -1,7 +1,7 @@
 //! What fixes are to lower.
 
 use edgelag_base::FlowIx;
-use edgelag_model::case::{Case, Figure, Goal, MetricName, Selection};
+use edgelag_model::case::{Case, Figure, Goal, MetricName, Period, Selection};
 
 use crate::analysis::ReadHistory;
 
@@ -17,17 +17,28 @@ impl Target {
             Figure::StaleRate
         });
         if case.namespaces.len() == 1 {
-            return Target(selection);
+            return Target::new(case, selection);
         }
-        Target(selection.in_namespace(&case.namespaces[read.read.namespace].name))
+        Target::new(
+            case,
+            selection.in_namespace(&case.namespaces[read.read.namespace].name),
+        )
     }
 
     pub(super) fn of_flow(case: &Case, flow: FlowIx) -> Target {
         let selection = Selection::of(Figure::FlowFailures);
         if case.flows.len() == 1 {
+            return Target::new(case, selection);
+        }
+        Target::new(case, selection.of_flow(&case.flows[flow].name))
+    }
+
+    /// A fault often leaves old values behind, so its own time would not tell the fixes apart.
+    fn new(case: &Case, selection: Selection) -> Target {
+        if case.fixed_incidents().is_empty() {
             return Target(selection);
         }
-        Target(selection.of_flow(&case.flows[flow].name))
+        Target(selection.in_period(Period::WholeRun))
     }
 
     /// Whether it counts failed flows.
@@ -37,14 +48,22 @@ impl Target {
 
     /// Its metric as thresholds write it, such as `stale_rate{namespace="kv"}`.
     pub fn metric(&self) -> String {
+        let mut labels = Vec::new();
+        for (label, name) in [("namespace", &self.0.namespace), ("client", &self.0.flow)] {
+            if let Some(name) = name {
+                let name = name.replace('\\', r"\\").replace('"', r#"\""#);
+                labels.push(format!("{label}=\"{name}\""));
+            }
+        }
+        if self.0.period == Period::WholeRun {
+            labels.push(r#"during="*""#.to_owned());
+        }
+
         let metric = self.0.figure.name();
-        let (label, name) = match (&self.0.namespace, &self.0.flow) {
-            (Some(name), _) => ("namespace", name),
-            (_, Some(name)) => ("client", name),
-            (None, None) => return metric,
-        };
-        let name = name.replace('\\', r"\\").replace('"', r#"\""#);
-        format!("{metric}{{{label}=\"{name}\"}}")
+        if labels.is_empty() {
+            return metric;
+        }
+        format!("{metric}{{{}}}", labels.join(", "))
     }
 
     /// Whether a threshold is about the same problem.

@@ -57,17 +57,20 @@ pub(super) fn lines(
         statements(run, shown.collect())
     } else if !run.asks_nothing() {
         Vec::new()
-    } else if sheet.axis == Axis::Single && breakdown.is_none() {
+    } else if sheet.axis == Axis::Single && breakdown.is_none_or(|it| it.axis != Axis::Phases) {
         let flows = match harm {
             Some(harm) if harm.figure().is_of_flows() => None,
             _ => with_role(Role::Default).find(|it| it.figure().is_of_flows()),
         };
-        let lines = [
-            flows.map(|it| statement(run, sheet, it)),
-            staleness(run, sheet),
-            latency(run, sheet),
-        ];
-        lines.into_iter().flatten().collect()
+        let mut lines = Vec::from_iter(flows.map(|it| statement(run, sheet, it)));
+        match breakdown {
+            Some(namespaces) => {
+                let room = room.saturating_sub(lines.len());
+                lines.extend(largest_differences(run, namespaces, harm, room));
+            }
+            None => lines.extend(staleness(run, sheet).into_iter().chain(latency(run, sheet))),
+        }
+        lines
     } else {
         largest_differences(run, breakdown.unwrap_or(sheet), harm, room)
     };
@@ -216,7 +219,7 @@ fn factor(series: &Series, subjects: &[usize]) -> f64 {
     });
 
     let (lowest, highest) = values.minmax().into_option().unwrap_or_default();
-    let floor = if is_share { TINY_SHARE } else { figure.floor() };
+    let floor = figure.floor().max(if is_share { TINY_SHARE } else { 0.0 });
     (highest / lowest.max(floor)).min(LARGE_FACTOR)
 }
 

@@ -78,7 +78,7 @@ fn of_thresholds(run: &DecidedRun) -> Vec<String> {
         } else {
             "case that passes"
         };
-        return vec![format!("INCONCLUSIVE: no {cases} has a known {label}")];
+        return vec![format!("INCONCLUSIVE: {label} unknown in every {cases}")];
     }
 
     let mut lines = vec![match passing.len() {

@@ -73,7 +73,10 @@ fn stated_numbers(line: &str) -> Vec<String> {
 
 /// Returns the number of harms.
 fn assert_sound(sample: &Sample) -> usize {
-    let folder = Folder::empty().file("s.toml", sample.text());
+    let mut folder = Folder::empty().file("s.toml", sample.text());
+    for (name, content) in sample.files() {
+        folder = folder.file(name, content);
+    }
     let ran = folder.edgelag("run s.toml -o out").run();
     let text = ran.stdout();
     assert!(!text.is_empty(), "{}", ran.stderr());

@@ -18,27 +18,10 @@ prints a preset with its sources, and with a mark at each value:
 A word stands in several columns if it covers several values, such as the service times of reads and of writes. Users,
 keys and their rates are examples in all presets, and are not listed.
 
-## When an answer names an assumption
+## Assumptions in a summary
 
-If an assumed value decides a figure of the verdict, a warning names it:
-
-```text
-Warning: staleness depends on the TTL (60 s), which the preset assumes for lack of data.
-```
-
-A value that you set yourself is never named; of a distribution, set all parts.
-edgelag repeats no trial for this; it compares sizes:
-
-| Figure | Named assumptions |
-|---|---|
-| staleness | TTLs, purge delays, lags and intervals of at least a fifth of it, at the matching percentile, unless known times explain 80 % of it |
-| latency | service and access times of at least half of it; in goals and comparisons also replica locations, if it is mostly distance |
-| server load | service times and the number of servers, from a load of 50 % or with a goal |
-| failures, lost writes | failover times and lags of about their size; TTLs if caches answer during an outage; rate limits if they reject requests |
-| cost | the prices, price list and number of servers behind items of at least a fifth of the bill |
-
-An answer has at most two such warnings. So without one, a figure can still depend on an assumption: to be sure, vary the
-value with `--vary`.";
+The line `Assumed` of a summary lists the assumed values of its presets, except those that you have set yourself. To see whether one
+matters, vary it with `--vary`.";
 
 pub(super) fn page() -> String {
     let mut page = head("Presets", ABOUT);

@@ -195,7 +195,6 @@ fn a_redirected_read_is_explained() {
          arrived at {back}."
     ));
     explanation.says(&format!("version 1 or newer began at {next}, 4 s after"));
-    explanation.says("(--set fault.outage=off).");
     explanation.shows("An outage redirects the read to Frankfurt.");
 
     let detour = &explanation.json["detours"][0];
@@ -232,7 +231,7 @@ fn a_hedged_read_is_explained() {
         "The read in SIN began at {begun} and was answered by the edge cache in FRA; the answer \
          arrived at {back}."
     ));
-    explanation.says("(--set client.reader.hedge=off).");
+    explanation.says("no hedged reads");
     explanation.shows("Its hedged read to Frankfurt is answered first.");
     assert_eq!(explanation.json["detours"][0]["why"], "hedged");
 }

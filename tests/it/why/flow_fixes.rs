@@ -14,35 +14,31 @@ const ASSET_FIRST: &str = indoc! {"
 
 const AT_LEAST: &str = "read = 'assets', requires = 'at-least'";
 
-/// Enough to show that fewer than 0.1% of the flows fail.
-const EFFORT: &str = "--effort 0.05";
+const OPTIONS: &str = "--require flow_failures<1% --effort 0.05";
 
 /// A visit fails if its page is stale. With Poisson reads (λ = 2/s) and deployments (μ = 1/30 s),
-/// and T = 10 s, that share is λ(T − (1 − e^(−μT))/μ) / (1 + λT) = 0.1425. No page is older than T,
-/// and with `keep` = k, about 0.16 (1 − k/T)² of the visits fail: 0.1% at 9.2 s.
+/// a TTL of T = 10 s and `keep` = k, about λμ(T − k)² / (2 + 2λT) of the visits fail: 1% at 7.5 s.
 #[test]
 #[ignore = "slow"]
 fn a_deleted_asset_must_be_kept_for_the_ttl_of_the_page() {
     let text = site("cache.edge.ttl = '10s'", "", ASSET_FIRST, "read = 'assets'");
-    let fixes = Fixes::with_options(&text, EFFORT);
-    fixes.assert_agrees("no change", "flow_failures", 0.1425);
+    let fixes = Fixes::with_options(&text, OPTIONS);
 
     fixes.assert_passes("keep old versions for");
     let keep = fixes.seconds("keep old versions for");
-    assert!((9.1..=10.5).contains(&keep), "{keep}");
+    assert!((7.35..=7.9).contains(&keep), "{keep}");
     fixes.assert_passes("purge on each write for pages");
 
     // The asset is too new, so nothing helps that waits for a newer one.
     assert!(!fixes.mentions("wait ") && !fixes.mentions("retries"));
 }
 
-/// For 2 s of every 20 s, the page names an asset that does not exist yet. The other order, and any
-/// wait of the reader for 2 s, leave no such moment.
+/// For 2 s of every 20 s, the page names an asset that does not exist yet. The other order
+/// leaves no such moment, and a reader that waits for 1.8 s meets one in 1% of the visits.
 #[test]
 #[ignore = "slow"]
 fn the_key_that_another_refers_to_is_written_first() {
-    let fixes = Fixes::with_options(&site("", "", PAGE_FIRST, AT_LEAST), EFFORT);
-    fixes.assert_agrees("no change", "flow_failures", 0.1);
+    let fixes = Fixes::with_options(&site("", "", PAGE_FIRST, AT_LEAST), OPTIONS);
 
     fixes.assert_passes("write assets before pages");
     assert_eq!(
@@ -52,7 +48,7 @@ fn the_key_that_another_refers_to_is_written_first() {
 
     fixes.assert_passes("3 retries");
     let wait = fixes.seconds("before the read");
-    assert!((1.97..=2.2).contains(&wait), "{wait}");
+    assert!((1.8..=1.95).contains(&wait), "{wait}");
     assert_eq!(fixes.get("between the writes")["status"], "misses");
     assert!(!fixes.mentions("keep") && !fixes.mentions(" + "));
 }

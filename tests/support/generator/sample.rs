@@ -71,6 +71,14 @@ impl Sample {
         }
     }
 
+    /// The names and contents of the files that the scenario may name.
+    pub fn files(&self) -> [(&'static str, String); 2] {
+        [
+            (RTT_FILE, rtt_file().as_str().to_owned()),
+            (TRACE_FILE, self.trace.clone()),
+        ]
+    }
+
     /// Opens a file that the scenario names.
     pub fn open(&self, name: &str) -> Result<SourceFile, String> {
         match name {

@@ -27,6 +27,7 @@ def run(
     require: str | Iterable[str] = (),
     minimize: str | None = None,
     maximize: str | None = None,
+    show: str | Iterable[str] = (),
     set: Settings | None = None,
     effort: float | None = None,
     each_trial: bool = False,
@@ -51,6 +52,7 @@ def run(
         minimize: A metric, such as "cost", by which to choose among the cases that pass; or a
             setting, such as "servers", whose lowest passing value is then in `solved`.
         maximize: The same for the highest value, such as that of "hit_ratio" or "ttl".
+        show: The metrics that the summary leads with, such as `["stale_rate", "cost"]`.
         set: Changes by key: `{"trials": 20, "ttl": "30s"}`. The end of a key is enough if only one
             key has it. Quantities are texts with a unit, durations also `timedelta`. A dict
             replaces a whole table. `None` removes an optional key.
@@ -81,6 +83,7 @@ def run(
     flags += [f"--regions={place}" for place in _texts(regions)]
     flags += [f"--vary={key}={_values(values)}" for key, values in (vary or {}).items()]
     flags += [f"--require={goal}" for goal in _texts(require)]
+    flags += [f"--show={metric}" for metric in _texts(show)]
     flags += [f"--set={key}={to_toml(value)}" for key, value in (set or {}).items()]
 
     optional = {
