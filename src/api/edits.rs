@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use edgelag_report::{seed_and_trials, shell_quote};
 use edgelag_scenario::text::escape;
-use edgelag_scenario::{Scenario, SearchValue, Setting};
+use edgelag_scenario::{Scenario, SearchValue, Setting, Shortlist};
 
 /// The changes to a scenario. Each field holds the values of the option with its name.
 #[derive(Clone, Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -39,6 +39,8 @@ pub struct Edits {
     pub effort: Option<String>,
     /// The values of one step of a search. No option sets them.
     pub search_values: Vec<SearchValue>,
+    /// The placements that a search has chosen as the cases. No option sets them.
+    pub shortlist: Shortlist,
 }
 
 impl Edits {
@@ -81,6 +83,9 @@ impl Edits {
             settings.push(Setting::on(&self.on));
         }
         settings.extend(self.search_values.iter().map(Setting::from_search));
+        if !self.shortlist.placements.is_empty() {
+            settings.push(Setting::from_shortlist(&self.shortlist));
+        }
         settings
     }
 

@@ -12,7 +12,7 @@ use edgelag_sim::Execution;
 use crate::edits::Edits;
 use crate::error::Error;
 use crate::options::Options;
-use crate::pipeline::{Detail, MemoryStore, MemoryTrials, Pipeline, solve};
+use crate::pipeline::{Detail, MemoryStore, MemoryTrials, Pipeline, choose_placements, solve};
 use crate::results::Results;
 
 /// Runs the scenario in `text`, as `edgelag run` does.
@@ -24,19 +24,25 @@ use crate::results::Results;
 /// # Errors
 /// The scenario is wrong, a trial exceeds its limits, or the run stops before its first trial ends.
 pub fn run(text: &str, options: &Options) -> Result<Results, Error> {
-    let Loaded { scenario, inputs } = load(text, options)?;
+    let Loaded {
+        mut scenario,
+        inputs,
+    } = load(text, options)?;
 
     let threads = options.thread_count();
-    let start = Pipeline::new(&scenario, Execution::Direct, threads)?;
     let progress = Progress::new(options, &scenario);
     let on_progress = |fraction| progress.add(fraction);
-    let trials = MemoryTrials::default();
+    let reload =
+        |edits: &Edits| load_scenario(text, options, edits, &|name| options.file_named(name));
+    if let Some(edits) =
+        choose_placements(&scenario, &options.edits, reload, threads, &on_progress)?
+    {
+        scenario = reload(&edits)?;
+    }
 
-    let load_step = |values: &[SearchValue]| {
-        let edits = options.edits.with_search_values(values);
-        let open = |name: &str| options.file_named(name);
-        load_scenario(text, options, &edits, &open)
-    };
+    let start = Pipeline::new(&scenario, Execution::Direct, threads)?;
+    let trials = MemoryTrials::default();
+    let load_step = |values: &[SearchValue]| reload(&options.edits.with_search_values(values));
     let assess = |step: &Scenario| {
         let mut store = MemoryStore::new(step, &trials, threads, &on_progress);
         Ok(start.for_step(step).assess(&mut store)?)

@@ -36,6 +36,13 @@ pub(super) fn check(args: &CheckArgs) -> Result<(), CliError> {
         ));
     }
 
+    if let Some(placements) = &scenario.placements {
+        let count = with_separators(placements.count as f64);
+        lines.push(format!(
+            "a search among {count} placements starts from this one"
+        ));
+    }
+
     for case in scenario.cases.iter().filter(|case| !case.label.is_empty()) {
         lines.push(format!("  {}", case.label));
     }

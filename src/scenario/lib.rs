@@ -17,10 +17,10 @@ pub mod text;
 pub use check::missing_results::why_no_value;
 pub use check::system_limits::{ExceededLimit, exceeded_limits};
 pub use load::{
-    AnyOf, ContentHash, PlaySetting, Scale, Scenario, Search, SearchNumber, SearchPoint,
-    SearchValue, Series, Setting, SingleCase, SourceText, SystemValue, Topic, Variant, Workloads,
-    is_scenario_file, load, load_side_by_side, load_with_policies, merged_toml_with_sources,
-    values_of_preset,
+    AnyOf, ContentHash, Placements, PlaySetting, Scale, Scenario, Search, SearchNumber,
+    SearchPoint, SearchValue, Series, Setting, Shortlist, SingleCase, SourceText, SystemValue,
+    Topic, Variant, Workloads, is_scenario_file, load, load_side_by_side, load_with_policies,
+    merged_toml_with_sources, values_of_preset,
 };
 pub use presets::{Checked, Evidence, Preset, preset_named, presets, suggest_preset};
 pub use schema::schema;

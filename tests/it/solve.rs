@@ -1,5 +1,7 @@
 //! `--minimize` and `--maximize` of a setting. `benches/audit/solve.py` has random questions.
 
+use indoc::indoc;
+
 use edgelag::{Options, Status};
 use edgelag_test_support::snapshot::{Transcript, stored};
 
@@ -194,4 +196,27 @@ fn a_search_resumes_with_the_same_results() {
     folder.edgelag("report resumed -o partial").run().exits(5);
     resumed().run().exits(0);
     assert!(folder.results("whole") == folder.results("resumed"));
+}
+
+/// Each city has a region of its own, so only that placement has no read that leaves its city.
+#[test]
+#[ignore = "slow"]
+fn the_placement_among_all_regions_of_a_provider_is_found() {
+    let scenario = indoc! {r#"
+        minimize = 'read{location="each"}.p50'
+        duration = "20s"
+        [namespace.kv]
+        keys = 10
+        replicas = { choose = 3, from = "aws" }
+        replication = "multi-primary"
+        [client.users]
+        at = ["Sao Paulo", "Mumbai", "Sydney"]
+        reads = "30/s"
+    "#};
+
+    let summary = summary(&run(scenario, "").exits(0));
+    let (verdict, _) = summary.split_once("Not exhaustive").expect(&summary);
+    for city in ["Sao Paulo", "Mumbai", "Sydney"] {
+        assert_eq!(verdict.matches(city).count(), 1, "{summary}");
+    }
 }

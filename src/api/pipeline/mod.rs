@@ -15,6 +15,7 @@
 
 mod allotment;
 mod findings;
+mod placement;
 mod search;
 mod store;
 
@@ -29,6 +30,7 @@ use crate::error::Error;
 
 pub use allotment::Allotment;
 pub use findings::{Detail, Findings};
+pub use placement::choose_placements;
 pub use search::solve;
 pub use store::TrialStore;
 pub(crate) use store::{MemoryStore, MemoryTrials};

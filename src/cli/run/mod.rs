@@ -16,8 +16,9 @@ mod writer;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use edgelag_api::pipeline::{Pipeline, TrialStore, solve};
-use edgelag_experiment::TrialId;
+use edgelag_api::Edits;
+use edgelag_api::pipeline::{Pipeline, TrialStore, choose_placements, solve};
+use edgelag_experiment::{PlacementSearch, TrialId};
 use edgelag_model::case::Case;
 use edgelag_scenario::{Scenario, SearchValue};
 
@@ -38,8 +39,8 @@ pub use journal::JournalHeader;
 
 /// Runs the trials that are not yet saved, and writes the results.
 pub(crate) fn run(args: &RunArgs) -> Result<ExitCode, CliError> {
-    let request = Request::of(&args.cases)?;
-    let loaded = request.load()?;
+    let mut request = Request::of(&args.cases)?;
+    let mut loaded = request.load()?;
 
     if args.shard.is_some() && loaded.scenario.search.is_some() {
         let error = CliError::user("--shard needs all cases in advance, so it cannot search");
@@ -52,6 +53,7 @@ pub(crate) fn run(args: &RunArgs) -> Result<ExitCode, CliError> {
     }
 
     let threads = execution::threads(&args.execution_args);
+    place_replicas(&mut request, &mut loaded, threads, args)?;
     let execution = args.execution_args.execution.unwrap_or_default();
     let pipeline = Pipeline::new(&loaded.scenario, execution, threads)?;
     let plan = pipeline.plan();
@@ -94,6 +96,43 @@ pub(crate) fn run(args: &RunArgs) -> Result<ExitCode, CliError> {
     };
     progress.finish();
     outcome.or_else(|stop| end_early(stop, &runner))
+}
+
+/// If the scenario searches for a placement, makes the best ones its cases. Nothing of the search is
+/// saved: it always gives the same cases, so each shard and each resumed run repeats it.
+fn place_replicas(
+    request: &mut Request,
+    loaded: &mut Loaded,
+    threads: usize,
+    args: &RunArgs,
+) -> Result<(), CliError> {
+    if loaded.scenario.placements.is_none() {
+        return Ok(());
+    }
+
+    let progress = Progress::new(
+        PlacementSearch::BUDGET as u64,
+        args.results.progress_display(),
+    );
+    let on_progress = |trials| {
+        progress.add(trials);
+        true
+    };
+    let load = |edits: &Edits| request.load_with(edits);
+    let chosen = choose_placements(
+        &loaded.scenario,
+        &request.edits,
+        load,
+        threads,
+        &on_progress,
+    );
+    progress.finish();
+
+    if let Some(edits) = chosen? {
+        loaded.scenario = request.load_with(&edits)?;
+        request.edits = edits;
+    }
+    Ok(())
 }
 
 fn header(args: &RunArgs, request: &Request, loaded: &Loaded) -> Result<JournalHeader, CliError> {

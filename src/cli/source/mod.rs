@@ -153,10 +153,14 @@ impl Request {
 
     /// Loads a step of the search, without printing anything.
     pub(crate) fn load_step(&self, values: &[SearchValue]) -> Result<Scenario, CliError> {
-        let edits = self.edits.with_search_values(values);
+        self.load_with(&self.edits.with_search_values(values))
+    }
+
+    /// Loads the cases with other edits, without printing anything.
+    pub(crate) fn load_with(&self, edits: &Edits) -> Result<Scenario, CliError> {
         match &self.sources[..] {
-            [source] => load_quietly(source, &edits),
-            several => load_several_quietly(several, &edits, self.workloads),
+            [source] => load_quietly(source, edits),
+            several => load_several_quietly(several, edits, self.workloads),
         }
     }
 

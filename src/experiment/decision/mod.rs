@@ -9,6 +9,7 @@ pub(crate) mod conclusion;
 pub(crate) mod difference;
 pub(crate) mod figures;
 mod overload;
+pub(crate) mod placement;
 pub(crate) mod rounding;
 pub(crate) mod rounds;
 pub(crate) mod search;

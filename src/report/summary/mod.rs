@@ -27,6 +27,7 @@ use edgelag_model::case::{Case, Goal};
 use edgelag_scenario::Scenario;
 use edgelag_scenario::text::escape;
 
+use crate::text::numbers::with_separators;
 use labels::Incidents;
 use names::Names;
 pub use setup::Fact;
@@ -121,6 +122,19 @@ impl<'a> DecidedRun<'a> {
         decision.objective.is_none() && self.goals.is_empty() && decision.shown().is_empty()
     }
 
+    fn placement_notice(&self) -> Option<String> {
+        let placements = self.scenario.placements.as_ref()?;
+        let count = with_separators(placements.count as f64);
+        Some(if placements.tried as u64 == placements.count {
+            format!("The cases are the best of all {count} placements in a first trial")
+        } else {
+            format!(
+                "Not exhaustive: the cases are the best of {} tried placements, out of {count}",
+                placements.tried
+            )
+        })
+    }
+
     fn partial_notice(&self) -> Option<String> {
         if !self.is_partial {
             return None;
@@ -170,6 +184,9 @@ fn lines(run: &DecidedRun, sheet: &Sheet, breakdown: Option<&Sheet>) -> Vec<Stri
     let harm = findings::worst_harm(run, sheet);
 
     let mut lines = verdict::lines(run);
+    if let Some(notice) = run.placement_notice() {
+        lines.insert(lines.len().min(1), notice);
+    }
     lines.truncate(MAX_LINES - usize::from(harm.is_some()));
     lines.extend(harm.map(|series| findings::statement(run, sheet, series)));
 

@@ -4,8 +4,9 @@
 //! Later layers override earlier ones: system, parent files, file, variant, sweep, flags.
 
 use super::extends::{take_key, take_layers};
-use super::flagged::{Flagged, apply_flags, check_distinct};
+use super::flagged::{Flagged, Variation, apply_flags, check_distinct};
 use super::patch::{Edit, Patch};
+use super::placements::Placements;
 use super::settings::{Flags, Setting};
 use super::sweep::{Axis, SweepPoint, count_points, join_labels, points, read_axes, read_sources};
 use super::systems::{Systems, is_system_path, remove_system_keys, system_names};
@@ -28,6 +29,7 @@ pub(super) struct Draft<'f> {
     pub(super) document: Document,
     /// The axes of its sweep, with full paths.
     pub(super) axes: Vec<Axis>,
+    pub(super) placements: Option<Placements>,
     pub(super) systems: Systems,
     /// Notes on what the flags did.
     pub(super) notes: Vec<String>,
@@ -292,7 +294,7 @@ impl<'s> Layers<'s> {
 
         let mut document = self.texts.clone();
         let systems = Systems::read(&all, &mut document, files)?;
-        let (axes, notes) = self
+        let (Variation { axes, placements }, notes) = self
             .merge(&before_flags, &systems, !name.is_empty(), &mut document)
             .map_err(|errors| document.failure(errors))?;
 
@@ -302,20 +304,21 @@ impl<'s> Layers<'s> {
             question: self.question.clone(),
             document,
             axes,
+            placements,
             systems,
             notes,
             files,
         })
     }
 
-    /// Merges all layers into the empty `document`. Returns the axes that are left, and notes.
+    /// Merges all layers into the empty `document`. Returns what is left to vary, and notes.
     fn merge(
         &self,
         before_flags: &Patch,
         systems: &Systems,
         is_compared: bool,
         document: &mut Document,
-    ) -> Result<(Vec<Axis>, Vec<String>), Diagnostics> {
+    ) -> Result<(Variation, Vec<String>), Diagnostics> {
         for edit in &before_flags.edits {
             systems.apply(edit, document.root_mut())?;
         }
@@ -330,8 +333,10 @@ impl<'s> Layers<'s> {
             set: &self.flags.set,
             varied: &self.varied,
             max_cases: self.max_cases,
+            shortlist: (!is_compared).then_some(&self.flags.shortlist),
         };
-        let axes = apply_flags(&flagged, systems, document)?;
+        let variation = apply_flags(&flagged, systems, document)?;
+        let axes = &variation.axes;
         if let Some(goals) = &self.flags.goals {
             add_goals(goals, document)?;
         }
@@ -355,10 +360,10 @@ impl<'s> Layers<'s> {
             }
         }
         if let Some(axis) = axes.last() {
-            let count = count_points(&axes).saturating_mul(self.draft_count());
+            let count = count_points(axes).saturating_mul(self.draft_count());
             self.check_case_count(count, document, &axis.written.place)?;
         }
-        Ok((axes, notes))
+        Ok((variation, notes))
     }
 }
 

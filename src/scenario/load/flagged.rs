@@ -8,6 +8,8 @@ use std::collections::BTreeSet;
 
 use super::misspelt_tables::check_switched_off_name;
 use super::patch::{Edit, Patch};
+use super::placements::{Placements, Shortlist};
+use super::search::has_metric_as_objective;
 use super::short_keys::full_paths;
 use super::sweep::combinations::paths_of_chosen_replicas;
 use super::sweep::{Axis, AxisSource, read_sources};
@@ -20,14 +22,23 @@ pub(super) struct Flagged<'a> {
     pub(super) set: &'a Patch,
     pub(super) varied: &'a [Axis],
     pub(super) max_cases: u64,
+    /// `None` if the scenario is compared with others, so that it can't search for a placement.
+    pub(super) shortlist: Option<&'a Shortlist>,
 }
 
-/// Merges the fixed flags into `document`, and returns the axes of its cases with full paths.
+/// What the cases of a scenario differ in.
+pub(super) struct Variation {
+    /// With full paths.
+    pub(super) axes: Vec<Axis>,
+    pub(super) placements: Option<Placements>,
+}
+
+/// Merges the fixed flags into `document`, and returns what its cases differ in.
 pub(super) fn apply_flags(
     layers: &Flagged,
     systems: &Systems,
     document: &mut Document,
-) -> Result<Vec<Axis>, Diagnostics> {
+) -> Result<Variation, Diagnostics> {
     // Short keys can refer to keys that only an earlier axis sets.
     let mut typical = document.clone();
 
@@ -75,9 +86,15 @@ pub(super) fn apply_flags(
     axes.extend(varied);
     check_distinct(&axes, [])?;
 
-    let chosen = take_chosen_replicas(&paths_of(&axes), document);
+    let mut chosen = take_chosen_replicas(&paths_of(&axes), document);
+    let mut placements = None;
+    if let ([], [only], Some(shortlist)) = (&axes[..], &mut chosen[..], layers.shortlist)
+        && has_metric_as_objective(document)
+    {
+        placements = Placements::shorten(only, shortlist)?;
+    }
     axes.extend(read_sources(&chosen, layers.max_cases)?);
-    Ok(axes)
+    Ok(Variation { axes, placements })
 }
 
 fn paths_of(axes: &[Axis]) -> BTreeSet<String> {

@@ -11,6 +11,7 @@ mod extends;
 mod flagged;
 mod misspelt_tables;
 mod patch;
+mod placements;
 mod play;
 mod provenance;
 mod quantity;
@@ -44,6 +45,7 @@ use drafts::Layers;
 pub use any_of::AnyOf;
 pub use content::ContentHash;
 pub use extends::is_scenario_file;
+pub use placements::{Placements, Shortlist};
 pub use play::PlaySetting;
 pub use provenance::merged_toml_with_sources;
 pub use quantity::Scale;
@@ -79,6 +81,8 @@ pub struct Scenario {
     pub any_of: Vec<AnyOf>,
     /// The search for a setting, if the objective names one.
     pub search: Option<Search>,
+    /// The search for a placement, if the cases are only some of the combinations of `replicas`.
+    pub placements: Option<Placements>,
     /// Whether the variants come from separate scenario files.
     pub has_several_files: bool,
     /// The scenario as one TOML text, with its systems, parent files and settings merged into it.

@@ -141,19 +141,15 @@ impl Unknown {
         document: &mut Document,
         axes: &[Axis],
     ) -> Result<Option<Unknown>, Diagnostic> {
+        let Some((key, node)) = objective(document) else {
+            return Ok(None);
+        };
         // Anything else is checked as a metric.
-        let objective = |key| Some((key, document.get(key).filter(|it| !it.is_off())?));
-        let ((Some((key, node)), None) | (None, Some((key, node)))) =
-            (objective("minimize"), objective("maximize"))
-        else {
+        let Some(written) = setting_path(node, document) else {
             return Ok(None);
         };
         let setting = node.as_str().unwrap_or_default().trim().to_owned();
         let place = node.place.clone();
-        let written = match parse_quoted_path(&setting, &place) {
-            Ok(path) if !is_metric(&setting) && has_key(&path, document.root()) => path,
-            _ => return Ok(None),
-        };
 
         let paths = full_paths(&written, document.root())?;
         let error =
@@ -239,6 +235,24 @@ impl Unknown {
     pub(super) fn label(&self, value: &SearchNumber) -> String {
         format!("{}={}", last_key(&self.setting), value.text)
     }
+}
+
+/// Whether a scenario chooses among its cases by a metric.
+pub(super) fn has_metric_as_objective(document: &Document) -> bool {
+    objective(document).is_some_and(|(_, node)| setting_path(node, document).is_none())
+}
+
+/// The key `minimize` or `maximize` with its value; `None` unless exactly one is set.
+fn objective(document: &Document) -> Option<(&'static str, &Node)> {
+    let of_key = |key| Some((key, document.get(key).filter(|it| !it.is_off())?));
+    of_key("minimize").xor(of_key("maximize"))
+}
+
+/// The path that an objective names, as it is written; `None` if it names no setting.
+fn setting_path(objective: &Node, document: &Document) -> Option<KeyPath> {
+    let text = objective.as_str()?.trim();
+    let path = parse_quoted_path(text, &objective.place).ok()?;
+    (!is_metric(text) && has_key(&path, document.root())).then_some(path)
 }
 
 impl SearchNumber {

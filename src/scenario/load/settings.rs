@@ -3,6 +3,7 @@
 use itertools::Itertools;
 
 use super::patch::{Edit, Patch};
+use super::placements::Shortlist;
 use super::search::SearchValue;
 use super::sweep::AxisSource;
 use crate::text::{Diagnostic, Diagnostics, Document, LoadError, Node, Value, split_assignment};
@@ -19,7 +20,7 @@ pub struct Setting {
 }
 
 /// How the text of a setting is read.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 enum SettingKind {
     /// `require=[…]`, which adds to the goals of the scenario.
     Goals,
@@ -31,6 +32,8 @@ enum SettingKind {
     Regions,
     /// A value for the series of a search at this position.
     SearchValue(usize),
+    /// The placements of a search. It has no text.
+    Shortlist(Shortlist),
 }
 
 impl Setting {
@@ -102,6 +105,14 @@ impl Setting {
         }
     }
 
+    /// The placements that a scenario with [`Placements`](super::Placements) has as its cases.
+    pub fn from_shortlist(shortlist: &Shortlist) -> Setting {
+        Setting {
+            kind: SettingKind::Shortlist(shortlist.clone()),
+            ..Setting::new("the search", "")
+        }
+    }
+
     pub(super) fn search_value(&self) -> Option<SearchValue> {
         let SettingKind::SearchValue(series) = self.kind else {
             return None;
@@ -130,6 +141,7 @@ pub(super) struct Flags<'s> {
     pub(super) goals: Option<Node>,
     /// The origin and the text of `--regions`.
     pub(super) regions: Option<(&'s str, &'s str)>,
+    pub(super) shortlist: Shortlist,
 }
 
 impl<'s> Flags<'s> {
@@ -142,7 +154,7 @@ impl<'s> Flags<'s> {
         let mut errors = Vec::new();
         for setting in settings {
             let origin = &setting.origin;
-            match setting.kind {
+            match &setting.kind {
                 SettingKind::Value => {
                     let (key, value) = setting.split("key=value")?;
                     match document.parse_assignment(origin, key, value) {
@@ -159,6 +171,7 @@ impl<'s> Flags<'s> {
                 }
                 SettingKind::Values => flags.vary.push(setting.parse_axis(document)?),
                 SettingKind::Regions => flags.regions = Some((origin, &setting.assignment)),
+                SettingKind::Shortlist(shortlist) => flags.shortlist = shortlist.clone(),
                 SettingKind::SearchValue(_) => {}
             }
         }

@@ -195,6 +195,12 @@ pub(super) fn short_name<'a>(axis: &'a Axis, all: &[Axis]) -> &'a str {
     }
 }
 
+/// The values of an axis as a table in which each is its own name.
+pub(super) fn named_by_value(values: impl Iterator<Item = Node>, place: &SourceRange) -> Node {
+    let entries = values.map(|value| Entry::new(format_value(&value), value));
+    Node::table(entries.collect(), place.clone())
+}
+
 /// Whether one value stands for several: a range or combinations.
 pub(super) fn stands_for_values(node: &Node) -> bool {
     match node.as_table() {

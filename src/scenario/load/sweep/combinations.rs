@@ -42,23 +42,50 @@ pub(super) fn expand_combinations(
     node: &Node,
     budget: CaseBudget,
 ) -> Result<Vec<Node>, Diagnostics> {
-    let spec: CombinationsSpec = node.deserialize()?;
-    let from = candidates(&spec)?;
-    check_choose(&spec, from.len())?;
-    check_distinct(&spec.plus, &from)?;
+    let combinations = Combinations::read(node)?;
+    let (available, choose) = (combinations.from.len(), combinations.choose);
+    check_count(available, choose, budget, &node.place)?;
 
-    let choose = *spec.choose.get_ref();
-    check_count(from.len(), choose, budget, &node.place)?;
+    let all = (0..available).combinations(choose);
+    Ok(all.map(|positions| combinations.list(&positions)).collect())
+}
 
-    let mut lists = Vec::new();
-    for chosen in from.iter().combinations(choose) {
-        let locations = spec.plus.iter().chain(chosen).map(location_node);
-        lists.push(Node {
+/// A valid table of combinations.
+pub(in crate::load) struct Combinations {
+    pub(in crate::load) from: Vec<Spanned<String>>,
+    pub(in crate::load) choose: usize,
+    plus: Vec<Spanned<String>>,
+    place: SourceRange,
+}
+
+impl Combinations {
+    pub(in crate::load) fn read(node: &Node) -> Result<Combinations, Diagnostics> {
+        let spec: CombinationsSpec = node.deserialize()?;
+        let from = candidates(&spec)?;
+        check_choose(&spec, from.len())?;
+        check_distinct(&spec.plus, &from)?;
+
+        Ok(Combinations {
+            from,
+            choose: *spec.choose.get_ref(),
+            plus: spec.plus,
             place: node.place.clone(),
-            value: Value::Array(locations.collect()),
-        });
+        })
     }
-    Ok(lists)
+
+    /// `None` if there are too many to count.
+    pub(in crate::load) fn count(&self) -> Option<u64> {
+        binomial(self.from.len() as u64, self.choose as u64)
+    }
+
+    /// The list of `plus` and of the locations at these positions of `from`.
+    pub(in crate::load) fn list(&self, positions: &[usize]) -> Node {
+        let chosen = positions.iter().filter_map(|&it| self.from.get(it));
+        Node {
+            place: self.place.clone(),
+            value: Value::Array(self.plus.iter().chain(chosen).map(location_node).collect()),
+        }
+    }
 }
 
 /// The locations that `from` stands for. A provider or territory leaves out those of `plus`.
@@ -152,7 +179,8 @@ fn check_count(
         budget.limit
     );
     let help = "use fewer locations, or raise the limit: [limits] cases = …";
-    Err(Diagnostic::new_with_help(message, place.clone(), help))
+    let search = "if only `replicas` varies, an objective such as minimize = \"read.p99\" searches among them";
+    Err(Diagnostic::new_with_help(message, place.clone(), help).with_help(search))
 }
 
 /// The number of ways to choose `k` of `n` items, for `k` ≤ `n`; `None` if it is too large.
