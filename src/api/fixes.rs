@@ -4,7 +4,7 @@
 use itertools::Itertools;
 
 use edgelag_base::{SourceFile, Span};
-use edgelag_experiment::{Assessment, Decision, Status, TimeSearch};
+use edgelag_experiment::{Assessment, Decision, FigureValue, Status, TimeSearch};
 use edgelag_explain::{
     Candidate, Change, Fix, FixComparison, FixPlan, RejectedFix, Target, TestedFix, TimedFix,
 };
@@ -36,6 +36,15 @@ pub enum Depth {
     Run(Option<u32>),
     /// For a page or a test that waits for the answer: times are guessed, and trials are few.
     Glance,
+}
+
+/// What the times of fixes are solved for.
+enum Aim {
+    /// These thresholds pass.
+    Thresholds(Vec<String>),
+    /// The estimate of a metric from the first round of trials is at most a limit. That is no
+    /// verdict, so it needs no interval: the comparison states what the time achieves.
+    Estimate { metric: String, limit: f64 },
 }
 
 /// A case, and all that is needed to run it with fixes.
@@ -79,13 +88,9 @@ impl FixBench<'_> {
             return Ok(None);
         }
 
-        let aims = self.aims(&plan.target)?;
+        let aim = self.aim(&plan.target)?;
         let own = self.case.goals.iter().map(|goal| goal.text.clone());
-        let mut common = self.question(&own.chain(aims.clone()).unique().collect_vec());
-        common.push(format!(
-            "minimize={}",
-            toml::Value::from(plan.target.metric())
-        ));
+        let common = self.question(&own.unique().collect_vec(), Some(&plan.target.metric()));
 
         let mut fixes = vec![Fix {
             name: UNCHANGED.to_owned(),
@@ -93,7 +98,7 @@ impl FixBench<'_> {
         }];
         let mut rejected = Vec::new();
         for candidate in &plan.candidates {
-            let Some(fix) = self.settle(candidate, &aims)? else {
+            let Some(fix) = self.settle(candidate, aim.as_ref())? else {
                 continue;
             };
             match self.load(std::slice::from_ref(&fix), &common) {
@@ -119,39 +124,36 @@ impl FixBench<'_> {
         Ok(Some((comparison, results)))
     }
 
-    /// The thresholds for which times are solved: those on the target that the case does not pass.
-    fn aims(&self, target: &Target) -> Result<Vec<String>, Error> {
+    /// The thresholds on the target that the case does not pass; `None` if times are only guessed.
+    fn aim(&self, target: &Target) -> Result<Option<Aim>, Error> {
         let goals = self.case.goals.iter().filter(|it| target.is_subject_of(it));
         let thresholds = goals.map(|goal| goal.text.clone()).unique().collect_vec();
         if self.depth == Depth::Glance || (thresholds.is_empty() && !target.is_of_flows()) {
-            return Ok(Vec::new());
+            return Ok(None);
         }
 
-        let mut settings = self.question(&thresholds);
-        settings.push(format!("minimize={}", toml::Value::from(target.metric())));
-        let unchanged = self.assess(&self.load(&[Fix::combined([])], &settings)?)?;
+        let metric = target.metric();
+        let question = self.question(&thresholds, Some(&metric));
+        let unchanged = self.assess(&self.load(&[Fix::combined([])], &question)?)?;
 
         let failing = unchanged
             .checks
             .iter()
             .filter(|it| it.status != Status::Meets);
-        let mut aims = failing
+        let failing = failing
             .map(|check| check.goal.text.clone())
             .unique()
             .collect_vec();
-        if aims.is_empty()
-            && target.is_of_flows()
-            && let Some(failures) = unchanged.objective_value().filter(|it| it.value() > 0.0)
-        {
-            // A power of ten is easy to read.
-            let percent = 100.0 * REMAINING_FAILURES * failures.value();
-            aims.push(format!(
-                "{} < 1e{}%",
-                target.metric(),
-                percent.log10().floor()
-            ));
+        if !failing.is_empty() {
+            return Ok(Some(Aim::Thresholds(failing)));
         }
-        Ok(aims)
+        Ok(match unchanged.objective_value() {
+            Some(failures) if target.is_of_flows() && failures.value() > 0.0 => {
+                let limit = REMAINING_FAILURES * failures.value();
+                Some(Aim::Estimate { metric, limit })
+            }
+            _ => None,
+        })
     }
 
     /// Gives a candidate its times. `None` for a combination that does not pass, or of which one
@@ -159,20 +161,20 @@ impl FixBench<'_> {
     fn settle(
         &self,
         Candidate(changes): &Candidate,
-        aims: &[String],
+        aim: Option<&Aim>,
     ) -> Result<Option<Fix>, Error> {
         let mut parts: Vec<Option<Fix>> = changes.iter().map(|it| Some(it.guess())).collect();
-        if aims.is_empty() {
+        let Some(aim) = aim else {
             return Ok(Some(Fix::combined(parts.iter().flatten())));
-        }
+        };
 
         if parts.len() > 1 {
-            if !self.passes(&parts, aims)? {
+            if !self.passes(&parts, aim)? {
                 return Ok(None);
             }
             for position in 0..parts.len() {
                 let part = parts[position].take();
-                if !self.passes(&parts, aims)? {
+                if !self.passes(&parts, aim)? {
                     parts[position] = part;
                 }
             }
@@ -190,19 +192,22 @@ impl FixBench<'_> {
                     parts[position] = Some(timed.at(time));
                     Fix::combined(parts.iter().flatten())
                 };
-                let time = self.solve(timed, with_time, aims)?;
+                let time = self.solve(timed, with_time, aim)?;
                 parts[position] = Some(timed.at(time));
             }
         }
         Ok(Some(Fix::combined(parts.iter().flatten())))
     }
 
-    fn passes(&self, parts: &[Option<Fix>], aims: &[String]) -> Result<bool, Error> {
-        let fix = Fix::combined(parts.iter().flatten());
-        match self.load(&[fix], &self.question(aims)) {
-            Ok(step) => Ok(self.assess(&step)?.status() == Status::Meets),
-            Err(_) => Ok(false),
-        }
+    fn passes(&self, parts: &[Option<Fix>], aim: &Aim) -> Result<bool, Error> {
+        let Ok(step) = self.load_step(Fix::combined(parts.iter().flatten()), aim) else {
+            return Ok(false);
+        };
+        let assessment = self.assess(&step)?;
+        Ok(match aim {
+            Aim::Thresholds(_) => assessment.status() == Status::Meets,
+            Aim::Estimate { limit, .. } => estimate(&assessment) <= *limit,
+        })
     }
 
     /// The least intrusive time that passes, or else the one that comes closest.
@@ -210,13 +215,18 @@ impl FixBench<'_> {
         &self,
         timed: &TimedFix,
         with_time: impl Fn(Span) -> Fix,
-        aims: &[String],
+        aim: &Aim,
     ) -> Result<Span, Error> {
         let mut search = TimeSearch::new(timed.minimize, timed.guess, timed.range.clone());
         while let Some(time) = search.next_time() {
-            match self.load(&[with_time(time)], &self.question(aims)) {
-                Ok(step) => search.add(time, &step.cases[0], &self.assess(&step)?),
-                Err(error) => search.refuse(time, first_message(&error)),
+            match (self.load_step(with_time(time), aim), aim) {
+                (Ok(step), Aim::Thresholds(_)) => {
+                    search.add(time, &step.cases[0], &self.assess(&step)?)
+                }
+                (Ok(step), Aim::Estimate { limit, .. }) => {
+                    search.add_share_of_limit(time, estimate(&self.assess(&step)?) / limit);
+                }
+                (Err(error), _) => search.refuse(time, first_message(&error)),
             }
         }
         Ok(search.answer())
@@ -242,14 +252,14 @@ impl FixBench<'_> {
         tested.collect()
     }
 
-    /// The settings that replace what the scenario asks by these thresholds.
-    fn question(&self, thresholds: &[String]) -> Vec<String> {
+    /// The settings that replace what the scenario asks by thresholds, and by a metric to minimize.
+    fn question(&self, thresholds: &[String], metric: Option<&str>) -> Vec<String> {
         /// Fewer trials can tell nothing apart.
         const TRIALS_OF_GLANCE: u32 = 4;
 
         let mut settings = vec![
-            "minimize=off".to_owned(),
             "maximize=off".to_owned(),
+            format!("minimize={}", toml::Value::from(metric.unwrap_or("off"))),
             format!("require={}", toml::Value::from(thresholds.to_vec())),
         ];
         let trials = match self.depth {
@@ -258,6 +268,14 @@ impl FixBench<'_> {
         };
         settings.extend(trials.map(|trials| format!("trials={trials}")));
         settings
+    }
+
+    fn load_step(&self, fix: Fix, aim: &Aim) -> Result<Scenario, LoadError> {
+        let question = match aim {
+            Aim::Thresholds(thresholds) => self.question(thresholds, None),
+            Aim::Estimate { metric, .. } => self.question(&[], Some(metric)),
+        };
+        self.load(&[fix], &question)
     }
 
     fn load(&self, fixes: &[Fix], common: &[String]) -> Result<Scenario, LoadError> {
@@ -292,6 +310,13 @@ impl FixBench<'_> {
         let findings = pipeline.findings(&allotment, &store, Detail::Estimates)?;
         Ok(Results::of_fixes(scenario, findings))
     }
+}
+
+/// The value of the objective; infinite if it has none.
+fn estimate(assessment: &Assessment) -> f64 {
+    assessment
+        .objective_value()
+        .map_or(f64::INFINITY, FigureValue::value)
 }
 
 fn first_message(error: &LoadError) -> String {

@@ -188,6 +188,10 @@ impl TriedValues {
     fn closest(&self) -> Option<(usize, &Tested)> {
         let numbered = self.attempts.iter().enumerate();
         let tested = numbered.filter_map(|(position, it)| Some((position, it.tested()?)));
+        // Of equal ones, `min_by` takes the first. That should be the best value that may pass.
+        let may_pass = |(_, it): &(usize, &Tested)| it.status != Status::Misses;
+        let (open, failing): (Vec<_>, Vec<_>) = tested.partition(may_pass);
+        let tested = open.into_iter().rev().chain(failing);
         tested.min_by(|(_, a), (_, b)| a.status.cmp(&b.status).then(a.used.total_cmp(&b.used)))
     }
 
@@ -224,7 +228,9 @@ impl TriedValues {
             pairs.find_map(|pair| self.next_to(pair[0].0, Side::Better))
         };
         let beyond = |position, end: &Tested, inner: Option<&(usize, &Tested)>, side| {
-            if inner.is_some_and(|(_, inner)| end.is_clearly_worse(inner)) {
+            // A zero that the budget can't confirm stays one further out.
+            let is_unconfirmed_zero = end.is_exhausted && end.used == 0.0;
+            if is_unconfirmed_zero || inner.is_some_and(|(_, inner)| end.is_clearly_worse(inner)) {
                 return None;
             }
             self.next_to(position, side)
@@ -410,6 +416,26 @@ impl TimeSearch {
         self.tried.insert(Attempt {
             value: number_of(time),
             outcome: Tested::new(0, case, assessment),
+        });
+    }
+
+    /// Adds a time whose result is this share of a limit, without a threshold to check it.
+    pub fn add_share_of_limit(&mut self, time: Span, used: f64) {
+        let passes = used <= 1.0;
+        let tested = Tested {
+            case: 0,
+            status: if passes {
+                Status::Meets
+            } else {
+                Status::Misses
+            },
+            unmet: Vec::from_iter((!passes).then_some(None)),
+            used,
+            is_exhausted: false,
+        };
+        self.tried.insert(Attempt {
+            value: number_of(time),
+            outcome: Ok(tested),
         });
     }
 

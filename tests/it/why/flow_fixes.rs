@@ -104,7 +104,7 @@ fn a_job_waits_or_retries_for_the_lag_or_reads_at_the_primary() {
     assert_eq!(fixes.value("no change", "flow_failures"), 1.0);
 
     for fix in ["before the read", "3 retries", "read at the primary"] {
-        fixes.assert_passes(fix);
+        assert!(fixes.value(fix, "flow_failures") < 0.01, "{fix}");
     }
     let wait = fixes.seconds("before the read");
     assert!((2.04..=2.14).contains(&wait), "{wait}");
