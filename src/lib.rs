@@ -81,8 +81,8 @@
 //! let results = edgelag::run(scenario, &options)?;
 //!
 //! let statuses: Vec<Status> = results.goals().map(|check| check.status).collect();
-//! assert_eq!(statuses, [Status::Meets, Status::Misses]);
-//! assert_eq!(results.status(), Some(Status::Meets));
+//! assert_eq!(statuses, [Status::Pass, Status::Fail]);
+//! assert_eq!(results.status(), Some(Status::Pass));
 //! # Ok::<(), edgelag::Error>(())
 //! ```
 //!

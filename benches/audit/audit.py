@@ -73,7 +73,7 @@ def outcome_of(question, code, results, checks):
         choice = max(map(labels.index, results["chosen"]))
         statuses = {it["status"] for it in results["goals"] if it["case"] == labels[right]}
         # The right case was left open, and not rejected.
-        if choice < right and "undecided" in statuses and "misses" not in statuses:
+        if choice < right and "inconclusive" in statuses and "fail" not in statuses:
             return "inconclusive"
 
     if choice == right:

@@ -139,7 +139,7 @@ impl FixBench<'_> {
         let failing = unchanged
             .checks
             .iter()
-            .filter(|it| it.status != Status::Meets);
+            .filter(|it| it.status != Status::Pass);
         let failing = failing
             .map(|check| check.goal.text.clone())
             .unique()
@@ -205,7 +205,7 @@ impl FixBench<'_> {
         };
         let assessment = self.assess(&step)?;
         Ok(match aim {
-            Aim::Thresholds(_) => assessment.status() == Status::Meets,
+            Aim::Thresholds(_) => assessment.status() == Status::Pass,
             Aim::Estimate { limit, .. } => estimate(&assessment) <= *limit,
         })
     }

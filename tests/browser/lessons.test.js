@@ -27,7 +27,7 @@ const CAUSES = new Map([
   [13, ["Washington down", "30.000 s Atlanta takes over"]],
 ]);
 
-const UNMET_GOAL = "#task-goals li:not([data-status=meets])";
+const UNMET_GOAL = "#task-goals li:not([data-status=pass])";
 
 /** In the page: the stores that disagree with the clock, their ARIA label or the timeline. */
 function contradictoryStores() {

@@ -188,7 +188,7 @@ fn a_query_selects_a_phase() {
 #[test]
 fn goals_have_checks() {
     let results = results(&Options::new());
-    assert_eq!(results.status(), Some(Status::Meets));
+    assert_eq!(results.status(), Some(Status::Pass));
     assert_eq!(
         results.goals().map(|goal| goal.goal).collect::<Vec<_>>(),
         [r#"stale_rate{op="read"} < 90%"#]

@@ -177,7 +177,7 @@ fn the_library_finds_the_same_value() {
     let results = edgelag::run(QUEUE, &options).unwrap();
 
     let solved = &results.solved()[0];
-    assert_eq!(solved.status, Status::Meets);
+    assert_eq!(solved.status, Status::Pass);
     assert_eq!((solved.value, solved.next_value), (Some(9.0), Some(8.0)));
 }
 

@@ -68,9 +68,9 @@ impl Printout {
         }
 
         Ok(match self.outcome {
-            None | Some(Status::Meets) => ExitCode::SUCCESS,
-            Some(Status::Misses) => ExitCode::from(FAILED),
-            Some(Status::Undecided) => ExitCode::from(UNDECIDED),
+            None | Some(Status::Pass) => ExitCode::SUCCESS,
+            Some(Status::Fail) => ExitCode::from(FAILED),
+            Some(Status::Inconclusive) => ExitCode::from(UNDECIDED),
         })
     }
 }

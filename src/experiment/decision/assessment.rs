@@ -73,16 +73,16 @@ impl Assessment {
     /// without goals meets them.
     pub fn status(&self) -> Status {
         if self.is_ruled_out() {
-            return Status::Misses;
+            return Status::Fail;
         }
-        self.tightest().map_or(Status::Meets, |check| check.status)
+        self.tightest().map_or(Status::Pass, |check| check.status)
     }
 
     /// The status of one of its checks, as files and tests report it: a case that is ruled out misses each
     /// of its goals.
     pub fn status_of(&self, check: &Check) -> Status {
         if self.is_ruled_out() {
-            Status::Misses
+            Status::Fail
         } else {
             check.status
         }

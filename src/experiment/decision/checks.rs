@@ -19,11 +19,11 @@ edgelag_base::named! {
     #[serde(rename_all = "lowercase")]
     pub enum Status {
         /// The whole confidence interval is within the limit.
-        Meets = "meets",
+        Pass = "pass",
         /// The interval contains the limit, or there is no value.
-        Undecided = "undecided",
+        Inconclusive = "inconclusive",
         /// The whole confidence interval is beyond the limit.
-        Misses = "misses",
+        Fail = "fail",
     }
 }
 
@@ -77,7 +77,7 @@ impl Check {
             let check = Check::in_period(&goal, figures);
             // An incident can begin with the trial, or last until its end.
             let has_value = check.value.is_ok() || check.value == Err(Missing::NoAnswers);
-            if has_value && check.status != Status::Meets && check.by_gravity(&worst).is_gt() {
+            if has_value && check.status != Status::Pass && check.by_gravity(&worst).is_gt() {
                 worst = check;
             }
         }
@@ -121,7 +121,7 @@ impl Check {
         Check {
             goal: goal.clone(),
             value,
-            status: finding.unwrap_or(Status::Undecided),
+            status: finding.unwrap_or(Status::Inconclusive),
             doubt: finding.err(),
             used,
         }
@@ -156,8 +156,8 @@ fn judge(goal: &Goal, value: &FigureValue) -> Result<Status, Doubt> {
     if is_exact {
         // One event is enough to refute it, but no number of trials can prove it.
         return match (goal.allows(value.value()), value.is_guaranteed) {
-            (false, _) => Ok(Status::Misses),
-            (true, true) => Ok(Status::Meets),
+            (false, _) => Ok(Status::Fail),
+            (true, true) => Ok(Status::Pass),
             (true, false) => Err(Doubt::NotGuaranteed),
         };
     }
@@ -169,8 +169,8 @@ fn judge(goal: &Goal, value: &FigureValue) -> Result<Status, Doubt> {
         None => return Err(Doubt::TooFewSamples),
     };
     match (goal.allows(low), goal.allows(high)) {
-        (true, true) => Ok(Status::Meets),
-        (false, false) => Ok(Status::Misses),
+        (true, true) => Ok(Status::Pass),
+        (false, false) => Ok(Status::Fail),
         _ if is_maximum => Err(Doubt::NotGuaranteed),
         _ => Err(Doubt::TooFewSamples),
     }

@@ -94,7 +94,7 @@ impl<'a> Decision<'a> {
         };
         let cases = 0..self.candidates.len();
         cases
-            .filter(|&case| self.candidates[case].assessment.status() != Status::Meets)
+            .filter(|&case| self.candidates[case].assessment.status() != Status::Pass)
             .filter(is_ahead_of_chosen)
             .collect()
     }
@@ -124,7 +124,7 @@ impl<'a> Decision<'a> {
             return solved.filter_map(Solution::case).collect();
         }
 
-        let mut passing = self.with_status(Status::Meets);
+        let mut passing = self.with_status(Status::Pass);
         passing.retain(|&case| self.cost(case).is_some());
 
         let cost = |&case: &usize| self.cost(case).unwrap_or(f64::INFINITY);
@@ -153,15 +153,15 @@ impl<'a> Decision<'a> {
 
         // What is overloaded or not allowed fails without any threshold.
         let has_question = self.objective.is_some() || !self.goals().is_empty();
-        if status != Status::Meets || self.objective.is_none() {
-            return (has_question || status == Status::Misses).then_some(status);
+        if status != Status::Pass || self.objective.is_none() {
+            return (has_question || status == Status::Fail).then_some(status);
         }
 
         let is_open =
-            |&case: &usize| self.candidates[case].assessment.status() == Status::Undecided;
+            |&case: &usize| self.candidates[case].assessment.status() == Status::Inconclusive;
         if self.chosen.is_empty() || self.rivals().iter().any(is_open) {
-            return Some(Status::Undecided);
+            return Some(Status::Inconclusive);
         }
-        Some(Status::Meets)
+        Some(Status::Pass)
     }
 }

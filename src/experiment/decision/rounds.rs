@@ -55,7 +55,7 @@ impl Standing {
         let assessment = Assessment::from_figures(outcome, &figures);
 
         let mut need = Need::Nothing;
-        if assessment.status() == Status::Undecided {
+        if assessment.status() == Status::Inconclusive {
             let checks = assessment.checks.iter();
             need = checks.fold(need, |need, check| need.max(need_of(check, &figures)));
         }
@@ -131,7 +131,7 @@ fn share_the_worst(group: &mut [Standing]) {
         for other in &assessments {
             standing.assessment.take_worse(other);
         }
-        if standing.assessment.status() == Status::Misses {
+        if standing.assessment.status() == Status::Fail {
             standing.need = Need::Nothing;
         }
     }
@@ -146,13 +146,13 @@ fn focus_on_objective(standings: &[Standing], needs: &mut [Need]) {
     let status_of = |case: usize| standings[case].assessment.status();
     let cost = |value: &FigureValue| objective.cost(value.value());
 
-    let passing = (0..standings.len()).filter(|&case| status_of(case) == Status::Meets);
+    let passing = (0..standings.len()).filter(|&case| status_of(case) == Status::Pass);
     let best = passing
         .filter_map(|case| Some((case, value_of(case)?)))
         .min_by(|(_, a), (_, b)| cost(a).total_cmp(&cost(b)));
 
     for case in 0..standings.len() {
-        if status_of(case) == Status::Misses {
+        if status_of(case) == Status::Fail {
             needs[case] = Need::Nothing;
         } else if let Some((leader, best)) = best.filter(|&(leader, _)| leader != case)
             && let Some(value) = value_of(case)
@@ -160,7 +160,7 @@ fn focus_on_objective(standings: &[Standing], needs: &mut [Need]) {
             let figure = objective.selection.figure;
             if cost(value) > cost(best) && are_different(figure, value, best) {
                 needs[case] = Need::Nothing;
-            } else if status_of(case) == Status::Meets && may_differ(figure, value, best) {
+            } else if status_of(case) == Status::Pass && may_differ(figure, value, best) {
                 needs[case] = Need::WholeBudget;
                 needs[leader] = Need::WholeBudget;
             }

@@ -81,7 +81,7 @@ impl Tested {
         let checks = assessment
             .checks
             .iter()
-            .filter(|it| it.status != Status::Meets);
+            .filter(|it| it.status != Status::Pass);
         let mut unmet: Vec<_> = checks.map(|check| Some(check.goal.text.clone())).collect();
         unmet.extend(assessment.overloaded.as_ref().map(|_| None));
 
@@ -94,7 +94,7 @@ impl Tested {
             status,
             unmet,
             used,
-            is_exhausted: status == Status::Undecided
+            is_exhausted: status == Status::Inconclusive
                 && case.rounds.fixed_trials().is_none()
                 && assessment.trials == case.rounds.last(),
         })
@@ -105,7 +105,7 @@ impl Tested {
         /// Steps change a setting by a factor of at least 2, so less than this may be chance.
         const FACTOR: f64 = 1.5;
 
-        let both_fail = self.status == Status::Misses && other.status == Status::Misses;
+        let both_fail = self.status == Status::Fail && other.status == Status::Fail;
         let fails_more = self.unmet.iter().any(|it| !other.unmet.contains(it));
         both_fail && (fails_more || self.used > FACTOR * other.used)
     }
@@ -181,7 +181,7 @@ impl TriedValues {
     fn best(&self) -> Option<usize> {
         self.attempts
             .iter()
-            .rposition(|it| it.has_status(Status::Meets))
+            .rposition(|it| it.has_status(Status::Pass))
     }
 
     /// The simulated value that comes closest to a pass, with its position.
@@ -189,7 +189,7 @@ impl TriedValues {
         let numbered = self.attempts.iter().enumerate();
         let tested = numbered.filter_map(|(position, it)| Some((position, it.tested()?)));
         // Of equal ones, `min_by` takes the first. That should be the best value that may pass.
-        let may_pass = |(_, it): &(usize, &Tested)| it.status != Status::Misses;
+        let may_pass = |(_, it): &(usize, &Tested)| it.status != Status::Fail;
         let (open, failing): (Vec<_>, Vec<_>) = tested.partition(may_pass);
         let tested = open.into_iter().rev().chain(failing);
         tested.min_by(|(_, a), (_, b)| a.status.cmp(&b.status).then(a.used.total_cmp(&b.used)))
@@ -311,7 +311,7 @@ impl TriedValues {
         let (obstacle, on_worse_side) = match (best, closest) {
             (Some(best), _) => {
                 let mut worse = attempts[..best].iter();
-                let failure = worse.rfind(|it| it.has_status(Status::Misses));
+                let failure = worse.rfind(|it| it.has_status(Status::Fail));
                 (attempts.get(best + 1), failure)
             }
             (None, Some((closest, _))) => {
@@ -327,7 +327,7 @@ impl TriedValues {
         let by_number = |a: &&Attempt, b: &&Attempt| a.value.number.total_cmp(&b.value.number);
         Some(Solution {
             series: series.label.clone(),
-            status: closest.map_or(Status::Misses, |(_, tested)| tested.status),
+            status: closest.map_or(Status::Fail, |(_, tested)| tested.status),
             best: best.map(|best| attempts[best].clone()),
             obstacle: obstacle.cloned(),
             on_worse_side: on_worse_side.cloned(),
@@ -424,11 +424,7 @@ impl TimeSearch {
         let passes = used <= 1.0;
         let tested = Tested {
             case: 0,
-            status: if passes {
-                Status::Meets
-            } else {
-                Status::Misses
-            },
+            status: if passes { Status::Pass } else { Status::Fail },
             unmet: Vec::from_iter((!passes).then_some(None)),
             used,
             is_exhausted: false,
@@ -610,9 +606,9 @@ mod tests {
         Tested {
             case: 0,
             status: if unmet.is_empty() {
-                Status::Meets
+                Status::Pass
             } else {
-                Status::Misses
+                Status::Fail
             },
             unmet,
             used: used[0].max(used[1]),

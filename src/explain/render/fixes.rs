@@ -120,7 +120,7 @@ impl FixComparison {
 
     /// The fixes that don't fail; all of them, if all do.
     fn worth_applying(&self) -> impl Iterator<Item = &TestedFix> {
-        let fails = |fix: &TestedFix| fix.status == Some(Status::Misses);
+        let fails = |fix: &TestedFix| fix.status == Some(Status::Fail);
         let all_fail = self.tested.iter().all(fails);
         self.tested
             .iter()

@@ -268,7 +268,7 @@ pub static TABLES: &[TableFile] = &[
             &column("limit", "Limit of the metric, in the unit of the value"),
             &column(
                 "status",
-                "`meets`, `misses` or `undecided`; in the row of the objective, for all goals of the case",
+                "`pass`, `fail` or `inconclusive`; in the row of the objective, for all goals of the case",
             ),
             &column(
                 "reason",

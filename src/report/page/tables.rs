@@ -168,9 +168,9 @@ fn tooltip(cell: &TableCell) -> Option<String> {
 fn class_of_mark(mark: Mark) -> &'static str {
     match mark {
         Mark::Best => "best",
-        Mark::Meets => "meets",
-        Mark::Misses => "misses",
-        Mark::Undecided => "undecided",
+        Mark::Pass => "pass",
+        Mark::Fail => "fail",
+        Mark::Inconclusive => "inconclusive",
     }
 }
 

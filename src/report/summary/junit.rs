@@ -40,7 +40,7 @@ pub(crate) fn junit(run: &DecidedRun) -> String {
             tests.push(Test {
                 class: class(name, assessment),
                 name: "limits of the system".to_owned(),
-                status: Status::Misses,
+                status: Status::Fail,
                 message: obstacle(run, case).unwrap_or_default(),
             });
         }
@@ -49,8 +49,8 @@ pub(crate) fn junit(run: &DecidedRun) -> String {
     let partial = run.partial_notice();
     let with_status = |status| tests.iter().filter(|test| test.status == status).count();
     let count = tests.len() + usize::from(partial.is_some());
-    let failures = with_status(Status::Misses);
-    let errors = with_status(Status::Undecided) + usize::from(partial.is_some());
+    let failures = with_status(Status::Fail);
+    let errors = with_status(Status::Inconclusive) + usize::from(partial.is_some());
 
     let document = html! {
         (PreEscaped("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"))
@@ -110,9 +110,9 @@ impl Test {
         html! {
             testcase classname=(self.class) name=(self.name) {
                 @match self.status {
-                    Status::Meets => { system-out { (self.message) } }
-                    Status::Misses => { failure type="misses" message=(self.message) {} }
-                    Status::Undecided => { error type="undecided" message=(self.message) {} }
+                    Status::Pass => { system-out { (self.message) } }
+                    Status::Fail => { failure type="fail" message=(self.message) {} }
+                    Status::Inconclusive => { error type="inconclusive" message=(self.message) {} }
                 }
             }
         }

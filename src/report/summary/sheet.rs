@@ -243,7 +243,7 @@ impl<'a> Sheet<'a> {
             return run.decision.chosen.clone();
         }
 
-        let fails = |case: usize| run.candidate(case).assessment.status() == Status::Misses;
+        let fails = |case: usize| run.candidate(case).assessment.status() == Status::Fail;
         let all_fail = all.clone().all(fails);
         all.filter(|&case| all_fail || !fails(case)).collect()
     }

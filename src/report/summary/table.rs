@@ -78,43 +78,43 @@ pub enum Mark {
     /// It passes, and is the best in the objective.
     Best,
     /// It passes all thresholds.
-    Meets,
+    Pass,
     /// It fails a threshold, is overloaded, or is not allowed.
-    Misses,
+    Fail,
     /// The trials do not show whether it passes.
-    Undecided,
+    Inconclusive,
 }
 
 impl From<Status> for Mark {
     fn from(status: Status) -> Mark {
         match status {
-            Status::Meets => Mark::Meets,
-            Status::Undecided => Mark::Undecided,
-            Status::Misses => Mark::Misses,
+            Status::Pass => Mark::Pass,
+            Status::Inconclusive => Mark::Inconclusive,
+            Status::Fail => Mark::Fail,
         }
     }
 }
 
 impl Mark {
     /// All marks, in the order of the legend.
-    pub(super) const ALL: [Mark; 4] = [Mark::Best, Mark::Meets, Mark::Misses, Mark::Undecided];
+    pub(super) const ALL: [Mark; 4] = [Mark::Best, Mark::Pass, Mark::Fail, Mark::Inconclusive];
 
     /// The symbol, one column wide.
     pub(crate) fn symbol(self) -> char {
         match self {
             Mark::Best => '▶',
-            Mark::Meets => '✓',
-            Mark::Misses => '✗',
-            Mark::Undecided => '?',
+            Mark::Pass => '✓',
+            Mark::Fail => '✗',
+            Mark::Inconclusive => '?',
         }
     }
 
     pub(super) fn meaning(self) -> &'static str {
         match self {
             Mark::Best => "best",
-            Mark::Meets => "passes",
-            Mark::Misses => "fails",
-            Mark::Undecided => "inconclusive",
+            Mark::Pass => "passes",
+            Mark::Fail => "fails",
+            Mark::Inconclusive => "inconclusive",
         }
     }
 }

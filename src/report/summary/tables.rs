@@ -394,7 +394,7 @@ impl<'a> Layout<'a> {
         let mut shown = TableCell::plain(self.run.cell_text(cell));
         if let Ok(value) = &cell.value {
             shown.interval = interval(figure, value);
-            if cell.status == Some(Status::Undecided) && !shown.interval.is_empty() {
+            if cell.status == Some(Status::Inconclusive) && !shown.interval.is_empty() {
                 shown.text += &format!(" ({})", shown.interval);
             } else if cell.status.is_none() && is_uncertain(figure, value) {
                 shown.text.insert_str(0, UNCERTAIN);
@@ -414,10 +414,10 @@ impl<'a> Layout<'a> {
             shown.text += &format!(" {}", when.as_deref().unwrap_or("overall"));
         }
 
-        let fails = self.mark(subject) == Some(Mark::Misses);
+        let fails = self.mark(subject) == Some(Mark::Fail);
         shown.mark = match cell.status {
-            Some(Status::Misses) => Some(Mark::Misses),
-            Some(Status::Undecided) if !fails => Some(Mark::Undecided),
+            Some(Status::Fail) => Some(Mark::Fail),
+            Some(Status::Inconclusive) if !fails => Some(Mark::Inconclusive),
             _ => None,
         };
         shown.number = cell
@@ -459,7 +459,7 @@ impl<'a> Layout<'a> {
         }
 
         let gravity = |cell: &Cell| match cell.status {
-            Some(Status::Misses) => Some(f64::INFINITY),
+            Some(Status::Fail) => Some(f64::INFINITY),
             _ => cell.harm(),
         };
         let cells = self.sheet.series.iter().rev().map(|it| &it.cells[subject]);

@@ -29,9 +29,9 @@ pub(super) fn lines(run: &DecidedRun) -> Vec<String> {
 
 fn word(status: Status) -> &'static str {
     match status {
-        Status::Meets => "PASS",
-        Status::Undecided => "INCONCLUSIVE",
-        Status::Misses => "FAIL",
+        Status::Pass => "PASS",
+        Status::Inconclusive => "INCONCLUSIVE",
+        Status::Fail => "FAIL",
     }
 }
 
@@ -41,9 +41,9 @@ fn of_single_case(run: &DecidedRun) -> Vec<String> {
         Some(tightest) if !assessment.is_ruled_out() => tightest,
         _ => {
             let word = word(if assessment.is_ruled_out() {
-                Status::Misses
+                Status::Fail
             } else {
-                Status::Undecided
+                Status::Inconclusive
             });
             return Vec::from_iter(obstacle(run, 0).map(|text| format!("{word}: {text}")));
         }
@@ -53,7 +53,7 @@ fn of_single_case(run: &DecidedRun) -> Vec<String> {
     let others = assessment.checks.iter().filter(|&it| it != tightest);
     checks.extend(
         others
-            .filter(|it| it.status != Status::Meets)
+            .filter(|it| it.status != Status::Pass)
             .sorted_by_key(|it| it.status)
             .rev(),
     );
@@ -64,8 +64,8 @@ fn of_single_case(run: &DecidedRun) -> Vec<String> {
 
 fn of_thresholds(run: &DecidedRun) -> Vec<String> {
     let decision = run.decision;
-    let outcome = decision.outcome.unwrap_or(Status::Undecided);
-    let passing = decision.with_status(Status::Meets);
+    let outcome = decision.outcome.unwrap_or(Status::Inconclusive);
+    let passing = decision.with_status(Status::Pass);
     let all = decision.candidates.len();
 
     // Otherwise one of the cases that pass would be chosen.
@@ -82,7 +82,7 @@ fn of_thresholds(run: &DecidedRun) -> Vec<String> {
     }
 
     let mut lines = vec![match passing.len() {
-        0 if outcome == Status::Misses => format!("FAIL: none of the {all} cases passes"),
+        0 if outcome == Status::Fail => format!("FAIL: none of the {all} cases passes"),
         0 => format!(
             "{}: none of the {all} cases is known to pass",
             word(outcome)
@@ -96,7 +96,7 @@ fn of_thresholds(run: &DecidedRun) -> Vec<String> {
     }];
 
     // The line after the verdict says what decided it.
-    let mut statuses = [Status::Undecided, Status::Misses];
+    let mut statuses = [Status::Inconclusive, Status::Fail];
     statuses.sort_by_key(|&status| status != outcome);
     for status in statuses {
         let cases = decision.with_status(status).into_iter();
@@ -126,7 +126,7 @@ fn of_objective(run: &DecidedRun, objective: &Objective) -> Vec<String> {
     };
     let condition = match decision.outcome {
         _ if run.goals.is_empty() => "",
-        Some(Status::Meets) => " that passes",
+        Some(Status::Pass) => " that passes",
         _ => " known to pass",
     };
 
@@ -152,7 +152,7 @@ fn of_objective(run: &DecidedRun, objective: &Objective) -> Vec<String> {
 
 /// The cases that pass, and may be the best for all that is known.
 fn unranked(run: &DecidedRun, objective: &Objective) -> Option<String> {
-    let mut cases = run.decision.with_status(Status::Meets);
+    let mut cases = run.decision.with_status(Status::Pass);
     cases.retain(|&case| run.decision.cost(case).is_none());
     if cases.is_empty() {
         return None;
@@ -200,7 +200,7 @@ fn of_search(run: &DecidedRun, solutions: &Solutions) -> Vec<String> {
             let is_open = solution
                 .obstacle
                 .iter()
-                .any(|it| it.has_status(Status::Undecided));
+                .any(|it| it.has_status(Status::Inconclusive));
             format!("{}: {}", sought(solutions, is_open), number(&best.value))
         }
         None => format!(
@@ -208,7 +208,7 @@ fn of_search(run: &DecidedRun, solutions: &Solutions) -> Vec<String> {
             word(solution.status),
             number(&solution.lowest),
             number(&solution.highest),
-            if solution.status == Status::Misses {
+            if solution.status == Status::Fail {
                 "passes"
             } else {
                 "is known to pass"
@@ -244,7 +244,7 @@ fn of_several_searches(run: &DecidedRun, solutions: &Solutions) -> Vec<String> {
         let value = match (&solution.best, solution.status) {
             (Some(_), _) if has_no_limit(solutions, solution) => "no limit found".to_owned(),
             (Some(best), _) => number(&best.value),
-            (None, Status::Misses) => "none".to_owned(),
+            (None, Status::Fail) => "none".to_owned(),
             (None, _) => "inconclusive".to_owned(),
         };
         parts.push(format!(
@@ -257,7 +257,9 @@ fn of_several_searches(run: &DecidedRun, solutions: &Solutions) -> Vec<String> {
     }
 
     let obstacles = solutions.all.iter().flat_map(|it| &it.obstacle);
-    let is_open = obstacles.clone().any(|it| it.has_status(Status::Undecided));
+    let is_open = obstacles
+        .clone()
+        .any(|it| it.has_status(Status::Inconclusive));
     let mut lines = vec![format!("{}: {}", sought(solutions, is_open), list(&parts))];
 
     // The table has one row for each series, so it can't say why another value is no solution.
@@ -320,8 +322,8 @@ fn attempt_in_words(run: &DecidedRun, name: &str, attempt: &Attempt) -> String {
 fn rejection(run: &DecidedRun, name: &str, case: usize) -> String {
     let assessment = &run.candidate(case).assessment;
     let verb = match assessment.status() {
-        Status::Misses => "fails",
-        Status::Undecided | Status::Meets => "is inconclusive",
+        Status::Fail => "fails",
+        Status::Inconclusive | Status::Pass => "is inconclusive",
     };
     let reason = match assessment.tightest() {
         Some(check) if !assessment.is_ruled_out() => Some(check_in_words(run, case, check)),
@@ -369,11 +371,11 @@ pub(super) fn check_in_words(run: &DecidedRun, case: usize, check: &Check) -> St
 
     let precisely = |number| amount_with(figure, number, 1);
     let bounds = match (value.estimate.interval, check.status) {
-        (Some((_, high)), Status::Undecided) if figure.is_maximum() && high.is_finite() => {
+        (Some((_, high)), Status::Inconclusive) if figure.is_maximum() && high.is_finite() => {
             format!("up to {} possible; ", precisely(high))
         }
         _ if figure.is_maximum() || value.is_at_least => String::new(),
-        (Some((low, high)), Status::Undecided) => {
+        (Some((low, high)), Status::Inconclusive) => {
             format!("95% CI {}; ", range(&precisely(low), &precisely(high)))
         }
         _ => match interval(figure, value).as_str() {
@@ -383,7 +385,7 @@ pub(super) fn check_in_words(run: &DecidedRun, case: usize, check: &Check) -> St
     };
 
     let remark = match (check.status, check.doubt) {
-        (Status::Misses, _) => run
+        (Status::Fail, _) => run
             .cause(case, selection)
             .map(|it| format!("; cause: {it}")),
         (_, Some(Doubt::NotGuaranteed)) if figure.is_maximum() => {

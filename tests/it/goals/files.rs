@@ -20,12 +20,12 @@ fn run(text: String, code: i32) -> Folder {
 #[test]
 fn the_exit_code_is_that_of_the_worst_status() {
     for (goal, code, status, reason) in [
-        ("read.p99 < 81ms", 0, "meets", ""),
-        ("read.p99 < 79ms", 1, "misses", ""),
+        ("read.p99 < 81ms", 0, "pass", ""),
+        ("read.p99 < 79ms", 1, "fail", ""),
         (
             "read_your_writes_violations == 0",
             3,
-            "undecided",
+            "inconclusive",
             "untested",
         ),
     ] {
@@ -43,11 +43,11 @@ fn the_objective_has_a_row_with_the_status_of_the_case() {
     let cells = ["kind", "metric", "value", "unit", "limit", "status"];
     assert_eq!(
         cells.map(|name| &rows[0][name]),
-        ["require", "read.max", "0.08", "s", "0.079", "misses"]
+        ["require", "read.max", "0.08", "s", "0.079", "fail"]
     );
     assert_eq!(
         cells.map(|name| &rows[1][name]),
-        ["minimize", "write.mean", "0.08", "s", "", "misses"]
+        ["minimize", "write.mean", "0.08", "s", "", "fail"]
     );
 }
 
@@ -72,6 +72,6 @@ fn names_with_special_characters_are_escaped() {
     let manifest = folder.json("results/s/run.json");
     assert_eq!(
         manifest["goals"],
-        json!({ "meets": 0, "undecided": 0, "misses": 1 })
+        json!({ "pass": 0, "inconclusive": 0, "fail": 1 })
     );
 }

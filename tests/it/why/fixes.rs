@@ -107,7 +107,7 @@ impl Fixes {
 
     #[track_caller]
     pub(crate) fn assert_passes(&self, name: &str) {
-        assert_eq!(self.get(name)["status"], "meets", "{}", self.get(name));
+        assert_eq!(self.get(name)["status"], "pass", "{}", self.get(name));
     }
 
     #[track_caller]

@@ -49,7 +49,7 @@ fn the_key_that_another_refers_to_is_written_first() {
     fixes.assert_passes("3 retries");
     let wait = fixes.seconds("before the read");
     assert!((1.8..=1.95).contains(&wait), "{wait}");
-    assert_eq!(fixes.get("between the writes")["status"], "misses");
+    assert_eq!(fixes.get("between the writes")["status"], "fail");
     assert!(!fixes.mentions("keep") && !fixes.mentions(" + "));
 }
 
@@ -76,7 +76,7 @@ fn mixed_pages_need_three_changes_together() {
         assert!(history.broken_flows.len() as u64 * 25 < flows, "{combined}");
     }
     for alone in ["write assets before pages", "version in the key"] {
-        assert_eq!(fixes.get(alone)["status"], "misses");
+        assert_eq!(fixes.get(alone)["status"], "fail");
     }
 }
 

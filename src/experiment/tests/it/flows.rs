@@ -105,11 +105,11 @@ fn the_bound_for_no_broken_flow_follows_from_the_number_of_changes() {
 
     assert_eq!(
         check("flow_failures < 20%", CACHED_SITE).status,
-        Status::Meets
+        Status::Pass
     );
     assert_eq!(
         check("flow_failures < 1%", CACHED_SITE).status,
-        Status::Undecided
+        Status::Inconclusive
     );
 }
 
@@ -159,7 +159,7 @@ fn flows_without_a_change_are_untested_even_beside_others() {
         }
     }
     let named = check("flow_failures{client=own} == 0", &format!("{never}{own}"));
-    assert_eq!(named.status, Status::Meets);
+    assert_eq!(named.status, Status::Pass);
 }
 
 /// Pages stay for a day, so most visits break. That takes hours, which pass before the measurement.
@@ -170,9 +170,9 @@ fn a_short_run_sees_the_versions_that_are_dropped_after_hours() {
         .replace("\"30s\"", "'24h'")
         .replace("\"40s\"", "'5h'");
 
-    assert_ne!(check("flow_failures < 20%", &text).status, Status::Meets);
+    assert_ne!(check("flow_failures < 20%", &text).status, Status::Pass);
     for goal in ["flow_failures == 0", "flow_failures.too_new == 0"] {
-        assert_eq!(check(goal, &text).status, Status::Misses, "{goal}");
+        assert_eq!(check(goal, &text).status, Status::Fail, "{goal}");
     }
     let too_old = check("flow_failures.too_old == 0", &text);
     assert_eq!(too_old.doubt, Some(Doubt::NotGuaranteed));
@@ -248,10 +248,10 @@ for = "20s"
     assert_eq!(in_period(Period::After), 0.0);
     assert_eq!(in_period(Period::WholeRun), 0.2);
 
-    assert_eq!(check("flow_failures < 50%", text).status, Status::Misses);
+    assert_eq!(check("flow_failures < 50%", text).status, Status::Fail);
     assert_eq!(
         check(r#"flow_failures{during="*"} < 50%"#, text).status,
-        Status::Meets
+        Status::Pass
     );
 }
 

@@ -112,7 +112,7 @@ fn point(source: &Source, case: usize, selection: &Selection) -> Option<SettingP
         interval: interval.map(|(low, high)| (for_drawing(low), for_drawing(high))),
         misses: series
             .map(|it| it.cells[case].status)
-            .any(|it| it == Some(Status::Misses)),
+            .any(|it| it == Some(Status::Fail)),
         is_chosen: source.run.decision.chosen.contains(&case),
     })
 }

@@ -74,7 +74,7 @@ fn figures(source: &Source) -> Option<(Selection, Selection)> {
     let failures = |it: &&Series| {
         it.cells
             .iter()
-            .filter(|it| it.status == Some(Status::Misses))
+            .filter(|it| it.status == Some(Status::Fail))
             .count()
     };
     let hardest = asked
@@ -109,7 +109,7 @@ fn dimension(source: &Source, selection: &Selection) -> Dimension {
 }
 
 fn dot(source: &Source, case: usize, [x, y]: [&Selection; 2]) -> Option<NamedDot> {
-    let is_rejected = source.run.candidate(case).assessment.status() == Status::Misses;
+    let is_rejected = source.run.candidate(case).assessment.status() == Status::Fail;
 
     // With a fault, the share covers only that time, but max staleness covers the whole run.
     let staleness =

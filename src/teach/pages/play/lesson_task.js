@@ -1,6 +1,6 @@
 // The task of a lesson: a row of buttons for each setting, and the goals that follow them.
 
-const GOAL_STATUS_WORDS = { meets: "✓ met", misses: "✗ missed", undecided: "? not proven" };
+const GOAL_STATUS_WORDS = { pass: "✓ met", fail: "✗ missed", inconclusive: "? not proven" };
 
 class LessonTask {
   /** The outcomes so far, by their choices as JSON. */

@@ -103,7 +103,7 @@ pub(crate) fn outcome(attempt: &Attempt) -> Result<Outcome, RequestError> {
         Outcome {
             is_solved: checks
                 .clone()
-                .all(|check| status_in_lesson(check) == Status::Meets),
+                .all(|check| status_in_lesson(check) == Status::Pass),
             goals: checks.map(|check| GoalLine::new(lesson, check)).collect(),
             chart: chart.map(Drawing::of),
             verdict: bundle.summary(&decision, Extent::Usual).lines,
@@ -116,7 +116,7 @@ pub(crate) fn outcome(attempt: &Attempt) -> Result<Outcome, RequestError> {
 fn status_in_lesson(check: &Check) -> Status {
     let is_exact = check.goal.operator == Operator::Equal;
     match check.doubt {
-        Some(Doubt::NotGuaranteed) if is_exact => Status::Meets,
+        Some(Doubt::NotGuaranteed) if is_exact => Status::Pass,
         _ => check.status,
     }
 }
@@ -171,7 +171,7 @@ impl GoalLine {
 
         let extra_digits = digits_to_distinguish(figure, value.value(), goal.limit);
         line.value = value_text(figure, value, extra_digits);
-        if status_in_lesson(check) == Status::Undecided {
+        if status_in_lesson(check) == Status::Inconclusive {
             line.interval = interval(figure, value);
         }
 

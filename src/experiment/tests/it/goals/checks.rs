@@ -12,15 +12,15 @@ use edgelag_test_support::scenario_text::SMALL;
 #[test]
 fn exact_values_meet_or_miss_their_goals() {
     let expected = [
-        ("read.p99 < 81ms", Status::Meets),
-        ("read.p99 <= 79ms", Status::Misses),
-        ("read{location=SIN}.mean > 79ms", Status::Meets),
-        ("write.max < 79ms", Status::Misses),
-        ("stale_rate == 0", Status::Meets),
-        ("throughput > 35/s", Status::Meets),
-        ("throughput > 45/s", Status::Misses),
-        ("read.error_rate.timed_out == 0", Status::Meets),
-        ("retries < 0.1", Status::Meets),
+        ("read.p99 < 81ms", Status::Pass),
+        ("read.p99 <= 79ms", Status::Fail),
+        ("read{location=SIN}.mean > 79ms", Status::Pass),
+        ("write.max < 79ms", Status::Fail),
+        ("stale_rate == 0", Status::Pass),
+        ("throughput > 35/s", Status::Pass),
+        ("throughput > 45/s", Status::Fail),
+        ("read.error_rate.timed_out == 0", Status::Pass),
+        ("retries < 0.1", Status::Pass),
     ];
     let assessment = assess(&expected.map(|(goal, _)| goal), EXACT);
 
@@ -41,11 +41,11 @@ fn exact_values_meet_or_miss_their_goals() {
 fn one_trial_decides_only_by_bounds() {
     let text = EXACT.replace("trials = 3", "trials = 1");
     for (goal, status) in [
-        ("read.p99 < 81ms", Status::Undecided),
-        ("read.p99 < 79ms", Status::Undecided),
-        ("read.max < 79ms", Status::Misses),
-        ("stale_rate == 0", Status::Meets),
-        ("stale_rate < 0.001%", Status::Meets),
+        ("read.p99 < 81ms", Status::Inconclusive),
+        ("read.p99 < 79ms", Status::Inconclusive),
+        ("read.max < 79ms", Status::Fail),
+        ("stale_rate == 0", Status::Pass),
+        ("stale_rate < 0.001%", Status::Pass),
     ] {
         assert_eq!(check(goal, &text).status, status, "{goal}");
     }
@@ -67,13 +67,13 @@ fn a_maximum_passes_only_by_its_bound() {
     let longest = value_of(&check("staleness.max < 9s", &cached)).value();
 
     for (goal, status) in [
-        ("staleness.max < 3s".to_owned(), Status::Meets),
+        ("staleness.max < 3s".to_owned(), Status::Pass),
         (
             format!("staleness.max < {}s", longest + 1e-6),
-            Status::Undecided,
+            Status::Inconclusive,
         ),
-        ("staleness.max < 1s".to_owned(), Status::Misses),
-        ("read.max < 1h".to_owned(), Status::Undecided),
+        ("staleness.max < 1s".to_owned(), Status::Fail),
+        ("read.max < 1h".to_owned(), Status::Inconclusive),
     ] {
         assert_eq!(check(&goal, &cached).status, status, "{goal}");
     }
@@ -87,7 +87,7 @@ fn zero_passes_only_if_the_configuration_guarantees_it() {
 
     assert_eq!(value_of(&none_seen).value(), 0.0);
     assert_eq!(none_seen.doubt, Some(Doubt::NotGuaranteed));
-    assert_eq!(check("stale_rate < 5%", &cached).status, Status::Meets);
+    assert_eq!(check("stale_rate < 5%", &cached).status, Status::Pass);
 }
 
 /// The link is slow for 1 s of 400, which the whole run hardly shows.
@@ -99,9 +99,9 @@ fn latency_must_hold_during_a_fault() {
 
     for stat in ["mean", "p50", "p90"] {
         let of_whole_run = check(&format!("read{{during=*}}.{stat} < 100ms"), &text);
-        assert_eq!(of_whole_run.status, Status::Meets, "{stat}");
+        assert_eq!(of_whole_run.status, Status::Pass, "{stat}");
         let usual = check(&format!("read.{stat} < 100ms"), &text);
-        assert_eq!(usual.status, Status::Misses, "{stat}");
+        assert_eq!(usual.status, Status::Fail, "{stat}");
     }
 }
 
@@ -110,7 +110,7 @@ fn latency_must_hold_during_a_fault() {
 fn what_cannot_fail_needs_no_samples() {
     assert_eq!(
         assess(&["error_rate < 0.001%"], EXACT).status(),
-        Status::Meets
+        Status::Pass
     );
 
     let with_timeout = EXACT.replace("keys.count = 5", "keys.count = 5\ntimeout = '1s'");
@@ -147,12 +147,12 @@ fn trials_without_faults_or_writes_do_not_prove_availability_or_freshness() {
         .replace("40/s", "400/s");
 
     for (more, goal, status) in [
-        ("", "error_rate <= 0.1%", Status::Meets),
-        (fault, "error_rate <= 0.1%", Status::Undecided),
-        (fault, "error_rate < 80%", Status::Meets),
-        ("", "stale_rate < 1%", Status::Undecided),
-        (fault, "stale_rate < 1%", Status::Undecided),
-        (&cached_writes, "stale_rate < 1%", Status::Undecided),
+        ("", "error_rate <= 0.1%", Status::Pass),
+        (fault, "error_rate <= 0.1%", Status::Inconclusive),
+        (fault, "error_rate < 80%", Status::Pass),
+        ("", "stale_rate < 1%", Status::Inconclusive),
+        (fault, "stale_rate < 1%", Status::Inconclusive),
+        (&cached_writes, "stale_rate < 1%", Status::Inconclusive),
     ] {
         let found = check(goal, &format!("{reads}{more}")).status;
         assert_eq!(found, status, "{goal} with {more}");
@@ -176,7 +176,7 @@ fn a_goal_without_a_value_is_undecided_and_says_why() {
     for (check, (goal, missing)) in assessment.checks.iter().zip(expected) {
         assert_eq!(check.doubt, Some(Doubt::NoValue(missing)), "{goal}");
     }
-    assert_eq!(assessment.status(), Status::Undecided);
+    assert_eq!(assessment.status(), Status::Inconclusive);
 }
 
 /// A second namespace whose reads take no time, and which has a price.
@@ -204,17 +204,17 @@ fn the_worst_namespace_counts_but_load_and_cost_are_sums() {
     ];
     let checks = assess(&goals, &format!("{EXACT}{SECOND_NAMESPACE}")).checks;
 
-    assert_eq!(checks[0].status, Status::Misses);
+    assert_eq!(checks[0].status, Status::Fail);
     assert_eq!(value_of(&checks[0]).namespace.as_deref(), Some("kv"));
-    assert_eq!(checks[1].status, Status::Meets);
+    assert_eq!(checks[1].status, Status::Pass);
     assert!((value_of(&checks[2]).value() - 100.0).abs() < 3.0);
     assert_eq!(
         checks[3].value,
         Err(Missing::NoPrice),
         "a part of the bill is unknown"
     );
-    assert_eq!(checks[4].status, Status::Meets);
-    assert_eq!(checks[5].status, Status::Meets, "nobody writes to `near`");
+    assert_eq!(checks[4].status, Status::Pass);
+    assert_eq!(checks[5].status, Status::Pass, "nobody writes to `near`");
 }
 
 /// By hand: a write takes one round trip of 80 ms and an update two. One in four of them is an
@@ -263,7 +263,7 @@ arrivals.poisson = "30/s"
 
     for assessment in &assessments {
         assert_eq!(assessment.checks.len(), 1);
-        assert_eq!(assessment.status(), Status::Misses);
+        assert_eq!(assessment.status(), Status::Fail);
         assert!(value_of(&assessment.checks[0]).value() > 0.16);
     }
     assert_eq!(
@@ -303,12 +303,12 @@ namespace = "kv"
 arrivals.poisson = "100/s"
 "#;
     let busy = assess(&["read.p50 < 1h"], &text.replace("100/s", "190/s"));
-    assert_eq!(busy.status(), Status::Meets);
+    assert_eq!(busy.status(), Status::Pass);
 
     for goals in [&["read.p50 < 1h"][..], &[]] {
         let overloaded = assess(goals, &text.replace("100/s", "210/s"));
         assert!(overloaded.overloaded.is_some());
-        assert_eq!(overloaded.status(), Status::Misses);
+        assert_eq!(overloaded.status(), Status::Fail);
     }
 }
 
@@ -333,10 +333,10 @@ values = ["4s", "30s"]
         .unwrap();
 
     assert_eq!(short.exceeded_limits[0].key, "min_ttl");
-    assert_ne!(short.checks[0].status, Status::Misses);
-    assert_eq!(short.status(), Status::Misses);
+    assert_ne!(short.checks[0].status, Status::Fail);
+    assert_eq!(short.status(), Status::Fail);
     assert!(!long.is_forbidden());
-    assert_eq!(long.status(), Status::Misses);
+    assert_eq!(long.status(), Status::Fail);
 }
 
 /// Workers KV keeps old values for its TTL of 60 s, and DynamoDB replicates within a second or two
@@ -358,8 +358,8 @@ mix = { read = 0.9, write = 0.1 }
 "#;
     let assessments = assess_all(&requiring(&["staleness.p99 < 5s"], text));
 
-    assert_eq!(assessments[0].checks[0].status, Status::Misses);
-    assert_eq!(assessments[1].checks[0].status, Status::Meets);
+    assert_eq!(assessments[0].checks[0].status, Status::Fail);
+    assert_eq!(assessments[1].checks[0].status, Status::Pass);
 }
 
 /// Caches keep old values for an hour. A run of 41 s cannot see that, but knows the bound.
@@ -367,9 +367,9 @@ mix = { read = 0.9, write = 0.1 }
 fn old_values_that_outlast_the_run_are_judged_by_their_bound() {
     let text = format!("start = 'cold'\n{}", with_cache(EXACT, "1h"));
     for (goal, status) in [
-        ("staleness.max < 2h", Status::Meets),
-        ("staleness.max < 30min", Status::Undecided),
-        ("staleness.max < 5s", Status::Misses),
+        ("staleness.max < 2h", Status::Pass),
+        ("staleness.max < 30min", Status::Inconclusive),
+        ("staleness.max < 5s", Status::Fail),
     ] {
         assert_eq!(check(goal, &text).status, status, "{goal}");
     }
@@ -397,7 +397,7 @@ start = "30s"
 /// Sentinel, and those of 43 s in GitHub's incident of October 2018.
 #[test]
 fn a_goal_of_no_lost_writes_is_missed_if_a_primary_is_cut_off() {
-    for (location, status) in [("IAD", Status::Misses), ("FRA", Status::Undecided)] {
+    for (location, status) in [("IAD", Status::Fail), ("FRA", Status::Inconclusive)] {
         let text = format!("{PRIMARY}what.partition.at = ['{location}']\nfor = '43s'");
         assert_eq!(check("lost_writes == 0", &text).status, status);
     }
@@ -410,7 +410,7 @@ fn origin_requests_are_a_sum() {
         "origin_requests < 80/s",
         &format!("{EXACT}{SECOND_NAMESPACE}"),
     );
-    assert_eq!(check.status, Status::Misses);
+    assert_eq!(check.status, Status::Fail);
     assert!((value_of(&check).value() - 96.0).abs() < 4.0);
 }
 
@@ -421,7 +421,7 @@ fn a_location_where_everything_fails_has_no_throughput() {
 
     for location in ["each", "SIN"] {
         let check = check(&format!("throughput{{location={location}}} > 10/s"), &text);
-        assert_eq!(check.status, Status::Misses, "{location}");
+        assert_eq!(check.status, Status::Fail, "{location}");
         assert_eq!(value_of(&check).value(), 0.0);
     }
 }
@@ -461,6 +461,6 @@ fn a_location_stands_for_its_busiest_node() {
     "};
 
     let check = check("utilization{location=Frankfurt}.rate < 30%", text);
-    assert_eq!(check.status, Status::Misses);
+    assert_eq!(check.status, Status::Fail);
     assert!((value_of(&check).value() - 0.64).abs() < 0.03);
 }

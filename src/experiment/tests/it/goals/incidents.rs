@@ -29,17 +29,17 @@ fn failures_are_those_during_the_fault() {
     let checks = assess(&goals, OUTAGE).checks;
 
     for check in &checks[..2] {
-        assert_eq!(check.status, Status::Misses);
+        assert_eq!(check.status, Status::Fail);
         assert_between(check, 55.0 / 60.0, 0.946);
         assert_eq!(value_of(check).phase, Some(Phase::of_all(Stage::During)));
     }
 
-    assert_eq!(checks[2].status, Status::Meets);
+    assert_eq!(checks[2].status, Status::Pass);
     assert_between(&checks[2], 0.0074, 0.0091);
 
-    assert_eq!(checks[3].status, Status::Misses);
+    assert_eq!(checks[3].status, Status::Fail);
     assert_between(&checks[3], 59.5, 60.5);
-    assert_eq!(checks[4].status, Status::Meets);
+    assert_eq!(checks[4].status, Status::Pass);
 }
 
 /// A slow link fails no read. Over both faults, only 55 / 660 = 8 % of the reads fail.
@@ -56,11 +56,11 @@ fn the_worst_fault_counts_unless_a_goal_names_one() {
 
     assert_eq!(
         check("error_rate{during=slow} < 1%", &text).status,
-        Status::Meets
+        Status::Pass
     );
 
     let of_worst = check("error_rate < 20%", &text);
-    assert_eq!(of_worst.status, Status::Misses);
+    assert_eq!(of_worst.status, Status::Fail);
     assert_eq!(
         value_of(&of_worst).phase.as_ref().unwrap().to_string(),
         "during:outage"
@@ -86,7 +86,7 @@ fn a_peak_does_not_hide_random_outages() {
         value_of(&check("error_rate{during=sale} == 0", &text)).value(),
         0.0
     );
-    assert_eq!(check("error_rate == 0", &text).status, Status::Misses);
+    assert_eq!(check("error_rate == 0", &text).status, Status::Fail);
 }
 
 /// The hit ratio is within its limit over the whole run, which says nothing about the fault.
@@ -96,10 +96,10 @@ fn values_of_the_whole_run_do_not_pass_for_those_during_a_fault() {
         "keys.count = 100",
         "keys.count = 100\ncache.edge.ttl = '60s'",
     );
-    assert_eq!(check("hit_ratio > 50%", &text).status, Status::Undecided);
+    assert_eq!(check("hit_ratio > 50%", &text).status, Status::Inconclusive);
     assert_eq!(
         check("hit_ratio{during=*} > 50%", &text).status,
-        Status::Meets
+        Status::Pass
     );
 }
 
@@ -107,10 +107,10 @@ fn values_of_the_whole_run_do_not_pass_for_those_during_a_fault() {
 #[test]
 fn a_goal_for_a_city_is_checked_during_the_fault() {
     let during_fault = check("error_rate{location=FRA} < 2%", OUTAGE);
-    assert_eq!(during_fault.status, Status::Misses);
+    assert_eq!(during_fault.status, Status::Fail);
 
     let check = check("error_rate{location=FRA, during=*} < 2%", OUTAGE);
-    assert_eq!(check.status, Status::Meets);
+    assert_eq!(check.status, Status::Pass);
 }
 
 #[test]
@@ -146,5 +146,5 @@ fn the_load_of_servers_is_that_of_the_peak() {
     assert_between(&checks[2], 0.485, 0.515);
     assert_between(&checks[3], 0.43, 0.45);
     assert_eq!(checks[0].goal.selection.figure, Figure::Utilization);
-    assert_eq!(checks[0].status, Status::Misses);
+    assert_eq!(checks[0].status, Status::Fail);
 }

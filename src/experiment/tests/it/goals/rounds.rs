@@ -53,8 +53,8 @@ fn ttls() -> String {
 fn an_easy_question_ends_after_the_first_round() {
     let cases = search(&["stale_rate < 22%"], &ttls());
 
-    assert_eq!(statuses(&cases)[..3], [Status::Meets; 3]);
-    assert_eq!(statuses(&cases)[3..], [Status::Misses; 2]);
+    assert_eq!(statuses(&cases)[..3], [Status::Pass; 3]);
+    assert_eq!(statuses(&cases)[3..], [Status::Fail; 2]);
     assert_eq!(trials(&cases)[3..], [10, 10]);
     assert_eq!(trials(&cases)[..2], [10, 10]);
 
@@ -67,7 +67,7 @@ fn only_the_case_with_a_close_call_spends_its_budget() {
     let cases = search(&["stale_rate < 15.63%"], &ttls());
     let budget = lab::load(&ttls()).cases[2].rounds.last();
 
-    assert_eq!(cases[2].status(), Status::Undecided);
+    assert_eq!(cases[2].status(), Status::Inconclusive);
     assert!(budget > 100, "{budget}");
     assert_eq!(trials(&cases), [10, 10, budget, 10, 10]);
 }
@@ -77,7 +77,7 @@ fn a_maximum_that_no_trial_can_decide_ends_early() {
     let cases = search(&["read.max < 1s"], &ttls());
     let budget = lab::load(&ttls()).cases[0].rounds.last();
 
-    assert_eq!(statuses(&cases), [Status::Undecided; 5]);
+    assert_eq!(statuses(&cases), [Status::Inconclusive; 5]);
     assert!(trials(&cases).iter().all(|&trials| trials <= budget / 8));
 }
 

@@ -32,7 +32,11 @@ fn staleness_needs_writes() {
         "read_your_writes_violations == 0",
         "monotonic_reads_violations == 0",
     ] {
-        assert_eq!(check(goal, &only_reads).status, Status::Undecided, "{goal}");
+        assert_eq!(
+            check(goal, &only_reads).status,
+            Status::Inconclusive,
+            "{goal}"
+        );
     }
 }
 
@@ -50,7 +54,7 @@ fn a_namespace_that_is_only_read_leaves_the_goal_to_the_others() {
     "};
     let text = format!("{EXACT}{constants}");
 
-    assert_eq!(check("stale_rate == 0", &text).status, Status::Meets);
+    assert_eq!(check("stale_rate == 0", &text).status, Status::Pass);
     assert_lacks(
         Lack::Writes,
         &["stale_rate{namespace=constants} == 0"],
@@ -84,7 +88,7 @@ fn an_incident_in_the_warm_up_tests_nothing() {
         assert_lacks(Lack::Incident, &goals, &early);
 
         let of_whole_run = check("error_rate{during=*} < 5%", &early);
-        assert_eq!(of_whole_run.status, Status::Meets);
+        assert_eq!(of_whole_run.status, Status::Pass);
     }
 }
 
@@ -105,7 +109,7 @@ fn a_measured_incident_does_not_vouch_for_another() {
     assert_lacks(Lack::Incident, &["error_rate < 5%"], &text);
     assert_eq!(
         check("error_rate{during=sale} < 5%", &text).status,
-        Status::Meets
+        Status::Pass
     );
 }
 
@@ -119,7 +123,7 @@ fn a_random_fault_that_never_occurred_tests_nothing() {
     "};
     let goals = ["error_rate == 0", "longest_outage < 1s", "read.max < 1s"];
     for check in assess(&goals, &format!("{EXACT}{rare}")).checks {
-        assert_eq!(check.status, Status::Undecided, "{}", check.goal.text);
+        assert_eq!(check.status, Status::Inconclusive, "{}", check.goal.text);
     }
 }
 
@@ -147,8 +151,8 @@ fn rare_operations_do_not_shorten_an_outage() {
                 .replace("40/s", rate);
             let checks = assess(&goals, &format!("{text}{outage}")).checks;
 
-            wrongly_met += usize::from(checks[0].status == Status::Meets);
-            assert_eq!(checks[1].status, Status::Meets, "{rate}, {seed}");
+            wrongly_met += usize::from(checks[0].status == Status::Pass);
+            assert_eq!(checks[1].status, Status::Pass, "{rate}, {seed}");
             assert_eq!(value_of(&checks[1]).is_at_least, is_at_least);
         }
 

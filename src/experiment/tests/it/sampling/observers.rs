@@ -118,15 +118,15 @@ fn a_sample_proves_only_maxima_that_hold_for_all_traffic() {
 
     assert_eq!(
         check_in_sample("staleness.max < 5s", QUORUM).status,
-        Status::Meets
+        Status::Pass
     );
     assert_eq!(
         check_in_sample("staleness.max < 1s", missing).status,
-        Status::Misses
+        Status::Fail
     );
     assert_eq!(
         check_in_sample("staleness.max < 65s", missing).status,
-        Status::Meets
+        Status::Pass
     );
 
     let open = check_in_sample("staleness.max < 5s", missing);

@@ -82,8 +82,8 @@ fn retries_that_never_occurred_have_an_upper_bound() {
 
     let (_, bound) = retries.interval.unwrap();
     assert!((bound - (1.0 - 0.05f64.powf(1e-3))).abs() < 1e-9, "{bound}");
-    assert_eq!(Status::Meets, goals[0].status);
-    assert_eq!(Status::Undecided, goals[1].status);
+    assert_eq!(Status::Pass, goals[0].status);
+    assert_eq!(Status::Inconclusive, goals[1].status);
 }
 
 /// The quota allows one write per key and second. For Poisson writes with rate μ = 2, each accepted

@@ -273,7 +273,7 @@ fn a_goal_on_recovery_is_missed_without_recovery() {
     assert_eq!(median.interval, Some((33.9, f64::INFINITY)));
 
     let verdicts: Vec<Status> = results.checks().map(|(_, check)| check.status).collect();
-    assert_eq!(verdicts, [Status::Misses; 3]);
+    assert_eq!(verdicts, [Status::Fail; 3]);
 }
 
 /// A client reads every second, and entries live for 10 s. The origin fails at 100 s, just before
