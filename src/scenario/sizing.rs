@@ -22,6 +22,9 @@ const MIN_OPERATIONS: f64 = 15_000.0;
 const WANTED_WRITES: f64 = 20.0;
 const WANTED_FAULTS: f64 = 3.0;
 
+/// The clients of a closed loop all start at once. After this many requests each, that is negligible.
+const MIN_CYCLES: f64 = 100.0;
+
 /// Waiting for those events makes a trial at most this large, unless it is sampled.
 pub(crate) const MAX_OPERATIONS: f64 = 400_000.0;
 
@@ -114,7 +117,10 @@ fn steady_duration(case: &Case, scale: f64) -> f64 {
         .sum();
 
     // Measuring for less than the time scale would waste most of the work on the lead.
-    let shortest = scale.max(MIN_OPERATIONS / rate).max(1.0);
+    let shortest = scale
+        .max(MIN_OPERATIONS / rate)
+        .max(MIN_CYCLES * case.closed_loops().cycle.as_secs_f64())
+        .max(1.0);
     let mut wanted = shortest;
     for index in case.namespace_indices() {
         if let Some(writes) = case.effective_write_rate(index) {

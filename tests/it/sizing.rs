@@ -216,3 +216,31 @@ fn plans_that_cannot_work_are_refused() {
     }
     messages.assert_eq(stored("sizing/plans_that_cannot_work_are_refused"));
 }
+
+/// Little's law: N clients with a round trip of T send N / T requests a second, unless the servers
+/// allow less. Three replicas with 8 servers each are never overloaded by clients who wait.
+#[test]
+fn closed_loops_reach_their_steady_throughput() {
+    for (clients, round_trip, throughput) in [
+        (3, "290ms", 10.0),
+        (60, "690ms", 85.7),
+        (600, "1ms", 2_400.0),
+    ] {
+        let scenario = format!(
+            "locations.own = {{ a = {{}}, b = {{}}, c = {{}}, bench = {{}} }}
+            network.rtt.constant = '{round_trip}'
+            client.bench = {{ at = 'bench', arrivals.closed = {{ clients = {clients}, think = '0s' }} }}
+            require = ['throughput > {}/s', 'throughput < {}/s']
+            [namespace.kv]
+            keys = 100
+            replicas = ['a', 'b', 'c']
+            replication.consensus.reads = 'local'
+            servers = 8
+            service = '10ms'",
+            0.97 * throughput,
+            1.03 * throughput
+        );
+        let folder = Folder::empty().file("s.toml", scenario);
+        folder.edgelag("run s.toml").run().exits(0);
+    }
+}

@@ -25,9 +25,10 @@ pub(super) fn overloaded_servers(outcome: &CaseTrials) -> Option<String> {
     }
 
     let case = outcome.case;
+    let waiting_clients = case.closed_loops().clients;
     for (station, servers) in case.limited_stations() {
         let has_no_limit = case.stations[station].queue.is_none();
-        if has_no_limit && is_growing(&outcome.station_tallies(station), servers) {
+        if has_no_limit && is_growing(&outcome.station_tallies(station), servers, waiting_clients) {
             return Some(case.resource_name(Resource::Servers(station)));
         }
     }
@@ -37,10 +38,11 @@ pub(super) fn overloaded_servers(outcome: &CaseTrials) -> Option<String> {
     Some(case.resource_name(Resource::Link(at)))
 }
 
-fn is_growing(trials: &[&StationTally], servers: u32) -> bool {
+/// The `waiting_clients` of closed loops can gather in one queue, but never make it any longer.
+fn is_growing(trials: &[&StationTally], servers: u32, waiting_clients: f64) -> bool {
     // The length of the queue in each eighth of the second half.
     let mut queued = [0.0; 4];
-    let (mut busy, mut available) = (0.0, 0.0);
+    let (mut busy, mut seconds) = (0.0, 0.0);
     for trial in trials {
         let slices: Vec<_> = trial.timeline().collect();
         let per_eighth = slices.len() / 8;
@@ -48,15 +50,18 @@ fn is_growing(trials: &[&StationTally], servers: u32) -> bool {
         for (position, slice) in second_half.iter().enumerate() {
             queued[position / per_eighth] += slice.counts.queued as f64;
             busy += slice.counts.busy as f64 / 1e9;
-            available += f64::from(servers) * (slice.to - slice.from);
+            seconds += slice.to - slice.from;
         }
     }
+
+    let mean_length = queued.iter().sum::<f64>() / 1e9 / seconds;
 
     // The backlog of a peak may be long, but shrinks in the end.
     let [fifth, sixth, seventh, last] = queued;
     seventh + last > MIN_GROWTH * (fifth + sixth)
         && last >= seventh
-        && busy >= MIN_UTILIZATION * available
+        && busy >= MIN_UTILIZATION * f64::from(servers) * seconds
+        && mean_length > waiting_clients
 }
 
 /// Whether a link was in use all the time. Clients that wait for their answers cannot overload it.

@@ -6,6 +6,7 @@
 //! `flow.rs`, `peaks.rs`, `renewal.rs`, `sample/`, `trial_limits.rs`.
 
 mod change_stream;
+mod closed_loops;
 mod dependence;
 mod figure;
 mod flow;
@@ -45,6 +46,7 @@ use crate::topology::Location;
 use crate::workload::{OpKind, Peak};
 
 pub use change_stream::ChangeStream;
+pub use closed_loops::ClosedLoops;
 pub use figure::{Figure, Unit, WRITE_KINDS};
 pub use flow::{Break, Flow, FlowStep, Item, ItemKey, Requirement, StepRef};
 pub use goals::{Cities, Goal, Objective, Operator, Period, Selection};

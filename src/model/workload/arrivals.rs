@@ -35,7 +35,7 @@ pub enum ArrivalsSpec {
         /// Number of clients, from 1 to 100,000 per location. They are split like a rate; what does
         /// not divide evenly goes to the locations with the largest remainders, then to the first.
         clients: u32,
-        /// Mean think time; exponentially distributed.
+        /// Mean think time; exponentially distributed. Anything shorter than 1 µs counts as 1 µs.
         think: Span,
     },
 }

@@ -245,11 +245,8 @@ impl TrafficContext<'_> {
                 let help = "remove `sessions`, or use open arrivals: arrivals.poisson = \"10/s\"";
                 Err(Problem::new("closed-loop clients cannot have `sessions`").help(help))
             }
-            ArrivalsSpec::Closed { clients, think } if clients == 0 || think == Span::ZERO => {
-                Err(Problem::new(format!(
-                    "closed loop with {clients} clients and think time {think}: use at least 1 \
-                     client and a think time longer than 0s"
-                )))
+            ArrivalsSpec::Closed { clients: 0, .. } => {
+                Err(Problem::new("a closed loop needs at least 1 client"))
             }
             _ => Ok(()),
         }
@@ -273,6 +270,8 @@ impl TrafficContext<'_> {
     fn closed_loops(&self, clients: u32, think: Span) -> Result<Vec<ArrivalProcess>, Problem> {
         /// Products such as 1.1 × 50 are whole numbers only up to rounding errors.
         const TOLERANCE: f64 = 1e-9;
+        /// Simulated time must advance even if responses take none.
+        const MIN_THINK: Span = Span::from_nanos(1_000);
 
         let scaled = f64::from(clients) * self.file.traffic_factor();
         if (scaled - scaled.round()).abs() > TOLERANCE * scaled {
@@ -288,6 +287,7 @@ impl TrafficContext<'_> {
                  each location"
             )));
         }
+        let think = think.max(MIN_THINK);
         let closed_loop = |clients| ArrivalProcess::Closed { clients, think };
         Ok(counts.into_iter().map(closed_loop).collect())
     }
