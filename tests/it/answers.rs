@@ -492,3 +492,30 @@ fn any_metric_can_be_shown() {
     );
     assert!(cell(&summary, "Read latency p90", "value").ends_with(" ms"));
 }
+
+/// By hand: 8,680 requests a second of 0.4 ms keep four servers 87% busy, however they are bunched.
+#[test]
+#[ignore = "slow"]
+fn bursts_from_a_lag_are_an_assumption_and_no_peak() {
+    let scenario = indoc! {"
+        show = ['utilization']
+        client.app = { at = 'AMS', reads = '5780/s', writes = '2900/s' }
+        [namespace.kv]
+        keys = 100_000
+        replicas = ['FRA', 'AMS']
+        replication.primary-backup = { fan_out = 'log', lag.uniform = { min = '10ms', max = '100ms' } }
+        servers = 4
+        service = '0.4ms'"};
+
+    for (options, has_bursts) in [
+        ("", true),
+        ("--set lag=50ms", false),
+        ("--set fan_out=per-key", false),
+    ] {
+        let summary = summary_of(scenario, options, 0);
+        assert_eq!(setup(&summary, "Assumed").contains("bursts"), has_bursts);
+
+        let utilization = number_after(&summary.lines[0], ": ");
+        assert!((85.0..=89.0).contains(&utilization), "{utilization}");
+    }
+}

@@ -261,8 +261,11 @@ fn runs_of_slices(case: &Case, trials: &[ServerTrial]) -> Vec<BusyPeriod> {
     });
     let slice_count = busy_by_trial[0].len();
 
+    // Servers are fully busy for moments under any load, and no monitor would call that a peak.
+    let lasts_a_second = |&slices: &usize| slices as f64 * slice_nanos as f64 >= NANOS_PER_SECOND;
+
     let mut periods = Vec::new();
-    for slices in PERIOD_SLICES {
+    for slices in PERIOD_SLICES.into_iter().filter(lasts_a_second) {
         for end in slices..=slice_count {
             let trials = per_trial(&busy_by_trial, |busy| {
                 let sum: f64 = busy[end - slices..end].iter().sum();

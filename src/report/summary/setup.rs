@@ -10,10 +10,12 @@ use serde::{Deserialize, Serialize};
 use edgelag_base::{LocationIx, NamespaceIx, Span, Time};
 use edgelag_experiment::Candidate;
 use edgelag_model::cache::{Tier, TierSpec};
-use edgelag_model::case::{Case, Figure, Flow, FlowStep, Incident, IncidentKind, Stream, Timing};
+use edgelag_model::case::{
+    Case, Figure, Flow, FlowStep, Incident, IncidentKind, Namespace, Stream, Timing,
+};
 use edgelag_model::faults::{FaultEffect, FaultKind};
 use edgelag_model::price::{CostItem, Price};
-use edgelag_model::replication::PolicyKind;
+use edgelag_model::replication::{LagStep, PolicyKind};
 use edgelag_model::station::{ServerRole, StationOwner};
 use edgelag_model::topology;
 use edgelag_model::workload::{ArrivalProcess, PopularitySpec};
@@ -548,7 +550,7 @@ fn list_or_count(locations: &[String]) -> String {
     }
 }
 
-/// What presets assume because it is not published, and what costs leave out.
+/// What presets and the model assume for lack of data, and what costs leave out.
 fn assumptions(run: &DecidedRun) -> Vec<String> {
     let candidates = &run.decision.candidates;
     let values = candidates
@@ -565,6 +567,12 @@ fn assumptions(run: &DecidedRun) -> Vec<String> {
         phrases.push(format!(
             "{topics} (not published; see `edgelag list presets`)"
         ));
+    }
+
+    if run.cases().into_iter().any(has_lag_before_servers) {
+        phrases.push(
+            "a varying lag is a series of stalls, so writes reach the servers in bursts".to_owned(),
+        );
     }
 
     let cost = |case: usize| {
@@ -603,6 +611,24 @@ fn assumptions(run: &DecidedRun) -> Vec<String> {
         &|case| cost(case) == Some(0.0) && prices(case).any(Price::has_allowance),
     );
     phrases
+}
+
+/// Whether a log with a random lag feeds a limited number of servers. Only then does it matter how
+/// the lag changes over time, which its distribution does not say.
+fn has_lag_before_servers(case: &Case) -> bool {
+    case.namespace_indices().any(|index| {
+        let Namespace {
+            policy, placement, ..
+        } = &case.namespaces[index];
+        let varies = |replica| {
+            let lags = policy.lags()?;
+            let lag = &lags.distributions()[lags.position(LagStep::Receive, replica)?];
+            Some(lag.as_constant().is_none())
+        };
+        policy.keeps_message_order()
+            && !servers(case, index).is_empty()
+            && placement.replicas().any(|it| varies(it) == Some(true))
+    })
 }
 
 fn has_egress(price: &Price) -> bool {
