@@ -421,6 +421,24 @@ fn a_partition_is_split_by_side() {
     summary_of(scenario, "--require read.error_rate{location=NRT}<2%", 1);
 }
 
+/// By hand: a quorum takes no writes in Tokyo, and a primary in Tokyo takes none in Frankfurt.
+#[test]
+fn policies_are_compared_by_their_worse_side() {
+    let scenario = indoc! {"
+        trials = 3
+        show = ['write.error_rate']
+        namespace.kv = { keys = 100, replicas = ['NRT', 'FRA', 'AMS'], replication = 'quorum' }
+        client.users = { at = ['FRA', 'NRT'], writes = '10/s' }
+        fault.split = { what.partition.at = ['NRT'], for = '100s' }"};
+    let summary = summary_of(scenario, "--vary replication=quorum,primary-backup", 0);
+
+    let line = &summary.lines[0];
+    assert!(
+        number_after(line, "(worse side) during the fault: ") > 95.0,
+        "{line}"
+    );
+}
+
 /// The cache makes most reads of the run stale. While it is down, only the lagging backup can.
 #[test]
 fn the_cause_of_stale_reads_is_that_of_their_phase() {

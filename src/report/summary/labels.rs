@@ -129,9 +129,10 @@ impl DecidedRun<'_> {
         let location = match (location, &selection.cities) {
             (Some(name), _) => Some(self.names.location(name)),
             (None, Cities::Each) => Some("worst location".to_owned()),
-            (None, Cities::Side(names)) => {
-                names.first().map(|it| self.names.location(it) + " side")
-            }
+            (None, Cities::Side(names)) => Some(match names.first() {
+                Some(name) => self.names.location(name) + " side",
+                None => "worse side".to_owned(),
+            }),
             (None, Cities::Together | Cities::One(_)) => None,
         };
         parts.extend(location.map(|it| shorten(&it, MAX_NAME_CHARACTERS)));

@@ -31,7 +31,7 @@ use crate::text::numbers::with_separators;
 use labels::Incidents;
 use names::Names;
 pub use setup::Fact;
-use sheet::Sheet;
+use sheet::{Axis, Sheet};
 pub use table::{Mark, Table, TableCell, TableColumn, TableRow};
 pub(crate) use text::unbreakable_pieces;
 
@@ -155,15 +155,19 @@ impl<'a> DecidedRun<'a> {
 
 impl RunSummary {
     pub(crate) fn new(run: &DecidedRun, extent: Extent) -> RunSummary {
-        let sheet = Sheet::new(run, Extent::Usual);
+        let mut sheet = Sheet::new(run, Extent::Usual);
         let breakdown = sheet.breakdown(run);
-        let lines = lines(run, &sheet, breakdown.as_ref());
-
         let tables = match extent {
             Extent::Usual => tables::usual(run, &sheet, breakdown.as_ref()),
             Extent::WithTradeOffs => tables::usual(run, &Sheet::new(run, extent), None),
             Extent::Everything => tables::everything(run, &Sheet::new(run, extent)),
         };
+
+        if sheet.axis == Axis::Cases {
+            sheet.merge_sides();
+        }
+        let lines = lines(run, &sheet, breakdown.as_ref());
+
         let title = match run.scenario.title.as_str() {
             "" => run.name,
             title => title,

@@ -1,5 +1,7 @@
 //! The values that a summary is made from: a series for each metric, with a cell for each subject.
 
+use std::cmp::Ordering;
+
 use indexmap::IndexSet;
 use itertools::Itertools;
 
@@ -212,10 +214,40 @@ impl<'a> Sheet<'a> {
 
     /// Unless all of them are equal, and so the only result.
     fn drop_equal_defaults(&mut self) {
-        let is_telling = |it: &Series| it.role != Role::Default || it.has_harm() || it.varies();
-        if self.series.iter().any(is_telling) {
-            self.series.retain(is_telling);
+        let is_telling = |it: &&Series| it.role != Role::Default || it.has_harm() || it.varies();
+        let telling = self.series.iter().filter(is_telling);
+        let telling = telling.map(Series::on_either_side).collect_vec();
+        if !telling.is_empty() {
+            self.series
+                .retain(|it| telling.contains(&it.on_either_side()));
         }
+    }
+
+    /// Keeps only the worse side of a partition for each case and metric. One policy fails on this
+    /// side and another on that one, so a line about either would flatter some of them.
+    pub(super) fn merge_sides(&mut self) {
+        let mut merged: Vec<Series> = Vec::new();
+        for mut series in self.series.drain(..) {
+            if !matches!(series.selection.cities, Cities::Side(_)) {
+                merged.push(series);
+                continue;
+            }
+
+            series.selection = series.on_either_side();
+            let Some(other) = merged
+                .iter_mut()
+                .find(|it| it.selection == series.selection)
+            else {
+                merged.push(series);
+                continue;
+            };
+            for (kept, cell) in other.cells.iter_mut().zip(series.cells) {
+                if cell.badness() > kept.badness() {
+                    *kept = cell;
+                }
+            }
+        }
+        self.series = merged;
     }
 
     /// The series of a metric. In a sheet of namespaces, that is the one for all of them.
@@ -254,6 +286,15 @@ impl Series<'_> {
         self.selection.figure
     }
 
+    /// Its selection, in a form that the two sides of a partition share.
+    fn on_either_side(&self) -> Selection {
+        let mut selection = self.selection.clone();
+        if let Cities::Side(locations) = &mut selection.cities {
+            locations.clear();
+        }
+        selection
+    }
+
     pub(super) fn values(&self) -> impl Iterator<Item = &FigureValue> {
         self.cells.iter().flat_map(|cell| &cell.value)
     }
@@ -265,16 +306,13 @@ impl Series<'_> {
     /// Those of the subjects that have a value, the best first.
     pub(super) fn ranked(&self, subjects: &[usize]) -> Vec<(usize, &FigureValue)> {
         let value_of = |&subject: &usize| Some((subject, self.cells[subject].value.as_ref().ok()?));
-        let sign = if self.figure().better() == Better::Higher {
-            -1.0
-        } else {
-            1.0
-        };
+        let badness = |subject: usize| self.cells[subject].badness();
 
         let mut ranked: Vec<_> = subjects.iter().filter_map(value_of).collect();
-        ranked.sort_by(|(_, a), (_, b)| {
-            let by_value = (sign * a.value()).total_cmp(&(sign * b.value()));
-            by_value.then(b.is_guaranteed.cmp(&a.is_guaranteed))
+        ranked.sort_by(|&(a, _), &(b, _)| {
+            badness(a)
+                .partial_cmp(&badness(b))
+                .unwrap_or(Ordering::Equal)
         });
         ranked
     }
@@ -336,6 +374,16 @@ impl Cell {
             value,
             status: None,
         }
+    }
+
+    /// Orders the cells of a metric from the best value to the worst; `None` without a value.
+    fn badness(&self) -> Option<(f64, bool)> {
+        let value = self.value.as_ref().ok()?;
+        let number = match self.selection.figure.better() {
+            Better::Higher => -value.value(),
+            Better::Lower | Better::Neither => value.value(),
+        };
+        Some((number, !value.is_guaranteed))
     }
 
     /// How many times its value is the least that is a harm; `None` if it is less, or if a
