@@ -100,6 +100,14 @@ impl Tested {
         })
     }
 
+    /// Whether it is far within its limit, and inconclusive only because it has too few events for a
+    /// narrow interval. Values closer to the limit have more, and may pass.
+    fn is_far_within(&self) -> bool {
+        const SHARE_OF_LIMIT: f64 = 0.5;
+
+        self.is_exhausted && self.used < SHARE_OF_LIMIT
+    }
+
     /// Whether both fail, but this one fails another threshold, too, or by far more.
     fn is_clearly_worse(&self, other: &Tested) -> bool {
         /// Steps change a setting by a factor of at least 2, so less than this may be chance.
@@ -198,7 +206,9 @@ impl TriedValues {
     /// The value to try next; `None` if the search is over.
     fn next_value(&self) -> Option<String> {
         let tested = self.attempts.iter().filter_map(Attempt::tested);
-        let exhausted = tested.filter(|it| it.is_exhausted).count();
+        let exhausted = tested
+            .filter(|it| it.is_exhausted && !it.is_far_within())
+            .count();
         if exhausted >= MAX_EXHAUSTED || self.attempts.len() >= MAX_VALUES {
             return None;
         }
@@ -228,9 +238,8 @@ impl TriedValues {
             pairs.find_map(|pair| self.next_to(pair[0].0, Side::Better))
         };
         let beyond = |position, end: &Tested, inner: Option<&(usize, &Tested)>, side| {
-            // A zero that the budget can't confirm stays one further out.
-            let is_unconfirmed_zero = end.is_exhausted && end.used == 0.0;
-            if is_unconfirmed_zero || inner.is_some_and(|(_, inner)| end.is_clearly_worse(inner)) {
+            let is_safe_enough = side == Side::Worse && end.is_far_within();
+            if is_safe_enough || inner.is_some_and(|(_, inner)| end.is_clearly_worse(inner)) {
                 return None;
             }
             self.next_to(position, side)
@@ -239,7 +248,9 @@ impl TriedValues {
         // Opposing thresholds, such as on hits and on stale reads, can pass in between.
         between(|a, b| !a.unmet.iter().any(|it| b.unmet.contains(it)))
             .or_else(|| beyond(first, worst, tested.get(1), Side::Worse))
-            .or_else(|| between(|a, b| a.status != b.status))
+            .or_else(|| {
+                between(|a, b| a.status != b.status || a.is_far_within() != b.is_far_within())
+            })
             .or_else(|| beyond(last, best, tested.iter().nth_back(1), Side::Better))
     }
 
@@ -577,6 +588,15 @@ mod tests {
         start: f64,
         oracle: impl Fn(f64) -> Option<[f64; 2]>,
     ) -> TriedValues {
+        search_by(minimize, scale, start, |it| oracle(it).map(tested))
+    }
+
+    fn search_by(
+        minimize: bool,
+        scale: &Scale,
+        start: f64,
+        oracle: impl Fn(f64) -> Option<Tested>,
+    ) -> TriedValues {
         let mut tried = TriedValues {
             reach: REACH_OF_BETTER,
             minimize,
@@ -591,7 +611,7 @@ mod tests {
             let unit = "1";
             tried.insert(Attempt {
                 value: SearchNumber { text, number, unit },
-                outcome: oracle(number).map(tested).ok_or_else(String::new),
+                outcome: oracle(number).ok_or_else(String::new),
             });
             next = tried.next_value();
         }
@@ -682,6 +702,23 @@ mod tests {
         let reversed = search(true, &plain(), 60.0, |it| Some([it / 5.0, 0.0]));
         assert!(solved(&reversed).is_some());
         assert!(reversed.attempts.iter().all(|it| it.value.number <= 120.0));
+    }
+
+    /// With rare deployments, a generous `keep` has no failed flows, and so a wide interval.
+    #[test]
+    fn a_pass_is_found_beyond_values_with_too_few_events() {
+        for start in STARTS {
+            let tried = search_by(true, &plain(), start, |keep| {
+                let mut tested = tested([(90.0 - keep).max(0.0) / 60.0, 0.0]);
+                if tested.used < 0.3 {
+                    tested.status = Status::Inconclusive;
+                    tested.unmet.push(Some("0".to_owned()));
+                    tested.is_exhausted = true;
+                }
+                Some(tested)
+            });
+            assert!(solved(&tried).is_some_and(|it| it < 30.7), "{tried:#?}");
+        }
     }
 
     #[test]
