@@ -151,6 +151,24 @@ fn a_search_says_if_nothing_passes_or_everything_does() {
     );
 }
 
+/// By hand: 6 busy servers are 67% of 9, and a backup that lags by 3 s has each write after 3 s.
+#[test]
+#[ignore = "slow"]
+fn a_count_or_a_time_needs_no_first_guess() {
+    assert_eq!(
+        solved(&QUEUE.replace("servers = 20", ""), "--minimize servers"),
+        [9.0]
+    );
+
+    let scenario = indoc! {"
+        require = ['flow_failures < 1%']
+        network.rtt.constant = '0s'
+        namespace.kv = { keys = 1000, replicas = ['IAD', 'FRA'], replication.primary-backup = { lag = '3s', read_from = 'random-backup' } }
+        client.users = { at = 'FRA', arrivals.poisson = '1/s', steps = [{ write = 'kv' }, { read = 'kv' }] }"};
+    let wait = solved(scenario, "--minimize steps.2.after")[0];
+    assert!((3.0..=3.06).contains(&wait), "{wait}");
+}
+
 #[test]
 fn questions_that_cannot_be_searched_are_refused() {
     let folder = Folder::empty().file("s.toml", QUEUE);

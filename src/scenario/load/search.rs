@@ -43,7 +43,7 @@ pub struct Series {
     pub label: String,
     /// How its values are written.
     pub scale: Scale,
-    /// The value in the scenario.
+    /// The value in the scenario, or else a first guess.
     pub start: SearchNumber,
     /// The values with which it was loaded, in ascending order.
     pub points: Vec<SearchPoint>,
@@ -220,7 +220,7 @@ impl Unknown {
     ) -> Result<Patch, Diagnostics> {
         // Errors in the user's own value should point to where it is written.
         let mut patch = Patch::default();
-        if *value != self.start {
+        if *value != self.start || own_value(&self.paths[0], document).is_none() {
             for path in &self.paths {
                 let (path, value) =
                     document.parse_assignment("the search", &dotted(path), &value.text)?;
@@ -266,22 +266,29 @@ impl SearchNumber {
     }
 }
 
-/// The value at a path, and how to write others like it; `None` unless it is a number from 0 up.
+/// The value at a path, or else a first guess, and how to write others like it; `None` unless it is a
+/// number from 0 up.
 fn read_start(path: &KeyPath, document: &Document) -> Option<(Scale, SearchNumber)> {
-    let text = match document.get(&dotted(path)).filter(|it| !it.is_off()) {
+    let keys = path.iter().map(|segment| &segment.key);
+    let shape = keys.fold(Shape::scenario(), |shape, key| shape.child(key));
+
+    let text = match own_value(path, document) {
         Some(node) => match &node.value {
             Value::String(text) => text.trim().to_owned(),
             _ => node.to_inline(),
         },
-        // Few scenarios state it, but each can be scaled.
-        None if dotted(path) == "traffic" => "1x".to_owned(),
+        None if shape.accepts("Multiplier") => "1x".to_owned(),
+        None if shape.accepts("Span") => "1s".to_owned(),
+        None if shape.is_integer() => "1".to_owned(),
         None => return None,
     };
 
-    let keys = path.iter().map(|segment| &segment.key);
-    let shape = keys.fold(Shape::scenario(), |shape, key| shape.child(key));
     let scale = Scale::from_example(&text, shape.is_integer())?;
     Some((scale, SearchNumber::parse(&text)?))
+}
+
+fn own_value<'d>(path: &KeyPath, document: &'d Document) -> Option<&'d Node> {
+    document.get(&dotted(path)).filter(|it| !it.is_off())
 }
 
 fn last_key(path: &str) -> &str {

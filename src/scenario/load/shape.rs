@@ -100,6 +100,11 @@ impl Shape {
         self.is_known(key) && self.forms_with(&[key]).next().is_none()
     }
 
+    /// Whether the value can be of a type that the schema defines, such as `Span`.
+    pub(super) fn accepts(&self, definition: &str) -> bool {
+        self.forms.contains(&&SCHEMA["definitions"][definition])
+    }
+
     /// Whether a number here must be whole.
     pub(super) fn is_integer(&self) -> bool {
         let allows = |name: &str| {
