@@ -47,14 +47,13 @@ pub enum Command {
     Worker(ExecutionArgs),
     /// Explain stale reads: their cause, and what prevents them
     ///
-    /// Simulates each remedy and ranks them. A remedy gets at most --trials trials; for a results
-    /// folder, by default at most those of its run, or 4.
-    ///
-    /// Then explains the most overdue stale read of one trial: the missed write, and the version
+    /// Explains the most overdue stale read of one trial: the missed write, and the version
     /// that each cache and replica held. --location, --key, --namespace and --at select others.
     /// Writes why.csv and a chart of each read (why-1.svg, ...) into the results folder.
     ///
     /// If flows break, explains a typical broken flow instead, unless an option selects reads.
+    ///
+    /// Then compares possible fixes, and solves their TTLs and waits for the threshold that fails.
     Why(WhyArgs),
     /// Combine shards or saved trials into results; recreate the page
     ///

@@ -267,7 +267,7 @@ fn select_stale(
 
     let mut causes = Cause::ALL;
     if selector.each_cause {
-        // The first read decides which remedies are tested first, and how they are ranked.
+        // The first read decides which fixes are tested.
         causes.sort_by_cached_key(|&cause| {
             let has_cause =
                 |read: &&StaleRecord| history.records[read.record].cause() == Some(cause);

@@ -1,5 +1,5 @@
 //! Explains one typical broken flow for the report page of a run. It takes little time compared
-//! with the run: it tests no remedies, and may repeat only the beginning of a trial.
+//! with the run: it tests no fixes, and may repeat only the beginning of a trial.
 
 use edgelag_base::{FlowIx, Span, Time};
 use edgelag_experiment::CaseTrials;

@@ -1,5 +1,5 @@
 //! Explains one typical stale read for the report page of a run. It takes little time compared with
-//! the run: it tests no remedies, and simulates one key until a write to it was visible everywhere.
+//! the run: it tests no fixes, and simulates one key until a write to it was visible everywhere.
 
 use edgelag_base::{KeyId, NamespaceIx, Span, Time};
 use edgelag_experiment::CaseTrials;

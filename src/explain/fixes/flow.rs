@@ -51,13 +51,15 @@ pub(super) fn candidates(
         changes.extend(failing.wait_before_read());
         combinations = failing.combinations();
     }
-    if failing.has(&TOO_EARLY) || failing.has(&[Break::Error]) {
-        changes.push(failing.retries());
-    }
     if failing.has(&[Break::TooNew]) {
         changes.extend(failing.keep(Span::ZERO));
     }
     changes.extend(failing.changes_of_namespaces());
+    // Of fixes that tie, the summary names the first. Retries cure nearly anything, but behind a cache
+    // only after a whole TTL.
+    if failing.has(&TOO_EARLY) || failing.has(&[Break::Error]) {
+        changes.push(failing.retries());
+    }
 
     let singles = changes.into_iter().map(Candidate::from);
     singles.chain(combinations).collect()
