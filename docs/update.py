@@ -41,7 +41,7 @@ QUOTE = re.compile(
     re.M | re.S,
 )
 TABLE = re.compile(r"^(?P<start><!-- table: (?P<name>\S+) -->\n\n)(?:\|.*\n)*", re.M)
-# The goals are met, missed, or undecided.
+# Pass, fail, and inconclusive.
 EXIT_CODES_WITH_RESULTS = (0, 1, 3)
 
 

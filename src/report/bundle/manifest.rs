@@ -34,6 +34,7 @@ impl Bundle<'_> {
             manifest["all_metrics"] = json!(self.summary(decision, Extent::Everything).tables);
         }
         manifest["illustrations"] = json!(illustrations);
+        manifest["outcome"] = json!(decision.outcome);
         manifest["chosen"] = labels.collect();
         if self.scenario.search.is_some() {
             manifest["solved"] = json!(decision.solved_values());
@@ -160,7 +161,7 @@ fn trace_json(population: &Population) -> Option<Value> {
     Some(entry)
 }
 
-/// How many cases meet their goals, miss one, or are undecided.
+/// How many cases pass, fail, or are inconclusive.
 fn cases_by_status(results: &Results) -> Value {
     let mut counts = json!({});
     for status in Status::ALL {

@@ -15,7 +15,7 @@ from ._workers import Executor, Workers
 Path = str | os.PathLike[str]
 Settings = Mapping[str, object]
 
-# The goals are met, missed, or undecided.
+# Pass, fail, and inconclusive.
 EXIT_CODES_WITH_RESULTS = (0, 1, 3)
 
 

@@ -44,7 +44,7 @@ class Results:
         self.files = files
         """The content of each file, by name."""
         self.exit_code = exit_code
-        """0: the goals are met; 1: they are missed; 3: undecided. None after `load`."""
+        """0: pass; 1: fail; 3: inconclusive. None after `load`."""
         self.manifest: dict[str, Any] = json.loads(files["run.json"])
         """run.json: the version, the seed, the merged scenario, and the command to repeat it."""
         self._tables: dict[str, Table] = {}
@@ -53,6 +53,11 @@ class Results:
     def answer(self) -> str:
         """The lines of the summary: the verdict, the worst harm and the main findings."""
         return "\n".join(printable(line) for line in self._stored_summary().get("lines", []))
+
+    @property
+    def outcome(self) -> str | None:
+        """The verdict: "pass", "fail" or "inconclusive". None if the scenario asks for none."""
+        return self.manifest.get("outcome")
 
     @property
     def chosen(self) -> list[str]:

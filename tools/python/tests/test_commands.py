@@ -94,6 +94,7 @@ class Commands(InFolder):
         results = edgelag.run("plan.toml", set={**ONE, **ALL}, require="write.p50 < 1ms")
         # The scenario's own goal comes first.
         self.assertEqual((results.exit_code, results.goals["status"][1:]), (1, ["fail"]))
+        self.assertEqual(results.outcome, "fail")
 
     def test_the_search_finds_the_ttl_with_the_fewest_stale_reads(self):
         results = edgelag.run("plan.toml", vary={"ttl": ["4s", "100ms"]}, minimize="stale_rate")
