@@ -155,7 +155,7 @@ def update_pages(binary, writes):
     outdated = []
     for path in [ROOT / "README.md", *sorted((ROOT / "docs/src").rglob("*.md"))]:
         text = path.read_text()
-        if not re.search("^<!-- (output|table): ", text, re.M):
+        if not re.search("^<!-- (output|published|tables?): ", text, re.M):
             continue
 
         new_text = updated(text, binary, empty_folder(path))
