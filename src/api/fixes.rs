@@ -221,7 +221,7 @@ impl FixBench<'_> {
         while let Some(time) = search.next_time() {
             match (self.load_step(with_time(time), aim), aim) {
                 (Ok(step), Aim::Thresholds(_)) => {
-                    search.add(time, &step.cases[0], &self.assess(&step)?)
+                    search.add(time, &step.cases[0], &self.assess(&step)?);
                 }
                 (Ok(step), Aim::Estimate { limit, .. }) => {
                     search.add_share_of_limit(time, estimate(&self.assess(&step)?) / limit);

@@ -9,7 +9,7 @@ use edgelag_sim::oracle::Cause;
 use edgelag_stats::SampledEstimate;
 
 use super::assessment::Assessment;
-use super::figures::{FigureValue, Figures, Missing};
+use super::figures::{FigureValue, Figures, Lack, Missing};
 use crate::curves::Curves;
 use crate::faults::Faults;
 use crate::faults::recovery::RecoveryMetric;
@@ -60,6 +60,19 @@ impl<'a> Candidate<'a> {
         let mut assessment = cases[0].assessment.clone();
         for other in &cases[1..] {
             assessment.take_worse(other.assessment);
+        }
+
+        // The case whose queue a sample can't reproduce is probably the worst of all.
+        for (position, check) in assessment.checks.iter_mut().enumerate() {
+            let mut all = cases
+                .iter()
+                .filter_map(|it| it.assessment.checks.get(position));
+            if let Ok(value) = &mut check.value
+                && !check.goal.operator.sets_minimum()
+                && all.any(|it| it.value == Err(Missing::Untested(Lack::Queue)))
+            {
+                *value = value.clone().bounded_by(f64::INFINITY);
+            }
         }
         Candidate { cases, assessment }
     }

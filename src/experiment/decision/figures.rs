@@ -144,7 +144,7 @@ impl FigureValue {
     }
 
     /// A maximum that the trials observed, and that cannot exceed `bound`.
-    fn bounded_by(mut self, bound: f64) -> FigureValue {
+    pub(super) fn bounded_by(mut self, bound: f64) -> FigureValue {
         let unseen = bound - self.value();
         self.estimate.interval = Some((self.value(), bound));
         self.is_at_least = unseen > NOTABLE_SECONDS.max(NOTABLE_SHARE * self.value());
