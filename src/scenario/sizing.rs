@@ -116,11 +116,11 @@ fn steady_duration(case: &Case, scale: f64) -> f64 {
         .map(Population::operations_per_second)
         .sum();
 
+    let loops = case.closed_loops();
+    let of_loops = (MIN_CYCLES * loops.longest_response).min(MAX_OPERATIONS / loops.highest_rate);
+
     // Measuring for less than the time scale would waste most of the work on the lead.
-    let shortest = scale
-        .max(MIN_OPERATIONS / rate)
-        .max(MIN_CYCLES * case.closed_loops().cycle.as_secs_f64())
-        .max(1.0);
+    let shortest = scale.max(MIN_OPERATIONS / rate).max(of_loops).max(1.0);
     let mut wanted = shortest;
     for index in case.namespace_indices() {
         if let Some(writes) = case.effective_write_rate(index) {

@@ -11,47 +11,60 @@ use crate::workload::ArrivalProcess;
 pub struct ClosedLoops {
     /// Their number; 0 if all arrivals are open.
     pub clients: f64,
-    /// Roughly the longest time from one request of a client to its next: the think time, the round
-    /// trip to the farthest replica, and the wait if all clients queue at the slowest servers.
-    pub cycle: Span,
-}
-
-impl ClosedLoops {
-    /// The operations per second if each takes a whole cycle.
-    pub(super) fn slowest_rate(self) -> f64 {
-        if self.cycle == Span::ZERO {
-            return 0.0;
-        }
-        self.clients / self.cycle.as_secs_f64()
-    }
+    /// Roughly the longest response time, in seconds: the round trip to the farthest replica, and the
+    /// wait if all clients queue at the slowest servers.
+    pub longest_response: f64,
+    /// The operations per second if each takes that long.
+    pub lowest_rate: f64,
+    /// The operations per second if a cache or the nearest replica serves each without a wait.
+    pub highest_rate: f64,
 }
 
 impl Case {
     /// The closed loops of all clients together.
     pub fn closed_loops(&self) -> ClosedLoops {
+        let mut streams = Vec::new();
         let mut loops = ClosedLoops::default();
         for population in self.closed_loop_clients() {
-            let replicas = &self.namespaces[population.namespace].placement.at;
+            let namespace = &self.namespaces[population.namespace];
             for stream in &population.streams {
-                let ArrivalProcess::Closed { clients, think } = stream.process else {
-                    continue;
-                };
-                let trip_to = |&to| {
-                    self.network
-                        .median_delay(Leg::WriteRequest, stream.location, to)
-                };
-                let trip = replicas.iter().map(trip_to).max().unwrap_or_default();
-
-                loops.clients += f64::from(clients);
-                loops.cycle = loops.cycle.max(think + trip + trip);
+                if let ArrivalProcess::Closed { clients, think } = stream.process {
+                    loops.clients += f64::from(clients);
+                    streams.push((
+                        namespace,
+                        stream.location,
+                        f64::from(clients),
+                        think.as_secs_f64(),
+                    ));
+                }
             }
         }
 
-        let waits = self.limited_stations().map(|(station, servers)| {
-            let times = self.stations[station].mean_service.into_iter().flatten();
-            times.fold(0.0, f64::max) * (loops.clients / f64::from(servers)).ceil()
-        });
-        loops.cycle += Span::from_nanos_f64(1e9 * waits.fold(0.0, f64::max));
+        let mut services = Vec::new();
+        let mut wait: f64 = 0.0;
+        for (station, servers) in self.limited_stations() {
+            for service in self.stations[station].mean_service.into_iter().flatten() {
+                services.push(service);
+                wait = wait.max(service * (loops.clients / f64::from(servers)).ceil());
+            }
+        }
+        let service = services.into_iter().reduce(f64::min).unwrap_or(0.0);
+
+        for (namespace, from, clients, think) in streams {
+            let replicas = namespace.placement.at.iter();
+            let trips = replicas.map(|&to| self.network.median_delay(Leg::WriteRequest, from, to));
+            let round_trip = |trip: Option<Span>| 2.0 * trip.unwrap_or_default().as_secs_f64();
+
+            let longest = round_trip(trips.clone().max()) + wait;
+            let shortest = if namespace.has_caches() {
+                0.0
+            } else {
+                round_trip(trips.min()) + service
+            };
+            loops.longest_response = loops.longest_response.max(longest);
+            loops.lowest_rate += clients / (think + longest);
+            loops.highest_rate += clients / (think + shortest);
+        }
         loops
     }
 }

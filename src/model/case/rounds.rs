@@ -111,7 +111,7 @@ impl Case {
         };
 
         let tallies = (self.locations.len() + 1) * self.namespaces.len();
-        let of_closed_loops = self.closed_loops().slowest_rate() * self.duration.as_secs_f64();
+        let of_closed_loops = self.closed_loops().lowest_rate * self.duration.as_secs_f64();
         passes * per_operation * (self.simulated_operations() + of_closed_loops)
             + 2.0 * PER_MESSAGE * self.simulated_polls()
             + PER_TALLY * tallies as f64

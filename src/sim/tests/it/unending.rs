@@ -223,6 +223,7 @@ fn all_cases_share_the_limit_of_operations() {
 #[test]
 fn closed_loops_count_in_the_limit_of_operations() {
     let scenario = load(indoc! {"
+        trials = 10
         duration = '1h'
         limits.operations = 100000
         namespace.kv = { keys.count = 1, replicas = ['FRA'], replication.single = {} }
