@@ -537,3 +537,34 @@ fn bursts_from_a_lag_are_an_assumption_and_no_peak() {
         assert!((85.0..=89.0).contains(&utilization), "{utilization}");
     }
 }
+
+/// By hand: jobs miss their row at the lagging backup, except while it is down.
+#[test]
+fn a_harm_that_a_fault_interrupts_is_reported() {
+    let scenario = indoc! {"
+        trials = 3
+        namespace.db = { keys = 1000, replicas = ['IAD', 'FRA'], replication.primary-backup.lag = '2s' }
+        client.jobs = { at = 'FRA', arrivals.poisson = '5/s', steps = [{ write = 'db' }, { read = 'db' }] }
+        fault.backup = { what.replica-down.at = 'FRA', for = '300s' }"};
+
+    for options in [
+        "--require write.p50<1s",
+        "--vary lag=1s,2s",
+        "--minimize read.p50",
+    ] {
+        let text = summary_of(scenario, options, 0).lines.join("\n");
+        assert!(
+            text.contains("Failed flows before the fault: 100%"),
+            "{text}"
+        );
+    }
+}
+
+#[test]
+fn a_single_case_states_its_objective() {
+    let summary = summary_of(SMALL, "--minimize read.p99", 0);
+    assert!(
+        summary.lines[0].starts_with("Read latency p99: "),
+        "{summary:#?}"
+    );
+}

@@ -20,22 +20,20 @@ const MAX_LIST_CHARACTERS: usize = 64;
 /// All differences from this factor on are large, and keep the order of the table.
 const LARGE_FACTOR: f64 = 10.0;
 
-/// The series with the gravest harm among the subjects that a reader may still choose.
-pub(super) fn worst_harm<'s>(run: &DecidedRun, sheet: &'s Sheet) -> Option<&'s Series<'s>> {
+/// The series with a harm among the subjects that a reader may still choose, the gravest first.
+pub(super) fn harms<'s>(run: &DecidedRun, sheet: &'s Sheet) -> Vec<&'s Series<'s>> {
     let focus = sheet.focus(run);
     let gravity = |series: &Series| {
         let harms = focus.iter().filter_map(|&it| series.cells[it].harm());
         harms.max_by(f64::total_cmp)
     };
 
-    // Of equal ones, `max_by` takes the last.
     let harms = sheet
         .series
         .iter()
-        .rev()
         .filter_map(|it| Some((it, gravity(it)?)));
-    let (series, _) = harms.max_by(|(_, a), (_, b)| a.total_cmp(b))?;
-    Some(series)
+    let sorted = harms.sorted_by(|(_, a), (_, b)| b.total_cmp(a));
+    sorted.map(|(series, _)| series).collect()
 }
 
 /// At most `room` lines, without the `harm` that already has one.
@@ -56,7 +54,10 @@ pub(super) fn lines(
         });
         statements(run, shown.collect())
     } else if !run.asks_nothing() {
-        Vec::new()
+        // With several cases, the verdict states the objective.
+        let objective = with_role(Role::Objective).filter(|_| run.is_single());
+        let all = objective.chain(harms(run, sheet)).filter(is_new);
+        all.map(|it| statement(run, sheet, it)).unique().collect()
     } else if sheet.axis == Axis::Single && breakdown.is_none_or(|it| it.axis != Axis::Phases) {
         let flows = match harm {
             Some(harm) if harm.figure().is_of_flows() => None,

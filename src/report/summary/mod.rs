@@ -185,7 +185,7 @@ impl RunSummary {
 }
 
 fn lines(run: &DecidedRun, sheet: &Sheet, breakdown: Option<&Sheet>) -> Vec<String> {
-    let harm = findings::worst_harm(run, sheet);
+    let harm = findings::harms(run, sheet).first().copied();
 
     let mut lines = verdict::lines(run);
     if let Some(notice) = run.placement_notice() {

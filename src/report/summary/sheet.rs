@@ -440,7 +440,31 @@ fn metrics<'a>(run: &DecidedRun<'a>, extent: Extent) -> Vec<(Selection, Role<'a>
             );
         }
     }
+
+    if run.incidents.are_timed() {
+        let are_of_incidents = metrics.iter().filter(|(it, role)| {
+            // A threshold is checked in each phase.
+            it.figure.harm().is_some()
+                && it.is_taken_during_incidents()
+                && !matches!(role, Role::Threshold(_))
+        });
+        let in_calm = are_of_incidents.cartesian_product([Period::Before, Period::After]);
+        let in_calm = in_calm.map(|((it, _), period)| it.clone().in_period(period));
+        let hidden = in_calm
+            .filter(|it| is_harm_beyond_incidents(run, it))
+            .collect_vec();
+        metrics.extend(hidden.into_iter().map(|it| (it, Role::Harm)));
+    }
     metrics
+}
+
+/// Whether any case has a harm at a calm time that is worse than during its faults and peaks.
+fn is_harm_beyond_incidents(run: &DecidedRun, calm: &Selection) -> bool {
+    run.decision.candidates.iter().any(|candidate| {
+        let value = |selection: &Selection| candidate.value(selection).map_or(0.0, |it| it.value());
+        let during = value(&calm.clone().in_period(Period::Usual));
+        value(calm) >= calm.figure.floor() && value(calm) > during
+    })
 }
 
 fn defaults(run: &DecidedRun) -> Vec<Figure> {
