@@ -105,7 +105,7 @@ fn a_maximum_does_not_tie_with_the_best() {
         0,
     );
     let lines = answer.lines.clone();
-    assert_eq!(lines[0], "Lowest max staleness: never (CockroachDB)");
+    assert_eq!(lines[0], "Lowest max staleness: CockroachDB (never)");
 
     let rows = answer.tables[0].rows.iter();
     let names: Vec<String> = rows.map(TableRow::marked_name).collect();

@@ -128,12 +128,13 @@ impl<'a> Decision<'a> {
         passing.retain(|&case| self.cost(case).is_some());
 
         let cost = |&case: &usize| self.cost(case).unwrap_or(f64::INFINITY);
-        let best = passing
+        passing.sort_by(|a, b| cost(a).total_cmp(&cost(b)));
+
+        // A wide interval must not carry a case past one that is clearly behind.
+        let tied = passing
             .iter()
-            .copied()
-            .min_by(|a, b| cost(a).total_cmp(&cost(b)));
-        passing.retain(|&case| best.is_some_and(|best| !self.is_ahead(best, case)));
-        passing
+            .take_while(|&&case| !self.is_ahead(passing[0], case));
+        tied.copied().sorted().collect()
     }
 
     fn conclude(&self) -> Option<Status> {

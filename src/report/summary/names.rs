@@ -12,7 +12,7 @@ use edgelag_model::topology::Location;
 use edgelag_scenario::Scenario;
 use edgelag_scenario::text::escape;
 
-use super::text::list;
+use super::text::list_with;
 use crate::text::names::city;
 use crate::text::numbers::number;
 
@@ -221,6 +221,15 @@ impl Names {
     /// The name of some cases, which are in ascending order: the setting that only they have, their
     /// range, or their own names.
     pub(super) fn group(&self, cases: &[usize]) -> String {
+        self.join(cases, "and")
+    }
+
+    /// A [`Names::group`] of which the reader chooses one.
+    pub(super) fn alternatives(&self, cases: &[usize]) -> String {
+        self.join(cases, "or")
+    }
+
+    fn join(&self, cases: &[usize], conjunction: &str) -> String {
         let [first, _, ..] = *cases else {
             return cases.iter().map(|&case| self.name(case)).collect();
         };
@@ -242,13 +251,17 @@ impl Names {
         }
 
         if cases.len() > MAX_NAMED {
-            return format!("{} and {} others", self.name(first), cases.len() - 1);
+            return format!(
+                "{} {conjunction} {} others",
+                self.name(first),
+                cases.len() - 1
+            );
         }
         let names: Vec<String> = cases.iter().map(|&case| self.name(case)).collect();
         if names.iter().any(|name| name.contains(", ")) {
             return names.join("; ");
         }
-        list(&names)
+        list_with(&names, conjunction)
     }
 }
 

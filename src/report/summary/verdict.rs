@@ -135,8 +135,8 @@ fn of_objective(run: &DecidedRun, objective: &Objective) -> Vec<String> {
     let mut lines = vec![format!(
         "{superlative} {}{condition}: {} ({})",
         run.title(selection, None),
-        run.values_text(selection.figure, values),
-        run.names.group(&decision.chosen)
+        run.names.alternatives(&decision.chosen),
+        run.values_text(selection.figure, values)
     )];
     lines.extend(unranked(run, objective));
 
