@@ -209,8 +209,11 @@ impl<'a> CaseResults<'a> {
             metric: MetricName::SupersededWrites,
             ..Figure::LostWrites.main_measure()
         };
+        let mut namespaces = self.case.namespaces.iter();
+        let namespace = namespaces.find(|it| lost.namespace.as_ref() == Some(&it.name));
         match self.summary.get(&lost.scope(), measure) {
             Some(superseded) if superseded.estimate.value > lost.value() / 2.0 => Cause::WrongClock,
+            _ if namespace.is_some_and(|it| it.policy.promotes()) => Cause::Promotion,
             _ => Cause::LostWrite,
         }
     }

@@ -12,7 +12,7 @@ use edgelag_sim::oracle::Cause;
 use super::DecidedRun;
 use super::sheet::Cell;
 use crate::text::grid::shorten;
-use crate::text::numbers::{missing_text, range, value_text};
+use crate::text::numbers::{interval_with, missing_text, range, value_text};
 
 /// Longer names of namespaces, flows, locations and faults lose their middle.
 const MAX_NAME_CHARACTERS: usize = 24;
@@ -142,7 +142,7 @@ impl DecidedRun<'_> {
         format!(" ({})", parts.join(", "))
     }
 
-    /// The time that a metric covers, such as `during the fault`; `None` for the whole run. With a
+    /// The time that a metric covers, such as `during the fault`; `None` if it is obvious. With a
     /// `value`, it names the incident that the value comes from.
     pub(super) fn when(
         &self,
@@ -152,8 +152,17 @@ impl DecidedRun<'_> {
         if selection.period != Period::Usual {
             return self.incidents.when(&selection.period);
         }
-        if !self.incidents.are_timed() || !selection.is_taken_during_incidents() {
+        if !self.incidents.are_timed() {
             return None;
+        }
+        // Next to shares by phase, any other share would be taken for that of the incident.
+        if !selection.is_taken_during_incidents() {
+            let time = match selection.figure {
+                Figure::Utilization => "at its highest",
+                figure if figure.unit() == Unit::Share => "over the whole run",
+                _ => return None,
+            };
+            return Some(time.to_owned());
         }
 
         let incident = value.and_then(|it| it.phase.as_ref()?.incident.clone());
@@ -182,9 +191,18 @@ impl DecidedRun<'_> {
             return "none seen".to_owned();
         }
 
+        value_text(figure, value, self.extra_digits(figure, value))
+    }
+
+    /// The interval of a value, rounded like [`DecidedRun::value_text`]; may be empty.
+    pub(super) fn interval_text(&self, figure: Figure, value: &FigureValue) -> String {
+        interval_with(figure, value, self.extra_digits(figure, value))
+    }
+
+    fn extra_digits(&self, figure: Figure, value: &FigureValue) -> u8 {
         let goals = self.goals.iter().filter(|it| it.selection.figure == figure);
         let digits = goals.map(|goal| digits_to_distinguish(figure, value.value(), goal.limit));
-        value_text(figure, value, digits.max().unwrap_or(0))
+        digits.max().unwrap_or(0)
     }
 
     /// The range of values that tie, such as `243–253 ms`.

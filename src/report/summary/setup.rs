@@ -522,15 +522,12 @@ fn when(case: &Case, timing: &Timing) -> String {
     }
 }
 
+/// Without its start, which edgelag may choose differently for each case.
 fn period_in_words(case: &Case, Range { start, end }: &Range<Time>) -> String {
-    let from = exact_time(start.as_secs_f64());
     match (*start > Time::ZERO, *end < case.duration) {
         (false, false) => "throughout".to_owned(),
-        (true, false) => format!("from {from} on"),
-        (_, true) => format!(
-            "for {}, from {from}",
-            exact_time(end.since(*start).as_secs_f64())
-        ),
+        (true, false) => "until the end".to_owned(),
+        (_, true) => format!("for {}", exact_time(end.since(*start).as_secs_f64())),
     }
 }
 

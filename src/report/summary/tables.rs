@@ -12,7 +12,7 @@ use super::table::{Mark, Table, TableCell, TableColumn, TableRow};
 use super::verdict::used;
 use crate::charts::Tone;
 use crate::text::format::capitalised;
-use crate::text::numbers::{UNCERTAIN, interval, is_uncertain, limit};
+use crate::text::numbers::{UNCERTAIN, is_uncertain, limit};
 
 /// Of more cases, a table lists only the best [`ROWS_IF_CUT`].
 const MAX_ROWS: usize = 30;
@@ -206,7 +206,7 @@ impl<'a> Layout<'a> {
             let texts = [
                 self.run.cell_text(cell),
                 value
-                    .map(|it| interval(series.figure(), it))
+                    .map(|it| self.run.interval_text(series.figure(), it))
                     .unwrap_or_default(),
                 self.requirement(series),
                 self.run
@@ -328,10 +328,15 @@ impl<'a> Layout<'a> {
         let mut tables = Vec::new();
         for (position, series) in self.sheet.series.iter().enumerate() {
             let cell = |case: &Option<usize>| {
-                let mut cell = self.cell_of_subject(series, (*case)?);
-                // The first grid has the verdict of each case.
-                if position == 0 {
-                    cell.mark = self.mark((*case)?);
+                let case = (*case)?;
+                let mut cell = self.cell_of_subject(series, case);
+
+                // The first grid has the verdict of each case, but a threshold takes no blame for others.
+                let tightest = self.run.candidate(case).assessment.tightest();
+                let keeps_own_mark = series.cells[case].status.is_some()
+                    && tightest.is_some_and(|it| it.status != Status::Pass);
+                if position == 0 && !keeps_own_mark {
+                    cell.mark = self.mark(case);
                 }
                 Some(cell)
             };
@@ -393,7 +398,7 @@ impl<'a> Layout<'a> {
         let figure = cell.selection.figure;
         let mut shown = TableCell::plain(self.run.cell_text(cell));
         if let Ok(value) = &cell.value {
-            shown.interval = interval(figure, value);
+            shown.interval = self.run.interval_text(figure, value);
             if cell.status == Some(Status::Inconclusive) && !shown.interval.is_empty() {
                 shown.text += &format!(" ({})", shown.interval);
             } else if cell.status.is_none() && is_uncertain(figure, value) {

@@ -10,7 +10,7 @@ use edgelag_scenario::text::escape;
 use super::DecidedRun;
 use super::names::{series_name, setting_name, with_space_before_unit};
 use super::text::list;
-use crate::text::numbers::{amount_with, interval, limit, range};
+use crate::text::numbers::{amount_with, limit, range};
 
 /// Of more solutions, only the table has the worst ones.
 const MAX_SOLUTIONS: usize = 6;
@@ -378,7 +378,7 @@ pub(super) fn check_in_words(run: &DecidedRun, case: usize, check: &Check) -> St
         (Some((low, high)), Status::Inconclusive) => {
             format!("95% CI {}; ", range(&precisely(low), &precisely(high)))
         }
-        _ => match interval(figure, value).as_str() {
+        _ => match run.interval_text(figure, value).as_str() {
             "" => String::new(),
             interval => format!("95% CI {interval}; "),
         },

@@ -82,15 +82,23 @@ pub fn has_wide_interval(figure: Figure, estimate: &Estimate) -> bool {
 
 /// The interval of a value, such as `24–26%`; empty if it is unknown or within rounding.
 pub fn interval(figure: Figure, value: &FigureValue) -> String {
+    interval_with(figure, value, 0)
+}
+
+/// An [`interval`] with more digits.
+pub(crate) fn interval_with(figure: Figure, value: &FigureValue, extra_digits: u8) -> String {
     let Some((low, high)) = value.estimate.interval else {
         return String::new();
     };
-    let low = amount(figure, low.max(0.0));
-    if value.is_at_least || figure.is_maximum() || high.is_infinite() || low == amount(figure, high)
-    {
+    if value.is_at_least || figure.is_maximum() || high.is_infinite() {
         return String::new();
     }
-    range(&low, &amount(figure, high))
+
+    let [low, high] = [low.max(0.0), high].map(|it| amount_with(figure, it, extra_digits));
+    if low == high {
+        return String::new();
+    }
+    range(&low, &high)
 }
 
 /// Two values with their unit once, such as `243–253 ms`; only one if they read the same.
