@@ -568,3 +568,15 @@ fn a_single_case_states_its_objective() {
         "{summary:#?}"
     );
 }
+
+#[test]
+fn junit_has_an_error_if_the_objective_is_unknown() {
+    let scenario = indoc! {"
+        trials = 2
+        namespace.kv = { keys = 1, replicas = ['IAD'] }
+        client.users = { at = 'SIN', reads = '1/s', timeout = '1ms' }"};
+    let folder = Folder::empty().file("s.toml", scenario);
+    let command = "run s.toml --vary reads=1/s,2/s --minimize read.p99 --format junit";
+    let text = folder.edgelag(command).run().exits(3).stdout();
+    assert!(text.contains(r#"errors="1""#), "{text}");
+}

@@ -46,6 +46,19 @@ pub(crate) fn junit(run: &DecidedRun) -> String {
         }
     }
 
+    // An objective or a search can be inconclusive although no threshold is.
+    let summary = RunSummary::new(run, Extent::Usual);
+    if let Some(status) = run.decision.outcome.filter(|&it| it != Status::Pass)
+        && tests.iter().all(|test| test.status != status)
+    {
+        tests.push(Test {
+            class: escape(name),
+            name: "objective".to_owned(),
+            status,
+            message: summary.lines.join("; "),
+        });
+    }
+
     let partial = run.partial_notice();
     let with_status = |status| tests.iter().filter(|test| test.status == status).count();
     let count = tests.len() + usize::from(partial.is_some());
@@ -65,7 +78,7 @@ pub(crate) fn junit(run: &DecidedRun) -> String {
                     "\n"
                 }
                 @for test in &tests { (test.to_markup()) "\n" }
-                system-out { "\n" (RunSummary::new(run, Extent::Usual).to_text(&[])) }
+                system-out { "\n" (summary.to_text(&[])) }
                 "\n"
             }
             "\n"
