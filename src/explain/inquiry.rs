@@ -28,6 +28,9 @@ impl<'a> Inquiry<'a> {
         name: &'a str,
         query: &'a WhyQuery,
     ) -> Result<Inquiry<'a>, WhyError> {
+        if scenario.placements.as_ref().is_some_and(|it| it.tried == 0) {
+            return Err(WhyError::OpenPlacement);
+        }
         Ok(Inquiry {
             scenario,
             name,

@@ -15,6 +15,9 @@ use super::assessment::Assessment;
 
 /// The best placements that become the cases of the run.
 const FINALISTS: usize = 8;
+/// Those may all have passed their one trial by luck. So the run also gets the best ones that used at
+/// most these shares of their limits; for 0, the one that used the least.
+const SAFER_SHARES: [f64; 4] = [0.97, 0.9, 0.75, 0.0];
 
 /// A search for the best placement, between its steps.
 #[derive(Debug)]
@@ -26,8 +29,8 @@ pub struct PlacementSearch {
 /// How a placement has fared in one trial. Lower is better.
 #[derive(Clone, Copy, Debug)]
 struct Score {
-    /// How much of its tightest limit it uses, but at least 1: within the limits, only `cost` counts.
-    excess: f64,
+    /// How much of its tightest limit it uses.
+    used: f64,
     cost: f64,
 }
 
@@ -41,13 +44,14 @@ impl Score {
         let objective = assessment.objective_definition.as_ref();
         let cost = objective.zip(assessment.objective_value());
         Score {
-            excess: used.max(1.0),
+            used,
             cost: cost.map_or(f64::INFINITY, |(it, value)| it.cost(value.value())),
         }
     }
 
-    fn compare(&self, other: &Score) -> Ordering {
-        let by_excess = self.excess.total_cmp(&other.excess);
+    /// Up to the `allowed` share of the limits, only the cost counts.
+    fn compare(&self, other: &Score, allowed: f64) -> Ordering {
+        let by_excess = self.used.max(allowed).total_cmp(&other.used.max(allowed));
         by_excess.then(self.cost.total_cmp(&other.cost))
     }
 }
@@ -72,7 +76,9 @@ impl PlacementSearch {
 
         let mut placements = vec![self.placements.first()];
         if !self.tried.is_empty() {
-            let moves = self.ranked().cartesian_product(0..self.placements.choose);
+            let moves = self
+                .ranked(1.0)
+                .cartesian_product(0..self.placements.choose);
             let mut steps = moves.map(|(from, replica)| self.untried_moves(from, replica));
             placements = steps.find(|step| !step.is_empty())?;
         }
@@ -92,10 +98,13 @@ impl PlacementSearch {
                 .iter()
                 .flat_map(|axis| axis.indices.iter().zip(assessments));
             let own = cases.filter(|&(&index, _)| index == position);
-            let worst = own.map(|(_, it)| Score::new(it)).max_by(Score::compare);
+            let worst = own.map(|(_, it)| Score::new(it)).reduce(|a, b| Score {
+                used: a.used.max(b.used),
+                cost: a.cost.max(b.cost),
+            });
 
             let unknown = Score {
-                excess: f64::INFINITY,
+                used: f64::INFINITY,
                 cost: f64::INFINITY,
             };
             self.tried.insert(placement, worst.unwrap_or(unknown));
@@ -104,14 +113,19 @@ impl PlacementSearch {
 
     /// The best placements so far.
     pub fn finalists(&self) -> Shortlist {
+        let best = self.ranked(1.0).take(FINALISTS);
+        let safer = SAFER_SHARES.iter().filter_map(|&it| self.ranked(it).next());
         Shortlist {
-            placements: self.ranked().take(FINALISTS).cloned().collect(),
+            placements: best.chain(safer).unique().cloned().collect(),
             tried: self.tried.len(),
         }
     }
 
-    fn ranked(&self) -> impl Iterator<Item = &Vec<usize>> {
-        let sorted = self.tried.iter().sorted_by(|(_, a), (_, b)| a.compare(b));
+    fn ranked(&self, allowed: f64) -> impl Iterator<Item = &Vec<usize>> {
+        let sorted = self
+            .tried
+            .iter()
+            .sorted_by(|(_, a), (_, b)| a.compare(b, allowed));
         sorted.map(|(placement, _)| placement)
     }
 

@@ -38,6 +38,9 @@ pub enum WhyError {
         /// The names that the scenario has.
         known: Vec<String>,
     },
+    /// The scenario searches for a placement, which only a run does.
+    #[error("the locations of the replicas have not been chosen yet")]
+    OpenPlacement,
     /// The case has fewer trials.
     #[error(
         "trial {trial} does not exist: the scenario has {}, numbered from 0",
@@ -146,6 +149,7 @@ impl WhyError {
                 ..
             } if known.is_empty() => "no client of this scenario has `steps`",
             WhyError::UnknownName { name, known, .. } => return Some(similar_or_all(name, known)),
+            WhyError::OpenPlacement => "run the scenario first, and then name its results folder",
             WhyError::AmbiguousKey { .. } => "select one of them with --namespace",
             WhyError::InvalidTime {
                 suggests_trace: true,
