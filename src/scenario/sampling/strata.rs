@@ -19,8 +19,9 @@ use super::periods::Schedule;
 const MIN_STRATA: u32 = 64;
 /// The thinned reads of a hot key take this share of the operations of a trial.
 const SHARE_OF_A_HOT_KEY: f64 = 1.0 / 200.0;
-/// If there are few keys, their thinned reads take this share together.
-const SHARE_OF_ALL_KEYS: f64 = 0.5;
+/// If there are few keys, their thinned reads take this share together. It must be well below the
+/// half that a schedule may take, or none with thinned reads would be affordable.
+const SHARE_OF_ALL_KEYS: f64 = 0.25;
 /// Thinning leaves at least this many reads for each entry of a cache, since its fetch is
 /// simulated anyway.
 const READS_OF_AN_ENTRY: f64 = 2.0;
@@ -85,7 +86,10 @@ impl Allocation {
     ) -> Allocation {
         let stores = Store::of_case(case, schedule);
 
-        let item_counts = demands.groups.iter().map(|it| f64::from(it.item_count));
+        let item_counts = demands
+            .group_of
+            .iter()
+            .map(|&it| f64::from(demands.groups[it].item_count));
         let share_of_a_key = SHARE_OF_A_HOT_KEY.max(SHARE_OF_ALL_KEYS / item_counts.sum::<f64>());
         let affordable_reads = share_of_a_key * operations / schedule.simulated_seconds;
 
