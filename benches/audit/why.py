@@ -17,9 +17,8 @@ import tempfile
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from questions import draw
-
 from audit import TARGET
+from questions import draw
 
 RIGHT = "purge on each write"
 MIN_RIGHT = 0.9

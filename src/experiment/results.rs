@@ -8,7 +8,7 @@ use edgelag_model::case::Case;
 use edgelag_scenario::Scenario;
 use edgelag_sim::Execution;
 
-use crate::curves::{Curves, FlowCurve, curves, flow_curves};
+use crate::curves::{Curves, curves};
 use crate::decision::assessment::Assessment;
 use crate::decision::candidate::CaseResults;
 use crate::decision::checks::Check;
@@ -27,8 +27,6 @@ pub struct Results {
     pub summary: Summary,
     /// The curves, by case and namespace.
     pub curves: Vec<Curves>,
-    /// The curves of flows, by case, client and step.
-    pub flow_curves: Vec<FlowCurve>,
     /// The faults, by case and namespace.
     pub faults: Vec<Faults>,
     /// How each case does against its goals, in the order of `case_runs`.
@@ -111,7 +109,6 @@ impl Results {
             case_runs: vec![CaseRun::of(outcome)],
             summary,
             curves,
-            flow_curves: flow_curves(known),
             faults: Faults::of(known),
             assessments: vec![Assessment::new(outcome)],
         }
@@ -132,7 +129,6 @@ impl Results {
         self.case_runs.extend(more.case_runs);
         self.summary.append(more.summary);
         self.curves.extend(more.curves);
-        self.flow_curves.extend(more.flow_curves);
         self.faults.extend(more.faults);
         self.assessments.extend(more.assessments);
     }

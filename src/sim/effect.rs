@@ -8,7 +8,6 @@ use edgelag_model::cache::Snapshot;
 use edgelag_model::replication::{Applied, Position};
 
 use crate::event::{CacheId, FetchId, FlowId, OpId, Requester, Waiter};
-use crate::flow::checker::Miss;
 use crate::oracle::AnswerSource;
 use crate::request_record::{HistoryIx, WriteTags};
 use crate::requests::{CommittedWrite, Probe, Request, StartedWrite};
@@ -49,7 +48,6 @@ pub(crate) enum Effect {
     Issued(NamespaceIx, StartedWrite, Option<Box<WriteTags>>),
     Applied(NamespaceIx, Applied),
     Committed(Commit),
-    FlowMissed(Box<Miss>),
 }
 
 /// A read that no cache has served.

@@ -212,9 +212,6 @@ pub(crate) enum ObserverEvent {
     /// Checks whether a location would serve a followed write. `reader` is an index into the
     /// observed locations.
     CheckVisibility { write: FollowedWriteId, reader: u16 },
-    /// Checks whether a location would serve the versions that flows have missed there, by the
-    /// index of their watch.
-    CheckMissed(u32),
     /// Starts the hypothetical reads of a [`Question`](crate::Question).
     AskQuestion,
 }

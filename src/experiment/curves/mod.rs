@@ -2,7 +2,6 @@
 //! locations and, with fewer points, for each location.
 
 mod causes;
-mod flows;
 mod grid;
 mod latency;
 mod latency_classes;
@@ -20,8 +19,6 @@ use edgelag_stats::Estimate;
 use crate::scope::Scope;
 use crate::trials::phases::phase_trials;
 use crate::trials::{CaseTrials, EffectiveSample, per_trial};
-pub(crate) use flows::flow_curves;
-pub use flows::{FlowCurve, StepTime};
 pub use latency_classes::LatencyClass;
 use propagation::Propagation;
 

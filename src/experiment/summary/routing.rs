@@ -8,7 +8,7 @@ use edgelag_sim::counters::LocationTally;
 use super::scope_table::{NANOS_PER_SECOND, ScopeTable};
 use crate::trials::per_trial;
 
-/// Adds both shares, also if they cannot be above 0, so that a remedy can be compared with the case
+/// Adds both shares, also if they cannot be above 0, so that a fix can be compared with the case
 /// without it.
 pub(super) fn add_routing(table: &mut ScopeTable, index: NamespaceIx, tallies: &[&LocationTally]) {
     let case = table.case();

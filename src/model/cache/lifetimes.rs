@@ -37,11 +37,6 @@ pub struct Lifetimes<'a> {
     pub is_capped: bool,
     /// Whether the time that a value spent in the tiers behind counts against its TTL.
     pub counts_from_origin: bool,
-    /// Whether a refresh by the tier in front also refreshes this tier.
-    pub is_refreshed_by_front: bool,
-    /// The shortest time between two successful fetches of a key by one cache. With polling, all
-    /// gaps have this length. `None` if a fetch can happen at any time.
-    pub(crate) min_fetch_gap: Option<Span>,
     /// The longest time that an entry stays fresh without requests, which caps the tier in front.
     pub(super) cap_for_front: TtlCap,
 }
@@ -58,15 +53,16 @@ impl TierSpec {
             ttl_from,
             negative,
             negative_ttl,
-            coalesce,
-            refresh_ahead,
             refresh_every,
             stale_while_revalidate,
             stale_if_error,
-            ref capacity,
-            ref purge,
-            refresh_with_edge,
+            // These can only replace or end an entry early.
+            refresh_ahead: _,
+            refresh_with_edge: _,
+            capacity: _,
+            purge: _,
             // These decide how long a request takes.
+            coalesce: _,
             service: _,
             servers: _,
             queue: _,
@@ -100,18 +96,6 @@ impl TierSpec {
             },
         };
 
-        let may_end_early =
-            purge.is_some() || capacity.is_some() || ttl.is_random() || counts_from_origin;
-        let until_refresh = mean_fresh.min(max_not_found) - refresh_ahead;
-        let min_fetch_gap = if may_end_early || !negative || !coalesce {
-            None
-        } else if let Some(interval) = refresh_every {
-            // If an entry can end between two polls, a miss can come at any time.
-            (sliding_ttl.is_none() && interval < until_refresh).then_some(interval)
-        } else {
-            Some(until_refresh.min(until_idle))
-        };
-
         Lifetimes {
             mean_fresh,
             mean_uncapped: ttl.mean,
@@ -124,8 +108,6 @@ impl TierSpec {
             random_ttl: ttl.is_random().then_some(ttl),
             is_capped: ttl_capped,
             counts_from_origin,
-            is_refreshed_by_front: refresh_with_edge,
-            min_fetch_gap,
             cap_for_front,
         }
     }

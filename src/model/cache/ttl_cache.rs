@@ -152,7 +152,7 @@ impl<F: Copy + PartialEq> Cache<F> {
 
     /// Whether any fetch of a key is in progress, joinable or not.
     #[inline]
-    pub fn is_fetching(&self, key: KeyId) -> bool {
+    fn is_fetching(&self, key: KeyId) -> bool {
         self.fetches.get(key).is_some()
     }
 

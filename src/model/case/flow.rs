@@ -235,13 +235,4 @@ impl Case {
             None => population,
         }
     }
-
-    /// Whether users read what they have just written from this namespace.
-    pub fn reads_own_writes(&self, namespace: NamespaceIx) -> bool {
-        self.clients(namespace).any(|clients| {
-            let step = clients.step;
-            clients.operations_per_second() > 0.0
-                && step.is_some_and(|step| self.flows[step.flow].requires_own_write(step.index))
-        })
-    }
 }

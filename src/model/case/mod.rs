@@ -21,7 +21,6 @@ mod needs;
 mod peaks;
 mod phase_times;
 mod population;
-mod renewal;
 mod rounds;
 mod routing;
 mod sample;

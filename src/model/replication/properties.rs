@@ -6,7 +6,7 @@
 use edgelag_base::dist::Dist;
 use edgelag_base::{KeyId, LocationIx, ReplicaIx, Span};
 
-use super::bounds::{Bounds, WhoWaits};
+use super::bounds::Bounds;
 use super::contacts::ContactsSpec;
 use super::fan_out::{PollTimer, Propagator};
 use super::gossip;
@@ -432,11 +432,5 @@ impl Policy {
     #[inline]
     pub fn max_age(&self) -> Option<Span> {
         self.bounds()?.age
-    }
-
-    /// Whether a follower that exceeds its bounds sends reads to the leader.
-    pub(crate) fn redirects_reads(&self) -> bool {
-        let bounds = self.bounds();
-        bounds.is_some_and(|bounds| bounds.waits == WhoWaits::Nobody)
     }
 }

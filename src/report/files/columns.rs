@@ -180,27 +180,6 @@ pub static TABLES: &[TableFile] = &[
         ],
     },
     TableFile {
-        name: "flow_times.csv",
-        about: "How long to keep or to wait: the share of broken flows if one time of a step \
-                changes. Written if any flow needed such a time.",
-        groups: &[
-            SCENARIO,
-            CASE,
-            &column("client", "Client with `steps`"),
-            &column("step", "Step, counted from 1"),
-            &column(
-                "time",
-                "`keep`, or `further_wait`: how much later than now its last attempt begins",
-            ),
-            &column("t_s", "Value of that time in seconds"),
-            &column(
-                "flow_failures",
-                "Share of flows that then break, for any cause, 0 to 1",
-            ),
-            SAMPLE,
-        ],
-    },
-    TableFile {
         name: "timeline.csv",
         about: "Metrics by slice of simulated time.",
         groups: &[

@@ -88,22 +88,6 @@ pub(super) fn causes(report: &Report) -> CsvTable {
     table
 }
 
-pub(super) fn flow_times(report: &Report) -> CsvTable {
-    let mut table = CsvTable::new("flow_times.csv");
-    for curve in &report.flow_curves {
-        for point in &curve.points {
-            let line = Line::of_case(report.scenario, &curve.case)
-                .name(&curve.client)
-                .plain(curve.step + 1)
-                .plain(curve.time.name())
-                .plain(csv_instant(point.at))
-                .estimate(&point.estimate, csv_number);
-            table.add(line);
-        }
-    }
-    table
-}
-
 /// The timelines of namespaces, then those of servers.
 pub(super) fn timeline(report: &Report) -> CsvTable {
     let mut table = CsvTable::new("timeline.csv");

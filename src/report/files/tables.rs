@@ -10,7 +10,7 @@ use crate::contents::{Report, ResultFile};
 use crate::text::format::csv_number;
 
 /// In the order in which they are listed.
-const WRITERS: [fn(&Report) -> CsvTable; 12] = [
+const WRITERS: [fn(&Report) -> CsvTable; 11] = [
     summary,
     goals::table,
     comparison,
@@ -19,7 +19,6 @@ const WRITERS: [fn(&Report) -> CsvTable; 12] = [
     curves::staleness,
     curves::visibility,
     curves::causes,
-    curves::flow_times,
     curves::timeline,
     faults::intervals,
     faults::recoveries,

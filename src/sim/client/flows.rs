@@ -15,7 +15,7 @@ use crate::client::arrivals::OperationSampler;
 use crate::client::retries::backoff;
 use crate::effect::Effect;
 use crate::event::{ClientEvent, ClosedLoopId, FlowId};
-use crate::flow::checker::{FlowChecker, Found, Miss, MissedKey};
+use crate::flow::checker::{FlowChecker, Found};
 use crate::flow::{Attempt, EndedPart, RunningFlow, StepRequest};
 use crate::priority;
 use crate::request_record::{PartOfChange, PartOfStep, stream_of_key};
@@ -27,8 +27,8 @@ use crate::trial::streams::Purpose;
 /// What the reads of an attempt have found, over all its keys.
 #[derive(Default)]
 struct Findings {
-    /// The keys whose version was too old.
-    missed: Vec<MissedKey>,
+    /// Whether any version was too old.
+    is_too_old: bool,
     /// The longest time for which a required version had been replaced, if any was.
     keep_needed: Option<Span>,
 }
@@ -237,40 +237,20 @@ impl ClientHandler<'_, '_> {
     fn judge_step(&mut self, id: FlowId, parts: &[EndedPart]) {
         let (flow, step) = self.spec_of(id);
         let findings = self.compare_answers(id, parts);
-        let running = &self.clients.flows.running[id];
-        let flow_index = running.flow;
-        let index = running.step();
-        let weight = running.weight;
+        let index = self.clients.flows.running[id].step();
 
         // Waiting does not bring back a version that is gone.
         let keep = step.requirement.and_then(|requirement| requirement.keep);
         let is_gone = findings.keep_needed.is_some_and(|age| Some(age) >= keep);
-        if !is_gone && !findings.missed.is_empty() && self.repeat_step(id) {
+        if !is_gone && findings.is_too_old && self.repeat_step(id) {
             return;
-        }
-
-        if let Some(age) = findings.keep_needed {
-            let tally = &mut self.clients.flows.tallies[flow_index].steps[index];
-            tally.keep_needed.record_times(age.as_nanos(), weight);
         }
 
         if is_gone {
             self.end_flow(id, Some(Break::TooNew));
-        } else if findings.missed.is_empty() {
+        } else if !findings.is_too_old {
             self.take_next_step(id, parts);
         } else {
-            if weight > 0 {
-                let attempt = &self.clients.flows.running[id].attempt;
-                let miss = Miss {
-                    flow: flow_index,
-                    step: index,
-                    location: attempt.location,
-                    began: attempt.at,
-                    weight,
-                    keys: findings.missed,
-                };
-                self.effects.emit(Effect::FlowMissed(Box::new(miss)));
-            }
             let cause = if flow.requires_own_write(index) {
                 Break::ReadYourWrites
             } else {
@@ -290,15 +270,13 @@ impl ClientHandler<'_, '_> {
 
         let running = &self.clients.flows.running[id];
         for EndedPart { nth, response } in parts {
-            let operation = &response.operation;
             let Some(wanted) = self.checker().wanted(running, *nth) else {
                 continue;
             };
 
             let found = self.checker().compare_answer(response, wanted);
             if found == Found::Older {
-                let key = operation.key;
-                findings.missed.push(MissedKey { key, wanted });
+                findings.is_too_old = true;
             } else if found == Found::Newer && requirement.keep.is_some() {
                 let age = self.checker().time_since_replaced(response, wanted, step);
                 findings.keep_needed = findings.keep_needed.max(Some(age));

@@ -1,4 +1,4 @@
-//! How the flows of one client ended, and which times would have saved those that broke.
+//! How the flows of one client ended.
 
 use serde::{Deserialize, Serialize};
 
@@ -56,38 +56,14 @@ impl FlowOutcomes {
     }
 }
 
-/// What happened to flows at one of their steps. Times are in nanoseconds.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+/// What happened to flows at one of their steps.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct StepTally {
     /// Flows that broke at this step, in the order of [`Break::ALL`].
     pub broken: [u64; Break::ALL.len()],
-    /// For each flow that required one version and found a newer one: how long before that its
-    /// version had been replaced. It breaks unless `keep` is longer.
-    pub keep_needed: Histogram,
-    /// For each flow that broke because it found too old a version: the time from the begin of its
-    /// last attempt until its location returned no such version any more.
-    pub wait_needed: Histogram,
-    /// The flows that found too old a version, and for which that time is not known.
-    pub wait_unknown: u64,
 }
 
-merge_fields!(StepTally {
-    broken,
-    keep_needed,
-    wait_needed,
-    wait_unknown
-});
-
-impl Default for StepTally {
-    fn default() -> StepTally {
-        StepTally {
-            broken: [0; Break::ALL.len()],
-            keep_needed: Histogram::new(Resolution::Fine),
-            wait_needed: Histogram::new(Resolution::Fine),
-            wait_unknown: 0,
-        }
-    }
-}
+merge_fields!(StepTally { broken });
 
 impl FlowTally {
     /// An empty tally for each flow of a case.
@@ -177,13 +153,8 @@ impl FlowTally {
 
     /// Whether `other` has the same dimensions, so that both tallies can be combined.
     pub(super) fn is_compatible_with(&self, other: &FlowTally) -> bool {
-        let is_valid = |times: &Histogram| times.is_valid_for(Resolution::Fine);
         self.locations.len() == other.locations.len()
             && self.steps.len() == other.steps.len()
-            && is_valid(&self.time)
-            && self
-                .steps
-                .iter()
-                .all(|step| is_valid(&step.keep_needed) && is_valid(&step.wait_needed))
+            && self.time.is_valid_for(Resolution::Fine)
     }
 }

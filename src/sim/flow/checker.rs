@@ -1,6 +1,6 @@
 //! Whether the reads of a step have found the versions that their flow requires.
 
-use edgelag_base::{FlowIx, KeyId, LocationIx, NamespaceIx, Span, Time, Version};
+use edgelag_base::{KeyId, NamespaceIx, Span, Time, Version};
 use edgelag_model::case::{Case, FlowStep};
 
 use super::changes::Changes;
@@ -25,28 +25,6 @@ pub(crate) enum Found {
     Older,
     Same,
     Newer,
-}
-
-/// The last attempt of a measured flow that broke because it found too old a version.
-#[derive(Debug)]
-pub(crate) struct Miss {
-    pub(crate) flow: FlowIx,
-    /// The position of its step.
-    pub(crate) step: usize,
-    pub(crate) location: LocationIx,
-    /// When the attempt began.
-    pub(crate) began: Time,
-    /// How many flows it stands for.
-    pub(crate) weight: u64,
-    /// At least one.
-    pub(crate) keys: Vec<MissedKey>,
-}
-
-/// A key of which a read has found too old a version.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct MissedKey {
-    pub(crate) key: KeyId,
-    pub(crate) wanted: Wanted,
 }
 
 /// Compares the versions that reads find with those that flows require.
@@ -129,7 +107,7 @@ impl FlowChecker<'_> {
 
     /// Compares a version of a key with what is wanted.
     #[inline]
-    pub(crate) fn compare_version(
+    fn compare_version(
         &self,
         namespace: NamespaceIx,
         key: KeyId,

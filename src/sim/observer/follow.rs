@@ -40,8 +40,6 @@ impl Observers {
 
     /// Handles a version that a replica has received.
     pub(crate) fn applied(&mut self, view: &View, namespace: NamespaceIx, applied: &Applied) {
-        self.missed_key_changes(view, namespace, applied.key, |_| true);
-
         let state = &view.groups[namespace];
         self.followed_writes[namespace].reopen(applied.key, applied.held, state);
 
@@ -166,7 +164,7 @@ impl Observers {
 
     /// Keeps the windows of the writes that a fetch has missed open for as long as reads could join it.
     #[inline]
-    pub(super) fn extend_windows(&mut self, view: &View, delivery: FetchDelivery) {
+    pub(crate) fn extend_windows(&mut self, view: &View, delivery: FetchDelivery) {
         let FetchDelivery {
             cache,
             key,
@@ -186,8 +184,6 @@ impl Observers {
     /// Schedules checks of all locations after a fault or a change of membership: caches may be
     /// empty, locations may read other replicas, and replicas may have lost their disks.
     pub(crate) fn faults_change(&mut self, view: &View, namespace: NamespaceIx) {
-        self.all_missed_keys_change(view, namespace);
-
         let followed_writes = &mut self.followed_writes[namespace];
         followed_writes.update_all(&view.groups[namespace], view.context.now());
 

@@ -1,6 +1,5 @@
 //! Observers measure a trial without influencing it. They probe whether writes are visible, follow
-//! how writes spread, measure how long broken flows would have had to wait, and answer what a read
-//! of a key would return.
+//! how writes spread, and answer what a read of a key would return.
 //!
 //! Observers get only a read-only [`View`], so the compiler guarantees that they change no replica,
 //! cache, queue, quota, budget or count. They keep their own state and counts, and schedule only
@@ -10,7 +9,6 @@
 mod follow;
 pub(crate) mod followed_writes;
 pub(crate) mod isolated;
-mod missed_versions;
 mod probe;
 mod propagation;
 mod round_trips;
@@ -25,16 +23,14 @@ use edgelag_model::case::{CacheGroup, Case};
 use crate::cache::tiers::Tiers;
 use crate::context::Context;
 use crate::counters::{Merge, NamespaceTally, Observations};
-use crate::effect::{Effect, Effects, FetchDelivery};
+use crate::effect::{Effect, Effects};
 use crate::event::{CacheId, Event, ObserverEvent, ProbedWriteId};
-use crate::flow::checker::FlowChecker;
 use crate::group::ReplicaGroup;
 use crate::priority;
 use crate::requests::{Probe, ProbeKind};
 use crate::trial::{Part, Trial};
 use crate::write_log::{LoggedEvent, ScheduledEvent};
 use followed_writes::FollowedWrites;
-use missed_versions::MissedVersions;
 use probe::ProbedWrite;
 
 pub(crate) use followed_writes::{FollowedWrite, ServedSince};
@@ -48,7 +44,6 @@ pub(crate) struct Observers {
     probed_writes: Vec<ProbedWrite>,
     /// The followed writes of each namespace.
     followed_writes: Vec<FollowedWrites>,
-    missed: MissedVersions,
     /// The question of [`ask`](crate::ask), if that runs the trial.
     question: Option<Question>,
     /// The answers to it that have arrived.
@@ -102,13 +97,13 @@ impl ObservedWrites {
 }
 
 impl Observers {
-    /// Creates the observers of a case; `None` if it observes neither writes nor flows.
+    /// Creates the observers of a case; `None` if it observes no writes.
     pub(crate) fn new(case: &Case, part: Part) -> Option<Box<Observers>> {
         let observes_writes = case.namespaces.iter().any(|namespace| {
             let plan = &namespace.visibility;
             plan.probed_share != Probability::ZERO || plan.followed_share != Probability::ZERO
         });
-        if !observes_writes && case.flows.is_empty() {
+        if !observes_writes {
             return None;
         }
 
@@ -130,10 +125,7 @@ impl Observers {
 
     /// Observers that watch no location yet.
     pub(crate) fn idle(case: &Case) -> Observers {
-        let mut observers = Observers {
-            missed: MissedVersions::new(case),
-            ..Observers::default()
-        };
+        let mut observers = Observers::default();
         for _ in &case.namespaces {
             let tally = NamespaceTally::new(case.locations.len(), [].into_iter(), case.duration);
             observers.tallies.push(tally);
@@ -178,16 +170,8 @@ impl Observers {
         let spec = view.groups[cache.namespace].spec;
         let is_served =
             |reader| CacheGroup::serving(spec, cache.tier, cache.location).serves(spec, reader);
-        self.missed_key_changes(view, cache.namespace, key, is_served);
         self.unsettle(view, cache, key, is_served);
         self.serving_changed(view, cache.namespace, key, is_served);
-    }
-
-    /// Extends the staleness windows and waits that an old version from a fetch has outlasted.
-    #[inline]
-    pub(crate) fn fetch_delivered(&mut self, view: &View, delivery: FetchDelivery) {
-        self.extend_windows(view, delivery);
-        self.extend_waits(view, delivery);
     }
 
     pub(crate) fn handle_event(&mut self, view: &View, event: ObserverEvent) {
@@ -197,7 +181,6 @@ impl Observers {
             ObserverEvent::CheckVisibility { write, reader } => {
                 self.check_visibility(view, write, reader);
             }
-            ObserverEvent::CheckMissed(watch) => self.check_missed(view, watch as usize),
             ObserverEvent::AskQuestion => self.send_question(view),
         }
     }
@@ -256,8 +239,6 @@ impl Observers {
 
     /// Adds the observers' counts to the observations at the end of a trial.
     pub(crate) fn report(mut self, trial: &Trial, observations: &mut Observations) {
-        observations.flows.merge(&self.missed.into_tallies(trial));
-
         for (index, tally) in self.tallies.iter_mut().enumerate() {
             for (_, followed) in &self.followed_writes[index].writes {
                 let namespace = &trial.case.namespaces[index];
@@ -275,5 +256,4 @@ pub(crate) struct View<'w> {
     pub(crate) context: &'w Context<'w>,
     pub(crate) groups: &'w [ReplicaGroup<'w>],
     pub(crate) tiers: &'w [Tiers<'w>],
-    pub(crate) flows: FlowChecker<'w>,
 }

@@ -1,5 +1,5 @@
-//! Whether a location could return an older version than a write, or than a flow requires,
-//! according to the present content of its caches and the replicas.
+//! Whether a location could return an older version than a write, according to the present content
+//! of its caches and the replicas.
 
 use edgelag_base::{KeyId, LocationIx, NamespaceIx, ReplicaIx, Span, Time, Version};
 use edgelag_model::cache::{Action, Demand, Tier};
@@ -12,7 +12,6 @@ use edgelag_model::replication::{
 
 use super::View;
 use crate::event::CacheId;
-use crate::flow::checker::{Found, Wanted};
 use crate::group::ReplicaGroup;
 use crate::requests::StartedWrite;
 use crate::trial::detours::Detour;
@@ -45,21 +44,7 @@ impl Serving {
     }
 }
 
-/// A read of a flow that requires a version.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct RequiringRead {
-    pub(super) namespace: NamespaceIx,
-    pub(super) key: KeyId,
-    pub(super) location: LocationIx,
-    /// Whether it names the version, so that no cache answers with an older one.
-    pub(super) by_version: bool,
-}
-
 /// What the caches of one tier on the way of a read hold.
-#[expect(
-    clippy::struct_excessive_bools,
-    reason = "they are independent, because a tier has several caches"
-)]
 struct TierContent {
     /// Whether one of them has no entry to answer from, and would pass the read on.
     passes_on: bool,
@@ -67,8 +52,6 @@ struct TierContent {
     answers_old: bool,
     /// Whether one of them has an expired older version that it serves if its fetch fails.
     falls_back_to_old: bool,
-    /// Whether one of them waits for a fetch, which may bring an older version.
-    is_fetching: bool,
     next_expiry: Time,
 }
 
@@ -78,7 +61,6 @@ impl TierContent {
         passes_on: true,
         answers_old: false,
         falls_back_to_old: false,
-        is_fetching: false,
         next_expiry: Time::NEVER,
     };
 
@@ -126,10 +108,6 @@ impl CacheContents {
         self.tiers.iter().all(TierContent::is_settled)
     }
 
-    fn are_fetching(&self) -> bool {
-        self.tiers.iter().any(|tier| tier.is_fetching)
-    }
-
     fn next_expiry(&self) -> Time {
         let expiries = self.tiers.iter().map(|tier| tier.next_expiry);
         expiries.fold(Time::NEVER, Time::min)
@@ -150,7 +128,7 @@ struct Inspection<'w> {
     namespace: &'w ReplicaGroup<'w>,
     location: LocationIx,
     key: KeyId,
-    wanted: Wanted,
+    wanted: Version,
     now: Time,
 }
 
@@ -186,7 +164,7 @@ impl View<'_> {
             namespace: &self.groups[namespace],
             location,
             key: write.key,
-            wanted: Wanted::Version(write.version),
+            wanted: write.version,
             now: self.context.now(),
         };
 
@@ -201,61 +179,11 @@ impl View<'_> {
         serving.fresh |= self.context.is_closed(namespace, location);
         serving
     }
-
-    /// Whether a read of a flow that starts now is sure to find what it wants.
-    ///
-    /// This is stricter than [`View::would_serve`], because people choose their waits by it. It
-    /// does not suffice that the read would fail, or that a
-    /// cache hides replicas that are behind.
-    pub(super) fn would_satisfy(&self, read: RequiringRead, wanted: Wanted) -> Serving {
-        let RequiringRead {
-            namespace,
-            key,
-            location,
-            by_version,
-        } = read;
-        let inspection = Inspection {
-            view: self,
-            namespace: &self.groups[namespace],
-            location,
-            key,
-            wanted,
-            now: self.context.now(),
-        };
-
-        let upper = if by_version {
-            None
-        } else {
-            self.context.upper_to_ask(namespace, location)
-        };
-        let (answer, deadline) = inspection.answer_of_store(upper.unwrap_or(location));
-        let is_stored =
-            answer == WorstAnswer::Fresh && !self.context.is_closed(namespace, location);
-        if is_stored && !by_version {
-            let caches = inspection.cache_contents(upper.is_some());
-            let mut serving = inspection.through_caches(answer, &caches);
-            // A settled flow is forgotten, so it has to wait for what the fetches bring.
-            serving.settled &= !caches.are_fetching();
-            return serving;
-        }
-
-        Serving {
-            fresh: is_stored,
-            settled: is_stored,
-            next_expiry: deadline,
-            awaits_replicas: true,
-        }
-    }
 }
 
 impl<'w> Inspection<'w> {
     fn is_old(&self, held: Version) -> bool {
-        let namespace = self.namespace.index;
-        let found = self
-            .view
-            .flows
-            .compare_version(namespace, self.key, held, self.wanted);
-        found == Found::Older
+        held.number() != self.wanted.number() && !self.namespace.sees(self.key, held, self.wanted)
     }
 
     fn may_take(&self, detour: Detour) -> bool {
@@ -346,7 +274,6 @@ impl<'w> Inspection<'w> {
         for id in tiers.serving(tier, self.location) {
             let cache = tiers.get(id);
             let decision = cache.decide(self.key, Demand::Any, self.now);
-            content.is_fetching |= cache.is_fetching(self.key);
             content.next_expiry = content.next_expiry.min(decision.holds_until);
 
             let is_old = decision
@@ -514,12 +441,8 @@ impl<'w> Inspection<'w> {
 
     /// When the wanted write has been in the log for this time; `None` if it is not in the log.
     fn reaches_age(&self, age: Span) -> Option<Time> {
-        let version = match self.wanted {
-            Wanted::Version(version) => version,
-            Wanted::Change(..) => self.view.flows.oldest_sufficient(self.wanted)?,
-        };
         let log = self.namespace.replicas.log()?;
-        Some(log.time_of(self.key, version)? + age)
+        Some(log.time_of(self.key, self.wanted)? + age)
     }
 
     fn holds_old(&self, replica: ReplicaIx) -> bool {

@@ -9,7 +9,6 @@ use crate::change_streams::{Change, stream_of_change};
 use crate::client::ClientHandler;
 use crate::effect::{Commit, Effect};
 use crate::event::{Event, Requester};
-use crate::flow::checker::FlowChecker;
 use crate::hold::Hold;
 use crate::observer::{Observers, View};
 use crate::oracle::AnswerSource;
@@ -78,11 +77,6 @@ impl<'a> World<'a> {
             context: &self.context,
             groups: &self.groups,
             tiers: &self.caches.tiers,
-            flows: FlowChecker {
-                case: self.context.trial.case,
-                groups: &self.groups,
-                changes: &self.clients.flows.changes,
-            },
         };
         notify(observers, &view);
         observers.flush(&mut self.context, &mut self.effects);
@@ -166,7 +160,7 @@ impl World<'_> {
                     self.observe(|observers, view| observers.entry_changed(view, cache, key));
                 }
                 Effect::FetchDelivered(delivery) => {
-                    self.observe(|observers, view| observers.fetch_delivered(view, delivery));
+                    self.observe(|observers, view| observers.extend_windows(view, delivery));
                 }
                 Effect::Issued(namespace, write, tags) => {
                     self.route_issued(namespace, write, tags.as_deref());
@@ -175,9 +169,6 @@ impl World<'_> {
                     self.observe(|observers, view| observers.applied(view, namespace, &applied));
                 }
                 Effect::Committed(commit) => self.route_commit(&commit),
-                Effect::FlowMissed(miss) => {
-                    self.observe(|observers, view| observers.flow_missed(view, &miss));
-                }
             }
         }
     }

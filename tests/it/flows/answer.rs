@@ -49,36 +49,6 @@ arrivals.poisson = "1/s"
 steps = [{ write = "db" }, { read = "db", at = "FRA", after = "200ms" }]
 "#;
 
-/// The trials are the independent part, so the tolerance is twice the interval: about four standard
-/// errors. The last points rest on too few flows for that.
-#[test]
-#[ignore = "slow"]
-fn the_curve_follows_the_formula() {
-    let folder = Folder::empty().file("s.toml", DEPLOYMENT);
-    let options = "--set client.visitors.steps.2.keep=5min --require flow_failures<50%";
-    let command = format!("run s.toml -o out -q {options}");
-    folder.edgelag(&command).run().exits(0);
-
-    let table = folder.text("out/flow_times.csv");
-    let mut checked = 0;
-    for line in table.lines().skip(1) {
-        let cells: Vec<&str> = line.split(',').collect();
-        assert_eq!(cells[2..5], ["visitors", "2", "keep"]);
-
-        let kept: f64 = cells[5].parse().unwrap();
-        let share: f64 = cells[6].parse().unwrap();
-        let low: f64 = cells[7].parse().unwrap();
-        let high: f64 = cells[8].parse().unwrap();
-        if kept < 500.0 {
-            let expected = 2.277e-7 * (600.0 - kept).powi(2);
-            assert!((share - expected).abs() < high - low, "{line}: {expected}");
-            checked += 1;
-        }
-    }
-
-    assert!(checked > 30, "{table}");
-}
-
 #[test]
 fn untested_flows_have_not_passed() {
     let nothing = DEPLOYMENT.replace(r#"keep = "1min""#, r#"requires = "nothing""#);

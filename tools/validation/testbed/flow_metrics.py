@@ -3,10 +3,8 @@
 import functools
 
 from .comparison import Row
-from .estimates import Estimate, estimate, mean, quantile
+from .estimates import estimate, mean, quantile
 from .metrics import SHARE_TOLERANCE, Metric, time_metric
-
-NEEDED_TOLERANCE = 0.05
 
 
 def intact(flows):
@@ -33,27 +31,20 @@ METRICS = {
     ("flow_time", "p50"): time_metric("flow p50", functools.partial(flow_time, 0.5)),
     ("flow_time", "p95"): time_metric("flow p95", functools.partial(flow_time, 0.95)),
 }
-# The times that flows needed, by the column `time` of `flow_times.csv`.
-NEEDED = {
-    "keep": ("longest keep needed", lambda flow: flow.keep_needed),
-    "further_wait": ("longest further wait needed", lambda flow: flow.wait_needed),
-}
 
 
 def flow_rows(predicted, batches, confidence):
     """The rows of each client whose flows can break.
 
-    `predicted` are `PredictedFlows`, `batches` lists of flows.
+    `predicted` comes from `prediction.flows`, and `batches` are lists of flows.
     """
     rows = []
-    for client, figures in predicted.figures.items():
+    for client, figures in predicted.items():
         if ("flow_failures", "rate") not in figures:
             continue
 
         groups = [of_client(client, batch) for batch in batches]
         rows += metric_rows(client, figures, groups, confidence)
-        all_flows = [flow for group in groups for flow in group]
-        rows += needed_rows(client, predicted.longest, all_flows)
     return rows
 
 
@@ -71,18 +62,3 @@ def metric_rows(client, figures, groups, confidence):
         expected = estimate(figures[figure], float, is_pooled=False)
         allowed = metric.allowed_difference(expected, found, confidence)
         yield Row(f"{metric.name}: {client}", metric.unit, expected, found, allowed)
-
-
-def needed_rows(client, longest, flows):
-    """The longest times that the flows of a client needed, as far as the testbed knows them.
-
-    They have no intervals.
-    """
-    for time, (name, needed) in NEEDED.items():
-        values = [value for value in map(needed, flows) if value is not None]
-        if not values:
-            continue
-
-        expected = Estimate(longest.get((client, time), 0.0), 0)
-        found = Estimate(max(values), 0)
-        yield Row(f"{name}: {client}", "s", expected, found, NEEDED_TOLERANCE * expected.value)

@@ -17,10 +17,6 @@ from .workload import arrivals, chooser, waits
 
 CLIENT_KEYS = {"at", "namespace", "arrivals", "per_location", "steps"}
 STEP_KEYS = {"read", "write", "at", "after", "retries", "keep", "by_version"}
-# After a flow has missed its own write, the testbed looks for the write this often, and for this
-# long, in seconds.
-PAUSE_BETWEEN_LOOKS = 0.05
-LONGEST_LOOK = 60
 
 
 @dataclasses.dataclass(slots=True)
@@ -46,10 +42,6 @@ class Flow:
     end: float | None = None
     cause: str | None = None  # why it broke: "too_new", "too_old", "read_your_writes" or "error"
     retries: int = 0
-    # If the version that it asked for by name had been replaced: how long ago.
-    keep_needed: float | None = None
-    # If it missed its own write: how much later a read found it.
-    wait_needed: float | None = None
     error: str | None = None
 
 
@@ -163,8 +155,6 @@ class User:
                 break
 
         flow.end = self.arrangement.now()
-        if flow.cause == "read_your_writes":
-            flow.wait_needed = await self.time_until_found(step, key)
 
     async def with_retries(self, step, key):
         """Carries out a step. Returns why it failed for good, or `None`."""
@@ -210,18 +200,6 @@ class User:
 
     async def read_by_name(self, at, key):
         """Asks for the version that the flow has seen."""
-        is_there = await self.arrangement.has_version(at, key, self.seen)
-        if (replaced := self.commits.get((key, self.seen + 1))) is not None:
-            self.flow.keep_needed = self.arrangement.now() - replaced
-
-        if is_there:
+        if await self.arrangement.has_version(at, key, self.seen):
             return None
-        return "too_old" if replaced is None else "too_new"
-
-    async def time_until_found(self, step, key):
-        """The time from the end of the flow until a read finds its write; `None` if none does."""
-        while (waited := self.arrangement.now() - self.flow.end) < LONGEST_LOOK:
-            if await self.attempt(step, key) is None:
-                return waited
-            await asyncio.sleep(PAUSE_BETWEEN_LOOKS)
-        return None
+        return "too_new" if (key, self.seen + 1) in self.commits else "too_old"

@@ -4,7 +4,6 @@ import csv
 import pathlib
 import subprocess
 import tempfile
-import typing
 
 from . import scenarios
 from .failover import promotes
@@ -45,51 +44,25 @@ def traffic(edgelag, scenario, settings, count):
     return figures
 
 
-class PredictedFlows(typing.NamedTuple):
-    # By client, then by metric and statistic: the value of each trial.
-    figures: dict
-    # By client and "keep" or "further_wait": the longest time that a flow needed in any trial.
-    longest: dict
-
-
 def flows(edgelag, scenario, settings, count):
-    """edgelag's own figures of the flows of each client."""
-    settings = {**settings, "trials": count}
-    rows, points = tables(edgelag, scenario, settings, "trials.csv", "flow_times.csv")
-
+    """edgelag's value in each trial, by client with steps, and then by metric and statistic."""
     figures = {}
-    for row in rows:
+    for row in each_trial(edgelag, scenario, {**settings, "trials": count}):
         table, _, client = row["namespace"].partition(".")
         is_total = row["location"] == "*" and row["phase"] == "*"
         if table == "client" and is_total and row["value"]:
             of_client = figures.setdefault(client, {})
             values = of_client.setdefault((row["metric"], row["stat"]), [])
             values.append(float(row["value"]))
-
-    # Each curve ends at the longest time.
-    longest = {(point["client"], point["time"]): float(point["t_s"]) for point in points}
-    return PredictedFlows(figures, longest)
+    return figures
 
 
 def each_trial(edgelag, scenario, settings):
     """The rows of edgelag's table with the figures of each trial."""
-    [rows] = tables(edgelag, scenario, settings, "trials.csv")
-    return rows
-
-
-def tables(edgelag, scenario, settings, *names):
-    """The rows of each of these tables of one run."""
     with tempfile.TemporaryDirectory() as folder:
         command = [edgelag, "run", scenario, "--each-trial", "--quiet", "--out", folder]
         subprocess.run([*command, *overrides(settings)], check=True)
-        return [read_table(pathlib.Path(folder, name)) for name in names]
-
-
-def read_table(path):
-    # edgelag writes no table without rows.
-    if not path.exists():
-        return []
-    return list(csv.DictReader(path.read_text().splitlines()))
+        return list(csv.DictReader(pathlib.Path(folder, "trials.csv").read_text().splitlines()))
 
 
 def trial(edgelag, scenario, settings, number):

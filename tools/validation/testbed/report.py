@@ -120,7 +120,7 @@ def of_operations(scenario, logs, series, confidence, predicted_traffic=None):
 
 
 def of_flows(scenario, predicted, series, confidence):
-    """Compares `PredictedFlows` with the flows of a measured `Series`."""
+    """Compares predicted flows with the flows of a measured `Series`."""
     measured = []
     for run in series.runs:
         measured += batches(run.flows, warmup_of(scenario), series.duration, GROUPS)

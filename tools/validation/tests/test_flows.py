@@ -8,7 +8,6 @@ import unittest
 from testbed import clock
 from testbed.flow_metrics import flow_rows
 from testbed.flows import Flow, Step, User, plan
-from testbed.prediction import PredictedFlows
 
 
 class Store:
@@ -66,7 +65,7 @@ class Outcomes(unittest.TestCase):
         steps = [step("read", "page"), step("read", "asset", is_by_name=True)]
         for is_there, cause in [(True, None), (False, "too_new")]:
             flow = carried_out(steps, [4, is_there], {("asset", 5): 7.0, ("asset", 6): 9.0})
-            self.assertEqual((flow.cause, flow.keep_needed), (cause, 3.0))
+            self.assertEqual(flow.cause, cause)
 
     def test_unknown_settings_are_rejected(self):
         scenario = {"client": {"users": {"steps": [{"read": "db", "keys": 20}]}}}
@@ -77,16 +76,14 @@ class Outcomes(unittest.TestCase):
 
 
 class Rows(unittest.TestCase):
-    def test_shares_and_needed_times_have_verdicts(self):
+    def test_shares_have_verdicts(self):
         intact = Flow("users", item=0, start=0, steps=[], end=1)
-        broken = Flow("users", item=0, start=0, steps=[], end=1, cause="too_new", keep_needed=8.0)
+        broken = Flow("users", item=0, start=0, steps=[], end=1, cause="too_new")
         batch = [intact, broken]
-        for share, keep, agrees in [(0.5, 8.2, True), (0.4, 7.0, False)]:
-            predicted = PredictedFlows(
-                {"users": {("flow_failures", "rate"): [share] * 10}}, {("users", "keep"): keep}
-            )
+        for share, agrees in [(0.5, True), (0.4, False)]:
+            predicted = {"users": {("flow_failures", "rate"): [share] * 10}}
             rows = flow_rows(predicted, [batch] * 10, 0.99)
             self.assertEqual(
                 [(row.metric, row.measured.value, row.agrees) for row in rows],
-                [("broken flows: users", 0.5, agrees), ("longest keep needed: users", 8.0, agrees)],
+                [("broken flows: users", 0.5, agrees)],
             )

@@ -1,7 +1,6 @@
-//! Followed writes, probes and the waits of flows estimate the same in a sample as in a full run.
+//! Followed writes and probes estimate the same in a sample as in a full run.
 
 use edgelag_experiment::{Check, Doubt, Status};
-use edgelag_test_support::lab;
 use edgelag_test_support::sample_comparison::Comparison;
 
 use crate::flows::check;
@@ -66,39 +65,6 @@ fn times_of_a_quorum_are_those_of_the_full_traffic() {
     runs.assert_alike("probes", SLACK, |run| {
         run.fresh_at("probe", "elsewhere", 0.0)
     });
-}
-
-/// By hand: the read comes 0.5 s after the write, which needs 2.5 s. So each flow breaks, and would
-/// have had to wait 2 s longer. 100,000 flows begin in a trial.
-#[test]
-fn each_broken_flow_has_a_wait_with_its_weight() {
-    let text = r#"
-trials = 1
-duration = "1000s"
-sample = 10_000
-network.rtt.constant = "0ms"
-locations.own = { a = {}, b = {} }
-[namespace.db]
-keys.count = 1000
-replicas = ["a", "b"]
-replication.multi-primary.lag.constant = "2.5s"
-[client.signup]
-at = "a"
-arrivals.poisson = "100/s"
-steps = [{ write = "db" }, { read = "db", at = "b", after = "500ms" }]
-"#;
-
-    assert!(lab::load(text).cases[0].sample.is_some());
-    let trial = lab::trial(text);
-    let flows = trial.flows[0].outcomes();
-    let step = &trial.flows[0].steps[1];
-
-    // At least 1,000 flows are simulated, so the standard error is at most 3.2 %.
-    assert!((87_000..113_000).contains(&flows.count()), "{flows:?}");
-    assert_eq!(step.wait_needed.count(), flows.count());
-    let two_seconds = Some(2_000_000_000);
-    assert_eq!(step.wait_needed.min(), two_seconds);
-    assert_eq!(step.wait_needed.max(), two_seconds);
 }
 
 /// Checks a goal in two sampled trials, with edge caches in front of the store.

@@ -2,7 +2,7 @@
 
 use edgelag_model::case::Break;
 use edgelag_sim::counters::{FlowTally, Merge, Observations, StepTally};
-use edgelag_stats::{self as stats, Histogram};
+use edgelag_stats::{self as stats};
 use edgelag_test_support::lab::agrees_within;
 
 /// Nanoseconds of a millisecond.
@@ -40,11 +40,6 @@ pub(super) fn broken(trial: &Observations, cause: Break) -> u64 {
 /// How many of the last flow broke for any cause.
 pub(super) fn all_broken(trial: &Observations) -> u64 {
     last_flow(trial).outcomes().all_broken()
-}
-
-/// How many of the values are greater than `nanos`.
-pub(super) fn count_above(times: &Histogram, nanos: u64) -> u64 {
-    times.count() - times.count_up_to(nanos)
 }
 
 /// Asserts that the ratio of two counts agrees with a value within four standard errors of the 20

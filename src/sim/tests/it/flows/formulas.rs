@@ -9,10 +9,7 @@ use edgelag_sim::Execution;
 use edgelag_sim::counters::Observations;
 use edgelag_test_support::lab::{FindByName, load, rows, trial, trials};
 
-use super::counts::{
-    MS, all_broken, assert_ratio, begun, broken, count_above, last_flow, last_step,
-    pooled_last_step,
-};
+use super::counts::{MS, all_broken, assert_ratio, begun, broken, last_flow, pooled_last_step};
 
 /// A namespace with one replica in IAD, which answers its neighbours at once.
 fn store(name: &str, keys: u32, more: &str) -> String {
@@ -82,38 +79,11 @@ fn two_keys(first: &str, second: &str, rate: f64, read: &str) -> Vec<Observation
     trials(&scenario(100, 4_700, &tables))
 }
 
-/// An old page from a cache names a file that is kept for R. One run gives the number for any R.
+/// An old page from a cache names a file that is kept for R.
 #[test]
 #[ignore = "slow"]
 fn a_deleted_file_breaks_the_views_of_old_pages() {
-    struct Example {
-        rate: f64,
-        ttl: f64,
-        keep: f64,
-        other_keep: u64,
-    }
-    let examples = [
-        Example {
-            rate: 2.0,
-            ttl: 10.0,
-            keep: 4.0,
-            other_keep: 1,
-        },
-        Example {
-            rate: 0.5,
-            ttl: 15.0,
-            keep: 0.0,
-            other_keep: 6,
-        },
-    ];
-
-    for Example {
-        rate,
-        ttl,
-        keep,
-        other_keep,
-    } in examples
-    {
+    for (rate, ttl, keep) in [(2.0, 10.0, 4.0), (0.5, 15.0, 0.0)] {
         let cache = format!("cache.edge.ttl = '{ttl}s'");
         let trials = two_keys("", &cache, rate, &format!("keep = '{keep}s'"));
 
@@ -121,17 +91,10 @@ fn a_deleted_file_breaks_the_views_of_old_pages() {
             assert_eq!(all_broken(trial), broken(trial, Break::TooNew));
             (all_broken(trial), changes(trial))
         });
-
-        let expected = late_reads(rate, ttl, other_keep as f64);
-        assert_ratio("with another keep", &trials, expected, |trial| {
-            let needed = &last_step(trial).keep_needed;
-            (count_above(needed, other_keep * 1_000 * MS), changes(trial))
-        });
     }
 }
 
-/// A new token meets an old set of keys in a cache. A visitor who comes u before the end of an
-/// entry has to wait for u; the density of u is proportional to T - u, so its mean is T/3. Nothing
+/// A new token meets an old set of keys in a cache. Nothing
 /// breaks if the verifier fetches the set for an unknown id.
 #[test]
 #[ignore = "slow"]
@@ -141,10 +104,6 @@ fn a_rotated_key_is_missed_unless_it_is_named() {
         let trials = two_keys(&cache, "", rate, "requires = 'at-least'");
 
         assert_too_old_per_change(&trials, late_reads(rate, ttl, 0.0));
-        assert_ratio("mean wait", &trials, ttl / 3.0 * 1e9, |trial| {
-            let step = last_step(trial);
-            (step.wait_needed.sum() as u64, all_broken(trial))
-        });
 
         let named = two_keys(&cache, "", rate, "requires = 'at-least', by_version = true");
         assert_eq!(pooled_last_step(&named).broken, [0; 4]);
@@ -371,7 +330,6 @@ fn an_own_write_is_missed_in_a_copy() {
         let trials = trials(&scenario(0, 1_500, &tables));
 
         assert_missed_writes(&trials, (-after).exp());
-        assert_eq!(pooled_last_step(&trials).wait_unknown, 0);
     }
 }
 

@@ -7,7 +7,7 @@ use edgelag_test_support::generator::part::{Part, fields, set};
 use edgelag_test_support::generator::policy::{self, ALL_MODES, ReadFrom, Reads};
 use edgelag_test_support::generator::{Context, Feature, Sample, Scenarios};
 
-use super::counts::{MS, all_broken, begun, broken, count_above, last_flow, last_step};
+use super::counts::{all_broken, begun, broken, last_flow};
 
 /// Adds the clients `name`, after all others.
 fn with_clients(sample: &Sample, name: &str, settings: &str) -> Sample {
@@ -144,12 +144,6 @@ fn assert_counts_add_up(tally: &FlowTally) {
         let at_steps = tally.steps.iter().map(|step| step.broken[cause as usize]);
         assert_eq!(at_steps.sum::<u64>(), outcomes.broken[cause as usize]);
     }
-    for step in &tally.steps {
-        let missed =
-            step.broken[Break::TooOld as usize] + step.broken[Break::ReadYourWrites as usize];
-        assert_eq!(step.wait_needed.count() + step.wait_unknown, missed);
-        assert!(step.keep_needed.count() >= step.broken[Break::TooNew as usize]);
-    }
 }
 
 #[test]
@@ -216,26 +210,16 @@ fn read_twice(sample: &Sample, keep_millis: u64) -> Observations {
     with_flow(&sample, &format!("{{ read = 'kv' }}, {second}")).trial()
 }
 
-/// `keep` of the last step changes no operation. So the flows that break are those that needed more
-/// in any other run, within the 0.1 % of the histogram.
+/// `keep` of the last step changes no operation.
 #[test]
 #[ignore = "slow"]
-fn a_longer_keep_saves_the_flows_that_needed_less() {
+fn a_longer_keep_only_saves_flows() {
     let mut saved = 0;
     troubled().check(30, |sample| {
         let keep = sample.pick(&[30, 200, 1_000]);
         let short = read_twice(sample, 0);
         let long = read_twice(sample, keep);
         assert_eq!(short.fingerprint, long.fingerprint);
-
-        let needed = &last_step(&short).keep_needed;
-        let least = count_above(needed, keep * MS * 1_002 / 1_000);
-        let most = count_above(needed, keep * MS * 998 / 1_000);
-        let too_new = broken(&long, Break::TooNew);
-        assert!(
-            (least..=most).contains(&too_new),
-            "{too_new}, not {least} to {most}"
-        );
 
         assert!(all_broken(&long) <= all_broken(&short));
         saved += all_broken(&short) - all_broken(&long);
@@ -264,42 +248,4 @@ fn stores_with_fresh_reads_never_miss_an_own_write() {
         intact += begun(&trial) - all_broken(&trial);
     });
     assert!(intact > 5_000, "only {intact} were intact");
-}
-
-/// Adds flows that write some keys, wait, and read them at any edge.
-fn with_read_back(sample: &Sample, keys: u32, wait_nanos: u64) -> Sample {
-    let write = format!("{{ write = 'kv', keys = {keys} }}");
-    let read = format!("{{ read = 'kv', keys = {keys}, at = 'edges', after = '{wait_nanos}ns' }}");
-
-    // With a warm start, a long wait starts the flows earlier, and they are no longer the same.
-    with_flow(sample, &format!("{write}, {read}")).with("start = 'cold'")
-}
-
-/// Without caches and repairs, reads change nothing. So the same flows read later what they missed.
-#[test]
-#[ignore = "slow"]
-fn waiting_as_long_as_needed_breaks_no_flow() {
-    let mut saved = 0;
-    let scenarios = Scenarios::any_policy()
-        .never(Feature::ReadRepair)
-        .allow(&[Feature::PartialQuorums]);
-
-    scenarios.check(80, |sample| {
-        let keys = sample.pick(&[1, 1, 3]);
-        let hasty = with_read_back(sample, keys, 0).trial();
-        let step = last_step(&hasty);
-
-        // The histogram rounds by 0.1 %. A flow cannot be longer than the trial.
-        let longest = step.wait_needed.max().unwrap_or(0);
-        let patient = with_read_back(sample, keys, longest + longest / 1_000);
-        if patient.is_valid() {
-            let still_missed = broken(&patient.trial(), Break::ReadYourWrites);
-            assert!(
-                still_missed <= step.wait_unknown,
-                "{still_missed} after {longest} ns"
-            );
-            saved += step.wait_needed.count();
-        }
-    });
-    assert!(saved > 2_000, "only {saved} were saved");
 }

@@ -4,5 +4,4 @@ mod counts;
 mod formulas;
 mod laws;
 mod versions;
-mod wait;
 mod warm_start;

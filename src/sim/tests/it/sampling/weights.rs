@@ -14,7 +14,6 @@ use edgelag_sim::counters::{
 use edgelag_sim::inspect::run_with_weight;
 use edgelag_sim::oracle::Guarantee;
 use edgelag_sim::{Execution, run_trial};
-use edgelag_stats::Histogram;
 use edgelag_test_support::generator::{Feature, Scenarios};
 use edgelag_test_support::lab::{load, rows, trial, try_load};
 
@@ -31,10 +30,6 @@ fn with_weight(case: &Case, weight: u64) -> Option<Observations> {
     // Observers choose what they look at, and have laws of their own. So do servers and links.
     found.stations.clear();
     found.egress.clear();
-    for step in found.flows.iter_mut().flat_map(|flow| &mut flow.steps) {
-        step.wait_needed = Histogram::default();
-        step.wait_unknown = 0;
-    }
 
     for tally in &mut found.namespaces {
         tally.thresholds = Thresholds::default();
