@@ -406,7 +406,9 @@ fn cache_settling_time(case: &Case, index: NamespaceIx) -> Span {
         is_purged || tier.refresh_every.is_some()
     };
     let keeps_old_values = write_rate > 0.0 && !namespace.tiers().all(is_renewed);
-    let is_hard_to_estimate = turnover > Span::ZERO && !has_plain_caches(case, index);
+    // A closed loop is far slower than its nominal rate for as long as it misses.
+    let is_hard_to_estimate = (turnover > Span::ZERO && !has_plain_caches(case, index))
+        || case.clients(index).any(Population::has_closed_loop);
     if lifetime < Span::MAX && (keeps_old_values || is_hard_to_estimate) {
         return by_expiry;
     }

@@ -244,3 +244,14 @@ fn closed_loops_reach_their_steady_throughput() {
         folder.edgelag("run s.toml").run().exits(0);
     }
 }
+
+/// By hand: one client fetches 20 keys in 4 s. It then has 16 s of hits at 1,000/s until they expire.
+#[test]
+fn a_closed_loop_is_measured_after_its_cache_has_filled() {
+    let scenario = "require = ['throughput > 700/s', 'throughput < 900/s']
+        network.rtt.constant = '200ms'
+        namespace.kv = { keys = 20, replicas = ['IAD'], cache.edge.ttl = '20s' }
+        client.bench = { at = 'SYD', arrivals.closed = { clients = 1, think = '1ms' } }";
+    let folder = Folder::empty().file("s.toml", scenario);
+    folder.edgelag("run s.toml").run().exits(0);
+}
