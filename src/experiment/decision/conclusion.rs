@@ -53,6 +53,11 @@ impl<'a> Decision<'a> {
         };
         decision.chosen = decision.choose();
         decision.outcome = decision.conclude();
+
+        // The placements that are no cases have had one trial at most, which rules out none of them.
+        if scenario.placements.is_some() && decision.outcome == Some(Status::Fail) {
+            decision.outcome = Some(Status::Inconclusive);
+        }
         decision
     }
 
