@@ -105,6 +105,13 @@ pub fn next_round(scenario: &Scenario, standings: &[Standing]) -> Option<Vec<u32
         focus_on_objective(&standings, &mut needs);
     }
 
+    // Variants are few and chosen by hand, so even one that can't be the best gets its verdict.
+    if !scenario.variants.is_empty() {
+        for (need, standing) in needs.iter_mut().zip(&standings) {
+            *need = standing.need.max(*need);
+        }
+    }
+
     let mut trials = Vec::new();
     for ((case, standing), need) in cases.iter().zip(&standings).zip(needs) {
         let so_far = standing.assessment.trials;
